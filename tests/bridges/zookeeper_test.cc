@@ -12,6 +12,7 @@
 #include "tests/bridges/log_lines.h"
 #include "tests/bridges/servers.h"
 #include "tests/store/harness.h"
+#include "tests/support/eventually.h"
 
 namespace syncline {
 namespace {
@@ -82,6 +83,7 @@ class ZooKeeper : public ::testing::Test {
 };
 
 TEST_F(ZooKeeper, CopiesNodesThatComeChangeAndGo) {
+  ASSERT_TRUE(test::eventually([&] { return mirror->status().age.has_value(); }, soon)) << "there is no /app yet";
   Writer writer(server.address());
   ASSERT_EQ(writer.create("/app", "root"), ZOK);
   ASSERT_EQ(writer.create("/app/a", "1"), ZOK);

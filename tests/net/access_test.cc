@@ -221,10 +221,13 @@ TEST_F(DecidedAccess, CountsAgainWhenTheAppSaysSo_R_SEC_3) {
 // The only hub was lost, and the phone was renamed since it wrote.
 TEST_F(DeviceAccess, ARenamedPhoneBringsWhatItWroteUnderItsFormerName_R_SEC_3) {
   Peer ada;
+  Version tea;
   {
     Peer lost(hub("hub-1", "* shop write"));
     ada.start(device("ada", {lost.address()}));
-    ASSERT_TRUE(lost.shop.wait_for(ada.put("order", "tea"), patience));
+    tea = ada.put("order", "tea");
+    ASSERT_TRUE(lost.shop.wait_for(tea, patience));
+    ASSERT_TRUE(eventually([&] { return ada.shop.pending() == 0; })) << "unsent changes take the new name";
     ada.node.reset();
   }
   Peer fresh(hub("hub-2", "* shop write"));
@@ -234,7 +237,7 @@ TEST_F(DeviceAccess, ARenamedPhoneBringsWhatItWroteUnderItsFormerName_R_SEC_3) {
   options.security.certificate = file("renamed.pem", renamed->certificate);
   options.security.key = file("renamed.key", renamed->key);
   ada.start(options);
-  ASSERT_TRUE(eventually([&] { return fresh.get("order").has_value(); }));
+  EXPECT_TRUE(fresh.shop.wait_for(tea, patience)) << "the change must keep its id";
   EXPECT_TRUE(fresh.shop.wait_for(ada.put("order", "coffee"), patience));
 }
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <map>
 #include <mutex>
@@ -17,27 +16,11 @@
 
 #include "net/node.h"
 #include "store/replica.h"
+#include "tests/support/eventually.h"
 
 namespace syncline::test {
 
-using std::chrono::milliseconds;
 using State = PeerState::State;
-
-inline constexpr milliseconds patience{30'000};  // Only a failing test waits so long.
-
-// Checks `holds` again and again until it returns true. Returns false if it doesn't within `limit`.
-template <class Condition>
-bool eventually(Condition holds, milliseconds limit = patience) {
-  const auto until = std::chrono::steady_clock::now() + limit;
-  std::mutex mutex;
-  std::condition_variable never;
-  std::unique_lock lock(mutex);
-  while (!holds()) {
-    if (std::chrono::steady_clock::now() >= until) return false;
-    never.wait_for(lock, milliseconds(2));
-  }
-  return true;
-}
 
 // Collects the lines of a replica's log, from any thread.
 class Log {

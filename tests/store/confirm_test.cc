@@ -135,10 +135,16 @@ class Waits : public testing::Test {
   void carry() {
     if (!carries) return;
     carries = false;  // Carrying wakes links, too.
+    if (carries_answers_only) return carry_answers(*wires.back());
     for (int round = 0; round < 3; ++round) {
       for (const auto& wire : wires) EXPECT_TRUE(wire->drain());
     }
     carries = true;
+  }
+  // Carries what `a` asks and what `b` answers, but nothing that `a` asks for then.
+  static void carry_answers(Wire& wire) {
+    while (const auto frame = wire.a().send()) must(wire.b().receive(*frame));
+    while (const auto frame = wire.b().send()) must(wire.a().receive(*frame));
   }
   static Version write(Replica& replica) {
     return must(replica.keyspace("shop").update([](Update& tx) { tx.counter("apples").add(1); }));
@@ -149,6 +155,7 @@ class Waits : public testing::Test {
   // Bob gathers what he receives, until he flushes it.
   Replica bob = open_replica(clock, 2, {.store = std::make_shared<MapStore>(), .commit_window = 1h});
   bool carries = true;
+  bool carries_answers_only = false;
   std::vector<std::unique_ptr<Wire>> wires;
 };
 
@@ -220,6 +227,20 @@ TEST_F(Waits, CatchUpBringsWhatAMajorityConfirmed) {
   const auto level = bobs.catch_up(0ms);
   ASSERT_TRUE(level) << to_string(level.error());
   EXPECT_EQ(must(bobs.counter("apples").total()), 1);
+}
+
+// Cleo has a change that she passes on only when she is asked for it. The answer comes before the change.
+TEST_F(Waits, CatchUpNeedsTheDataAndNotOnlyAnswers) {
+  link(ada, cleo), link(bob, cleo);
+  const Version written = write(ada);
+  carries_answers_only = true;
+  Keyspace bobs = bob.keyspace("shop");
+  ASSERT_TRUE(cleo.keyspace("shop").version().includes(written));
+  ASSERT_FALSE(bobs.version().includes(written));
+  const auto level = bobs.catch_up(0ms);
+  ASSERT_FALSE(level);
+  EXPECT_THAT(level.error().detail,
+              testing::StartsWith("2 of 3 members answered, and this replica has all data of 1"));
 }
 
 TEST_F(Waits, CatchUpSaysHowManyMembersAnswered) {

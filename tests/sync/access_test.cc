@@ -293,21 +293,51 @@ TEST(Access, HubsWinWhenADeviceDiffers_R_SEC_3) {
   EXPECT_NE(shop.g.live(m).front(), dot);
 }
 
-// The device claims to have more of the hub's own changes than the hub ever made.
+// The device claims to have more of the hub's own changes than the hub ever made: from the beginning, or later.
 TEST(Access, AHubKeepsItsIdWhateverDevicesSay_R_SEC_3) {
+  for (const milliseconds honest : {milliseconds(0), milliseconds(300)}) {
+    Shop shop;
+    const Dot first = shop.g.put(shop.clock, {k});
+    {
+      Border earlier(shop.clock, shop.g, shop.x, may(Access::write));
+      earlier.run(milliseconds(300));
+    }
+    shop.g.put(shop.clock, {k});  // So that both describe what they have.
+    Border gx(shop.clock, shop.g, shop.x, may(Access::write));
+    bool lies = honest == milliseconds(0);
+    gx.operate_on(1, [&](Message& message) {
+      if (auto* const status = std::get_if<Status>(&message); status != nullptr && lies)
+        for (IndexedDot& entry : status->version) entry.counter += 100;
+      return true;
+    });
+    gx.run(honest);
+    lies = true;
+    shop.g.put(shop.clock, {k});
+    gx.run(milliseconds(3'000));
+    EXPECT_EQ(shop.g.put(shop.clock, {k}).actor, first.actor);
+    EXPECT_FALSE(contains(shop.g.notices(), Notice::Kind::amnesia));
+  }
+}
+
+// What the device got from one hub, it doesn't offer to another: that hub would refuse it.
+TEST(Access, AWriterSendsOnlyItsOwn_R_SEC_3) {
   Shop shop;
-  const Dot first = shop.g.put(shop.clock, {k});
-  Border gx(shop.clock, shop.g, shop.x, may(Access::write));
-  gx.run(milliseconds(300));
-  gx.operate_on(1, [](Message& message) {
-    if (auto* const status = std::get_if<Status>(&message))
-      for (IndexedDot& entry : status->version) entry.counter += 100;
+  const SessionOptions relays;
+  Border gx(shop.clock, shop.g, shop.x, may(Access::write), relays);
+  Border hx(shop.clock, shop.h, shop.x, may(Access::write), relays);
+  gx.run(milliseconds(300)), hx.run(milliseconds(300));
+  std::size_t pushes = 0;
+  hx.operate_on(1, [&](Message& message) {
+    pushes += std::holds_alternative<Push>(message) ? 1 : 0;
     return true;
   });
   shop.g.put(shop.clock, {k});
-  gx.run(milliseconds(3'000));
-  EXPECT_EQ(shop.g.put(shop.clock, {k}).actor, first.actor);
-  EXPECT_FALSE(contains(shop.g.notices(), Notice::Kind::amnesia));
+  gx.run(milliseconds(300)), hx.run(milliseconds(300));
+  ASSERT_EQ(shop.x.live(k).size(), 1U);
+  EXPECT_EQ(pushes, 0U);
+  shop.x.put(shop.clock, {m});
+  hx.run(milliseconds(300));
+  EXPECT_EQ(pushes, 1U);
 }
 
 TEST(AccessRules, TakeTheGreatestAccessUnlessOneSaysNone_R_SEC_3) {

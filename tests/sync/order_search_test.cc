@@ -132,6 +132,19 @@ TEST(Poll, GoesOnWithWhatWasAcceptedLast_R_ORD_1) {
   EXPECT_EQ(next->decision, "newer");
 }
 
+// A peer may write votes although nobody chose it.
+TEST(Poll, CountsOnlyVoters_R_ORD_1) {
+  const ActorId a = voter(1), b = voter(2), c = voter(3), stranger = voter(9);
+  const Ballot ballot{1, b};
+  Poll poll(0, {a, b, c}, b);
+  poll.add(b, {0, ballot, ballot, "proposed"});
+  poll.add(stranger, {0, ballot, ballot, "proposed"});
+  EXPECT_EQ(poll.decision(), nullptr);
+  poll.add(c, {0, ballot, ballot, "proposed"});
+  ASSERT_NE(poll.decision(), nullptr);
+  EXPECT_EQ(*poll.decision(), "proposed");
+}
+
 // After any trouble, one voter that insists gets its wish, as soon as votes arrive.
 TEST(Order, GoesOnAfterEveryTrouble_R_ORD_2) {
   for (std::uint64_t seed = 1; seed <= 20'000; ++seed) {
