@@ -134,18 +134,28 @@ function(syncline_precompile_headers name options)
     $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-restrict>)
 endfunction()
 
+# syncline_compile_together(<target>): compiles up to 12 sources of the target as one. They then share the work
+# for templates, which is most of the work. Their names in unnamed namespaces must differ.
+function(syncline_compile_together target)
+  if(SYNCLINE_PRECOMPILE)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
+    target_compile_options(${target} PRIVATE -Wno-shadow $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+  endif()
+endfunction()
+
 # syncline_test(<name>
 #   SOURCES <sources...>  LINKS <targets...>
 #   LABELS <labels...>    slow: not run under sanitizers
 #   TIMEOUT <seconds>     300 unless told; a timeout is a failure. The longest begin first
 #   SHARDS <n>            so many tests <name>, <name>.2, <name>.3..., which share its cases and may run at once
+#   OPTIMISED             for a test that computes much; DEEP includes this
 #   DEEP, SOAK)           also runs under `make deep`, `make soak`
 #
 # Makes one GoogleTest program and one test of it. Tests whose number of runs
 # can be chosen read SYNCLINE_TEST_SCALE: small, full (also when unset), deep,
 # soak.
 function(syncline_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "DEEP;SOAK" "TIMEOUT;SHARDS" "SOURCES;LINKS;LABELS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "OPTIMISED;DEEP;SOAK" "TIMEOUT;SHARDS" "SOURCES;LINKS;LABELS")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "syncline_test(${name}): unknown arguments ${arg_UNPARSED_ARGUMENTS}")
   endif()
@@ -156,9 +166,11 @@ function(syncline_test name)
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_link_libraries(${name} PRIVATE ${arg_LINKS} GTest::gmock GTest::gtest_main)
   syncline_private_flags(${name})
+  syncline_compile_together(${name})
+  target_link_options(${name} PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
   # Optimising what a test runs once costs more than it saves, and most under sanitizers.
   set(options)
-  if(NOT arg_DEEP)
+  if(NOT arg_DEEP AND NOT arg_OPTIMISED)
     set(options ${SYNCLINE_TEST_OPTIONS})
   endif()
   target_compile_options(${name} PRIVATE ${options})

@@ -7,6 +7,7 @@ function(syncline_demo name)
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_link_libraries(${name} PRIVATE ${arg_LINKS})
   syncline_private_flags(${name})
+  syncline_compile_together(${name})
 endfunction()
 
 find_package(nlohmann_json 3.11 QUIET CONFIG)
@@ -36,6 +37,7 @@ add_library(gossip_parts STATIC
 target_include_directories(gossip_parts PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(gossip_parts PUBLIC syncline::net syncline_dep::fmt PRIVATE nlohmann_json::nlohmann_json)
 syncline_private_flags(gossip_parts)
+syncline_compile_together(gossip_parts)
 syncline_demo(gossip LINKS gossip_parts
   SOURCES
     gossip/main.cc

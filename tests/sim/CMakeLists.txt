@@ -25,6 +25,7 @@ add_library(syncline_simulator STATIC EXCLUDE_FROM_ALL
 target_include_directories(syncline_simulator PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(syncline_simulator PUBLIC syncline::sim)
 syncline_private_flags(syncline_simulator)
+syncline_compile_together(syncline_simulator)
 
 syncline_test(sim_test SOURCES sim_test.cc LINKS syncline_simulator TIMEOUT 900 SHARDS 4 DEEP)
 syncline_test(sim_parts_test
