@@ -95,7 +95,7 @@ fuzz: deps-clang build/fuzz/build.ninja
 	@cmake --build --preset fuzz -j $(JOBS) --target fuzz_programs
 	@tests/fuzz/run --jobs $(JOBS) --minutes $(MINUTES) $(ARGS)
 
-mutants: deps
+mutants: deps-test deps-clang
 	@nice -n 10 tests/mutants/run --jobs $(JOBS) $(ARGS)
 
 cluster: deps build/release/build.ninja
