@@ -53,7 +53,7 @@ void Session::Impl::compare(Shared& each, Time now) {
   if (!believes(each) || each.needs.wants_repair() || owns_inbound(each)) return;
   ++core().metrics.divergence_detected;
   core().notice(Notice::Kind::divergence_detected, *each.state,
-                "equal versions, shared.unequal states: repairing");
+                "equal versions, unequal states: repairing");
   each.needs.want_repair(options.tick_interval);
   each.needs.delay_repair(now.monotonic);
 }
