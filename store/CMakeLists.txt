@@ -30,6 +30,9 @@ syncline_library(store UMBRELLA
     erasing.cc
     guarded.h
     json.cc
+    json.h
+    json_values.cc
+    json_writer.cc
     keyspace.cc
     known_cluster.cc
     known_cluster.h

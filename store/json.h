@@ -1,0 +1,30 @@
+// The parts of the mapping between keyspaces and JSON. docs/guide.md describes the mapping.
+//
+// Internal to store/ and service/.
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "store/keyspace.h"
+
+namespace syncline {
+
+using Json = nlohmann::json;
+
+// Returns `bytes` as the name of a member. Names with a special meaning start with $, so other names that do
+// get a second $.
+std::string member_name(std::string_view bytes);
+// Returns the bytes that member_name() turned into this name, or nothing if it makes no such name.
+std::optional<std::string> name_of(const std::string& member);
+
+Json value_to_json(const Value& value);
+// Returns the value that `json` stands for, or nothing if it isn't one.
+std::optional<Value> value_from(const Json& json);
+
+// Returns what readers see of one object. `types` applies to the children of a map.
+Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types);
+
+}  // namespace syncline
