@@ -140,26 +140,27 @@ void Transaction::scan_from(
     std::string_view prefix, std::string_view from,
     absl::FunctionRef<bool(std::string_view, std::span<const LiveDotView>)> visit) const {
   if (scratch_->reads) scratch_->reads->add_range(from, prefix_end(prefix));
-  std::vector<std::uint32_t> written;
-  for (std::uint32_t i = 0; i < scratch_->ops.size(); ++i) {
-    const Op& op = scratch_->ops[i];
-    if (op.write != Write::none && op.leaf >= from && op.leaf.starts_with(prefix)) written.push_back(i);
-  }
-  std::sort(written.begin(), written.end(), [this](std::uint32_t a, std::uint32_t b) {
-    return scratch_->ops[a].leaf < scratch_->ops[b].leaf;
-  });
-  auto next = written.begin();
+  auto& by_leaf = scratch_->by_leaf;
+  for (auto i = static_cast<std::uint32_t>(by_leaf.size()); i < scratch_->ops.size(); ++i)
+    by_leaf.emplace(scratch_->ops[i].leaf, i);
+  auto next = by_leaf.lower_bound(from);
+  // Moves `next` to the first leaf that this transaction wrote. Returns false if none is left to visit.
+  const auto has_written = [&] {
+    for (; next != by_leaf.end() && next->first.starts_with(prefix); ++next)
+      if (scratch_->ops[next->second].write != Write::none) return true;
+    return false;
+  };
   bool going = true;
   const auto visit_written = [&] {
-    const Op& op = scratch_->ops[*next++];
+    const Op& op = scratch_->ops[next++->second];
     if (op.write != Write::put) return;
     const LiveDotView live{{self_, pending_counter}, op.stamp, op.payload};
     going = visit(op.leaf, {&live, 1});
   };
   const auto scanned = keyspace_->leaves.scan(from, [&](std::string_view leaf, std::string_view value) {
     if (!leaf.starts_with(prefix)) return false;
-    while (going && next != written.end() && scratch_->ops[*next].leaf < leaf) visit_written();
-    if (going && next != written.end() && scratch_->ops[*next].leaf == leaf) {
+    while (going && has_written() && next->first < leaf) visit_written();
+    if (going && has_written() && next->first == leaf) {
       visit_written();
     } else if (going) {
       going = with_views(value, keyspace_->actors,
@@ -168,7 +169,7 @@ void Transaction::scan_from(
     return going;
   });
   if (!scanned && !scratch_->error) scratch_->error = scanned.error();
-  while (going && next != written.end()) visit_written();
+  while (going && has_written()) visit_written();
 }
 
 }  // namespace syncline

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <map>
 #include <memory>
 #include <memory_resource>
 #include <optional>
@@ -60,6 +61,7 @@ struct TransactionScratch {
   Arena arena;
   std::vector<Op> ops;
   absl::flat_hash_map<std::string_view, std::uint32_t> index;  // Places in `ops`, once there are many.
+  std::map<std::string_view, std::uint32_t> by_leaf;           // Places in `ops`, sorted. Only scans fill it.
   std::optional<Error> error;
   std::optional<ReadSet> reads;           // What was read without open(), if that is recorded.
   std::optional<ActorPrefix> removes_of;  // Set by Transaction::remove_only_of().
@@ -79,6 +81,7 @@ struct TransactionScratch {
     constexpr std::size_t kept_max = 4096;
     if (index.size() > kept_max) index.clear();
     index.erase(index.begin(), index.end());
+    if (!by_leaf.empty()) by_leaf.clear();
     error.reset();
     reads.reset();
     removes_of.reset();
