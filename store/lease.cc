@@ -29,11 +29,14 @@ Lease::~Lease() {
 }
 
 bool Lease::valid() const { return holder_->valid(); }
+std::chrono::milliseconds Lease::valid_for() const { return holder_->valid_for(); }
 std::uint64_t Lease::fence() const { return holder_->fence(); }
 void Lease::require(Update& tx) const {
   if (fence_of(tx, holder_->key()) == holder_->fence()) return;
   tx.fail({Errc::aborted, fmt::format("the lease of \"{}\" was lost: call hold() again", holder_->key())});
 }
 void Lease::on_lost(std::function<void()> notify) { holder_->on_lost(std::move(notify)); }
+
+void Lease::abandon() { std::exchange(holder_, nullptr)->stop_renewing(); }
 
 }  // namespace syncline

@@ -42,6 +42,8 @@ class SYNCLINE_EXPORT [[nodiscard]] Lease {
   // A process can be delayed between this check and what it does next. So pass fence() to systems outside,
   // and use require() inside the keyspace.
   bool valid() const;
+  // Returns how long valid() stays true without a further renewal. Zero once the lease is lost.
+  std::chrono::milliseconds valid_for() const;
   // Returns a number that is greater for each later holder. Send it along with each request to another
   // system. That system must refuse requests with a smaller number than it has seen.
   std::uint64_t fence() const;
@@ -52,6 +54,9 @@ class SYNCLINE_EXPORT [[nodiscard]] Lease {
   // once. Otherwise calls it on the lease's thread, soon after valid() became false. `notify` may destroy the
   // lease, and must not throw. Replaces the function of an earlier call.
   void on_lost(std::function<void()> notify);
+  // Stops renewing the lease, but never releases the key: it is free again soon after `ttl`. Call it if
+  // another process still relies on valid_for(). Afterwards, the lease may only be assigned to or destroyed.
+  void abandon();
 
  private:
   friend class LeaseContest;

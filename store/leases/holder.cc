@@ -23,7 +23,7 @@ void LeaseHolder::start(const std::shared_ptr<LeaseHolder>& self) {
   self->thread_ = std::thread([self] { self->run(); });
 }
 
-void LeaseHolder::stop() {
+void LeaseHolder::stop_renewing() {
   {
     const std::lock_guard lock(mutex_);
     if (state_ == State::held) state_ = State::released;
@@ -34,6 +34,10 @@ void LeaseHolder::stop() {
   } else if (thread_.joinable()) {
     thread_.join();
   }
+}
+
+void LeaseHolder::stop() {
+  stop_renewing();
   // If this fails, others take the key when its time is over.
   static_cast<void>(keyspace_.agree(
       [&](Update& tx) {
@@ -46,6 +50,12 @@ void LeaseHolder::stop() {
 bool LeaseHolder::valid() const {
   const std::lock_guard lock(mutex_);
   return state_ == State::held && !term_.is_over(clock_());
+}
+
+std::chrono::milliseconds LeaseHolder::valid_for() const {
+  constexpr std::chrono::milliseconds over{0};
+  const std::lock_guard lock(mutex_);
+  return state_ == State::held ? std::max(term_.end() - clock_(), over) : over;
 }
 
 void LeaseHolder::on_lost(std::function<void()> notify) {

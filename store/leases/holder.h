@@ -31,10 +31,13 @@ class LeaseHolder {
   static void start(const std::shared_ptr<LeaseHolder>& self);
   // Ends the thread and frees the key. On the thread itself, lets it end later.
   void stop();
+  // Like stop(), but leaves the key as it is.
+  void stop_renewing();
 
   const std::string& key() const { return key_; }
   std::uint64_t fence() const { return fence_; }
   bool valid() const;
+  std::chrono::milliseconds valid_for() const;
   void on_lost(std::function<void()> notify);
 
  private:
