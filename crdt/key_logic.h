@@ -56,16 +56,11 @@ class Erasure {
   bool shown_ = false;
 };
 
-// Removes everything at a place and below it, of every type and at every depth. Concurrent writes there
-// survive. Returns whether readers saw anything there. O(leaves there) in time and memory.
-//
-// Fails with `wrong_type` if there is a bounded counter. Fails with `unknown_type` if only newer code knows
-// the type or shape of a leaf, because that code may have to leave something behind. Writes nothing then.
+// Removes the objects at a place whose leaves start with `prefix`; see erase_place().
 template <LeafAccess A>
-bool erase_place(A& access, Place place) {
-  const std::string path = place.path();
+bool erase_leaves(A& access, Place place, std::string_view prefix) {
   Erasure erasure;
-  access.scan(std::string_view(path), [&](std::string_view leaf, std::span<const LiveDotView> live) {
+  access.scan(prefix, [&](std::string_view leaf, std::span<const LiveDotView> live) {
     return erasure.see(leaf, live);
   });
   if (erasure.refused()) {
@@ -74,6 +69,22 @@ bool erase_place(A& access, Place place) {
     return false;
   }
   return erasure.write(access);
+}
+
+// Removes everything at a place and below it, of every type and at every depth. Concurrent writes there
+// survive. Returns whether readers saw anything there. O(leaves there) in time and memory.
+//
+// Fails with `wrong_type` if there is a bounded counter. Fails with `unknown_type` if only newer code knows
+// the type or shape of a leaf, because that code may have to leave something behind. Writes nothing then.
+template <LeafAccess A>
+bool erase_place(A& access, Place place) {
+  return erase_leaves(access, place, place.path());
+}
+
+// Like erase_place(), but only removes the object of this type.
+template <LeafAccess A>
+bool erase_object(A& access, Place place, Type type) {
+  return erase_leaves(access, place, leaf_prefix(place, type));
 }
 
 }  // namespace syncline

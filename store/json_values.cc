@@ -1,6 +1,7 @@
 // Converts values and names to JSON and back. docs/guide.md describes the mapping.
 #include <absl/strings/escaping.h>
 
+#include <charconv>
 #include <cmath>
 
 #include "store/json.h"
@@ -46,9 +47,20 @@ std::optional<std::string> from_base64(const Json& json) {
 }
 
 std::optional<Value> real_from(const Json& json) {
+  if (json.is_number()) return Value(json.get<double>());
+  if (json == "-0") return Value(-0.0);
   if (json == "NaN") return Value(std::nan(""));
   if (json == "Infinity") return Value(HUGE_VAL);
   return json == "-Infinity" ? std::optional(Value(-HUGE_VAL)) : std::nullopt;
+}
+
+std::optional<Value> integer_from(const Json& json) {
+  if (!json.is_string()) return std::nullopt;
+  const auto& digits = json.get_ref<const std::string&>();
+  const char* const end = digits.data() + digits.size();
+  std::int64_t integer = 0;
+  const auto read = std::from_chars(digits.data(), end, integer);
+  return read.ec == std::errc() && read.ptr == end ? std::optional(Value(integer)) : std::nullopt;
 }
 
 }  // namespace
@@ -94,6 +106,7 @@ std::optional<Value> value_from(const Json& json) {
   if (!json.is_object() || json.size() != 1) return std::nullopt;
   const auto member = json.begin();
   if (member.key() == "$real") return real_from(*member);
+  if (member.key() == "$int") return integer_from(*member);
   auto bytes = member.key() == "$base64" || member.key() == "$text" ? from_base64(*member) : std::nullopt;
   if (!bytes) return std::nullopt;
   return member.key() == "$text" ? Value(std::move(*bytes)) : Value(Blob{std::move(*bytes)});

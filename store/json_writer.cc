@@ -1,6 +1,10 @@
 // Writes JSON into a keyspace. docs/guide.md describes the mapping.
+#include <set>
+
 #include "crdt/assigning.h"
+#include "crdt/key_logic.h"
 #include "store/json.h"
+#include "store/leaf_group.h"
 
 namespace syncline {
 namespace {
@@ -8,7 +12,8 @@ namespace {
 // Writes JSON into a transaction. Makes the transaction fail if something can't be written.
 class JsonWriter {
  public:
-  explicit JsonWriter(Transaction& transaction) : transaction_(transaction) {}
+  JsonWriter(Transaction& transaction, JsonWrite mode)
+      : transaction_(transaction), replaces_(mode == JsonWrite::replace) {}
 
   // Writes each member of an object to its own place. `path_of(name)` returns the path of that place.
   template <class PathOf>
@@ -27,39 +32,48 @@ class JsonWriter {
  private:
   // Writes `json` to the object at this place that it fits, or to a new object of the most common type.
   void write(Place place, const Json& json) {
+    std::vector<std::pair<Type, const Json*>> objects;
     if (json.is_object() && json.size() == 1 && json.begin().key() == "$types") {
       for (const auto& [name, inner] : json.begin()->items()) {
         const auto type = type_of_name(name);
         if (!type) return fail(place, "a type that isn't known here: " + name);
-        write_object(place, *type, inner);
+        objects.emplace_back(*type, &inner);
       }
-    } else if (value_from(json)) {
-      write_object(place, type_there(place, Shape::scalar).value_or(Type::lww_register), json);
-    } else if (json.is_array()) {
-      write_object(place, type_there(place, Shape::elements).value_or(Type::or_set), json);
-    } else if (json.is_object()) {
-      const auto fields = type_there(place, Shape::fields);
-      const auto map = type_there(place, Shape::children);
-      write_object(place, fields && !map ? *fields : map.value_or(Type::or_map), json);
+    } else if (const auto type = type_for(place, json)) {
+      objects.emplace_back(*type, &json);
     } else {
-      fail(place, "a number of more than 64 bits");
+      return fail(place, "a number of more than 64 bits");
     }
+    for (const Type there : replaces_ ? types_at(transaction_, place) : std::vector<Type>()) {
+      const auto is_there = [&](const auto& object) { return object.first == there; };
+      if (std::none_of(objects.begin(), objects.end(), is_there)) erase_object(transaction_, place, there);
+    }
+    for (const auto& [type, inner] : objects) write_object(place, type, *inner);
+  }
+
+  std::optional<Type> type_for(Place place, const Json& json) {
+    if (value_from(json)) return type_there(place, Shape::scalar).value_or(Type::lww_register);
+    if (json.is_array()) return type_there(place, Shape::elements).value_or(Type::or_set);
+    if (!json.is_object()) return std::nullopt;
+    if (const auto map = type_there(place, Shape::children)) return map;
+    return type_there(place, Shape::fields).value_or(Type::or_map);
   }
 
   void write_object(Place place, Type type, const Json& json) {
     switch (shape_of(type)) {
       case Shape::scalar:
-        return with_value(place, json,
-                          [&](const Value& value) { assign_scalar(transaction_, place, type, value); });
+        return with_value(place, json, [&](const Value& value) { write_scalar(place, type, value); });
       case Shape::elements:
         if (!json.is_array()) break;
         return write_elements(place, type, json);
       case Shape::fields:
         if (!json.is_object()) break;
+        if (replaces_) remove_other_fields(place, json);
         for (const auto& [member, inner] : json.items()) write_field(place, member, inner);
         return;
       case Shape::children:
         if (!json.is_object()) break;
+        if (replaces_) remove_other_children(place, type, json);
         return write_members(json, [&](const std::string& name) { return child_path(place, type, name); });
       case Shape::unknown:
         break;
@@ -67,11 +81,61 @@ class JsonWriter {
     fail(place, "JSON that doesn't fit a " + type_name(type));
   }
 
+  void write_scalar(Place place, Type type, const Value& value) {
+    assign_scalar(transaction_, place, type, value);
+    if (!replaces_) return;
+    // A flag that is off reads as nothing.
+    if (scalar_reading(transaction_, place, type).value_or(false) == value) return;
+    if (!is_summary(type) || summary_reading(transaction_, place, type) != value) cannot_go_back(place, type);
+  }
+
   void write_elements(Place place, Type type, const Json& json) {
     std::vector<Value> values;
     for (const Json& element : json)
       with_value(place, element, [&](const Value& value) { values.push_back(value); });
-    if (values.size() == json.size()) assign_elements(transaction_, place, type, std::move(values));
+    if (values.size() != json.size()) return;
+    if (replaces_) remove_other_elements(place, type, values);
+    assign_elements(transaction_, place, type, std::move(values));
+  }
+
+  void remove_other_elements(Place place, Type type, const std::vector<Value>& values) {
+    if (type == Type::mv_register) {  // Any write replaces its values.
+      if (values.empty()) mv_clear(transaction_, type, place);
+      return;
+    }
+    std::set<std::string> others = elements_at(place, type);
+    for (const Value& value : values) others.erase(value.to_bytes());
+    if (type == Type::g_set && !others.empty()) return cannot_go_back(place, type);
+    for (const std::string& element : others) set_erase(transaction_, type, place, element);
+  }
+
+  void remove_other_fields(Place place, const Json& json) {
+    for (const std::string& field : elements_at(place, Type::lww_map))
+      if (!json.contains(member_name(field))) map_remove(transaction_, place, field);
+  }
+
+  void remove_other_children(Place place, Type type, const Json& json) {
+    std::set<std::string> others;
+    for_each_child(transaction_, place, type, {}, [&](std::string_view name, Type) {
+      if (!json.contains(member_name(name))) others.insert(child_path(place, type, name));
+      return true;
+    });
+    if (type == Type::g_map && !others.empty()) return cannot_go_back(place, type);
+    for (const std::string& path : others) erase_place(transaction_, Place::at(path));
+  }
+
+  std::set<std::string> elements_at(Place place, Type type) {
+    std::set<std::string> elements;
+    for_each_shown(transaction_, place, type, [&](std::string_view element, const Value&) {
+      elements.emplace(element);
+      return true;
+    });
+    return elements;
+  }
+
+  void cannot_go_back(Place place, Type type) {
+    fail(place, "a " + type_name(type) + " can't go back to this value; erase the key first",
+         Errc::wrong_type);
   }
 
   void write_field(Place place, const std::string& member, const Json& json) {
@@ -102,16 +166,17 @@ class JsonWriter {
   }
 
   Transaction& transaction_;
+  const bool replaces_;
 };
 
 }  // namespace
 
-void Update::write_json(std::string_view json) {
+void Update::write_json(std::string_view json, JsonWrite mode) {
   const Json all = Json::parse(json, nullptr, false);
   if (!all.is_object()) {
     return fail(Error{Errc::invalid_argument, "write_json: no JSON object"});
   }
-  JsonWriter(transaction_).write_members(all, [](const std::string& key) { return Place(key).path(); });
+  JsonWriter(transaction_, mode).write_members(all, [](const std::string& key) { return Place(key).path(); });
 }
 
 }  // namespace syncline

@@ -30,10 +30,11 @@ std::size_t parse_group(std::string_view leaf, LeafGroup& group) {
 }
 
 void for_each_group(Reader& reader, std::string_view prefix,
-                    absl::FunctionRef<bool(const LeafGroup& group)> visit) {
+                    absl::FunctionRef<bool(const LeafGroup& group)> visit, std::string_view first_key) {
   std::string leaf_prefix;
   append_escaped_prefix(leaf_prefix, prefix);
-  std::string from = leaf_prefix;
+  std::string from;
+  append_escaped_prefix(from, std::max(prefix, first_key));
   std::size_t batch = batch_first;
   bool more = true;
   while (more) {

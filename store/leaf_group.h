@@ -1,16 +1,19 @@
 // Finds the groups of a keyspace. A group is all leaves of one type under one key; they are adjacent in leaf
 // order.
 //
-// Internal to store/.
+// Internal to store/ and service/.
 #pragma once
 
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "crdt/leaf_key.h"
+#include "crdt/reading.h"
 #include "store/reader.h"
+#include "sync/agreed/names.h"
 
 namespace syncline {
 
@@ -25,8 +28,25 @@ struct LeafGroup {
 std::size_t parse_group(std::string_view leaf, LeafGroup& group);
 
 // Calls visit(group) for each group whose key starts with `prefix`, in order, until it returns false. `visit`
-// may read. O(groups · log leaves).
+// may read. Skips the keys before `first_key`. O(groups · log leaves).
 void for_each_group(Reader& reader, std::string_view prefix,
-                    absl::FunctionRef<bool(const LeafGroup& group)> visit);
+                    absl::FunctionRef<bool(const LeafGroup& group)> visit, std::string_view first_key = {});
+
+// Returns the types of the objects that readers see at a place. O(types · log leaves).
+template <LeafReader R>
+std::vector<Type> types_at(R& reader, Place place) {
+  const std::string path = place.path();
+  std::vector<Type> types;
+  for (std::string from = path;;) {
+    std::optional<Type> type;
+    reader.scan_from(path, from, [&](std::string_view leaf, std::span<const LiveDotView>) {
+      if (leaf.size() > path.size()) type = Type{static_cast<std::uint8_t>(leaf[path.size()])};
+      return !type;
+    });
+    if (!type) return types;
+    if (!is_hidden(*type) && object_exists(reader, place, *type)) types.push_back(*type);
+    from = prefix_end(leaf_prefix(place, *type));
+  }
+}
 
 }  // namespace syncline

@@ -26,6 +26,12 @@ using SetWriter = OrSet<Value>::Writer<Transaction>;
 using MapWriter = LwwMap<Value>::Writer<Transaction>;
 using RegisterWriter = LwwRegister<Value>::Writer<Transaction>;
 
+// What Update::write_json() does with existing data. Both ways write only what differs.
+enum class JsonWrite {
+  add,      // Keeps elements and fields that the JSON doesn't name.
+  replace,  // Makes each key of the JSON read exactly as given.
+};
+
 // One atomic change that is being written. Keys are bytes. A key may hold objects of several types, which
 // don't affect each other.
 class SYNCLINE_EXPORT Update {
@@ -57,13 +63,18 @@ class SYNCLINE_EXPORT Update {
   // - An object's members are written to the existing LwwMap, or else as children of an OrMap.
   // - {"$types":{"pn_counter":3}} names the type.
   // Fails the update with `invalid_argument` if something doesn't fit. docs/guide.md has the mapping.
-  void write_json(std::string_view json);
+  //
+  // With JsonWrite::replace, also removes what the JSON lacks under these keys. Fails the update with
+  // `wrong_type` if a type can't lose it, such as a GSet.
+  void write_json(std::string_view json, JsonWrite mode = JsonWrite::add);
   // Makes the update fail with this error and write nothing. If it has already failed, keeps the first error.
   void fail(Error error) { transaction_.fail(std::move(error)); }
   // Like fail(), with `aborted`.
   void abort() { fail(Error{Errc::aborted, "the update gave up"}); }
   // Returns whether the update has failed.
   bool failed() const { return transaction_.failed(); }
+  // Returns the leaves of this change (crdt/leaf_access.h), for code that learns types only at run time.
+  Transaction& leaves() { return transaction_; }
 
  private:
   Transaction& transaction_;
