@@ -72,7 +72,7 @@ void Board::close() {
   changed_.notify_all();
 }
 
-std::vector<PeerState> Board::peers() const {
+std::vector<PeerState> Board::peers(const std::vector<std::string>& keyspaces, std::size_t devices) const {
   std::unique_lock lock(mutex_);
   const Rows links = links_;
   std::vector<PeerState> others = unlinked_;
@@ -80,7 +80,15 @@ std::vector<PeerState> Board::peers() const {
   lock.unlock();
   std::vector<PeerState> states;
   states.reserve(links.size() + others.size());
-  for (const auto& [_, row] : links) states.push_back(current(*row));
+  for (const auto& [_, row] : links) {
+    PeerState& state = states.emplace_back(current(*row));
+    if (state.role == PeerState::Role::device) {
+      if (devices == 0) continue;
+      --devices;
+    }
+    for (const std::string& keyspace : keyspaces)
+      if (auto copy = row->link->peer_copy(keyspace)) state.copies.emplace(keyspace, std::move(*copy));
+  }
   std::move(others.begin(), others.end(), std::back_inserter(states));
   return states;
 }

@@ -45,7 +45,8 @@ class Board {
   // Ends all waits with `closed`.
   void close();
 
-  std::vector<PeerState> peers() const;
+  // See Node::peers().
+  std::vector<PeerState> peers(const std::vector<std::string>& keyspaces, std::size_t devices) const;
   // Returns the metrics of links and addresses. `now` is the wall clock.
   NodeMetrics metrics(std::chrono::milliseconds now) const;
   Result<void> wait_until_synced(std::chrono::milliseconds timeout) const;

@@ -171,7 +171,9 @@ Result<std::size_t> Node::erase_by(std::string_view name, std::string_view keysp
   return impl_->replica->keyspace(keyspace).erase_by(writers);
 }
 
-std::vector<PeerState> Node::peers() const { return impl_->board->peers(); }
+std::vector<PeerState> Node::peers(const std::vector<std::string>& keyspaces, std::size_t devices) const {
+  return impl_->board->peers(keyspaces, devices);
+}
 std::vector<NodeInfo> Node::nodes() const { return impl_->roster->nodes(); }
 
 Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout) {

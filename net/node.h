@@ -28,6 +28,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -74,6 +75,9 @@ struct PeerState {
   PeerLag lag;
   std::size_t write_queue_bytes = 0;  // Waiting for the peer to read.
   SessionMetrics traffic;             // Of the current link.
+  std::string store;  // The id of the peer's store, as Replica::member_id() returns it. Empty without a link.
+  // The peer's copies of the keyspaces that the caller of Node::peers() named, if the peer has them.
+  std::map<std::string, PeerCopy> copies;
 };
 
 // A node that is connected to the cluster.
@@ -249,8 +253,9 @@ class SYNCLINE_EXPORT Node {
   // What the name removed or overwrote doesn't come back. Rights of a BoundedCounter stay. Fails like
   // Keyspace::update(); then some values may be removed already. O(leaves of the keyspace).
   Result<std::size_t> erase_by(std::string_view name, std::string_view keyspace);
-  // Returns all links, and all addresses without a link. O(peers).
-  std::vector<PeerState> peers() const;
+  // Returns all links, and all addresses without a link. Fills PeerState::copies for `keyspaces`, for all
+  // hubs and the first `devices` devices. O(peers + copies).
+  std::vector<PeerState> peers(const std::vector<std::string>& keyspaces = {}, std::size_t devices = 0) const;
   // Returns the nodes that are connected to the cluster now, with this one. A hub sees all hubs to which it
   // has a link, and their devices. A device sees itself and its hubs, unless NodeOptions::watch_nodes is set.
   // O(nodes).

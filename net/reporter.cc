@@ -74,6 +74,7 @@ PeerRow Reporter::row_of(const TcpLink& link) const {
   row.state.role = peer.role;
   row.state.outbound = peer.outbound();
   row.state.encrypted = peer.proof.has_value();
+  if (peer.node) row.state.store = store_of(*peer.node);
   if (peer.proof) row.state.name = peer.proof->name;
   row.state.last_error = topology_.last_error(row.state.address);
   return row;

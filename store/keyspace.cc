@@ -163,11 +163,14 @@ Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {
       for (auto& [map, name] : path_names(object->place).names) write.path.push_back(std::move(name));
       write.type = object->type;
       write.element = element;
+      const std::vector<Value> shown = leaf_reading(write.type, element, live);
       for (const LiveDotView& dot : live) {
         write.dot = dot.dot;
         const auto made = state_->engine->made_at(*slot_->keyspace, dot.dot);
         const std::uint64_t hlc = made.value_or(dot.stamp);
         write.time = hlc == 0 ? std::nullopt : std::optional(Hlc::to_wall(hlc));
+        write.values = leaf_reading(write.type, element, {&dot, 1});
+        write.lost = !std::includes(shown.begin(), shown.end(), write.values.begin(), write.values.end());
         all.push_back(write);
       }
       return true;
@@ -324,6 +327,12 @@ std::uint64_t Keyspace::pending() const {
   const auto lock = state_->mutex.lock();
   const KeyspaceState* keyspace = state_->find(*slot_);
   return keyspace == nullptr ? 0 : state_->engine->pending(*keyspace);
+}
+
+PeerLag Keyspace::lag_of(const Version& version) const {
+  const auto lock = state_->mutex.lock();
+  const KeyspaceState* keyspace = state_->find(*slot_);
+  return keyspace == nullptr ? PeerLag() : lag_behind(*keyspace, version);
 }
 
 Result<void> Keyspace::flush() {

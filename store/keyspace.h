@@ -31,6 +31,7 @@ namespace syncline {
 
 class Lease;
 struct ActorPrefix;
+struct PeerLag;
 struct ReplicaState;
 struct KeyspaceSlot;
 
@@ -46,6 +47,9 @@ struct LiveWrite {
   // When it was written, on the writer's clock, or the timestamp that the caller gave. For types other than
   // registers and maps, it is empty once the log has dropped the change.
   std::optional<std::chrono::milliseconds> time;
+  // What was written. Empty for a removal, and for types whose writes add up, such as counters.
+  std::vector<Value> values;
+  bool lost = false;  // Readers don't see this write, because a concurrent one won.
 };
 class KeyspaceHome;
 
@@ -247,6 +251,8 @@ class SYNCLINE_EXPORT Keyspace {
   Result<ActorId> reserve_actor();
   // Returns how many rows of own changes no peer is known to have on disk. Only links of this process count.
   std::uint64_t pending() const;
+  // Returns how many changes on this disk a replica with `version` lacks, and since when. O(missing changes).
+  PeerLag lag_of(const Version& version) const;
   // Waits until everything written so far is on disk. If gathered updates were undone since the last call,
   // fails with the reason.
   Result<void> flush();

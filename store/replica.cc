@@ -167,6 +167,12 @@ Keyspace Replica::keyspace(std::string_view name) {
   return turn.finish(Keyspace(state_, slot));
 }
 
+std::optional<Keyspace> Replica::find_keyspace(std::string_view name) {
+  const auto lock = state_->mutex.lock();
+  if (state_->engine->find_keyspace(name) == nullptr) return std::nullopt;
+  return Keyspace(state_, state_->slot(name));
+}
+
 std::vector<std::string> Replica::keyspaces() const {
   const auto lock = state_->mutex.lock();
   std::vector<std::string> names = state_->engine->keyspace_names();
@@ -212,6 +218,13 @@ Time Replica::now() const {
 void Replica::log(LogLevel level, std::string_view text,
                   const std::vector<std::pair<std::string, std::string>>& fields) const {
   state_->log.write_now(level, text, fields);
+}
+
+Result<void> Replica::check_writable() {
+  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  Turn turn(state_);
+  if (const auto refused = turn->refusal()) return turn.fail(*refused);
+  return turn.finish(Result<void>());
 }
 
 FileHealth Replica::health() const {

@@ -116,6 +116,8 @@ class SYNCLINE_EXPORT Replica {
   // Returns the keyspace with this name, and creates it if it is new. If that fails, because of the name or
   // because there are too many, every call on the keyspace returns the reason.
   Keyspace keyspace(std::string_view name);
+  // Like keyspace(), but creates nothing. Use it for names that come from outside.
+  std::optional<Keyspace> find_keyspace(std::string_view name);
   // Returns all names, sorted.
   std::vector<std::string> keyspaces() const;
   // Removes the keyspace here; other replicas keep it. Handles on it fail with `closed` until keyspace()
@@ -198,6 +200,8 @@ class SYNCLINE_EXPORT Replica {
   // The log gets them as they happen.
   std::vector<Notice> notices();
 
+  // Fails with the reason if the store takes no writes now, for example with `disk_full`.
+  Result<void> check_writable();
   // Returns the health of the file. Empty if there is none. The log gets damage as it is found.
   FileHealth health() const;
   // Checks the whole file for damage now, a little at a time, so that other threads can go on. Quarantines
@@ -305,6 +309,7 @@ class SYNCLINE_EXPORT Replica::Link {
   bool in_sync() const;
   Version peer_version(std::string_view keyspace) const;
   PeerLag lag() const;
+  std::optional<PeerCopy> peer_copy(std::string_view keyspace) const;
   // Returns the session's metrics, also after its end.
   SessionMetrics metrics() const;
 

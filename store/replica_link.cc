@@ -182,6 +182,9 @@ Version Replica::Link::peer_version(std::string_view keyspace) const {
 PeerLag Replica::Link::lag() const {
   return impl_->ask(PeerLag{}, [](const Session& s) { return s.lag(); });
 }
+std::optional<PeerCopy> Replica::Link::peer_copy(std::string_view keyspace) const {
+  return impl_->ask(std::optional<PeerCopy>(), [&](const Session& s) { return s.peer_copy(keyspace); });
+}
 SessionMetrics Replica::Link::metrics() const {
   const auto lock = impl_->state->mutex.lock();
   return impl_->link->session ? impl_->link->session->metrics() : impl_->link->last_metrics;

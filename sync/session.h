@@ -88,6 +88,14 @@ struct PeerLag {
   // When the oldest of these changes was made, by its writer's clock. Empty if the log no longer has it.
   std::optional<std::chrono::milliseconds> since;
 };
+// Returns the changes of a keyspace that are on disk and that `version` lacks.
+SYNCLINE_EXPORT PeerLag lag_behind(const KeyspaceState& keyspace, const Version& version);
+// What this replica knows about a peer's copy of one keyspace.
+struct PeerCopy {
+  bool equal = false;                 // Equal at the last comparison, and unchanged here since.
+  std::optional<Version> version;     // What the peer has on disk. Empty before the first comparison.
+  std::optional<DigestPair> digests;  // Those of `version`. Empty if the peer hasn't sent them.
+};
 // A Feed says which changes the peer wants, and a Presence which nodes it sees.
 using SessionEvent = std::variant<PeerGreeted, PeersLearned, KeyspaceCompared, Feed, Presence, PeerLeft>;
 
@@ -175,6 +183,8 @@ class SYNCLINE_EXPORT Session {
   const std::array<std::uint8_t, 16>& peer_node() const;
   // Returns how far the peer is behind, in keyspaces whose versions were compared. O(missing changes).
   PeerLag lag() const;
+  // Returns what is known about the peer's copy, or nothing unless both sides serve the keyspace.
+  std::optional<PeerCopy> peer_copy(std::string_view keyspace) const;
   const SessionMetrics& metrics() const;
 
  private:

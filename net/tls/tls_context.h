@@ -35,6 +35,7 @@ class TlsContext {
   const Secret* find_secret(std::string_view label) const;
   const std::string& cluster() const { return cluster_; }
   const Identity& identity() const { return identity_; }
+  const Policy& policy() const { return policy_; }
   // Returns whether devices may prove themselves by a token.
   bool takes_tokens() const { return tokens_.has_value(); }
   // Returns what a peer proves by this token. Fails with `denied` if the token is unknown or has expired.

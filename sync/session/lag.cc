@@ -41,4 +41,29 @@ PeerLag Session::lag() const {
   return lag;
 }
 
+PeerLag lag_behind(const KeyspaceState& keyspace, const Version& version) {
+  LocalVersion known;
+  for (const auto& [id, counter] : version.entries())
+    if (const std::uint32_t actor = keyspace.actors.find(id); actor != ActorTable::none)
+      known.raise(actor, counter);
+  PeerLag lag;
+  add_missing(keyspace, known, lag);
+  return lag;
+}
+
+std::optional<PeerCopy> Session::peer_copy(std::string_view keyspace) const {
+  if (impl_->is_void()) return std::nullopt;
+  const KeyspaceState* const state = impl_->engine->find_keyspace(keyspace);
+  const std::uint32_t number = state == nullptr ? KeyspaceLists::none : impl_->lists.at_place(state->place);
+  if (number == KeyspaceLists::none) return std::nullopt;
+  impl_->look_for_changes();
+  const Impl::Slot& slot = impl_->shared.slots[number];
+  if (slot.is_unmet) return PeerCopy();
+  if (slot.open == nullptr || slot.open->is_equal)  // Only an equal keyspace is put to rest.
+    return PeerCopy{true, impl_->engine->persisted_version(*state), state->persisted_digests()};
+  PeerCopy copy{.digests = slot.open->peer.digests};
+  if (slot.open->peer.has_version) copy.version = peer_version(keyspace);
+  return copy;
+}
+
 }  // namespace syncline
