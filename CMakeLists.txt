@@ -5,11 +5,15 @@ project(syncline
   DESCRIPTION "Convergent data types that gossip their way to agreement"
   LANGUAGES C CXX)
 
+include(CMakeDependentOption)
 include(GNUInstallDirs)
 
 option(BUILD_SHARED_LIBS "Build shared libraries (static otherwise)" OFF)
 option(SYNCLINE_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(SYNCLINE_TOOLS "Build the programs for operators" ${PROJECT_IS_TOP_LEVEL})
+# The daemon uses inner parts, which a shared build hides.
+cmake_dependent_option(SYNCLINE_SERVICE "Build the daemon and its command line" ${PROJECT_IS_TOP_LEVEL}
+  "NOT BUILD_SHARED_LIBS" OFF)
 option(SYNCLINE_DEMOS "Build the demos" ${PROJECT_IS_TOP_LEVEL})
 option(SYNCLINE_BENCH "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
 option(SYNCLINE_INSTALL "Make the install target" ${PROJECT_IS_TOP_LEVEL})
@@ -65,6 +69,9 @@ if(SYNCLINE_INSTALL)
 endif()
 if(SYNCLINE_TOOLS)
   add_subdirectory(tools)
+endif()
+if(SYNCLINE_SERVICE)
+  add_subdirectory(service)
 endif()
 if(SYNCLINE_DEMOS)
   add_subdirectory(demos)

@@ -1,6 +1,6 @@
 // HTTP requests by libcurl, for the systems that speak HTTP.
 //
-// Internal to bridges/.
+// Internal to bridges/ and the command line of service/.
 #pragma once
 
 #include <curl/curl.h>
@@ -17,11 +17,12 @@
 
 namespace syncline::bridges {
 
-// Files in PEM format for `https` addresses. Empty names choose the defaults of the system.
+// Files for a connection. Those for `https` are in PEM format. Empty names choose the defaults of the system.
 struct HttpFiles {
   std::string authority;    // Certificates of the authorities that may have signed the server's.
   std::string certificate;  // The client's, if the server wants one.
   std::string key;          // The private key of `certificate`.
+  std::string socket;       // A Unix socket to connect to, instead of the host in the address.
 };
 
 // Returns a path for an address: each byte that has a meaning there is written as %XX.
@@ -93,6 +94,7 @@ class Http {
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, &receiver);
     if (!files_.authority.empty()) curl_easy_setopt(easy, CURLOPT_CAINFO, files_.authority.c_str());
     if (!files_.certificate.empty()) curl_easy_setopt(easy, CURLOPT_SSLCERT, files_.certificate.c_str());
+    if (!files_.socket.empty()) curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, files_.socket.c_str());
     if (!files_.key.empty()) curl_easy_setopt(easy, CURLOPT_SSLKEY, files_.key.c_str());
 
     curl_multi_add_handle(multi_.get(), easy);

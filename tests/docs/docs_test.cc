@@ -76,7 +76,8 @@ TEST(Docs, EveryProgramIsPartOfACompiledSource) {
 TEST(Docs, EveryBlockHasAKnownLanguage) {
   for (const auto& [page, text] : pages()) {
     for (const Block& block : blocks_of(text)) {
-      EXPECT_THAT((std::set<std::string>{"", "cpp", "sh", "cmake", "text", "json"}), Contains(block.language))
+      EXPECT_THAT((std::set<std::string>{"", "cpp", "sh", "cmake", "text", "json", "js"}),
+                  Contains(block.language))
           << place(page, block.line);
     }
   }

@@ -21,8 +21,14 @@ struct Layer {
   std::string_view folder;
   int height;
 };
-constexpr std::array<Layer, 7> layers = {
-    {{"crdt", 0}, {"wire", 1}, {"sync", 2}, {"store", 3}, {"net", 4}, {"sim", 4}, {"bridges", 5}}};
+constexpr std::array<Layer, 8> layers = {{{"crdt", 0},
+                                          {"wire", 1},
+                                          {"sync", 2},
+                                          {"store", 3},
+                                          {"net", 4},
+                                          {"sim", 4},
+                                          {"bridges", 5},
+                                          {"service", 6}}};
 
 // The clients of other systems. Only the bridge in this folder may include them.
 struct Client {
@@ -196,6 +202,8 @@ class Checker {
         report("headers may not include OpenSSL: " + std::string(name));
       }
     }
+    if (name.starts_with("boost/") && !path_.starts_with("service/http/"))
+      report("only service/http/ may include Boost: " + std::string(name));
     if (name == "sqlite3.h" && !belongs_to(path_, "store") && !bench) {
       report("only store/ may include sqlite3.h");
     }
@@ -230,7 +238,7 @@ class Checker {
 
   void check_demo_include(const Include& include) {
     const auto name = include.name;
-    const bool own = include.quoted && name.starts_with("demos/");
+    const bool own = include.quoted && (name.starts_with("demos/") || name == "service/service.h");
     const bool known =
         !include.quoted && (is_standard(name) || name.starts_with("syncline/") || name.starts_with("fmt/") ||
                             name.starts_with("nlohmann/") || is_posix(name));

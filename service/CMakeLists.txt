@@ -1,0 +1,95 @@
+# The program `syncline`: a daemon with an HTTP API and a dashboard, and the commands that talk to it.
+# docs/internals/service.md explains the folders.
+find_package(nlohmann_json 3.11 REQUIRED CONFIG)
+find_path(SYNCLINE_BOOST_INCLUDE_DIR boost/beast/websocket.hpp)
+mark_as_advanced(SYNCLINE_BOOST_INCLUDE_DIR)
+if(NOT SYNCLINE_BOOST_INCLUDE_DIR)
+  message(FATAL_ERROR "the daemon needs the headers of Boost (Debian: apt-get install libboost-dev); or set SYNCLINE_SERVICE=OFF")
+endif()
+syncline_find(curl libcurl4-openssl-dev libcurl)
+
+add_library(syncline_http STATIC
+  http/channel.cc http/channel.h
+  http/connection.cc http/connection.h
+  http/message.cc http/message.h
+  http/server.cc http/server.h
+  http/streams.cc)
+target_include_directories(syncline_http SYSTEM PRIVATE "${SYNCLINE_BOOST_INCLUDE_DIR}")
+target_link_libraries(syncline_http PUBLIC syncline::crdt PRIVATE syncline_dep::absl syncline_dep::fmt syncline_dep::openssl)
+
+foreach(file IN ITEMS index.html dashboard.css dashboard.js)
+  string(REGEX REPLACE ".*\\." "" kind ${file})
+  file(READ dashboard/${file} ${kind})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS dashboard/${file})
+endforeach()
+configure_file(dashboard/files.cc.in dashboard_files.cc @ONLY)
+set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+add_library(syncline_service STATIC
+  api/call.h
+  api/daemon.cc api/daemon.h
+  api/lent_leases.cc api/lent_leases.h
+  api/metrics.cc
+  api/operating.cc
+  api/reads.cc
+  api/reports.cc
+  api/router.cc api/router.h
+  api/web_peer.cc
+  api/workers.cc api/workers.h
+  api/writes.cc
+  service.cc service.h
+  access/gate.cc access/gate.h
+  access/write_quotas.h
+  dashboard/files.h "${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc"
+  data/duration.h
+  data/key_form.cc data/key_form.h
+  data/operations.cc data/operations.h
+  data/refusal.h
+  events/bookmarks.cc events/bookmarks.h
+  events/cursor.h
+  events/event_stream.cc events/event_stream.h
+  events/journal.cc events/journal.h
+  events/journals.cc events/journals.h
+  status/census.cc status/census.h
+  status/findings.cc status/findings.h)
+target_link_libraries(syncline_service
+  PUBLIC syncline_http syncline::net syncline_dep::absl syncline_dep::fmt nlohmann_json::nlohmann_json
+  PRIVATE syncline_dep::xxhash)
+
+add_executable(syncline_program
+  cli/client.cc cli/client.h
+  cli/command_line.cc cli/command_line.h
+  cli/commands.cc cli/commands.h
+  cli/data_commands.cc
+  cli/hold.cc
+  cli/manual.cc
+  cli/operator_commands.cc
+  cli/output.h
+  cli/serve.cc
+  cli/status.cc
+  cli/watch.cc
+  main.cc)
+set_target_properties(syncline_program PROPERTIES OUTPUT_NAME syncline)
+target_compile_definitions(syncline_program PRIVATE SYNCLINE_VERSION="${PROJECT_VERSION}")
+target_link_libraries(syncline_program PRIVATE syncline_service syncline_dep::curl)
+add_dependencies(libraries syncline_program)
+
+foreach(target IN ITEMS syncline_http syncline_service syncline_program)
+  syncline_private_flags(${target})
+  syncline_compile_together(${target})
+endforeach()
+
+if(SYNCLINE_INSTALL)
+  install(TARGETS syncline_program DESTINATION ${CMAKE_INSTALL_BINDIR})
+endif()
+# The program writes its own manual and completions, so it must be able to run here.
+if(SYNCLINE_INSTALL AND NOT CMAKE_CROSSCOMPILING)
+  set(made "${CMAKE_CURRENT_BINARY_DIR}")
+  add_custom_command(TARGET syncline_program POST_BUILD
+    COMMAND syncline_program manual > syncline.1
+    COMMAND syncline_program completion bash > syncline.bash
+    COMMAND syncline_program completion zsh > _syncline)
+  install(FILES "${made}/syncline.1" DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
+  install(FILES "${made}/syncline.bash" RENAME syncline DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
+  install(FILES "${made}/_syncline" DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
+endif()

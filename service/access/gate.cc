@@ -1,0 +1,98 @@
+#include "service/access/gate.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "net/peers/address.h"
+#include "service/data/refusal.h"
+
+namespace syncline::service {
+
+bool is_this_machine(const std::string& host) {
+  const auto number = numeric({host, 0});
+  return number ? is_loopback(*number) : host == "localhost";
+}
+
+Gate::Gate(const Replica& replica, std::string cluster, Security security, std::vector<std::string> origins)
+    : replica_(replica),
+      cluster_(std::move(cluster)),
+      security_(std::move(security)),
+      origins_(std::move(origins)) {}
+
+Result<void> Gate::reload() {
+  if (!needs_tokens()) return {};
+  if (security_.policy.empty())
+    return failure(Errc::invalid_argument, "tokens need a policy that says what their names may do");
+  auto read = TlsContext::read(security_, cluster_);
+  if (!read) return tl::unexpected(read.error());
+  const std::lock_guard lock(mutex_);
+  files_ = std::move(*read);
+  return {};
+}
+
+void Gate::check_origin(const Request& request) const {
+  if (request.is_local) return;
+  const std::string host(request.header("host"));
+  if (!needs_tokens()) {
+    // The owner of a web page can let its name resolve to 127.0.0.1. Then only `Host` gives the page away.
+    auto address = parse_address(host);
+    if (!address) address = parse_address(host + ":80");
+    if (!address || !is_this_machine(address->host))
+      throw Refusal(
+          Errc::denied,
+          fmt::format("Host is \"{}\", but without tokens it must be localhost or a loopback address", host));
+  }
+  const std::string_view origin = request.header("origin");
+  if (origin.empty() || origin == (needs_tokens() ? "https://" : "http://") + host || lists_origin(origin))
+    return;
+  throw Refusal(Errc::denied,
+                fmt::format("pages of {} may not call this daemon: see --allow-origin", origin));
+}
+
+bool Gate::lists_origin(std::string_view origin) const {
+  return std::find(origins_.begin(), origins_.end(), origin) != origins_.end();
+}
+
+Caller Gate::identify(const Request& request) const {
+  if (request.is_local || !needs_tokens()) return {.is_operator = request.is_local};
+  constexpr std::string_view scheme = "Bearer ";
+  const std::string_view header = request.header("authorization");
+  if (!header.starts_with(scheme))
+    throw Refusal(401, "denied", "this daemon needs a token: send Authorization: Bearer TOKEN");
+  return identify_token(header.substr(scheme.size()));
+}
+
+Caller Gate::identify_token(std::string_view token) const {
+  const auto current = files();
+  auto proof = current->check_token(token, now());
+  if (!proof)
+    throw Refusal(401, "denied", "the token is unknown or has expired: ask the operator for a new one");
+  if (proof->rules.is_nothing())
+    throw Refusal(Errc::denied, fmt::format("the policy allows '{}' nothing", proof->name));
+  const bool is_operator =
+      current->policy().check(proof->name, false, members_keyspace).access == Access::carry;
+  return {std::move(*proof), is_operator};
+}
+
+std::function<bool()> Gate::watch(const Caller& caller) const {
+  if (caller.proof.name.empty()) return [] { return true; };
+  return [this, proof = caller.proof, checked = std::shared_ptr<const TlsContext>()]() mutable {
+    if (auto current = files(); current != checked) {
+      if (!current->confirms(proof)) return false;
+      checked = std::move(current);
+    }
+    return now() < *proof.expires;
+  };
+}
+
+std::shared_ptr<const TlsContext> Gate::files() const {
+  const std::lock_guard lock(mutex_);
+  return files_;
+}
+
+std::chrono::system_clock::time_point Gate::now() const {
+  return std::chrono::system_clock::time_point(replica_.now().wall);
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,59 @@
+// Decides who a caller is, and what the caller may do. Any thread may call it.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "net/tls/tls_context.h"
+#include "service/http/message.h"
+#include "store/replica.h"
+
+namespace syncline::service {
+
+struct Caller {
+  // What its token proves. A caller that needs no token has no name, and may read and write all data.
+  Proof proof;
+  bool is_operator = false;  // May change members, voters and addresses.
+
+  bool may(Access access, std::string_view keyspace) const { return proof.rules.of(keyspace) >= access; }
+};
+
+class Gate {
+ public:
+  // Callers need tokens if `security` names a list of them. Call reload() before anything else.
+  Gate(const Replica& replica, std::string cluster, Security security, std::vector<std::string> origins);
+
+  // Reads the tokens and the policy. On error, the old ones stay.
+  Result<void> reload();
+  bool needs_tokens() const { return !security_.tokens.empty(); }
+
+  // Throws a Refusal if a foreign web page made a browser send the request.
+  void check_origin(const Request& request) const;
+  // Returns whether the operator lets pages of this origin call the daemon.
+  bool lists_origin(std::string_view origin) const;
+  // These throw a Refusal unless the caller may do something.
+  Caller identify(const Request& request) const;
+  Caller identify_token(std::string_view token) const;
+  // Returns a function that tells whether the caller's token and access are still as they were. One thread
+  // may call it, while the gate lives.
+  std::function<bool()> watch(const Caller& caller) const;
+
+ private:
+  std::shared_ptr<const TlsContext> files() const;
+  std::chrono::system_clock::time_point now() const;
+
+  const Replica& replica_;
+  const std::string cluster_;
+  const Security security_;
+  const std::vector<std::string> origins_;
+  mutable std::mutex mutex_;                 // Guards `files_`.
+  std::shared_ptr<const TlsContext> files_;  // Null unless callers need tokens.
+};
+
+// Returns whether a host is "localhost" or a loopback address.
+bool is_this_machine(const std::string& host);
+
+}  // namespace syncline::service

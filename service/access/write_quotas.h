@@ -1,0 +1,50 @@
+// Limits how much all callers with one name write, like the quotas of devices. Any thread may call it.
+#pragma once
+
+#include <map>
+#include <mutex>
+#include <string>
+
+#include "net/peers/quota.h"
+#include "service/data/refusal.h"
+#include "sync/daily_quota.h"
+
+namespace syncline::service {
+
+class WriteQuotas {
+ public:
+  using Milliseconds = std::chrono::milliseconds;
+  static constexpr std::size_t writes_per_second = 100;
+
+  explicit WriteQuotas(std::size_t bytes_per_second) : bytes_per_second_(bytes_per_second) {}
+
+  // Counts a write, which may create a keyspace. Throws a Refusal if the name has used up its quota.
+  void take_write(const std::string& name, std::size_t bytes, bool creates, Milliseconds now) {
+    const std::lock_guard lock(mutex_);
+    Used& used = used_[name];
+    if (used.rate.take(0, bytes_per_second_, now).count() > 0)
+      throw Refusal(429, "limit", "'" + name + "' writes too fast: try again in a second");
+    if (creates && !used.daily.allows(used.keyspaces, {}, now))
+      throw Refusal(429, "limit", "'" + name + "' has created too many keyspaces: try again tomorrow");
+    used.keyspaces += creates ? 1 : 0;
+    used.rate.take(std::max(bytes, bytes_per_second_ / writes_per_second), bytes_per_second_, now);
+  }
+  // Counts bytes from a WebSocket. Returns how long to read nothing from it.
+  Milliseconds take_bytes(const std::string& name, std::size_t bytes, Milliseconds now) {
+    const std::lock_guard lock(mutex_);
+    return used_[name].rate.take(bytes, bytes_per_second_, now);
+  }
+
+ private:
+  struct Used {
+    Quota rate;
+    DailyQuota daily;
+    std::size_t keyspaces = 0;
+  };
+
+  const std::size_t bytes_per_second_;
+  std::mutex mutex_;
+  std::map<std::string, Used> used_;  // Only has names from the list of tokens.
+};
+
+}  // namespace syncline::service

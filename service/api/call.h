@@ -1,0 +1,86 @@
+// One request on its way through a handler. Each function throws a Refusal if the request doesn't fit.
+#pragma once
+
+#include "service/api/daemon.h"
+#include "service/data/duration.h"
+#include "service/data/key_form.h"
+#include "service/data/refusal.h"
+#include "sync/agreed/names.h"
+
+namespace syncline::service {
+
+struct Call {
+  static constexpr milliseconds wait_max = std::chrono::minutes(10);
+
+  Daemon& daemon;
+  Caller caller;
+  Request request;
+
+  // Returns a parameter that the request must have.
+  std::string required(std::string_view name) const {
+    auto value = request.parameter(name);
+    if (!value) throw invalid("the query needs the parameter " + std::string(name));
+    return std::move(*value);
+  }
+  bool has(std::string_view name) const { return request.query.contains(name); }
+  // Returns a parameter that is a number from 1 on.
+  std::size_t count_of(std::string_view name) const {
+    const std::string text = required(name);
+    std::size_t count = 0;
+    const char* const end = text.data() + text.size();
+    if (std::from_chars(text.data(), end, count).ptr == end && count > 0) return count;
+    throw invalid(fmt::format("{} takes a number from 1 on, not \"{}\"", name, text));
+  }
+  // Returns how long a parameter says to wait, or 5 s.
+  milliseconds wait_of(std::string_view name) const {
+    const std::string text = request.parameter(name).value_or("");
+    const milliseconds wait = parse_duration(name, text.empty() ? "5s" : text);
+    if (wait > wait_max) throw invalid(std::string(name) + " may be at most 10m: call again to wait longer");
+    return wait;
+  }
+  // Returns the keyspace that the request names. Doesn't create it, so that reads can't use up keyspaces.
+  Keyspace keyspace() const {
+    const std::string name = required("keyspace");
+    auto found = daemon.replica.find_keyspace(name);
+    if (!found)
+      throw not_found("keyspace \"" + name + "\" here" +
+                      (is_agreed(name) ? ": an operator must found it" : ""));
+    return std::move(*found);
+  }
+  // Returns a survey of the keyspaces that the caller may read; see Census::take().
+  Survey survey(std::size_t devices) const;
+};
+
+inline Response json_response(const Json& json) { return {.body = json_text(json) + "\n"}; }
+Json health_to_json(const FileHealth& health);
+inline std::string digest_text(const Digest& digest) {
+  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+}
+
+// The handlers, by the files that have them. router.cc says which request each one gets.
+
+// reads.cc
+Response get_data(Call& call);
+Response get_events(Call& call);
+// writes.cc
+Response write_key(Call& call);
+Response post_update(Call& call);
+Response post_hold(Call& call);
+Response delete_hold(Call& call);
+// reports.cc
+Response get_status(Call& call);
+Response get_notices(Call& call);
+// metrics.cc
+Response get_metrics(Call& call);
+// operating.cc
+Response get_members(Call& call);
+Response post_members(Call& call);
+Response post_voters(Call& call);
+Response change_address(Call& call);
+Response post_reload(Call& call);
+Response post_scrub(Call& call);
+Response post_backup(Call& call);
+// web_peer.cc
+Response get_peer(Call& call);
+
+}  // namespace syncline::service

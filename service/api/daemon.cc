@@ -1,0 +1,62 @@
+#include "service/api/daemon.h"
+
+#include <algorithm>
+
+namespace syncline::service {
+
+Daemon::Daemon(Replica& its_replica, ServiceOptions its_options)
+    : replica(its_replica),
+      options(std::move(its_options)),
+      gate(replica, options.node.cluster, options.node.security, options.origins),
+      quotas(options.node.device_bytes_per_second),
+      journals(replica, options.folder.empty() ? "" : options.folder + "/cursors"),
+      census(replica),
+      is_joining(!(options.node.join.empty() && options.node.attach.empty()) && replica.keyspaces().empty()) {
+}
+
+void Daemon::tick() {
+  take_notices();
+  journals.tick();
+  census.take(*node, {}, 0);
+  static_cast<void>(check_ready());  // Notes the first sync, even if no caller asks.
+  // If all workers are busy, the next tick tries again.
+  if (const auto now = replica.now().monotonic; leases.has_expired(now))
+    static_cast<void>(waiting_workers.run([this, now] { leases.take_expired(now); }));
+}
+
+void Daemon::take_notices() {
+  for (Notice& notice : replica.notices()) {
+    journals.handle_notice(notice);
+    notices.add({replica.now().wall, std::move(notice)});
+  }
+}
+
+Result<void> Daemon::check_ready() {
+  if (is_joining) {
+    const std::vector<PeerState> peers = node->peers();
+    if (std::none_of(peers.begin(), peers.end(),
+                     [](const PeerState& peer) { return peer.last_synced.count() >= 0; }))
+      return failure(Errc::no_peer, "this new replica hasn't received its cluster's data yet");
+    is_joining = false;
+  }
+  return replica.check_writable();
+}
+
+Result<void> Daemon::reload() {
+  if (!options.node.security.enabled()) return {};
+  Result<void> reloaded = node->reload();
+  if (reloaded) reloaded = gate.reload();
+  return reloaded ? server->reload() : reloaded;
+}
+
+void Daemon::stop() {
+  server->stop();
+  disk_workers.stop();
+  take_notices();
+  journals.tick();
+  waiting_workers.stop();
+  leases.abandon();
+  node->stop();
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,44 @@
+// The parts of a running service, as the handlers of requests see them. Any thread may call each part.
+#pragma once
+
+#include "service/access/gate.h"
+#include "service/access/write_quotas.h"
+#include "service/api/lent_leases.h"
+#include "service/api/workers.h"
+#include "service/events/journals.h"
+#include "service/http/server.h"
+#include "service/service.h"
+#include "service/status/findings.h"
+
+namespace syncline::service {
+
+struct Daemon {
+  Daemon(Replica& its_replica, ServiceOptions its_options);
+
+  // Does the chores. Call it once a second.
+  void tick();
+  // Passes the replica's new notices on.
+  void take_notices();
+  // Fails with the reason while the daemon has no data of its cluster yet, or its disk takes no writes.
+  Result<void> check_ready();
+  // See Service::reload().
+  Result<void> reload();
+  void stop();
+
+  Replica& replica;
+  const ServiceOptions options;
+  Gate gate;
+  WriteQuotas quotas;
+  Journals journals;
+  Census census;
+  RecentNotices notices;
+  LentLeases leases;
+  std::atomic<bool> is_joining;  // The store is new, and wasn't equal to a peer's yet.
+  std::optional<Node> node;
+  std::unique_ptr<HttpServer> server;  // Its streams use the parts above.
+  // There are two groups, so that calls that wait for peers can't hold up the others.
+  Workers disk_workers{4, 1'024};
+  Workers waiting_workers{256, 256};
+};
+
+}  // namespace syncline::service

@@ -1,0 +1,120 @@
+// Handles GET /metrics, in the text format of Prometheus.
+#include <absl/strings/str_replace.h>
+
+#include "service/api/call.h"
+
+namespace syncline::service {
+namespace {
+
+class Exposition {
+ public:
+  // Begins a metric. It is a counter if its name ends with "_total", and otherwise a gauge.
+  Exposition& metric(std::string_view name, std::string_view help) {
+    name_ = fmt::format("syncline_{}", name);
+    text_ += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name_, help,
+                         name.ends_with("_total") ? "counter" : "gauge");
+    return *this;
+  }
+  Exposition& is(std::uint64_t count, const Fields& labels = {}) {
+    return sample(std::to_string(count), labels);
+  }
+  Exposition& is(milliseconds age, const Fields& labels = {}) {
+    return sample(fmt::format("{:.3f}", std::chrono::duration<double>(age).count()), labels);
+  }
+  void traffic(std::uint64_t in, std::uint64_t out) {
+    is(in, {{"direction", "in"}}).is(out, {{"direction", "out"}});
+  }
+  std::string take() { return std::move(text_); }
+
+ private:
+  Exposition& sample(const std::string& value, const Fields& labels) {
+    std::string list;
+    for (const auto& [label, bytes] : labels) {
+      const std::string text =
+          absl::StrReplaceAll(member_name(bytes), {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}});
+      append_item(list, fmt::format("{}=\"{}\"", label, text));
+    }
+    text_ += fmt::format("{}{} {}\n", name_, list.empty() ? "" : "{" + list + "}", value);
+    return *this;
+  }
+
+  std::string name_;
+  std::string text_;
+};
+
+// Names only hubs. 5,000 devices with 100 keyspaces would make 500,000 series.
+void expose_peers(Exposition& out, const Survey& survey, milliseconds now) {
+  std::map<std::string, const Survey::Peer*> hubs;
+  for (const Survey::Peer& peer : survey.peers)
+    if (peer.link.role != PeerState::Role::device)
+      hubs.emplace(peer.link.address.empty() ? peer.label : peer.link.address, &peer);
+  out.metric("peer_in_sync", "1 if the hub is connected and has equal data.");
+  for (const auto& [label, hub] : hubs)
+    out.is(hub->overall.state == Standing::State::equal ? 1 : 0, {{"peer", label}});
+  out.metric("peer_synced_age_seconds", "Time since the hub last had equal data.");
+  for (const auto& [label, hub] : hubs)
+    if (hub->link.last_synced.count() >= 0) out.is(now - hub->link.last_synced, {{"peer", label}});
+  out.metric("peer_lacks_changes", "Changes that the hub isn't known to have, in the first 100 keyspaces.");
+  for (const auto& [label, hub] : hubs) {
+    for (std::size_t i = 0; i < survey.keyspaces.size(); ++i)
+      if (const auto& lag = hub->by_keyspace[i].lag)
+        out.is(lag->changes, {{"peer", label}, {"keyspace", survey.keyspaces[i]}});
+  }
+}
+
+void expose_node(Exposition& out, const NodeMetrics& metrics) {
+  const auto& [links, roster, addresses, traffic, engine, store] = metrics;
+  out.metric("links", "Connected peers.")
+      .is(links.hubs, {{"role", "hub"}})
+      .is(links.devices, {{"role", "device"}});
+  out.metric("links_lost_total", "Links that broke.").is(links.lost);
+  out.metric("links_refused_total", "Links that ended before the peer was accepted.").is(links.refused);
+  out.metric("lag_seconds", "Age of the oldest change that a connected peer lacks.").is(links.time_behind);
+  out.metric("write_queue_bytes", "Bytes that wait for peers to read them.").is(links.write_queue_bytes);
+  out.metric("traffic_bytes_total", "Bytes on links, before encryption.")
+      .traffic(traffic.bytes_in, traffic.bytes_out);
+  out.metric("traffic_frames_total", "Frames on links.").traffic(traffic.frames_in, traffic.frames_out);
+  out.metric("traffic_changes_total", "Changes that were pushed.")
+      .traffic(traffic.changes_in, traffic.changes_out);
+  out.metric("traffic_passes_total", "Transfers of state.").traffic(traffic.passes_in, traffic.passes_out);
+  out.metric("changes_total", "Changes that were applied.")
+      .is(engine.changes_local, {{"origin", "local"}})
+      .is(engine.changes_remote, {{"origin", "remote"}});
+  out.metric("divergence_total", "Times that equal versions had unequal data.")
+      .is(engine.divergence_detected);
+  out.metric("clock_drift_total", "Changes whose time was too far ahead.").is(engine.clock_drift);
+  out.metric("commits_failed_total", "Commits that the disk refused.").is(engine.commits_failed);
+  out.metric("leaves_quarantined", "Damaged values that wait for a peer's copy.")
+      .is(store.quarantined.size());
+  out.metric("pages_damaged", "Pages of the store whose content is lost.").is(store.damaged_pages);
+  out.metric("store_bytes", "Size of the store.").is(store.pages * 4096);
+}
+
+void expose_daemon(Exposition& out, Daemon& daemon) {
+  const ServerMetrics& http = daemon.server->metrics();
+  out.metric("ready", "1 if /readyz succeeds.").is(daemon.check_ready() ? 1 : 0);
+  out.metric("http_connections", "Open connections, with streams of events.").is(http.connections);
+  out.metric("ws_links", "Peers on WebSockets.").is(http.websockets);
+  out.metric("http_requests_total", "Requests.").is(http.requests);
+  out.metric("http_overloads_total", "Connections and requests for which there was no room.")
+      .is(http.overloads + daemon.disk_workers.refused() + daemon.waiting_workers.refused());
+  out.metric("events_bytes", "Memory of the changes that are kept for readers.").is(daemon.journals.bytes());
+  out.metric("leases", "Leases that the daemon holds for callers.").is(daemon.leases.size());
+}
+
+}  // namespace
+
+Response get_metrics(Call& call) {
+  Daemon& daemon = call.daemon;
+  const Survey survey = call.survey(0);
+  Exposition out;
+  expose_peers(out, survey, daemon.replica.now().monotonic);
+  out.metric("stability_age_seconds", "Age of the oldest data that a member hasn't acknowledged.");
+  for (const std::string& name : survey.keyspaces)
+    if (const auto age = daemon.replica.keyspace(name).stability().age) out.is(*age, {{"keyspace", name}});
+  expose_node(out, daemon.node->metrics());
+  expose_daemon(out, daemon);
+  return {.body = out.take(), .type = "text/plain; version=0.0.4; charset=utf-8"};
+}
+
+}  // namespace syncline::service

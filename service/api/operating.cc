@@ -1,0 +1,105 @@
+// Handles the requests by which operators look after a cluster.
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_split.h>
+
+#include <fstream>
+
+#include "service/api/call.h"
+
+namespace syncline::service {
+namespace {
+
+// Sends a file. It stays readable after it was deleted.
+class FileStream final : public Stream {
+ public:
+  explicit FileStream(const std::string& path) : file_(path, std::ios::binary) {}
+
+  std::optional<std::string> poll() override {
+    std::string part(std::size_t{256} * 1024, '\0');
+    file_.read(part.data(), static_cast<std::streamsize>(part.size()));
+    if (!file_ && !file_.eof()) throw Refusal(Errc::storage, "the backup can't be read");
+    part.resize(static_cast<std::size_t>(file_.gcount()));
+    return part.empty() ? std::nullopt : std::optional(std::move(part));
+  }
+
+ private:
+  std::ifstream file_;
+};
+
+std::vector<ActorId> voters_in(const std::string& list) {
+  std::vector<ActorId> voters;
+  for (const auto digits : absl::StrSplit(list, ',')) {
+    const auto id = ActorId::from(absl::HexStringToBytes(digits));
+    if (!id || to_string(*id) != digits)
+      throw invalid(fmt::format("\"{}\" isn't the id of a voter, which has 32 hexadecimal digits",
+                                std::string(digits)));
+    voters.push_back(*id);
+  }
+  return voters;
+}
+
+}  // namespace
+
+Response get_members(Call& call) {
+  Json members = Json::array();
+  for (const Member& member : or_refuse(call.daemon.replica.members()))
+    members.push_back({{"id", member.id},
+                       {"label", member.label},
+                       {"answered", member.self || !member.incarnations.empty()}});
+  return json_response({{"self", call.daemon.replica.member_id()}, {"members", members}});
+}
+
+Response post_members(Call& call) {
+  Replica& replica = call.daemon.replica;
+  if (call.has("add") == call.has("remove"))
+    throw invalid("the query needs either add or remove, with the id of a store");
+  or_refuse(call.has("add")
+                ? replica.add_member(call.required("add"), call.request.parameter("label").value_or(""))
+                : replica.remove_member(call.required("remove")));
+  return get_members(call);
+}
+
+Response post_voters(Call& call) {
+  Replica& replica = call.daemon.replica;
+  if (call.has("found")) or_refuse(replica.found(call.required("keyspace")));
+  const std::string name = call.keyspace().name();
+  const ActorId self = or_refuse(replica.voter_id(name));
+  if (call.has("set"))
+    or_refuse(replica.set_voters(name, voters_in(call.required("set")), call.wait_of("timeout")));
+  Json voters = Json::array();
+  for (const ActorId& voter : replica.voters(name)) voters.push_back(to_string(voter));
+  return json_response({{"self", to_string(self)}, {"voters", voters}});
+}
+
+Response change_address(Call& call) {
+  Node& node = *call.daemon.node;
+  const std::string address = call.required("address");
+  or_refuse(call.request.method == "POST" ? node.join(address) : node.forget(address));
+  return json_response(Json::object());
+}
+
+Response post_reload(Call& call) {
+  or_refuse(call.daemon.reload());
+  return json_response(Json::object());
+}
+
+Response post_scrub(Call& call) {
+  return json_response(health_to_json(or_refuse(call.daemon.replica.scrub())));
+}
+
+// The caller gets the bytes and names no path, because a daemon often may write only to its own folder.
+Response post_backup(Call& call) {
+  static std::mutex one_at_a_time;
+  const std::lock_guard lock(one_at_a_time);
+  const std::string folder = call.daemon.options.folder + "/unfinished-backup";
+  std::filesystem::remove_all(folder);  // A daemon that was killed may have left it.
+  std::filesystem::create_directory(folder);
+  const Result<void> made = call.daemon.replica.backup(folder + "/replica.db");
+  Response response{.type = "application/vnd.sqlite3",
+                    .stream = std::make_shared<FileStream>(folder + "/replica.db")};
+  std::filesystem::remove_all(folder);
+  or_refuse(made);
+  return response;
+}
+
+}  // namespace syncline::service

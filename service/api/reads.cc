@@ -1,0 +1,107 @@
+// Handles the requests that read data.
+#include "crdt/reading.h"
+#include "net/tls/identity.h"
+#include "service/api/call.h"
+#include "service/events/event_stream.h"
+
+namespace syncline::service {
+namespace {
+
+constexpr std::size_t page_bytes_max = std::size_t{4} << 20;  // Reading a page holds the replica's lock.
+constexpr std::size_t writes_max = 1'000;
+
+JsonTypes types_asked(const Call& call) {
+  return call.has("types") ? JsonTypes::always : JsonTypes::where_needed;
+}
+
+// Answers with 304 if the caller has this state already.
+Response tagged(const Call& call, const std::string& tag, absl::FunctionRef<std::string()> body) {
+  const std::string quoted = '"' + tag + '"';
+  if (call.request.header("if-none-match") == quoted) return {.status = 304, .headers = {{"ETag", quoted}}};
+  return {.body = body() + "\n", .headers = {{"ETag", quoted}}};
+}
+
+Json write_to_json(const LiveWrite& write) {
+  Json json = {{"path", Json::array()},        {"type", type_name(write.type)},
+               {"values", Json::array()},      {"writer", to_string(write.dot.actor)},
+               {"counter", write.dot.counter}, {"lost", write.lost}};
+  for (const std::string& name : write.path) json["path"].push_back(member_name(name));
+  if (write.type == Type::lww_map) json["path"].push_back(member_name(write.element));
+  for (const Value& value : write.values) json["values"].push_back(for_javascript(value_to_json(value)));
+  if (write.time) json["time"] = write.time->count();
+  return json;
+}
+
+// Adds the live writes under a key to its form.
+void add_writes(const Call& call, const Keyspace& keyspace, const std::string& key, Json& form) {
+  std::map<ActorPrefix, std::string> names;
+  for (const NodeInfo& node : call.daemon.node->nodes())
+    if (!node.name.empty()) names[actors_of(call.daemon.options.node.cluster, node.name)] = node.name;
+  const std::optional<ActorId> own = keyspace.actor();
+  const std::vector<LiveWrite> writes = or_refuse(keyspace.describe(key));
+  const auto leaf_of = [&](std::size_t i) {
+    return std::tie(writes[i].path, writes[i].type, writes[i].element);
+  };
+  form["writes_total"] = writes.size();
+  form["writes"] = Json::array();
+  for (std::size_t i = 0; i < std::min(writes.size(), writes_max); ++i) {
+    Json& json = form["writes"].emplace_back(write_to_json(writes[i]));
+    json["concurrent"] =
+        (i > 0 && leaf_of(i - 1) == leaf_of(i)) || (i + 1 < writes.size() && leaf_of(i + 1) == leaf_of(i));
+    json["local"] = writes[i].dot.actor == own;
+    ActorPrefix prefix;
+    std::copy_n(writes[i].dot.actor.bytes.begin(), prefix.bytes.size(), prefix.bytes.begin());
+    if (const auto name = names.find(prefix); name != names.end()) json["name"] = name->second;
+  }
+}
+
+Response get_key(const Call& call, const Keyspace& keyspace, const std::string& key) {
+  Json form;
+  std::string tag;
+  or_refuse(keyspace.read([&](Reader& reader) {
+    form = key_form(reader, key, types_asked(call));
+    tag = key_tag(reader, key);
+  }));
+  if (form.is_null()) throw not_found("key \"" + key + "\"");
+  if (call.has("writes")) add_writes(call, keyspace, key, form);
+  return tagged(call, tag, [&] { return json_text(form); });
+}
+
+Response get_keys(const Call& call, const Keyspace& keyspace) {
+  PageQuery query{.prefix = call.request.parameter("prefix").value_or(""),
+                  .bytes_max = page_bytes_max,
+                  .types = types_asked(call)};
+  if (const auto after = call.request.parameter("after")) query.after = name_of(*after).value_or(*after);
+  if (call.has("limit")) query.keys_max = call.count_of("limit");
+  // The digest is read first. If a change comes between, the caller's next request gets the data again.
+  return tagged(call, digest_text(keyspace.digests().state), [&] {
+    KeyPage page;
+    or_refuse(keyspace.read([&](Reader& reader) { page = read_page(reader, query); }));
+    return fmt::format(R"({{"keys":{{{}}},"next":{}}})", page.members,
+                       page.next ? json_text(member_name(*page.next)) : "null");
+  });
+}
+
+}  // namespace
+
+Response get_data(Call& call) {
+  const Keyspace keyspace = call.keyspace();
+  if (call.has("fresh")) or_refuse(keyspace.catch_up(call.wait_of("fresh")));
+  const auto key = call.request.parameter("key");
+  return key ? get_key(call, keyspace, *key) : get_keys(call, keyspace);
+}
+
+Response get_events(Call& call) {
+  Daemon& daemon = call.daemon;
+  daemon.take_notices();  // A repair may have made bookmarks useless.
+  // When a browser connects again, it keeps the query and sends its newer cursor in the header.
+  std::string cursor(call.request.header("last-event-id"));
+  if (cursor.empty()) cursor = call.request.parameter("from").value_or("");
+  EventStream::Options options{call.request.parameter("prefix").value_or(""), cursor,
+                               daemon.gate.watch(call.caller)};
+  return {.type = "text/event-stream",
+          .stream = std::make_shared<EventStream>(
+              daemon.replica, daemon.journals.open(call.required("keyspace")), std::move(options))};
+}
+
+}  // namespace syncline::service

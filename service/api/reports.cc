@@ -1,0 +1,186 @@
+// Handles the requests that say how the daemon and its peers are.
+#include <absl/strings/escaping.h>
+
+#include <fstream>
+#include <sstream>
+
+#include "net/keys.h"
+#include "service/api/call.h"
+
+namespace syncline::service {
+namespace {
+
+// A notice counts as a finding for this long.
+constexpr std::chrono::hours notice_lifetime{1};
+
+Json finding_to_json(const Finding& finding) {
+  constexpr const char* levels[] = {"debug", "info", "warning", "error"};
+  return {
+      {"level", levels[static_cast<int>(finding.level)]}, {"what", finding.what}, {"advice", finding.advice}};
+}
+
+Json standing_to_json(const Standing& standing, milliseconds now) {
+  constexpr const char* states[] = {"absent", "equal", "comparing", "behind", "away"};
+  Json json = {{"state", states[static_cast<int>(standing.state)]}};
+  if (standing.digest) json["digest"] = digest_text(*standing.digest);
+  if (standing.lag) json["lacks"] = standing.lag->changes;
+  if (standing.lag && standing.lag->since)
+    json["since_ms"] = std::max(now - *standing.lag->since, milliseconds(0)).count();
+  return json;
+}
+
+Json peer_to_json(const Survey::Peer& peer, const Time& now) {
+  constexpr const char* roles[] = {"hub", "reserve hub", "device"};
+  const PeerState& link = peer.link;
+  Json json = standing_to_json(peer.overall, now.wall);
+  json.update({{"peer", peer.label},
+               {"address", link.address},
+               {"store", link.store},
+               {"role", roles[static_cast<int>(link.role)]},
+               {"encrypted", link.encrypted},
+               {"queued_bytes", link.write_queue_bytes},
+               {"last_error", link.last_error},
+               {"keyspaces", Json::array()}});
+  if (link.last_synced.count() >= 0) json["synced_ms"] = (now.monotonic - link.last_synced).count();
+  for (const Standing& standing : peer.by_keyspace)
+    json["keyspaces"].push_back(standing_to_json(standing, now.wall));
+  return json;
+}
+
+// Lists all hubs and the first devices.
+Json peers_to_json(const Survey& survey, const Time& now) {
+  Json peers = Json::array();
+  std::size_t devices = 0;
+  for (const Survey::Peer& peer : survey.peers)
+    if (peer.link.role != PeerState::Role::device || ++devices <= Census::devices_max)
+      peers.push_back(peer_to_json(peer, now));
+  return peers;
+}
+
+Json keyspaces_to_json(Daemon& daemon, const Survey& survey) {
+  Json keyspaces = Json::array();
+  for (const std::string& name : survey.keyspaces) {
+    const Keyspace keyspace = daemon.replica.keyspace(name);
+    const std::size_t keys = daemon.census.count_keys(keyspace);
+    keyspaces.push_back({{"name", name},
+                         {"keys", keys},
+                         {"more_keys", keys == Census::keys_counted_max},
+                         {"digest", digest_text(keyspace.digests().state)}});
+  }
+  return keyspaces;
+}
+
+std::optional<milliseconds> expiry_of(const Security& security) {
+  std::ostringstream text;
+  text << std::ifstream(security.token.empty() ? security.certificate : security.token).rdbuf();
+  for (const KeyContent& content : inspect_keys(text.str()).value_or(std::vector<KeyContent>())) {
+    if (content.kind == KeyContent::Kind::certificate || content.kind == KeyContent::Kind::token)
+      return std::chrono::duration_cast<milliseconds>(content.expires.time_since_epoch());
+  }
+  return std::nullopt;
+}
+
+Symptoms symptoms_of(Daemon& daemon) {
+  Replica& replica = daemon.replica;
+  Symptoms symptoms{.now = replica.now().wall,
+                    .health = replica.health(),
+                    .members = replica.members().value_or(std::vector<Member>()),
+                    .expires = expiry_of(daemon.options.node.security)};
+  if (const auto writable = replica.check_writable(); !writable) symptoms.refusal = writable.error();
+  std::error_code error;
+  if (const auto space = std::filesystem::space(daemon.options.folder, error); !error)
+    symptoms.free_bytes = space.available;
+  return symptoms;
+}
+
+std::deque<RecentNotices::Dated> notices_for(const Call& call) {
+  call.daemon.take_notices();
+  auto notices = call.daemon.notices.all();
+  std::erase_if(notices,
+                [&](const auto& each) { return !call.caller.may(Access::read, each.notice.keyspace); });
+  return notices;
+}
+
+Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& symptoms) {
+  Json findings = Json::array();
+  for (const Finding& finding : diagnose(survey, symptoms)) findings.push_back(finding_to_json(finding));
+  if (call.daemon.is_joining)
+    findings.push_back(
+        finding_to_json({LogLevel::warning, "This new replica hasn't received its cluster's data yet",
+                         "Wait until it is equal to a peer."}));
+  std::set<Notice::Kind> kinds;
+  for (const auto& [time, notice] : notices_for(call)) {
+    const Finding finding = explain(notice);
+    if (finding.level > LogLevel::info && time > symptoms.now - notice_lifetime &&
+        kinds.insert(notice.kind).second)
+      findings.push_back(finding_to_json(finding));
+  }
+  return findings;
+}
+
+Json caller_to_json(const Caller& caller) {
+  if (caller.proof.name.empty()) return nullptr;
+  const auto& prefix = caller.proof.rules.writer().bytes;
+  return {{"name", caller.proof.name},
+          {"writes_as", absl::BytesToHexString(std::string(prefix.begin(), prefix.end()))}};
+}
+
+}  // namespace
+
+Survey Call::survey(std::size_t devices) const {
+  const std::string prefix = request.parameter("prefix").value_or("");
+  if (prefix.empty() && !caller.proof.rules.is_limited())
+    return daemon.census.take(*daemon.node, {}, devices);
+  const auto shows = [&](std::string_view name) {
+    return name.starts_with(prefix) && caller.may(Access::read, name);
+  };
+  Survey survey = daemon.census.take(*daemon.node, shows, devices);
+  // The devices of one customer must not learn the names of another customer's devices.
+  std::erase_if(survey.peers, [](const Survey::Peer& peer) {
+    return peer.link.role == PeerState::Role::device && peer.link.copies.empty();
+  });
+  if (!caller.is_operator) survey.refused.clear();
+  return survey;
+}
+
+Json health_to_json(const FileHealth& health) {
+  return {{"bytes", health.pages * 4096},
+          {"scrubs", health.scrubs},
+          {"repaired_pages", health.mended_pages},
+          {"damaged_pages", health.damaged_pages},
+          {"quarantined", health.quarantined.size()}};
+}
+
+Response get_status(Call& call) {
+  Daemon& daemon = call.daemon;
+  const bool is_ready = daemon.check_ready().has_value();
+  const Survey survey = call.survey(Census::devices_max);
+  const Symptoms symptoms = symptoms_of(daemon);
+  const auto is_equal = [](const Survey::Peer& peer) { return peer.overall.state == Standing::State::equal; };
+  Json store = health_to_json(symptoms.health);
+  store["id"] = daemon.replica.member_id();
+  if (symptoms.free_bytes) store["free_bytes"] = *symptoms.free_bytes;
+  return json_response(
+      {{"cluster", daemon.options.node.cluster},
+       {"address", daemon.node->address()},
+       {"caller", caller_to_json(call.caller)},
+       {"ready", is_ready},
+       {"equal", !daemon.is_joining && std::all_of(survey.peers.begin(), survey.peers.end(), is_equal)},
+       {"summary", summary_of(survey, symptoms.now)},
+       {"keyspaces", keyspaces_to_json(daemon, survey)},
+       {"keyspaces_total", survey.keyspaces_total},
+       {"peers", peers_to_json(survey, daemon.replica.now())},
+       {"peers_total", survey.peers.size()},
+       {"store", store},
+       {"findings", findings_to_json(call, survey, symptoms)}});
+}
+
+Response get_notices(Call& call) {
+  Json notices = Json::array();
+  for (const auto& [time, notice] : notices_for(call))
+    notices.emplace_back(finding_to_json(explain(notice)))
+        .update({{"time", time.count()}, {"keyspace", notice.keyspace}});
+  return json_response({{"notices", notices}});
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,197 @@
+#include "service/api/router.h"
+
+#include <absl/strings/str_split.h>
+
+#include "service/api/call.h"
+#include "service/dashboard/files.h"
+
+namespace syncline::service {
+namespace {
+
+// What a caller needs. Without tokens, each caller on loopback has all rights up to `write`.
+enum class Needs {
+  nothing,
+  name,   // Any access. The handler leaves out what the caller may not read.
+  read,   // In the keyspace that the query names.
+  write,  // In the keyspace that the query names.
+  operating,
+  local_socket,
+};
+
+// How a handler waits, which decides about its thread.
+enum class Waits { never, for_disk, for_long };
+
+struct Route {
+  std::string_view method, path;
+  Needs needs;
+  Waits waits;
+  Response (*handle)(Call&);
+  const char* parameters = "";  // Others are refused, so that a mistyped `once` doesn't go unnoticed.
+};
+
+Response get_page(Call&) { return {.body = std::string(dashboard_html), .type = "text/html; charset=utf-8"}; }
+Response get_style(Call&) { return {.body = std::string(dashboard_css), .type = "text/css"}; }
+Response get_script(Call&) { return {.body = std::string(dashboard_js), .type = "text/javascript"}; }
+Response get_live(Call&) { return json_response({{"live", true}}); }
+Response get_ready(Call& call) {
+  // Anybody may ask, so the answer has no detail, which could name a file.
+  if (const auto ready = call.daemon.check_ready(); !ready)
+    throw Refusal(503, name(ready.error().code), "the daemon isn't ready: syncline doctor says why");
+  return json_response({{"ready", true}});
+}
+
+constexpr const char* of_key_writes = "keyspace key once confirm timeout";
+constexpr Route routes[] = {
+    {"GET", "/v1/data", Needs::read, Waits::for_disk, get_data,
+     "keyspace key prefix after limit types writes fresh"},
+    {"PUT", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
+    {"PATCH", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
+    {"DELETE", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
+    {"POST", "/v1/update", Needs::write, Waits::for_disk, post_update, "keyspace once confirm timeout"},
+    {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from"},
+    {"POST", "/v1/hold", Needs::write, Waits::for_long, post_hold, "keyspace key value ttl timeout lease"},
+    {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},
+    {"GET", "/v1/peer", Needs::nothing, Waits::never, get_peer},  // The token comes over the WebSocket.
+    {"GET", "/v1/status", Needs::name, Waits::for_disk, get_status, "prefix"},
+    {"GET", "/v1/notices", Needs::name, Waits::for_disk, get_notices},
+    {"GET", "/v1/members", Needs::name, Waits::for_disk, get_members},
+    {"GET", "/metrics", Needs::name, Waits::for_disk, get_metrics},
+    {"POST", "/v1/members", Needs::operating, Waits::for_disk, post_members, "add label remove"},
+    {"POST", "/v1/voters", Needs::operating, Waits::for_long, post_voters, "keyspace found set timeout"},
+    {"POST", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
+    {"DELETE", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
+    {"POST", "/v1/reload", Needs::operating, Waits::for_disk, post_reload},
+    {"POST", "/v1/scrub", Needs::operating, Waits::for_long, post_scrub},
+    {"POST", "/v1/backup", Needs::local_socket, Waits::for_long, post_backup},
+    {"GET", "/livez", Needs::nothing, Waits::never, get_live},
+    {"GET", "/readyz", Needs::nothing, Waits::never, get_ready},
+    {"GET", "/", Needs::nothing, Waits::never, get_page},
+    {"GET", "/dashboard.css", Needs::nothing, Waits::never, get_style},
+    {"GET", "/dashboard.js", Needs::nothing, Waits::never, get_script},
+};
+
+std::string methods_of(std::string_view path) {
+  std::string methods;
+  for (const Route& each : routes)
+    if (each.path == path) append_item(methods, each.method);
+  return methods;
+}
+
+const Route& route_of(const Request& request) {
+  const auto* const found = std::find_if(std::begin(routes), std::end(routes), [&](const Route& each) {
+    return each.path == request.path && each.method == request.method;
+  });
+  if (found == std::end(routes)) {
+    const std::string methods = methods_of(request.path);
+    if (methods.empty()) throw not_found("resource " + request.path);
+    throw Refusal(405, "invalid_argument", request.path + " only takes " + methods);
+  }
+  const auto known = absl::StrSplit(found->parameters, ' ');
+  for (const auto& [parameter, value] : request.query) {
+    if (std::find(known.begin(), known.end(), parameter) == known.end())
+      throw invalid(
+          fmt::format("there is no parameter \"{}\"; this request takes: {}", parameter, found->parameters));
+  }
+  return *found;
+}
+
+// Returns the caller, or throws a Refusal if the caller lacks the right.
+Caller authorise(const Gate& gate, const Request& request, Needs needs) {
+  if (needs == Needs::nothing) return {};
+  Caller caller = gate.identify(request);
+  if (needs == Needs::local_socket && !request.is_local)
+    throw Refusal(Errc::denied, "only the local socket takes this request");
+  if (needs == Needs::operating && !caller.is_operator)
+    throw Refusal(Errc::denied,
+                  "this request needs the local socket, or a token with carry in syncline.members");
+  if (needs != Needs::read && needs != Needs::write) return caller;
+  const std::string keyspace = request.parameter("keyspace").value_or("");
+  if (keyspace.empty() || keyspace.size() > 255)
+    throw invalid("the query needs the parameter keyspace, with 1 to 255 bytes");
+  if (keyspace.starts_with("syncline.") || has_votes(keyspace))
+    throw invalid("keyspaces that begin with syncline. or votes/ are reserved: choose another name");
+  const Access access = needs == Needs::read ? Access::read : Access::write;
+  if (caller.may(access, keyspace)) return caller;
+  throw Refusal(Errc::denied, fmt::format("the policy doesn't let '{}' {} \"{}\"", caller.proof.name,
+                                          to_string(access), keyspace));
+}
+
+Waits waits_of(const Route& route, const Call& call) {
+  if (route.handle == post_hold && call.has("lease")) return Waits::never;  // A renewal must not be refused.
+  const bool asks_voters = route.needs == Needs::write && is_agreed(call.required("keyspace"));
+  if (asks_voters || call.has("confirm") || call.has("fresh")) return Waits::for_long;
+  // Reading one key is faster than handing it to another thread.
+  return route.handle == get_data && call.has("key") && !call.has("writes") ? Waits::never : route.waits;
+}
+
+Response response_to(const Refusal& refusal, const Request& request) {
+  Response response = json_response({{"error", refusal.error}, {"detail", refusal.what()}});
+  response.status = refusal.status;
+  if (refusal.status == 401) response.headers.emplace_back("WWW-Authenticate", "Bearer");
+  if (refusal.status == 405) response.headers.emplace_back("Allow", methods_of(request.path));
+  if (refusal.status == 429 || refusal.status == 503) response.headers.emplace_back("Retry-After", "1");
+  return response;
+}
+
+// Adds the headers that tell browsers what pages may do with the response.
+Response for_browsers(Response response, const Gate& gate, const Request& request) {
+  auto& headers = response.headers;
+  headers.emplace_back("Cache-Control", "no-store");
+  headers.emplace_back("X-Content-Type-Options", "nosniff");
+  if (request.path == "/")
+    headers.emplace_back("Content-Security-Policy",
+                         "default-src 'self'; img-src data:; frame-ancestors 'none'");
+  if (!gate.lists_origin(request.header("origin"))) return response;
+  headers.emplace_back("Access-Control-Allow-Origin", request.header("origin"));
+  headers.emplace_back("Access-Control-Expose-Headers", "ETag");
+  if (request.method != "OPTIONS") return response;
+  headers.emplace_back("Access-Control-Allow-Methods", methods_of(request.path));
+  headers.emplace_back("Access-Control-Allow-Headers", "Authorization, *");
+  return response;
+}
+
+Response answer(const Route& route, Call& call) {
+  Response response;
+  try {
+    response = route.handle(call);
+  } catch (const Refusal& refusal) {
+    response = response_to(refusal, call.request);
+  } catch (const Json::exception& error) {
+    response = response_to(invalid(error.what()), call.request);
+  } catch (const std::exception& error) {
+    response = response_to({500, "unknown", error.what()}, call.request);
+  }
+  return for_browsers(std::move(response), call.daemon.gate, call.request);
+}
+
+void dispatch(const Route& route, Call call, Reply reply) {
+  const Waits waits = waits_of(route, call);
+  if (waits == Waits::never) return reply(answer(route, call));
+  Daemon& daemon = call.daemon;
+  const auto job = std::make_shared<std::pair<Call, Reply>>(std::move(call), std::move(reply));
+  Workers& workers = waits == Waits::for_disk ? daemon.disk_workers : daemon.waiting_workers;
+  if (workers.run([&route, job] { job->second(answer(route, job->first)); })) return;
+  const Request& request = job->first.request;
+  job->second(for_browsers(response_to({Errc::limit, "too many requests are waiting: try again"}, request),
+                           daemon.gate, request));
+}
+
+}  // namespace
+
+std::variant<Response, BodyHandler> route(Daemon& daemon, const Request& request) {
+  try {
+    daemon.gate.check_origin(request);
+    if (request.method == "OPTIONS") return for_browsers({}, daemon.gate, request);
+    const Route& found = route_of(request);
+    Caller caller = authorise(daemon.gate, request, found.needs);
+    if (found.needs != Needs::write && request.has_body)
+      throw invalid("this request takes no body: put its parameters into the query");
+    return BodyHandler([&daemon, &found, caller = std::move(caller)](Request whole, Reply reply) {
+      dispatch(found, {daemon, caller, std::move(whole)}, std::move(reply));
+    });
+  } catch (const Refusal& refusal) {
+    return for_browsers(response_to(refusal, request), daemon.gate, request);
+  }
+}
+
+}  // namespace syncline::service

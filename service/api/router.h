@@ -1,0 +1,11 @@
+// Leads each request to its handler, if the caller has the right to it.
+#pragma once
+
+#include "service/api/daemon.h"
+
+namespace syncline::service {
+
+// The HeaderHandler of the daemon's server.
+std::variant<Response, BodyHandler> route(Daemon& daemon, const Request& request);
+
+}  // namespace syncline::service

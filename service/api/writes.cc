@@ -1,0 +1,131 @@
+// Handles the requests that write data or hold keys.
+#include "service/api/call.h"
+#include "service/data/operations.h"
+
+namespace syncline::service {
+namespace {
+
+constexpr std::size_t once_bytes_max = 128;
+
+// Counts a write towards the caller's quota, and returns its keyspace. Creates the keyspace if it is new.
+Keyspace keyspace_to_write(const Call& call) {
+  Daemon& daemon = call.daemon;
+  const std::string name = call.required("keyspace");
+  const bool creates = !is_agreed(name) && !daemon.replica.find_keyspace(name);
+  if (!call.caller.may(Access::carry, name))
+    daemon.quotas.take_write(call.caller.proof.name, call.request.body.size(), creates,
+                             daemon.replica.now().monotonic);
+  if (!creates) return call.keyspace();
+  Keyspace keyspace = daemon.replica.keyspace(name);
+  daemon.journals.handle_created(name);
+  return keyspace;
+}
+
+// Returns the token for Keyspace::update(). It has the caller's name, so that no caller can suppress the
+// write of another.
+std::optional<std::string> token_of(const Call& call) {
+  if (!call.has("once") && call.request.header("idempotency-key").empty()) return std::nullopt;
+  const std::string once =
+      call.request.parameter("once").value_or(std::string(call.request.header("idempotency-key")));
+  if (once.empty() || once.size() > once_bytes_max)
+    throw invalid(fmt::format("once must have 1 to {} bytes", once_bytes_max));
+  if (is_agreed(call.required("keyspace")))
+    throw invalid("agreed keyspaces take no once: expect a tag, and the write is safe to repeat");
+  return call.caller.proof.name + " " + once;
+}
+
+// Checks the quorum before the write, because a refusal promises that nothing changed.
+std::optional<Quorum> quorum_of(const Call& call) {
+  const auto text = call.request.parameter("confirm");
+  if (!text) return std::nullopt;
+  const Quorum quorum = text == "majority" ? Quorum::majority()
+                        : text == "all"    ? Quorum::all()
+                                           : Quorum::members(call.count_of("confirm"));
+  const std::size_t members = or_refuse(call.daemon.replica.members()).size();
+  if (members > 0 && quorum.of(members) <= members) return quorum;
+  throw invalid(
+      fmt::format("confirm={} needs more than the {} members: see syncline members", *text, members));
+}
+
+Response commit(const Call& call, const Operations& operations) {
+  const auto token = token_of(call);
+  const auto quorum = quorum_of(call);
+  const milliseconds timeout = call.wait_of("timeout");
+  Keyspace keyspace = keyspace_to_write(call);
+  bool is_repeated = true;
+  const auto write = [&](Update& update) {
+    is_repeated = false;
+    operations.apply(update);
+  };
+  const Result<Version> written = is_agreed(keyspace.name()) ? keyspace.agree(write, timeout)
+                                  : token                    ? keyspace.update(*token, write)
+                                                             : keyspace.update(write);
+  if (!written && written.error().code == Errc::aborted)
+    throw Refusal(412, "changed", written.error().detail);
+  const Version version = or_refuse(written);
+  if (!quorum) return json_response({{"repeated", is_repeated}});
+  const auto reached = keyspace.confirm(version, *quorum, timeout);
+  if (!reached) throw Refusal(Errc::timeout, reached.error().detail);  // Whatever failed, the write stays.
+  return json_response({{"repeated", is_repeated}, {"held_by", reached->held_by}, {"of", reached->of}});
+}
+
+Refusal lost_lease() { return not_found("such lease: it was released or lost"); }
+
+}  // namespace
+
+Response write_key(Call& call) {
+  const Request& request = call.request;
+  const std::string key = call.required("key");
+  Operations operations;
+  if (request.headers.contains("if-match")) {
+    std::string tag(request.header("if-match"));
+    std::erase(tag, '"');
+    operations.expect(key, tag);
+  }
+  if (request.headers.contains("if-none-match")) {
+    if (request.header("if-none-match") != "*") throw invalid("a write only takes If-None-Match: *");
+    operations.expect(key, "");
+  }
+  if (request.method == "DELETE") {
+    call.keyspace();  // A removal creates no keyspace.
+    operations.erase(key);
+  } else {
+    operations.write(key, parse_json(request.body),
+                     request.method == "PUT" ? JsonWrite::replace : JsonWrite::add);
+  }
+  return commit(call, operations);
+}
+
+Response post_update(Call& call) { return commit(call, Operations::parse(parse_json(call.request.body))); }
+
+Response post_hold(Call& call) {
+  LentLeases& leases = call.daemon.leases;
+  const milliseconds asked = call.daemon.replica.now().monotonic;
+  milliseconds granted = asked;
+  std::optional<LentLeases::Grant> grant;
+  if (call.has("lease")) {
+    grant = leases.renew(call.required("lease"), asked);
+  } else {
+    if (!is_agreed(call.required("keyspace")))
+      throw invalid("only keyspaces that begin with agreed/ have leases");
+    if (leases.size() >= LentLeases::count_max)
+      throw Refusal(Errc::limit, "this daemon holds too many leases: release some");
+    const milliseconds ttl = parse_duration("ttl", call.request.parameter("ttl").value_or("10s"));
+    const Value value = call.request.parameter("value").value_or(call.caller.proof.name);
+    Lease lease =
+        or_refuse(keyspace_to_write(call).hold(call.required("key"), value, ttl, call.wait_of("timeout")));
+    granted = call.daemon.replica.now().monotonic;
+    grant = leases.add(std::move(lease), ttl, granted);
+  }
+  if (!grant) throw lost_lease();
+  // The caller counts from when it sent the request. Its clock may run 5 % slow, and ours 5 % fast.
+  const milliseconds valid = (granted - asked + grant->valid) * 9 / 10;
+  return json_response({{"lease", grant->id}, {"fence", grant->fence}, {"valid_ms", valid.count()}});
+}
+
+Response delete_hold(Call& call) {
+  if (!call.daemon.leases.take(call.required("lease"))) throw lost_lease();
+  return json_response(Json::object());
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,105 @@
+#include "service/cli/client.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+
+namespace syncline::service {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+std::string socket_of(const CommandLine& line) {
+  if (line.has("url")) return {};
+  const bool is_installed = ::access(default_folder, F_OK) != 0 && ::access(system_folder, F_OK) == 0;
+  return line.option("data", is_installed ? system_folder : default_folder) + "/socket";
+}
+
+std::string authorization() {
+  const char* const set = std::getenv("SYNCLINE_TOKEN");
+  const std::string token = set == nullptr ? "" : set;
+  // The variable may have the whole line of a token's file.
+  return token.empty() ? "" : "Authorization: Bearer " + token.substr(0, token.find_first_of(" \r\n"));
+}
+
+Failure failure_of(long status, const std::string& body) {
+  const Exit exit = status == 404 || status == 409 || status == 412 ? answer_is_no
+                    : status < 500 || status == 503                 ? failed
+                                                                    : uncertain;
+  const Json json = Json::parse(body, nullptr, false);
+  if (json.contains("error") && json.contains("detail")) return {exit, json["error"], json["detail"]};
+  return {std::max(exit, failed), "unreachable",
+          fmt::format("the answer has the status {}, and isn't from a daemon", status)};
+}
+
+}  // namespace
+
+Client::Client(const CommandLine& line)
+    : url_(line.option("url")),
+      socket_(socket_of(line)),
+      http_({.authority = line.option("authority"), .socket = socket_},
+            [this] { return Clock::now() > give_up_; }) {}
+
+std::string Client::url_of(const Ask& ask) const {
+  std::string url =
+      (url_.empty() ? "http://localhost" : url_.substr(0, url_.find_last_not_of('/') + 1)) + ask.path;
+  char mark = '?';
+  for (const auto& [name, value] : ask.query)
+    url += std::exchange(mark, '&') + name + "=" + bridges::escaped_path(value);
+  return url;
+}
+
+void Client::stream(const Ask& ask, absl::FunctionRef<void(std::string_view)> take) {
+  give_up_ = Clock::now() + ask.patience;
+  for (const auto& [name, value] : ask.query)
+    if (name == "timeout" || name == "fresh") give_up_ += parse_duration(name, value);
+  bool is_good = false;
+  std::string refusal;
+  std::exception_ptr thrown;  // Must not pass through libcurl.
+  const auto take_body = [&](std::string_view bytes) {
+    try {
+      is_good ? take(bytes) : void(refusal += bytes);
+    } catch (...) {
+      thrown = std::current_exception();
+    }
+    give_up_ = Clock::now() + ask.patience;
+    return !thrown;
+  };
+  const auto take_header = [&](std::string_view header) {
+    if (header.starts_with("HTTP/")) is_good = header.find(" 200") != std::string_view::npos;
+  };
+  const auto answer =
+      http_.send({ask.method, url_of(ask), ask.body, authorization()}, take_body, take_header);
+  if (thrown) std::rethrow_exception(thrown);
+  if (!answer) throw unreachable(answer.error(), ask.method);
+  if (!is_good) throw failure_of(answer->status, refusal);
+}
+
+Json Client::ask(const Ask& ask) {
+  std::string body;
+  stream(ask, [&](std::string_view bytes) { body += bytes; });
+  return parse_json(body);
+}
+
+Failure Client::unreachable(const Error& error, Method method) const {
+  const std::string& place = url_.empty() ? socket_ : url_;
+  if (error.code == Errc::no_peer) {
+    const bool is_denied = url_.empty() && ::access(socket_.c_str(), W_OK) != 0 && errno == EACCES;
+    return {failed, "unreachable",
+            is_denied ? "you may not use " + place + ": run this as the daemon's user, or join its group"
+                      : "no daemon answers at " + place +
+                            ": start one with syncline serve, or check --data and --url"};
+  }
+  const std::string reason =
+      error.code == Errc::closed ? "it took too long" : error.detail.substr(error.detail.find(": ") + 2);
+  return {method == Method::get ? failed : uncertain, "unreachable",
+          fmt::format("the daemon at {} didn't answer: {}", place, reason)};
+}
+
+Fields with_options(Fields query, const CommandLine& line, std::initializer_list<const char*> options) {
+  for (const char* const option : options)
+    if (line.has(option)) query[option] = line.option(option);
+  return query;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,54 @@
+// Sends the requests of a command to its daemon.
+#pragma once
+
+#include "bridges/http.h"
+#include "service/cli/commands.h"
+#include "service/data/duration.h"
+#include "service/data/key_form.h"
+#include "service/http/message.h"
+
+namespace syncline::service {
+
+// The daemon refused a request, or didn't answer.
+struct Failure : std::runtime_error {
+  Failure(Exit its_exit, std::string its_error, const std::string& detail)
+      : runtime_error(detail), exit(its_exit), error(std::move(its_error)) {}
+  bool is_unreachable() const { return error == "unreachable"; }
+
+  Exit exit;
+  std::string error;  // The word of the HTTP API, or "unreachable".
+};
+
+class Client {
+ public:
+  using Method = bridges::Http::Method;
+  struct Ask {
+    Method method;
+    std::string path;
+    Fields query;
+    std::string body;
+    // Gives up after so long without a byte. The time that the query lets the daemon wait comes on top.
+    milliseconds patience = std::chrono::seconds(30);
+  };
+
+  explicit Client(const CommandLine& line);
+
+  // Gives the answer to `take` as it comes. Throws a Failure, or what `take` threw.
+  void stream(const Ask& ask, absl::FunctionRef<void(std::string_view)> take);
+  // Returns the whole answer. Throws a Failure.
+  Json ask(const Ask& ask);
+
+ private:
+  std::string url_of(const Ask& ask) const;
+  Failure unreachable(const Error& error, Method method) const;
+
+  const std::string url_;     // Empty if the daemon is called over...
+  const std::string socket_;  // ...this socket.
+  std::chrono::steady_clock::time_point give_up_;
+  bridges::Http http_;
+};
+
+// Returns `query` with those of these options that are set.
+Fields with_options(Fields query, const CommandLine& line, std::initializer_list<const char*> options);
+
+}  // namespace syncline::service

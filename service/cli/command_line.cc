@@ -1,0 +1,117 @@
+#include "service/cli/command_line.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "service/data/refusal.h"
+
+namespace syncline::service {
+namespace {
+
+std::vector<std::string> split(std::string_view text, char mark) {
+  return absl::StrSplit(std::string(text), mark, absl::SkipEmpty());
+}
+
+const Option& option_named(std::string_view name) {
+  for (const Option& option : all_options())
+    if (option.name == name) return option;
+  throw invalid(fmt::format("there is no option --{}: see syncline help COMMAND", name));
+}
+
+}  // namespace
+
+std::string Option::variable() const {
+  std::string text = "SYNCLINE_" + absl::AsciiStrToUpper(std::string(name));
+  std::replace(text.begin(), text.end(), '-', '_');
+  return text;
+}
+
+std::vector<const Option*> Command::options() const {
+  std::vector<const Option*> found;
+  for (const std::string& each : split(option_names, ' ')) found.push_back(&option_named(each));
+  return found;
+}
+
+const Command& command_named(std::string_view name) {
+  for (const Command& command : all_commands())
+    if (command.name == name) return command;
+  throw invalid(fmt::format("there is no command \"{}\": see syncline help", name));
+}
+
+CommandLine::CommandLine(std::span<const std::string> words) {
+  read_words(words);
+  if (command_ == nullptr) throw invalid("a command is missing: see syncline help");
+  check();
+  for (const Option* const option : command_->options()) {
+    const char* const set = std::getenv(option->variable().c_str());
+    const std::string value = set == nullptr ? "" : set;
+    // Anything but a clear yes leaves a switch off.
+    const bool counts = option->value.empty() ? value == "1" || value == "true" : !value.empty();
+    const bool is_overruled = option->name == "url" && has("data");
+    if (counts && !is_overruled) options_.try_emplace(option->name, std::vector{value});
+  }
+}
+
+void CommandLine::read_words(std::span<const std::string> words) {
+  for (auto word = words.begin(); word != words.end(); ++word) {
+    if (*word == "--") {
+      arguments_.insert(arguments_.end(), word + 1, words.end());
+      return;
+    }
+    if (*word == "--help" || *word == "-h" || *word == "--version") {
+      arguments_.clear();
+      options_.clear();
+      if (command_ != nullptr && *word != "--version") arguments_.emplace_back(command_->name);
+      command_ = &command_named(*word == "--version" ? "version" : "help");
+      return;
+    }
+    if (word->starts_with("--")) {
+      const std::size_t equals = word->find('=');
+      const Option& option = option_named(word->substr(0, equals).substr(2));
+      const bool has_value = equals != std::string::npos;
+      if (option.value.empty() && has_value) throw invalid(fmt::format("--{} takes no value", option.name));
+      if (!option.value.empty() && !has_value && ++word == words.end())
+        throw invalid(fmt::format("--{} needs a value: {}", option.name, option.value));
+      options_[option.name].push_back(has_value              ? word->substr(equals + 1)
+                                      : option.value.empty() ? ""
+                                                             : *word);
+    } else if (command_ == nullptr) {
+      command_ = &command_named(*word);
+    } else {
+      arguments_.push_back(*word);
+    }
+  }
+}
+
+void CommandLine::check() const {
+  const auto known = command_->options();
+  for (const auto& [name, values] : options_) {
+    if (std::find(known.begin(), known.end(), &option_named(name)) == known.end())
+      throw invalid(fmt::format("{0} has no option --{1}: see syncline help {0}", command_->name, name));
+  }
+  const std::string_view shown = command_->arguments;
+  auto needed = split(shown.substr(0, shown.find('[')), ' ');
+  std::erase(needed, "--");
+  const bool too_many =
+      shown.find("...") == std::string_view::npos && arguments_.size() > split(shown, ' ').size();
+  if (arguments_.size() < needed.size() || too_many)
+    throw invalid(fmt::format("usage: syncline {} {}", command_->name, shown));
+}
+
+std::string CommandLine::option(std::string_view name, std::string otherwise) const {
+  return has(name) ? options_.at(name).back() : std::move(otherwise);
+}
+
+std::vector<std::string> CommandLine::list(std::string_view name) const {
+  std::vector<std::string> all;
+  if (!has(name)) return all;
+  for (const std::string& value : options_.at(name))
+    for (std::string& item : split(value, ',')) all.push_back(std::move(item));
+  return all;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,50 @@
+// The commands, by the files that have them. Each returns the exit status, or throws a Refusal. Results go
+// to standard output, and messages to standard error.
+#pragma once
+
+#include "service/cli/command_line.h"
+
+namespace syncline::service {
+
+// Where a daemon keeps its data unless --data says otherwise: when started by hand, and by systemd.
+inline constexpr const char* default_folder = "syncline-data";
+inline constexpr const char* system_folder = "/var/lib/syncline";
+
+// Adds the usual port of peers to a host that has none.
+inline std::string with_port(const std::string& host) {
+  return host.find(':') == std::string::npos || host.ends_with(']') ? host + ":7946" : host;
+}
+
+// serve.cc
+int run_serve(const CommandLine& line);
+// data_commands.cc
+int run_get(const CommandLine& line);
+int run_list(const CommandLine& line);
+int run_put(const CommandLine& line);
+int run_add(const CommandLine& line);
+int run_erase(const CommandLine& line);
+int run_update(const CommandLine& line);
+int run_export(const CommandLine& line);
+int run_import(const CommandLine& line);
+// watch.cc
+int run_watch(const CommandLine& line);
+// hold.cc
+int run_hold(const CommandLine& line);
+// status.cc
+int run_status(const CommandLine& line);
+int run_doctor(const CommandLine& line);
+// operator_commands.cc
+int run_join(const CommandLine& line);
+int run_forget(const CommandLine& line);
+int run_members(const CommandLine& line);
+int run_voters(const CommandLine& line);
+int run_backup(const CommandLine& line);
+int run_scrub(const CommandLine& line);
+int run_reload(const CommandLine& line);
+// manual.cc
+int run_help(const CommandLine& line);
+int run_manual(const CommandLine& line);
+int run_completion(const CommandLine& line);
+int run_version(const CommandLine& line);
+
+}  // namespace syncline::service

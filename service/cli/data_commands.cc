@@ -1,0 +1,160 @@
+// The commands that read and write keys.
+#include <unistd.h>
+
+#include <ctime>
+#include <iostream>
+#include <sstream>
+
+#include "service/cli/output.h"
+
+namespace syncline::service {
+namespace {
+
+constexpr std::size_t import_bytes = 256 * 1024;  // An import makes one change of about this much JSON.
+
+Json read_input() {
+  if (::isatty(STDIN_FILENO) != 0)
+    fmt::print(stderr, "syncline: reading JSON from the terminal; Ctrl-D ends it\n");
+  std::ostringstream text;
+  text << std::cin.rdbuf();
+  return parse_json(text.str());
+}
+
+Json send_update(Client& client, const CommandLine& line, std::string operations) {
+  const Fields query = with_options({{"keyspace", line.argument(0)}}, line, {"once", "confirm", "timeout"});
+  return client.ask({Client::Method::post, "/v1/update", query, std::move(operations)});
+}
+
+int show_write(const CommandLine& line, const Json& answer) {
+  std::string text = answer.at("repeated") ? "This write was made before.\n" : "";
+  if (answer.contains("held_by"))
+    text += fmt::format("{} of {} members have it on disk.\n", answer["held_by"].dump(), answer["of"].dump());
+  return show(line, answer, text);
+}
+
+// Writes the key of the command line by one operation. `object` is the member that names the key.
+int write_one(const CommandLine& line, const char* object, Json operation) {
+  operation[object] = member_name(line.argument(1));
+  if (line.has("type")) operation["type"] = line.option("type");
+  Json operations = Json::array({operation});
+  if (line.has("if-absent")) operations.push_back({{"expect", operation[object]}, {"tag", nullptr}});
+  Client client(line);
+  return show_write(line, send_update(client, line, json_text(operations)));
+}
+
+// Calls `take` with each page of the keys that the command line asks for.
+void for_each_page(const CommandLine& line, Fields query, absl::FunctionRef<void(const Json&)> take) {
+  query.merge(with_options({{"keyspace", line.argument(0)}, {"prefix", line.argument(1)}}, line, {"fresh"}));
+  for (Client client(line);;) {
+    const Json page = client.ask({Client::Method::get, "/v1/data", query});
+    take(page);
+    if (page.at("next").is_null()) return;
+    query["after"] = page["next"];
+  }
+}
+
+std::string time_text(const Json& write) {
+  const std::time_t seconds = write.value("time", std::time_t{0}) / 1000;
+  std::tm parts{};
+  char text[40] = "-";
+  if (seconds != 0 && ::gmtime_r(&seconds, &parts) != nullptr)
+    std::strftime(text, sizeof text, "%F %T", &parts);
+  return text;
+}
+
+std::string writes_text(const Json& form) {
+  Table table = {{"PART", "WRITER", "TIME (UTC)", "CONCURRENT", "VALUE"}};
+  for (const Json& write : form.at("writes")) {
+    std::string part, values;
+    for (const Json& name : write.at("path")) part += "/" + name.get<std::string>();
+    for (const Json& value : write.at("values")) append_item(values, json_text(value));
+    const std::string writer =
+        write.at("local") ? "this daemon" : write.value("name", write.value("writer", "").substr(0, 8));
+    table.push_back({part.empty() ? "/" : part, writer, time_text(write),
+                     !write.at("concurrent") ? "-"
+                     : write.at("lost")      ? "lost"
+                                             : "won",
+                     values});
+  }
+  return table_text(table);
+}
+
+}  // namespace
+
+int run_get(const CommandLine& line) {
+  const Fields query =
+      with_options({{"keyspace", line.argument(0)}, {"key", line.argument(1)}}, line, {"writes", "fresh"});
+  const Json form = Client(line).ask({Client::Method::get, "/v1/data", query});
+  return show(line, form, line.has("writes") ? writes_text(form) : json_text(form.at("value")) + "\n");
+}
+
+int run_list(const CommandLine& line) {
+  for_each_page(line, {}, [&](const Json& page) {
+    Table table = {{"KEY", "TYPE", "VALUE"}};
+    for (const auto& [key, form] : page.at("keys").items())
+      table.push_back({key, form.value("type", ""), json_text(form.at("value"))});
+    show(line, page, table_text(table));
+  });
+  return done;
+}
+
+int run_put(const CommandLine& line) {
+  if (!Json::accept(line.argument(2)))
+    throw invalid(fmt::format("{} isn't JSON: text needs quotes, like '\"Ada\"'", line.argument(2)));
+  return write_one(line, "put", {{"value", parse_json(line.argument(2))}});
+}
+
+int run_add(const CommandLine& line) {
+  const Json number = Json::parse(line.argument(2), nullptr, false);
+  if (!number.is_number_integer()) throw invalid("a counter takes integers, not " + line.argument(2));
+  return write_one(line, "counter", {{"add", number}});
+}
+
+int run_erase(const CommandLine& line) {
+  const Fields query = with_options({{"keyspace", line.argument(0)}, {"key", line.argument(1)}}, line,
+                                    {"once", "confirm", "timeout"});
+  return show_write(line, Client(line).ask({Client::Method::remove, "/v1/data", query}));
+}
+
+int run_update(const CommandLine& line) {
+  Client client(line);
+  return show_write(line, send_update(client, line, json_text(read_input())));
+}
+
+int run_export(const CommandLine& line) {
+  std::size_t keys = 0;
+  for_each_page(line, {{"types", ""}}, [&](const Json& page) {
+    for (const auto& [key, form] : page.at("keys").items())
+      fmt::print("{}\n{}:{}", keys++ == 0 ? '{' : ',', json_text(key), json_text(form));
+  });
+  fmt::print("{}}}\n", keys == 0 ? '{' : '\n');
+  return done;
+}
+
+int run_import(const CommandLine& line) {
+  Json all = read_input();
+  if (!all.is_object() ||
+      !std::all_of(all.begin(), all.end(), [](const Json& form) { return form.contains("value"); }))
+    throw invalid(R"(an import must look like an export: {"cart/42":{"type":"or_set","value":["apples"]}})");
+  Client client(line);
+  std::string batch;
+  std::size_t taken = 0, written = 0;
+  for (const auto& [key, form] : all.items()) {
+    form["put"] = key;
+    append_item(batch, json_text(form));
+    if (++taken < all.size() && batch.size() < import_bytes) continue;
+    try {
+      send_update(client, line, "[" + std::exchange(batch, {}) + "]");
+    } catch (const Failure& failure) {
+      if (written == 0) throw;
+      throw Failure(uncertain, failure.error,
+                    fmt::format("{}; {} keys were imported, and the import is safe to repeat", failure.what(),
+                                written));
+    }
+    written = taken;
+    if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "{} %\r", 100 * written / all.size());
+  }
+  return show(line, {{"keys", written}}, fmt::format("Imported {} keys.\n", written));
+}
+
+}  // namespace syncline::service

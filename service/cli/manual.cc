@@ -1,0 +1,129 @@
+// The commands that explain the program: to people, to `man` and to shells.
+#include <absl/strings/str_replace.h>
+#include <fmt/core.h>
+
+#include "service/cli/commands.h"
+#include "service/data/refusal.h"
+
+namespace syncline::service {
+namespace {
+
+constexpr std::string_view purpose = "keep data in sync between machines, online or not";
+constexpr std::string_view first_steps = R"(  syncline serve &
+  syncline put shop cart/42 '["apples"]'
+  syncline get shop cart/42
+)";
+constexpr std::string_view exit_statuses = R"(  0  done
+  1  no: the key is missing or has changed, a peer is behind, or doctor found something
+  2  failed, and nothing changed
+  3  a write may have taken effect: repeat it with its --once
+)";
+constexpr std::string_view environment =
+    R"(Each option is also a variable, like SYNCLINE_DATA for --data. 1 turns a switch on.
+Without --data, commands look for a daemon in ./syncline-data, then in /var/lib/syncline.
+)";
+
+std::string roff(std::string_view text) {
+  return absl::StrReplaceAll(std::string(text), {{"-", "\\-"}, {"'", "\\(aq"}});
+}
+
+std::string option_words(const Command& command) {
+  std::string words;
+  for (const Option* const option : command.options()) words += fmt::format("--{} ", option->name);
+  return words + "--help";
+}
+
+void print_bash_completion() {
+  std::string names, cases, with_values;
+  for (const Command& command : all_commands()) {
+    names += fmt::format("{} ", command.name);
+    cases += fmt::format("      {}) words='{}'; break ;;\n", command.name, option_words(command));
+  }
+  for (const Option& option : all_options())
+    if (!option.value.empty()) with_values += fmt::format("--{}|", option.name);
+  fmt::print(R"(# Completes the commands and options of syncline in bash.
+_syncline() {{
+  local word words='{}--data --url'
+  case $3 in {}--) return ;; esac
+  for word in "${{COMP_WORDS[@]:1:COMP_CWORD-1}}"; do
+    case $word in
+{}    esac
+  done
+  mapfile -t COMPREPLY < <(compgen -W "$words" -- "$2")
+}}
+complete -o default -F _syncline syncline
+)",
+             names, with_values, cases);
+}
+
+void print_zsh_completion() {
+  std::string names, cases;
+  for (const Command& command : all_commands()) {
+    names += fmt::format("  '{}:{}'\n", command.name, command.help);
+    cases += fmt::format("  *:{}) _arguments", command.name);
+    for (const Option* const option : command.options())
+      cases += fmt::format(" '--{}[{}]{}'", option->name, option->help,
+                           option->value.empty() ? "" : ":value:_files");
+    cases += " '*:argument:_files' ;;\n";
+  }
+  fmt::print(R"(#compdef syncline
+local state line curcontext=$curcontext
+local -a names=(
+{})
+_arguments -C '--data:folder:_files' '--url:url:' '1:command:->command' '*::argument:->argument'
+case $state:$words[1] in
+  command:*) _describe command names ;;
+{}esac
+)",
+             names, cases);
+}
+
+}  // namespace
+
+int run_help(const CommandLine& line) {
+  if (line.arguments().empty()) {
+    fmt::print("syncline: {}\n\n{}\ncommands\n", purpose, first_steps);
+    for (const Command& each : all_commands())
+      fmt::print("  {:33}{}\n", fmt::format("{} {}", each.name, each.arguments), each.help);
+    fmt::print("\nexit status\n{}\n{}", exit_statuses, environment);
+    return done;
+  }
+  const Command& command = command_named(line.argument(0));
+  fmt::print("usage: syncline {} {}\n\n{}.\n\n", command.name, command.arguments, command.help);
+  for (const Option* const each : command.options())
+    fmt::print("  --{:25}{}\n", fmt::format("{} {}", each->name, each->value), each->help);
+  return done;
+}
+
+int run_manual(const CommandLine&) {
+  fmt::print(".TH SYNCLINE 1 \"\" \"Syncline {}\"\n.nh\n.ad l\n.SH NAME\nsyncline \\- {}\n", SYNCLINE_VERSION,
+             purpose);
+  fmt::print(
+      ".SH SYNOPSIS\n.B syncline\nCOMMAND [ARGUMENT...] [OPTION...]\n.SH DESCRIPTION\n"
+      ".B syncline serve\nruns a daemon. The other commands talk to a daemon, over the socket in its data "
+      "folder.\n.SH COMMANDS\n");
+  for (const Command& each : all_commands())
+    fmt::print(".TP\n\\fB{}\\fR {}\n{}.\n.br\nOptions: {}\n", each.name, roff(each.arguments),
+               roff(each.help), roff(option_words(each)));
+  fmt::print(".SH OPTIONS\n");
+  for (const Option& each : all_options())
+    fmt::print(".TP\n\\fB\\-\\-{}\\fR {}\n{}.\n", roff(each.name), each.value, roff(each.help));
+  fmt::print(".SH ENVIRONMENT\n{}.SH EXIT STATUS\n.nf\n{}.fi\n.SH EXAMPLES\n.nf\n{}.fi\n", roff(environment),
+             roff(exit_statuses), roff(first_steps));
+  return done;
+}
+
+int run_completion(const CommandLine& line) {
+  const std::string shell = line.argument(0);
+  if (shell != "bash" && shell != "zsh")
+    throw invalid("there is completion for bash and zsh, not for " + shell);
+  shell == "bash" ? print_bash_completion() : print_zsh_completion();
+  return done;
+}
+
+int run_version(const CommandLine&) {
+  fmt::print("syncline {}\n", SYNCLINE_VERSION);
+  return done;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,118 @@
+// The commands by which operators look after a cluster.
+#include <unistd.h>
+
+#include <cstdio>
+#include <cstring>
+
+#include "service/cli/output.h"
+
+namespace syncline::service {
+namespace {
+
+constexpr std::chrono::hours whole_store_patience{24};
+
+// A file that gets its name only when it is complete and on disk. Only its owner can read it.
+class NewFile {
+ public:
+  explicit NewFile(std::string path) : path_(std::move(path)), unfinished_(path_ + ".unfinished-XXXXXX") {
+    if (::access(path_.c_str(), F_OK) == 0) throw invalid(path_ + " exists already: choose another name");
+    file_ = ::mkstemp(unfinished_.data());
+    check(file_ >= 0);
+  }
+  NewFile(const NewFile&) = delete;
+  ~NewFile() {
+    ::close(file_);
+    ::unlink(unfinished_.c_str());
+  }
+
+  void write(std::string_view bytes) {
+    while (!bytes.empty()) {
+      const ssize_t written = ::write(file_, bytes.data(), bytes.size());
+      check(written > 0);
+      bytes.remove_prefix(static_cast<std::size_t>(written));
+    }
+  }
+  void finish() { check(::fsync(file_) == 0 && std::rename(unfinished_.c_str(), path_.c_str()) == 0); }
+
+ private:
+  void check(bool succeeded) const {
+    if (!succeeded)
+      throw Refusal(Errc::storage, fmt::format("{} can't be written: {}", path_, std::strerror(errno)));
+  }
+
+  const std::string path_;
+  std::string unfinished_;
+  int file_ = -1;
+};
+
+}  // namespace
+
+int run_join(const CommandLine& line) {
+  const Json answer =
+      Client(line).ask({Client::Method::post, "/v1/join", {{"address", with_port(line.argument(0))}}});
+  return show(line, answer, "The daemon dials this address now; syncline status shows how it goes.\n");
+}
+
+int run_forget(const CommandLine& line) {
+  return show(line, Client(line).ask(
+                        {Client::Method::remove, "/v1/join", {{"address", with_port(line.argument(0))}}}));
+}
+
+int run_members(const CommandLine& line) {
+  Client::Ask ask{Client::Method::get, "/v1/members"};
+  if (const std::string verb = line.argument(0); !verb.empty()) {
+    if ((verb != "add" && verb != "remove") || line.argument(1).empty())
+      throw invalid("members takes add ID or remove ID");
+    ask = {Client::Method::post, "/v1/members", {{verb, line.argument(1)}, {"label", line.argument(2)}}};
+  }
+  const Json answer = Client(line).ask(ask);
+  Table table = {{"MEMBER", "ANSWERED", "LABEL"}};
+  for (const Json& member : answer.at("members"))
+    table.push_back(
+        {member.value("id", ""), member.at("answered") ? "yes" : "never", member.value("label", "")});
+  return show(line, answer,
+              table_text(table) + "The id of this store is " + answer.value("self", "") + ".\n");
+}
+
+int run_voters(const CommandLine& line) {
+  Fields query = with_options({{"keyspace", line.argument(0)}}, line, {"found", "timeout"});
+  for (std::size_t i = 1; i < line.arguments().size(); ++i) append_item(query["set"], line.argument(i));
+  const Json answer = Client(line).ask({Client::Method::post, "/v1/voters", query});
+  std::string text = "VOTER\n";
+  for (const Json& voter : answer.at("voters")) text += voter.get<std::string>() + "\n";
+  return show(line, answer, text + "The voter id of this daemon is " + answer.value("self", "") + ".\n");
+}
+
+int run_backup(const CommandLine& line) {
+  NewFile file(line.argument(0));
+  std::size_t size = 0;
+  const bool shows_progress = ::isatty(STDERR_FILENO) != 0;
+  if (shows_progress) fmt::print(stderr, "The daemon copies its store...\n");
+  Client(line).stream(
+      {.method = Client::Method::post, .path = "/v1/backup", .patience = whole_store_patience},
+      [&](std::string_view bytes) {
+        file.write(bytes);
+        size += bytes.size();
+        if (shows_progress && size % 1'000'000 < bytes.size())
+          fmt::print(stderr, "{} MB\r", size / 1'000'000);
+      });
+  file.finish();
+  return show(line, {{"bytes", size}}, fmt::format("Wrote {} kB to {}.\n", size / 1000, line.argument(0)));
+}
+
+int run_scrub(const CommandLine& line) {
+  if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "The daemon reads its whole store...\n");
+  const Json health = Client(line).ask(
+      {.method = Client::Method::post, .path = "/v1/scrub", .patience = whole_store_patience});
+  const bool is_sound = health.at("damaged_pages") == 0 && health.at("quarantined") == 0;
+  show(line, health,
+       fmt::format("Checked {} kB: {}.\n", health.at("bytes").get<std::uint64_t>() / 1000,
+                   is_sound ? "no damage" : "there is damage, see syncline doctor"));
+  return is_sound ? done : answer_is_no;
+}
+
+int run_reload(const CommandLine& line) {
+  return show(line, Client(line).ask({Client::Method::post, "/v1/reload"}));
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,83 @@
+// The commands that say how a daemon is.
+#include <thread>
+
+#include "service/cli/output.h"
+
+namespace syncline::service {
+namespace {
+
+// Returns the cells from PEER to LINK.
+std::vector<std::string> peer_cells(const Json& peer, const Json& standing) {
+  const std::string state = standing.at("state");
+  const auto lacks = standing.value("lacks", std::uint64_t{0});
+  const auto queued = peer.value("queued_bytes", std::uint64_t{0});
+  const std::string error = peer.at("last_error");
+  std::string link =
+      peer.value("role", "") + (queued == 0 ? "" : fmt::format(", {} kB queued", (queued + 999) / 1000));
+  if (state == "away") link = error.empty() ? "dialling" : "last error: " + error;
+  return {peer.value("peer", ""), state,
+          lacks == 0
+              ? "-"
+              : fmt::format("{}{} change{}", state == "away" ? "up to " : "", lacks, lacks == 1 ? "" : "s"),
+          standing.contains("since_ms")
+              ? duration_text(milliseconds(standing["since_ms"].get<std::int64_t>()))
+              : "-",
+          link};
+}
+
+std::string status_text(const Json& status) {
+  Table table = {{"KEYSPACE", "KEYS", "DIGEST", "PEER", "STATE", "LACKS", "SINCE", "LINK"}};
+  const auto add_rows = [&](std::vector<std::string> first, std::optional<std::size_t> keyspace) {
+    if (status.at("peers").empty()) table.push_back(first);
+    for (const Json& peer : status["peers"]) {
+      auto& row = table.emplace_back(std::exchange(first, {"", "", ""}));
+      for (std::string& cell : peer_cells(peer, keyspace ? peer.at("keyspaces").at(*keyspace) : peer))
+        row.push_back(std::move(cell));
+    }
+  };
+  const Json& keyspaces = status.at("keyspaces");
+  for (std::size_t i = 0; i < keyspaces.size(); ++i) {
+    const Json& each = keyspaces[i];
+    add_rows({each.value("name", ""), each.at("keys").dump() + (each.at("more_keys") ? "+" : ""),
+              each.value("digest", "").substr(0, 8)},
+             i);
+  }
+  if (keyspaces.empty()) add_rows({"(none)", "-", "-"}, std::nullopt);
+  std::string text = table_text(table);
+  if (status.at("keyspaces_total") > keyspaces.size())
+    text += fmt::format("These are {} of {} keyspaces; --prefix shows others.\n", keyspaces.size(),
+                        status["keyspaces_total"].dump());
+  return text + printable(status.at("summary")) + ".\n";
+}
+
+}  // namespace
+
+int run_status(const CommandLine& line) {
+  Client client(line);
+  if (line.has("ready")) return show(line, client.ask({Client::Method::get, "/readyz"}), "ready\n");
+  const auto until =
+      std::chrono::steady_clock::now() + parse_duration("--wait-equal", line.option("wait-equal", "0s"));
+  for (milliseconds pause{10};; pause = std::min(2 * pause, milliseconds(250))) {
+    const Json status = client.ask({Client::Method::get, "/v1/status", with_options({}, line, {"prefix"})});
+    if (status.at("equal") || std::chrono::steady_clock::now() >= until) {
+      show(line, status, status_text(status));
+      return status["equal"] ? done : answer_is_no;
+    }
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+int run_doctor(const CommandLine& line) {
+  const Json status = Client(line).ask({Client::Method::get, "/v1/status"});
+  std::string text;
+  bool is_well = true;
+  for (const Json& finding : status.at("findings")) {
+    is_well = is_well && finding.at("level") == "info";
+    text += fmt::format("{}: {}.\n  {}\n", finding.value("level", ""), printable(finding.at("what")),
+                        finding.value("advice", ""));
+  }
+  show(line, status, text + (is_well ? "Nothing is wrong. " + printable(status.at("summary")) + ".\n" : ""));
+  return is_well ? done : answer_is_no;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,38 @@
+// Durations as callers write them and as people read them.
+#pragma once
+
+#include <fmt/core.h>
+
+#include <charconv>
+#include <chrono>
+#include <string>
+#include <string_view>
+
+#include "service/data/refusal.h"
+
+namespace syncline::service {
+
+// Parses a text such as "500ms", "5s", "2m" or "1h". Throws a Refusal that begins with `what`.
+inline std::chrono::milliseconds parse_duration(std::string_view what, std::string_view text) {
+  std::uint32_t count = 0;
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), count);
+  const std::string_view unit(read.ptr, text.data() + text.size());
+  if (read.ec == std::errc()) {
+    if (unit == "ms") return std::chrono::milliseconds(count);
+    if (unit == "s") return std::chrono::seconds(count);
+    if (unit == "m") return std::chrono::minutes(count);
+    if (unit == "h") return std::chrono::hours(count);
+  }
+  throw invalid(fmt::format("{} takes a duration like 500ms, 5s or 2m, not \"{}\"", what, text));
+}
+
+// Returns a text such as "3.2 s" or "2 d 4 h".
+inline std::string duration_text(std::chrono::milliseconds duration) {
+  const auto minutes = duration.count() / 60'000;
+  if (minutes == 0) return fmt::format("{}.{} s", duration.count() / 1000, duration.count() / 100 % 10);
+  if (minutes < 60) return fmt::format("{} min", minutes);
+  if (minutes < 24 * 60) return fmt::format("{} h {} min", minutes / 60, minutes % 60);
+  return fmt::format("{} d {} h", minutes / (24 * 60), minutes / 60 % 24);
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,123 @@
+#include "service/data/key_form.h"
+
+#include <fmt/core.h>
+#include <xxhash.h>
+
+#include <cmath>
+
+#include "service/data/refusal.h"
+#include "store/leaf_group.h"
+
+namespace syncline::service {
+namespace {
+
+// Maps nest 32 deep, and each takes three levels if it names the types of its children.
+constexpr int json_depth_max = 128;
+constexpr std::int64_t exact_integer_max = (std::int64_t{1} << 53) - 1;
+// The type in the form of a key that holds objects of several types.
+constexpr const char* several_types = "several";
+
+bool is_too_deep(const Json& json, int depth) {
+  if (!json.is_structured()) return false;
+  return depth == json_depth_max || std::any_of(json.begin(), json.end(), [&](const Json& inner) {
+           return is_too_deep(inner, depth + 1);
+         });
+}
+
+template <LeafReader R>
+std::string tag_in(R& reader, std::string_view key) {
+  const std::vector<Type> types = types_at(reader, key);
+  std::uint64_t sum = 0;
+  for (const Type type : types) {
+    reader.scan(leaf_prefix(key, type), [&](std::string_view, std::span<const LiveDotView> live) {
+      for (const LiveDotView& each : live)
+        sum += XXH64(each.dot.actor.bytes.data(), ActorId::size_bytes, each.dot.counter);
+      return true;
+    });
+  }
+  return types.empty() ? std::string() : fmt::format("{:016x}", sum);
+}
+
+}  // namespace
+
+Json parse_json(std::string_view text) {
+  try {
+    Json json = Json::parse(text);
+    if (is_too_deep(json, 0))
+      throw Refusal(Errc::too_large, fmt::format("JSON may nest {} deep", json_depth_max));
+    return json;
+  } catch (const Json::exception& error) {
+    const std::string_view reason = error.what();
+    throw Refusal(Errc::malformed,
+                  fmt::format("this isn't JSON: {}", reason.substr(reason.find(' ') + 1, 200)));
+  }
+}
+
+std::string json_text(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
+
+Json for_javascript(Json json) {
+  if (json.is_structured()) {
+    for (Json& inner : json) inner = for_javascript(std::move(inner));
+  } else if (json.is_number_integer()) {
+    const auto integer = json.get<std::int64_t>();
+    if (integer > exact_integer_max || integer < -exact_integer_max)
+      return {{"$int", std::to_string(integer)}};
+  } else if (json.is_number_float()) {
+    const auto real = json.get<double>();
+    if (real == 0 && std::signbit(real)) return {{"$real", "-0"}};
+    if (real == std::trunc(real)) return {{"$real", real}};
+  }
+  return json;
+}
+
+Json key_form(Reader& reader, std::string_view key, JsonTypes types) {
+  const auto value_of = [&](Type type) {
+    const bool is_whole = is_summary(type) && types == JsonTypes::always;
+    return for_javascript(is_whole ? value_to_json(summary_reading(reader, key, type))
+                                   : object_to_json(reader, key, type, types));
+  };
+  const std::vector<Type> there = types_at(reader, key);
+  Json form;
+  for (const Type type : there) {
+    form["type"] = there.size() == 1 ? type_name(type) : several_types;
+    (there.size() == 1 ? form["value"] : form["value"]["$types"][type_name(type)]) = value_of(type);
+  }
+  return form;
+}
+
+std::string key_member(Reader& reader, std::string_view key, JsonTypes types) {
+  return json_text(member_name(key)) + ":" + json_text(key_form(reader, key, types));
+}
+
+std::string writing_of(std::string_view key, const Json& form) {
+  if (!form.contains("value"))
+    throw invalid(R"(the JSON has no "value": write it like {"type":"or_set","value":["apples"]})");
+  const std::string type = form.value("type", several_types);
+  Json writing;
+  Json& place = writing[member_name(key)];
+  (type == several_types ? place : place["$types"][type]) = form["value"];
+  return json_text(writing);
+}
+
+std::string key_tag(Reader& reader, std::string_view key) { return tag_in(reader, key); }
+std::string key_tag(Update& update, std::string_view key) { return tag_in(update.leaves(), key); }
+
+KeyPage read_page(Reader& reader, const PageQuery& query) {
+  KeyPage page;
+  std::optional<std::string> last = query.after;
+  std::size_t keys = 0;
+  const auto visit = [&](const LeafGroup& group) {
+    if (group.key == last || !object_exists(reader, group.key, group.type)) return true;
+    if (keys++ == query.keys_max || page.members.size() >= query.bytes_max) {
+      page.next = last;
+      return false;
+    }
+    append_item(page.members, key_member(reader, group.key, query.types));
+    last = group.key;
+    return true;
+  };
+  for_each_group(reader, query.prefix, visit, query.after.value_or(""));
+  return page;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,214 @@
+#include "service/data/operations.h"
+
+#include <fmt/core.h>
+
+#include "crdt/reading.h"
+#include "service/data/key_form.h"
+#include "service/data/refusal.h"
+#include "store/leaf_group.h"
+
+namespace syncline::service {
+namespace {
+
+std::string name_in(const Json& json) {
+  auto name = json.is_string() ? name_of(json.get_ref<const std::string&>()) : std::nullopt;
+  if (!name) throw invalid(json_text(json) + " isn't a name: use a string, and write a first $ twice");
+  return std::move(*name);
+}
+
+Value value_in(const Json& json) {
+  auto value = value_from(json);
+  if (!value) throw invalid("a value must be a string, a number of 64 bits, true, false or null");
+  return std::move(*value);
+}
+
+// What an operation does to one object.
+using Action = std::function<void(Transaction&, Place, Type)>;
+
+Action add_to_counter(const Json& json) {
+  const std::optional<std::int64_t> amount = value_in(json).integer();
+  if (!amount || *amount == INT64_MIN) throw invalid("a counter takes integers, not " + json_text(json));
+  return [by = *amount](Transaction& leaves, Place place, Type type) {
+    if (type != Type::bounded_counter) return counter_add(leaves, type, place, by);
+    return by < 0 ? bounded_spend(leaves, place, -by) : bounded_add(leaves, place, by);
+  };
+}
+
+Action insert_element(const Json& json) {
+  return [element = value_in(json).to_bytes()](Transaction& leaves, Place place, Type type) {
+    set_insert(leaves, type, place, element);
+  };
+}
+
+Action erase_element(const Json& json) {
+  return [element = value_in(json).to_bytes()](Transaction& leaves, Place place, Type type) {
+    if (type == Type::g_set)
+      return leaves.fail(refused(Errc::wrong_type, "erase from", type, place, "it only grows"));
+    set_erase(leaves, type, place, element);
+  };
+}
+
+Action set_fields(const Json& json) {
+  if (!json.is_object()) throw invalid(R"("set" of a map takes an object, like {"name":"Ada"})");
+  std::vector<std::pair<std::string, Value>> fields;
+  for (const auto& [name, value] : json.items()) fields.emplace_back(name_in(name), value_in(value));
+  return [fields = std::move(fields)](Transaction& leaves, Place place, Type) {
+    for (const auto& [name, value] : fields) map_set(leaves, place, name, value);
+  };
+}
+
+Action erase_field(const Json& json) {
+  return
+      [field = name_in(json)](Transaction& leaves, Place place, Type) { map_remove(leaves, place, field); };
+}
+
+Action set_register(const Json& json) {
+  return [value = value_in(json)](Transaction& leaves, Place place, Type type) {
+    return type == Type::lww_register ? register_set(leaves, place, value)
+                                      : mv_set(leaves, type, place, value);
+  };
+}
+
+Action add_to_uniques(const Json& json) {
+  return
+      [value = value_in(json)](Transaction& leaves, Place place, Type) { uniques_add(leaves, place, value); };
+}
+
+Action add_to_histogram(const Json& json) {
+  if (!json.is_number()) throw invalid("a histogram takes numbers, not " + json_text(json));
+  return [number = json.get<double>()](Transaction& leaves, Place place, Type) {
+    histogram_add(leaves, place, number);
+  };
+}
+
+// An operation such as {"counter":"stock","add":-2}.
+struct Verb {
+  const char* object;
+  const char* verb;
+  Action (*parse)(const Json& argument);
+  std::vector<Type> types;  // Those that have this operation. A new object gets the first one.
+};
+
+const std::vector<Verb>& verbs() {
+  static const std::vector<Verb> all = {
+      {"counter", "add", add_to_counter, {Type::pn_counter, Type::g_counter, Type::bounded_counter}},
+      {"set", "insert", insert_element, {Type::or_set, Type::rw_set, Type::g_set}},
+      {"set", "erase", erase_element, {Type::or_set, Type::rw_set, Type::g_set}},
+      {"map", "set", set_fields, {Type::lww_map}},
+      {"map", "erase", erase_field, {Type::lww_map}},
+      {"reg",
+       "set",
+       set_register,
+       {Type::lww_register, Type::mv_register, Type::max_register, Type::min_register}},
+      {"uniques", "add", add_to_uniques, {Type::uniques}},
+      {"histogram", "add", add_to_histogram, {Type::histogram}}};
+  return all;
+}
+
+// Returns the types that the operation may write: the one that it names, or all of its verb.
+std::vector<Type> types_of(const Verb& verb, const Json& operation) {
+  if (!operation.contains("type")) return verb.types;
+  for (const Type type : verb.types)
+    if (operation["type"] == type_name(type)) return {type};
+  throw invalid(fmt::format("{} isn't a type of \"{}\"", json_text(operation["type"]), verb.object));
+}
+
+// Returns the first of `types` that exists at the place. If the place is empty, returns the first of all.
+// Fails the change if the place only has other types, because the caller hardly wants a second object there.
+Type choose_type(Transaction& leaves, Place place, const std::vector<Type>& types) {
+  const std::vector<Type> there = types_at(leaves, place);
+  const auto found = std::find_first_of(types.begin(), types.end(), there.begin(), there.end());
+  if (found != types.end()) return *found;
+  if (!there.empty()) {
+    leaves.fail({Errc::wrong_type,
+                 fmt::format("{} has the type {}, not {}: erase it first, or use another key",
+                             place_text(place), type_name(there.front()), type_name(types.front()))});
+  }
+  return types.front();
+}
+
+std::function<void(Update&)> step_of(const Verb& verb, const Json& operation) {
+  std::vector<std::string> names;
+  for (const Json& name : operation.value("path", Json::array())) names.push_back(name_in(name));
+  if (names.size() >= leaf_depth_max)
+    throw invalid(fmt::format("maps nest at most {} deep", leaf_depth_max - 1));
+  return [key = name_in(operation[verb.object]), names, types = types_of(verb, operation),
+          action = verb.parse(operation[verb.verb])](Update& update) {
+    Transaction& leaves = update.leaves();
+    std::string path = Place(key).path();
+    for (const std::string& name : names)
+      path = child_path(Place::at(path), choose_type(leaves, Place::at(path), {Type::or_map, Type::g_map}),
+                        name);
+    action(leaves, Place::at(path), choose_type(leaves, Place::at(path), types));
+  };
+}
+
+// Returns whether the operation has all `needed` members, and no others than the `allowed` ones.
+bool has_members(const Json& operation, std::initializer_list<const char*> needed,
+                 std::initializer_list<const char*> allowed = {}) {
+  const auto count = [&](std::initializer_list<const char*> names) {
+    std::size_t found = 0;
+    for (const char* const name : names) found += operation.count(name);
+    return found;
+  };
+  return count(needed) == needed.size() && needed.size() + count(allowed) == operation.size();
+}
+
+}  // namespace
+
+Operations Operations::parse(const Json& list) {
+  if (!list.is_array()) throw invalid(R"(an update is an array, like [{"counter":"stock","add":-2}])");
+  Operations operations;
+  for (std::size_t i = 0; i < list.size(); ++i) {
+    try {
+      operations.add(list[i]);
+    } catch (const std::exception& error) {
+      throw invalid(fmt::format("operation {}: {}", i + 1, error.what()));
+    }
+  }
+  return operations;
+}
+
+void Operations::add(const Json& operation) {
+  if (has_members(operation, {"expect", "tag"}))
+    return expect(name_in(operation["expect"]), operation["tag"].is_null() ? "" : name_in(operation["tag"]));
+  if (has_members(operation, {"put", "value"}, {"type"}))
+    return write(name_in(operation["put"]), operation, JsonWrite::replace);
+  if (has_members(operation, {"patch", "value"}, {"type"}))
+    return write(name_in(operation["patch"]), operation, JsonWrite::add);
+  if (has_members(operation, {"erase"})) return erase(name_in(operation["erase"]));
+  std::string known = "expect + tag, put + value, patch + value, erase";
+  for (const Verb& verb : verbs())
+    if (has_members(operation, {verb.object, verb.verb}, {"type", "path"}))
+      return steps_.push_back(step_of(verb, operation));
+  for (const Verb& verb : verbs()) known += fmt::format(", {} + {}", verb.object, verb.verb);
+  throw invalid("its members must be one of these: " + known);
+}
+
+void Operations::expect(std::string key, std::string tag) {
+  tags_.emplace_back(std::move(key), std::move(tag));
+}
+
+void Operations::write(std::string_view key, const Json& form, JsonWrite mode) {
+  steps_.emplace_back(
+      [json = writing_of(key, form), mode](Update& update) { update.write_json(json, mode); });
+}
+
+void Operations::erase(std::string key) {
+  steps_.emplace_back([key = std::move(key)](Update& update) { update.erase(key); });
+}
+
+void Operations::apply(Update& update) const {
+  for (const auto& [key, expected] : tags_) {
+    const std::string tag = key_tag(update, key);
+    if (expected == "*" ? !tag.empty() : tag == expected) continue;
+    const char* const reason = tag.empty()        ? "doesn't exist"
+                               : expected.empty() ? "exists already"
+                                                  : "has changed: read it again";
+    return update.fail({Errc::aborted, fmt::format("the key \"{}\" {}", key, reason)});
+  }
+  for (const auto& step : steps_)
+    if (!update.failed()) step(update);
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,33 @@
+// One atomic change that a caller asks for: conditions, and operations that run if all conditions hold.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "store/json.h"
+
+namespace syncline::service {
+
+class Operations {
+ public:
+  // Parses the body of POST /v1/update; docs/http.md lists the operations. Throws a Refusal.
+  static Operations parse(const Json& list);
+
+  // Requires that the key has this tag. An empty tag means that the key is absent, and "*" that it exists.
+  void expect(std::string key, std::string tag);
+  void write(std::string_view key, const Json& form, JsonWrite mode);
+  void erase(std::string key);
+
+  // Runs the operations. Fails the update with `aborted` if a condition doesn't hold.
+  void apply(Update& update) const;
+
+ private:
+  void add(const Json& operation);
+
+  std::vector<std::pair<std::string, std::string>> tags_;  // With their keys.
+  std::vector<std::function<void(Update&)>> steps_;
+};
+
+}  // namespace syncline::service

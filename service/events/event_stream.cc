@@ -1,0 +1,122 @@
+#include "service/events/event_stream.h"
+
+#include <algorithm>
+
+#include "service/data/key_form.h"
+#include "service/data/refusal.h"
+
+namespace syncline::service {
+namespace {
+
+std::string event_text(std::string_view kind, std::string_view id_line, std::string_view members,
+                       std::string_view rest) {
+  return fmt::format("event: {}\n{}data: {{\"keys\":{{{}}}{}}}\n\n", kind, id_line, members, rest);
+}
+
+constexpr std::string_view more_follows = R"(,"more":true)";
+// Replaces the reader's cursor while it has only some parts. Its old cursor no longer describes its data.
+constexpr std::string_view no_cursor = "id: partial\n";
+
+}  // namespace
+
+EventStream::EventStream(Replica& replica, std::shared_ptr<Journal> journal, Options options)
+    : replica_(replica),
+      journal_(std::move(journal)),
+      options_(std::move(options)),
+      cursor_(options_.cursor == "now" ? journal_->end()
+                                       : Cursor::parse(options_.cursor).value_or(Cursor())) {}
+
+std::optional<std::string> EventStream::poll() {
+  if (!options_.is_allowed()) return std::nullopt;
+  std::string part = next_part();
+  const milliseconds now = replica_.now().monotonic;
+  if (part.empty() && now >= heartbeat_due_) part = "event: heartbeat\n" + id_line() + "data: {}\n\n";
+  if (!part.empty()) heartbeat_due_ = now + heartbeat;
+  return part;
+}
+
+milliseconds EventStream::patience() const { return heartbeat_due_ - replica_.now().monotonic; }
+
+std::string EventStream::next_part() {
+  return std::visit([this](auto& state) { return part_of(state); }, state_);
+}
+
+std::string EventStream::part_of(Following&) {
+  std::string events;
+  while (events.size() < options_.part_bytes) {
+    const Journal::Next next = journal_->after(cursor_, wake_);
+    if (next.is_lost) {
+      catch_up();
+      return events + next_part();
+    }
+    if (!next.entry) break;
+    ++cursor_.number;
+    const std::string members = members_of(*next.entry);
+    if (!members.empty()) events += event_text("change", id_line(), members, next.entry->about);
+  }
+  return events;
+}
+
+std::string EventStream::members_of(const Journal::Entry& entry) {
+  // The reader may have newer values than the entry, from a snapshot. They must not go back.
+  const bool is_stale = entry.dots < cursor_.dots;
+  cursor_.dots = std::max(cursor_.dots, entry.dots);
+  std::string members;
+  auto key = std::lower_bound(entry.keys.begin(), entry.keys.end(), options_.prefix);
+  for (; key != entry.keys.end() && key->starts_with(options_.prefix); ++key) {
+    if (is_stale) {
+      read([&](Reader& reader) { append_item(members, key_member(reader, *key)); });
+    } else {
+      append_item(members, entry.members[static_cast<std::size_t>(key - entry.keys.begin())]);
+    }
+  }
+  return members;
+}
+
+void EventStream::catch_up() {
+  // Notes the newest change before it looks at any data. In the other order, a change between both is lost.
+  const Cursor had = std::exchange(cursor_, journal_->end());
+  auto keys = journal_->keys_after(had);
+  if (keys) std::erase_if(*keys, [&](const std::string& key) { return !key.starts_with(options_.prefix); });
+  if (keys && keys->size() <= missed_keys_max) {
+    state_ = Replaying{{keys->rbegin(), keys->rend()}};
+  } else {
+    state_ = Copying();
+  }
+}
+
+std::string EventStream::part_of(Replaying& replaying) {
+  std::string members;
+  read([&](Reader& reader) {
+    for (; !replaying.keys.empty() && members.size() < options_.part_bytes; replaying.keys.pop_back())
+      append_item(members, key_member(reader, replaying.keys.back()));
+  });
+  if (!replaying.keys.empty()) return event_text("change", no_cursor, members, more_follows);
+  state_ = Following();
+  return event_text(members.empty() ? "heartbeat" : "change", id_line(), members, {});
+}
+
+std::string EventStream::part_of(Copying& copying) {
+  KeyPage page;
+  read([&](Reader& reader) {
+    page = read_page(reader,
+                     {.prefix = options_.prefix, .after = copying.after, .bytes_max = options_.part_bytes});
+  });
+  const char* const kind = copying.after ? "change" : "snapshot";
+  copying.after = page.next;
+  if (page.next) return event_text(kind, no_cursor, page.members, more_follows);
+  state_ = Following();
+  return event_text(kind, id_line(), page.members, {});
+}
+
+// Reads present values, unless the keyspace doesn't exist yet.
+void EventStream::read(absl::FunctionRef<void(Reader&)> look) {
+  const std::optional<Keyspace> keyspace = journal_->attach();
+  if (!keyspace) return;
+  or_refuse(keyspace->read([&](Reader& reader) {
+    cursor_.dots = reader.version().size();
+    look(reader);
+  }));
+}
+
+}  // namespace syncline::service

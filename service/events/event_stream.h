@@ -1,0 +1,58 @@
+// The server-sent events for one reader. Whatever its cursor is, the reader ends with the keyspace's data.
+#pragma once
+
+#include <variant>
+
+#include "service/events/journal.h"
+#include "service/http/message.h"
+
+namespace syncline::service {
+
+class EventStream final : public Stream {
+ public:
+  static constexpr milliseconds heartbeat{5'000};
+  static constexpr std::size_t missed_keys_max = 16'384;  // A reader that missed more gets a snapshot.
+
+  struct Options {
+    std::string prefix;
+    std::string cursor;                  // Any text that the reader sent. "now" skips the present data.
+    std::function<bool()> is_allowed;    // The stream ends when this returns false.
+    std::size_t part_bytes = 64 * 1024;  // Snapshots come in parts of about this size.
+  };
+
+  EventStream(Replica& replica, std::shared_ptr<Journal> journal, Options options);
+  ~EventStream() override { journal_->forget(wake_); }
+
+  void start(std::function<void()> wake) override { wake_ = std::move(wake); }
+  std::optional<std::string> poll() override;
+  milliseconds patience() const override;
+
+ private:
+  // Following -> Replaying or Copying, if the journal doesn't reach back to the cursor -> Following.
+  struct Following {};
+  struct Replaying {
+    std::vector<std::string> keys;  // Those that the reader may have missed and hasn't got yet.
+  };
+  struct Copying {
+    std::optional<std::string> after;  // The last key that was sent. Empty before the first part.
+  };
+
+  std::string next_part();
+  std::string part_of(Following&);
+  std::string part_of(Replaying& replaying);
+  std::string part_of(Copying& copying);
+  void catch_up();
+  std::string members_of(const Journal::Entry& entry);
+  void read(absl::FunctionRef<void(Reader&)> look);
+  std::string id_line() const { return "id: " + cursor_.text() + "\n"; }
+
+  Replica& replica_;
+  const std::shared_ptr<Journal> journal_;
+  const Options options_;
+  std::function<void()> wake_;
+  Cursor cursor_;  // Where the reader is, or will be once it follows again.
+  std::variant<Following, Replaying, Copying> state_;
+  milliseconds heartbeat_due_{0};
+};
+
+}  // namespace syncline::service

@@ -1,0 +1,128 @@
+#include "service/events/journal.h"
+
+#include <random>
+
+#include "service/data/key_form.h"
+
+namespace syncline::service {
+namespace {
+
+constexpr std::size_t overhead_bytes = 128;  // Of an entry, and of each key in it.
+// Each reader copies an entry to send it. So a larger change goes out in parts, like a snapshot.
+constexpr std::size_t entry_bytes_max = 256 * 1024;
+
+// Returns null if the entry would be too large or can't be read.
+std::shared_ptr<const Journal::Entry> entry_of(const Keyspace& keyspace, const EventBatch& batch) {
+  auto entry = std::make_shared<Journal::Entry>(Journal::Entry{.bytes = overhead_bytes});
+  if (batch.origin && batch.time)
+    entry->about = fmt::format(R"(,"writer":"{}","time":{})", to_string(*batch.origin), batch.time->count());
+  const Result<void> read = keyspace.read([&](Reader& reader) {
+    entry->dots = reader.version().size();
+    for (const Event& event : batch.events) {
+      if (!entry->keys.empty() && entry->keys.back() == event.key) continue;
+      entry->keys.push_back(event.key);
+      entry->members.push_back(key_member(reader, event.key));
+      entry->bytes += event.key.size() + entry->members.back().size() + overhead_bytes;
+      if (entry->bytes > entry_bytes_max) return;
+    }
+  });
+  return read && entry->bytes <= entry_bytes_max ? entry : nullptr;
+}
+
+}  // namespace
+
+Journal::Journal(Replica& replica, std::string keyspace, Bookmarks bookmarks,
+                 const std::atomic<std::size_t>& bytes_max)
+    : replica_(replica), name_(std::move(keyspace)), bytes_max_(bytes_max), bookmarks_(std::move(bookmarks)) {
+  std::random_device random;
+  head_.cursor.run = std::uniform_int_distribution<std::uint64_t>(1)(random);
+}
+
+std::optional<Keyspace> Journal::attach() {
+  const std::lock_guard attaching(attaching_);
+  std::optional<Keyspace> keyspace = replica_.find_keyspace(name_);
+  if (!keyspace || watch_) return keyspace;
+  const auto begin = [&](Reader& reader) {
+    const std::lock_guard lock(mutex_);
+    const Version version = reader.version();
+    if (!version.empty()) append(nullptr);  // Readers that waited for the keyspace have missed this data.
+    bookmarks_.add(head_.cursor, version);
+  };
+  auto watch = keyspace->read_and_watch(
+      {}, begin, [this, watched = *keyspace](const EventBatch& batch) { handle_batch(watched, batch); });
+  if (watch) watch_ = std::move(*watch);  // Otherwise the disk failed, and the next call tries again.
+  return keyspace;
+}
+
+void Journal::handle_batch(const Keyspace& keyspace, const EventBatch& batch) {
+  auto entry = entry_of(keyspace, batch);
+  const std::lock_guard lock(mutex_);
+  if (head_.expects_repairs && !batch.origin) bookmarks_.clear();
+  // Not Keyspace::version(), which may include changes whose batches are still to come.
+  head_.unmarked = batch.version;
+  append(std::move(entry));
+}
+
+// Counts a change. Without an entry, all readers fall behind and read the keyspace itself.
+void Journal::append(std::shared_ptr<const Entry> entry) {
+  ++head_.cursor.number;
+  if (entry) {
+    bytes_ += entry->bytes;
+    entries_.push_back(entry);
+  }
+  trim(entry ? bytes_max_.load() : 0);
+  for (const auto* const wake : std::exchange(waiting_, {})) (*wake)();
+}
+
+void Journal::trim(std::size_t bytes_max) {
+  for (; bytes_ > bytes_max; entries_.pop_front()) bytes_ -= entries_.front()->bytes;
+}
+
+Cursor Journal::end() const {
+  const std::lock_guard lock(mutex_);
+  return head_.cursor;
+}
+
+std::size_t Journal::bytes() const {
+  const std::lock_guard lock(mutex_);
+  return bytes_;
+}
+
+Journal::Next Journal::after(const Cursor& cursor, const std::function<void()>& wake) {
+  const std::lock_guard lock(mutex_);
+  const std::uint64_t behind = head_.cursor.number - cursor.number;  // Huge for a number that is ahead.
+  if (cursor.run != head_.cursor.run || behind > entries_.size()) return {.is_lost = true};
+  if (behind > 0) return {entries_[entries_.size() - behind]};
+  waiting_.insert(&wake);
+  return {};
+}
+
+void Journal::forget(const std::function<void()>& wake) {
+  const std::lock_guard lock(mutex_);
+  waiting_.erase(&wake);
+}
+
+std::optional<std::vector<std::string>> Journal::keys_after(const Cursor& cursor) {
+  std::unique_lock lock(mutex_);
+  if (cursor.run == head_.cursor.run && cursor.number > head_.cursor.number) return std::nullopt;
+  const std::optional<Version> since = bookmarks_.find(cursor);
+  lock.unlock();
+  const std::optional<Keyspace> keyspace = replica_.find_keyspace(name_);
+  if (!since || !keyspace || !keyspace->version().includes(*since)) return std::nullopt;
+  auto keys = keyspace->changes_since(*since);
+  return keys ? std::optional(std::move(*keys)) : std::nullopt;
+}
+
+void Journal::bookmark() {
+  const std::lock_guard lock(mutex_);
+  trim(bytes_max_);  // The limit falls when more keyspaces have readers.
+  if (const auto version = std::exchange(head_.unmarked, {})) bookmarks_.add(head_.cursor, *version);
+}
+
+void Journal::expect_repairs() {
+  const std::lock_guard lock(mutex_);
+  head_.expects_repairs = true;
+  bookmarks_.clear();
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,83 @@
+// The newest changes of one keyspace, numbered and encoded once for all readers. Any thread may call it.
+#pragma once
+
+#include <atomic>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "service/events/bookmarks.h"
+
+namespace syncline::service {
+
+class Journal {
+ public:
+  struct Entry {
+    std::vector<std::string> keys;     // Sorted.
+    std::vector<std::string> members;  // What key_member() returned for each key, soon after the change.
+    std::string about;                 // Members of a JSON object that name the writer and the time.
+    std::uint64_t dots = 0;            // The size of the version from which `members` was read.
+    std::size_t bytes = 0;
+  };
+  // What comes after a cursor.
+  struct Next {
+    std::shared_ptr<const Entry> entry;  // Null if there is none.
+    bool is_lost = false;                // The journal doesn't reach back to the cursor.
+  };
+
+  // The keyspace need not exist yet. `bytes_max` must outlive the journal.
+  Journal(Replica& replica, std::string keyspace, Bookmarks bookmarks,
+          const std::atomic<std::size_t>& bytes_max);
+
+  // Returns the keyspace, and watches it from now on. Returns nothing while it doesn't exist.
+  std::optional<Keyspace> attach();
+  // Returns the cursor of the newest change.
+  Cursor end() const;
+  // Returns the memory of the entries.
+  std::size_t bytes() const;
+  // Returns what follows the cursor. If nothing does yet, calls `wake` once when something does, unless
+  // forget() was called before. `wake` must not call the journal.
+  Next after(const Cursor& cursor, const std::function<void()>& wake);
+  void forget(const std::function<void()>& wake);
+  // Returns at least the keys that changed after the cursor, sorted. Returns nothing if they aren't known.
+  std::optional<std::vector<std::string>> keys_after(const Cursor& cursor);
+
+  // Makes a bookmark for the newest change, unless there is one.
+  void bookmark();
+  // Drops all bookmarks, now and whenever a peer sends state. A repair changes data but not the version, so
+  // the log doesn't name the repaired keys.
+  void expect_repairs();
+
+ private:
+  // Where the journal stands.
+  struct Head {
+    Cursor cursor;
+    std::optional<Version> unmarked;  // The version of `cursor`, until it has a bookmark.
+    bool expects_repairs = false;
+  };
+
+  void handle_batch(const Keyspace& keyspace, const EventBatch& batch);
+  void append(std::shared_ptr<const Entry> entry);
+  void trim(std::size_t bytes_max);
+
+  Replica& replica_;
+  const std::string name_;
+  const std::atomic<std::size_t>& bytes_max_;
+
+  mutable std::mutex mutex_;  // Guards the next five.
+  Head head_;
+  std::deque<std::shared_ptr<const Entry>> entries_;  // The last one has the number of `head_`.
+  std::size_t bytes_ = 0;
+  Bookmarks bookmarks_;
+  std::set<const std::function<void()>*> waiting_;
+
+  std::mutex attaching_;               // Guards `watch_`.
+  std::optional<Subscription> watch_;  // Ends first.
+};
+
+}  // namespace syncline::service

@@ -1,0 +1,63 @@
+#include "service/events/journals.h"
+
+#include <algorithm>
+
+namespace syncline::service {
+
+Journals::Journals(Replica& replica, std::filesystem::path folder, std::size_t bytes_max)
+    : replica_(replica), folder_(std::move(folder)), bytes_max_(bytes_max), share_bytes_(bytes_max) {
+  std::error_code ignored;
+  std::filesystem::create_directory(folder_, ignored);
+  Bookmarks::end_runs(folder_, replica_);
+}
+
+std::shared_ptr<Journal> Journals::open(const std::string& keyspace) {
+  const std::lock_guard lock(mutex_);
+  auto& [journal, keep_until] = open_[keyspace];
+  if (!journal) {
+    journal = std::make_shared<Journal>(replica_, keyspace, Bookmarks(folder_, keyspace), share_bytes_);
+    if (repaired_.contains(keyspace)) journal->expect_repairs();
+  }
+  if (journal->attach()) keep_until = replica_.now().monotonic + linger;
+  return journal;
+}
+
+void Journals::handle_created(const std::string& keyspace) {
+  const std::lock_guard lock(mutex_);
+  if (const auto found = open_.find(keyspace); found != open_.end()) found->second.journal->attach();
+}
+
+void Journals::handle_notice(const Notice& notice) {
+  using enum Notice::Kind;
+  constexpr std::array repairs = {divergence_detected, repair_kept, dot_reused, amnesia,
+                                  leaf_lost,           leaf_mended};
+  if (std::find(repairs.begin(), repairs.end(), notice.kind) == repairs.end()) return;
+  const std::lock_guard lock(mutex_);
+  repaired_.insert(notice.keyspace);
+  const auto found = open_.find(notice.keyspace);
+  found != open_.end() ? found->second.journal->expect_repairs()
+                       : Bookmarks(folder_, notice.keyspace).clear();
+}
+
+void Journals::tick() {
+  const auto now = replica_.now().monotonic;
+  const std::lock_guard lock(mutex_);
+  share_bytes_ = std::min(bytes_max_, all_bytes_max / (open_.size() + 1));
+  for (auto at = open_.begin(); at != open_.end();) {
+    auto& [journal, keep_until] = at->second;
+    const bool has_readers = journal.use_count() > 1;
+    // The journal of an invented name ends with its last reader.
+    if (journal->attach() && has_readers) keep_until = now + linger;
+    journal->bookmark();
+    at = has_readers || now < keep_until ? std::next(at) : open_.erase(at);
+  }
+}
+
+std::size_t Journals::bytes() {
+  const std::lock_guard lock(mutex_);
+  std::size_t sum = 0;
+  for (const auto& [name, open] : open_) sum += open.journal->bytes();
+  return sum;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,75 @@
+// One accepted socket, with or without TLS.
+//
+// All kinds of sockets have this one type, so the templates of Boost.Beast are compiled only once.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <utility>
+// Boost 1.74 needs <utility> first.
+#include <boost/asio/generic/stream_protocol.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ssl.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include "service/http/server.h"
+
+namespace syncline::service {
+
+namespace asio = boost::asio;
+using ErrorCode = boost::system::error_code;
+using Executor = asio::io_context::executor_type;
+using AnySocket = asio::basic_stream_socket<asio::generic::stream_protocol, Executor>;
+using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
+                                         asio::wait_traits<std::chrono::steady_clock>, Executor>;
+
+// What all connections of a server share. It outlives them.
+struct ServerState {
+  ServerOptions options;
+  HeaderHandler handler;
+  ServerMetrics metrics;
+  std::size_t channels = 0;
+  std::size_t bodies_bytes = 0;  // Of the requests that have no response yet.
+};
+
+class Channel : public std::enable_shared_from_this<Channel> {
+ public:
+  using Done = std::function<void(ErrorCode, std::size_t bytes)>;
+
+  // `tls` is null for plain text.
+  Channel(ServerState& server, AnySocket socket, asio::ssl::context* tls);
+  ~Channel();
+
+  // One read and one write may be under way at a time. `done` must keep the channel and the buffer alive.
+  void shake_hands(Done done);
+  void read_some(asio::mutable_buffer buffer, Done done);
+  void write_some(asio::const_buffer buffer, Done done);
+  // Writes all bytes. Closes the channel if the caller stops reading them.
+  void write(std::string bytes, std::function<void(ErrorCode)> done);
+
+  // Closes the channel after ServerOptions::timeout, unless one of these two is called before.
+  void start_timeout();
+  void stop_timeout() { due_ = Timer::time_point::max(); }
+  // Makes all operations fail.
+  void close();
+  // Tells the caller that nothing more comes, and drops what it still sends. If a socket with unread bytes
+  // closes at once, the caller may lose the response.
+  void linger();
+
+  ServerState& server() { return server_; }
+  Executor executor() { return socket_.get_executor(); }
+
+ private:
+  void write_from(std::size_t at, std::function<void(ErrorCode)> done);
+  void watch_timeout();
+  void drop_input();
+
+  ServerState& server_;
+  AnySocket socket_;
+  std::unique_ptr<asio::ssl::stream<AnySocket&>> tls_;
+  std::string buffer_;  // For write() and linger().
+  Timer timer_;         // Looks at `due_` now and then. Setting it for each request would cost more.
+  Timer::time_point due_ = Timer::time_point::max();
+};
+
+}  // namespace syncline::service

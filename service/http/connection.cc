@@ -1,0 +1,170 @@
+#include "service/http/connection.h"
+
+#include <absl/strings/ascii.h>
+#include <fmt/core.h>
+
+#include <boost/asio/dispatch.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+
+namespace syncline::service {
+namespace {
+
+namespace http = boost::beast::http;
+
+constexpr std::size_t header_step_bytes = 2048;
+constexpr std::size_t body_step_bytes = 64 * 1024;
+
+// Returns the lines of a response's header, except for those about its length.
+std::string header_lines(const Response& response, bool stays_open) {
+  std::string lines = fmt::format(
+      "HTTP/1.1 {} {}\r\nContent-Type: {}\r\n", response.status,
+      std::string(http::obsolete_reason(static_cast<http::status>(response.status))), response.type);
+  for (const auto& [name, value] : response.headers)
+    lines.append(name).append(": ").append(value).append("\r\n");
+  return lines.append(stays_open ? "" : "Connection: close\r\n");
+}
+
+// One request and its response.
+struct Exchange {
+  http::request_parser<http::string_body> parser;
+  Request request;
+  BodyHandler handler;         // Empty until the header is accepted.
+  std::size_t body_bytes = 0;  // Counted in ServerState::bodies_bytes.
+};
+
+// read header -> read body -> wait for the reply -> write -> read header ...
+class Connection : public std::enable_shared_from_this<Connection> {
+ public:
+  Connection(std::shared_ptr<Channel> channel, bool is_local)
+      : channel_(std::move(channel)), server_(channel_->server()), is_local_(is_local) {}
+  ~Connection() { count_body(0); }
+
+  void begin_request() {
+    now_.emplace();
+    now_->parser.header_limit(ServerOptions::header_bytes_max);
+    now_->parser.body_limit(ServerOptions::body_bytes_max);
+    if (input_.capacity() > header_step_bytes) input_.shrink_to_fit();
+    channel_->start_timeout();
+    parse();
+  }
+
+ private:
+  void read() {
+    // The parser limits headers and bodies, but not the lines between chunks.
+    if (input_.size() > ServerOptions::header_bytes_max) return refuse(http::error::header_limit);
+    if (now_->handler) channel_->start_timeout();
+    channel_->read_some(input_.prepare(now_->handler ? body_step_bytes : header_step_bytes),
+                        [self = shared_from_this()](ErrorCode error, std::size_t bytes) {
+                          self->input_.commit(bytes);
+                          if (!error) self->parse();
+                        });
+  }
+
+  void parse() {
+    auto& parser = now_->parser;
+    while (!parser.is_done()) {
+      if (input_.size() == 0) return read();
+      ErrorCode error;
+      input_.consume(parser.put(input_.data(), error));
+      if (error == http::error::need_more) return read();
+      if (error) return refuse(error);
+      if (!now_->handler && parser.is_header_done()) return handle_header();
+      if (!count_body(parser.get().body().capacity())) return refuse_overload();
+    }
+    channel_->stop_timeout();
+    now_->request.body = std::move(parser.get().body());
+    now_->handler(std::move(now_->request), [self = shared_from_this()](Response response) mutable {
+      const Executor executor = self->channel_->executor();
+      // Gives `self` away, so that the connection always ends on the server's thread.
+      asio::dispatch(executor, [self = std::move(self), response = std::move(response)]() mutable {
+        self->respond(std::move(response));
+      });
+    });
+  }
+
+  void handle_header() {
+    ++server_.metrics.requests;
+    const auto& header = now_->parser.get();
+    Request& request = now_->request;
+    request = {.method = is_head() ? "GET" : std::string(header.method_string()),
+               .headers = headers(),
+               .has_body = !now_->parser.is_done(),
+               .is_local = is_local_};
+    if (!request.set_target({header.target().data(), header.target().size()}))
+      return refuse(400, "invalid_argument", "the query has a parameter twice, or a % without two digits");
+    auto verdict = server_.handler(request);
+    if (auto* const response = std::get_if<Response>(&verdict)) return respond(std::move(*response));
+    if (!count_body(now_->parser.content_length().value_or(0))) return refuse_overload();
+    now_->handler = std::move(std::get<BodyHandler>(verdict));
+    if (request.header("expect").empty()) return parse();
+    channel_->write("HTTP/1.1 100 Continue\r\n\r\n", [self = shared_from_this()](ErrorCode error) {
+      if (!error) self->parse();
+    });
+  }
+
+  Fields headers() const {
+    Fields all;
+    for (const auto& field : now_->parser.get()) {
+      std::string& value = all[absl::AsciiStrToLower(std::string(field.name_string()))];
+      value.append(value.empty() ? "" : ", ").append(field.value().data(), field.value().size());
+    }
+    return all;
+  }
+  bool is_head() const { return now_->parser.get().method() == http::verb::head; }
+
+  // Notes the memory that this request's body takes. Returns false if the server has no room for it.
+  bool count_body(std::size_t bytes) {
+    server_.bodies_bytes += bytes - std::exchange(now_->body_bytes, bytes);
+    return is_local_ || server_.bodies_bytes <= ServerOptions::bodies_bytes_max;
+  }
+
+  void refuse_overload() {
+    ++server_.metrics.overloads;
+    refuse(503, "limit", "too many large requests are under way: try again");
+  }
+  void refuse(ErrorCode error) {
+    if (error == http::error::body_limit)
+      return refuse(413, "too_large", "the body exceeds 16 MiB: split it");
+    if (error == http::error::header_limit) return refuse(431, "too_large", "the header exceeds 60 KiB");
+    refuse(400, "malformed", "this isn't a request of HTTP/1.1: " + error.message());
+  }
+  void refuse(int status, std::string_view error, std::string_view detail) {
+    respond({status, fmt::format("{{\"error\":\"{}\",\"detail\":\"{}\"}}\n", error, detail)});
+  }
+
+  void respond(Response response) {
+    count_body(0);
+    if (response.status == Response::websocket)
+      return serve_websocket(channel_, headers(), std::move(response));
+    const bool is_http_11 = now_->parser.get().version() >= 11;
+    const bool stays_open =
+        is_http_11 && now_->parser.is_done() && now_->parser.keep_alive() && !response.stream;
+    std::string bytes = header_lines(response, stays_open);
+    if (response.stream && !is_head())
+      return serve_body(channel_, std::move(bytes), is_http_11, std::move(response.stream));
+    if (response.status != 304) bytes += fmt::format("Content-Length: {}\r\n", response.body.size());
+    bytes += "\r\n";
+    if (!is_head()) bytes += response.body;
+    channel_->write(std::move(bytes), [self = shared_from_this(), stays_open](ErrorCode error) {
+      if (!error) stays_open ? self->begin_request() : self->channel_->linger();
+    });
+  }
+
+  const std::shared_ptr<Channel> channel_;
+  ServerState& server_;
+  const bool is_local_;
+  boost::beast::flat_buffer input_;
+  std::optional<Exchange> now_;
+};
+
+}  // namespace
+
+void serve_requests(std::shared_ptr<Channel> channel, bool is_local) {
+  channel->shake_hands([channel, is_local](ErrorCode error, std::size_t) {
+    if (!error) std::make_shared<Connection>(channel, is_local)->begin_request();
+  });
+}
+
+}  // namespace syncline::service

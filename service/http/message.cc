@@ -1,0 +1,57 @@
+#include "service/http/message.h"
+
+#include <algorithm>
+#include <charconv>
+
+namespace syncline::service {
+namespace {
+
+// Removes the text up to the first `mark`, and that mark. Returns the text.
+std::string_view take_until(std::string_view& text, char mark) {
+  const std::string_view taken = text.substr(0, text.find(mark));
+  text.remove_prefix(std::min(taken.size() + 1, text.size()));
+  return taken;
+}
+
+std::optional<std::string> unescaped(std::string_view text) {
+  std::string bytes;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '%') {
+      bytes += text[i] == '+' ? ' ' : text[i];
+      continue;
+    }
+    if (text.size() - i < 3) return std::nullopt;
+    const char* const digits = text.data() + i + 1;
+    unsigned char byte = 0;
+    if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return std::nullopt;
+    bytes += static_cast<char>(byte);
+    i += 2;
+  }
+  return bytes;
+}
+
+}  // namespace
+
+std::string_view Request::header(std::string_view name) const {
+  const auto found = headers.find(name);
+  return found == headers.end() ? std::string_view() : found->second;
+}
+
+std::optional<std::string> Request::parameter(std::string_view name) const {
+  const auto found = query.find(name);
+  return found == query.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool Request::set_target(std::string_view target) {
+  path = take_until(target, '?');
+  while (!target.empty()) {
+    std::string_view pair = take_until(target, '&');
+    if (pair.empty()) continue;
+    auto name = unescaped(take_until(pair, '='));
+    auto value = unescaped(pair);
+    if (!name || !value || !query.emplace(std::move(*name), std::move(*value)).second) return false;
+  }
+  return true;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,65 @@
+// Requests and responses, as the HTTP server and the API exchange them.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace syncline::service {
+
+using std::chrono::milliseconds;
+using Fields = std::map<std::string, std::string, std::less<>>;
+
+struct Request {
+  std::string method;
+  std::string path;
+  Fields query;    // Decoded. A parameter without a value has an empty one.
+  Fields headers;  // By their names in lower case.
+  std::string body;
+  bool has_body = false;  // Known before the body has arrived.
+  bool is_local = false;  // The request came over the local socket.
+
+  // Returns the value of a header, or an empty text if there is none.
+  std::string_view header(std::string_view name) const;
+  std::optional<std::string> parameter(std::string_view name) const;
+  // Sets `path` and `query` from a text such as "/v1/data?key=a%20b". Returns false if an escape is malformed
+  // or a parameter comes twice.
+  [[nodiscard]] bool set_target(std::string_view target);
+};
+
+// The body of a long response, or the messages of a WebSocket. Only the server's thread calls it.
+//
+// The server asks for the next part only after it has sent the last one. So nothing queues up for a slow
+// caller.
+class Stream {
+ public:
+  virtual ~Stream() = default;
+
+  // The first call. The stream calls `wake`, on any thread, when poll() may have something new.
+  virtual void start(std::function<void()> /*wake*/) {}
+  // Returns the next part, or an empty text if there is none now. Returns nothing at the end. If it throws,
+  // the server breaks the connection.
+  virtual std::optional<std::string> poll() = 0;
+  // Returns after how long the server must call poll() even without `wake`.
+  virtual milliseconds patience() const { return std::chrono::seconds(1); }
+  // Takes bytes from a WebSocket. Returns how long the server shall pause before it reads more.
+  virtual milliseconds handle_bytes(std::string_view /*bytes*/) { return {}; }
+};
+
+struct Response {
+  static constexpr int websocket = 101;  // With this status, `stream` talks over a WebSocket.
+
+  int status = 200;
+  std::string body;
+  std::string type = "application/json";
+  std::vector<std::pair<std::string, std::string>> headers;
+  std::shared_ptr<Stream> stream;  // If set, it takes the place of `body`.
+};
+
+}  // namespace syncline::service

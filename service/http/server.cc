@@ -1,0 +1,137 @@
+#include "service/http/server.h"
+
+#include <fmt/core.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <thread>
+
+#include "service/http/connection.h"
+// After our headers, which include what Boost needs.
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/post.hpp>
+
+namespace syncline::service {
+namespace {
+
+using Endpoint = asio::generic::stream_protocol::endpoint;
+
+// Returns null if the options name no certificate.
+Result<std::shared_ptr<asio::ssl::context>> read_certificate(const ServerOptions& options) {
+  using Context = asio::ssl::context;
+  if (options.certificate.empty()) return nullptr;
+  auto tls = std::make_shared<Context>(Context::tlsv13_server);
+  ErrorCode error;
+  tls->use_certificate_chain_file(options.certificate, error);
+  if (!error) tls->use_private_key_file(options.key, Context::pem, error);
+  if (!error) return tls;
+  return failure(Errc::invalid_argument, fmt::format("{} and {} aren't a certificate and its key: {}",
+                                                     options.certificate, options.key, error.message()));
+}
+
+struct Entrance {
+  Entrance(Executor executor, bool local) : acceptor(executor), pause(executor), is_local(local) {}
+
+  // Throws if the system refuses.
+  void bind(const Endpoint& endpoint) {
+    acceptor.open(endpoint.protocol());
+    acceptor.set_option(asio::socket_base::reuse_address(true));
+    acceptor.bind(endpoint);
+  }
+
+  asio::basic_socket_acceptor<asio::generic::stream_protocol, Executor> acceptor;
+  Timer pause;  // After a failure, which mostly means that the process has no file descriptor left.
+  const bool is_local;
+};
+
+}  // namespace
+
+struct HttpServer::Impl {
+  ServerState state;
+  asio::io_context loop{1};
+  std::shared_ptr<asio::ssl::context> tls;
+  Entrance tcp{loop.get_executor(), false};
+  Entrance local{loop.get_executor(), true};
+  std::thread thread;
+
+  void listen_on_port() {
+    asio::ip::tcp::endpoint address(asio::ip::make_address(state.options.host), state.options.port);
+    tcp.bind(address);
+    tcp.acceptor.set_option(asio::ip::tcp::no_delay(true));  // Accepted sockets inherit it.
+    tcp.acceptor.listen();
+    std::memcpy(address.data(), tcp.acceptor.local_endpoint().data(), address.size());
+    state.options.port = address.port();
+    accept(tcp);
+  }
+
+  void listen_on_socket() {
+    const std::string& path = state.options.socket;
+    ::unlink(path.c_str());
+    local.bind(asio::local::stream_protocol::endpoint(path));
+    ::chmod(path.c_str(), 0660);  // Before listen(), so that no other user gets in meanwhile.
+    local.acceptor.listen();
+    accept(local);
+  }
+
+  void accept(Entrance& entrance) {
+    entrance.acceptor.async_accept([this, &entrance](ErrorCode error, AnySocket socket) {
+      if (error || (!entrance.is_local && state.channels >= state.options.connections_max)) {
+        ++state.metrics.overloads;
+      } else {
+        serve_requests(
+            std::make_shared<Channel>(state, std::move(socket), entrance.is_local ? nullptr : tls.get()),
+            entrance.is_local);
+      }
+      if (!error) return accept(entrance);
+      entrance.pause.expires_after(milliseconds(100));
+      entrance.pause.async_wait([this, &entrance](ErrorCode) { accept(entrance); });
+    });
+  }
+};
+
+Result<std::unique_ptr<HttpServer>> HttpServer::open(ServerOptions options) {
+  auto tls = read_certificate(options);
+  if (!tls) return tl::unexpected(tls.error());
+  auto impl = std::make_unique<Impl>();
+  impl->tls = std::move(*tls);
+  impl->state.options = options;
+  std::string place = fmt::format("port {} of {}", options.port, options.host);
+  try {
+    impl->listen_on_port();
+    place = options.socket;
+    if (!options.socket.empty()) impl->listen_on_socket();
+  } catch (const boost::system::system_error& error) {
+    return failure(Errc::network, fmt::format("HTTP can't listen on {}: {}", place, error.code().message()));
+  }
+  return std::unique_ptr<HttpServer>(new HttpServer(std::move(impl)));
+}
+
+HttpServer::HttpServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+
+HttpServer::~HttpServer() {
+  stop();
+  if (impl_->local.acceptor.is_open()) ::unlink(impl_->state.options.socket.c_str());
+}
+
+void HttpServer::start(HeaderHandler handler) {
+  impl_->state.handler = std::move(handler);
+  impl_->thread = std::thread([this] { impl_->loop.run(); });
+}
+
+void HttpServer::stop() {
+  impl_->loop.stop();
+  if (impl_->thread.joinable()) impl_->thread.join();
+}
+
+Result<void> HttpServer::reload() {
+  auto tls = read_certificate(impl_->state.options);
+  if (!tls) return tl::unexpected(tls.error());
+  asio::post(impl_->loop, [this, fresh = std::move(*tls)] { impl_->tls = fresh; });
+  return {};
+}
+
+std::uint16_t HttpServer::port() const { return impl_->state.options.port; }
+const ServerMetrics& HttpServer::metrics() const { return impl_->state.metrics; }
+
+}  // namespace syncline::service

@@ -1,0 +1,69 @@
+// An HTTP/1.1 server with TLS and WebSocket, on a thread of its own. It knows nothing about replicas.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <variant>
+
+#include "crdt/error.h"
+#include "service/http/message.h"
+
+namespace syncline::service {
+
+// Sends the response. Call it once, on any thread, before the server is destroyed.
+using Reply = std::function<void(Response)>;
+// Takes a request with its body. Runs on the server's thread, so it must not wait.
+using BodyHandler = std::function<void(Request, Reply)>;
+// Judges a request by its header. If it returns a response, the server doesn't keep the body. So a stranger
+// can't make the server hold one.
+using HeaderHandler = std::function<std::variant<Response, BodyHandler>(const Request&)>;
+
+struct ServerOptions {
+  static constexpr std::size_t header_bytes_max = 60 * 1024;  // Has room for the longest key, escaped.
+  static constexpr std::size_t body_bytes_max = std::size_t{16} << 20;
+  static constexpr std::size_t bodies_bytes_max = std::size_t{256} << 20;  // Of all open requests together.
+
+  std::string host;  // An IP address.
+  std::uint16_t port = 0;
+  std::string socket;            // The path of the local socket, which replaces any old one. Empty: none.
+  std::string certificate, key;  // PEM files. With them, the port speaks TLS.
+  std::size_t connections_max = 16'384;  // On the port. The local socket stays open for operators.
+  // Ends a connection on which a header, or any other read or write, takes longer.
+  milliseconds timeout = std::chrono::seconds(30);
+};
+
+// Any thread may read these.
+struct ServerMetrics {
+  std::atomic<std::uint64_t> connections{0};  // Open now.
+  std::atomic<std::uint64_t> websockets{0};   // Open now.
+  std::atomic<std::uint64_t> requests{0};
+  std::atomic<std::uint64_t> overloads{0};  // Connections and bodies for which there was no room.
+};
+
+class HttpServer {
+ public:
+  // Binds the addresses. Fails with `network`, or with `invalid_argument` for an unusable certificate.
+  static Result<std::unique_ptr<HttpServer>> open(ServerOptions options);
+  // Calls stop(), and closes all connections.
+  ~HttpServer();
+
+  void start(HeaderHandler handler);
+  // Ends the thread. Afterwards the server calls no handler and no stream, and ignores replies.
+  void stop();
+  // Reads the certificate again, for new connections. On error, the old one stays.
+  Result<void> reload();
+
+  std::uint16_t port() const;
+  const ServerMetrics& metrics() const;
+
+ private:
+  struct Impl;
+  explicit HttpServer(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace syncline::service

@@ -1,0 +1,83 @@
+#include "service/service.h"
+
+#include <fmt/core.h>
+
+#include <future>
+#include <thread>
+
+#include "net/peers/address.h"
+#include "service/api/daemon.h"
+#include "service/api/router.h"
+
+namespace syncline::service {
+namespace {
+
+Result<ServerOptions> server_options_of(const ServiceOptions& options) {
+  const auto wrong = [&](const char* why) {
+    return failure(Errc::invalid_argument, fmt::format("HTTP on {} {}", options.http, why));
+  };
+  auto address = parse_address(options.http);
+  if (!address) return tl::unexpected(address.error());
+  if (address->host == "localhost") address->host = "127.0.0.1";
+  if (!numeric(*address)) return wrong("needs an IP address or localhost, not a name");
+  ServerOptions server{.host = address->host, .port = address->port};
+  if (!options.folder.empty()) server.socket = options.folder + "/socket";
+  const Security& security = options.node.security;
+  if (!security.tokens.empty()) {
+    server.certificate = options.certificate.empty() ? security.certificate : options.certificate;
+    server.key = options.certificate.empty() ? security.key : options.key;
+  } else if (!is_this_machine(server.host)) {
+    return wrong(
+        "would let everybody write: use a loopback address, or configure certificates, tokens and a policy");
+  } else if (!options.certificate.empty()) {
+    return wrong("has a certificate but no tokens: configure both, or neither");
+  }
+  return server;
+}
+
+}  // namespace
+
+struct Service::Impl {
+  Impl(Replica& replica, ServiceOptions options) : daemon(replica, std::move(options)) {}
+
+  Daemon daemon;
+  std::string url;
+  std::promise<void> stops;
+  std::thread ticker;
+};
+
+Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions options) {
+  const auto server_options = server_options_of(options);
+  if (!server_options) return tl::unexpected(server_options.error());
+  auto impl = std::make_unique<Impl>(replica, std::move(options));
+  Daemon& daemon = impl->daemon;
+  if (const auto read = daemon.gate.reload(); !read) return tl::unexpected(read.error());
+  auto server = HttpServer::open(*server_options);
+  if (!server) return tl::unexpected(server.error());
+  daemon.server = std::move(*server);
+  auto node = Node::start(replica, daemon.options.node);
+  if (!node) return tl::unexpected(node.error());
+  daemon.node = std::move(*node);
+
+  impl->url = (daemon.gate.needs_tokens() ? "https://" : "http://") +
+              to_string(Address{server_options->host, daemon.server->port()});
+  daemon.server->start([&daemon](const Request& request) { return route(daemon, request); });
+  impl->ticker = std::thread([&daemon, stopped = impl->stops.get_future()] {
+    while (stopped.wait_for(daemon.options.node.tick_interval) == std::future_status::timeout) daemon.tick();
+  });
+  return std::unique_ptr<Service>(new Service(std::move(impl)));
+}
+
+Service::Service(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+
+Service::~Service() {
+  impl_->stops.set_value();
+  impl_->ticker.join();
+  impl_->daemon.stop();
+}
+
+Node& Service::node() { return *impl_->daemon.node; }
+const std::string& Service::url() const { return impl_->url; }
+Result<void> Service::reload() { return impl_->daemon.reload(); }
+
+}  // namespace syncline::service

@@ -1,0 +1,44 @@
+// Serves a replica over HTTP: its data, its events, its status and the dashboard. docs/http.md lists the
+// resources. `syncline serve` is this class around a replica in a file.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "net/node.h"
+
+namespace syncline::service {
+
+struct ServiceOptions {
+  NodeOptions node;
+  // Where to serve HTTP. If `node.security.tokens` is set, callers need TLS and a token. Otherwise each
+  // caller may read and write everything, so the address must be a loopback address.
+  std::string http = "127.0.0.1:0";
+  std::string certificate, key;      // PEM files for HTTPS. Empty means those of the node.
+  std::vector<std::string> origins;  // Foreign web pages that may call, such as "https://shop.example".
+  // The folder for the local socket, bookmarks and unfinished backups. If it is empty, there are none.
+  std::string folder;
+};
+
+class Service {
+ public:
+  // Starts a node and an HTTP server. `replica` must outlive the service, and its notices go to the service.
+  // Fails like Node::start().
+  static Result<std::unique_ptr<Service>> start(Replica& replica, ServiceOptions options);
+  // Stops both. Waits for calls that wait for peers, until their timeouts.
+  ~Service();
+
+  Node& node();
+  // Returns where callers reach the service, such as "http://127.0.0.1:7947".
+  const std::string& url() const;
+  // Reads the files with certificates, tokens and the policy again. Any thread may call it.
+  Result<void> reload();
+
+ private:
+  struct Impl;
+  explicit Service(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace syncline::service

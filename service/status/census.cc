@@ -1,0 +1,126 @@
+#include "service/status/census.h"
+
+#include <algorithm>
+
+#include "sync/agreed/names.h"
+
+namespace syncline::service {
+namespace {
+
+bool is_connected(const PeerState& link) { return link.state == PeerState::State::connected; }
+
+// Returns what a peer lacks in all these keyspaces together.
+Standing sum_of(const std::vector<Standing>& standings, const PeerState& link) {
+  Standing sum{is_connected(link) ? Standing::State::equal : Standing::State::away};
+  for (const Standing& each : standings) {
+    sum.state = std::max(sum.state, each.state);
+    if (!each.lag) continue;
+    PeerLag& lag = sum.lag ? *sum.lag : sum.lag.emplace();
+    lag.changes += each.lag->changes;
+    if (each.lag->since) lag.since = std::min(*each.lag->since, lag.since.value_or(*each.lag->since));
+  }
+  return sum;
+}
+
+}  // namespace
+
+Survey Census::take(const Node& node, const std::function<bool(std::string_view)>& shows,
+                    std::size_t devices) {
+  Survey survey{.keyspaces = replica_.keyspaces()};
+  std::erase_if(survey.keyspaces,
+                [&](const std::string& name) { return has_votes(name) || (shows && !shows(name)); });
+  survey.keyspaces_total = survey.keyspaces.size();
+  survey.keyspaces.resize(std::min(survey.keyspaces_total, keyspaces_max));
+
+  const std::lock_guard lock(mutex_);
+  for (const std::string& name : survey.keyspaces)
+    keyspaces_.try_emplace(name, Seen{replica_.now().monotonic});
+  std::map<std::string, PeerState> hubs;
+  for (PeerState& link : node.peers(survey.keyspaces, devices)) {
+    const bool is_device = link.role == PeerState::Role::device;
+    if (link.state == PeerState::State::refused) {
+      survey.refused.push_back(std::move(link));
+    } else if (is_device || link.address.empty()) {
+      const bool has_copies = !is_device || devices > 0;
+      if (is_device && has_copies) --devices;
+      if (is_connected(link))
+        survey.peers.push_back(judge(std::move(link), survey.keyspaces, !shows, has_copies));
+    } else if (is_connected(link) ||
+               !hubs.contains(link.address)) {  // A hub may have two links for a moment.
+      recall(link);
+      hubs[link.address] = link;
+    }
+  }
+  auto place = survey.peers.begin();
+  for (const auto& [address, link] : hubs) {
+    // A device knows all hubs, but dials only two.
+    const bool is_unused = node.address().empty() && !is_connected(link) && link.last_error.empty();
+    if (!is_unused) place = survey.peers.insert(place, judge(link, survey.keyspaces, !shows, true)) + 1;
+  }
+  if (!shows) hubs_ = std::move(hubs);
+  return survey;
+}
+
+// Adds what a hub that is away had when it was last connected.
+void Census::recall(PeerState& link) const {
+  const auto last = hubs_.find(link.address);
+  if (is_connected(link) || last == hubs_.end()) return;
+  link.name = last->second.name;
+  link.store = last->second.store;
+  link.last_synced = last->second.last_synced;
+  link.copies = last->second.copies;
+}
+
+Survey::Peer Census::judge(PeerState link, const std::vector<std::string>& keyspaces, bool sees_all,
+                           bool has_copies) {
+  Survey::Peer peer{.label = !link.name.empty()      ? link.name
+                             : !link.address.empty() ? link.address
+                                                     : link.store};
+  if (has_copies)
+    for (const std::string& keyspace : keyspaces) peer.by_keyspace.push_back(standing_in(keyspace, link));
+  peer.overall = sum_of(peer.by_keyspace, link);
+  if (sees_all && is_connected(link) &&
+      !link.in_sync) {  // The link also knows the keyspaces beyond the limit.
+    peer.overall.state = std::max(peer.overall.state, Standing::State::comparing);
+    if (link.lag.changes > peer.overall.lag.value_or(PeerLag()).changes)
+      peer.overall = {Standing::State::behind, link.lag};
+  }
+  peer.link = std::move(link);
+  return peer;
+}
+
+Standing Census::standing_in(const std::string& name, const PeerState& link) {
+  using enum Standing::State;
+  const std::optional<Keyspace> keyspace = replica_.find_keyspace(name);
+  const auto found = link.copies.find(name);
+  if (!keyspace || found == link.copies.end()) {
+    if (!is_connected(link)) return {away};
+    const bool is_new = replica_.now().monotonic < keyspaces_[name].since + opening_time;
+    return {is_new && link.role != PeerState::Role::device ? comparing : absent};
+  }
+  const PeerCopy& copy = found->second;
+  Standing standing{copy.equal ? equal : comparing};
+  if (copy.digests) standing.digest = copy.digests->state;
+  if (copy.version) standing.lag = keyspace->lag_of(*copy.version);
+  if (standing.lag && standing.lag->changes > 0) standing.state = behind;
+  if (!is_connected(link)) standing.state = away;
+  return standing;
+}
+
+std::size_t Census::count_keys(const Keyspace& keyspace) {
+  const std::lock_guard lock(mutex_);
+  Seen& seen = keyspaces_[keyspace.name()];
+  const DigestPair now = keyspace.digests();
+  if (std::exchange(seen.counted, now) == now) return seen.keys;
+  seen.keys = 0;
+  std::optional<std::string> last;
+  // If the disk fails, the count is too low, and the findings say why.
+  static_cast<void>(keyspace.for_each_key({}, [&](std::string_view key, Type) {
+    if (key != last) ++seen.keys;
+    last = key;
+    return seen.keys < keys_counted_max;
+  }));
+  return seen.keys;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,81 @@
+// Finds out which peer has what, also for hubs that are away. Any thread may call it.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "net/node.h"
+
+namespace syncline::service {
+
+// How a peer's data stands to ours.
+struct Standing {
+  enum class State {
+    absent,     // The peer doesn't hold the keyspace.
+    equal,      // Both have the same data.
+    comparing,  // The peer isn't known to lack anything, but may have more.
+    behind,     // The peer lacks changes.
+    away,       // There is no link.
+  };
+  State state{};
+  // For a peer that is away, what it lacks unless it got it elsewhere. Empty if that is unknown.
+  std::optional<PeerLag> lag;
+  std::optional<Digest> digest;  // Of its state, if that is known.
+};
+
+struct Survey {
+  struct Peer {
+    std::string label;  // Its name, its address, or the id of its store.
+    PeerState link;
+    Standing overall;
+    std::vector<Standing>
+        by_keyspace;  // In the order of `keyspaces`. Empty for the devices beyond the limit.
+  };
+  std::vector<std::string> keyspaces;  // The first ones that the caller may see.
+  std::size_t keyspaces_total = 0;
+  std::vector<Peer> peers;
+  std::vector<PeerState> refused;  // The last strangers that failed to connect.
+};
+
+class Census {
+ public:
+  // A survey compares so many keyspaces one by one, on all hubs and on so many devices.
+  static constexpr std::size_t keyspaces_max = 100;
+  static constexpr std::size_t devices_max = 100;
+  static constexpr std::size_t keys_counted_max = 20'000;  // Counting keys holds the replica's lock.
+  // A peer that lacks a new keyspace doesn't count as equal for this long, because it may be about to open
+  // it.
+  static constexpr std::chrono::seconds opening_time{5};
+
+  explicit Census(Replica& replica) : replica_(replica) {}
+
+  // Surveys the keyspaces that `shows` accepts, or all if it is empty. A survey of all also notes what the
+  // hubs have, so take one now and then.
+  Survey take(const Node& node, const std::function<bool(std::string_view)>& shows = {},
+              std::size_t devices = devices_max);
+  // Returns the number of keys, up to `keys_counted_max`.
+  std::size_t count_keys(const Keyspace& keyspace);
+
+ private:
+  struct Seen {
+    std::chrono::milliseconds since{0};  // When a survey first listed the keyspace.
+    DigestPair counted;                  // The state that has `keys`.
+    std::size_t keys = 0;
+  };
+
+  Survey::Peer judge(PeerState link, const std::vector<std::string>& keyspaces, bool sees_all,
+                     bool has_copies);
+  Standing standing_in(const std::string& keyspace, const PeerState& link);
+  void recall(PeerState& link) const;
+
+  Replica& replica_;
+  std::mutex mutex_;
+  std::map<std::string, Seen> keyspaces_;
+  std::map<std::string, PeerState> hubs_;  // By address, with what they had when they were last connected.
+};
+
+}  // namespace syncline::service

@@ -1,0 +1,151 @@
+#include "service/status/findings.h"
+
+#include <algorithm>
+
+#include "service/data/duration.h"
+
+namespace syncline::service {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::uint64_t free_bytes_min = std::uint64_t{256} << 20;
+constexpr auto lag_max = 1min;
+constexpr std::chrono::days expiry_warning{30};
+
+std::uint64_t lacking(const Survey::Peer& peer) { return peer.overall.lag ? peer.overall.lag->changes : 0; }
+
+std::string peer_text(const Survey::Peer& peer, std::chrono::milliseconds now) {
+  const bool is_away = peer.overall.state == Standing::State::away;
+  if (lacking(peer) == 0) return peer.label + (is_away ? " is away" : " is being compared");
+  const auto since = peer.overall.lag->since;
+  return fmt::format("{} {} {} change{}{}", peer.label, is_away ? "is away and may lack" : "lacks",
+                     lacking(peer), lacking(peer) == 1 ? "" : "s",
+                     since ? " since " + duration_text(std::max(now - *since, 0ms)) : "");
+}
+
+const char* advice_for_link(std::string_view error) {
+  const auto says = [&](std::string_view word) { return error.find(word) != std::string_view::npos; };
+  if (says("cluster"))
+    return "Give both daemons the same --cluster. A data folder stays with its first cluster.";
+  if (says("secret") || says("certificate") || says("encrypt") || says("token"))
+    return "Give both daemons the same secret, or valid certificates of one authority.";
+  return "Check that the peer runs and that its port is open. If it is gone for good, run: syncline forget "
+         "ADDRESS";
+}
+
+void diagnose_store(const Symptoms& symptoms, std::vector<Finding>& findings) {
+  if (symptoms.refusal) {
+    findings.push_back({LogLevel::error, "The store takes no writes: " + symptoms.refusal->detail,
+                        "Make room on the disk, or replace it. Reads still work."});
+  }
+  if (symptoms.free_bytes && *symptoms.free_bytes < free_bytes_min) {
+    findings.push_back({LogLevel::warning,
+                        fmt::format("The disk has only {} MiB left", *symptoms.free_bytes >> 20),
+                        "Make room. When the disk is full, the daemon refuses writes."});
+  }
+  if (symptoms.health.damaged_pages > 0) {
+    findings.push_back({LogLevel::error,
+                        fmt::format("{} pages of the store are damaged", symptoms.health.damaged_pages),
+                        "Replace the disk, and start with an empty data folder. Peers bring the data back."});
+  }
+  if (!symptoms.health.quarantined.empty()) {
+    findings.push_back(
+        {LogLevel::error,
+         fmt::format("{} values are damaged and in quarantine", symptoms.health.quarantined.size()),
+         "Connect a peer that has them, and check the disk."});
+  }
+}
+
+void diagnose_peers(const Survey& survey, std::chrono::milliseconds now, std::vector<Finding>& findings) {
+  for (const Survey::Peer& peer : survey.peers) {
+    const std::string& error = peer.link.last_error;
+    if (peer.by_keyspace.size() != survey.keyspaces.size()) continue;  // A device beyond the limit.
+    if (peer.overall.state == Standing::State::away) {
+      findings.push_back({LogLevel::warning, peer_text(peer, now) + (error.empty() ? "" : " (" + error + ")"),
+                          advice_for_link(error)});
+    } else if (lacking(peer) > 0 && peer.overall.lag->since.value_or(0ms) < now - lag_max) {
+      findings.push_back({LogLevel::warning, peer_text(peer, now),
+                          "If the number doesn't fall, check the peer's disk and the link to it."});
+    }
+  }
+  if (survey.refused.empty()) return;
+  const PeerState& last = survey.refused.back();
+  findings.push_back({LogLevel::info, fmt::format("{} was refused ({})", last.address, last.last_error),
+                      "If this is one of your machines, compare its cluster and its keys with those here."});
+}
+
+}  // namespace
+
+std::string summary_of(const Survey& survey, std::chrono::milliseconds now) {
+  if (survey.peers.empty()) return "This replica has no peers";
+  const Survey::Peer* worst = nullptr;
+  std::size_t unequal = 0;
+  for (const Survey::Peer& peer : survey.peers) {
+    if (peer.overall.state == Standing::State::equal) continue;
+    ++unequal;
+    if (worst == nullptr || lacking(peer) > lacking(*worst)) worst = &peer;
+  }
+  const std::size_t replicas = survey.peers.size() + 1;
+  if (worst == nullptr) return fmt::format("All {} replicas are equal", replicas);
+  return fmt::format("{} of {} replicas {} in sync; {}", unequal, replicas, unequal == 1 ? "isn't" : "aren't",
+                     peer_text(*worst, now));
+}
+
+std::vector<Finding> diagnose(const Survey& survey, const Symptoms& symptoms) {
+  std::vector<Finding> findings;
+  diagnose_store(symptoms, findings);
+  if (symptoms.expires && *symptoms.expires < symptoms.now + expiry_warning) {
+    const auto left = *symptoms.expires - symptoms.now;
+    findings.push_back({left > 0ms ? LogLevel::warning : LogLevel::error,
+                        "This node's certificate or token " +
+                            (left > 0ms ? "expires in " + duration_text(left) : "has expired"),
+                        "Make a new one with syncline-keys, and run: syncline reload"});
+  }
+  diagnose_peers(survey, symptoms.now, findings);
+  for (const Member& member : symptoms.members) {
+    if (member.self || !member.incarnations.empty()) continue;
+    findings.push_back({LogLevel::warning, fmt::format("The member {} has never answered", member.id),
+                        "Start it. If the id is wrong, run: syncline members remove " + member.id});
+  }
+  return findings;
+}
+
+Finding explain(const Notice& notice) {
+  const auto finding = [&](LogLevel level, const char* what, const char* advice) {
+    return Finding{level, fmt::format("{} ({})", what, notice.detail), advice};
+  };
+  using enum Notice::Kind;
+  switch (notice.kind) {
+    case divergence_detected:
+    case repair_kept:
+      return finding(LogLevel::error, "Two replicas differed and needed a repair",
+                     "Check the disks and the memory of both machines.");
+    case dot_reused:
+    case amnesia:
+    case store_copied:
+      return finding(LogLevel::warning, "A store was copied or restored",
+                     "Start each new machine with an empty data folder, or from a backup.");
+    case clock_drift:
+      return finding(LogLevel::warning, "A writer's clock is far ahead of the clock here",
+                     "Set the clocks, for example by NTP.");
+    case commit_failed:
+    case leaf_lost:
+      return finding(LogLevel::error, "The disk failed", "Check its free room and its health.");
+    case delivery_lost:
+      return finding(LogLevel::error, "The hubs have refused changes for too long",
+                     "Check the policy of the hubs.");
+    case name_limited:
+      return finding(LogLevel::warning, "A device has begun too many writers or keyspaces",
+                     "Repair that device, or take its access away.");
+    case access_changed:
+      return finding(LogLevel::info, "The hubs changed what this replica may do", "");
+    case leaf_mended:
+      return finding(LogLevel::info, "A peer restored damaged values", "");
+    case early_dropped:
+      break;
+  }
+  return finding(LogLevel::info, "A change came too early and will be fetched again", "");
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,161 @@
+"""The dashboard in headless Chromium, which can reach no other host.
+
+If SYNCLINE_PICTURES names a folder, the test leaves screenshots there.
+"""
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+import unittest
+
+from harness import BUILD, PATIENCE, Case, Daemon, eventually, needs, read_line
+
+try:
+    from selenium import webdriver
+    from selenium.webdriver.chrome.service import Service
+except ImportError:
+    webdriver = None
+
+# Returns the least contrast of any visible text, as WCAG 2 computes it.
+LEAST_CONTRAST = """
+const light = (colour) => colour.match(/[\\d.]+/g).slice(0, 3).map((part) => part / 255)
+  .map((part) => (part <= 0.04045 ? part / 12.92 : ((part + 0.055) / 1.055) ** 2.4))
+  .reduce((sum, part, i) => sum + part * [0.2126, 0.7152, 0.0722][i], 0.05);
+const ground = (node, colour = getComputedStyle(node).backgroundColor) =>
+  (colour === 'rgba(0, 0, 0, 0)' ? ground(node.parentElement) : colour);
+return Math.min(...[...document.querySelectorAll('body *')].filter((node) => node.offsetParent && node.innerText)
+  .map((node) => light(getComputedStyle(node).color) / light(ground(node))).map((ratio) => Math.max(ratio, 1 / ratio)));
+"""
+
+
+@needs("chromedriver")
+@unittest.skipUnless(webdriver, "python3-selenium isn't installed")
+class Dashboard(Case):
+    @classmethod
+    def setUpClass(cls):
+        options = webdriver.ChromeOptions()
+        options.accept_insecure_certs = True
+        flags = "headless disable-gpu disable-quic no-first-run no-proxy-server disable-background-networking disable-component-update disable-sync"
+        for flag in flags.split() + ["no-sandbox"] * (os.geteuid() == 0):
+            options.add_argument(f"--{flag}")
+        options.add_argument("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1")
+        cls.browser = cls.enterClassContext(webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options))
+
+    def tearDown(self):
+        self.assertEqual([line for line in self.browser.get_log("browser") if line["source"] in ("javascript", "security")], [])
+        self.browser.get("about:blank")
+
+    def find(self, selector):
+        return self.browser.find_element("css selector", selector)
+
+    def wait_for(self, selector, pattern):
+        try:
+            eventually(lambda: re.search(pattern, self.find(selector).text))
+        except AssertionError:
+            self.fail(f"{selector} doesn't show {pattern}:\n{self.find('body').text}")
+
+    def tab_to_and_enter(self, name):
+        """Presses Tab until a screen reader would say `name`, and then Enter."""
+        for _ in range(80):
+            if self.browser.switch_to.active_element.accessible_name == name:
+                return webdriver.ActionChains(self.browser).send_keys(webdriver.Keys.ENTER).perform()
+            webdriver.ActionChains(self.browser).send_keys(webdriver.Keys.TAB).perform()
+        self.fail(f"the keyboard can't reach {name}")
+
+    def check_that_all_can_read(self, view):
+        command = self.browser.execute_cdp_cmd
+        for scheme, width in [("dark", 360), ("light", 1200)]:
+            command("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
+            command("Emulation.setDeviceMetricsOverride", {"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": False})
+            self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), width)
+            self.assertGreaterEqual(self.browser.execute_script(LEAST_CONTRAST), 4.5)
+            red = int(re.search(r"\d+", self.find("body").value_of_css_property("background-color"))[0])
+            self.assertEqual(red < 128, scheme == "dark")
+            if folder := os.environ.get("SYNCLINE_PICTURES"):
+                self.browser.save_screenshot(f"{folder}/{view}-{scheme}.png")
+        names = [each.accessible_name for each in self.browser.find_elements("css selector", "a, button, input, section") if each.is_displayed()]
+        self.assertTrue(names and all(names), names)
+
+    def test_an_operator_sees_who_lacks_what(self):
+        a, b = self.pair()
+        Daemon(self, "c", "--join", a.address)
+        for keyspace in ("menu", "shop"):
+            a.update({"counter": "stock", "add": 1}, keyspace=keyspace)
+        self.browser.get(a.url)
+        self.wait_for("#summary", "All 3 replicas are equal")
+        b.kill()
+        for _ in range(3):
+            a.update({"counter": "stock", "add": 1})
+        self.wait_for("#summary", f"1 of 3 replicas isn't in sync; {b.address} is away and may lack 3 changes since")
+        self.wait_for("#grid", "may lack 3 changes")
+        self.wait_for("#findings", "Check that the peer runs")
+        self.wait_for("#store", "none found")
+        self.assertIn("in sync", self.find("[role=status]").get_attribute("textContent"))
+        self.check_that_all_can_read("cluster")
+        a.kill()
+        self.wait_for("#summary", "doesn't answer")
+
+    def test_a_developer_sees_who_won_by_keyboard_alone(self):
+        a, b = Daemon(self, "a"), Daemon(self, "b")
+        a.update({"map": "customer/42", "set": {"name": "Ada", "colour": "blue"}}, {"set": "cart/42", "insert": "apples"})
+        b.update({"map": "customer/42", "set": {"colour": "red"}})
+        a.cli("join", b.address)
+        self.browser.get(a.url)
+        self.wait_for("#summary", "All 2 replicas are equal")
+        self.tab_to_and_enter("Data")
+        self.wait_for("#keys", "customer/42")
+        self.tab_to_and_enter("customer/42")
+        winner = a.value("customer/42")["colour"]
+        self.wait_for("#writes", f'/colour "{winner}" .* won')
+        self.wait_for("#writes", f'/colour "(?!{winner}).* lost')
+        self.wait_for("#writes", '/name "Ada" this daemon .* no')
+        b.update({"reg": "<img src=x>", "set": "<b>bold</b>"}, {"erase": "cart/42"})
+        self.wait_for("#changes", "<img src=x>\\s.*<b>bold</b>.*\\scart/42\\s.*removed")
+        self.assertEqual(self.browser.find_elements("css selector", "img, b"), [])
+        self.check_that_all_can_read("data")
+
+    def test_many_keys_come_in_pages(self):
+        daemon = Daemon(self, "a")
+        daemon.update(*({"reg": f"k{i:02}", "set": i} for i in range(60)))
+        self.browser.get(daemon.url + "#data")
+        self.wait_for("#keys", "49$")
+        self.find("#next-page").click()
+        self.wait_for("#keys tbody", "^k50")
+        self.find("#prefix").send_keys("k3\n")
+        self.wait_for("#keys tbody", "(?s)^k30.*39$")
+
+    def test_a_secured_daemon_asks_for_a_token(self):
+        daemon, tokens = self.secured_daemon("ada shop read", ["ada"])
+        daemon.cli("put", "shop", "first", "1")
+        self.browser.get(daemon.url + "#data")
+        self.wait_for("#summary", "Sign in")
+        self.find("#token").send_keys(tokens["ada"] + "\n")
+        self.wait_for("#keys", "first")
+        daemon.cli("put", "shop", "second", "2")
+        self.wait_for("#keys", "second")
+
+    def test_a_page_can_use_event_source_and_websocket(self):
+        daemon = Daemon(self, "a")
+        daemon.update({"counter": "n", "add": 1})
+        self.browser.get(daemon.url)
+        run = self.browser.execute_async_script
+        self.assertIn('"value":1', run("new EventSource('/v1/events?keyspace=shop').addEventListener('snapshot', (e) => arguments[0](e.data))"))
+        self.assertGreater(run("new WebSocket(`ws://${location.host}/v1/peer`, 'syncline').onmessage = (e) => arguments[0](e.data.size)"), 0)
+
+    @unittest.skipUnless((BUILD / "demos/gossip").exists(), "the demos weren't built")
+    def test_the_demo_shows_itself(self):
+        with open("trace.jsonl", "wb") as trace:
+            subprocess.run([BUILD / "demos/make_trace"], stdout=trace, check=True)
+        demo = self.spawn(BUILD / "demos/gossip", "--web", "--trace", "trace.jsonl", "--speed", "2000", "--seed", "1")
+        self.browser.get(eventually(lambda: re.search(r"http://\S+", read_line(demo)))[0])
+        self.wait_for("#grid", "history")
+        eventually(lambda: "until Ctrl-C" in read_line(demo))
+        self.wait_for("#summary", r"All \d+ replicas are equal")
+        demo.send_signal(signal.SIGINT)
+        demo.communicate(timeout=PATIENCE)
+        self.assertEqual(demo.returncode, 0)
+
+
+unittest.main()

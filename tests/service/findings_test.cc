@@ -1,0 +1,42 @@
+#include "service/status/findings.h"
+
+#include <gmock/gmock.h>
+
+namespace syncline::service {
+namespace {
+
+using namespace std::chrono_literals;
+
+Survey::Peer lagging(std::string label, std::uint64_t changes, std::chrono::milliseconds since) {
+  return {.label = std::move(label), .overall = {Standing::State::behind, PeerLag{changes, since}}};
+}
+
+TEST(Findings, TheSummaryNamesThePeerThatLacksMost) {
+  const Survey survey{.peers = {lagging("edge-2", 3, 0s),
+                                lagging("edge-3", 214, 6'800ms),
+                                {.overall = {Standing::State::equal}}}};
+  EXPECT_EQ(summary_of(survey, 10s), "2 of 4 replicas aren't in sync; edge-3 lacks 214 changes since 3.2 s");
+}
+
+TEST(Findings, EachTroubleHasWordsAndAdvice) {
+  const Survey survey{.peers = {lagging("busy", 3, 1h - 1s), lagging("stuck", 1, 55min)}};
+  const Symptoms symptoms{.now = 1h,
+                          .refusal = Error{Errc::disk_full, "no room"},
+                          .free_bytes = 3 << 20,
+                          .health = {.damaged_pages = 2, .quarantined = {{}, {}}},
+                          .members = {{.id = "me", .self = true}, {.id = "typo"}},
+                          .expires = 53h};
+  std::vector<std::string> words;
+  for (const Finding& finding : diagnose(survey, symptoms)) {
+    words.push_back(finding.what);
+    EXPECT_NE(finding.advice, "");
+  }
+  EXPECT_THAT(words, testing::ElementsAre(
+                         "The store takes no writes: no room", "The disk has only 3 MiB left",
+                         "2 pages of the store are damaged", "2 values are damaged and in quarantine",
+                         "This node's certificate or token expires in 2 d 4 h",
+                         "stuck lacks 1 change since 5 min", "The member typo has never answered"));
+}
+
+}  // namespace
+}  // namespace syncline::service

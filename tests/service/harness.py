@@ -1,0 +1,178 @@
+"""Starts real daemons in a scratch folder, on ports that the kernel picks, and talks to them."""
+
+import collections
+import http.client
+import json
+import os
+import re
+import select
+import shutil
+import socket
+import ssl
+import subprocess
+import tempfile
+import time
+import unittest
+import urllib.parse
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BUILD = Path(os.environ.get("SYNCLINE_BUILD", ROOT / "build" / "release")).resolve()
+IS_SMALL = os.environ.get("SYNCLINE_TEST_SCALE") == "small"
+PATIENCE = 60  # Seconds. Only a failing test waits so long.
+os.environ["PATH"] = f"{BUILD}/service:{BUILD}/tools:{os.environ['PATH']}"
+os.environ["no_proxy"] = "*"
+
+Answer = collections.namedtuple("Answer", "status body headers")
+
+
+def needs(program):
+    return unittest.skipUnless(shutil.which(program), f"{program} isn't installed")
+
+
+def eventually(condition):
+    """Returns the first true result of `condition`."""
+    until = time.monotonic() + PATIENCE
+    while not (result := condition()):
+        assert time.monotonic() < until, "the condition wasn't met in time"
+        select.select([], [], [], 0.02)
+    return result
+
+
+def read_line(process):
+    """Returns the next line of a process that Case.spawn() started."""
+    assert select.select([process.stdout], [], [], PATIENCE)[0], f"{process.args} printed nothing"
+    line = process.stdout.readline().decode()
+    assert line, f"{process.args} has ended"
+    return line
+
+
+def syncline(*words, stdin="", **variables):
+    return subprocess.run(
+        ["syncline", *words], input=stdin, capture_output=True, text=True, timeout=PATIENCE, env=os.environ | variables
+    )
+
+
+def apply(keys, event):
+    """Does to a dictionary what each reader must do."""
+    if event["event"] == "snapshot":
+        keys.clear()
+    for key, form in event.get("keys", {}).items():
+        if form is None:
+            keys.pop(key, None)
+        else:
+            keys[key] = form
+
+
+class Daemon:
+    def __init__(self, case, folder, *options):
+        self.case, self.folder, self.options = case, folder, options
+        self.start()
+        case.addCleanup(self.stop)
+
+    def start(self):
+        listen = [] if "--attach" in self.options else ["--listen", "127.0.0.1:0"]
+        self.process = self.case.spawn("syncline", "serve", "--data", self.folder, "--http", "127.0.0.1:0", *listen, *self.options)
+        line = read_line(self.process)
+        self.url = re.search(r"https?://\S+", line)[0].replace("https://127.0.0.1", "https://localhost")
+        self.port = int(self.url.rsplit(":")[-1])
+        self.address = line.split()[-1]
+
+    def stop(self):
+        if self.process.returncode is None:
+            self.process.terminate()
+            assert self.process.wait(PATIENCE) == 0, "the daemon has crashed"
+
+    def kill(self):
+        self.process.kill()
+        assert self.process.wait() == -9, "the daemon had ended before"
+
+    def cli(self, *words, status=0, **more):
+        """Runs a command, checks its exit status, and returns what it printed."""
+        done = syncline("--data", self.folder, *words, **more)
+        assert done.returncode == status, done
+        return done.stdout
+
+    def connect(self):
+        connection = socket.create_connection(("127.0.0.1", self.port), PATIENCE)
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if self.url.startswith("https"):
+            tls = ssl.create_default_context(cafile="authority.pem")
+            connection = tls.wrap_socket(connection, server_hostname="localhost")
+        self.case.addCleanup(connection.close)
+        return connection
+
+    def send(self, method, path, body=None, headers=(), token=None, **query):
+        """Returns the response before its body has come. The keyspace is "shop" unless the query says otherwise."""
+        if path in ("/v1/data", "/v1/update", "/v1/events"):
+            query.setdefault("keyspace", "shop")
+        headers = {"Connection": "close"} | dict(headers) | ({"Authorization": f"Bearer {token}"} if token else {})
+        connection = http.client.HTTPConnection("localhost", self.port)
+        connection.sock = self.connect()
+        body = json.dumps(body) if isinstance(body, (dict, list)) else body
+        connection.request(method, f"{path}?{urllib.parse.urlencode(query)}", body, headers)
+        return connection.getresponse()
+
+    def ask(self, *request, **more):
+        with self.send(*request, **more) as response:
+            text = response.read().decode()
+            is_json = text and response.headers["Content-Type"] == "application/json"
+            return Answer(response.status, json.loads(text) if is_json else text, response.headers)
+
+    def update(self, *operations, **more):
+        answer = self.ask("POST", "/v1/update", list(operations), **more)
+        assert answer.status == 200, answer
+        return answer.body
+
+    def keys(self, **more):
+        return self.ask("GET", "/v1/data", **more).body.get("keys", {})
+
+    def value(self, key, **more):
+        return self.ask("GET", "/v1/data", key=key, **more).body.get("value")
+
+    def events(self, **more):
+        """Yields all events but heartbeats, as `syncline watch --json` prints them."""
+        until = time.monotonic() + PATIENCE
+        with self.send("GET", "/v1/events", **more) as response:
+            assert response.status == 200
+            while kind := response.readline().decode()[7:-1]:
+                cursor, data, _ = (response.readline().decode() for _ in range(3))
+                assert time.monotonic() < until, "the stream goes on for ever"
+                if kind != "heartbeat":
+                    yield {"event": kind, "cursor": cursor[4:-1]} | json.loads(data[6:])
+
+
+class Case(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def spawn(self, *words, **more):
+        process = self.enterContext(subprocess.Popen(words, stdout=subprocess.PIPE, bufsize=0, **more))
+        self.addCleanup(process.kill)
+        return process
+
+    def pair(self):
+        """Returns two daemons that are connected."""
+        a = Daemon(self, "a")
+        b = Daemon(self, "b", "--join", a.address)
+        b.cli("status", "--wait-equal", "50s")
+        return a, b
+
+    def secured_daemon(self, policy, names):
+        """Returns a daemon with this policy, and a token for each name."""
+
+        def keys(*words):
+            return subprocess.run(["syncline-keys", *words], check=True, capture_output=True, text=True).stdout
+
+        keys("authority", "default")
+        keys("node", "localhost")
+        Path("tokens.txt").write_text("".join(keys("token", name) for name in names))
+        Path("policy.txt").write_text(policy)
+        options = "--authority authority.pem --certificate localhost.pem --key localhost.key"
+        daemon = Daemon(self, "a", *options.split(), "--tokens", "tokens.txt", "--policy", "policy.txt")
+        return daemon, {name: re.search(r"syncline_\w{64}", Path(f"{name}.token").read_text())[0] for name in names}
+
+    def assertRefused(self, answer, status, error):
+        self.assertEqual((answer.status, answer.body.get("error")), (status, error), answer.body)
