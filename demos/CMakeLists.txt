@@ -44,6 +44,10 @@ syncline_demo(gossip LINKS gossip_parts
     gossip/main_loop.cc
     gossip/orchestrator.cc
     gossip/worker.cc)
+if(SYNCLINE_SERVICE)  # For --web.
+  target_link_libraries(gossip PRIVATE syncline_service)
+  target_compile_definitions(gossip PRIVATE SYNCLINE_HAS_SERVICE)
+endif()
 syncline_demo(make_trace SOURCES make_trace.cc LINKS gossip_parts)
 syncline_demo(peer SOURCES peer/main.cc peer/shell.cc peer/words.cc terminal/terminal.cc LINKS syncline::net syncline_dep::fmt)
 syncline_demo(notes LINKS syncline::net syncline_dep::fmt

@@ -15,6 +15,7 @@ enum class MessageKind : std::uint8_t {
   // Sent to a peer:
   start,   // see PeerSetup
   join,    // address
+  forget,  // An address at which no peer is any more.
   block,   // count, addresses
   apply,   // position, tokens, operations
   reach,   // id, version: send `reached` when you have it

@@ -27,6 +27,7 @@ struct Peer {
   Channel channel;
   bool ready = false;
   std::string address;                     // Empty until the peer is ready, and for a device.
+  std::string dashboard;                   // Its URL. Empty unless the peer serves one.
   std::optional<syncline::ActorId> actor;  // The actor under which it writes, after its first write.
   PeerStatus status;
   std::uint64_t asked = 0, answered = 0;  // Status reports.

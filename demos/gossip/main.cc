@@ -147,7 +147,8 @@ int replay(const Options& options, const Plan& plan, std::uint64_t seed, const s
     Orchestrator orchestrator(plan, options, seed, screen, [] { return interrupted != 0; });
     report = orchestrator.run();
   }  // Now all processes have ended, and the screen is restored.
-  if (interrupted != 0) return complain("interrupted; all peers have been ended", status_interrupted);
+  if (!report && interrupted != 0)
+    return complain("interrupted; all peers have been ended", status_interrupted);
   if (!report) return complain(report.error().detail, status_failed);
   report->rerun = rerun_line(program, options, seed);
   fmt::print("{}", to_text(*report));

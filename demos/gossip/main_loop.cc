@@ -79,6 +79,7 @@ void MainLoop::handle(Peer& peer, Message message) {
     case MessageKind::ready:
       peer.ready = true;
       peer.address = in.text();
+      peer.dashboard = in.text();
       break;
     case MessageKind::blocked:
       ++peer.cuts_done;

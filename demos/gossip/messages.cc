@@ -21,7 +21,11 @@ Version read_version(MessageReader& in, bool& good) {
 
 std::string encode(const PeerSetup& setup) {
   MessageWriter out(MessageKind::start);
-  out.text(setup.cluster).text(setup.log).text(setup.store).number(setup.attach.size());
+  out.text(setup.cluster)
+      .text(setup.log)
+      .text(setup.store)
+      .number(setup.web ? 1 : 0)
+      .number(setup.attach.size());
   for (const auto& hub : setup.attach) out.text(hub);
   return out.take();
 }
@@ -32,6 +36,7 @@ Result<PeerSetup> decode_setup(std::string body) {
   setup.cluster = in.text();
   setup.log = in.text();
   setup.store = in.text();
+  setup.web = in.number() != 0;
   in.each([&] { setup.attach.emplace_back(in.text()); });
   if (!in.complete()) return failure(Errc::malformed, broken);
   return setup;

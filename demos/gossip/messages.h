@@ -18,6 +18,7 @@ struct PeerSetup {
   std::string log;                  // The file for its log. Empty: none.
   std::string store;                // The file for its data. Empty: in memory.
   std::vector<std::string> attach;  // Addresses of hubs. If there are any, the peer is a device.
+  bool web = false;                 // The peer serves the dashboard.
 };
 
 // The state of a peer, which it sends on request.

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <charconv>
 #include <functional>
 #include <map>
@@ -126,6 +127,12 @@ Result<Options> parse_options(const std::vector<std::string>& arguments) {
       options.help = true;
       return options;
     }
+    if (name == "--web") {
+      options.web = true;
+      const auto sets_speed = [](const std::string& word) { return word.starts_with("--speed"); };
+      if (std::none_of(arguments.begin(), arguments.end(), sets_speed)) options.speed = 10;
+      continue;
+    }
     std::optional<std::string> value;
     if (const auto equals = name.find('='); equals != std::string::npos) {
       value = name.substr(equals + 1);
@@ -172,6 +179,8 @@ peers and failures
                     (default: random, and printed)
   --skip N          leaves change N out, to see that the proof can fail
 output
+  --web             a dashboard in the browser, as peer 1 sees the run; makes 10 changes
+                    a second unless --speed is set, and stays until Ctrl-C
   --json FILE       the report
   --keep DIR        a log of each peer, and the report
   --data DIR        the peers' stores: a killed peer comes back with its own store,

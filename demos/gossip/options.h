@@ -30,6 +30,7 @@ struct Options {
   std::string json;  // The file for the report. Empty: none.
   std::string keep;  // The folder for logs. Empty: none.
   std::string data;  // The folder for the peers' stores. Empty: in memory.
+  bool web = false;  // The first peer serves the dashboard.
   bool help = false;
 };
 

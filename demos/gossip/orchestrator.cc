@@ -51,6 +51,7 @@ Result<Report> Orchestrator::run() {
   if (ok) ok = prove();
   if (!ok) return tl::unexpected(ok.error());
   finish_report();
+  if (options_.web) keep_dashboard();
   loop_.fleet().stop();
   return std::move(report_);
 }
@@ -66,6 +67,7 @@ Orchestrator::Status Orchestrator::start_hubs() {
   auto ok = loop_.wait_until("the peers to start",
                              [&] { return fleet.all_of([](const Peer& peer) { return peer.ready; }); });
   if (!ok) return ok;
+  if (options_.web) loop_.event("Open the dashboard of peer 1: " + fleet.find(0)->dashboard);
   // Each peer gets the address of an earlier one. It learns the others by gossip.
   for (std::size_t i = 1; i < hubs_; ++i) {
     join(*fleet.find(i), *fleet.find(pick(i, fmt::format("join {}", i))));
@@ -163,13 +165,13 @@ Orchestrator::Status Orchestrator::kill_one() {
   // Otherwise, it comes back with these changes.
   if (options_.data.empty()) report_.received += loop_.replay().received_by(victim);
   const auto number = victim.number;
-  const auto address = victim.address;
+  killed_address_ = victim.address;
   loop_.event(fmt::format("KILL: peer {} (process {}) gets SIGKILL", victim.name(), victim.pid));
   report_.killed = victim.name();
   const auto actor = loop_.kill(victim);
   loop_.set_state(
       fmt::format("{}{}peer {} killed", loop_.state(), loop_.state().empty() ? "" : ", ", number + 1));
-  ok = follow_devices(address);
+  ok = follow_devices(killed_address_);
   if (!ok) return ok;
 
   Schedule& schedule = loop_.replay().schedule();
@@ -178,7 +180,7 @@ Orchestrator::Status Orchestrator::kill_one() {
     schedule.handle_return(number);
     return replace(number);
   }
-  const auto known = ask_survivors(address, *actor);
+  const auto known = ask_survivors(killed_address_, *actor);
   if (!known) return tl::unexpected(known.error());
   report_.redone = schedule.handle_death(number, actor, *known);
   return replace(number);
@@ -194,7 +196,7 @@ std::vector<Peer*> Orchestrator::possible_victims() {
         hubs_ < plan_.peers && std::none_of(all.begin(), all.end(), [&](const Peer* other) {
           return other != peer && !other->is_device && network_.can_reach(other->number, peer->number);
         });
-    return !peer->actor || peer->is_device || is_needed;
+    return !peer->actor || peer->is_device || is_needed || !peer->dashboard.empty();
   });
   return victims;
 }
@@ -357,6 +359,16 @@ void Orchestrator::finish_report() {
   report_.events = loop_.events();
 }
 
+void Orchestrator::keep_dashboard() {
+  Peer& shown = *loop_.fleet().find(0);
+  // The replacement of the killed peer has another port.
+  if (!killed_address_.empty())
+    shown.channel.send(MessageWriter(MessageKind::forget).text(killed_address_).take());
+  loop_.event("The dashboard stays until Ctrl-C: " + shown.dashboard);
+  // A timeout only means that no change is left to make.
+  for (Status ok; ok || ok.error().code == syncline::Errc::timeout;) ok = loop_.turn();
+}
+
 void Orchestrator::count_traffic(const Peer& peer) {
   report_.bytes_sent += peer.status.bytes_out;
   report_.pushed += peer.status.pushed;
@@ -370,7 +382,7 @@ Result<Peer*> Orchestrator::spawn(std::size_t number, bool replacement) {
   if (!peer) return peer;
   (*peer)->replacement = replacement;
   (*peer)->is_device = number >= hubs_;
-  PeerSetup setup{.cluster = fmt::format("gossip-{:016x}", seed_)};
+  PeerSetup setup{.cluster = fmt::format("gossip-{:016x}", seed_), .web = options_.web && number == 0};
   if (!options_.keep.empty()) {
     setup.log = fmt::format("{}/peer-{}{}.log", options_.keep, number + 1, replacement ? "-replacement" : "");
   }

@@ -48,6 +48,7 @@ class Orchestrator {
   Status prove();
   void count_arrivals();
   void finish_report();
+  void keep_dashboard();
 
   syncline::Result<Peer*> spawn(std::size_t number, bool replacement);
   void join(Peer& peer, const Peer& other);  // Tells the peer one address.
@@ -65,6 +66,7 @@ class Orchestrator {
   MainLoop loop_;
   Network network_;
   Report report_;
+  std::string killed_address_;
 };
 
 }  // namespace gossip

@@ -15,6 +15,9 @@
 #include <vector>
 
 #include "demos/gossip/messages.h"
+#ifdef SYNCLINE_HAS_SERVICE
+#include "service/service.h"
+#endif
 
 namespace gossip {
 namespace {
@@ -81,6 +84,27 @@ syncline::NodeOptions node_options(const PeerSetup& setup) {
   if (setup.attach.empty()) options.listen = "127.0.0.1:0";
   options.attach = setup.attach;
   return options;
+}
+
+struct RunningNode {
+  std::shared_ptr<Node> node;
+  std::string dashboard;  // Its URL, or nothing.
+};
+
+syncline::Result<RunningNode> start_node(Replica& replica, const syncline::NodeOptions& options, bool web) {
+  if (!web) {
+    auto node = Node::start(replica, options);
+    if (!node) return tl::unexpected(node.error());
+    return RunningNode{std::make_shared<Node>(std::move(*node))};
+  }
+#ifdef SYNCLINE_HAS_SERVICE
+  auto started = syncline::service::Service::start(replica, {.node = options});
+  if (!started) return tl::unexpected(started.error());
+  const std::shared_ptr<syncline::service::Service> service = std::move(*started);
+  return RunningNode{{service, &service->node()}, service->url()};
+#else
+  return syncline::failure(syncline::Errc::unsupported, "--web needs a build with SYNCLINE_SERVICE=ON");
+#endif
 }
 
 std::string bytes_of(const syncline::DigestPair& pair) {
@@ -163,6 +187,8 @@ class Worker {
       case MessageKind::join:
         node_->join(std::string(MessageReader(std::move(message.body)).text()));
         return {};
+      case MessageKind::forget:
+        return node_->forget(MessageReader(std::move(message.body)).text());
       case MessageKind::block:
         return block(std::move(message.body));
       case MessageKind::apply:
@@ -201,10 +227,10 @@ class Worker {
     if (!replica) return tl::unexpected(replica.error());
     replica_ = std::move(*replica);
     keyspace_ = replica_->keyspace("history");
-    auto node = Node::start(*replica_, node_options(*setup));
+    auto node = start_node(*replica_, node_options(*setup), setup->web);
     if (!node) return tl::unexpected(node.error());
-    node_ = std::move(*node);
-    channel_.send(MessageWriter(MessageKind::ready).text(node_->address()).take());
+    node_ = node->node;
+    channel_.send(MessageWriter(MessageKind::ready).text(node_->address()).text(node->dashboard).take());
     return {};
   }
 
@@ -323,7 +349,7 @@ class Worker {
   std::shared_ptr<Log> log_;
   std::optional<Replica> replica_;
   std::optional<Keyspace> keyspace_;
-  std::optional<Node> node_;             // After the replica, so that the node is destroyed first.
+  std::shared_ptr<Node> node_;           // After the replica, so that the node is destroyed first.
   std::map<std::size_t, Task> waiting_;  // By position.
   std::vector<std::pair<std::uint64_t, Version>> reaches_;
   Version looked_at_;
