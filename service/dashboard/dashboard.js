@@ -30,7 +30,8 @@ function fill(parent, children) {
 function fillTable(id, heading, rows, whenEmpty) {
   if (rows.length === 0) return fill($(id), element('caption', {}, whenEmpty));
   const rowOf = ([first, ...rest]) =>
-    element('tr', {}, element('th', { scope: 'row' }, first), rest.map((cell) => element('td', {}, cell)));
+    element('tr', {}, element('th', { scope: 'row' }, first),
+      rest.map((cell, i) => element('td', { 'data-heading': heading[i + 1] }, element('div', {}, cell))));
   fill($(id), [
     element('thead', {}, element('tr', {}, heading.map((name) => element('th', { scope: 'col' }, name)))),
     element('tbody', {}, rows.map(rowOf)),
@@ -84,9 +85,11 @@ async function* eventsOf(response) {
 
 // ---- the view for operators ----
 
-function digestChip(digest) {
+// `known` has the digests of this keyspace so far. Each new one gets a hue that is far from the others.
+function digestChip(digest, known) {
+  if (!known.includes(digest)) known.push(digest);
   const chip = element('code', { class: 'digest' }, digest.slice(0, 8));
-  chip.style.setProperty('--hue', parseInt(digest.slice(0, 6), 16) % 360);
+  chip.style.setProperty('--hue', 135 - 100 * known.indexOf(digest));
   return element('span', {}, chip, ' ');
 }
 
@@ -97,8 +100,11 @@ function standingWords({ state, lacks, since_ms: since }) {
 }
 
 function showGrid({ keyspaces, peers, keyspaces_total: allKeyspaces, peers_total: allPeers }) {
-  const own = keyspaces.map((each) => [digestChip(each.digest), each.more_keys ? 'at least ' : '', count(each.keys, 'key')]);
-  const cell = (standing) => [standing.digest ? digestChip(standing.digest) : '', standingWords(standing)];
+  const digests = keyspaces.map(() => []);
+  const own = keyspaces.map((each, i) =>
+    [digestChip(each.digest, digests[i]), each.more_keys ? 'at least ' : '', count(each.keys, 'key')]);
+  const cell = (standing, i) =>
+    [standing.digest ? digestChip(standing.digest, digests[i]) : '', standingWords(standing)];
   const rows = [['this daemon', ...own], ...peers.map((peer) => [peer.peer, ...peer.keyspaces.map(cell)])];
   fillTable('grid', ['Replica', ...keyspaces.map((each) => each.name)], keyspaces.length ? rows : [],
     `There is no data yet. Try: syncline put shop cart/42 '["apples"]'`);

@@ -41,10 +41,14 @@ class Dashboard(Case):
         for flag in flags.split() + ["no-sandbox"] * (os.geteuid() == 0):
             options.add_argument(f"--{flag}")
         options.add_argument("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1")
-        cls.browser = cls.enterClassContext(webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options))
+        cls.browser = cls.enterClassContext(
+            webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        )
 
     def tearDown(self):
-        self.assertEqual([line for line in self.browser.get_log("browser") if line["source"] in ("javascript", "security")], [])
+        self.assertEqual(
+            [line for line in self.browser.get_log("browser") if line["source"] in ("javascript", "security")], []
+        )
         self.browser.get("about:blank")
 
     def find(self, selector):
@@ -52,7 +56,7 @@ class Dashboard(Case):
 
     def wait_for(self, selector, pattern):
         try:
-            eventually(lambda: re.search(pattern, self.find(selector).text))
+            eventually(lambda: re.search(pattern, " ".join(self.find(selector).text.split())))
         except AssertionError:
             self.fail(f"{selector} doesn't show {pattern}:\n{self.find('body').text}")
 
@@ -68,14 +72,21 @@ class Dashboard(Case):
         command = self.browser.execute_cdp_cmd
         for scheme, width in [("dark", 360), ("light", 1200)]:
             command("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
-            command("Emulation.setDeviceMetricsOverride", {"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": False})
+            command(
+                "Emulation.setDeviceMetricsOverride",
+                {"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": False},
+            )
             self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), width)
             self.assertGreaterEqual(self.browser.execute_script(LEAST_CONTRAST), 4.5)
             red = int(re.search(r"\d+", self.find("body").value_of_css_property("background-color"))[0])
             self.assertEqual(red < 128, scheme == "dark")
             if folder := os.environ.get("SYNCLINE_PICTURES"):
                 self.browser.save_screenshot(f"{folder}/{view}-{scheme}.png")
-        names = [each.accessible_name for each in self.browser.find_elements("css selector", "a, button, input, section") if each.is_displayed()]
+        names = [
+            each.accessible_name
+            for each in self.browser.find_elements("css selector", "a, button, input, section")
+            if each.is_displayed()
+        ]
         self.assertTrue(names and all(names), names)
 
     def test_an_operator_sees_who_lacks_what(self):
@@ -99,7 +110,9 @@ class Dashboard(Case):
 
     def test_a_developer_sees_who_won_by_keyboard_alone(self):
         a, b = Daemon(self, "a"), Daemon(self, "b")
-        a.update({"map": "customer/42", "set": {"name": "Ada", "colour": "blue"}}, {"set": "cart/42", "insert": "apples"})
+        a.update(
+            {"map": "customer/42", "set": {"name": "Ada", "colour": "blue"}}, {"set": "cart/42", "insert": "apples"}
+        )
         b.update({"map": "customer/42", "set": {"colour": "red"}})
         a.cli("join", b.address)
         self.browser.get(a.url)
@@ -108,8 +121,8 @@ class Dashboard(Case):
         self.wait_for("#keys", "customer/42")
         self.tab_to_and_enter("customer/42")
         winner = a.value("customer/42")["colour"]
-        self.wait_for("#writes", f'/colour "{winner}" .* won')
-        self.wait_for("#writes", f'/colour "(?!{winner}).* lost')
+        self.wait_for("#writes", f'/colour "{winner}" [^/]* won')
+        self.wait_for("#writes", f'/colour "(?!{winner})[^/]* lost')
         self.wait_for("#writes", '/name "Ada" this daemon .* no')
         b.update({"reg": "<img src=x>", "set": "<b>bold</b>"}, {"erase": "cart/42"})
         self.wait_for("#changes", "<img src=x>\\s.*<b>bold</b>.*\\scart/42\\s.*removed")
@@ -141,8 +154,18 @@ class Dashboard(Case):
         daemon.update({"counter": "n", "add": 1})
         self.browser.get(daemon.url)
         run = self.browser.execute_async_script
-        self.assertIn('"value":1', run("new EventSource('/v1/events?keyspace=shop').addEventListener('snapshot', (e) => arguments[0](e.data))"))
-        self.assertGreater(run("new WebSocket(`ws://${location.host}/v1/peer`, 'syncline').onmessage = (e) => arguments[0](e.data.size)"), 0)
+        self.assertIn(
+            '"value":1',
+            run(
+                "new EventSource('/v1/events?keyspace=shop').addEventListener('snapshot', (e) => arguments[0](e.data))"
+            ),
+        )
+        self.assertGreater(
+            run(
+                "new WebSocket(`ws://${location.host}/v1/peer`, 'syncline').onmessage = (e) => arguments[0](e.data.size)"
+            ),
+            0,
+        )
 
     @unittest.skipUnless((BUILD / "demos/gossip").exists(), "the demos weren't built")
     def test_the_demo_shows_itself(self):
