@@ -7,26 +7,54 @@ namespace syncline::service {
 
 Channel::Channel(ServerState& server, AnySocket socket, asio::ssl::context* tls)
     : server_(server), socket_(std::move(socket)), timer_(executor()) {
-  if (tls != nullptr) tls_ = std::make_unique<asio::ssl::stream<AnySocket&>>(socket_, *tls);
+  if (tls != nullptr) {
+    tls_.reset(SSL_new(tls->native_handle()));
+    SYNCLINE_ASSERT(tls_ != nullptr);
+    SSL_set_mode(tls_.get(), SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE);
+    SSL_set_accept_state(tls_.get());  // The first read makes the handshake.
+    SSL_set_fd(tls_.get(), socket_.native_handle());
+    socket_.non_blocking(true);
+  }
   server_.metrics.connections = ++server_.channels;
 }
 
 Channel::~Channel() { server_.metrics.connections = --server_.channels; }
 
-void Channel::shake_hands(Done done) {
+void Channel::start(std::function<void(ErrorCode)> done) {
   start_timeout();
   watch_timeout();
-  if (!tls_) return done({}, 0);
-  tls_->async_handshake(asio::ssl::stream_base::server,
-                        [done = std::move(done)](ErrorCode error) { done(error, 0); });
+  socket_.async_wait(AnySocket::wait_read, std::move(done));
 }
 
 void Channel::read_some(asio::mutable_buffer buffer, Done done) {
-  tls_ ? tls_->async_read_some(buffer, std::move(done)) : socket_.async_read_some(buffer, std::move(done));
+  if (!tls_) return socket_.async_read_some(buffer, std::move(done));
+  retry_tls([this, buffer](
+                std::size_t* bytes) { return SSL_read_ex(tls_.get(), buffer.data(), buffer.size(), bytes); },
+            std::move(done));
 }
 
 void Channel::write_some(asio::const_buffer buffer, Done done) {
-  tls_ ? tls_->async_write_some(buffer, std::move(done)) : socket_.async_write_some(buffer, std::move(done));
+  if (!tls_) return socket_.async_write_some(buffer, std::move(done));
+  retry_tls([this, buffer](
+                std::size_t* bytes) { return SSL_write_ex(tls_.get(), buffer.data(), buffer.size(), bytes); },
+            std::move(done));
+}
+
+// Repeats a call of OpenSSL whenever the socket is ready for it, until it succeeds or fails.
+void Channel::retry_tls(std::function<int(std::size_t*)> call, Done done) {
+  std::size_t bytes = 0;
+  ERR_clear_error();
+  // After close(), the descriptor that OpenSSL has may belong to another connection.
+  const int outcome = socket_.is_open() ? SSL_get_error(tls_.get(), call(&bytes)) : SSL_ERROR_SYSCALL;
+  if (outcome == SSL_ERROR_WANT_READ || outcome == SSL_ERROR_WANT_WRITE) {
+    socket_.async_wait(outcome == SSL_ERROR_WANT_READ ? AnySocket::wait_read : AnySocket::wait_write,
+                       [this, call = std::move(call), done = std::move(done)](ErrorCode error) mutable {
+                         error ? done(error, 0) : retry_tls(std::move(call), std::move(done));
+                       });
+    return;
+  }
+  const ErrorCode error = outcome == SSL_ERROR_NONE ? ErrorCode() : asio::error::connection_aborted;
+  asio::post(executor(), [error, bytes, done = std::move(done)] { done(error, bytes); });
 }
 
 void Channel::write(std::string bytes, std::function<void(ErrorCode)> done) {
@@ -63,6 +91,7 @@ void Channel::close() {
 
 void Channel::linger() {
   ErrorCode ignored;
+  if (tls_ && socket_.is_open()) SSL_shutdown(tls_.get());
   socket_.shutdown(AnySocket::shutdown_send, ignored);
   start_timeout();
   buffer_.resize(4096);

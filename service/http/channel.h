@@ -9,7 +9,7 @@
 // Boost 1.74 needs <utility> first.
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ssl.hpp>
+#include <boost/asio/ssl/context.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include "service/http/server.h"
@@ -40,8 +40,9 @@ class Channel : public std::enable_shared_from_this<Channel> {
   Channel(ServerState& server, AnySocket socket, asio::ssl::context* tls);
   ~Channel();
 
+  // The first call. Waits until the caller speaks, so that a silent stranger takes no buffers.
+  void start(std::function<void(ErrorCode)> done);
   // One read and one write may be under way at a time. `done` must keep the channel and the buffer alive.
-  void shake_hands(Done done);
   void read_some(asio::mutable_buffer buffer, Done done);
   void write_some(asio::const_buffer buffer, Done done);
   // Writes all bytes. Closes the channel if the caller stops reading them.
@@ -60,13 +61,15 @@ class Channel : public std::enable_shared_from_this<Channel> {
   Executor executor() { return socket_.get_executor(); }
 
  private:
+  void retry_tls(std::function<int(std::size_t* bytes)> call, Done done);
   void write_from(std::size_t at, std::function<void(ErrorCode)> done);
   void watch_timeout();
   void drop_input();
 
   ServerState& server_;
   AnySocket socket_;
-  std::unique_ptr<asio::ssl::stream<AnySocket&>> tls_;
+  // Works on the socket itself, because the TLS stream of Asio has 68 KiB of buffers even while it is idle.
+  std::unique_ptr<SSL, decltype(&SSL_free)> tls_{nullptr, SSL_free};
   std::string buffer_;  // For write() and linger().
   Timer timer_;         // Looks at `due_` now and then. Setting it for each request would cost more.
   Timer::time_point due_ = Timer::time_point::max();

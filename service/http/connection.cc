@@ -162,7 +162,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 }  // namespace
 
 void serve_requests(std::shared_ptr<Channel> channel, bool is_local) {
-  channel->shake_hands([channel, is_local](ErrorCode error, std::size_t) {
+  channel->start([channel, is_local](ErrorCode error) {
     if (!error) std::make_shared<Connection>(channel, is_local)->begin_request();
   });
 }

@@ -1,6 +1,7 @@
 #include "service/http/server.h"
 
 #include <fmt/core.h>
+#include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -116,7 +117,13 @@ HttpServer::~HttpServer() {
 
 void HttpServer::start(HeaderHandler handler) {
   impl_->state.handler = std::move(handler);
-  impl_->thread = std::thread([this] { impl_->loop.run(); });
+  impl_->thread = std::thread([this] {
+    sigset_t pipe;
+    sigemptyset(&pipe);
+    sigaddset(&pipe, SIGPIPE);
+    ::pthread_sigmask(SIG_BLOCK, &pipe, nullptr);  // A write by OpenSSL can raise SIGPIPE.
+    impl_->loop.run();
+  });
 }
 
 void HttpServer::stop() {
