@@ -17,7 +17,7 @@ Daemon::Daemon(Replica& its_replica, ServiceOptions its_options)
 void Daemon::tick() {
   take_notices();
   journals.tick();
-  census.take(*node, {}, 0);
+  census.tick(*node);
   static_cast<void>(check_ready());  // Notes the first sync, even if no caller asks.
   // If all workers are busy, the next tick tries again.
   if (const auto now = replica.now().monotonic; leases.has_expired(now))

@@ -80,6 +80,15 @@ std::optional<milliseconds> expiry_of(const Security& security) {
   return std::nullopt;
 }
 
+// Returns the size of the files in a folder. The newest data is in SQLite's log, beside the database.
+std::uint64_t bytes_in(const std::string& folder) {
+  std::uint64_t sum = 0;
+  std::error_code error;
+  for (const auto& file : std::filesystem::directory_iterator(folder, error))
+    if (const auto size = file.file_size(error); !error) sum += size;
+  return sum;
+}
+
 Symptoms symptoms_of(Daemon& daemon) {
   Replica& replica = daemon.replica;
   Symptoms symptoms{.now = replica.now().wall,
@@ -159,6 +168,7 @@ Response get_status(Call& call) {
   const auto is_equal = [](const Survey::Peer& peer) { return peer.overall.state == Standing::State::equal; };
   Json store = health_to_json(symptoms.health);
   store["id"] = daemon.replica.member_id();
+  store["bytes"] = bytes_in(daemon.options.folder);
   if (symptoms.free_bytes) store["free_bytes"] = *symptoms.free_bytes;
   return json_response(
       {{"cluster", daemon.options.node.cluster},

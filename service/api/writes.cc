@@ -11,6 +11,9 @@ constexpr std::size_t once_bytes_max = 128;
 Keyspace keyspace_to_write(const Call& call) {
   Daemon& daemon = call.daemon;
   const std::string name = call.required("keyspace");
+  // The router judged the header, but a caller can take days to send the body.
+  if (!daemon.gate.watch(call.caller)())
+    throw Refusal(Errc::denied, "the token or its access has changed meanwhile: try again");
   const bool creates = !is_agreed(name) && !daemon.replica.find_keyspace(name);
   if (!call.caller.may(Access::carry, name))
     daemon.quotas.take_write(call.caller.proof.name, call.request.body.size(), creates,

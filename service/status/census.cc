@@ -61,6 +61,14 @@ Survey Census::take(const Node& node, const std::function<bool(std::string_view)
   return survey;
 }
 
+// A survey lists all keyspaces and links. With very many, it comes less often, so that an idle daemon stays
+// idle.
+void Census::tick(const Node& node) {
+  if (ticks_to_skip_-- > 0) return;
+  const Survey survey = take(node, {}, 0);
+  ticks_to_skip_ = (survey.keyspaces_total + survey.peers.size() * (survey.keyspaces.size() + 1)) / 2'000;
+}
+
 // Adds what a hub that is away had when it was last connected.
 void Census::recall(PeerState& link) const {
   const auto last = hubs_.find(link.address);

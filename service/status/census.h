@@ -53,10 +53,10 @@ class Census {
 
   explicit Census(Replica& replica) : replica_(replica) {}
 
-  // Surveys the keyspaces that `shows` accepts, or all if it is empty. A survey of all also notes what the
-  // hubs have, so take one now and then.
-  Survey take(const Node& node, const std::function<bool(std::string_view)>& shows = {},
-              std::size_t devices = devices_max);
+  // Surveys the keyspaces that `shows` accepts, or all if it is empty.
+  Survey take(const Node& node, const std::function<bool(std::string_view)>& shows, std::size_t devices);
+  // Notes what the hubs have, for when they are away. Call it once a second, on one thread.
+  void tick(const Node& node);
   // Returns the number of keys, up to `keys_counted_max`.
   std::size_t count_keys(const Keyspace& keyspace);
 
@@ -73,6 +73,7 @@ class Census {
   void recall(PeerState& link) const;
 
   Replica& replica_;
+  std::size_t ticks_to_skip_ = 0;
   std::mutex mutex_;
   std::map<std::string, Seen> keyspaces_;
   std::map<std::string, PeerState> hubs_;  // By address, with what they had when they were last connected.

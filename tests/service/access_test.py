@@ -1,6 +1,7 @@
 """Who may do what: without tokens, with tokens, from web pages, and over a WebSocket."""
 
 import http.client
+import json
 import os
 import re
 import select
@@ -92,7 +93,9 @@ class WithoutTokens(Case):
         daemon.update(headers={"Origin": f"http://localhost:{daemon.port}"})
         for method in ("OPTIONS", "GET"):
             answer = daemon.ask(method, "/v1/data", headers={"Origin": "https://shop.example"})
-            self.assertEqual((answer.status, answer.headers["Access-Control-Allow-Origin"]), (200, "https://shop.example"))
+            self.assertEqual(
+                (answer.status, answer.headers["Access-Control-Allow-Origin"]), (200, "https://shop.example")
+            )
 
     def test_only_the_local_socket_operates(self):
         daemon = Daemon(self, "a")
@@ -118,7 +121,9 @@ class WithTokens(Case):
 
     def test_each_request_needs_its_right(self):
         self.daemon.cli("voters", "agreed/locks", "--found")
-        callers = [None, "syncline_" + "0" * 64] + [self.tokens[name] for name in ("nobody", "reader", "writer", "admin")]
+        callers = [None, "syncline_" + "0" * 64] + [
+            self.tokens[name] for name in ("nobody", "reader", "writer", "admin")
+        ]
         anybody, named = [200] * 6, [401, 401, 403, 200, 200, 200]
         readers, writers = [401, 401, 403, 200, 200, 403], [401, 401, 403, 403, 200, 403]
         operators, no_one = [401, 401, 403, 403, 403, 200], [401, 401, 403, 403, 403, 403]
@@ -158,13 +163,29 @@ class WithTokens(Case):
     def test_a_stream_ends_when_its_token_expires_or_loses_access(self):
         streams = {name: self.daemon.events(token=self.tokens[name]) for name in ("reader", "second", "writer")}
         self.assertEqual([next(each)["event"] for each in streams.values()], ["snapshot"] * 3)
-        Path("tokens.txt").write_text(re.sub(r"reader \d{4}-\d\d-\d\d", "reader 2001-01-01", Path("tokens.txt").read_text()))
+        Path("tokens.txt").write_text(
+            re.sub(r"reader \d{4}-\d\d-\d\d", "reader 2001-01-01", Path("tokens.txt").read_text())
+        )
         Path("policy.txt").write_text(POLICY + "second * none\n")
         self.daemon.process.send_signal(signal.SIGHUP)
         eventually(lambda: self.daemon.ask("GET", "/v1/data", token=self.tokens["reader"]).status == 401)
         self.daemon.cli("put", "shop", "k", "2")
         self.assertEqual((list(streams["reader"]), list(streams["second"])), ([], []))
         self.assertEqual(next(streams["writer"])["event"], "change")
+
+    def test_a_slow_body_does_not_outlast_the_access(self):
+        slow = self.daemon.connect()
+        lines = f"Authorization: Bearer {self.tokens['writer']}\r\nExpect: 100-continue\r\nContent-Length: 2\r\n"
+        slow.sendall(f"POST /v1/update?keyspace=shop HTTP/1.1\r\n{lines}\r\n".encode())
+        self.assertIn(b" 100 ", slow.recv(100))
+        Path("policy.txt").write_text(POLICY + "writer * none\n")
+        self.daemon.cli("reload")
+        slow.sendall(b"[]")
+        self.assertIn(b" 403 ", slow.recv(100))
+
+    def test_a_large_answer_passes_through_tls(self):
+        self.daemon.cli("update", "shop", stdin=json.dumps([{"reg": f"x{i}", "set": "x" * 60_000} for i in range(60)]))
+        self.assertEqual(len(self.daemon.keys(prefix="x", token=self.tokens["reader"])), 60)
 
     def test_a_broken_policy_changes_nothing(self):
         Path("policy.txt").write_text("reader shop sometimes")
@@ -173,18 +194,25 @@ class WithTokens(Case):
 
     def test_callers_have_their_own_once_and_their_own_quota(self):
         for name in ("writer", "second"):
-            self.assertFalse(self.daemon.update({"counter": "n", "add": 1}, once="1", token=self.tokens[name])["repeated"])
+            self.assertFalse(
+                self.daemon.update({"counter": "n", "add": 1}, once="1", token=self.tokens[name])["repeated"]
+            )
         self.daemon.ask("POST", "/v1/update", "[]" + " " * 15_000_000, token=self.tokens["writer"])
         self.assertRefused(self.daemon.ask("POST", "/v1/update", [], token=self.tokens["writer"]), 429, "limit")
         self.daemon.update(token=self.tokens["second"])
 
     def test_the_command_line_sends_a_token(self):
         words = ["get", "shop", "k", "--url", self.daemon.url]
-        self.assertEqual(syncline(*words, "--authority", "authority.pem", SYNCLINE_TOKEN=Path("reader.token").read_text()).stdout, "1\n")
+        self.assertEqual(
+            syncline(*words, "--authority", "authority.pem", SYNCLINE_TOKEN=Path("reader.token").read_text()).stdout,
+            "1\n",
+        )
         self.assertIn("certificate", syncline(*words, SYNCLINE_TOKEN=self.tokens["reader"]).stderr)
 
     def test_a_daemon_can_be_a_device(self):
-        device = Daemon(self, "b", "--attach", self.daemon.address, "--authority", "authority.pem", "--token-file", "writer.token")
+        device = Daemon(
+            self, "b", "--attach", self.daemon.address, "--authority", "authority.pem", "--token-file", "writer.token"
+        )
         eventually(lambda: device.value("k", keyspace="menu") == 1)
         self.assertRefused(device.ask("POST", "/v1/update", [{"erase": "k"}], keyspace="menu"), 403, "denied")
         self.assertEqual(device.keys(keyspace="payroll"), {})
