@@ -51,3 +51,7 @@ syncline_bench(agree SOURCES agree.cc etcd_cluster.h record.h LINKS syncline::ne
 
 syncline_bench(cluster_bench SOURCES cluster_bench.cc record.h virtual_cluster.cc virtual_cluster.h
   LINKS syncline::sim syncline::store syncline_dep::fmt)
+
+if(SYNCLINE_SERVICE)
+  syncline_bench(http_bench SOURCES http_bench.cc record.h LINKS syncline_service)
+endif()

@@ -113,7 +113,10 @@ class TwoDaemons(Case):
     def test_status_says_who_lacks_what(self):
         a, b = self.pair()
         a.cli("put", "shop", "cart/42", '["apples"]')
-        self.assertRegex(a.cli("status", "--wait-equal", "50s"), rf"shop +1 +\w{{8}} +{b.address} +equal .*\nAll 2 replicas are equal")
+        self.assertRegex(
+            a.cli("status", "--wait-equal", "50s"),
+            rf"shop +1 +\w{{8}} +{b.address} +equal .*\nAll 2 replicas are equal",
+        )
         self.assertEqual(b.value("cart/42"), ["apples"])
         b.cli("status", "--wait-equal", "50s")
         a.kill()
@@ -136,7 +139,9 @@ class TwoDaemons(Case):
         ids = [json.loads(each.cli("members", "--json"))["self"] for each in (a, b)]
         for each in ids:
             self.assertRegex(a.cli("members", "add", each, "till"), f"{each} .* till")
-        self.assertEqual(a.cli("put", "shop", "k", "1", "--confirm", "all", "--timeout", "50s"), "2 of 2 members have it on disk.\n")
+        self.assertEqual(
+            a.cli("put", "shop", "k", "1", "--confirm", "all", "--timeout", "50s"), "2 of 2 members have it on disk.\n"
+        )
         a.cli("status", "--wait-equal", "50s")
         self.assertEqual(b.cli("get", "shop", "k", "--fresh", "50s"), "1\n")
         b.kill()
@@ -169,7 +174,12 @@ class Surroundings(Case):
 
     @needs("groff")
     def test_help_and_the_manual_explain_each_command(self):
-        page = subprocess.run(["groff", "-man", "-ww", "-Tascii", "-P-cbu"], input=syncline("manual").stdout, capture_output=True, text=True)
+        page = subprocess.run(
+            ["groff", "-man", "-ww", "-Tascii", "-P-cbu"],
+            input=syncline("manual").stdout,
+            capture_output=True,
+            text=True,
+        )
         self.assertEqual(page.stderr, "")
         for name in "serve status get put update watch export import join members backup scrub doctor".split():
             self.assertRegex(page.stdout, rf"\n +{name}\b")
@@ -179,7 +189,9 @@ class Surroundings(Case):
     def test_bash_completes(self):
         for words, completed in [("--data a doc", "doctor"), ("status --wa", "--wait-equal")]:
             *_, previous, last = words.split()
-            script = f"COMP_WORDS=(syncline {words}) COMP_CWORD={len(words.split())}; _syncline syncline {last} {previous}"
+            script = (
+                f"COMP_WORDS=(syncline {words}) COMP_CWORD={len(words.split())}; _syncline syncline {last} {previous}"
+            )
             script = f"source <(syncline completion bash); {script}; echo ${{COMPREPLY[@]}}"
             self.assertEqual(subprocess.check_output(["bash", "-c", script], text=True), completed + "\n")
 
@@ -187,9 +199,12 @@ class Surroundings(Case):
     def test_zsh_completes_in_a_terminal(self):
         Path("_syncline").write_text(syncline("completion", "zsh").stdout)
         script = r"""zmodload zsh/zpty; zpty shell zsh -f
-            zpty -w shell 'fpath+=$PWD; autoload compinit; compinit -uD; syncline() { echo "got $* $((6 * 7))" }'
-            zpty -w shell $'syncline stat\t--wa\t'; zpty -r shell line '*got * 42*'; zpty -d; echo $line"""
-        self.assertIn(b"got status --wait-equal 42", subprocess.check_output(["zsh", "-fc", script], timeout=PATIENCE, env=os.environ | {"TERM": "xterm"}))
+            zpty -w shell 'fpath+=$PWD; autoload compinit; compinit -u -D; syncline() { echo "got $* $((6 * 7))" }'
+            zpty -w shell $'syncline stat\t--wa\t'; zpty -w shell exit; zpty -r shell; true"""
+        self.assertIn(
+            b"got status --wait-equal 42",
+            subprocess.check_output(["zsh", "-fc", script], timeout=PATIENCE, env=os.environ | {"TERM": "xterm"}),
+        )
 
 
 unittest.main()

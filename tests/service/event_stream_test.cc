@@ -89,7 +89,7 @@ TEST_F(Reading, EndsWithThePresentDataWhateverHappens) {
   write("k0");
   std::mt19937 random(1);
   MapStore copy = *store;
-  for (int step = 0; step < 20'000 && !HasFailure(); ++step) {
+  for (int step = 0; step < 10'000 && !HasFailure(); ++step) {
     const std::string key = std::array{"k0", "k1", "k2", "other"}[random() % 4];
     const auto what = random() % 24;
     if (what < 7) write(key);

@@ -27,7 +27,9 @@ class Events(Case):
         def write_until_the_end(turn, enough, reached):
             with contextlib.suppress(OSError, http.client.HTTPException):
                 for i in range(1_000):
-                    daemon.update({"reg": f"{turn}/{i}", "set": i}, {"counter": f"n{i % 3}", "add": 1}, {"erase": f"n{turn % 4}"})
+                    daemon.update(
+                        {"reg": f"{turn}/{i}", "set": i}, {"counter": f"n{i % 3}", "add": 1}, {"erase": f"n{turn % 4}"}
+                    )
                     acknowledged.add(f"{turn}/{i}")
                     if i == enough:
                         reached.set()

@@ -72,7 +72,9 @@ class Daemon:
 
     def start(self):
         listen = [] if "--attach" in self.options else ["--listen", "127.0.0.1:0"]
-        self.process = self.case.spawn("syncline", "serve", "--data", self.folder, "--http", "127.0.0.1:0", *listen, *self.options)
+        self.process = self.case.spawn(
+            "syncline", "serve", "--data", self.folder, "--http", "127.0.0.1:0", *listen, *self.options
+        )
         line = read_line(self.process)
         self.url = re.search(r"https?://\S+", line)[0].replace("https://127.0.0.1", "https://localhost")
         self.port = int(self.url.rsplit(":")[-1])

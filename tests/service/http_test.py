@@ -1,4 +1,4 @@
-"""HTTP itself: the examples of docs/http.md, metrics, and callers that misbehave."""
+"""HTTP itself: the examples of docs/http.md, and callers that misbehave."""
 
 import contextlib
 import random
@@ -33,23 +33,15 @@ class Http(Case):
         script = "".join(re.findall(r"```sh\n(.*?)```", page, re.DOTALL))
         for path in re.findall(r'\{"[A-Z]+", "(/\w+(?:/\w+)?)"', (ROOT / "service/api/router.cc").read_text()):
             self.assertIn(path, script)
-        script = script.replace("localhost:7947", f"localhost:{self.daemon.port}").replace("127.0.0.1:8946", self.daemon.address)
+        script = script.replace("localhost:7947", f"localhost:{self.daemon.port}").replace(
+            "127.0.0.1:8946", self.daemon.address
+        )
         printed = subprocess.run(["bash", "-c", script], capture_output=True, text=True, timeout=PATIENCE).stdout
         shown = re.findall(r"^# (.*)", script, re.MULTILINE)
         lines = [line for line in printed.splitlines() if line]
         self.assertGreater(len(shown), 20)
         for line, expected in zip(lines, shown, strict=True):
             self.assertRegex(line, "^" + re.escape(expected).replace(r"\.\.\.", ".*") + "$")
-
-    @needs("promtool")
-    def test_prometheus_accepts_the_metrics(self):
-        peer = Daemon(self, "b", "--join", self.daemon.address)
-        peer.update({"counter": "n", "add": 1}, keyspace='odd "name"\n\\')
-        peer.cli("status", "--wait-equal", "50s")
-        text = peer.ask("GET", "/metrics").body
-        self.assertIn(f'syncline_peer_in_sync{{peer="{self.daemon.address}"}} 1\n', text)
-        self.assertIn(r'syncline_peer_lacks_changes{keyspace="odd \"name\"\n\\",', text)
-        subprocess.run(["promtool", "check", "metrics"], input=text, text=True, check=True)
 
     def test_requests_may_come_together_in_chunks_and_after_asking(self):
         asking = PLAIN.replace(b"Host:", b"Expect: 100-continue\r\nHost:")

@@ -35,7 +35,11 @@ class Data(Case):
         for kind, value in VALUES.items():
             self.assertEqual(self.put(kind, value, kind).status, 200, kind)
         self.assertEqual(self.daemon.keys(), {kind: {"type": kind, "value": value} for kind, value in VALUES.items()})
-        self.daemon.update({"uniques": "u", "add": "ada"}, {"histogram": "h", "add": 1.5}, {"counter": "or_map", "path": ["n"], "add": 1})
+        self.daemon.update(
+            {"uniques": "u", "add": "ada"},
+            {"histogram": "h", "add": 1.5},
+            {"counter": "or_map", "path": ["n"], "add": 1},
+        )
 
     @needs("node")
     def test_each_type_survives_javascript_and_is_not_written_again(self):
@@ -70,7 +74,13 @@ class Data(Case):
     def test_put_writes_nothing_if_the_type_cannot_go_back(self):
         self.put_all_types()
         before = self.tag()
-        for key, value in {"g_set": [2], "g_map": {"b": 1}, "max_register": 6, "g_counter": -1, "bounded_counter": [1]}.items():
+        for key, value in {
+            "g_set": [2],
+            "g_map": {"b": 1},
+            "max_register": 6,
+            "g_counter": -1,
+            "bounded_counter": [1],
+        }.items():
             self.assertEqual(self.put(key, value).status, 400, key)
         self.assertEqual(self.tag(), before)
 
@@ -111,7 +121,9 @@ class Data(Case):
         self.assertFalse(self.daemon.update({"counter": "n", "add": 1}, once="order-7")["repeated"])
         self.daemon.kill()
         self.daemon.start()
-        self.assertTrue(self.daemon.update({"counter": "n", "add": 1}, headers={"Idempotency-Key": "order-7"})["repeated"])
+        self.assertTrue(
+            self.daemon.update({"counter": "n", "add": 1}, headers={"Idempotency-Key": "order-7"})["repeated"]
+        )
         self.assertEqual(self.daemon.value("n"), 1)
 
     def test_pages_bring_each_key_once_whatever_bytes_it_has(self):

@@ -37,6 +37,14 @@ TEST_F(JsonTest, EachTypeHasItsShape) {
   EXPECT_EQ(must(keyspace.to_json("none")), "{}");
 }
 
+TEST_F(JsonTest, AReplacementWritesOnlyWhatDiffers) {
+  const Version before = must(keyspace.update([](Update& tx) { tx.write_json(R"({"a":[1,2],"b":0})"); }));
+  const Version after =
+      must(keyspace.update([](Update& tx) { tx.write_json(R"({"a":[2,3]})", JsonWrite::replace); }));
+  EXPECT_EQ(must(keyspace.to_json()), R"({"a":[2,3],"b":0})");
+  EXPECT_EQ(after.size() - before.size(), 2U);
+}
+
 TEST_F(JsonTest, AKeyAloneIgnoresLongerKeys) {
   must(keyspace.update([](auto& tx) {
     tx.counter("item/1").add(7);
