@@ -6,10 +6,11 @@ JOBS ?= $(shell nproc)
 MINUTES ?= 60
 SEED ?= 1000000
 
-.PHONY: help demo peer picture test asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade same-trace tidy format clean deps deps-test deps-clang deps-lint
+.PHONY: help demo syncline peer picture test asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade same-trace tidy format clean deps deps-test deps-clang deps-lint
 
 help:
 	@echo "make demo       peers gossip this repository's history to agreement (ARGS=--help)"
+	@echo "make syncline   builds the daemon and its command line: build/release/service/syncline"
 	@echo "make peer       builds a peer to play with on several machines, and syncline-keys"
 	@echo "make test       build and test (release)"
 	@echo "make test-all   release and asan, with g++ and clang; shared libraries"
@@ -66,6 +67,9 @@ test-all:
 demo: deps build/release/build.ninja
 	@cmake --build --preset release -j $(JOBS) --target gossip
 	@build/release/demos/gossip $(ARGS)
+
+syncline: deps build/release/build.ninja
+	@cmake --build --preset release -j $(JOBS) --target syncline_program syncline-keys
 
 peer: deps build/release/build.ninja
 	@cmake --build --preset release -j $(JOBS) --target peer syncline-keys
