@@ -102,6 +102,7 @@ syncline_library(store UMBRELLA
     replica/collecting_walk.cc
     replica/collecting_walk.h
     replica/commit_window.h
+    replica/device_waits.h
     replica/links.cc
     replica/links.h
     replica/log_budget.cc

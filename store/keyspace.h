@@ -203,16 +203,19 @@ class SYNCLINE_EXPORT Keyspace {
   // Quorum::majority(), 1s)`, the change survives the loss of any minority of the members. Takes one round
   // trip.
   //
-  // A member counts while this replica is linked to it, because only its own word is sure. A device is linked
-  // to two hubs, so it can't confirm more than that. Fails with `timeout`, which names the missing members;
-  // the change stays and may still spread. Fails with `invalid_argument` if there are fewer members than
-  // asked for; otherwise like wait_for().
+  // A member counts while this replica is linked to it, because only its own word is sure. A device also asks
+  // its active hub, which counts over its own links. That takes a second round trip within `timeout`.
+  //
+  // Fails with `timeout`, which names the members that haven't answered this replica; the change stays and
+  // may still spread. Fails with `invalid_argument` if there are fewer members than asked for; otherwise like
+  // wait_for().
   Result<Reached> confirm(const Version& version, Quorum quorum, std::chrono::milliseconds timeout) const;
   // Waits until this replica has everything that a majority of the members had on disk when this was called.
   // Afterwards each read sees all writes that confirm() had confirmed by a majority before the call, on any
   // replica. Takes one round trip, and longer if data is missing here.
   //
-  // Asks the members to which this replica is linked, and counts itself if it is a member. Fails with
+  // Asks the members to which this replica is linked, and counts itself if it is a member. A device also
+  // lets its active hub catch up, and then catches up with the hub. That takes three round trips. Fails with
   // `timeout`, which says how many members answered. Reads still work then, but may miss the newest writes.
   // Fails with `invalid_argument` if there are no members; otherwise like wait_for().
   //

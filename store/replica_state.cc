@@ -94,6 +94,7 @@ Result<void> ReplicaState::commit(Commit when) {
   if (!done) fail_commit(done.error());
   // Links were woken when the changes were made, but couldn't send them before they were on disk (I4).
   if (gathered) links.wake_later();
+  if (gathered) links.device_waits().tend(*this, nullptr);
   return done;
 }
 

@@ -7,6 +7,7 @@ syncline_library(sync
     member_list.h
     record.h
     access_rules.h
+    count_talk.h
     daily_quota.h
     session.h
     session_metrics.h
@@ -30,6 +31,7 @@ syncline_library(sync
     agreed/vote_book.h
     agreed/voting.cc
     change_order.h
+    count_talk.cc
     engine.cc
     engine_commit.cc
     engine_impl.h

@@ -137,6 +137,24 @@ std::optional<Version> Session::answer(std::string_view keyspace, std::uint64_t 
 
 bool Session::must_answer() const { return impl_->shared.questions.must_answer(); }
 
+bool Session::is_to_active_hub() const {
+  return impl_->options.attached && impl_->peer.gives != Feed::Kind::none;
+}
+
+std::optional<std::uint64_t> Session::ask_count(std::string_view keyspace, const AskCount& question) {
+  Impl& impl = *impl_;
+  if (!established() || !impl.peer.reads_counts) return std::nullopt;
+  Impl::Shared* const each = impl.find_shared(impl.engine->find_keyspace(keyspace));
+  if (each == nullptr) return std::nullopt;
+  impl.shared.agenda.call(each->number);
+  if (!impl.believes(*each)) return std::nullopt;
+  AskCount addressed = question;
+  addressed.keyspace = each->mine;
+  return impl.shared.counts.ask(std::move(addressed));
+}
+
+CountTalk& Session::counts() { return impl_->shared.counts; }
+
 bool Session::established() const { return impl_->is_open() && !impl_->is_void(); }
 
 bool Session::in_sync() const {

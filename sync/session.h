@@ -24,6 +24,7 @@
 #include "crdt/export.h"
 #include "crdt/version.h"
 #include "sync/access_rules.h"
+#include "sync/count_talk.h"
 #include "sync/engine.h"
 #include "sync/session_metrics.h"
 #include "sync/time.h"
@@ -156,6 +157,14 @@ class SYNCLINE_EXPORT Session {
   std::optional<Version> answer(std::string_view keyspace, std::uint64_t question) const;
   // Returns whether the peer has asked what this replica has on disk, and wasn't answered yet.
   bool must_answer() const;
+  // Returns whether this replica is a device, and the peer is a hub to which it pushes its changes.
+  bool is_to_active_hub() const;
+  // Asks the peer to wait for members, and returns the number of the question in counts(). Returns nothing
+  // unless the peer may speak for the keyspace and knows this message. Also returns
+  // nothing while too many questions wait.
+  std::optional<std::uint64_t> ask_count(std::string_view keyspace, const AskCount& question);
+  // Returns the questions about members that both sides have asked, with their answers.
+  CountTalk& counts();
 
   // Returns whether the peer has greeted this replica and the session is still usable.
   bool established() const;

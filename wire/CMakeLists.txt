@@ -10,6 +10,7 @@ syncline_library(wire
     column.h
     compressed.cc
     compressed.h
+    count_body.cc
     decoder.cc
     digest_body.cc
     encoder.cc

@@ -162,6 +162,9 @@ Result<void> take_prints(std::string_view body, Prints& prints, const WireLimits
 void put_presence(std::string& out, const Presence& presence);
 Result<void> take_presence(std::string_view body, Presence& presence);
 
+void put_ask_count(std::string& out, const AskCount& ask);
+Result<void> take_ask_count(std::string_view body, AskCount& ask, const WireLimits& limits);
+
 // Writes definitions and version and, if there is a resume point, its base and start.
 void put_want(std::string& out, const Want& want, KeyspaceStreams& streams);
 Result<void> take_want(std::string_view body, Want& want, KeyspaceStreams& streams, const WireLimits& limits);

@@ -184,6 +184,14 @@ struct Decoder::State {
       }
       case MessageType::presence:
         return take_presence(view(reader.getRoot<schema::Presence>().getBody()), message.emplace<Presence>());
+      case MessageType::ask_count:
+        return take_ask_count(view(reader.getRoot<schema::AskCount>().getBody()), message.emplace<AskCount>(),
+                              limits);
+      case MessageType::count: {
+        const auto root = reader.getRoot<schema::Counted>();
+        message = Counted{root.getNumber(), root.getMembers()};
+        return {};
+      }
     }
     return failure(Errc::unsupported, "message: unknown type " + std::to_string(type));
   }

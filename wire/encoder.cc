@@ -294,6 +294,18 @@ struct Encoder::State {
     return build_body<schema::Presence>(MessageType::presence);
   }
 
+  std::vector<std::string> encode(const AskCount& ask) {
+    put_ask_count(body, ask);
+    return build_body<schema::AskCount>(MessageType::ask_count);
+  }
+
+  std::vector<std::string> encode(const Counted& count) {
+    return build<schema::Counted>(MessageType::count, 0, [&](schema::Counted::Builder root) {
+      root.setNumber(count.number);
+      root.setMembers(count.members);
+    });
+  }
+
   // Sets the fields that all messages of a pass with a body share.
   template <class Builder, class Part>
   void fill_part(Builder& root, const Part& part) const {

@@ -28,6 +28,8 @@ enum class MessageType : std::uint8_t {
   prints = 17,
   feed = 18,
   presence = 19,
+  ask_count = 20,
+  count = 21,
 };
 
 constexpr std::size_t word_bytes = 8;  // The unit in which Cap'n Proto counts.

@@ -88,6 +88,7 @@ struct Hello {
   static constexpr std::uint16_t reads_prints = 2;    // Prints and AskPrints.
   static constexpr std::uint16_t reads_feed = 4;      // Feed.
   static constexpr std::uint16_t reads_presence = 8;  // Presence.
+  static constexpr std::uint16_t reads_counts = 16;   // AskCount and Counted.
 
   std::uint16_t protocol = 1;
   std::uint16_t reads = 0;
@@ -373,7 +374,36 @@ struct Prints {
   std::vector<Known> known;
 };
 
-using Message = std::variant<Hello, Keyspaces, Tick, Status, Push, Want, Chunk, Refuse, Addresses, Bye, Cut,
-                             Ranges, Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, Presence>;
+// Asks a hub to wait for members on behalf of a device, which has no links to them. The hub answers with one
+// Counted as soon as `needed` of the members count.
+struct AskCount {
+  static constexpr std::size_t members_max = 1'024;
+  static constexpr std::size_t entries_max = 256;  // In `version`.
+
+  // Which members count.
+  enum class Kind : std::uint8_t {
+    withdrawn,     // None: the device no longer waits for the question with this number.
+    have_version,  // Members that have `version` on disk.
+    have_all,      // Members that have all that the hub had on disk when the question arrived.
+    are_included,  // Members whose data the hub has on disk. The hub asks them after the question arrived.
+  };
+
+  std::uint32_t keyspace = 0;
+  std::uint64_t number = 0;  // Each question on a connection has its own.
+  Kind kind = Kind::withdrawn;
+  std::uint16_t needed = 0;
+  std::vector<std::uint64_t> members;  // Their ids, read as hexadecimal numbers.
+  std::vector<Dot> version;
+};
+
+// Answers the AskCount with this number.
+struct Counted {
+  std::uint64_t number = 0;
+  std::uint16_t members = 0;  // How many count.
+};
+
+using Message =
+    std::variant<Hello, Keyspaces, Tick, Status, Push, Want, Chunk, Refuse, Addresses, Bye, Cut, Ranges,
+                 Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, Presence, AskCount, Counted>;
 
 }  // namespace syncline

@@ -136,3 +136,12 @@ struct Prints {
 struct Presence {
   body @0 :Data;
 }
+
+struct AskCount {
+  body @0 :Data;
+}
+
+struct Counted {
+  number @0 :UInt64;
+  members @1 :UInt16;
+}

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "crdt/error.h"
+#include "store/replica/device_waits.h"
 #include "store/replica/replica_log.h"
 #include "store/replica/replica_mutex.h"
 #include "store/replica/waker.h"
@@ -28,6 +29,7 @@ struct LinkState {
   std::optional<Error> error;
   SessionMetrics last_metrics;  // The metrics of the session after its end.
   Waker waker;
+  std::uint64_t question_taken = 0;  // The number of the peer's last question that DeviceWaits knows.
 
   // Ends the session for good.
   void end_session(const Error& why);
@@ -38,6 +40,7 @@ class Links {
   const std::vector<std::shared_ptr<LinkState>>& all() const { return all_; }
   void add(std::shared_ptr<LinkState> link) { all_.push_back(std::move(link)); }
   void remove(const std::shared_ptr<LinkState>& link) { std::erase(all_, link); }
+  DeviceWaits& device_waits() { return device_waits_; }
 
   // Notes that all links must hear of new work. wake() tells them.
   void wake_later() { must_wake_ = true; }
@@ -53,6 +56,7 @@ class Links {
 
  private:
   std::vector<std::shared_ptr<LinkState>> all_;
+  DeviceWaits device_waits_;
   bool must_wake_ = false;
   std::uint64_t generation_ = 0;
 };

@@ -51,6 +51,7 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
   peer.reads_prints = (hello.reads & Hello::reads_prints) != 0;
   peer.reads_feed = (hello.reads & Hello::reads_feed) != 0;
   peer.reads_presence = (hello.reads & Hello::reads_presence) != 0;
+  peer.reads_counts = (hello.reads & Hello::reads_counts) != 0;
   peer.is_attached = hello.attached;
   emit(PeerGreeted{hello.node, hello.address, hello.attached});
   announce_keyspaces();
@@ -64,6 +65,15 @@ Result<void> Session::Impl::on(const Addresses& addresses, Time) {
 
 Result<void> Session::Impl::on(const Presence& presence, Time) {
   emit(presence);
+  return {};
+}
+
+Result<void> Session::Impl::on(Shared& each, const AskCount& ask, Time) {
+  return shared.counts.handle(each.state->name, ask);
+}
+
+Result<void> Session::Impl::on(const Counted& count, Time) {
+  shared.counts.handle(count);
   return {};
 }
 

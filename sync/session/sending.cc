@@ -36,7 +36,8 @@ Session::Impl::Impl(Engine& engine_, SessionOptions options_, Time now)
   hello.cluster = options.cluster;
   hello.node = options.node;
   hello.address = options.address;
-  hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence;
+  hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
+                Hello::reads_counts;
   hello.attached = options.attached;
   send(hello);
 }
@@ -371,6 +372,10 @@ bool Session::Impl::send_next(Time now) {
   }
   look_for_changes();
   if (send_ask(now)) return true;
+  if (const auto message = shared.counts.poll_message()) {
+    send(*message);
+    return true;
+  }
   while (!shared.agenda.empty() || meet_next()) {
     Shared& each = open(shared.agenda.front());
     ++metrics.keyspaces_looked_at;

@@ -144,8 +144,9 @@ struct Session::Impl {
     static constexpr std::size_t offers_asked_max = 4'096;
 
     std::deque<Slot> slots;
-    Agenda agenda;                            // What to look at, by number.
-    VersionQuestions questions;               // About keyspaces, by number.
+    Agenda agenda;               // What to look at, by number.
+    VersionQuestions questions;  // About keyspaces, by number.
+    CountTalk counts;
     absl::btree_set<std::uint32_t> restless;  // Those that aren't at rest. Looked at with each tick.
     std::size_t unequal = 0;                  // How many aren't `is_equal`.
     Digest tick_sum;                          // Hash over all, for ticks.
@@ -181,6 +182,7 @@ struct Session::Impl {
     bool reads_prints = false;
     bool reads_feed = false;
     bool reads_presence = false;
+    bool reads_counts = false;
     bool is_attached = false;  // It is a device, and this replica is one of its hubs.
     std::array<std::uint8_t, 16> node{};
     std::uint64_t store = 0;               // The half of `node` that identifies the peer's store.
@@ -261,6 +263,8 @@ struct Session::Impl {
   Result<void> on(Shared& each, const Refuse& refuse, Time now);
   Result<void> on(Shared& each, const Cut& cut, Time now);
   Result<void> on(Shared& each, const Ask& ask, Time now);
+  Result<void> on(Shared& each, const AskCount& ask, Time now);
+  Result<void> on(const Counted& count, Time now);
   void merge_cut(Shared& each, Time now);
   static void renumber_cut(Shared& each, const MetStranger& met);
   // ---- feeds (feeds.cc) ----

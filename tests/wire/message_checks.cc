@@ -178,6 +178,12 @@ class Describer {
     for (const Presence::Id& id : presence.gone) add("\ngone", ActorId{id}.view());
     for (const Presence::Id& id : presence.left) add("\nleft", ActorId{id}.view());
   }
+  void operator()(const AskCount& ask) {
+    add("ask count", ask.keyspace, ask.number, static_cast<std::uint64_t>(ask.kind), ask.needed);
+    for (const std::uint64_t member : ask.members) add("\nmember", member);
+    for (const Dot& dot : ask.version) add("\nentry", dot.actor.view(), dot.counter);
+  }
+  void operator()(const Counted& count) { add("count", count.number, count.members); }
   void operator()(const Cut& cut) {
     add("cut", cut.keyspace, cut.members, cut.epoch, std::string_view(cut.acknowledged));
     definitions(cut.definitions);

@@ -250,6 +250,18 @@ Presence random_presence(Random& random) {
   return presence;
 }
 
+AskCount random_ask_count(Random& random) {
+  AskCount ask{.keyspace = static_cast<std::uint32_t>(random.below(3)),
+               .number = random.skewed(),
+               .kind = static_cast<AskCount::Kind>(random.below(4)),
+               .needed = static_cast<std::uint16_t>(random.below(9))};
+  ask.members.resize(random.below(6));
+  for (std::uint64_t& member : ask.members) member = random.next();
+  for (const ActorId& actor : random_actors(random, random.below(4)))
+    ask.version.push_back({actor, 1 + random.below(1'000)});
+  return ask;
+}
+
 Hello random_hello(Random& random) {
   Hello hello{.protocol = static_cast<std::uint16_t>(random.below(65536)),
               .reads = static_cast<std::uint16_t>(random.skewed()),
@@ -316,6 +328,10 @@ Message random_message(Random& random, MessageBox& box, std::size_t index, std::
       return Feed{static_cast<Feed::Kind>(random.below(3))};
     case 18:
       return random_presence(random);
+    case 19:
+      return random_ask_count(random);
+    case 20:
+      return Counted{random.skewed(), static_cast<std::uint16_t>(random.below(9))};
     default: {
       const std::uint32_t keyspace = static_cast<std::uint32_t>(random.below(3));
       const ActorId asker = random_actors(random, 1).front();

@@ -1,0 +1,67 @@
+// The questions of a device to its hub on one link: do enough members have a change, or has the hub their
+// data?
+//
+// Only keeps the questions and answers. The owner of the session counts the members.
+//
+//   on the device   due -> sent -> answered. withdraw() ends a question in any state.
+//   on the hub      open -> answered. A question ends when its answer leaves, or when the device withdraws
+//   it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "wire/message.h"
+
+namespace syncline {
+
+class SYNCLINE_EXPORT CountTalk {
+ public:
+  static constexpr std::size_t questions_max = 64;  // At a time, in each direction.
+
+  // ---- on the device ----
+  // Adds a question, and returns its number. Returns nothing while there are too many.
+  std::optional<std::uint64_t> ask(AskCount question);
+  // Returns how many members the hub counted, or nothing if it hasn't answered.
+  std::optional<std::size_t> answer(std::uint64_t number) const;
+  // Ends a question. Call it for each one, also after its answer.
+  void withdraw(std::uint64_t number);
+  // Takes an answer. Ignores it if its question was withdrawn.
+  void handle(const Counted& count);
+
+  // ---- on the hub ----
+  struct Open {
+    std::string keyspace;
+    AskCount question;
+  };
+  // Takes a question. Fails with `limit` if there are too many, and with `malformed` if its number isn't new.
+  Result<void> handle(const std::string& keyspace, const AskCount& question);
+  // Returns the questions without an answer, by number.
+  const std::map<std::uint64_t, Open>& open() const { return open_; }
+  void give_answer(const Counted& count);
+
+  // Returns the next message for the peer, or nothing.
+  std::optional<Message> poll_message();
+
+ private:
+  struct Own {
+    AskCount question;
+    std::optional<std::size_t> answer;
+  };
+
+  std::map<std::uint64_t, Own> own_;  // By number.
+  std::uint64_t asked_ = 0;           // The number of our last question.
+  std::uint64_t sent_ = 0;            // The number of our last question that was sent.
+  std::vector<AskCount> withdrawals_;
+  std::map<std::uint64_t, Open> open_;
+  std::uint64_t heard_ = 0;  // The number of the peer's last question.
+  std::vector<Counted> answers_;
+};
+
+}  // namespace syncline
