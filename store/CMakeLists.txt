@@ -86,6 +86,8 @@ syncline_library(store UMBRELLA
     file/sqlite_write.h
     file/stored_leaves.cc
     file/stored_leaves.h
+    file/vote_seal.cc
+    file/vote_seal.h
     leases/boot_clock.cc
     leases/boot_clock.h
     leases/contest.cc

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "fmt/core.h"
+#include "store/file/sqlite_store.h"
 #include "store/keyspace.h"
 #include "store/ordering.h"
 #include "store/replica_state.h"
@@ -48,6 +49,21 @@ Result<void> check_voters(const ReplicaState& state, std::string_view name, cons
   if (!state.links.all().empty() || voters == std::vector<ActorId>{self}) return {};
   return failure(Errc::no_peer,
                  fmt::format("no peer is connected that could ask the voters of \"{}\"", name));
+}
+
+// Returns the voter that this store is, or was before it lost its proof.
+Result<ActorId> own_voter(ReplicaState& state, std::string_view name) {
+  const std::vector<ActorId> voters = state.agreed.council->voters(name);
+  const KeyspaceState* const votes = state.engine->find_keyspace(votes_about(name));
+  const auto self = votes == nullptr ? std::nullopt : state.engine->own_actor(*votes);
+  if (std::find(voters.begin(), voters.end(), self) != voters.end()) return *self;
+  for (const ActorId& voter : voters) {
+    const auto was = state.file.store() ? state.file.store()->was_voter(voter) : Result<bool>(false);
+    if (!was) return tl::unexpected(was.error());
+    if (*was) return voter;
+  }
+  return failure(Errc::denied,
+                 fmt::format("this store wasn't a voter of \"{}\": call set_voters() on one", name));
 }
 
 }  // namespace
@@ -200,6 +216,17 @@ Result<ActorId> Replica::voter_id(std::string_view keyspace) {
   auto id = turn->agreed.council->voter(keyspace, turn->now());
   const Result<void> stored = spread(*turn);
   return turn.finish(stored ? std::move(id) : Result<ActorId>(tl::unexpected(stored.error())));
+}
+
+Result<void> Replica::vouch(std::string_view keyspace) {
+  if (const auto checked = check_agreed(keyspace); !checked) return checked;
+  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  Turn turn(state_);
+  if (const auto refused = turn->refusal()) return turn.fail(*refused);
+  const auto voter = own_voter(*turn, keyspace);
+  if (!voter) return turn.fail(voter.error());
+  const Result<void> taken = turn->agreed.council->vote_as(keyspace, *voter, turn->now());
+  return turn.finish(taken ? spread(*turn) : taken);
 }
 
 std::vector<ActorId> Replica::voters(std::string_view keyspace) const {

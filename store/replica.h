@@ -160,6 +160,11 @@ class SYNCLINE_EXPORT Replica {
   // restored or copied gets another id, and doesn't vote before set_voters() names that one. Fails like
   // update().
   Result<ActorId> voter_id(std::string_view keyspace);
+  // Gives a store in a file its vote back, after it was moved or lost its proof in another way. The caller
+  // promises that the files are the newest ones, and that no copy of them ever votes. Otherwise the voters
+  // may decide two different changes. So prefer set_voters() while a majority is left. Call it before this
+  // replica connects. Fails with `denied` if the store wasn't one of the voters, and otherwise like update().
+  Result<void> vouch(std::string_view keyspace);
   // Returns the ids of the voters. Empty if this replica doesn't know the keyspace.
   std::vector<ActorId> voters(std::string_view keyspace) const;
   // Replaces the voters by these, which may be any others. Call it on a voter. Three voters go on while one

@@ -120,10 +120,14 @@ std::optional<std::string> holder_of(const std::string& store) {
   return text.substr(begin, text.find('\n', begin) - begin);
 }
 
+std::uint64_t machine_hash(const char* machine_id_path) {
+  return hash_bytes(read_file(machine_id_path).value_or(""), 1);
+}
+
 std::optional<std::uint64_t> machine_start(const char* machine_id_path, const char* boot_id_path) {
   const auto boot = read_file(boot_id_path);
   if (!boot || boot->empty()) return std::nullopt;
-  return hash_bytes(*boot, hash_bytes(read_file(machine_id_path).value_or(""), 1));
+  return hash_bytes(*boot, machine_hash(machine_id_path));
 }
 
 }  // namespace syncline

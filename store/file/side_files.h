@@ -42,6 +42,9 @@ class SideFilesOnDisk final : public SideFiles {
 // if that can't be read.
 std::optional<std::string> holder_of(const std::string& store);
 
+// Identifies this machine. Equal for all machines that have no id.
+std::uint64_t machine_hash(const char* machine_id_path = "/etc/machine-id");
+
 // Identifies this machine and its last start. Returns nothing if the system has no boot id. Containers often
 // have no machine id. The boot id alone is enough, because the kernel draws it at random.
 std::optional<std::uint64_t> machine_start(const char* machine_id_path = "/etc/machine-id",

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -28,6 +29,7 @@ struct SqliteStoreOptions {
   std::string vfs;               // The SQLite VFS to use; empty for the system's.
   // Without side files, the store never writes under its old ids again; see Continuation.
   bool side_files = true;
+  std::optional<std::uint64_t> start;  // Replaces machine_start(), so that a test can restart the machine.
 };
 
 class SqliteDatabase {

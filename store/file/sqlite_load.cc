@@ -8,6 +8,7 @@
 
 #include "store/file/record_sums.h"
 #include "store/known_cluster.h"
+#include "sync/agreed/names.h"
 
 namespace syncline {
 
@@ -64,7 +65,7 @@ Result<std::vector<WrittenHead>> load_keyspaces(SqliteDatabase& database, RowNum
     state_of_store.set_head(id, hash);
     if (writer != no_writer) {
       keyspace.self = static_cast<std::uint32_t>(writer);
-      written.push_back({id, hash_for(no_writer)});
+      written.push_back({id, hash_for(no_writer), has_votes(keyspace.name)});
     }
     keyspace.unsent = unsent.value_or(std::string_view());
     head.hlc = std::max(head.hlc, unsigned_of(rows->integer(2)));

@@ -17,6 +17,7 @@ namespace syncline {
 struct WrittenHead {
   std::int64_t id = 0;
   std::uint64_t hash_without_writer = 0;
+  bool has_votes = false;
 };
 
 // Adds the facts about the whole store to `head`, and returns the last page that was scrubbed. Gives a new

@@ -9,6 +9,7 @@
 #include "store/file/sqlite_load.h"
 #include "store/file/sqlite_write.h"
 #include "store/leaf_group.h"
+#include "sync/agreed/names.h"
 
 namespace syncline {
 
@@ -19,13 +20,16 @@ SqliteStore::SqliteStore(std::unique_ptr<SqliteDatabase> database)
 
 Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions options) {
   if (options.path == ":memory:") options.side_files = false;
+  const auto found = SealedFiles::of(options.path);  // SQLite changes the files when it opens them.
   auto database = SqliteDatabase::open(options);
   if (!database) return tl::unexpected(database.error());
   std::unique_ptr<SqliteStore> store(new SqliteStore(std::move(*database)));
   if (!options.side_files) return store;
   auto side_files = SideFilesOnDisk::open(options.path);
   if (!side_files) return tl::unexpected(side_files.error());
-  if (*side_files) store->proven_.use(std::move(*side_files), machine_start());
+  const auto start = options.start ? options.start : machine_start();
+  if (*side_files) store->proven_.use(std::move(*side_files), start);
+  store->seal_.use(found, start);
   return store;
 }
 
@@ -37,6 +41,7 @@ Result<void> SqliteStore::close() {
   if (scrub_.pages_checked() > 0)
     if (auto done = (*database_)[Sql::put_meta].bind(Text{"scrubbed"}, scrub_.last()).run(); !done)
       return done;
+  if (auto done = seal_.close(*database_); !done) return done;
   return database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE);
 }
 
@@ -62,18 +67,41 @@ Result<void> SqliteStore::load_head(Head& head) {
 
 // If the store is the only continuation of its last run, it writes under the ids in the heads again.
 // Otherwise, it forgets them for good: the next run could only prove that it continues this one, which didn't
-// use these ids.
-Result<void> SqliteStore::take_up_writers(Head& head, const std::vector<WrittenHead>& written) {
+// use these ids. For the ids of voters, a seal that holds is enough.
+Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> written) {
+  const auto sealed = seal_.load(*database_);
+  if (!sealed) return tl::unexpected(sealed.error());
+  const auto is_voter = [](const WrittenHead& each) { return each.has_votes; };
+  const bool needs_seal = seal_.is_used() || std::any_of(written.begin(), written.end(), is_voter);
   if (!proven_.load()) {
-    for (KeyspaceHead& keyspace : head.keyspaces) keyspace.self.reset();
+    for (KeyspaceHead& keyspace : head.keyspaces)
+      if (!*sealed || !has_votes(keyspace.name)) keyspace.self.reset();
+    if (*sealed) std::erase_if(written, is_voter);
     const auto forgotten = forget_writers(written);
     // A full disk must not keep a store from being opened. The ids stay in the file, so this run proves
     // nothing.
     if (!forgotten && forgotten.error().code != Errc::disk_full) return forgotten;
-    if (!forgotten)
+    if (!forgotten) {
+      seal_.give_up();
       if (auto done = proven_.give_up(); !done) return done;
+    }
   }
-  return proven_.begin();
+  if (auto begun = proven_.begin(); !begun || !needs_seal) return begun;
+  const auto done = begin_seal();
+  return !done && done.error().code == Errc::disk_full ? Result<void>()
+                                                       : done;  // The first vote tries again.
+}
+
+Result<void> SqliteStore::begin_seal() {
+  if (seal_.has_begun()) return {};
+  const auto checked = leaves_.check_pages();
+  return checked ? seal_.begin(*database_) : checked;
+}
+
+Result<bool> SqliteStore::was_voter(const ActorId& id) {
+  auto row = database_->connection().prepare("SELECT 1 FROM meta WHERE name = 'voter ' || hex(?)");
+  if (!row) return tl::unexpected(row.error());
+  return row->bind(id.view()).step();
 }
 
 Result<void> SqliteStore::forget_writers(const std::vector<WrittenHead>& written) {
@@ -81,8 +109,14 @@ Result<void> SqliteStore::forget_writers(const std::vector<WrittenHead>& written
   auto forget =
       database_->connection().prepare("UPDATE keyspaces SET writer = NULL, checksum = ? WHERE id = ?");
   if (!forget) return tl::unexpected(forget.error());
+  auto keep_voter = database_->connection().prepare(
+      "INSERT OR IGNORE INTO meta SELECT 'voter ' || hex(actors.id), 1 FROM keyspaces, actors "
+      "WHERE keyspaces.id = ? AND keyspace = keyspaces.id AND number = writer");
+  if (!keep_voter) return tl::unexpected(keep_voter.error());
   return transact([&]() -> Result<void> {
-    for (const auto& [id, hash] : written) {
+    for (const auto& [id, hash, votes] : written) {
+      if (votes)
+        if (auto kept = keep_voter->bind(id).run(); !kept) return kept;
       if (auto forgotten = forget->bind(shortened(hash), id).run(); !forgotten) return forgotten;
       proven_.set_head(id, hash);
     }
@@ -96,8 +130,10 @@ Result<void> SqliteStore::forget_identity() {
   if (!written) return tl::unexpected(written.error());
   if (auto done = take_up_writers(heads, *written); !done) return done;
   // Stores of earlier versions have a seal.
-  auto done = transact(
-      [&] { return database_->connection().execute("DELETE FROM meta WHERE name IN ('store', 'seal')"); });
+  auto done = transact([&] {
+    return database_->connection().execute(
+        "DELETE FROM meta WHERE name IN ('store', 'seal') OR name GLOB 'voter *'");
+  });
   return done ? database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE) : done;
 }
 
@@ -138,10 +174,12 @@ Result<void> SqliteStore::transact(absl::FunctionRef<Result<void>()> write) {
   if (done) done = write();
   if (done) done = leaves_.check_pages();
   if (done) done = leaves_.save_quarantine();
+  if (done) done = seal_.renew(*database_);
   if (done) done = proven_.announce();
   if (done) done = database_->commit();
   if (!done) {
     proven_.undo();
+    seal_.undo();
     database_->roll_back();
     return done;
   }
@@ -153,8 +191,15 @@ Result<void> SqliteStore::commit(const Record& record) {
   if (state_ == State::stopped) return tl::unexpected(failure_);
   const auto write = [&] { return write_record(record, numbers_, *database_, leaves_, proven_); };
   const auto make_room = [&] { return database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE).has_value(); };
-  Result<void> done = transact(write);
-  if (!done && done.error().code == Errc::disk_full && make_room()) done = transact(write);
+  const bool votes =
+      std::any_of(record.keyspaces.begin(), record.keyspaces.end(),
+                  [](const KeyspaceRecord& part) { return part.self && has_votes(part.name); });
+  const auto attempt = [&] {
+    const Result<void> sealed = votes ? begin_seal() : Result<void>();
+    return sealed ? transact(write) : sealed;
+  };
+  Result<void> done = attempt();
+  if (!done && done.error().code == Errc::disk_full && make_room()) done = attempt();
   if (done) {
     note(record);
     merge_log_if_due();

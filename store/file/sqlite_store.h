@@ -22,6 +22,7 @@
 #include "store/file/row_numbers.h"
 #include "store/file/sqlite_database.h"
 #include "store/file/stored_leaves.h"
+#include "store/file/vote_seal.h"
 #include "store/file_health.h"
 #include "store/record_store.h"
 
@@ -43,6 +44,8 @@ class SqliteStore final : public RecordStore {
   // Turns a copy into a separate store that was never opened: removes its id, its seal, and the actors under
   // which it wrote.
   Result<void> forget_identity();
+  // Returns whether this store voted under `id` before it lost its proof.
+  Result<bool> was_voter(const ActorId& id);
   Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override;
   Result<void> scan(std::string_view keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
@@ -74,9 +77,10 @@ class SqliteStore final : public RecordStore {
   Result<void> transact(absl::FunctionRef<Result<void>()> write);
   void note(const Record& record);
   void merge_log_if_due();
+  Result<void> begin_seal();
   void stop(const Error& error);
   Result<void> load_head(Head& head);
-  Result<void> take_up_writers(Head& head, const std::vector<WrittenHead>& written);
+  Result<void> take_up_writers(Head& head, std::vector<WrittenHead> written);
   Result<void> forget_writers(const std::vector<WrittenHead>& written);
   Result<void> forget_log(const std::vector<std::int64_t>& numbers);
   Result<void> scrub_page();
@@ -89,6 +93,7 @@ class SqliteStore final : public RecordStore {
   RowNumbers numbers_;
   StoredLeaves leaves_;
   PageScrub scrub_;
+  VoteSealer seal_;
   State state_ = State::writing;
   Error failure_{Errc::storage, {}};  // Why the store stopped.
   std::int64_t tries_ = 0;            // How often ready() has tried to write to a full disk.

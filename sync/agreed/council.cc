@@ -100,6 +100,20 @@ Result<ActorId> Council::voter(std::string_view name, Time now) {
   return self;
 }
 
+Result<void> Council::vote_as(std::string_view name, const ActorId& id, Time now) {
+  KeyspaceState* const votes = engine_.find_keyspace(votes_about(name));
+  VoteBook book;
+  if (votes != nullptr) book.follow(engine_, *votes);
+  const auto own = book.votes().find(id);
+  if (own == book.votes().end())
+    return failure(
+        Errc::denied,
+        fmt::format("this store has lost the vote of {}: call set_voters() on another voter", to_string(id)));
+  votes->write_as(votes->actors.find(id));
+  write_vote_leaf(*votes, vote_leaf(id), own->second.vote.to_bytes(), now);  // Takes the id to the disk.
+  return {};
+}
+
 std::vector<ActorId> Council::voters(std::string_view name) const {
   const auto order = order_of(name);
   return order ? order->voters : std::vector<ActorId>();

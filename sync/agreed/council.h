@@ -56,6 +56,8 @@ class SYNCLINE_EXPORT Council {
   Result<void> found(std::string_view keyspace, Time now);
   // Returns under which actor this replica votes. Draws one first if it has none.
   Result<ActorId> voter(std::string_view keyspace, Time now);
+  // Votes under `voter` again, an earlier id of this store. Fails with `denied` if its vote isn't here.
+  Result<void> vote_as(std::string_view keyspace, const ActorId& voter, Time now);
   // Returns the voters. Empty if this replica doesn't know the keyspace yet.
   std::vector<ActorId> voters(std::string_view keyspace) const;
   // Returns how many decisions this replica has applied. 0 if it doesn't know the keyspace yet.

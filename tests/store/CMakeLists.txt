@@ -1,6 +1,6 @@
 # Tests of store/.
 syncline_test(addresses_test SOURCES addresses_test.cc harness.h LINKS syncline::store)
-syncline_test(agreed_test SOURCES agreed_test.cc harness.h LINKS syncline::store)
+syncline_test(agreed_test SOURCES agreed_test.cc file_fixture.h harness.h vote_seal_test.cc LINKS syncline::store)
 syncline_test(absence_test SOURCES absence_test.cc harness.h LINKS syncline::store)
 syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
 syncline_test(keyspace_test
