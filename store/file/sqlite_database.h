@@ -61,8 +61,7 @@ class SqliteDatabase {
   Result<void> read_once(absl::FunctionRef<Result<void>()> read);
 
   // ---- the write-ahead log ----
-  // Returns whether the log has reached SqliteStoreOptions::checkpoint_pages.
-  bool must_merge_log() const { return log_pages_ >= options_.checkpoint_pages; }
+  int log_pages() const { return log_pages_; }
   // Merges the log into the file. `mode` is SQLITE_CHECKPOINT_PASSIVE, or _TRUNCATE to free the log's space,
   // too.
   Result<void> merge_log(int mode);

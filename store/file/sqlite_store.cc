@@ -202,7 +202,7 @@ Result<void> SqliteStore::commit(const Record& record) {
   if (!done && done.error().code == Errc::disk_full && make_room()) done = attempt();
   if (done) {
     note(record);
-    merge_log_if_due();
+    merge_log_if_due(votes);
   } else if (done.error().code == Errc::disk_full) {
     state_ = State::full;
   } else {
@@ -222,8 +222,11 @@ void SqliteStore::note(const Record& record) {
   numbers_.note(record.tokens);
 }
 
-void SqliteStore::merge_log_if_due() {
-  if (!database_->must_merge_log()) return;
+// While the log's file grows, each commit also waits for the file system's journal. After a merge, commits
+// overwrite the file instead. Votes change the same few pages again and again, so an early merge costs
+// little.
+void SqliteStore::merge_log_if_due(bool after_vote) {
+  if (database_->log_pages() < database_->options().checkpoint_pages / (after_vote ? 8 : 1)) return;
   const auto done = database_->merge_log(SQLITE_CHECKPOINT_PASSIVE);
   // If the disk is full, everything stays in the log, and a later call tries again.
   if (!done && done.error().code != Errc::disk_full) stop(done.error());

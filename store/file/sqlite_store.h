@@ -76,7 +76,7 @@ class SqliteStore final : public RecordStore {
 
   Result<void> transact(absl::FunctionRef<Result<void>()> write);
   void note(const Record& record);
-  void merge_log_if_due();
+  void merge_log_if_due(bool after_vote);
   Result<void> begin_seal();
   void stop(const Error& error);
   Result<void> load_head(Head& head);
