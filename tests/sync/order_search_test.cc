@@ -58,14 +58,14 @@ TEST(Order, NoShortScheduleDecidesTwoThingsAtOnePosition_R_ORD_1) {
 }
 
 // Returns how many decisions there were, or nothing if two differ.
-std::optional<std::size_t> walk(std::uint64_t seed) {
+std::optional<std::size_t> walk(std::uint64_t seed, std::size_t voters, OrderWorld::Defect defect = {}) {
   std::mt19937_64 rng(seed);
   const auto below = [&](std::uint64_t n) { return static_cast<std::size_t>(rng() % n); };
   const bool restores = below(4) == 0;
   const bool changes_voters = below(4) == 0;
-  const std::size_t count = changes_voters ? 5 : 3;
-  OrderWorld world(count);
-  for (int i = 0; i < 80 && !world.is_broken(); ++i) {
+  const std::size_t count = changes_voters ? 5 : voters;
+  OrderWorld world(count, voters, defect);
+  for (int i = 0; i < (voters == 3 ? 80 : 200) && !world.is_broken(); ++i) {
     const std::size_t at = below(count);
     switch (below(16)) {
       case 0:
@@ -100,14 +100,30 @@ std::optional<std::size_t> walk(std::uint64_t seed) {
 }
 
 TEST(Order, NoLongScheduleDecidesTwoThingsAtOnePosition_R_ORD_1) {
-  std::size_t decisions = 0;
   const std::uint64_t walks = scaled(200'000);
-  for (std::uint64_t seed = 1; seed <= walks; ++seed) {
-    const auto decided = walk(seed);
-    ASSERT_TRUE(decided) << "seed " << seed;
-    decisions += *decided;
+  for (const std::size_t voters : {3U, 5U}) {
+    std::size_t decisions = 0;
+    for (std::uint64_t seed = 1; seed <= walks; ++seed) {
+      const auto decided = walk(seed, voters);
+      ASSERT_TRUE(decided) << voters << " voters, seed " << seed;
+      decisions += *decided;
+    }
+    EXPECT_GT(decisions, walks / 4) << "the walks decide too little to find anything";
   }
-  EXPECT_GT(decisions, walks / 4) << "the walks decide too little to find anything";
+}
+
+// order_sim_test has five more, about requests and reads.
+TEST(Order, LongSchedulesFindNineDefectsOfVoters) {
+  using Defect = OrderWorld::Defect;
+  for (const Defect defect :
+       {Defect::promise_not_kept, Defect::takes_any_value, Defect::half_is_enough,
+        Defect::owner_after_restart, Defect::answers_when_behind, Defect::equal_ballots,
+        Defect::answers_before_the_disk, Defect::keeps_old_promise, Defect::asks_old_voters}) {
+    std::uint64_t seed = 1;
+    while (seed <= 200'000 && walk(seed, 3 + seed % 2, defect)) ++seed;
+    EXPECT_LE(seed, 200'000U) << "defect " << static_cast<int>(defect);
+    EXPECT_TRUE(walk(seed, 3 + seed % 2)) << "seed " << seed << " fails without the defect, too";
+  }
 }
 
 ActorId voter(std::uint8_t number) {

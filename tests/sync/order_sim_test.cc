@@ -1,7 +1,7 @@
 // Agreed keyspaces under faults: machines crash and are restored, disks are slow, links break, voters change.
 //
 // Each transaction reads a list, and writes it back with its own number at the end. So the lists show which
-// transactions took effect, and in which order.
+// transactions took effect, and in which order. Some transactions write nothing, like catch_up().
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -28,6 +28,16 @@ using std::chrono::milliseconds;
 constexpr const char* registry = "agreed/registry";
 constexpr std::size_t lists = 3;
 
+// Mistakes that the simulation must find. It plants them in its own use of the Council.
+enum class Defect {
+  none,
+  reads_without_asking,   // A read takes this replica's copy as it is.
+  reads_what_is_applied,  // A read is content if no majority has applied more.
+  numbers_begin_again,    // After a restart, a request has the number of an earlier one.
+  forgets_requests,       // A repeated request counts as a new one.
+  forgets_its_version,    // A repeated request doesn't name the version on which it ran.
+};
+
 // A replica, and the transaction that it is waiting for.
 struct Machine {
   explicit Machine(std::uint64_t seed) : peer(seed, {}, true) { start(); }
@@ -38,19 +48,22 @@ struct Machine {
     static_cast<void>(peer.engine->open_keyspace(registry));
     static_cast<void>(peer.engine->open_keyspace("votes/registry"));
     request.reset();
+    number_before_start = last_applied;
   }
 
   Peer peer;
   std::unique_ptr<Council> council;
   std::optional<Request> request;
-  int number = 0;             // Of the transaction. Negative if it only changes the voters.
+  int number = 0;             // Of the transaction. Negative if it only changes the voters, 0 for a read.
   std::set<int> done_before;  // Transactions that had succeeded when this one began.
   milliseconds urge_at{0};
+  std::uint64_t must_read = 0;  // The position that callers knew when this transaction began.
+  std::uint64_t last_applied = 0, number_before_start = 0;  // Numbers of requests.
 };
 
 class Simulation {
  public:
-  explicit Simulation(std::uint64_t seed) : rng_(seed) {
+  explicit Simulation(std::uint64_t seed, Defect defect = Defect::none) : rng_(seed), defect_(defect) {
     const std::size_t count = 3 + below(3);
     for (std::size_t i = 0; i < count; ++i)
       machines_.push_back(std::make_unique<Machine>(seed * 100 + i + 1));
@@ -106,6 +119,7 @@ class Simulation {
     while (machine.peer.engine->poll_event()) {
     }
     compare(machine);
+    if (skips_voters(machine)) check_read(machine, answered_);
   }
   // Equal positions must mean equal data.
   void compare(const Machine& machine) {
@@ -123,10 +137,11 @@ class Simulation {
   void begin(Machine& machine) {
     auto open = machine.council->begin(registry, clock_.now);
     if (!open) return;
-    machine.number = ++last_number_;
+    machine.number = below(8) == 0 ? 0 : ++last_number_;
+    machine.must_read = answered_;
     machine.done_before = done_;
     Update update(*open);
-    const std::size_t first = below(lists);
+    const std::size_t first = machine.number == 0 ? lists : below(lists);
     for (std::size_t list = first; list < lists; list += 1 + below(lists)) {
       RegisterWriter entry = update.reg("list/" + std::to_string(list));
       entry.set(text(entry.value().value_or(Value(""))) + std::to_string(machine.number) + ",");
@@ -135,17 +150,38 @@ class Simulation {
     if (!asked) return;
     machine.request = std::move(*asked);
     machine.urge_at = clock_.now.monotonic + milliseconds(100);
+    if (defect_ == Defect::numbers_begin_again && machine.number_before_start != 0) {
+      machine.council->withdraw(registry, *machine.request);
+      machine.request->id.number = std::exchange(machine.number_before_start, 0);
+      machine.council->urge(registry, *machine.request);
+    }
+  }
+  bool skips_voters(const Machine& reader) const {
+    if (defect_ != Defect::reads_what_is_applied) return defect_ == Defect::reads_without_asking;
+    const auto is_ahead = [&](const auto& each) { return position(*each) > position(reader); };
+    return !calm_ && !changes_voters_ &&
+           std::count_if(machines_.begin(), machines_.begin() + 3, is_ahead) < 2;
+  }
+  void check_read(const Machine& machine, std::uint64_t must_read) {
+    if (position(machine) < must_read) problem_ = "a read misses what an earlier caller saw";
+    answered_ = std::max(answered_, position(machine));
   }
   void follow(Machine& machine) {
     const Council::Fate fate = machine.council->fate(registry, *machine.request);
     if (fate == Council::Fate::open) {
       if (clock_.now.monotonic < machine.urge_at) return;
+      if (defect_ == Defect::forgets_requests) ++machine.request->id.number;
       machine.council->urge(registry, *machine.request);
       machine.urge_at = clock_.now.monotonic + milliseconds(100 + below(50));
       return;
     }
+    if (defect_ == Defect::forgets_its_version && fate == Council::Fate::refused && !calm_) {
+      machine.request->base = position(machine);
+      return machine.council->urge(registry, *machine.request);
+    }
     if (fate == Council::Fate::unknown) return machine.council->cancel(registry, *machine.request);
     const bool applied = (fate == Council::Fate::applied) != machine.request->id.cancels;
+    if (applied) check_read(machine, machine.must_read), machine.last_applied = machine.request->id.number;
     if (machine.number > 0 && applied) {
       done_.insert(machine.number);
       began_after_[machine.number] = std::move(machine.done_before);
@@ -255,6 +291,8 @@ class Simulation {
     return numbers;
   }
   std::mt19937_64 rng_;
+  Defect defect_;
+  std::uint64_t answered_ = 0;  // The highest position that a caller saw with its answer.
   TestClock clock_;
   std::vector<std::unique_ptr<Machine>> machines_;
   std::map<std::pair<std::size_t, std::size_t>, std::unique_ptr<Link>> links_;
@@ -272,7 +310,7 @@ TEST(Order, HoldsUnderAllFaults_R_ORD_1) {
   std::size_t done = 0;
   const std::uint64_t first =
       std::getenv("SEED") != nullptr ? std::strtoull(std::getenv("SEED"), nullptr, 10) : 1;
-  const std::uint64_t runs = scaled(1'000);
+  const std::uint64_t runs = scaled(3'000);
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     Simulation simulation(seed);
     const std::string problem = simulation.run();
@@ -280,6 +318,21 @@ TEST(Order, HoldsUnderAllFaults_R_ORD_1) {
     done += simulation.done();
   }
   EXPECT_GT(done, 3 * runs);
+}
+
+// order_search_test has nine more, about votes.
+TEST(Order, SimulationFindsFiveDefectsOfRequestsAndReads) {
+  const std::map<Defect, std::string> expected = {
+      {Defect::reads_without_asking, "a read misses what an earlier caller saw"},
+      {Defect::reads_what_is_applied, "a read misses what an earlier caller saw"},
+      {Defect::numbers_begin_again, "a transaction that succeeded is lost"},
+      {Defect::forgets_requests, "a refused transaction took effect"},
+      {Defect::forgets_its_version, "a transaction that succeeded is lost"}};
+  for (const auto& [defect, problem] : expected) {
+    std::uint64_t seed = 1;
+    while (seed <= 300 && Simulation(seed, defect).run() != problem) ++seed;
+    EXPECT_LE(seed, 300U) << "defect " << static_cast<int>(defect);
+  }
 }
 
 }  // namespace

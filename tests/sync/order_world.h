@@ -20,8 +20,23 @@ namespace syncline {
 
 class OrderWorld {
  public:
-  // `count` replicas, of which the first three are voters. The first one made the last decision.
-  explicit OrderWorld(std::size_t count) : replicas_(count) {
+  // Mistakes that a search must find. The world plants them in what it gives to the rules or takes from them.
+  enum class Defect {
+    none,
+    promise_not_kept,     // A crash takes a promise from the disk.
+    takes_any_value,      // A new ballot ignores what was accepted before.
+    half_is_enough,       // Two of four voters are a majority.
+    owner_after_restart,  // A proposal leaves before the disk has it, and a restart uses its ballot again.
+    answers_when_behind,  // Votes about later positions count.
+    equal_ballots,        // Acceptances count together if their ballots have one round.
+    answers_before_the_disk,  // Promises and acceptances leave before the disk has them.
+    keeps_old_promise,        // A vote stays when the next position begins.
+    asks_old_voters,          // Only the replica that replaced the voters asks the new ones.
+  };
+
+  // `count` replicas, of which the first `voters` vote. The first one made the last decision.
+  explicit OrderWorld(std::size_t count, std::size_t voters = 3, Defect defect = Defect::none)
+      : replicas_(count), first_voters_(static_cast<std::uint8_t>((1U << voters) - 1)), defect_(defect) {
     for (std::size_t i = 0; i < count; ++i) replicas_[i].number = static_cast<std::uint8_t>(i);
   }
 
@@ -43,10 +58,16 @@ class OrderWorld {
                                  static_cast<char>(replica.memory.position)}
                    : std::string();
     };
-    if (auto vote = poll.next_vote(id(replica.number), replica.memory.vote, wish, insists)) {
-      replica.memory.vote = std::move(*vote);
-      replica.on_disk = false;
-    }
+    if (defect_ == Defect::keeps_old_promise) replica.memory.vote.position = replica.memory.position;
+    auto vote = poll.next_vote(id(replica.number), replica.memory.vote, wish, insists);
+    if (!vote) return;
+    const bool proposes =
+        vote->accepted.maker == id(replica.number) && vote->accepted != replica.memory.vote.accepted;
+    if (defect_ == Defect::takes_any_value && proposes && wants) vote->decision = wish();
+    if (defect_ == (proposes ? Defect::owner_after_restart : Defect::answers_before_the_disk))
+      sent_[replica.number].push_back(*vote);
+    replica.memory.vote = std::move(*vote);
+    replica.on_disk = false;
   }
   // The replica's memory is on disk now. Others can receive its vote from now on.
   void write(std::size_t at) {
@@ -60,6 +81,8 @@ class OrderWorld {
   }
   bool is_on_disk(std::size_t at) const { return replicas_[at].on_disk; }
   void crash(std::size_t at) {
+    if (defect_ == Defect::promise_not_kept)
+      replicas_[at].disk.vote.promised = replicas_[at].disk.vote.accepted;
     replicas_[at].memory = replicas_[at].disk;
     replicas_[at].on_disk = true;
   }
@@ -123,23 +146,32 @@ class OrderWorld {
     return id;
   }
 
-  Poll look(const Replica& replica) const {
-    std::uint8_t voters = 0b111;
+  Poll look(const Replica& replica, bool decides = false) const {
+    std::uint8_t voters = first_voters_;
     for (std::size_t i = 0; i < replica.memory.position; ++i)
-      if (order_[i][1] != 0) voters = static_cast<std::uint8_t>(order_[i][1]);
+      if (order_[i][1] != 0 && (defect_ != Defect::asks_old_voters || order_[i][0] == replica.number))
+        voters = static_cast<std::uint8_t>(order_[i][1]);
     std::vector<ActorId> ids;
     for (std::uint8_t i = 0; i < 8; ++i)
       if ((voters >> i & 1) != 0) ids.push_back(id(i));
     const std::uint64_t position = replica.memory.position;
     const auto maker = position == 0 ? std::uint8_t{0} : static_cast<std::uint8_t>(order_[position - 1][0]);
+    if (defect_ == Defect::half_is_enough && ids.size() == 4)
+      ids.erase(ids.begin() + (replica.number + 1) % 4);
     Poll poll(position, std::move(ids), id(maker));
+    const auto add = [&](std::uint8_t number, Vote vote) {
+      if (defect_ == Defect::answers_when_behind) vote.position = std::min(vote.position, position);
+      if (defect_ == Defect::equal_ballots && decides && !vote.accepted.is_none())
+        vote.accepted.maker = id(0);
+      poll.add(id(number), std::move(vote));
+    };
     for (const auto& [number, heard] : replica.memory.heard)
-      if (heard > 0 && number != replica.number) poll.add(id(number), sent_.at(number)[heard - 1]);
-    if (replica.on_disk) poll.add(id(replica.number), replica.memory.vote);
+      if (heard > 0 && number != replica.number) add(number, sent_.at(number)[heard - 1]);
+    if (replica.on_disk) add(replica.number, replica.memory.vote);
     return poll;
   }
   bool decide(Replica& replica) {
-    const Poll poll = look(replica);
+    const Poll poll = look(replica, true);
     const std::string* const decision = poll.decision();
     if (decision == nullptr) return false;
     if (replica.memory.position == order_.size()) order_.push_back(*decision);
@@ -153,6 +185,8 @@ class OrderWorld {
   std::vector<Replica> replicas_;
   std::map<std::uint8_t, std::vector<Vote>> sent_;  // By id: all votes that were on disk.
   std::vector<std::string> order_;                  // The maker of each decision, and the voters after it.
+  std::uint8_t first_voters_;                       // One bit for each.
+  Defect defect_;
   std::uint8_t next_number_ = 5;
   bool broken_ = false;
 };
