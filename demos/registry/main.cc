@@ -1,7 +1,7 @@
 // registry: five processes take user names and order numbers, while some of them are killed or cut off. In
 // the end, no name belongs to two users, and no order number is missing.
 //
-//   registry            takes 1,000 names
+//   registry            takes 10,000 names
 //   registry --kill     also kills a voter every two seconds, and starts it again
 //   registry --cut      also stops three of the five voters for three seconds
 #include <fmt/core.h>
@@ -18,6 +18,7 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <optional>
 #include <string>
 #include <thread>
 
@@ -33,7 +34,7 @@ using Clock = std::chrono::steady_clock;
 struct Options {
   bool kills = false;
   bool cuts = false;
-  std::int64_t names = 1'000;
+  std::int64_t names = 10'000;
 };
 
 // The processes of the voters.
@@ -65,10 +66,6 @@ class Voters {
   void signal_first(std::size_t count, int signal) const {
     for (std::size_t i = 0; i < count; ++i) ::kill(processes_[i], signal);
   }
-  // Waits until all have ended by themselves.
-  void wait() {
-    for (pid_t& process : processes_) ::waitpid(process, nullptr, 0), process = 0;
-  }
 
  private:
   std::string folder_;
@@ -81,19 +78,50 @@ std::int64_t last_order(const Keyspace& registry) {
   return last && *last ? *(*last)->integer() : 0;
 }
 
+// Stops a majority of the voters for a while. Returns whether reads go on, and a write fails in time.
+bool cut_off(Keyspace registry, const Voters& processes) {
+  fmt::print("        three of five voters stand still for 3 s, so nobody can decide\n");
+  processes.signal_first(3, SIGSTOP);
+  std::this_thread::sleep_for(2500ms);
+  const std::int64_t before = last_order(registry);
+  const auto asked = Clock::now();
+  const auto written = registry.agree([](Update& tx) { tx.reg("motto").set("hello"); }, 500ms);
+  const auto took = Clock::now() - asked;
+  const bool stands = last_order(registry) == before;
+  processes.signal_first(3, SIGCONT);
+  fmt::print("        meanwhile, all {} orders can be read, and none was added: {}\n", before,
+             stands ? "yes" : "NO");
+  fmt::print("        a write that may wait 500 ms ends after {} ms: {}\n", took / 1ms,
+             written ? "IT TOOK EFFECT" : name(written.error().code));
+  return stands && !written && took < 1s;
+}
+
+// Waits until all voters have reported the digest that the observer's copy has.
+bool have_equal_digests(const Keyspace& registry, const Keyspace& shared) {
+  for (const auto end = Clock::now() + 30s; Clock::now() < end; std::this_thread::sleep_for(20ms)) {
+    const Value own = digest_of(registry);
+    std::size_t equal = 0;
+    for (std::size_t i = 0; i < voters; ++i)
+      if (shared.reg(fmt::format("digest/{}", i)).value().value_or(std::nullopt) == own) ++equal;
+    if (equal == voters) return true;
+  }
+  return false;
+}
+
 // Lets the voters work until `names` are taken, and makes trouble meanwhile. Returns the longest time without
-// a new order, and prints what happens.
-std::chrono::milliseconds watch(const Options& options, const Keyspace& registry, Voters& processes) {
+// a new order, or nothing after a failure. Prints what happens.
+std::optional<std::chrono::milliseconds> watch(const Options& options, const Keyspace& registry,
+                                               Voters& processes) {
   Clock::duration longest{};
   auto changed = Clock::now(), trouble = changed;
   std::size_t victim = 0;
   for (std::int64_t seen = 0; seen < options.names;) {
     std::this_thread::sleep_for(5ms);
     const auto now = Clock::now();
-    if (now - changed > 60s) return fmt::print("no name was taken for a minute\n"), std::chrono::minutes(1);
+    if (now - changed > 60s) return fmt::print("no name was taken for a minute\n"), std::nullopt;
     if (const std::int64_t last = last_order(registry); last > seen) {
       if (seen > 0) longest = std::max(longest, now - changed);
-      if (last / 100 > seen / 100) fmt::print("{:>6} names taken\n", last / 100 * 100);
+      if (last / 1'000 > seen / 1'000) fmt::print("{:>6} names taken\n", last / 1'000 * 1'000);
       seen = last, changed = now;
     }
     if (seen == 0 || now - trouble < 2s) continue;
@@ -104,14 +132,7 @@ std::chrono::milliseconds watch(const Options& options, const Keyspace& registry
       processes.start(victim);
       victim = (victim + 1) % voters;
     } else if (options.cuts && victim++ == 0) {
-      fmt::print("        three of five voters stand still for 3 s, so nobody can decide\n");
-      processes.signal_first(3, SIGSTOP);
-      std::this_thread::sleep_for(3s);
-      const std::int64_t before = last_order(registry);
-      std::this_thread::sleep_for(200ms);
-      fmt::print("        meanwhile, all {} orders can be read, and none was added: {}\n", before,
-                 last_order(registry) == before ? "yes" : "NO");
-      processes.signal_first(3, SIGCONT);
+      if (!cut_off(registry, processes)) return std::nullopt;
       changed = Clock::now();
     }
   }
@@ -165,9 +186,10 @@ int run(const Options& options) {
     static_cast<void>(shared.update([](Update& tx) { tx.reg("started").set(true); }));
     const auto longest = watch(options, registry, processes);
     static_cast<void>(shared.update([](Update& tx) { tx.reg("stopped").set(true); }));
-    processes.wait();
-    well = check(registry, made);
-    fmt::print("{:>6} ms was the longest time without a new name\n", longest.count());
+    const bool equal = have_equal_digests(registry, shared);
+    well = check(registry, made) && equal && longest;
+    fmt::print("{:>6} copies have {} digests\n", voters + 1, equal ? "equal" : "DIFFERENT");
+    if (longest) fmt::print("{:>6} ms was the longest time without a new name\n", longest->count());
   }
   std::filesystem::remove_all(made);
   fmt::print("{}\n", well ? "Each name has one owner, and nothing is missing." : "THE REGISTRY IS WRONG.");

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <fstream>
 #include <random>
+#include <thread>
 #include <vector>
 
 namespace registry {
@@ -73,8 +74,16 @@ int run_voter(std::size_t number, const std::string& folder, const std::string& 
     const auto order = take(registry, name, owner);
     if (order && *order > 0) receipts << *order << ' ' << name << std::endl;
   }
-  static_cast<void>(node->wait_until_synced(10s));
-  return 0;
+  // The last calls of the others still need this voter.
+  for (;; std::this_thread::sleep_for(100ms)) {
+    const Value digest = digest_of(registry);
+    if (!shared.update([&](Update& tx) { tx.reg(fmt::format("digest/{}", number)).set(digest); })) return 1;
+  }
+}
+
+std::string digest_of(const Keyspace& keyspace) {
+  const Digest digest = keyspace.digests().state;
+  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
 }
 
 }  // namespace registry

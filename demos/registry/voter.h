@@ -1,6 +1,8 @@
 // One of the voters: a process with a file of its own that takes names and order numbers.
 #pragma once
 
+#include <syncline/store.h>
+
 #include <string>
 
 namespace registry {
@@ -14,5 +16,8 @@ inline constexpr std::size_t voters = 5;
 
 // Runs a voter until the observer at `address` stops it. Returns the exit status.
 int run_voter(std::size_t number, const std::string& folder, const std::string& address);
+
+// Returns a text that is equal for equal data.
+std::string digest_of(const syncline::Keyspace& keyspace);
 
 }  // namespace registry
