@@ -249,8 +249,10 @@ Result<void> Replica::set_voters(std::string_view name, const std::vector<ActorI
   };
   if (auto known = keyspace(votes_about(name)).wait(timeout, why_not); !known) return known;
   Keyspace agreed = keyspace(name);
-  return Agreeing(agreed).decide(
+  auto replaced = Agreeing(agreed).decide(
       [&] { return state_->agreed.council->ask_for_voters(name, voters, state_->now()); }, timeout);
+  // The new voters decide this one, and each stores all earlier changes with its vote.
+  return replaced ? agreed.catch_up(timeout) : replaced;
 }
 
 }  // namespace syncline

@@ -13,6 +13,7 @@
 #include "store/keyspace.h"
 #include "store/ordering.h"
 #include "store/replica_state.h"
+#include "sync/agreed/names.h"
 
 namespace syncline {
 namespace {
@@ -346,6 +347,11 @@ Result<Reached> Keyspace::confirm(const Version& version, Quorum quorum,
 Result<void> Keyspace::catch_up(std::chrono::milliseconds timeout) const {
   if (const auto outside = find_outside(*state_, slot_->name))
     return Ordering(state_, *slot_, outside, timeout).catch_up();
+  if (is_agreed(slot_->name)) {
+    // Members may not know the last decision yet. The voters put a change that writes nothing after it.
+    const auto agreed = Keyspace(*this).agree([](Update&) {}, timeout);
+    return agreed ? Result<void>() : tl::unexpected(agreed.error());
+  }
   const auto members = members_of(*state_, *slot_);
   if (!members) return tl::unexpected(members.error());
   if (members->empty())

@@ -222,7 +222,7 @@ class SYNCLINE_EXPORT Keyspace {
   // This doesn't make reads linearizable: they may also see writes that aren't confirmed yet, and a later
   // read on another replica may miss those.
   //
-  // If this replica uses an outside order for the keyspace (Replica::use_order()), asks that one instead.
+  // In an agreed keyspace, asks the voters or the outside order instead of members, and fails like agree().
   // Then reads see every change that was decided before the call, and they are linearizable.
   Result<void> catch_up(std::chrono::milliseconds timeout) const;
 

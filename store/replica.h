@@ -168,8 +168,9 @@ class SYNCLINE_EXPORT Replica {
   // Returns the ids of the voters. Empty if this replica doesn't know the keyspace.
   std::vector<ActorId> voters(std::string_view keyspace) const;
   // Replaces the voters by these, which may be any others. Call it on a voter. Three voters go on while one
-  // is away, and five while two are. Fails with `no_peer` if a new voter isn't connected in time, with
-  // `denied` on another replica than a voter, and otherwise like Keyspace::agree().
+  // is away, and five while two are. Returns when a majority of the new voters has all changes. Fails with
+  // `no_peer` if a new voter isn't connected in time, with `denied` on another replica than a voter, and
+  // otherwise like Keyspace::agree().
   Result<void> set_voters(std::string_view keyspace, const std::vector<ActorId>& voters,
                           std::chrono::milliseconds timeout);
 

@@ -69,6 +69,27 @@ TEST_F(Agreed, GoesOnWithoutTheVoterThatDecidedLast_R_ORD_2) {
   EXPECT_FALSE(take(names[2], "second", "cleo"));
 }
 
+TEST_F(Agreed, AfterCatchingUpReadsSeeEveryDecision_R_ORD_3) {
+  for (std::size_t i = 0; i < 8; ++i) {
+    const std::string name = "name/" + std::to_string(i);
+    ASSERT_TRUE(take(names[i % 4], name, "ada"));
+    Keyspace& other = names[(i + 1) % 4];
+    ASSERT_TRUE(other.catch_up(patience));
+    EXPECT_EQ(*other.reg(name).value(), Value("ada"));
+  }
+  b.node.reset(), c.node.reset();
+  EXPECT_FALSE(names[0].catch_up(50ms)) << "one voter can't know what the others decide";
+}
+
+TEST_F(Agreed, OldVotersCanStopAsSoonAsTheyAreReplaced_R_ORD_2) {
+  ASSERT_TRUE(take(names[0], "first", "ada"));
+  ASSERT_TRUE(a.replica.set_voters(registry, {*d.replica.voter_id(registry)}, patience));
+  EXPECT_EQ(d.replica.voters(registry).size(), 1U);
+  for (Peer* const each : {&a, &b, &c}) each->node.reset();
+  EXPECT_FALSE(take(names[3], "first", "dora"));
+  EXPECT_TRUE(take(names[3], "second", "dora"));
+}
+
 TEST_F(Agreed, ALockPassesOnWhenItsHolderIsCutOff_R_ORD_4) {
   const auto former = names[0].hold("lock", "ada", 1s, patience);
   ASSERT_TRUE(former) << to_string(former.error());

@@ -189,6 +189,14 @@ TEST(Guide, DoesWhatItSays) {
       patience);
   ASSERT_TRUE(taken) << to_string(taken.error());
 
+  auto swapped = registry.agree(
+      [](auto& tx) {
+        if (tx.reg("name/ada").value() != syncline::Value("Ada Lovelace")) return tx.abort();
+        tx.reg("name/ada").set("Ada King");
+      },
+      patience);
+  EXPECT_TRUE(swapped);
+
   std::int64_t order = 0;
   auto ordered = registry.agree(
       [&](auto& tx) {
@@ -210,11 +218,15 @@ TEST(Guide, DoesWhatItSays) {
   EXPECT_EQ(paid.error().code, syncline::Errc::aborted);
 
   auto printer = registry.hold("lock/printer", "Ada's till", std::chrono::seconds(10), patience);
-  if (printer) std::cout << "Ada's till prints until `printer` is destroyed.\n";
+  if (printer) std::cout << "Ada's till prints, with fence " << printer->fence() << ".\n";
   ASSERT_TRUE(printer);
+
+  auto leader = registry.hold("leader", "Ada's till", std::chrono::seconds(10), patience);
+  if (leader && leader->valid()) std::cout << "Ada's till leads.\n";
+  ASSERT_TRUE(leader);
   printed();
 
-  auto newest = registry.agree([](auto&) {}, patience);  // Reads are as new as this.
+  auto newest = registry.catch_up(patience);  // Reads are as new as this.
   EXPECT_TRUE(newest);
 
   replica->add_member(replica->member_id(), "the office");
