@@ -1,5 +1,5 @@
-// Measures how long three voters take to decide a change, each in a process with a disk of its own. Then
-// measures a put of etcd with three members on the same disk, if etcd is installed.
+// Measures how long three voters take to decide a change, each in a process with a disk of its own. In turns
+// with that, measures a put of etcd with three members on the same disk, if etcd is installed.
 //
 //   agree [DIRECTORY [CHANGES]]
 #include <fmt/core.h>
@@ -62,34 +62,53 @@ std::vector<ActorId> voters_of(Replica& replica) {
   return ids;
 }
 
-// Calls `change` again and again from several threads. Prints the rate, and the median and the 99th
-// percentile of the time that one call takes.
-void measure(std::string_view peer, std::size_t callers, std::size_t changes,
-             const std::function<void(std::size_t caller)>& change) {
-  std::vector<double> took(changes);
-  std::atomic<std::size_t> next = 0;
-  const Stopwatch all;
-  std::vector<std::thread> threads;
-  for (std::size_t caller = 0; caller < callers; ++caller)
-    threads.emplace_back([&, caller] {
-      for (std::size_t i; (i = next++) < changes;) {
-        const Stopwatch one;
-        change(caller);
-        took[i] = one.elapsed().wall_ms;
-      }
-    });
-  for (std::thread& thread : threads) thread.join();
-  const Elapsed elapsed = all.elapsed();
-  std::sort(took.begin(), took.end());
-  Record(peer, "agree", "", callers, "change")
-      .took(elapsed)
-      .ops(changes)
-      .number("median_ms", took[changes / 2])
-      .number("p99_ms", took[changes * 99 / 100])
-      .print();
+using Change = std::function<void(std::size_t caller)>;
+
+struct Contestant {
+  std::string_view name;
+  Change change;
+  std::vector<double> took{};  // By each call, in milliseconds.
+  Elapsed elapsed{};
+
+  // Calls `change` again and again from several threads.
+  void take_turn(std::size_t callers, std::size_t changes) {
+    std::atomic<std::size_t> next = took.size();
+    took.resize(took.size() + changes);
+    const Stopwatch all;
+    std::vector<std::thread> threads;
+    for (std::size_t caller = 0; caller < callers; ++caller)
+      threads.emplace_back([&, caller] {
+        for (std::size_t i; (i = next++) < took.size();) {
+          const Stopwatch one;
+          change(caller);
+          took[i] = one.elapsed().wall_ms;
+        }
+      });
+    for (std::thread& thread : threads) thread.join();
+    elapsed.wall_ms += all.elapsed().wall_ms;
+    elapsed.cpu_ms += all.elapsed().cpu_ms;
+  }
+};
+
+// Prints the rate, and the median and the 99th percentile of the time that one call takes. The contestants
+// take turns, because the speed of a shared disk changes from second to second.
+void measure(std::vector<Contestant> contestants, std::size_t callers, std::size_t changes) {
+  constexpr std::size_t turns = 10;
+  for (std::size_t turn = 0; turn < turns; ++turn)
+    for (Contestant& each : contestants) each.take_turn(callers, std::max<std::size_t>(changes / turns, 1));
+  for (Contestant& each : contestants) {
+    std::sort(each.took.begin(), each.took.end());
+    Record(each.name, "agree", "", callers, "change")
+        .took(each.elapsed)
+        .ops(each.took.size())
+        .number("median_ms", each.took[each.took.size() / 2])
+        .number("p99_ms", each.took[each.took.size() * 99 / 100])
+        .print();
+  }
 }
 
-void measure_syncline(const std::string& folder, std::size_t changes, int address) {
+void measure_beside(std::vector<Contestant> contestants, const std::string& folder, std::size_t changes,
+                    int address) {
   Replica replica = open(folder, 0);
   auto node = Node::start(replica, {.cluster = "bench", .listen = "127.0.0.1:0"});
   require(node.has_value(), "the first voter starts");
@@ -114,11 +133,12 @@ void measure_syncline(const std::string& folder, std::size_t changes, int addres
         names.agree([&](Update& tx) { tx.reg("key" + std::to_string(caller)).set("value"); }, patience);
     require(agreed.has_value(), agreed ? "" : to_string(agreed.error()));
   };
-  measure("syncline", 1, changes, change);
-  measure("syncline", together, changes * 10, change);
+  contestants.insert(contestants.begin(), {"syncline", change});
+  measure(contestants, 1, changes);
+  measure(contestants, together, changes * 10);
 }
 
-void measure_etcd(const std::string& folder, std::size_t changes) {
+void measure_beside_etcd(const std::string& folder, std::size_t changes, int address) {
   const EtcdCluster cluster(folder);
   std::vector<std::unique_ptr<EtcdClient>> clients;
   for (std::size_t i = 0; i < together; ++i) clients.push_back(std::make_unique<EtcdClient>(cluster.port()));
@@ -128,8 +148,7 @@ void measure_etcd(const std::string& folder, std::size_t changes) {
     std::this_thread::sleep_for(milliseconds(20));
   }
   const auto change = [&](std::size_t caller) { require(clients[caller]->put(), "etcd takes a key"); };
-  measure("etcd", 1, changes, change);
-  measure("etcd", together, changes * 10, change);
+  measure_beside({{"etcd", change}}, folder, changes, address);
 }
 
 }  // namespace
@@ -142,11 +161,11 @@ int run(int argc, char** argv) {
   require(::pipe(address) == 0, "there is a pipe");
   for (int number = 1; number <= 2; ++number)
     if (::fork() == 0) run_voter(folder, number, address[0]);
-  measure_syncline(folder, changes, address[1]);
   if (std::system("command -v etcd >/dev/null") == 0) {
-    measure_etcd(folder, changes);
+    measure_beside_etcd(folder, changes, address[1]);
   } else {
     fmt::print(stderr, "etcd isn't installed, so there is nothing to compare with\n");
+    measure_beside({}, folder, changes, address[1]);
   }
   std::filesystem::remove_all(folder);
   return 0;
