@@ -12,6 +12,11 @@ void wake_for_news(ReplicaState& state, std::uint64_t before) {
   if (state.engine->news() != before) state.links.wake_later();
 }
 
+// Commits this replica's proposal, which has left. On error, all links end and report it.
+void commit_proposal(ReplicaState& state) {
+  if (!state.closed()) static_cast<void>(state.drain_engine(ReplicaState::Commit::now));
+}
+
 }  // namespace
 
 struct Replica::Link::Impl {
@@ -26,6 +31,8 @@ struct Replica::Link::Impl {
       if (!frame) return tl::unexpected(frame.error());
       if (!*frame) return {};
       if (auto handled = link->session->handle_frame(now, **frame); !handled) return handled;
+      if (const auto proposal = link->session->take_proposal())
+        state->agreed.council->handle_proposal(*proposal);
     }
   }
   // Returns the result of fn(const Session&), or `otherwise` after the session's end.
@@ -67,6 +74,8 @@ Result<void> Replica::Link::receive(std::string_view bytes) {
   if (impl_->state->mutex.is_inside()) return tl::unexpected(inside_error());
   LinkState& link = *impl_->link;
   Turn turn(impl_->state, &link);
+  // These bytes may be the answer, so don't wait for slower links.
+  if (turn->agreed.commits_after_sending && !link.holds_proposal) commit_proposal(*turn);
   if (link.error) return turn.fail(*link.error);
   const std::uint64_t news_before = turn->engine->news();
   turn->writer.window().add(bytes.size());
@@ -87,6 +96,9 @@ Result<void> Replica::Link::receive(std::string_view bytes) {
 std::optional<std::string> Replica::Link::send() {
   LinkState& link = *impl_->link;
   Turn turn(impl_->state, &link);
+  // A transport writes after it has fetched all frames. So only its next call shows that the proposal has
+  // left.
+  if (turn->agreed.commits_after_sending && !turn->links.holds_proposal()) commit_proposal(*turn);
   std::optional<std::string> frame;
   if (link.session) frame = link.session->poll_frame(turn->now());
   if (!frame && std::exchange(turn->agreed.looks_later, false)) {
@@ -94,6 +106,7 @@ std::optional<std::string> Replica::Link::send() {
         turn->drain_engine(ReplicaState::Commit::with_next_vote));  // On error, error() returns it.
     if (link.session) frame = link.session->poll_frame(turn->now());
   }
+  if (!frame) link.holds_proposal = false;
   if (!frame) link.waker.rest();
   return turn.finish(std::move(frame));
 }

@@ -52,8 +52,13 @@ KeyspaceSlot& ReplicaState::slot(std::string_view name) {
 
 Result<void> ReplicaState::drain_engine(Commit when) {
   // Before the commit, so that it takes the votes along.
-  const Council::Step step =
+  Council::Step step =
       writer.refusal() ? Council::Step::none : agreed.council->step([this] { return now(); });
+  if (step == Council::Step::proposed) {
+    agreed.commits_after_sending =
+        writer.state() == RecordWriter::State::writing && links.propose(agreed.council->take_proposals());
+    if (!agreed.commits_after_sending) step = Council::Step::spoken;
+  }
   const bool can_wait = when == Commit::with_next_vote && step != Council::Step::spoken &&
                         writer.state() == RecordWriter::State::writing && !engine->is_moving();
   if (can_wait && agreed.council->can_commit_later()) {
@@ -67,6 +72,7 @@ Result<void> ReplicaState::drain_engine(Commit when) {
     agreed.commits_later = true;
     return {};
   }
+  if (std::exchange(agreed.commits_after_sending, false)) step = Council::Step::spoken;
   const bool hurries = step == Council::Step::spoken || when == Commit::now || engine->is_moving();
   const Result<void> outcome = commit(hurries ? Commit::now : Commit::when_due);
   tend_members();

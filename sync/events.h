@@ -47,4 +47,10 @@ struct KeyspacesOffered {
   std::vector<std::string> names;  // In the order of the peer's list.
 };
 
+// A vote with a proposal, on its way to other voters before its maker's disk has it.
+struct EarlyVote {
+  std::string keyspace;  // The one with the votes.
+  std::string vote;
+};
+
 }  // namespace syncline

@@ -155,6 +155,22 @@ std::optional<std::uint64_t> Session::ask_count(std::string_view keyspace, const
 
 CountTalk& Session::counts() { return impl_->shared.counts; }
 
+bool Session::send_proposal(const EarlyVote& proposal) {
+  Impl& impl = *impl_;
+  if (!established() || !impl.peer.reads_proposals || impl.peer.is_attached || !impl.out.empty())
+    return false;
+  Impl::Shared* const each = impl.find_shared(impl.engine->find_keyspace(proposal.keyspace));
+  if (each == nullptr) return false;
+  impl.shared.agenda.call(each->number);
+  if (!impl.is_hub(*each) || each->own != Impl::OwnChanges::open) return false;
+  impl.send(Proposal{each->mine, proposal.vote});
+  return true;
+}
+
+std::optional<EarlyVote> Session::take_proposal() {
+  return std::exchange(impl_->peer.proposal, std::nullopt);
+}
+
 bool Session::established() const { return impl_->is_open() && !impl_->is_void(); }
 
 bool Session::in_sync() const {

@@ -166,6 +166,12 @@ class SYNCLINE_EXPORT Session {
   // Returns the questions about members that both sides have asked, with their answers.
   CountTalk& counts();
 
+  // Sends a proposal before all that isn't queued yet. Returns false, and sends nothing, if the peer can't
+  // use it or the link is busy.
+  bool send_proposal(const EarlyVote& proposal);
+  // Returns the peer's last proposal once.
+  std::optional<EarlyVote> take_proposal();
+
   // Returns whether the peer has greeted this replica and the session is still usable.
   bool established() const;
   // Returns whether all keyspaces that both sides serve were equal at the last comparison and haven't changed

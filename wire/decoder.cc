@@ -187,6 +187,13 @@ struct Decoder::State {
       case MessageType::ask_count:
         return take_ask_count(view(reader.getRoot<schema::AskCount>().getBody()), message.emplace<AskCount>(),
                               limits);
+      case MessageType::proposal: {
+        const auto root = reader.getRoot<schema::Proposal>();
+        const std::string_view vote = view(root.getVote());
+        if (vote.size() > Proposal::bytes_max) return failure(Errc::limit, "proposal: too long");
+        message = Proposal{root.getKeyspace(), std::string(vote)};
+        return {};
+      }
       case MessageType::count: {
         const auto root = reader.getRoot<schema::Counted>();
         message = Counted{root.getNumber(), root.getMembers()};

@@ -306,6 +306,14 @@ struct Encoder::State {
     });
   }
 
+  std::vector<std::string> encode(const Proposal& proposal) {
+    return build<schema::Proposal>(MessageType::proposal, proposal.vote.size(),
+                                   [&](schema::Proposal::Builder root) {
+                                     root.setKeyspace(proposal.keyspace);
+                                     root.setVote(as_data(proposal.vote));
+                                   });
+  }
+
   // Sets the fields that all messages of a pass with a body share.
   template <class Builder, class Part>
   void fill_part(Builder& root, const Part& part) const {

@@ -84,11 +84,12 @@ struct RowName {
 // The first message in each direction. The receiver checks the cluster before it parses anything else.
 struct Hello {
   // Optional features that the sender can read. Each is a bit of `reads`.
-  static constexpr std::uint16_t reads_zstd = 1;      // Compressed chunks.
-  static constexpr std::uint16_t reads_prints = 2;    // Prints and AskPrints.
-  static constexpr std::uint16_t reads_feed = 4;      // Feed.
-  static constexpr std::uint16_t reads_presence = 8;  // Presence.
-  static constexpr std::uint16_t reads_counts = 16;   // AskCount and Counted.
+  static constexpr std::uint16_t reads_zstd = 1;        // Compressed chunks.
+  static constexpr std::uint16_t reads_prints = 2;      // Prints and AskPrints.
+  static constexpr std::uint16_t reads_feed = 4;        // Feed.
+  static constexpr std::uint16_t reads_presence = 8;    // Presence.
+  static constexpr std::uint16_t reads_counts = 16;     // AskCount and Counted.
+  static constexpr std::uint16_t reads_proposals = 32;  // Proposal.
 
   std::uint16_t protocol = 1;
   std::uint16_t reads = 0;
@@ -402,8 +403,17 @@ struct Counted {
   std::uint16_t members = 0;  // How many count.
 };
 
+// A vote that the sender is still writing to its disk. Other voters may accept what it proposes, but never
+// count it. A Push brings the vote later, so this message may get lost. See sync/agreed/vote.h.
+struct Proposal {
+  static constexpr std::size_t bytes_max = 16 * 1024;
+
+  std::uint32_t keyspace = 0;  // The one with the votes.
+  std::string vote;
+};
+
 using Message =
     std::variant<Hello, Keyspaces, Tick, Status, Push, Want, Chunk, Refuse, Addresses, Bye, Cut, Ranges,
-                 Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, Presence, AskCount, Counted>;
+                 Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, Presence, AskCount, Counted, Proposal>;
 
 }  // namespace syncline

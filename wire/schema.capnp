@@ -145,3 +145,8 @@ struct Counted {
   number @0 :UInt64;
   members @1 :UInt16;
 }
+
+struct Proposal {
+  keyspace @0 :UInt32;
+  vote @1 :Data;
+}

@@ -1,5 +1,7 @@
 #include "store/replica/links.h"
 
+#include <algorithm>
+
 namespace syncline {
 
 void LinkState::end_session(const Error& why) {
@@ -16,6 +18,19 @@ bool Links::wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& 
   for (const auto& link : links)
     if (link.get() != caller) link->waker.call(lock, log);
   return true;
+}
+
+bool Links::propose(const std::vector<EarlyVote>& proposals) {
+  for (const auto& link : all_) {
+    link->holds_proposal = false;
+    for (const EarlyVote& proposal : proposals)
+      if (link->session && link->session->send_proposal(proposal)) link->holds_proposal = must_wake_ = true;
+  }
+  return holds_proposal();
+}
+
+bool Links::holds_proposal() const {
+  return std::any_of(all_.begin(), all_.end(), [](const auto& link) { return link->holds_proposal; });
 }
 
 void Links::end_sessions(const Error& why) {

@@ -29,6 +29,7 @@ struct LinkState {
   std::optional<Error> error;
   SessionMetrics last_metrics;  // The metrics of the session after its end.
   Waker waker;
+  bool holds_proposal = false;       // The transport hasn't fetched all frames since Links::propose().
   std::uint64_t question_taken = 0;  // The number of the peer's last question that DeviceWaits knows.
 
   // Ends the session for good.
@@ -47,6 +48,10 @@ class Links {
   // If wake_later() was called, calls `wake` of all links but `caller`, which looks for work itself. Releases
   // the lock meanwhile. Returns whether it did.
   bool wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log);
+
+  // Gives proposals to all links that can use them. Returns whether there was such a link.
+  bool propose(const std::vector<EarlyVote>& proposals);
+  bool holds_proposal() const;
 
   // Ends all sessions for good.
   void end_sessions(const Error& why);

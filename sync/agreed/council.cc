@@ -109,6 +109,7 @@ Result<void> Council::vote_as(std::string_view name, const ActorId& id, Time now
     return failure(
         Errc::denied,
         fmt::format("this store has lost the vote of {}: call set_voters() on another voter", to_string(id)));
+  early_.erase(std::string(name));
   votes->write_as(votes->actors.find(id));
   write_vote_leaf(*votes, vote_leaf(id), own->second.vote.to_bytes(), now);  // Takes the id to the disk.
   return {};
@@ -202,11 +203,30 @@ Result<Request> Council::ask_for_voters(std::string_view name, std::vector<Actor
   return publish(*order->keyspace, std::move(request), now);
 }
 
+// A crash can take the clock back behind the numbers in a proposal that has left. A new request with such a
+// number would count as applied. So only even numbers leave early. A run uses odd ones until the positions of
+// earlier runs are decided, because the keyspace then lists their numbers.
+Result<void> Council::choose_number(const Order& order, RequestId& id, Time now) {
+  const bool even = early_of(order.keyspace->name).first.position().has_value();
+  const Settled settled = settled_of(order, id.replica);
+  while (may_leave_early(id) != even || settled.of(id.number) != Settled::Outcome::none)
+    id.number = engine_.impl_->clock.next(now.wall);
+  if (!settled.forgot(id.number)) return {};
+  return failure(
+      Errc::limit,
+      fmt::format(
+          "the clock is behind this replica's last change to \"{}\": set the clock, or try again later",
+          order.keyspace->name));
+}
+
 Result<Request> Council::publish(KeyspaceState& agreed, Request request, Time now) {
-  request.base = order_of(agreed.name)->position;
+  const Order order = *order_of(agreed.name);
+  request.base = order.position;
   const auto self = voter(agreed.name, now);
   if (!self) return tl::unexpected(self.error());
   request.id.replica = *self;
+  if (const auto chosen = choose_number(order, request.id, now); !chosen)
+    return tl::unexpected(chosen.error());
   if (const auto checked = check_size(request.to_bytes().size(), agreed.name); !checked)
     return tl::unexpected(checked.error());
   own_[agreed.name].add(request);
@@ -250,7 +270,7 @@ void Council::withdraw(std::string_view name, const Request& request) {
   asked_.emplace(name);
 }
 
-void Council::write_vote_leaf(KeyspaceState& votes, std::string_view leaf, std::optional<std::string> payload,
+bool Council::write_vote_leaf(KeyspaceState& votes, std::string_view leaf, std::optional<std::string> payload,
                               Time now) {
   Transaction open = engine_.begin(votes, now);
   const Transaction::Slot slot = open.open(leaf);
@@ -260,7 +280,7 @@ void Council::write_vote_leaf(KeyspaceState& votes, std::string_view leaf, std::
     open.remove(slot);
   }
   // If the disk fails, the next step tries again, or the request's time runs out.
-  if (!open.failed()) static_cast<void>(engine_.apply(open, Origin::here));
+  return !open.failed() && engine_.apply(open, Origin::here).has_value();
 }
 
 Council::Fate Council::fate(std::string_view name, const Request& request) const {

@@ -2,7 +2,7 @@
 //
 // Votes and requests are leaves of an ordinary keyspace (sync/agreed/names.h), so they reach the other voters
 // and the disk like everything else. A session sends only what is on disk. So no voter hears of a promise
-// that could be forgotten.
+// that could be forgotten. Only a proposal may leave earlier: see take_proposals().
 //
 //   ask() -> a voter proposes it -> a majority of the voters accepts it -> each replica applies it -> fate()
 //
@@ -23,6 +23,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "crdt/dot.h"
@@ -101,14 +102,20 @@ class SYNCLINE_EXPORT Council {
   Result<void> apply_outside(std::string_view keyspace, std::string_view decision, bool is_own, Time now);
 
   enum class Step {
-    none,     // There was nothing to do.
-    noted,    // Something was written that can be committed later, such as a decision: a majority has it.
-    awaited,  // A decision was written, and a replica that sees no votes waits for it.
-    spoken,   // A vote or a request was written. Others wait until it is on disk.
+    none,      // There was nothing to do.
+    noted,     // Something was written that can be committed later, such as a decision: a majority has it.
+    awaited,   // A decision was written, and a replica that sees no votes waits for it.
+    proposed,  // A vote was written. Send take_proposals() first, and commit it then.
+    spoken,    // A vote or a request was written. Others wait until it is on disk.
   };
   // Votes and applies decisions in all keyspaces that changed since the last call. Call it again after the
   // commit, unless it returns `none`. O(changed keyspaces) if none of them is agreed.
   Step step(absl::FunctionRef<Time()> clock);
+  // Returns the proposals of the last step that other voters may hear before the commit. Sending them is
+  // optional.
+  std::vector<EarlyVote> take_proposals() { return std::exchange(proposals_, {}); }
+  // Takes such a proposal of another voter.
+  void handle_proposal(const EarlyVote& proposal);
   // Returns whether something isn't on disk yet, and the next vote can take all of it along: votes of others,
   // decisions, and what else is in these keyspaces.
   bool can_commit_later() const;
@@ -124,6 +131,16 @@ class SYNCLINE_EXPORT Council {
     std::map<std::pair<ActorId, std::uint64_t>, std::uint64_t> attempts;
   };
 
+  // What this run knows about proposals that leave before the disk has them.
+  struct Early {
+    std::uint64_t generation =
+        0;  // Of the engine. When it changes, votes may have been undone as by a crash.
+    FirstBallot first;
+    Vote heard;  // The last proposal of another voter.
+  };
+
+  Early& early_of(const std::string& keyspace);
+  Result<void> choose_number(const Order& order, RequestId& id, Time now);
   std::optional<Order> order_of(std::string_view keyspace) const;
   Settled settled_of(const Order& order, const ActorId& replica) const;
   Fate fate(const Order& order, const Settled& settled, const Request& request) const;
@@ -133,13 +150,13 @@ class SYNCLINE_EXPORT Council {
   Poll look(const Order& order, const KeyspaceState& votes);
   Step decide(const Order& order, const KeyspaceState& votes, const ActorId& self, Time now);
   bool is_turn(const Order& order, const ActorId& self);
-  bool vote(const Order& order, KeyspaceState& votes, const ActorId& self, Time now);
+  Step vote(const Order& order, KeyspaceState& votes, const ActorId& self, Time now);
   Step publish(const Order& order, KeyspaceState& votes, bool proposes, Time now);
   bool is_open(const Order& order, const Settled& settled, const Request& request) const;
   std::vector<const Request*> open_requests(const Order& order);
   bool apply(const Order& order, const Decision& decision, const ActorId& self, Time now);
   static void write_rows(Transaction& open, const Decision& decision);
-  void write_vote_leaf(KeyspaceState& votes, std::string_view leaf, std::optional<std::string> payload,
+  bool write_vote_leaf(KeyspaceState& votes, std::string_view leaf, std::optional<std::string> payload,
                        Time now);
 
   Engine& engine_;
@@ -149,6 +166,8 @@ class SYNCLINE_EXPORT Council {
   std::map<std::string, OwnRequests, std::less<>> own_;
   std::map<std::string, std::uint64_t, std::less<>> positions_;  // Up to which decisions were counted.
   std::set<std::string> asked_;  // Keyspaces that step() must look at because of a request.
+  std::map<std::string, Early, std::less<>> early_;  // By agreed keyspace.
+  std::vector<EarlyVote> proposals_;
   std::uint64_t decisions_ = 0;
 };
 

@@ -36,6 +36,10 @@ inline bool writes_order(const Request& request) {
                      [&](const WantedRow& row) { return row.leaf.starts_with(prefix); });
 }
 
+// Returns whether others may hear of a request before its replica's disk has it; see
+// Council::choose_number().
+inline bool may_leave_early(const RequestId& id) { return id.number % 2 == 0; }
+
 struct Council::Order {
   KeyspaceState* keyspace = nullptr;
   std::uint32_t common = ActorTable::none;  // The actor of all changes.

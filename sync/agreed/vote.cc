@@ -49,6 +49,17 @@ void Poll::add(const ActorId& actor, Vote vote) {
   if (vote.position == position_ && is_voter(actor)) votes_.emplace_back(actor, std::move(vote));
 }
 
+void Poll::offer(const Vote& vote) {
+  const Ballot first{0, last_maker_};
+  if (vote.position == position_ && vote.accepted == first && vote.promised == first) offered_ = vote;
+}
+
+bool Poll::has_accepted(const ActorId& actor) const {
+  return std::any_of(votes_.begin(), votes_.end(), [&](const auto& each) {
+    return each.first == actor && !each.second.accepted.is_none();
+  });
+}
+
 const std::string* Poll::decision() const {
   for (const auto& each : votes_) {
     const Vote& vote = each.second;
@@ -66,7 +77,10 @@ std::optional<Vote> Poll::next_vote(const ActorId& self, const Vote& own, Wish w
   vote.position = position_;
   if (own.position == position_) vote = own;
   follow_others(vote);
-  if (vote.promised.is_none() && self == last_maker_) vote.promised = {0, self};
+  if (offered_ && vote.promised.is_none()) vote = *offered_;
+  if (vote.promised.is_none() && self == last_maker_) {
+    if (has_first_ballot_ || !wish().empty()) vote.promised = {has_first_ballot_ ? 0U : 1U, self};
+  }
   if (insists && vote.promised.maker != self) vote.promised = {vote.promised.round + 1, self};
   if (vote.promised.maker == self && vote.accepted != vote.promised) propose(self, vote, wish);
   // A first ballot in which nothing is proposed needn't be written.
@@ -99,6 +113,16 @@ void Poll::propose(const ActorId& self, Vote& vote, Wish wish) const {
   if (decision.empty()) return;
   vote.accepted = vote.promised;
   vote.decision = std::move(decision);
+}
+
+void FirstBallot::note_vote(const Vote& before, const Vote& after) {
+  const bool had_accepted = before.position == after.position && !before.accepted.is_none();
+  if (!had_accepted && !after.accepted.is_none()) accepted_ = after.position;
+}
+
+// A poll has the voter's own vote only when it is on disk.
+void FirstBallot::note_decision(const Poll& poll, const ActorId& self, std::uint64_t next) {
+  if (accepted_ == poll.position() && poll.has_accepted(self)) owned_ = next;
 }
 
 }  // namespace syncline

@@ -8,7 +8,8 @@
 //   decided
 //
 // The maker of the last decision needs no promises: it may write the first ballot at once. So usually a
-// decision takes one write by that voter, and one by the others.
+// decision takes one write by that voter, and one by the others. These writes overlap, because such a
+// proposal may leave before its maker's disk has it.
 //
 // This file does no I/O, and knows nothing of keyspaces. docs/internals/agreed.md explains the rules and what
 // goes wrong without each of them.
@@ -59,6 +60,13 @@ class Poll {
   bool is_voter(const ActorId& actor) const;
   // Adds the newest known vote of an actor. Ignores votes about other positions, and those of non-voters.
   void add(const ActorId& actor, Vote vote);
+  // Adds a vote that may never reach its voter's disk. It can be accepted, but it doesn't count. Ignores all
+  // but a proposal in the first ballot of this position.
+  void offer(const Vote& vote);
+  // Makes the last maker ask for promises like any other voter; see FirstBallot.
+  void forbid_first_ballot() { has_first_ballot_ = false; }
+  // Returns whether the added vote of `actor` has accepted something.
+  bool has_accepted(const ActorId& actor) const;
 
   // Returns what is decided, or null. All votes must be on the disks of their voters.
   const std::string* decision() const;
@@ -78,6 +86,29 @@ class Poll {
   std::vector<ActorId> voters_;
   ActorId last_maker_;
   std::vector<std::pair<ActorId, Vote>> votes_;
+  std::optional<Vote> offered_;
+  bool has_first_ballot_ = true;
+};
+
+// Knows at which position this run of a voter's process may use the first ballot.
+//
+// A crash can take a proposal that has already left. The next run must not propose something else in that
+// ballot. So the ballot belongs to the one run that brought the voter's first acceptance at the position
+// before to the disk.
+class FirstBallot {
+ public:
+  // Notes that this run replaced its vote `before` by `after`.
+  void note_vote(const Vote& before, const Vote& after);
+  // Notes that `poll` has decided, and that `next` is the position after it.
+  void note_decision(const Poll& poll, const ActorId& self, std::uint64_t next);
+  // Returns the last position that was this run's, or nothing. No earlier run has proposed there or later.
+  std::optional<std::uint64_t> position() const { return owned_; }
+  // Returns the last position at which this run wrote the voter's first acceptance, or nothing.
+  std::optional<std::uint64_t> accepted_at() const { return accepted_; }
+
+ private:
+  std::optional<std::uint64_t> accepted_;
+  std::optional<std::uint64_t> owned_;
 };
 
 }  // namespace syncline

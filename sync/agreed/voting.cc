@@ -14,6 +14,7 @@ namespace syncline {
 
 Council::Step Council::step(absl::FunctionRef<Time()> clock) {
   KeyspaceWork& work = engine_.impl_->work;
+  proposals_.clear();
   std::set<std::string> changed = std::exchange(asked_, {});
   const auto add = [&](const std::string& name) {
     if (is_agreed(name)) changed.insert(name);
@@ -45,7 +46,21 @@ Council::Step Council::step(const std::string& name, Time now) {
   if (std::exchange(positions_[name], order->position) != order->position) ++decisions_;
   const bool is_voter = self && std::binary_search(order->voters.begin(), order->voters.end(), *self);
   done = std::max(done, publish(*order, *votes, is_voter && order->last_maker == *self, now));
-  return is_voter && vote(*order, *votes, *self, now) ? Step::spoken : done;
+  return is_voter ? std::max(done, vote(*order, *votes, *self, now)) : done;
+}
+
+Council::Early& Council::early_of(const std::string& name) {
+  Early& early = early_[name];
+  if (early.generation != engine_.generation()) early = {engine_.generation(), {}, {}};
+  return early;
+}
+
+void Council::handle_proposal(const EarlyVote& proposal) {
+  auto heard = Vote::from_bytes(proposal.vote);
+  if (!heard || !has_votes(proposal.keyspace)) return;
+  const std::string name = agreed_by(proposal.keyspace);
+  early_of(name).heard = std::move(*heard);
+  asked_.insert(name);
 }
 
 // Returns what this replica knows about the next decision.
@@ -67,6 +82,7 @@ Council::Step Council::decide(const Order& order, const KeyspaceState& votes, co
   const std::string* const bytes = poll.decision();
   const auto decision = bytes != nullptr ? Decision::from_bytes(*bytes) : std::nullopt;
   if (!decision || !apply(order, *decision, self, now)) return Step::none;
+  early_of(order.keyspace->name).first.note_decision(poll, self, order.keyspace->version()[order.common]);
   const bool is_awaited = std::any_of(decision->requests.begin(), decision->requests.end(),
                                       [&](const RequestId& id) { return !poll.is_voter(id.replica); });
   return is_awaited ? Step::awaited : Step::noted;
@@ -147,21 +163,34 @@ bool Council::is_turn(const Order& order, const ActorId& self) {
 }
 
 // Writes the next vote of this replica, unless its last one stands.
-bool Council::vote(const Order& order, KeyspaceState& votes, const ActorId& self, Time now) {
+Council::Step Council::vote(const Order& order, KeyspaceState& votes, const ActorId& self, Time now) {
+  bool leaves_early = false;
   const auto wish = [&] {
     const std::vector<const Request*> requests = open_requests(order);
     if (requests.empty()) return std::string();
     Decision decision = Decision::of(requests, Decision::bytes_max);
     decision.maker = self;
+    leaves_early = std::all_of(decision.requests.begin(), decision.requests.end(), [&](const RequestId& id) {
+      return id.replica != self || may_leave_early(id);
+    });
     return decision.to_bytes();
   };
-  const Poll poll = look(order, votes);
+  Early& early = early_of(order.keyspace->name);
+  Poll poll = look(order, votes);
+  poll.offer(early.heard);
+  if (early.first.position() != order.position) poll.forbid_first_ballot();
   const auto& known = books_[order.keyspace->name].votes();
-  const auto own = known.find(self);
-  const auto next =
-      poll.next_vote(self, own == known.end() ? Vote() : own->second.vote, wish, is_turn(order, self));
-  if (next) write_vote_leaf(votes, vote_leaf(self), next->to_bytes(), now);
-  return next.has_value();
+  const Vote own = known.contains(self) ? known.at(self).vote : Vote();
+  const auto next = poll.next_vote(self, own, wish, is_turn(order, self));
+  if (!next) return Step::none;
+  std::string bytes = next->to_bytes();
+  if (!write_vote_leaf(votes, vote_leaf(self), bytes, now)) return Step::spoken;
+  early.first.note_vote(own, *next);
+  if (!leaves_early || next->accepted != Ballot{0, self} || order.voters.size() == 1 ||
+      bytes.size() > Proposal::bytes_max)
+    return Step::spoken;
+  proposals_.push_back({votes.name, std::move(bytes)});
+  return Step::proposed;
 }
 
 void Council::write_rows(Transaction& open, const Decision& decision) {

@@ -52,6 +52,7 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
   peer.reads_feed = (hello.reads & Hello::reads_feed) != 0;
   peer.reads_presence = (hello.reads & Hello::reads_presence) != 0;
   peer.reads_counts = (hello.reads & Hello::reads_counts) != 0;
+  peer.reads_proposals = (hello.reads & Hello::reads_proposals) != 0;
   peer.is_attached = hello.attached;
   emit(PeerGreeted{hello.node, hello.address, hello.attached});
   announce_keyspaces();
@@ -74,6 +75,12 @@ Result<void> Session::Impl::on(Shared& each, const AskCount& ask, Time) {
 
 Result<void> Session::Impl::on(const Counted& count, Time) {
   shared.counts.handle(count);
+  return {};
+}
+
+// A peer that may write only under its own name could pose as a voter here.
+Result<void> Session::Impl::on(Shared& each, const Proposal& proposal, Time) {
+  if (believes(each)) peer.proposal = EarlyVote{each.state->name, proposal.vote};
   return {};
 }
 

@@ -183,12 +183,14 @@ struct Session::Impl {
     bool reads_feed = false;
     bool reads_presence = false;
     bool reads_counts = false;
+    bool reads_proposals = false;
     bool is_attached = false;  // It is a device, and this replica is one of its hubs.
     std::array<std::uint8_t, 16> node{};
     std::uint64_t store = 0;               // The half of `node` that identifies the peer's store.
     Feed::Kind wants = Feed::Kind::below;  // The feed that the peer chose...
     Feed::Kind gives = Feed::Kind::below;  // ...and the one that this side chose.
     AccessRules rules;                     // What it may do here.
+    std::optional<EarlyVote> proposal;     // Its last one, until take_proposal().
   };
 
   Impl(Engine& engine, SessionOptions options, Time now);
@@ -263,6 +265,7 @@ struct Session::Impl {
   Result<void> on(Shared& each, const Refuse& refuse, Time now);
   Result<void> on(Shared& each, const Cut& cut, Time now);
   Result<void> on(Shared& each, const Ask& ask, Time now);
+  Result<void> on(Shared& each, const Proposal& proposal, Time now);
   Result<void> on(Shared& each, const AskCount& ask, Time now);
   Result<void> on(const Counted& count, Time now);
   void merge_cut(Shared& each, Time now);

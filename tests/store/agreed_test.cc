@@ -73,6 +73,31 @@ TEST(Agreed, AVoterCommitsOnceForEachChange) {
   EXPECT_EQ(store->commits - before, 11);
 }
 
+TEST(Agreed, AProposalLeavesBeforeItsMakerCommits) {
+  TestClock clock;
+  const auto adas = std::make_shared<CountingStore>(), bobs = std::make_shared<CountingStore>();
+  Replica ada = open_replica(clock, 1, {.store = adas, .host_runs = true});
+  Replica bob = open_replica(clock, 2, {.store = bobs, .host_runs = true});
+  must(ada.found(registry));
+  bob.keyspace(registry);
+  const std::vector<ActorId> both{must(ada.voter_id(registry)), must(bob.voter_id(registry))};
+  Wire wire(clock, ada, bob);
+  for (int i = 0; i < 5 && !wire.sync(1s); ++i) ada.run(), bob.run();  // Votes of others wait for a commit.
+  ASSERT_EQ(code_of(ada.set_voters(registry, both, 0ms)), "timeout") << "Bob hasn't answered yet";
+  ASSERT_TRUE(wire.drain());
+  adas->commits = bobs->commits = 0;
+
+  Keyspace names = ada.keyspace(registry);
+  ASSERT_EQ(code_of(names.agree(count_up, 0ms)), "timeout");
+  while (const auto frame = wire.a().send()) must(wire.b().receive(*frame));
+  EXPECT_EQ(adas->commits, 0);
+  EXPECT_EQ(bobs->commits, 1);
+  EXPECT_TRUE(wire.a().send()) << "the next call commits the vote, and sends it";
+  while (const auto frame = wire.b().send()) must(wire.a().receive(*frame));
+  EXPECT_EQ(adas->commits, 1);
+  EXPECT_EQ(*names.reg("count").value(), Value(1));
+}
+
 TEST(Agreed, OtherChangesDontWaitForTheNextVote) {
   TestClock clock;
   Replica ada = open_replica(clock, 1, {.store = std::make_shared<MapStore>(), .host_runs = true});

@@ -211,5 +211,70 @@ TEST_F(CouncilTestWithGuest, AfterAChangeThatWritesNothingReadsAreFresh_R_ORD_3)
   EXPECT_EQ(name(), Value("ada"));
 }
 
+// The guest is a second voter. The first one has proposed a change that isn't on its disk.
+class EarlyProposal : public CouncilTestWithGuest {
+ protected:
+  void SetUp() override {
+    CouncilTestWithGuest::SetUp();
+    const std::vector<ActorId> both{*council->voter(shop, clock.now), *guests.voter(shop, clock.now)};
+    meet();
+    ASSERT_TRUE(council->ask_for_voters(shop, both, clock.now));
+    meet();
+    ask([](Update& tx) { tx.reg("first").set(1); });
+    ASSERT_EQ(council->step([&] { return clock.now; }), Council::Step::proposed);
+    proposal = council->take_proposals().at(0);
+  }
+
+  EarlyVote proposal;
+};
+
+// The clock stands still, so the new request could get the lost one's number, and its ballot.
+TEST_F(EarlyProposal, IsNotMistakenForARequestAfterACrash_R_ORD_1) {
+  guests.handle_proposal(proposal);
+  ASSERT_EQ(guests.step([&] { return clock.now; }), Council::Step::spoken);
+  peer.proven = true;
+  peer.restart();
+  start();
+  const Request second = ask([](Update& tx) { tx.reg("second").set(2); });
+  settle();
+  peer.disk_works = true;
+  meet();
+  EXPECT_EQ(fate(second), Fate::applied);
+  for (const Peer* each : {&peer, &guest}) {
+    Reader reader(*each->engine, *each->engine->find_keyspace(shop));
+    EXPECT_EQ(reader.reg("first").value(), Value(1));
+    EXPECT_EQ(reader.reg("second").value(), Value(2));
+  }
+}
+
+TEST_F(EarlyProposal, DoesNotCountAsItsMakersVote_R_ORD_1) {
+  const std::uint64_t before = guests.position(shop);
+  guests.handle_proposal(proposal);
+  for (int i = 0; i < 3; ++i) guests.step([&] { return clock.now; });
+  EXPECT_EQ(guests.position(shop), before);
+}
+
+TEST_F(EarlyProposal, IsNotSentToOlderPeers_R_UPG_1) {
+  Link link(clock, peer, guest);
+  link.operate_on(1, [](Message& message) {
+    if (auto* hello = std::get_if<Hello>(&message)) hello->reads ^= Hello::reads_proposals;
+    return true;
+  });
+  link.run(milliseconds(500));
+  EXPECT_FALSE(link.session(0).send_proposal(proposal));
+  EXPECT_TRUE(link.session(1).send_proposal(proposal));
+}
+
+TEST_F(EarlyProposal, IsIgnoredFromAPeerThatMayOnlyWrite_R_SEC_3) {
+  Peer device{3};
+  ASSERT_TRUE(device.engine->open_keyspace("votes/shop"));
+  Link link(clock, guest, device);
+  link.session(0).limit_peer(AccessRules({{"*", Access::write}}, ActorPrefix{}));
+  link.run(milliseconds(2'000));
+  ASSERT_TRUE(link.session(1).send_proposal(proposal));
+  link.settle();
+  EXPECT_FALSE(link.session(0).take_proposal());
+}
+
 }  // namespace
 }  // namespace syncline

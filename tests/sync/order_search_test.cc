@@ -1,6 +1,7 @@
 // Searches for two different decisions at one position: all short schedules, and many long ones at random.
 #include <gtest/gtest.h>
 
+#include <array>
 #include <optional>
 #include <random>
 #include <string>
@@ -65,7 +66,7 @@ std::optional<std::size_t> walk(std::uint64_t seed, std::size_t voters, OrderWor
   const bool changes_voters = below(4) == 0;
   const std::size_t count = changes_voters ? 5 : voters;
   OrderWorld world(count, voters, defect);
-  for (int i = 0; i < (voters == 3 ? 80 : 200) && !world.is_broken(); ++i) {
+  for (int i = 0; i < (count == 3 ? 80 : 200) && !world.is_broken(); ++i) {
     const std::size_t at = below(count);
     switch (below(16)) {
       case 0:
@@ -83,6 +84,7 @@ std::optional<std::size_t> walk(std::uint64_t seed, std::size_t voters, OrderWor
       case 6:
       case 7:
       case 8: {
+        if (below(2) == 0) world.hear_early(at, below(3) / 2);
         const bool changes = changes_voters && below(4) == 0;
         world.think(at, below(8) != 0, below(5) == 0,
                     changes ? static_cast<std::uint8_t>(1 + below(31)) : std::uint8_t{0});
@@ -112,8 +114,46 @@ TEST(Order, NoLongScheduleDecidesTwoThingsAtOnePosition_R_ORD_1) {
   }
 }
 
+// Voter 0 proposes again and again, and often crashes before its disk has the proposal.
+class CrashingMaker : public AllSchedules {
+ public:
+  CrashingMaker() : AllSchedules(false) {}
+
+ private:
+  void expand(const OrderWorld& world) override {
+    for (std::uint32_t step = 0; step < names.size(); ++step) {
+      OrderWorld next = world;
+      if (step == 7) next.hear(0, 1, true), next.hear(0, 2, true);
+      if (step == 0 || step == 7) next.think(0, true, false);
+      if (step == 1) next.write(0);
+      if (step == 2) next.crash(0);
+      if (step >= 3 && step < 7) {
+        const std::size_t at = 1 + (step - 3) % 2;
+        next.hear_early(at, 0);
+        if (step >= 5) next.hear(at, 0, true), next.hear(at, 3 - at, true), next.sync(at, 0);
+        next.think(at, false, false), next.write(at);
+      }
+      offer(next, step);
+    }
+  }
+  std::string describe(std::uint32_t step) const override { return names[step]; }
+
+  static constexpr std::array names = {"0 proposes",    "0 writes",    "0 crashes",   "1 hears early",
+                                       "2 hears early", "1 hears all", "2 hears all", "0 hears all"};
+};
+
+TEST(Order, AProposalMayLeaveBeforeTheDiskHasIt_R_ORD_1) {
+  const SearchOutcome outcome = CrashingMaker().run(OrderWorld(3), depth(8, 14, 18));
+  EXPECT_TRUE(outcome.violation.empty()) << testing::PrintToString(outcome.violation);
+  const OrderWorld wrong(3, 3, OrderWorld::Defect::owner_after_restart);
+  EXPECT_EQ(CrashingMaker().run(wrong, 8).violation,
+            (std::vector<std::string>{"0 proposes", "0 crashes", "1 hears early", "0 proposes", "0 writes",
+                                      "1 hears all", "0 hears all"}));
+}
+
 // order_sim_test has five more, about requests and reads.
 TEST(Order, LongSchedulesFindNineDefectsOfVoters) {
+  if (test_scale() == Scale::small) GTEST_SKIP() << "some defects need many schedules";
   using Defect = OrderWorld::Defect;
   for (const Defect defect :
        {Defect::promise_not_kept, Defect::takes_any_value, Defect::half_is_enough,
@@ -146,6 +186,23 @@ TEST(Poll, GoesOnWithWhatWasAcceptedLast_R_ORD_1) {
   ASSERT_TRUE(next);
   EXPECT_EQ(next->accepted, mine);
   EXPECT_EQ(next->decision, "newer");
+}
+
+// Otherwise, the next run could write the first acceptance again, and take the ballot, too.
+TEST(FirstBallot, BelongsToTheRunThatStoredTheFirstAcceptance_R_ORD_1) {
+  const ActorId a = voter(1);
+  const Vote first{0, {1, a}, {1, a}, "x"}, second{0, {2, a}, {2, a}, "x"};
+  Poll poll(0, {a, voter(2), voter(3)}, a);
+  FirstBallot run, next_run;
+  run.note_vote({}, first);
+  run.note_decision(poll, a, 1);
+  EXPECT_FALSE(run.position()) << "the vote isn't on disk";
+  poll.add(a, first);
+  run.note_decision(poll, a, 1);
+  EXPECT_EQ(run.position(), 1U);
+  next_run.note_vote(first, second);
+  next_run.note_decision(poll, a, 1);
+  EXPECT_FALSE(next_run.position());
 }
 
 // A peer may write votes although nobody chose it.

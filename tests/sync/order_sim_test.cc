@@ -107,15 +107,23 @@ class Simulation {
     }
   }
 
-  void tend(Machine& machine) {
+  void step(Machine& machine) {
     machine.council->step([this] { return clock_.now; });
+    for (const EarlyVote& proposal : machine.council->take_proposals())
+      for (const auto& [ends, link] : links_) {
+        if (link && machines_[ends.first].get() == &machine) link->session(0).send_proposal(proposal);
+        if (link && machines_[ends.second].get() == &machine) link->session(1).send_proposal(proposal);
+      }
+  }
+  void tend(Machine& machine) {
+    step(machine);
     if (calm_ || !slow_disks_ || below(4) == 0) machine.peer.persist();
     if (!machine.request) {
       if (below(8) == 0) begin(machine);
     } else {
       follow(machine);
     }
-    machine.council->step([this] { return clock_.now; });
+    step(machine);
     while (machine.peer.engine->poll_event()) {
     }
     compare(machine);
@@ -221,6 +229,8 @@ class Simulation {
     for (const std::size_t end : {0U, 1U}) {
       link->collect(end);
       for (std::size_t frames = calm_ ? 100 : below(8); frames > 0 && link->deliver(end); --frames) {
+        if (const auto proposal = link->session(1 - end).take_proposal())
+          machines_[end == 0 ? b : a]->council->handle_proposal(*proposal);
       }
     }
   }

@@ -23,21 +23,22 @@ class OrderWorld {
   // Mistakes that a search must find. The world plants them in what it gives to the rules or takes from them.
   enum class Defect {
     none,
-    promise_not_kept,     // A crash takes a promise from the disk.
-    takes_any_value,      // A new ballot ignores what was accepted before.
-    half_is_enough,       // Two of four voters are a majority.
-    owner_after_restart,  // A proposal leaves before the disk has it, and a restart uses its ballot again.
-    answers_when_behind,  // Votes about later positions count.
-    equal_ballots,        // Acceptances count together if their ballots have one round.
+    promise_not_kept,         // A crash takes a promise from the disk.
+    takes_any_value,          // A new ballot ignores what was accepted before.
+    half_is_enough,           // Two of four voters are a majority.
+    owner_after_restart,      // Any run of the last maker uses the first ballot.
+    answers_when_behind,      // Votes about later positions count.
+    equal_ballots,            // Acceptances count together if their ballots have one round.
     answers_before_the_disk,  // Promises and acceptances leave before the disk has them.
     keeps_old_promise,        // A vote stays when the next position begins.
-    asks_old_voters,          // Only the replica that replaced the voters asks the new ones.
+    asks_old_voters,          // Voters that were replaced go on as before.
   };
 
   // `count` replicas, of which the first `voters` vote. The first one made the last decision.
   explicit OrderWorld(std::size_t count, std::size_t voters = 3, Defect defect = Defect::none)
       : replicas_(count), first_voters_(static_cast<std::uint8_t>((1U << voters) - 1)), defect_(defect) {
     for (std::size_t i = 0; i < count; ++i) replicas_[i].number = static_cast<std::uint8_t>(i);
+    replicas_[0].is_founder = true;
   }
 
   std::size_t size() const { return replicas_.size(); }
@@ -51,11 +52,16 @@ class OrderWorld {
     Replica& replica = replicas_[at];
     while (decide(replica)) {
     }
-    const Poll poll = look(replica);
+    Poll poll = look(replica);
+    if (replica.offer) poll.offer(*replica.offer);
+    const bool owns = replica.memory.position == 0 ? replica.is_founder
+                                                   : replica.first.position() == replica.memory.position;
+    if (!owns && defect_ != Defect::owner_after_restart) poll.forbid_first_ballot();
     const auto wish = [&] {
-      // Names its position, so that a decision can't be taken for one about another position.
+      // Names its position, so that a decision can't be taken for one about another position. Differs from
+      // all that left early.
       return wants ? std::string{static_cast<char>(replica.number), static_cast<char>(voters),
-                                 static_cast<char>(replica.memory.position)}
+                                 static_cast<char>(replica.memory.position), static_cast<char>(early_.size())}
                    : std::string();
     };
     if (defect_ == Defect::keeps_old_promise) replica.memory.vote.position = replica.memory.position;
@@ -64,8 +70,9 @@ class OrderWorld {
     const bool proposes =
         vote->accepted.maker == id(replica.number) && vote->accepted != replica.memory.vote.accepted;
     if (defect_ == Defect::takes_any_value && proposes && wants) vote->decision = wish();
-    if (defect_ == (proposes ? Defect::owner_after_restart : Defect::answers_before_the_disk))
-      sent_[replica.number].push_back(*vote);
+    if (defect_ == Defect::answers_before_the_disk && !proposes) sent_[replica.number].push_back(*vote);
+    if (proposes && vote->promised.round == 0) early_.push_back(*vote);
+    replica.first.note_vote(replica.memory.vote, *vote);
     replica.memory.vote = std::move(*vote);
     replica.on_disk = false;
   }
@@ -84,6 +91,9 @@ class OrderWorld {
     if (defect_ == Defect::promise_not_kept)
       replicas_[at].disk.vote.promised = replicas_[at].disk.vote.accepted;
     replicas_[at].memory = replicas_[at].disk;
+    replicas_[at].first = {};
+    replicas_[at].is_founder = false;
+    replicas_[at].offer.reset();
     replicas_[at].on_disk = true;
   }
   // The replica continues with an old copy of its disk, under a fresh id.
@@ -102,6 +112,10 @@ class OrderWorld {
     std::size_t& known = replicas_[to].memory.heard[number];
     if (to != from && known < there) known = newest ? there : known + 1;
   }
+  // `to` receives a proposal that left before the disk had it: the newest one, or the one `age` before it.
+  void hear_early(std::size_t to, std::size_t age) {
+    if (age < early_.size()) replicas_[to].offer = early_[early_.size() - 1 - age];
+  }
   // `to` receives the decisions that `from` has on disk.
   void sync(std::size_t to, std::size_t from) {
     Replica& replica = replicas_[to];
@@ -112,17 +126,21 @@ class OrderWorld {
 
   // Returns a text that is equal for equal states.
   std::string key() const {
-    std::string key;
+    std::string key = broken_ ? "broken" : "";
     for (const Replica& each : replicas_) {
       for (const Memory* memory : {&each.memory, &each.disk}) {
         key += memory->vote.to_bytes() + '/' + std::to_string(memory->position) + '/';
         for (const auto& [number, heard] : memory->heard) key += std::to_string(number * 100 + heard) + ',';
       }
       key += static_cast<char>(each.number);
+      for (const auto& position : {each.first.position(), each.first.accepted_at()})
+        key += position ? std::to_string(*position) : "-";
+      key += (each.is_founder ? "f" : "") + (each.offer ? each.offer->decision : "");
     }
     for (const auto& [number, votes] : sent_)
       for (const Vote& vote : votes) key += vote.to_bytes() + ';';
     for (const std::string& decision : order_) key += decision;
+    for (const Vote& vote : early_) key += '!' + vote.decision;
     return key;
   }
 
@@ -138,6 +156,9 @@ class OrderWorld {
     Memory disk;
     bool on_disk = true;
     std::vector<Memory> old_disks;
+    FirstBallot first;
+    bool is_founder = false;    // This run may use the first ballot at position 0.
+    std::optional<Vote> offer;  // The last proposal that came early.
   };
 
   static ActorId id(std::uint8_t number) {
@@ -149,7 +170,8 @@ class OrderWorld {
   Poll look(const Replica& replica, bool decides = false) const {
     std::uint8_t voters = first_voters_;
     for (std::size_t i = 0; i < replica.memory.position; ++i)
-      if (order_[i][1] != 0 && (defect_ != Defect::asks_old_voters || order_[i][0] == replica.number))
+      if (order_[i][1] != 0 &&
+          (defect_ != Defect::asks_old_voters || (order_[i][1] >> (replica.number % 8) & 1) != 0))
         voters = static_cast<std::uint8_t>(order_[i][1]);
     std::vector<ActorId> ids;
     for (std::uint8_t i = 0; i < 8; ++i)
@@ -178,6 +200,7 @@ class OrderWorld {
     broken_ = broken_ || order_[replica.memory.position] != *decision ||
               static_cast<std::uint8_t>((*decision)[2]) != replica.memory.position;
     ++replica.memory.position;
+    replica.first.note_decision(poll, id(replica.number), replica.memory.position);
     replica.on_disk = false;
     return true;
   }
@@ -185,6 +208,7 @@ class OrderWorld {
   std::vector<Replica> replicas_;
   std::map<std::uint8_t, std::vector<Vote>> sent_;  // By id: all votes that were on disk.
   std::vector<std::string> order_;                  // The maker of each decision, and the voters after it.
+  std::vector<Vote> early_;                         // All proposals in first ballots.
   std::uint8_t first_voters_;                       // One bit for each.
   Defect defect_;
   std::uint8_t next_number_ = 5;

@@ -236,6 +236,7 @@ std::vector<Golden> goldens(MessageBox& box) {
                              .members = {0x1122334455667788, 5},
                              .version = {{actor(0xaa), 4}}}},
       {"count", Counted{7, 2}},
+      {"proposal", Proposal{1, "a vote"}},
       {"ask_prints", AskPrints{.keyspace = 1, .above = {{actor(0xaa), 4}, {actor(0xbb), 0}}}},
       {"prints", Prints{.keyspace = 1,
                         .answer = true,

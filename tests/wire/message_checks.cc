@@ -183,6 +183,9 @@ class Describer {
     for (const std::uint64_t member : ask.members) add("\nmember", member);
     for (const Dot& dot : ask.version) add("\nentry", dot.actor.view(), dot.counter);
   }
+  void operator()(const Proposal& proposal) {
+    add("proposal", proposal.keyspace, std::string_view(proposal.vote));
+  }
   void operator()(const Counted& count) { add("count", count.number, count.members); }
   void operator()(const Cut& cut) {
     add("cut", cut.keyspace, cut.members, cut.epoch, std::string_view(cut.acknowledged));

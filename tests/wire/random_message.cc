@@ -332,6 +332,8 @@ Message random_message(Random& random, MessageBox& box, std::size_t index, std::
       return random_ask_count(random);
     case 20:
       return Counted{random.skewed(), static_cast<std::uint16_t>(random.below(9))};
+    case 21:
+      return Proposal{static_cast<std::uint32_t>(random.below(3)), random.bytes(random.below(60))};
     default: {
       const std::uint32_t keyspace = static_cast<std::uint32_t>(random.below(3));
       const ActorId asker = random_actors(random, 1).front();
