@@ -89,6 +89,8 @@ syncline_library(store UMBRELLA
     file/sqlite_write.h
     file/stored_leaves.cc
     file/stored_leaves.h
+    file/vote_seal.cc
+    file/vote_seal.h
     leases/boot_clock.cc
     leases/boot_clock.h
     leases/contest.cc
@@ -105,6 +107,7 @@ syncline_library(store UMBRELLA
     replica/collecting_walk.cc
     replica/collecting_walk.h
     replica/commit_window.h
+    replica/device_waits.h
     replica/links.cc
     replica/links.h
     replica/log_budget.cc

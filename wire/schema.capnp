@@ -136,3 +136,17 @@ struct Prints {
 struct Presence {
   body @0 :Data;
 }
+
+struct AskCount {
+  body @0 :Data;
+}
+
+struct Counted {
+  number @0 :UInt64;
+  members @1 :UInt16;
+}
+
+struct Proposal {
+  keyspace @0 :UInt32;
+  vote @1 :Data;
+}

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -28,6 +29,7 @@ struct SqliteStoreOptions {
   std::string vfs;               // The SQLite VFS to use; empty for the system's.
   // Without side files, the store never writes under its old ids again; see Continuation.
   bool side_files = true;
+  std::optional<std::uint64_t> start;  // Replaces machine_start(), so that a test can restart the machine.
 };
 
 class SqliteDatabase {
@@ -59,8 +61,7 @@ class SqliteDatabase {
   Result<void> read_once(absl::FunctionRef<Result<void>()> read);
 
   // ---- the write-ahead log ----
-  // Returns whether the log has reached SqliteStoreOptions::checkpoint_pages.
-  bool must_merge_log() const { return log_pages_ >= options_.checkpoint_pages; }
+  int log_pages() const { return log_pages_; }
   // Merges the log into the file. `mode` is SQLITE_CHECKPOINT_PASSIVE, or _TRUNCATE to free the log's space,
   // too.
   Result<void> merge_log(int mode);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "crdt/error.h"
+#include "store/replica/device_waits.h"
 #include "store/replica/replica_log.h"
 #include "store/replica/replica_mutex.h"
 #include "store/replica/waker.h"
@@ -28,6 +29,8 @@ struct LinkState {
   std::optional<Error> error;
   SessionMetrics last_metrics;  // The metrics of the session after its end.
   Waker waker;
+  bool holds_proposal = false;       // The transport hasn't fetched all frames since Links::propose().
+  std::uint64_t question_taken = 0;  // The number of the peer's last question that DeviceWaits knows.
 
   // Ends the session for good.
   void end_session(const Error& why);
@@ -38,12 +41,17 @@ class Links {
   const std::vector<std::shared_ptr<LinkState>>& all() const { return all_; }
   void add(std::shared_ptr<LinkState> link) { all_.push_back(std::move(link)); }
   void remove(const std::shared_ptr<LinkState>& link) { std::erase(all_, link); }
+  DeviceWaits& device_waits() { return device_waits_; }
 
   // Notes that all links must hear of new work. wake() tells them.
   void wake_later() { must_wake_ = true; }
   // If wake_later() was called, calls `wake` of all links but `caller`, which looks for work itself. Releases
   // the lock meanwhile. Returns whether it did.
   bool wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log);
+
+  // Gives proposals to all links that can use them. Returns whether there was such a link.
+  bool propose(const std::vector<EarlyVote>& proposals);
+  bool holds_proposal() const;
 
   // Ends all sessions for good.
   void end_sessions(const Error& why);
@@ -53,6 +61,7 @@ class Links {
 
  private:
   std::vector<std::shared_ptr<LinkState>> all_;
+  DeviceWaits device_waits_;
   bool must_wake_ = false;
   std::uint64_t generation_ = 0;
 };

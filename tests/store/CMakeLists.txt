@@ -1,6 +1,6 @@
 # Tests of store/.
 syncline_test(addresses_test SOURCES addresses_test.cc harness.h LINKS syncline::store)
-syncline_test(agreed_test SOURCES agreed_test.cc harness.h LINKS syncline::store)
+syncline_test(agreed_test SOURCES agreed_test.cc file_fixture.h harness.h vote_seal_test.cc LINKS syncline::store)
 syncline_test(absence_test SOURCES absence_test.cc harness.h LINKS syncline::store)
 syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
 syncline_test(keyspace_test
@@ -34,7 +34,7 @@ syncline_test(lease_test
 syncline_test(link_test SOURCES harness.h link_test.cc LINKS syncline::store)
 syncline_test(outside_order_test SOURCES harness.h outside_order_test.cc weak_order.h LINKS syncline::store)
 syncline_test(own_work_test SOURCES harness.h own_work_test.cc LINKS syncline::store)
-syncline_test(confirm_test SOURCES confirm_test.cc harness.h LINKS syncline::store)
+syncline_test(confirm_test SOURCES confirm_test.cc device_waits_test.cc harness.h LINKS syncline::store)
 syncline_test(members_test SOURCES child.h harness.h members_test.cc LINKS syncline::store)
 syncline_test(record_store_test SOURCES harness.h record_store_test.cc LINKS syncline::store)
 syncline_test(threads_test SOURCES harness.h threads_test.cc LINKS syncline::store)
