@@ -81,6 +81,29 @@ TEST_F(OutsideOrderTest, ThreadsThatWaitShareADecision) {
   for (const char* const name : {"ada", "bob", "cleo", "dan"}) EXPECT_EQ(*adas.reg(name).value(), Value(1));
 }
 
+// Ada's first thread learns of Bob's count while her second thread waits with a count of its own.
+TEST_F(OutsideOrderTest, AThreadLeavesOutTheOutdatedRequestOfAnother_R_ORD_3) {
+  must(bobs.agree(count, 10s));
+  std::atomic<int> runs = 0;
+  std::atomic<bool> has_begun = false;
+  order->on_create = [&] {
+    has_begun = true;
+    while (runs == 0) std::this_thread::yield();
+    static_cast<void>(adas.version());  // Waits for the lock under which the second thread asked.
+  };
+  std::thread first([&] { must(adas.agree([](Update& tx) { tx.reg("other").set(1); }, 60s)); });
+  while (!has_begun) std::this_thread::yield();
+  EXPECT_TRUE(adas.agree(
+      [&](Update& tx) {
+        count(tx);
+        ++runs;
+      },
+      60s));
+  first.join();
+  EXPECT_EQ(runs, 2);
+  EXPECT_EQ(*adas.reg("count").value(), Value(2));
+}
+
 // The thread that asked for both ends without an answer. The other one must first find out what was decided.
 TEST_F(OutsideOrderTest, AThreadSettlesWhatAnotherOneAskedForIt_R_ORD_1) {
   std::atomic<int> asked = 0, failed = 0;
