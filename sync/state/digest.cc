@@ -17,7 +17,8 @@ Digest digest_of(XXH128_hash_t hash) { return {hash.low64, hash.high64}; }
 
 }  // namespace
 
-Digest hash_entry(const ActorId& actor, std::uint64_t counter) {
+// With `flatten`, the compiler inlines the hash, and keeps only its code for this number of bytes.
+[[gnu::flatten]] Digest hash_entry(const ActorId& actor, std::uint64_t counter) {
   char bytes[ActorId::size_bytes + sizeof counter];
   std::memcpy(bytes, actor.bytes.data(), ActorId::size_bytes);
   std::memcpy(bytes + ActorId::size_bytes, &counter, sizeof counter);
@@ -27,8 +28,8 @@ Digest hash_entry(const ActorId& actor, std::uint64_t counter) {
 LeafHash::LeafHash(std::string_view leaf)
     : hash(XXH3_64bits_withSeed(leaf.data(), leaf.size(), seed)), size(leaf.size()) {}
 
-Digest hash_live(const LeafHash& leaf, const ActorId& actor, std::uint64_t counter, std::uint64_t stamp,
-                 std::string_view payload) {
+[[gnu::flatten]] Digest hash_live(const LeafHash& leaf, const ActorId& actor, std::uint64_t counter,
+                                  std::uint64_t stamp, std::string_view payload) {
   // Leaf and payload are hashed separately, so that they needn't be copied into one buffer.
   const std::uint64_t words[] = {
       counter,       stamp, leaf.hash, leaf.size, XXH3_64bits_withSeed(payload.data(), payload.size(), seed),

@@ -1,6 +1,8 @@
 #include "sync/state/recent_log.h"
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 #include "crdt/bytes.h"
 #include "crdt/leaf_key.h"
@@ -45,17 +47,50 @@ std::uint8_t flags_of(const RowView& row, std::uint64_t hlc) {
   return static_cast<std::uint8_t>(stamp | (row.has_payload ? has_payload_bit : 0));
 }
 
-void append_row(std::string& out, const RowView& row, std::uint64_t hlc) {
-  append_text(out, row.leaf);
-  put_varint(out, row.removed.size());
-  for (const IndexedDot& dot : row.removed) {
-    put_varint(out, dot.actor);
-    put_varint(out, dot.counter);
+// Writes the bytes of a change. Gathers small pieces, because appending each to a string costs more than
+// coding it.
+class ChangeWriter {
+ public:
+  explicit ChangeWriter(std::string& out) : out_(out) {}
+
+  void varint(std::uint64_t value) {
+    if (room() < varint_bytes_max) flush();
+    size_ += write_varint(gathered_ + size_, value);
   }
+  void text(std::string_view bytes) {
+    varint(bytes.size());
+    if (bytes.size() <= room()) {
+      size_ += bytes.copy(gathered_ + size_, bytes.size());
+    } else {
+      flush();
+      out_.append(bytes);
+    }
+  }
+  void dots(std::span<const IndexedDot> all) {
+    varint(all.size());
+    for (const IndexedDot& dot : all) {
+      varint(dot.actor);
+      varint(dot.counter);
+    }
+  }
+  // Appends the gathered bytes to the string. Call it at the end.
+  void flush() { out_.append(gathered_, std::exchange(size_, 0)); }
+
+ private:
+  std::size_t room() const { return sizeof gathered_ - size_; }
+
+  std::string& out_;
+  std::size_t size_ = 0;
+  char gathered_[1'024];
+};
+
+void write_row(ChangeWriter& out, const RowView& row, std::uint64_t hlc) {
+  out.text(row.leaf);
+  out.dots(row.removed);
   const std::uint8_t flags = flags_of(row, hlc);
-  out.push_back(static_cast<char>(flags));
-  if ((flags & has_stamp_bit) != 0) put_varint(out, row.stamp);
-  if (row.has_payload) append_text(out, row.payload);
+  out.varint(flags);
+  if ((flags & has_stamp_bit) != 0) out.varint(row.stamp);
+  if (row.has_payload) out.text(row.payload);
 }
 
 void skip_dots(TrustedReader& in) {
@@ -207,13 +242,11 @@ LogEntry make_log_entry(const ChangeView& change, std::uint64_t hash, Origin ori
   for (const RowView& row : change.rows)
     size += row.leaf.size() + row.payload.size() + 16 + 12 * row.removed.size();
   entry.bytes.reserve(change.rows.size() == 1 ? size : size + size / 8);
-  put_varint(entry.bytes, change.hlc);
-  put_varint(entry.bytes, change.dependencies.size());
-  for (const IndexedDot& dot : change.dependencies) {
-    put_varint(entry.bytes, dot.actor);
-    put_varint(entry.bytes, dot.counter);
-  }
-  for (const RowView& row : change.rows) append_row(entry.bytes, row, change.hlc);
+  ChangeWriter out(entry.bytes);
+  out.varint(change.hlc);
+  out.dots(change.dependencies);
+  for (const RowView& row : change.rows) write_row(out, row, change.hlc);
+  out.flush();
   return entry;
 }
 
