@@ -95,8 +95,8 @@ Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::str
 
 Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef<void(Update&)> write) {
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  if (name() == members_keyspace) return tl::unexpected(system_error());
-  if (has_votes(name()))
+  if (slot_->name == members_keyspace) return tl::unexpected(system_error());
+  if (has_votes(slot_->name))
     return failure(Errc::invalid_argument,
                    "only Keyspace::agree() writes to the votes of an agreed keyspace");
   Turn turn(state_);

@@ -141,7 +141,7 @@ bool ReplicaState::handle_events() {
       changes.push_back(std::move(std::get<LeavesChanged>(*event)));
     }
   }
-  queue_changes(std::move(changes));
+  if (!changes.empty()) queue_changes(std::move(changes));
   bool answered = false;
   for (const Asked& asked : requests) answered = answer(asked) || answered;
   return answered;

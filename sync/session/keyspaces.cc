@@ -10,10 +10,13 @@ namespace syncline {
 
 Digest tick_part(const KeyspaceState& keyspace) {
   const DigestPair& pair = keyspace.persisted_digests();
-  std::string bytes;
+  // Allocates once, because this runs for every change on every link.
+  std::string buffer(4 * varint_bytes_max + keyspace.name.size(), '\0');
+  char* at = buffer.data();
   for (const std::uint64_t word : {pair.context.low, pair.context.high, pair.state.low, pair.state.high})
-    put_varint(bytes, word);
-  bytes += keyspace.name;
+    at += write_varint(at, word);
+  at += keyspace.name.copy(at, keyspace.name.size());
+  const std::string_view bytes(buffer.data(), at);
   return {hash_bytes(bytes, 1), hash_bytes(bytes, 2)};
 }
 

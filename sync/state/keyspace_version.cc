@@ -49,6 +49,7 @@ void KeyspaceVersion::lower(std::uint32_t actor, std::uint64_t counter) {
 
 // An actor leaves the frontier if the change depends on the actor's last dot.
 void KeyspaceVersion::follow(const ChangeView& change, bool own) {
+  if (frontier_.size() == 1 && *frontier_.begin() == change.actor) return;
   if (own) frontier_.clear();
   for (const IndexedDot& dot : change.dependencies)
     if (version_[dot.actor] <= dot.counter) frontier_.erase(dot.actor);
@@ -73,6 +74,7 @@ void KeyspaceVersion::merge_frontier(const LocalVersion& before, const LocalVers
 }
 
 std::vector<IndexedDot> KeyspaceVersion::dependencies(std::uint32_t self) const {
+  if (frontier_.size() == 1 && *frontier_.begin() == self) return {};  // Saves an allocation.
   std::vector<IndexedDot> dots;
   dots.reserve(frontier_.size());
   for (const std::uint32_t actor : frontier_)
