@@ -6,6 +6,7 @@
 // Internal to sync/.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -31,16 +32,21 @@ struct MetStranger {
 struct LinkVersion {
   LocalVersion known;      // By the keyspace's indices.
   LocalVersion strangers;  // By strangers' numbers. Has size 0 if there are none.
+  // No stranger with a smaller number has a counter. So renumber() needn't look at all strangers each time.
+  std::uint32_t first_stranger = 0;
 
   std::uint64_t operator[](std::uint32_t actor) const {
     return is_stranger(actor) ? strangers[actor - strangers_begin] : known[actor];
   }
   void raise(std::uint32_t actor, std::uint64_t counter) {
-    is_stranger(actor) ? strangers.raise(actor - strangers_begin, counter) : known.raise(actor, counter);
+    if (!is_stranger(actor)) return known.raise(actor, counter);
+    strangers.raise(actor - strangers_begin, counter);
+    first_stranger = std::min(first_stranger, actor - strangers_begin);
   }
   void merge(const LinkVersion& other) {
     known.merge(other.known);
     strangers.merge(other.strangers);
+    if (other.strangers.size() > 0) first_stranger = std::min(first_stranger, other.first_stranger);
   }
   // Returns whether `version` includes all of it.
   bool is_within(const LocalVersion& version) const {
@@ -51,7 +57,8 @@ struct LinkVersion {
     if (strangers[number] == 0) return;
     known.raise(met.actor, strangers[number]);
     strangers.forget(number);
-    if (strangers.since({}).empty()) strangers = {};
+    while (first_stranger < strangers.size() && strangers[first_stranger] == 0) ++first_stranger;
+    if (first_stranger == strangers.size()) strangers = {};
   }
 };
 

@@ -311,5 +311,29 @@ TEST(InventedNames, AChangeCanWaitForAStrangersChange) {
   EXPECT_EQ(victim.version().counter(first.actor), 1U);
 }
 
+// If each step looked at all strangers, this test would take hours.
+TEST(LinkVersion, MeetsAMillionStrangersInLinearTime_R_SEC_4) {
+  constexpr std::uint32_t count = 1'000'000;
+  LinkVersion version;
+  for (std::uint32_t i = 0; i < count; ++i) version.raise(strangers_begin + i, 7);
+  for (std::uint32_t i = 0; i < count; ++i) version.renumber({strangers_begin + i, i});
+  EXPECT_EQ(version[count - 1], 7U);
+  EXPECT_TRUE(version.is_within(version.known));
+}
+
+TEST(LinkVersion, KeepsAStrangerThatGetsItsCounterLate) {
+  for (const bool by_merge : {false, true}) {
+    LinkVersion version, late;
+    version.raise(strangers_begin + 1, 5);
+    version.raise(strangers_begin + 2, 6);
+    version.renumber({strangers_begin + 1, 0});
+    (by_merge ? late : version).raise(strangers_begin, 7);
+    version.merge(late);
+    version.renumber({strangers_begin + 2, 1});
+    EXPECT_EQ(version[strangers_begin], 7U);
+    EXPECT_FALSE(version.is_within(version.known));
+  }
+}
+
 }  // namespace
 }  // namespace syncline
