@@ -11,7 +11,9 @@ include(GNUInstallDirs)
 option(BUILD_SHARED_LIBS "Build shared libraries (static otherwise)" OFF)
 option(SYNCLINE_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(SYNCLINE_TOOLS "Build the programs for operators" ${PROJECT_IS_TOP_LEVEL})
-# The daemon uses inner parts, which a shared build hides.
+# The C interface and the daemon use inner parts, which a shared build hides.
+cmake_dependent_option(SYNCLINE_BINDINGS "Build the C interface" ${PROJECT_IS_TOP_LEVEL}
+  "NOT BUILD_SHARED_LIBS" OFF)
 cmake_dependent_option(SYNCLINE_SERVICE "Build the daemon and its command line" ${PROJECT_IS_TOP_LEVEL}
   "NOT BUILD_SHARED_LIBS" OFF)
 option(SYNCLINE_DEMOS "Build the demos" ${PROJECT_IS_TOP_LEVEL})
@@ -66,6 +68,9 @@ add_subdirectory(docs)
 
 if(SYNCLINE_INSTALL)
   include(SynclineInstall)
+endif()
+if(SYNCLINE_BINDINGS)
+  add_subdirectory(bindings)
 endif()
 if(SYNCLINE_TOOLS)
   add_subdirectory(tools)

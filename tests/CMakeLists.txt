@@ -5,6 +5,9 @@ if(NOT GTest_FOUND)
 endif()
 
 add_subdirectory(tidy)
+if(SYNCLINE_BINDINGS)
+  add_subdirectory(bindings)
+endif()
 # These reach into what a shared build hides; that one is tested as its users see it, by consumer/.
 if(NOT BUILD_SHARED_LIBS)
   add_subdirectory(crdt)

@@ -21,6 +21,8 @@ add_test(NAME consumer
     -D "SCRATCH=${CMAKE_CURRENT_BINARY_DIR}/scratch"
     -D "PROGRAMS=${programs}"
     -D "LIBDIR=${CMAKE_INSTALL_LIBDIR}"
+    -D "C_EXAMPLE=$<$<TARGET_EXISTS:syncline_c>:${PROJECT_SOURCE_DIR}/bindings/examples/shop.c>"
+    -D "CC=${CMAKE_C_COMPILER}"
     -D "CXX=${CMAKE_CXX_COMPILER}"
     -D "GENERATOR=${CMAKE_GENERATOR}"
     -P "${CMAKE_CURRENT_SOURCE_DIR}/check_package.cmake")

@@ -23,6 +23,13 @@ foreach(program IN LISTS programs)
 endforeach()
 
 set(ENV{PKG_CONFIG_PATH} "${prefix}/${LIBDIR}/pkgconfig")
+if(C_EXAMPLE)
+  execute_process(COMMAND pkg-config --cflags --libs syncline-c OUTPUT_VARIABLE flags COMMAND_ERROR_IS_FATAL ANY)
+  separate_arguments(flags UNIX_COMMAND "${flags}")
+  run("${CC}" "${C_EXAMPLE}" -o "${SCRATCH}/c_example" ${flags} "-Wl,-rpath,${prefix}/${LIBDIR}")
+  run("${SCRATCH}/c_example")
+endif()
+
 foreach(program IN LISTS programs)
   set(module syncline)
   if(program STREQUAL "under_faults")

@@ -1,0 +1,39 @@
+# The C interface: syncline.h and libsyncline.so. It is always shared, because other languages load it at run time.
+find_package(nlohmann_json 3.11 REQUIRED CONFIG)
+
+add_library(syncline_c SHARED
+  agreeing.cc
+  call.cc
+  call.h
+  handles.h
+  json.h
+  object.cc
+  object.h
+  options.cc
+  options.h
+  reading.cc
+  replica.cc
+  syncing.cc
+  writing.cc)
+add_library(syncline::c ALIAS syncline_c)
+target_sources(syncline_c PUBLIC FILE_SET HEADERS FILES syncline.h)
+target_compile_definitions(syncline_c PRIVATE SYNCLINE_VERSION="${PROJECT_VERSION}")
+target_link_libraries(syncline_c PRIVATE syncline::net syncline_dep::fmt nlohmann_json::nlohmann_json)
+syncline_private_flags(syncline_c)
+syncline_compile_together(syncline_c)
+
+set(exports "${CMAKE_CURRENT_SOURCE_DIR}/exports.map")
+target_link_options(syncline_c PRIVATE "LINKER:--version-script=${exports}")
+set_target_properties(syncline_c PROPERTIES
+  OUTPUT_NAME syncline
+  EXPORT_NAME c
+  VERSION ${PROJECT_VERSION}
+  SOVERSION 0
+  LINK_DEPENDS "${exports}")
+add_dependencies(libraries syncline_c)
+
+if(SYNCLINE_INSTALL)
+  install(TARGETS syncline_c EXPORT synclineTargets FILE_SET HEADERS)
+  configure_file(syncline-c.pc.in syncline-c.pc @ONLY)
+  install(FILES "${CMAKE_CURRENT_BINARY_DIR}/syncline-c.pc" DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+endif()

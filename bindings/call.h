@@ -1,0 +1,52 @@
+// The border between C and C++: checks arguments, hands out results, and turns errors into codes.
+//
+// Inside bindings/, a function that fails throws an Error. Each C function catches it with call().
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "bindings/syncline.h"
+#include "crdt/error.h"
+#include "crdt/version.h"
+
+namespace syncline::bindings {
+
+// Runs `body`. If it throws, keeps the message for sl_last_error() and returns the code.
+sl_code catch_errors(absl::FunctionRef<void()> body) noexcept;
+// Like catch_errors(), but refuses to run inside a writer, where a call on the replica could end the process.
+sl_code call(absl::FunctionRef<void()> body) noexcept;
+// Runs the application's writer, and returns whether it wants to commit.
+bool run_writer(sl_writer write, void* context, sl_update& update) noexcept;
+
+// Throws `invalid_argument`.
+[[noreturn]] void refuse(std::string why);
+// Throws `invalid_argument`, and quotes the argument that isn't as `expected`.
+[[noreturn]] void refuse_text(sl_text text, std::string_view expected);
+
+// Returns the result's value, or throws its error.
+template <class T>
+T take(Result<T> result) {
+  if (!result) throw std::move(result).error();
+  if constexpr (!std::is_void_v<T>) return *std::move(result);
+}
+
+// Returns what the argument points to. Refuses null.
+template <class T>
+T& required(T* argument, const char* name) {
+  if (argument == nullptr) refuse(std::string("`") + name + "` is null: pass a valid pointer");
+  return *argument;
+}
+
+// Returns the bytes of `text`. Refuses a size without data.
+std::string_view view(sl_text text);
+// Returns a copy that sl_free() frees.
+sl_bytes copy_out(std::string_view bytes);
+
+std::string version_to_text(const Version& version);
+Version version_from_text(sl_text text);
+
+}  // namespace syncline::bindings

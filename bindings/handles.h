@@ -1,0 +1,29 @@
+// What the handles of syncline.h contain, if several sources use them.
+#pragma once
+
+#include <memory>
+
+#include "bindings/call.h"
+#include "store/lease.h"
+#include "store/replica.h"
+
+struct sl_replica {
+  // Nodes and links share the replica, because a garbage collector frees handles in any order.
+  std::shared_ptr<syncline::Replica> replica;
+};
+
+struct sl_keyspace {
+  syncline::Keyspace keyspace;
+};
+
+struct sl_lease {
+  syncline::Lease lease;
+};
+
+namespace syncline::bindings {
+
+// These return the object behind a handle. They refuse null.
+inline Replica& unwrap(sl_replica* replica) { return *required(replica, "replica").replica; }
+inline Keyspace& unwrap(sl_keyspace* keyspace) { return required(keyspace, "keyspace").keyspace; }
+
+}  // namespace syncline::bindings

@@ -1,0 +1,35 @@
+// Reads options from a JSON object.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "bindings/json.h"
+
+namespace syncline::bindings {
+
+class Options {
+ public:
+  // Refuses `text` unless it is empty or a JSON object.
+  explicit Options(sl_text text);
+
+  // If the option was given, these assign it to `to`. They refuse a value of another kind.
+  void read(const char* name, bool& to);
+  void read(const char* name, std::size_t& to);
+  void read(const char* name, std::chrono::milliseconds& to);
+  void read(const char* name, std::string& to);
+  void read(const char* name, std::vector<std::string>& to);
+
+  // Refuses options that weren't read. Otherwise, a misspelled "path" would silently keep all data in memory.
+  void finish() const;
+
+ private:
+  template <class T>
+  void read_if(bool (*fits)(const Json&), const char* kind, const char* name, T& to);
+
+  Json unread_;
+};
+
+}  // namespace syncline::bindings

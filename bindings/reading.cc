@@ -1,0 +1,143 @@
+// The C functions that read, watch and wait for data.
+#include <fmt/core.h>
+
+#include "bindings/call.h"
+#include "bindings/handles.h"
+#include "bindings/json.h"
+#include "bindings/object.h"
+
+using namespace syncline;
+using namespace syncline::bindings;
+
+struct sl_subscription {
+  Subscription subscription;
+};
+
+namespace {
+
+// Returns the members that an Event and a LiveWrite have in common.
+template <class Write>
+Json write_to_json(std::string_view key, const Write& write) {
+  Json json = {{"type", type_name(write.type)}};
+  json["place"].push_back(value_to_json(key));
+  for (const std::string& name : write.path) json["place"].push_back(value_to_json(name));
+  if (is_map(write.type) || write.type == Type::lww_map) {
+    json["element"] = value_to_json(write.element);
+  } else if (is_set(write.type)) {
+    if (const auto element = Value::from_bytes(write.element)) json["element"] = value_to_json(*element);
+  }
+  if (write.time) json["time_ms"] = write.time->count();
+  return json;
+}
+
+Json batch_to_json(const EventBatch& batch) {
+  Json events = Json::array();
+  for (const Event& event : batch.events) {
+    Json& json = events.emplace_back(write_to_json(event.key, event));
+    if (event.before) json["before"] = value_to_json(*event.before);
+    if (event.after) json["after"] = value_to_json(*event.after);
+    if (event.origin) json["writer"] = to_string(*event.origin);
+  }
+  return {{"version", version_to_text(batch.version)},
+          {"local", batch.local},
+          {"replayed", batch.replayed},
+          {"events", std::move(events)}};
+}
+
+std::string digest_to_text(const Digest& digest) {
+  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+}
+
+}  // namespace
+
+sl_code sl_get(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text element, sl_bytes* json) {
+  return call([&] {
+    sl_bytes& out = required(json, "json");
+    const Object object(place, type);
+    std::string found;
+    take(unwrap(keyspace).read([&](Reader& reader) { found = object.get(reader, element); }));
+    out = copy_out(found);
+  });
+}
+
+sl_code sl_json(sl_keyspace* keyspace, sl_text prefix, sl_bytes* json) {
+  return call([&] {
+    sl_bytes& out = required(json, "json");
+    out = copy_out(take(unwrap(keyspace).to_json(view(prefix))));
+  });
+}
+
+sl_code sl_describe(sl_keyspace* keyspace, sl_text key, sl_bytes* json) {
+  return call([&] {
+    sl_bytes& out = required(json, "json");
+    Json writes = Json::array();
+    for (const LiveWrite& write : take(unwrap(keyspace).describe(view(key))))
+      writes.emplace_back(write_to_json(view(key), write))["writer"] = to_string(write.dot.actor);
+    out = copy_out(dump(writes));
+  });
+}
+
+sl_code sl_digest(sl_keyspace* keyspace, sl_bytes* version, sl_bytes* digest) {
+  return call([&] {
+    Version now;
+    take(unwrap(keyspace).read([&](Reader& reader) { now = reader.version(); }));
+    const DigestPair pair = unwrap(keyspace).digests();
+    if (version != nullptr) *version = copy_out(version_to_text(now));
+    if (digest != nullptr) *digest = copy_out(digest_to_text(pair.context) + digest_to_text(pair.state));
+  });
+}
+
+sl_code sl_changes_since(sl_keyspace* keyspace, sl_text version, sl_bytes* json) {
+  return call([&] {
+    sl_bytes& out = required(json, "json");
+    Json keys = Json::array();
+    for (const std::string& key : take(unwrap(keyspace).changes_since(version_from_text(version))))
+      keys.push_back(value_to_json(key));
+    out = copy_out(dump(keys));
+  });
+}
+
+sl_code sl_wait(sl_keyspace* keyspace, sl_text version, sl_text goal, uint32_t timeout_ms) {
+  return call([&] {
+    Keyspace& data = unwrap(keyspace);
+    const Version awaited = version_from_text(version);
+    const std::chrono::milliseconds timeout(timeout_ms);
+    if (view(goal) == "here") {
+      take(data.wait_for(awaited, timeout));
+    } else if (view(goal) == "durable") {
+      take(data.wait_for(awaited, timeout));
+      take(data.flush());
+    } else if (view(goal) == "majority") {
+      take(data.confirm(awaited, Quorum::majority(), timeout));
+    } else if (view(goal) == "all") {
+      take(data.confirm(awaited, Quorum::all(), timeout));
+    } else if (view(goal) == "stable") {
+      take(data.wait_stable(awaited, timeout));
+    } else {
+      refuse_text(goal, "here, durable, majority, all or stable");
+    }
+  });
+}
+
+sl_code sl_catch_up(sl_keyspace* keyspace, uint32_t timeout_ms) {
+  return call([&] { take(unwrap(keyspace).catch_up(std::chrono::milliseconds(timeout_ms))); });
+}
+
+sl_code sl_watch(sl_keyspace* keyspace, sl_text prefix, sl_text since, sl_watcher notify, void* context,
+                 sl_subscription** subscription) {
+  return call([&] {
+    sl_subscription*& out = required(subscription, "subscription");
+    required(notify, "notify");
+    const auto watcher = [notify, context](const EventBatch& batch) {
+      const std::string json = dump(batch_to_json(batch));
+      notify(context, {json.data(), json.size()});
+    };
+    // Unlike a plain watch(), read_and_watch() reports a closed keyspace.
+    const auto read_nothing = [](Reader&) {};
+    auto watch = since.size == 0 ? unwrap(keyspace).read_and_watch(view(prefix), read_nothing, watcher)
+                                 : unwrap(keyspace).watch(view(prefix), version_from_text(since), watcher);
+    out = new sl_subscription{take(std::move(watch))};
+  });
+}
+
+void sl_unwatch(sl_subscription* subscription) { delete subscription; }

@@ -1,0 +1,127 @@
+// The C functions for nodes and links.
+#include <algorithm>
+
+#include "bindings/call.h"
+#include "bindings/handles.h"
+#include "bindings/json.h"
+#include "bindings/options.h"
+#include "net/node.h"
+
+using namespace syncline;
+using namespace syncline::bindings;
+
+struct sl_node {
+  std::shared_ptr<Replica> replica;
+  Node node;
+};
+
+struct sl_link {
+  std::shared_ptr<Replica> replica;
+  std::unique_ptr<Replica::Link> link;
+};
+
+namespace {
+
+NodeOptions parse_node_options(sl_text text) {
+  NodeOptions options;
+  Options given(text);
+  given.read("cluster", options.cluster);
+  given.read("listen", options.listen);
+  given.read("advertise", options.advertise);
+  given.read("join", options.join);
+  given.read("attach", options.attach);
+  given.read("keyspaces", options.keyspaces);
+  given.read("insecure_plaintext", options.insecure_plaintext);
+  given.read("tick_interval_ms", options.tick_interval);
+  given.read("secret", options.security.secret);
+  given.read("authority", options.security.authority);
+  given.read("certificate", options.security.certificate);
+  given.read("key", options.security.key);
+  given.read("token", options.security.token);
+  given.read("tokens", options.security.tokens);
+  given.read("policy", options.security.policy);
+  given.finish();
+  return options;
+}
+
+SessionOptions parse_link_options(sl_text text) {
+  SessionOptions options;
+  Options given(text);
+  given.read("cluster", options.cluster);
+  given.read("keyspaces", options.keyspaces);
+  given.finish();
+  return options;
+}
+
+Json peer_to_json(const PeerState& peer) {
+  return {{"address", peer.address},
+          {"name", peer.name},
+          {"connected", peer.state == PeerState::State::connected},
+          {"encrypted", peer.encrypted},
+          {"in_sync", peer.in_sync},
+          {"lacks_changes", peer.lag.changes},
+          {"last_error", peer.last_error}};
+}
+
+}  // namespace
+
+sl_code sl_node_start(sl_replica* replica, sl_text options, sl_node** node) {
+  return call([&] {
+    sl_node*& out = required(node, "node");
+    Node started = take(Node::start(unwrap(replica), parse_node_options(options)));
+    out = new sl_node{replica->replica, std::move(started)};
+  });
+}
+
+void sl_node_stop(sl_node* node) { delete node; }
+
+sl_code sl_node_peers(sl_node* node, sl_bytes* json) {
+  return call([&] {
+    sl_bytes& out = required(json, "json");
+    const Node& running = required(node, "node").node;
+    Json peers = Json::array();
+    for (const PeerState& peer : running.peers()) peers.push_back(peer_to_json(peer));
+    out = copy_out(dump({{"address", running.address()}, {"peers", peers}}));
+  });
+}
+
+sl_code sl_connect(sl_replica* replica, sl_text options, void (*wake)(void*), void* context, sl_link** link) {
+  return call([&] {
+    sl_link*& out = required(link, "link");
+    auto connected = unwrap(replica).connect(parse_link_options(options), [wake, context] {
+      if (wake != nullptr) wake(context);
+    });
+    if (const auto error = connected->error()) throw *error;
+    out = new sl_link{replica->replica, std::move(connected)};
+  });
+}
+
+void sl_disconnect(sl_link* link) { delete link; }
+
+sl_code sl_receive(sl_link* link, sl_text bytes) {
+  return call([&] { take(required(link, "link").link->receive(view(bytes))); });
+}
+
+sl_code sl_send(sl_link* link, sl_bytes* frame) {
+  return call([&] {
+    sl_bytes& out = required(frame, "frame");
+    Replica::Link& sender = *required(link, "link").link;
+    if (const auto next = sender.send()) {
+      out = copy_out(*next);
+    } else if (const auto error = sender.error()) {
+      throw *error;
+    } else {
+      out = copy_out("");
+    }
+  });
+}
+
+sl_code sl_run(sl_link* link, uint32_t* next_ms) {
+  return call([&] {
+    required(link, "link").link->run();
+    if (next_ms == nullptr) return;
+    const auto now = link->replica->now().monotonic;
+    const auto due = std::clamp(link->link->deadline(), now, now + std::chrono::milliseconds(INT32_MAX));
+    *next_ms = static_cast<uint32_t>((due - now).count());
+  });
+}

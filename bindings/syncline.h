@@ -1,0 +1,233 @@
+// Syncline for C99, and for each language that can call C. docs/c.md introduces it.
+//
+// Errors: A call that fails returns the reason and leaves its outputs unchanged. Any call can fail with
+// sl_invalid_argument, for example because of a null pointer, malformed JSON or an unknown option. Calls that
+// read or write data can also fail with sl_closed, sl_storage, sl_damaged and sl_disk_full.
+//
+// Ownership: Calls only borrow their arguments. The caller frees each handle and each sl_bytes that it
+// receives, in any order. Functions that free accept null.
+//
+// Threads: Any thread may use a handle, except for an sl_update. Free a handle only when no call uses it.
+//
+// Callbacks: Each gets its `context` back unchanged. It must return normally, without exception or longjmp().
+//
+// Compatibility: Later versions of libsyncline.so.0 only add functions, codes, options and members in JSON.
+#pragma once
+
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+#pragma GCC visibility push(default)
+
+// The numbers never change. After an error, no data has changed, except where the comment says so.
+typedef enum sl_code {
+  sl_ok = 0,
+  sl_invalid_argument = 1,  // The call was wrong.
+  sl_too_large = 2,         // A value, key or change exceeds its limit.
+  sl_overflow = 3,          // A counter would exceed 64 bits.
+  sl_no_rights = 4,         // This replica holds too few rights of a bounded counter.
+  sl_wrong_type = 5,        // The operation doesn't fit the type.
+  sl_unknown_type = 6,      // Only a newer library can do this to the type.
+  sl_malformed = 7,         // Bytes from a peer aren't valid.
+  sl_unsupported = 8,       // A peer or a file has an unsupported version.
+  sl_wrong_cluster = 9,     // The peer or the store belongs to another cluster.
+  sl_limit = 10,            // A queue or a count reached its limit.
+  sl_storage = 11,          // The disk failed, or the file can't be opened.
+  sl_damaged = 12,          // Stored bytes aren't what was written.
+  sl_timeout = 13,          // The wait ended first. The awaited change may still happen.
+  sl_version_too_old = 14,  // The log doesn't reach back to this version. Read everything again.
+  sl_network = 15,          // A socket or the lookup of a name failed.
+  sl_aborted = 16,          // The update was cancelled or has failed, or a lease is lost.
+  sl_closed = 17,           // The replica was closed, or the keyspace was dropped.
+  sl_disk_full = 18,        // The disk is full. Reads still work.
+  sl_no_peer = 19,          // No peer is connected that could be asked. Try again later.
+  sl_denied = 20,           // This replica isn't allowed to do it.
+  sl_internal = 21          // The process is out of memory or threads. The call may have taken effect.
+} sl_code;
+
+typedef struct sl_replica sl_replica;            // Free it with sl_close().
+typedef struct sl_keyspace sl_keyspace;          // Free it with sl_keyspace_free().
+typedef struct sl_update sl_update;              // It lives as long as one call of an sl_writer.
+typedef struct sl_subscription sl_subscription;  // Free it with sl_unwatch().
+typedef struct sl_lease sl_lease;                // Free it with sl_release().
+typedef struct sl_node sl_node;                  // Free it with sl_node_stop().
+typedef struct sl_link sl_link;                  // Free it with sl_disconnect().
+
+// Borrowed bytes. They may contain zeros, and needn't end with one. If `size` is 0, `data` may be null.
+typedef struct sl_text {
+  const char* data;
+  size_t size;
+} sl_text;
+
+// Bytes that the caller frees with sl_free(). A zero follows them, so `data` is also a C string.
+typedef struct sl_bytes {
+  char* data;
+  size_t size;
+} sl_bytes;
+
+// Returns a C string as an sl_text.
+static inline sl_text sl_str(const char* string) {
+  const sl_text text = {string, string ? strlen(string) : 0};
+  return text;
+}
+
+// Returns the library's version, such as "0.1.0".
+const char* sl_version(void);
+// Returns the message of this thread's last failure. The message is valid until the thread's next call.
+const char* sl_last_error(void);
+void sl_free(sl_bytes bytes);
+
+// ---- replicas ----
+
+// Opens a replica. `options` is empty, or a JSON object such as {"path":"app.db"}; docs/c.md lists all
+// options. Without a path, the data is in memory. Fails with sl_storage if the file is in use.
+sl_code sl_open(sl_text options, sl_replica** replica);
+// Frees the handle. The replica closes as soon as its nodes and links are freed, too.
+void sl_close(sl_replica* replica);
+// Copies the replica to a new file while other threads read and write.
+sl_code sl_backup(sl_replica* replica, sl_text path);
+// Returns a JSON object with "id", "keyspaces", "members", "health", "metrics", and "notices" since the last
+// call.
+sl_code sl_status(sl_replica* replica, sl_bytes* json);
+// Adds the replica with this "id" to the members that sl_wait() counts. If `listed` is 0, removes the member.
+sl_code sl_member(sl_replica* replica, sl_text id, sl_text label, int listed);
+
+// Opens a keyspace, and creates it if it is new.
+sl_code sl_keyspace_open(sl_replica* replica, sl_text name, sl_keyspace** keyspace);
+void sl_keyspace_free(sl_keyspace* keyspace);
+// Removes a keyspace from this replica, and ends all links. Other replicas keep the keyspace.
+sl_code sl_keyspace_drop(sl_replica* replica, sl_text name);
+
+// ---- writing ----
+// A place is a JSON array: a key, then names in nested or_maps. Examples: ["cart/42"], ["user/7","address"].
+// A type is a name such as or_set. An element and a value are JSON, such as 3 or "apples" with its quotes.
+// A version is printable text that stands for a set of changes. It is valid on each replica of the keyspace.
+
+// Writes one change. Returns 0 to commit the change, or another number to cancel it.
+//
+// It runs on the calling thread, under the replica's lock. It may call only sl_free(), sl_last_error() and
+// functions that take `update`. If one of these fails, the whole update fails. The step may only say
+// sl_aborted, but sl_write() returns the first error.
+typedef int (*sl_writer)(void* context, sl_update* update);
+
+// Runs `write` and commits what it wrote as one atomic change. Returns a version that covers the change,
+// unless `version` is null. `once` is empty, or a token that makes retries safe: this replica skips an update
+// whose token succeeded recently.
+sl_code sl_write(sl_keyspace* keyspace, sl_text once, sl_writer write, void* context, sl_bytes* version);
+// Inserts `element` into a set, or sets the field `element` of an lww_map to `value`. Writes `value` to a
+// register or flag, or adds it to a uniques or histogram. An argument that the type doesn't take must be
+// empty.
+sl_code sl_put(sl_update* update, sl_text place, sl_text type, sl_text element, sl_text value);
+// Adds to a counter. The update can fail with sl_overflow, or with sl_no_rights for a bounded_counter.
+sl_code sl_add(sl_update* update, sl_text place, sl_text type, int64_t by);
+// Removes an element from an or_set or rw_set, a field from an lww_map, or a name from an or_map.
+sl_code sl_remove(sl_update* update, sl_text place, sl_text type, sl_text element);
+// Removes everything under a key, which is plain text. Concurrent writes of other replicas survive.
+sl_code sl_erase(sl_update* update, sl_text key);
+// Writes each member of a JSON object to the key of its name, and keeps existing data.
+sl_code sl_merge_json(sl_update* update, sl_text json);
+// Like sl_get(), but sees the writes of this update.
+sl_code sl_peek(sl_update* update, sl_text place, sl_text type, sl_text element, sl_bytes* json);
+
+// ---- reading ----
+
+// Returns the value of an object, or 0 bytes if there is none. A set or mv_register reads as an array. With
+// `element`, returns only this element of a set or this field of an lww_map. For whole maps, use sl_json().
+sl_code sl_get(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text element, sl_bytes* json);
+// Returns everything under the keys that start with `prefix`, as a JSON object.
+sl_code sl_json(sl_keyspace* keyspace, sl_text prefix, sl_bytes* json);
+// Returns a JSON array of the live writes under a key, including concurrent ones. Each has "place", "type"
+// and "writer". It may have "element", and "time_ms" since 1970.
+sl_code sl_describe(sl_keyspace* keyspace, sl_text key, sl_bytes* json);
+// Returns this replica's version, and then its digest. Replicas with equal digests have equal data. Either
+// output may be null.
+sl_code sl_digest(sl_keyspace* keyspace, sl_bytes* version, sl_bytes* digest);
+// Returns a JSON array of the keys that changed since `version`. Fails with sl_version_too_old.
+sl_code sl_changes_since(sl_keyspace* keyspace, sl_text version, sl_bytes* json);
+
+// ---- waiting and watching ----
+
+// Waits until `version` has reached a goal. Fails with sl_timeout. The goals are:
+//   here           This replica has the version.
+//   durable        This replica has the version on disk.
+//   majority, all  So many members confirm over direct links that they have the version on disk.
+//   stable         All members have the version on disk. This takes longer, but needs no direct links.
+sl_code sl_wait(sl_keyspace* keyspace, sl_text version, sl_text goal, uint32_t timeout_ms);
+// Waits until this replica has each change that a majority of the members has now. Fails with sl_timeout.
+sl_code sl_catch_up(sl_keyspace* keyspace, uint32_t timeout_ms);
+
+// Receives the events of one change as JSON; docs/c.md shows the format. It runs after the commit, on any
+// thread, and one at a time in a replica. It may read and write, but must not wait for peers or stop a node.
+typedef void (*sl_watcher)(void* context, sl_text json);
+
+// Calls `notify` for each change under keys that start with `prefix`. If `since` is a version instead of
+// empty, first reports what changed after that version. Then it can fail with sl_version_too_old.
+sl_code sl_watch(sl_keyspace* keyspace, sl_text prefix, sl_text since, sl_watcher notify, void* context,
+                 sl_subscription** subscription);
+// Ends the watch. If the watcher is running on another thread, waits for it.
+void sl_unwatch(sl_subscription* subscription);
+
+// ---- agreed keyspaces and leases; see docs/agreed.md and docs/leases.md ----
+
+// Creates a keyspace whose name begins with "agreed/", with this replica as its only voter. Call it once, on
+// one replica.
+sl_code sl_found(sl_replica* replica, sl_text keyspace);
+// Returns {"self":ID,"voters":[ID...]}: the id under which this replica can vote, and the present voters.
+sl_code sl_voters(sl_replica* replica, sl_text keyspace, sl_bytes* json);
+// Replaces the voters by a JSON array of ids. Call it on a voter. Fails like sl_agree().
+sl_code sl_set_voters(sl_replica* replica, sl_text keyspace, sl_text ids, uint32_t timeout_ms);
+// Like sl_write(), but a majority of the voters decides. Runs `write` again if data that it read has changed.
+// Fails with sl_no_peer if no voter can be asked. After sl_timeout, the change may still take effect.
+sl_code sl_agree(sl_keyspace* keyspace, sl_writer write, void* context, uint32_t timeout_ms,
+                 sl_bytes* version);
+// Waits until `key` is free, holds it, and writes the JSON `value` to its lww_register. The lease renews
+// itself. If this process dies or is cut off, the key is free soon after `ttl_ms`. Fails with sl_timeout.
+sl_code sl_hold(sl_keyspace* keyspace, sl_text key, sl_text value, uint32_t ttl_ms, uint32_t timeout_ms,
+                sl_lease** lease);
+// Returns a number that is greater for each later holder of the key. Fails with sl_aborted if the lease is
+// lost.
+sl_code sl_fence(sl_lease* lease, uint64_t* fence);
+// Makes sl_agree() fail with sl_aborted unless the lease still holds its key when the change is decided.
+sl_code sl_require(sl_update* update, sl_lease* lease);
+// Frees the key and the handle. Waits for the voters for at most `ttl_ms`.
+void sl_release(sl_lease* lease);
+
+// ---- syncing over TCP ----
+
+// Starts a node on a thread of its own. `options` is a JSON object such as
+// {"cluster":"shop","join":[ADDRESS]}. Fails with sl_network if the node can't listen, and with
+// sl_wrong_cluster.
+sl_code sl_node_start(sl_replica* replica, sl_text options, sl_node** node);
+// Delivers waiting frames for up to a second, stops the node and frees it.
+void sl_node_stop(sl_node* node);
+// Returns a JSON object with the node's own "address" and its "peers". Each peer has "address", "name",
+// "connected", "encrypted", "in_sync", "lacks_changes" and "last_error".
+sl_code sl_node_peers(sl_node* node, sl_bytes* json);
+
+// ---- syncing over a transport of your own ----
+// After sl_connect(), sl_receive() and `wake`, call sl_run(), and then sl_send() until it returns 0 bytes.
+// Only one thread at a time may be in sl_receive() of a link, and only one in sl_send().
+
+// Creates a link to one peer, which may read and write all shared keyspaces. Calls `wake`, unless it is null,
+// on any thread when the link has new work.
+sl_code sl_connect(sl_replica* replica, sl_text options, void (*wake)(void* context), void* context,
+                   sl_link** link);
+// Ends the link. Afterwards `wake` doesn't run.
+void sl_disconnect(sl_link* link);
+// Takes bytes from the peer, in order and in pieces of any size. An error ends the link, but sl_send() may
+// still return frames that tell the peer the reason.
+sl_code sl_receive(sl_link* link, sl_text bytes);
+// Returns the next frame for the peer, or 0 bytes. Fails if the link has ended; then close the connection.
+sl_code sl_send(sl_link* link, sl_bytes* frame);
+// Does the work that is due. Returns in how many milliseconds to call it again, unless `next_ms` is null.
+// Sending can shorten that time, so call it again after sl_send() returned frames.
+sl_code sl_run(sl_link* link, uint32_t* next_ms);
+
+#pragma GCC visibility pop
+#ifdef __cplusplus
+}
+#endif

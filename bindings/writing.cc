@@ -1,0 +1,98 @@
+// The C functions that write data.
+#include "bindings/call.h"
+#include "bindings/handles.h"
+#include "bindings/object.h"
+
+using namespace syncline;
+using namespace syncline::bindings;
+
+struct sl_update {
+  Transaction& transaction;
+};
+
+namespace {
+
+// Returns the application's writer as a function for Keyspace::update() and Keyspace::agree().
+auto adapt_writer(sl_writer write, void* context) {
+  required(write, "write");
+  return [write, context](Update& tx) {
+    sl_update update{tx.leaves()};
+    if (!run_writer(write, context, update)) tx.abort();
+  };
+}
+
+// Runs one step of an update. Any error fails the whole update, so a writer that ignores codes can't commit a
+// part of its change.
+sl_code step(sl_update* update, absl::FunctionRef<void(Transaction&)> body) {
+  return catch_errors([&] {
+    Transaction& transaction = required(update, "update").transaction;
+    try {
+      if (!transaction.failed()) body(transaction);
+    } catch (const Error& error) {
+      transaction.fail(error);
+      throw;
+    } catch (...) {
+      transaction.fail({Errc::aborted, "out of memory"});
+      throw;
+    }
+    if (transaction.failed())
+      throw Error{Errc::aborted, "the update has failed: sl_write() or sl_agree() returns the reason"};
+  });
+}
+
+}  // namespace
+
+sl_code sl_write(sl_keyspace* keyspace, sl_text once, sl_writer write, void* context, sl_bytes* version) {
+  return call([&] {
+    Keyspace& data = unwrap(keyspace);
+    const auto writer = adapt_writer(write, context);
+    const Version written = take(once.size == 0 ? data.update(writer) : data.update(view(once), writer));
+    if (version != nullptr) *version = copy_out(version_to_text(written));
+  });
+}
+
+sl_code sl_agree(sl_keyspace* keyspace, sl_writer write, void* context, uint32_t timeout_ms,
+                 sl_bytes* version) {
+  return call([&] {
+    Keyspace& data = unwrap(keyspace);
+    const Version written =
+        take(data.agree(adapt_writer(write, context), std::chrono::milliseconds(timeout_ms)));
+    if (version != nullptr) *version = copy_out(version_to_text(written));
+  });
+}
+
+sl_code sl_put(sl_update* update, sl_text place, sl_text type, sl_text element, sl_text value) {
+  return step(update,
+              [&](Transaction& transaction) { Object(place, type).put(transaction, element, value); });
+}
+
+sl_code sl_add(sl_update* update, sl_text place, sl_text type, int64_t by) {
+  return step(update, [&](Transaction& transaction) { Object(place, type).add(transaction, by); });
+}
+
+sl_code sl_remove(sl_update* update, sl_text place, sl_text type, sl_text element) {
+  return step(update, [&](Transaction& transaction) { Object(place, type).remove(transaction, element); });
+}
+
+sl_code sl_erase(sl_update* update, sl_text key) {
+  return step(update, [&](Transaction& transaction) { Update(transaction).erase(view(key)); });
+}
+
+sl_code sl_merge_json(sl_update* update, sl_text json) {
+  return step(update, [&](Transaction& transaction) { Update(transaction).write_json(view(json)); });
+}
+
+sl_code sl_peek(sl_update* update, sl_text place, sl_text type, sl_text element, sl_bytes* json) {
+  return step(update, [&](Transaction& transaction) {
+    sl_bytes& out = required(json, "json");
+    const std::string found = Object(place, type).peek(transaction, element);
+    if (!transaction.failed()) out = copy_out(found);
+  });
+}
+
+sl_code sl_require(sl_update* update, sl_lease* lease) {
+  return step(update, [&](Transaction& transaction) {
+    Update tx(transaction);
+    required(lease, "lease").lease.require(tx);
+  });
+}

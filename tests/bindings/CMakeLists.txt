@@ -1,0 +1,29 @@
+# These tests see only syncline.h and the shared library.
+find_package(nlohmann_json 3.11 REQUIRED CONFIG)
+syncline_test(bindings_test
+  SOURCES c_replica.h data_test.cc misuse_test.cc syncing_test.cc
+  LINKS syncline::c nlohmann_json::nlohmann_json)
+
+add_test(NAME c_exports_test
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check_exports"
+    "${PROJECT_SOURCE_DIR}/bindings/syncline.h" "$<TARGET_FILE_DIR:syncline_c>/libsyncline.so.0")
+
+set(examples "${PROJECT_SOURCE_DIR}/bindings/examples")
+add_executable(c_example "${examples}/shop.c")
+target_link_libraries(c_example PRIVATE syncline::c)
+target_compile_options(c_example PRIVATE
+  -Wall -Wextra -Wpedantic -Wstrict-prototypes $<$<BOOL:${SYNCLINE_WERROR}>:-Werror>)
+# It is linked like C++, because only the flags for C++ name the sanitizers.
+set_target_properties(c_example PROPERTIES C_STANDARD 99 C_EXTENSIONS OFF LINKER_LANGUAGE CXX)
+add_test(NAME c_example_test COMMAND c_example)
+set_tests_properties(c_example_test PROPERTIES
+  TIMEOUT 60 PASS_REGULAR_EXPRESSION [[^{"cart":."apples".,"sold":2}.$]])
+
+find_package(Python3 3.10 COMPONENTS Interpreter)
+if(Python3_FOUND)
+  add_test(NAME c_interface_test
+    COMMAND "${Python3_EXECUTABLE}" "${examples}/two_replicas.py" "$<TARGET_FILE:syncline_c>")
+  # The label keeps it out of builds with a sanitizer, whose library Python can't load.
+  set_tests_properties(c_interface_test PROPERTIES
+    LABELS slow TIMEOUT 60 PASS_REGULAR_EXPRESSION [[^{"cart":."apples","bread".,"sold":3}.$]])
+endif()

@@ -1,0 +1,164 @@
+// Connects replicas through the C interface.
+#include <fstream>
+#include <utility>
+
+#include "tests/bindings/c_replica.h"
+#include "tests/support/eventually.h"
+#include "tests/support/folder.h"
+
+namespace syncline::test {
+namespace {
+
+// Connects two replicas over TCP while it exists.
+struct Nodes {
+  Nodes(const CReplica& one, const CReplica& other, Json options = Json::object()) {
+    options.update({{"cluster", "shop"}, {"listen", "127.0.0.1:0"}, {"tick_interval_ms", 50}});
+    first = output_of<sl_node*>(sl_node_start, one.replica, text(options.dump()));
+    options["join"].push_back(report()["address"]);
+    second = output_of<sl_node*>(sl_node_start, other.replica, text(options.dump()));
+  }
+  ~Nodes() {
+    sl_node_stop(first);
+    sl_node_stop(second);
+  }
+  Json report() const { return Json::parse(fetch(sl_node_peers, first)); }
+
+  sl_node* first;
+  sl_node* second;
+};
+
+void carry(sl_link* from, sl_link* to) {
+  EXPECT_EQ(sl_run(from, nullptr), sl_ok);
+  for (std::string frame; !(frame = fetch(sl_send, from)).empty();)
+    EXPECT_EQ(sl_receive(to, text(frame)), sl_ok);
+}
+
+TEST(CSyncing, LinksCarryChangesAndWakeTheirTransport) {
+  const CReplica phone, till;
+  phone.merge(R"({"a":1})");
+  bool woken = false;
+  const auto wake = [](void* flag) { *static_cast<bool*>(flag) = true; };
+  auto* there = output_of<sl_link*>(sl_connect, phone.replica, none, wake, &woken);
+  auto* back = output_of<sl_link*>(sl_connect, till.replica, none, nullptr, nullptr);
+  EXPECT_TRUE(eventually([&] {
+    carry(back, there);
+    carry(there, back);
+    return till.json() == R"({"a":1})";
+  }));
+  woken = false;
+  phone.merge(R"({"b":2})");
+  EXPECT_TRUE(woken);
+  EXPECT_LE(output_of<uint32_t>(sl_run, there), 2'000U);
+  sl_disconnect(there);
+  sl_disconnect(back);
+}
+
+TEST(CSyncing, LinkToAnotherClusterEnds) {
+  const CReplica phone, till;
+  auto* there = output_of<sl_link*>(sl_connect, phone.replica, R"({"cluster":"a"})"_t, nullptr, nullptr);
+  auto* back = output_of<sl_link*>(sl_connect, till.replica, R"({"cluster":"b"})"_t, nullptr, nullptr);
+  EXPECT_EQ(sl_receive(back, text(fetch(sl_send, there))), sl_wrong_cluster);
+  EXPECT_TRUE(eventually([&] {
+    sl_bytes frame{};
+    const sl_code code = sl_send(back, &frame);
+    sl_free(frame);
+    return code == sl_wrong_cluster;
+  }));
+  sl_disconnect(there);
+  sl_disconnect(back);
+}
+
+TEST(CSyncing, NodesWithASecretSyncEncrypted) {
+  const Folder folder;
+  std::ofstream(folder / "secret") << std::string(64, 'a') << '\n';
+  const CReplica phone, till;
+  const std::string version = phone.merge(R"({"a":1})");
+  EXPECT_EQ(sl_wait(till.keyspace, text(version), "here"_t, 0), sl_timeout);
+
+  const Nodes nodes(phone, till, {{"secret", folder / "secret"}});
+  EXPECT_EQ(sl_wait(till.keyspace, text(version), "here"_t, patience_ms), sl_ok);
+  EXPECT_EQ(till.json(), R"({"a":1})");
+  EXPECT_TRUE(eventually([&] { return nodes.report()["peers"][0]["encrypted"] == true; }));
+}
+
+TEST(CSyncing, TwoOfThreeMembersAreAMajorityButNotAll) {
+  const CReplica phone, till, away;
+  for (const CReplica* member : {&phone, &till, &away})
+    ASSERT_EQ(sl_member(phone.replica, text(member->id()), "label"_t, 1), sl_ok);
+  EXPECT_EQ(phone.status()["members"][2]["label"], "label");
+  const std::string version = phone.merge(R"({"a":1})");
+  const auto wait = [&](sl_text goal, uint32_t ms) {
+    return sl_wait(phone.keyspace, text(version), goal, ms);
+  };
+  EXPECT_EQ(wait("majority"_t, 0), sl_timeout);
+  EXPECT_EQ(sl_catch_up(phone.keyspace, 0), sl_timeout);
+
+  const Nodes nodes(phone, till);
+  EXPECT_EQ(wait("majority"_t, patience_ms), sl_ok);
+  EXPECT_EQ(sl_catch_up(phone.keyspace, patience_ms), sl_ok);
+  EXPECT_EQ(wait("all"_t, 0), sl_timeout);
+  EXPECT_EQ(wait("stable"_t, 0), sl_timeout);
+
+  ASSERT_EQ(sl_member(phone.replica, text(away.id()), none, 0), sl_ok);
+  EXPECT_EQ(wait("all"_t, patience_ms), sl_ok);
+  EXPECT_EQ(wait("stable"_t, patience_ms), sl_ok);
+}
+
+constexpr sl_text registry = "agreed/registry"_t;
+
+TEST(CSyncing, TwoVotersAgree) {
+  const CReplica first("", registry), second("", registry);
+  const auto voters = [](const CReplica& at) { return Json::parse(fetch(sl_voters, at.replica, registry)); };
+  ASSERT_EQ(sl_found(first.replica, registry), sl_ok);
+  EXPECT_EQ(sl_agree(second.keyspace, sell, nullptr, 0, nullptr), sl_no_peer);
+
+  const Nodes nodes(first, second);
+  const Json ids = Json::array({voters(first)["self"], voters(second)["self"]});
+  ASSERT_EQ(sl_set_voters(first.replica, registry, text(ids.dump()), patience_ms), sl_ok) << sl_last_error();
+  EXPECT_EQ(voters(first)["voters"].size(), 2U);
+  const std::string version = fetch(sl_agree, first.keyspace, sell, nullptr, patience_ms);
+  EXPECT_EQ(sl_wait(second.keyspace, text(version), "here"_t, patience_ms), sl_ok);
+  EXPECT_EQ(fetch(sl_json, second.keyspace, "sold"_t), R"({"sold":1})");
+}
+
+TEST(CSyncing, LeaseExcludesOthersUntilItIsReleased) {
+  const CReplica voter("", registry);
+  ASSERT_EQ(sl_found(voter.replica, registry), sl_ok);
+  const auto hold = [&](sl_lease** out) { return sl_hold(voter.keyspace, "lock"_t, "7"_t, 60'000, 0, out); };
+  auto* lease = output_of<sl_lease*>(hold);
+  const auto fence = output_of<uint64_t>(sl_fence, lease);
+  EXPECT_EQ(fetch(sl_get, voter.keyspace, R"(["lock"])"_t, "lww_register"_t, none), "7");
+  EXPECT_EQ(hold(&lease), sl_timeout);
+
+  sl_release(lease);
+  lease = output_of<sl_lease*>(hold);
+  EXPECT_GT(output_of<uint64_t>(sl_fence, lease), fence);
+  sl_release(lease);
+}
+
+TEST(CSyncing, LeaseGuardsOnlyWhileItHoldsItsKey) {
+  const CReplica voter("", registry), stranger("", registry);
+  ASSERT_EQ(sl_found(voter.replica, registry), sl_ok);
+  ASSERT_EQ(sl_found(stranger.replica, registry), sl_ok);
+  auto* lease = output_of<sl_lease*>(sl_hold, voter.keyspace, "lock"_t, "7"_t, 60'000U, 0U);
+  const Steps guarded = [&](sl_update* tx) {
+    sl_require(tx, lease);
+    sell(nullptr, tx);
+  };
+  EXPECT_EQ(voter.agree(guarded), sl_ok);
+  EXPECT_EQ(stranger.agree(guarded), sl_aborted);
+  sl_release(lease);
+}
+
+TEST(CSyncing, LostLeaseHasNoFence) {
+  CReplica voter("", registry);
+  ASSERT_EQ(sl_found(voter.replica, registry), sl_ok);
+  auto* lease = output_of<sl_lease*>(sl_hold, voter.keyspace, "lock"_t, "7"_t, 1'000U, patience_ms);
+  sl_close(std::exchange(voter.replica, nullptr));
+  uint64_t fence = 0;
+  EXPECT_TRUE(eventually([&] { return sl_fence(lease, &fence) == sl_aborted; }));
+  sl_release(lease);
+}
+
+}  // namespace
+}  // namespace syncline::test
