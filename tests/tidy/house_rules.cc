@@ -21,13 +21,14 @@ struct Layer {
   std::string_view folder;
   int height;
 };
-constexpr std::array<Layer, 8> layers = {{{"crdt", 0},
+constexpr std::array<Layer, 9> layers = {{{"crdt", 0},
                                           {"wire", 1},
                                           {"sync", 2},
                                           {"store", 3},
                                           {"net", 4},
                                           {"sim", 4},
                                           {"bridges", 5},
+                                          {"bindings", 5},
                                           {"service", 6}}};
 
 // The clients of other systems. Only the bridge in this folder may include them.
@@ -187,6 +188,8 @@ class Checker {
     if (folder_ == "crdt" && !own && !is_standard(name) && name != "tl/expected.hpp") {
       report("crdt/ may include only the standard library and tl/expected: " + std::string(name));
     }
+    if (path_ == "bindings/syncline.h" && !is_one_of(name, {"stddef.h", "stdint.h", "string.h"}))
+      report("the C header may include only stddef.h, stdint.h and string.h: " + std::string(name));
     if (is_pure(folder_) && !include.quoted) check_pure_include(name);
     if (folder_ == "demos") check_demo_include(include);
   }

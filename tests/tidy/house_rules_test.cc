@@ -27,7 +27,7 @@ std::string read(const std::filesystem::path& path) {
 
 bool is_text(const std::filesystem::path& path) {
   static const std::vector<std::string> kinds = {".h",    ".cc",    ".cmake", ".in", ".md", ".txt",
-                                                 ".json", ".capnp", ".sh",    ".py", ""};
+                                                 ".json", ".capnp", ".sh",    ".py", ".c",  ""};
   return std::find(kinds.begin(), kinds.end(), path.extension().string()) != kinds.end();
 }
 
@@ -41,7 +41,7 @@ TEST(HouseRules, HoldInTheSourceTree) {
     found.insert(found.end(), broken.begin(), broken.end());
   };
   for (const std::string top : {"crdt", "wire", "sync", "store", "net", "sim", "bridges", "tests", "demos",
-                                "bench", "docs", "cmake", "tools"}) {
+                                "bench", "docs", "cmake", "tools", "bindings", "packaging"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / top)) {
       if (!entry.is_regular_file() || !is_text(entry.path())) continue;
       const auto path = std::filesystem::relative(entry.path(), root).generic_string();
@@ -101,6 +101,9 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"net/node.h", "#include \"bridges/worker.h\"", "wrong way"},
         Planted{"net/node.cc", "#include <librdkafka/rdkafka.h>", "only bridges/kafka/"},
         Planted{"bridges/kafka/kafka_export.h", "#include <librdkafka/rdkafka.h>", "public headers"},
+        Planted{"net/node.cc", "#include \"bindings/syncline.h\"", "wrong way"},
+        Planted{"bindings/call.cc", "#include \"bridges/worker.h\"", "wrong way"},
+        Planted{"bindings/syncline.h", "#include \"crdt/error.h\"", "the C header"},
         Planted{"crdt/dot.h", "#include <fmt/core.h>", "only the standard library"},
         Planted{"crdt/dot.h", "#include <absl/container/btree_map.h>", "only the standard library"},
         Planted{"crdt/dot.h", "#include \"absl/hash/hash.h\"", "only the standard library"},
