@@ -6,7 +6,7 @@ JOBS ?= $(shell nproc)
 MINUTES ?= 60
 SEED ?= 1000000
 
-.PHONY: help demo peer picture test asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade same-trace tidy format clean deps deps-test deps-clang deps-lint
+.PHONY: help demo peer picture test asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace tidy format clean deps deps-test deps-clang deps-lint
 
 help:
 	@echo "make demo       peers gossip this repository's history to agreement (ARGS=--help)"
@@ -19,6 +19,7 @@ help:
 	@echo "make mutants    do the tests notice small defects? (ARGS=--help)"
 	@echo "make cluster    208 processes at two sites lose nothing in a cut"
 	@echo "make upgrade    this build works with the stores and peers of an earlier commit (COMMIT=HEAD^)"
+	@echo "make packages   Debian packages in build/packages;  make test-packages: try them in a clean root"
 	@echo "make same-trace   the simulator runs alike as g++ and as clang builds it"
 	@echo "make tidy|format|clean"
 
@@ -106,12 +107,21 @@ upgrade: deps build/release/build.ninja
 	@cmake --build --preset release -j $(JOBS) --target sample_store cluster_upgrade_test
 	@JOBS=$(JOBS) tests/earlier_commit $(COMMIT)
 
+packages: deps build/release/build.ninja
+	@cmake/install-packages packaging
+	@cmake --build --preset release -j $(JOBS) --target libraries
+	@packaging/make-packages build/release build/packages
+
+test-packages: packages
+	@cmake/install-packages packaging-test
+	@tests/packaging/run build/packages
+
 same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.ninja
 	@cmake --build --preset release -j $(JOBS) --target sim_run
 	@cmake --build --preset release-clang -j $(JOBS) --target sim_run
 	@tests/sim/same_trace build/release/tests/sim/sim_run build/release-clang/tests/sim/sim_run
 
-SOURCES = $(shell git ls-files '*.h' '*.cc')
+SOURCES = $(shell git ls-files '*.h' '*.c' '*.cc')
 tidy: deps-lint build/release-clang/build.ninja
 	@cmake --build --preset release-clang -j $(JOBS)
 	@clang-tidy-14 -p build/release-clang --quiet $(filter %.cc,$(filter-out tests/consumer/%,$(SOURCES)))
