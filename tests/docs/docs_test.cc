@@ -48,7 +48,7 @@ std::vector<std::string> sources(const std::vector<std::string>& folders) {
   for (const std::string& folder : folders) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root() / folder)) {
       const auto extension = entry.path().extension();
-      if (entry.is_regular_file() && (extension == ".cc" || extension == ".h"))
+      if (entry.is_regular_file() && (extension == ".c" || extension == ".cc" || extension == ".h"))
         texts.push_back(read(entry.path()));
     }
   }
@@ -58,11 +58,12 @@ std::vector<std::string> sources(const std::vector<std::string>& folders) {
 std::string place(const std::string& page, std::size_t line) { return page + ":" + std::to_string(line); }
 
 TEST(Docs, EveryProgramIsPartOfACompiledSource) {
-  const auto texts = sources({"crdt", "wire", "sync", "store", "net", "bridges", "demos", "tests"});
+  const auto texts =
+      sources({"crdt", "wire", "sync", "store", "net", "bridges", "bindings", "demos", "tests"});
   std::size_t programs = 0;
   for (const auto& [page, text] : pages()) {
     for (const Block& block : blocks_of(text)) {
-      if (block.language != "cpp") continue;
+      if (block.language != "c" && block.language != "cpp") continue;
       ++programs;
       const bool compiled = std::any_of(
           texts.begin(), texts.end(),
@@ -76,7 +77,7 @@ TEST(Docs, EveryProgramIsPartOfACompiledSource) {
 TEST(Docs, EveryBlockHasAKnownLanguage) {
   for (const auto& [page, text] : pages()) {
     for (const Block& block : blocks_of(text)) {
-      EXPECT_THAT((std::set<std::string>{"", "cpp", "sh", "cmake", "text", "json", "js"}),
+      EXPECT_THAT((std::set<std::string>{"", "c", "cpp", "sh", "cmake", "text", "json", "js"}),
                   Contains(block.language))
           << place(page, block.line);
     }
