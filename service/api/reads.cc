@@ -86,7 +86,11 @@ Response get_keys(const Call& call, const Keyspace& keyspace) {
 
 Response get_data(Call& call) {
   const Keyspace keyspace = call.keyspace();
-  if (call.has("fresh")) or_refuse(keyspace.catch_up(call.wait_of("fresh")));
+  if (call.has("fresh")) {
+    if (!is_agreed(keyspace.name()) && or_refuse(call.daemon.replica.members()).empty())
+      throw invalid("fresh needs members to ask: see syncline members");
+    or_refuse(keyspace.catch_up(call.wait_of("fresh")));
+  }
   const auto key = call.request.parameter("key");
   return key ? get_key(call, keyspace, *key) : get_keys(call, keyspace);
 }

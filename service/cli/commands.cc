@@ -8,7 +8,7 @@ std::span<const Command> all_commands() {
   static const Command commands[] = {
       {"serve", "", "Run a daemon with a replica, HTTP and a dashboard",
        "data cluster http listen advertise join attach keyspaces memory-mib secret authority certificate key "
-       "token-file tokens policy http-certificate http-key allow-origin",
+       "token-file tokens policy http-certificate http-key allow-origin vouch",
        run_serve},
       {"status", "", "Show which peer lacks what", "wait-equal ready prefix" + asks, run_status},
       {"doctor", "", "Say what is wrong, and what to do", asks, run_doctor},
@@ -64,6 +64,7 @@ std::span<const Option> all_options() {
       {"http-certificate", "FILE", "The certificate for HTTPS (default --certificate)"},
       {"http-key", "FILE", "The private key of --http-certificate"},
       {"allow-origin", "ORIGIN,...", "Let these web pages call, like https://shop.example"},
+      {"vouch", "KEYSPACE,...", "Vote again after a move; no newer copy of the store may exist"},
       {"wait-equal", "DURATION", "Wait so long for all peers to be equal, like 10s"},
       {"ready", "", "Only ask whether the daemon can serve, as a health check"},
       {"prefix", "TEXT", "Show only the keyspaces that begin so"},

@@ -98,6 +98,8 @@ std::unique_ptr<Service> start_service(Replica& replica, ServiceOptions options)
   auto service = Service::start(replica, std::move(options));
   if (!service && service.error().detail.find("in use") != std::string::npos)
     service.error().detail += "; choose other ports with --listen and --http";
+  if (!service && service.error().code == Errc::wrong_cluster)
+    service.error().detail += ": pass that name as --cluster, or use another --data";
   return or_refuse(std::move(service));
 }
 
@@ -119,6 +121,7 @@ int run_serve(const CommandLine& line) {
                                .folder = line.option("data", default_folder)};
   // The replica's lock also keeps a second daemon away from the socket in this folder.
   Replica replica = open_replica(line, options.folder);
+  for (const std::string& keyspace : line.list("vouch")) or_refuse(replica.vouch(keyspace));
   const auto service = start_service(replica, options);
   const std::string address = service->node().address();
   fmt::print("ready: dashboard and API on {} with data in {}{}\n", service->url(), options.folder,

@@ -84,6 +84,13 @@ class OneDaemon(Case):
         self.assertIn("no damage", restored.cli("scrub"))
         self.assertEqual(json.loads(restored.cli("scrub", "--json"))["damaged_pages"], 0)
 
+    def test_a_moved_voter_votes_only_after_its_operator_vouched(self):
+        self.cli("voters", "agreed/names", "--found")
+        self.daemon.stop()
+        for folder, options, status in [("b", [], 2), ("c", ["--vouch", "agreed/names"], 0)]:
+            shutil.copytree("a", folder)
+            Daemon(self, folder, *options).cli("put", "agreed/names", "ada", "1", status=status)
+
     def holder(self, ttl):
         self.cli("voters", "agreed/jobs", "--found")
         words = ["hold", "agreed/jobs", "leader", "--ttl", ttl, "--", "sh", "-c", "echo $SYNCLINE_FENCE; cat; exit 7"]
