@@ -10,6 +10,7 @@
 #include <algorithm>
 
 #include "fmt/core.h"
+#include "sync/agreed/names.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {
@@ -23,6 +24,24 @@ Result<void> Session::Impl::check_pushed(const Shared& each, const IndexedDot& d
       is_stranger(dot.actor) ? each.names.strangers().id_of(dot.actor) : each.state->actors[dot.actor];
   if (peer.rules.covers(actor)) return {};
   return failure(Errc::denied, "the peer sent a change of another writer, " + to_string(actor));
+}
+
+// Fails if a device removes the vote or the request of another replica. A voter that loses its vote may vote
+// again, and then one position gets two decisions.
+Result<void> Session::Impl::check_votes_stay(const Shared& each, const ChangeView& change) const {
+  if (believes(each) || !has_votes(each.state->name)) return {};
+  for (const RowView& row : change.rows) {
+    for (const IndexedDot& removed : row.removed) {
+      const std::uint32_t index = (*each.names.dot_of(removed)).actor;
+      const ActorId& actor =
+          is_stranger(index) ? each.names.strangers().id_of(index) : each.state->actors[index];
+      std::string owner;  // Only a leaf that names its writer counts; see VoteBook.
+      append_escaped_prefix(owner, actor.view());
+      if (!peer.rules.covers(actor) && row.leaf.find(owner) != std::string_view::npos)
+        return failure(Errc::denied, "the peer removed a vote or a request of " + to_string(actor));
+    }
+  }
+  return {};
 }
 
 // Returns whether the peer is the reserve hub of this device, and no hub has the device's newest change. Then

@@ -258,6 +258,7 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, Time no
     if (!mapped) return tl::unexpected(mapped.error());
     const IndexedDot first = *each.names.dot_of({change.actor, change.first});
     if (const auto allowed = check_pushed(each, first); !allowed) return allowed;
+    if (const auto allowed = check_votes_stay(each, change); !allowed) return allowed;
     const std::uint64_t last = mapped->first + mapped->rows.size() - 1;
     ++metrics.changes_in;
     // If the change can't be merged now, a pass brings it later, or a device sends it again.

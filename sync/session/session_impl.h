@@ -278,6 +278,7 @@ struct Session::Impl {
   const Terms& terms_of(const Shared& each) const { return shared.slots[each.number].terms; }
   // Returns whether the peer may pass on what others wrote, and speak for this keyspace.
   bool believes(const Shared& each) const { return terms_of(each).peer == Access::carry; }
+  Result<void> check_votes_stay(const Shared& each, const ChangeView& change) const;
   Result<void> check_pushed(const Shared& each, const IndexedDot& dot) const;
   bool may_begin(const Shared& each, const IndexedDot& dot, Time now) const;
   bool take_offer(const std::string& name, Time now);

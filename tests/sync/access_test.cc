@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "sync/agreed/order_state.h"
 #include "tests/sync/border.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
@@ -209,6 +210,23 @@ TEST(Access, AWriterCanNotSpeakForAnother_R_SEC_3) {
   FAIL() << "the hub accepted it";
 }
 
+TEST(Access, AWriterCanNotRemoveAVote_R_SEC_3) {
+  Shop shop;
+  for (Peer* const each : {&shop.g, &shop.x}) each->shop = *each->engine->open_keyspace("votes/names");
+  const std::string vote = vote_leaf(shop.g.put(shop.clock, {k}).actor);
+  shop.g.put(shop.clock, {vote});
+  Border gx(shop.clock, shop.g, shop.x, AccessRules({{"*", Access::write}}, phone));
+  gx.run(milliseconds(300));
+  ASSERT_EQ(shop.x.live(vote).size(), 1U);
+  shop.x.remove(shop.clock, {vote});
+  gx.collect(1);
+  Result<void> taken;
+  for (const auto& frame : gx.frames(1))
+    if (taken) taken = gx.session(0).handle_frame(shop.clock.now, frame);
+  EXPECT_TRUE(!taken && taken.error().code == Errc::denied);
+  EXPECT_EQ(shop.g.live(vote).size(), 1U);
+}
+
 // The hub has room for no change that comes too early, so it drops x2.
 TEST(Access, AChangeThatTheHubDroppedIsSentAgain_R_SEC_3) {
   Shop shop;
@@ -293,7 +311,8 @@ TEST(Access, HubsWinWhenADeviceDiffers_R_SEC_3) {
   EXPECT_NE(shop.g.live(m).front(), dot);
 }
 
-// The device claims to have more of the hub's own changes than the hub ever made: from the beginning, or later.
+// The device claims to have more of the hub's own changes than the hub ever made: from the beginning, or
+// later.
 TEST(Access, AHubKeepsItsIdWhateverDevicesSay_R_SEC_3) {
   for (const milliseconds honest : {milliseconds(0), milliseconds(300)}) {
     Shop shop;
@@ -328,7 +347,7 @@ TEST(Access, AWriterSendsOnlyItsOwn_R_SEC_3) {
   gx.run(milliseconds(300)), hx.run(milliseconds(300));
   std::size_t pushes = 0;
   hx.operate_on(1, [&](Message& message) {
-    pushes += std::holds_alternative<Push>(message) ? 1 : 0;
+    pushes += std::holds_alternative<Push>(message) ? 1U : 0U;
     return true;
   });
   shop.g.put(shop.clock, {k});
