@@ -36,6 +36,13 @@ Result<void> speak(ReplicaState& state) {
   return stored;
 }
 
+// Returns the error for a request that may have left. A failed disk then no longer means that nothing
+// changed.
+tl::unexpected<Error> uncertain(const Error& error) {
+  if (error.code == Errc::timeout || error.code == Errc::closed) return tl::unexpected(error);
+  return failure(Errc::timeout, to_string(error) + "; the change may still take effect");
+}
+
 Result<void> check_has_voters(const ReplicaState& state, std::string_view name) {
   if (!state.agreed.council->outside(name)) return {};
   return failure(Errc::invalid_argument,
@@ -101,8 +108,7 @@ Result<Request> Agreeing::ask(Make make) {
   if (turn->find(*slot_) == nullptr) return turn.fail(slot_->problem);
   auto request = publish(*turn, make);
   const Result<void> stored = is_last ? speak(*turn) : Result<void>();
-  return turn.finish(request && !stored ? Result<Request>(tl::unexpected(stored.error()))
-                                        : std::move(request));
+  return turn.finish(request && !stored ? Result<Request>(uncertain(stored.error())) : std::move(request));
 }
 
 Result<Request> Agreeing::publish(ReplicaState& state, Make make) const {
@@ -176,7 +182,7 @@ Result<void> Agreeing::decide(Make make, milliseconds timeout) {
     // What others know of the request is removed together with the next change.
     if (!turn->closed()) turn->agreed.council->withdraw(name_, *request);
     turn.finish();
-    if (!fate) return tl::unexpected(fate.error());
+    if (!fate) return uncertain(fate.error());
     if (*fate == Council::Fate::applied) return {};
   }
 }
@@ -251,8 +257,10 @@ Result<void> Replica::set_voters(std::string_view name, const std::vector<ActorI
   Keyspace agreed = keyspace(name);
   auto replaced = Agreeing(agreed).decide(
       [&] { return state_->agreed.council->ask_for_voters(name, voters, state_->now()); }, timeout);
+  if (!replaced) return replaced;
   // The new voters decide this one, and each stores all earlier changes with its vote.
-  return replaced ? agreed.catch_up(timeout) : replaced;
+  const Result<void> stored = agreed.catch_up(timeout);
+  return stored ? stored : uncertain(stored.error());
 }
 
 }  // namespace syncline

@@ -44,6 +44,16 @@ TEST(Agreed, NoIncrementIsLostBetweenThreads_R_ORD_3) {
   EXPECT_EQ(*ada.keyspace(registry).reg("count").value(), Value(200));
 }
 
+// Other voters may have the request, so the error must not promise that nothing changed.
+TEST(Agreed, AFailedCommitLeavesTheOutcomeOpen) {
+  TestClock clock;
+  const auto store = std::make_shared<MapStore>();
+  Replica ada = open_replica(clock, 1, {.store = store, .host_runs = true});
+  must(ada.found(registry));
+  store->fail_next(1);
+  EXPECT_EQ(code_of(ada.keyspace(registry).agree(count_up, 10s)), "timeout");
+}
+
 // Counts the commits of a replica.
 class CountingStore : public MapStore {
  public:
