@@ -11,7 +11,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-std::string complaint(const std::vector<std::string>& arguments) {
+std::string option_error(const std::vector<std::string>& arguments) {
   const auto options = parse_options(arguments);
   return options ? "" : options.error().detail;
 }
@@ -38,22 +38,25 @@ TEST(Options, AllAreRead) {
 
 TEST(Options, ErrorsSayWhatIsAllowed) {
   const std::string help = "; --help explains all options";
-  EXPECT_EQ(complaint({"--peers", "1"}), "--peers takes a number from 2 to 64, not \"1\"" + help);
-  EXPECT_EQ(complaint({"--peers=65"}), "--peers takes a number from 2 to 64, not \"65\"" + help);
-  EXPECT_EQ(complaint({"--peers", "8x"}), "--peers takes a number from 2 to 64, not \"8x\"" + help);
-  EXPECT_EQ(complaint({"--peers"}), "--peers needs a value: a number from 2 to 64" + help);
-  EXPECT_EQ(complaint({"--speed", "-1"}),
+  EXPECT_EQ(option_error({"--peers", "1"}), "--peers takes a number from 2 to 64, not \"1\"" + help);
+  EXPECT_EQ(option_error({"--peers=65"}), "--peers takes a number from 2 to 64, not \"65\"" + help);
+  EXPECT_EQ(option_error({"--peers", "8x"}), "--peers takes a number from 2 to 64, not \"8x\"" + help);
+  EXPECT_EQ(option_error({"--peers"}), "--peers needs a value: a number from 2 to 64" + help);
+  EXPECT_EQ(option_error({"--speed", "-1"}),
             "--speed takes changes per second, or 0 for no limit, not \"-1\"" + help);
-  EXPECT_THAT(complaint({"--speed", "nan"}), HasSubstr("--speed takes changes per second"));
-  EXPECT_THAT(complaint({"--partition", "thirds"}), HasSubstr("--partition takes none, halves or isolate"));
-  EXPECT_THAT(complaint({"--kill", "all"}), HasSubstr("--kill takes none or one"));
-  EXPECT_THAT(complaint({"--by", "me"}), HasSubstr("--by takes commit or author"));
-  EXPECT_EQ(complaint({"--hubs", "3"}), "--hubs and --devices need each other" + help);
-  EXPECT_THAT(complaint({"--hubs", "2", "--devices", "4"}), HasSubstr("--hubs takes a number from 3 to 63"));
-  EXPECT_THAT(complaint({"--hubs", "3", "--devices", "4", "--peers", "7"}), HasSubstr("leave out --peers"));
-  EXPECT_EQ(complaint({"--hubs", "30", "--devices", "35"}),
+  EXPECT_THAT(option_error({"--speed", "nan"}), HasSubstr("--speed takes changes per second"));
+  EXPECT_THAT(option_error({"--partition", "thirds"}),
+              HasSubstr("--partition takes none, halves or isolate"));
+  EXPECT_THAT(option_error({"--kill", "all"}), HasSubstr("--kill takes none or one"));
+  EXPECT_THAT(option_error({"--by", "me"}), HasSubstr("--by takes commit or author"));
+  EXPECT_EQ(option_error({"--hubs", "3"}), "--hubs and --devices need each other" + help);
+  EXPECT_THAT(option_error({"--hubs", "2", "--devices", "4"}),
+              HasSubstr("--hubs takes a number from 3 to 63"));
+  EXPECT_THAT(option_error({"--hubs", "3", "--devices", "4", "--peers", "7"}),
+              HasSubstr("leave out --peers"));
+  EXPECT_EQ(option_error({"--hubs", "30", "--devices", "35"}),
             "--hubs and --devices make 65 peers, and 64 are allowed" + help);
-  EXPECT_EQ(complaint({"--fast"}), "there is no option --fast" + help);
+  EXPECT_EQ(option_error({"--fast"}), "there is no option --fast" + help);
 }
 
 TEST(Options, TheRerunLineGivesTheSameOptions) {

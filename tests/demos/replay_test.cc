@@ -5,7 +5,7 @@
 namespace gossip {
 namespace {
 
-const syncline::ActorId ada{{1}};
+const syncline::ActorId writer{{1}};
 
 // Returns a plan of one peer that makes `count` changes.
 Plan plan_of(std::size_t count) {
@@ -19,10 +19,10 @@ Plan plan_of(std::size_t count) {
 // Reports that the peer made the change. `made_now` is false if it was in its store.
 bool report_done(Replay& replay, Peer& peer, std::size_t position, bool made_now) {
   syncline::Version version;
-  version.raise(ada, position + 1);
+  version.raise(writer, position + 1);
   const std::string message = MessageWriter(MessageKind::done)
                                   .number(position)
-                                  .text(ada.view())
+                                  .text(writer.view())
                                   .number(position + 1)
                                   .text(version.to_bytes())
                                   .number(made_now ? 1 : 0)
@@ -85,7 +85,7 @@ TEST(Replay, ABrokenReportIsNoticed) {
   ASSERT_TRUE(replay.take());
   EXPECT_FALSE(report_done(replay, peer, 1, true)) << "There is no such change.";
   EXPECT_TRUE(report_done(replay, peer, 0, true));
-  EXPECT_EQ(peer.actor, ada);
+  EXPECT_EQ(peer.actor, writer);
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
-std::string complaint(const std::string& text) {
+std::string trace_error(const std::string& text) {
   const auto plan = parse_trace(text, "t.jsonl", std::nullopt);
   return plan ? "" : plan.error().detail;
 }
@@ -66,31 +66,31 @@ TEST(Trace, WritersAreDividedAmongFewerPeers) {
 TEST(Trace, ErrorsNameFileLineAndReason) {
   const std::string good = R"({"peer":1,"op":"inc","key":"n"})"
                            "\n";
-  EXPECT_EQ(complaint(good + "{"), "t.jsonl:2: not JSON");
-  EXPECT_EQ(complaint(good + "\n[1]"), "t.jsonl:3: not an object {...}");
-  EXPECT_EQ(complaint(R"({"op":"inc","key":"n"})"), "t.jsonl:1: \"peer\" is missing");
-  EXPECT_EQ(complaint(R"({"peer":65,"op":"inc","key":"n"})"),
+  EXPECT_EQ(trace_error(good + "{"), "t.jsonl:2: not JSON");
+  EXPECT_EQ(trace_error(good + "\n[1]"), "t.jsonl:3: not an object {...}");
+  EXPECT_EQ(trace_error(R"({"op":"inc","key":"n"})"), "t.jsonl:1: \"peer\" is missing");
+  EXPECT_EQ(trace_error(R"({"peer":65,"op":"inc","key":"n"})"),
             "t.jsonl:1: \"peer\" must be a whole number from 1 to 64");
-  EXPECT_EQ(complaint(R"({"peer":1.5,"op":"inc","key":"n"})"),
+  EXPECT_EQ(trace_error(R"({"peer":1.5,"op":"inc","key":"n"})"),
             "t.jsonl:1: \"peer\" must be a whole number from 1 to 64");
-  EXPECT_EQ(complaint(R"({"peer":1,"op":"del","key":"n"})"),
+  EXPECT_EQ(trace_error(R"({"peer":1,"op":"del","key":"n"})"),
             "t.jsonl:1: \"op\" must be inc, add, rem or put, not \"del\"");
-  EXPECT_EQ(complaint(R"({"peer":1,"op":"inc","key":7})"), "t.jsonl:1: \"key\" must be a text");
-  EXPECT_EQ(complaint(R"({"peer":1,"op":"inc","key":"n","by":0})"), "t.jsonl:1: \"by\" must not be 0");
-  EXPECT_EQ(complaint(R"({"peer":1,"op":"inc","key":"n","bye":1})"),
+  EXPECT_EQ(trace_error(R"({"peer":1,"op":"inc","key":7})"), "t.jsonl:1: \"key\" must be a text");
+  EXPECT_EQ(trace_error(R"({"peer":1,"op":"inc","key":"n","by":0})"), "t.jsonl:1: \"by\" must not be 0");
+  EXPECT_EQ(trace_error(R"({"peer":1,"op":"inc","key":"n","bye":1})"),
             "t.jsonl:1: \"bye\" has no meaning here");
-  EXPECT_EQ(complaint(R"({"peer":1,"op":"add","key":"s"})"), "t.jsonl:1: \"element\" is missing");
-  EXPECT_EQ(complaint(R"({"peer":1,"op":"put","key":"s","value":[1]})"),
+  EXPECT_EQ(trace_error(R"({"peer":1,"op":"add","key":"s"})"), "t.jsonl:1: \"element\" is missing");
+  EXPECT_EQ(trace_error(R"({"peer":1,"op":"put","key":"s","value":[1]})"),
             "t.jsonl:1: \"value\" must be a scalar");
-  EXPECT_EQ(complaint(good + R"({"peer":1,"op":"put","key":"n","value":1})"),
+  EXPECT_EQ(trace_error(good + R"({"peer":1,"op":"put","key":"n","value":1})"),
             "t.jsonl:2: \"n\" is a counter since line 1");
-  EXPECT_EQ(complaint(good + R"({"peer":1,"op":"inc","key":"n","by":9223372036854775807})"),
+  EXPECT_EQ(trace_error(good + R"({"peer":1,"op":"inc","key":"n","by":9223372036854775807})"),
             "t.jsonl:2: the counter would leave its range");
-  EXPECT_EQ(complaint(R"({"peer":1,"op":"inc","key":"n","by":-9223372036854775808})"),
+  EXPECT_EQ(trace_error(R"({"peer":1,"op":"inc","key":"n","by":-9223372036854775808})"),
             "t.jsonl:1: the counter would leave its range");
-  EXPECT_EQ(complaint(R"({"peer":1,"op":"inc","key":")" + std::string(5000, 'k') + "\"}"),
+  EXPECT_EQ(trace_error(R"({"peer":1,"op":"inc","key":")" + std::string(5000, 'k') + "\"}"),
             "t.jsonl:1: \"key\" is over 4096 bytes");
-  EXPECT_EQ(complaint("\n"), "t.jsonl:1: no operations");
+  EXPECT_EQ(trace_error("\n"), "t.jsonl:1: no operations");
 }
 
 TEST(SampleTrace, IsTheSameOnEveryMachine) {
