@@ -1,6 +1,6 @@
 // The parts of the mapping between keyspaces and JSON. docs/guide.md describes the mapping.
 //
-// Internal to store/ and service/.
+// Internal to store/, service/ and bindings/.
 #pragma once
 
 #include <nlohmann/json.hpp>

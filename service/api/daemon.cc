@@ -1,8 +1,25 @@
 #include "service/api/daemon.h"
 
 #include <algorithm>
+#include <cstdio>
+#include <fstream>
 
 namespace syncline::service {
+namespace {
+
+// This file exists until the first sync is complete, so that a restart doesn't make a partial replica ready.
+std::string joining_mark(const ServiceOptions& options) {
+  return options.folder.empty() ? "" : options.folder + "/joining";
+}
+
+bool begins_to_join(const Replica& replica, const ServiceOptions& options) {
+  if (options.node.join.empty() && options.node.attach.empty()) return false;
+  if (!replica.keyspaces().empty()) return std::ifstream(joining_mark(options)).is_open();
+  std::ofstream(joining_mark(options)).flush();
+  return true;
+}
+
+}  // namespace
 
 Daemon::Daemon(Replica& its_replica, ServiceOptions its_options)
     : replica(its_replica),
@@ -11,8 +28,7 @@ Daemon::Daemon(Replica& its_replica, ServiceOptions its_options)
       quotas(options.node.device_bytes_per_second),
       journals(replica, options.folder.empty() ? "" : options.folder + "/cursors"),
       census(replica),
-      is_joining(!(options.node.join.empty() && options.node.attach.empty()) && replica.keyspaces().empty()) {
-}
+      is_joining(begins_to_join(replica, options)) {}
 
 void Daemon::tick() {
   take_notices();
@@ -38,6 +54,7 @@ Result<void> Daemon::check_ready() {
                      [](const PeerState& peer) { return peer.last_synced.count() >= 0; }))
       return failure(Errc::no_peer, "this new replica hasn't received its cluster's data yet");
     is_joining = false;
+    std::remove(joining_mark(options).c_str());
   }
   return replica.check_writable();
 }
@@ -55,6 +72,7 @@ void Daemon::stop() {
   take_notices();
   journals.tick();
   waiting_workers.stop();
+  key_workers.stop();
   leases.abandon();
   node->stop();
 }

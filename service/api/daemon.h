@@ -36,9 +36,11 @@ struct Daemon {
   std::atomic<bool> is_joining;  // The store is new, and wasn't equal to a peer's yet.
   std::optional<Node> node;
   std::unique_ptr<HttpServer> server;  // Its streams use the parts above.
-  // There are two groups, so that calls that wait for peers can't hold up the others.
+  // Separate groups keep long waits from holding up short ones. Callers that wait for a key must not hold up
+  // its release.
   Workers disk_workers{4, 1'024};
   Workers waiting_workers{256, 256};
+  Workers key_workers{256, 256};
 };
 
 }  // namespace syncline::service

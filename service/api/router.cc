@@ -19,7 +19,7 @@ enum class Needs {
 };
 
 // How a handler waits, which decides about its thread.
-enum class Waits { never, for_disk, for_long };
+enum class Waits { never, for_disk, for_long, for_key };
 
 struct Route {
   std::string_view method, path;
@@ -49,7 +49,7 @@ constexpr Route routes[] = {
     {"DELETE", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
     {"POST", "/v1/update", Needs::write, Waits::for_disk, post_update, "keyspace once confirm timeout"},
     {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from"},
-    {"POST", "/v1/hold", Needs::write, Waits::for_long, post_hold, "keyspace key value ttl timeout lease"},
+    {"POST", "/v1/hold", Needs::write, Waits::for_key, post_hold, "keyspace key value ttl timeout lease"},
     {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},
     {"GET", "/v1/peer", Needs::nothing, Waits::never, get_peer},  // The token comes over the WebSocket.
     {"GET", "/v1/status", Needs::name, Waits::for_disk, get_status, "prefix"},
@@ -117,7 +117,7 @@ Caller authorise(const Gate& gate, const Request& request, Needs needs) {
 }
 
 Waits waits_of(const Route& route, const Call& call) {
-  if (route.handle == post_hold && call.has("lease")) return Waits::never;  // A renewal must not be refused.
+  if (route.handle == post_hold) return call.has("lease") ? Waits::never : route.waits;
   const bool asks_voters = route.needs == Needs::write && is_agreed(call.required("keyspace"));
   if (asks_voters || call.has("confirm") || call.has("fresh")) return Waits::for_long;
   // Reading one key is faster than handing it to another thread.
@@ -169,7 +169,9 @@ void dispatch(const Route& route, Call call, Reply reply) {
   if (waits == Waits::never) return reply(answer(route, call));
   Daemon& daemon = call.daemon;
   const auto job = std::make_shared<std::pair<Call, Reply>>(std::move(call), std::move(reply));
-  Workers& workers = waits == Waits::for_disk ? daemon.disk_workers : daemon.waiting_workers;
+  Workers& workers = waits == Waits::for_disk  ? daemon.disk_workers
+                     : waits == Waits::for_key ? daemon.key_workers
+                                               : daemon.waiting_workers;
   if (workers.run([&route, job] { job->second(answer(route, job->first)); })) return;
   const Request& request = job->first.request;
   job->second(for_browsers(response_to({Errc::limit, "too many requests are waiting: try again"}, request),

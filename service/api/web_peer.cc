@@ -63,6 +63,7 @@ class WebPeer final : public Stream {
     is_allowed_ = daemon_.gate.watch(caller);
     link_ = daemon_.replica.connect(std::move(session), wake_);
     link_->limit_peer(caller.proof.rules);
+    daemon_.census.add_web_peer(name_.empty() ? "a WebSocket" : name_, link_);
   }
 
   Daemon& daemon_;
@@ -71,12 +72,17 @@ class WebPeer final : public Stream {
   std::string token_;  // What has arrived of it.
   std::string name_;
   std::function<bool()> is_allowed_;
-  std::unique_ptr<Replica::Link> link_;  // Null until the peer has proved its name.
+  std::shared_ptr<Replica::Link> link_;  // Null until the peer has proved its name.
 };
 
 }  // namespace
 
 Response get_peer(Call& call) {
+  // A peer without a token may do what a hub may. That would get around the secret or the certificates.
+  if (call.daemon.options.node.security.enabled() && !call.daemon.gate.needs_tokens() &&
+      !call.request.is_local)
+    throw Refusal(Errc::denied,
+                  "the peers of this cluster must prove who they are: start the daemon with --tokens");
   if (call.request.header("sec-websocket-protocol").find("syncline") == std::string_view::npos)
     throw invalid("open a WebSocket with the subprotocol syncline");
   return {.status = Response::websocket,

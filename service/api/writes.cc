@@ -6,9 +6,10 @@ namespace syncline::service {
 namespace {
 
 constexpr std::size_t once_bytes_max = 128;
+constexpr std::size_t body_values_max = 250'000;
 
-// Counts a write towards the caller's quota, and returns its keyspace. Creates the keyspace if it is new.
-Keyspace keyspace_to_write(const Call& call) {
+// Counts a write towards the caller's quota. Call it first, so that requests that fail count, too.
+void admit(const Call& call) {
   Daemon& daemon = call.daemon;
   const std::string name = call.required("keyspace");
   // The router judged the header, but a caller can take days to send the body.
@@ -18,7 +19,14 @@ Keyspace keyspace_to_write(const Call& call) {
   if (!call.caller.may(Access::carry, name))
     daemon.quotas.take_write(call.caller.proof.name, call.request.body.size(), creates,
                              daemon.replica.now().monotonic);
-  if (!creates) return call.keyspace();
+}
+
+// Returns the keyspace of a write. Creates it if it is new, unless a condition needs a key in it.
+Keyspace keyspace_to_write(const Call& call, const Operations& operations) {
+  Daemon& daemon = call.daemon;
+  const std::string name = call.required("keyspace");
+  if (is_agreed(name) || operations.expects_a_key() || daemon.replica.find_keyspace(name))
+    return call.keyspace();
   Keyspace keyspace = daemon.replica.keyspace(name);
   daemon.journals.handle_created(name);
   return keyspace;
@@ -54,7 +62,7 @@ Response commit(const Call& call, const Operations& operations) {
   const auto token = token_of(call);
   const auto quorum = quorum_of(call);
   const milliseconds timeout = call.wait_of("timeout");
-  Keyspace keyspace = keyspace_to_write(call);
+  Keyspace keyspace = keyspace_to_write(call, operations);
   bool is_repeated = true;
   const auto write = [&](Update& update) {
     is_repeated = false;
@@ -77,14 +85,11 @@ Refusal lost_lease() { return not_found("such lease: it was released or lost"); 
 }  // namespace
 
 Response write_key(Call& call) {
+  admit(call);
   const Request& request = call.request;
   const std::string key = call.required("key");
   Operations operations;
-  if (request.headers.contains("if-match")) {
-    std::string tag(request.header("if-match"));
-    std::erase(tag, '"');
-    operations.expect(key, tag);
-  }
+  if (request.headers.contains("if-match")) operations.expect(key, std::string(request.header("if-match")));
   if (request.headers.contains("if-none-match")) {
     if (request.header("if-none-match") != "*") throw invalid("a write only takes If-None-Match: *");
     operations.expect(key, "");
@@ -93,13 +98,16 @@ Response write_key(Call& call) {
     call.keyspace();  // A removal creates no keyspace.
     operations.erase(key);
   } else {
-    operations.write(key, parse_json(request.body),
+    operations.write(key, parse_json(request.body, body_values_max),
                      request.method == "PUT" ? JsonWrite::replace : JsonWrite::add);
   }
   return commit(call, operations);
 }
 
-Response post_update(Call& call) { return commit(call, Operations::parse(parse_json(call.request.body))); }
+Response post_update(Call& call) {
+  admit(call);
+  return commit(call, Operations::parse(parse_json(call.request.body, body_values_max)));
+}
 
 Response post_hold(Call& call) {
   LentLeases& leases = call.daemon.leases;
@@ -113,10 +121,10 @@ Response post_hold(Call& call) {
       throw invalid("only keyspaces that begin with agreed/ have leases");
     if (leases.size() >= LentLeases::count_max)
       throw Refusal(Errc::limit, "this daemon holds too many leases: release some");
+    admit(call);
     const milliseconds ttl = parse_duration("ttl", call.request.parameter("ttl").value_or("10s"));
     const Value value = call.request.parameter("value").value_or(call.caller.proof.name);
-    Lease lease =
-        or_refuse(keyspace_to_write(call).hold(call.required("key"), value, ttl, call.wait_of("timeout")));
+    Lease lease = or_refuse(call.keyspace().hold(call.required("key"), value, ttl, call.wait_of("timeout")));
     granted = call.daemon.replica.now().monotonic;
     grant = leases.add(std::move(lease), ttl, granted);
   }

@@ -8,7 +8,7 @@ std::span<const Command> all_commands() {
   static const Command commands[] = {
       {"serve", "", "Run a daemon with a replica, HTTP and a dashboard",
        "data cluster http listen advertise join attach keyspaces memory-mib secret authority certificate key "
-       "token-file tokens policy http-certificate http-key allow-origin vouch",
+       "token-file tokens policy http-certificate http-key allow-origin",
        run_serve},
       {"status", "", "Show which peer lacks what", "wait-equal ready prefix" + asks, run_status},
       {"doctor", "", "Say what is wrong, and what to do", asks, run_doctor},
@@ -31,6 +31,7 @@ std::span<const Command> all_commands() {
       {"members", "[add|remove ID [LABEL]]", "Show or change which stores confirm writes", asks, run_members},
       {"voters", "KEYSPACE [ID...]", "Show or set the voters of an agreed keyspace", "found timeout" + asks,
        run_voters},
+      {"vouch", "KEYSPACE", "Let a moved store vote again, while its daemon is stopped", "data", run_vouch},
       {"backup", "FILE", "Copy the store to a new file while it is in use", asks, run_backup},
       {"scrub", "", "Check the whole store for damage", asks, run_scrub},
       {"reload", "", "Read certificates, tokens and the policy again", asks, run_reload},
@@ -64,7 +65,6 @@ std::span<const Option> all_options() {
       {"http-certificate", "FILE", "The certificate for HTTPS (default --certificate)"},
       {"http-key", "FILE", "The private key of --http-certificate"},
       {"allow-origin", "ORIGIN,...", "Let these web pages call, like https://shop.example"},
-      {"vouch", "KEYSPACE,...", "Vote again after a move; no newer copy of the store may exist"},
       {"wait-equal", "DURATION", "Wait so long for all peers to be equal, like 10s"},
       {"ready", "", "Only ask whether the daemon can serve, as a health check"},
       {"prefix", "TEXT", "Show only the keyspaces that begin so"},

@@ -17,6 +17,7 @@ inline std::string with_port(const std::string& host) {
 
 // serve.cc
 int run_serve(const CommandLine& line);
+int run_vouch(const CommandLine& line);
 // data_commands.cc
 int run_get(const CommandLine& line);
 int run_list(const CommandLine& line);

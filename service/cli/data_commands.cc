@@ -4,6 +4,7 @@
 #include <ctime>
 #include <iostream>
 #include <sstream>
+#include <thread>
 
 #include "service/cli/output.h"
 
@@ -22,7 +23,15 @@ Json read_input() {
 
 Json send_update(Client& client, const CommandLine& line, std::string operations) {
   const Fields query = with_options({{"keyspace", line.argument(0)}}, line, {"once", "confirm", "timeout"});
-  return client.ask({Client::Method::post, "/v1/update", query, std::move(operations)});
+  const Client::Ask ask{Client::Method::post, "/v1/update", query, std::move(operations)};
+  for (int tries = 1;; ++tries) {
+    try {
+      return client.ask(ask);
+    } catch (const Failure& failure) {  // After `limit`, nothing has changed, and a quota soon allows more.
+      if (failure.error != "limit" || tries == 20) throw;
+    }
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
 }
 
 int show_write(const CommandLine& line, const Json& answer) {

@@ -21,8 +21,9 @@ class Child {
     std::vector<char*> arguments;
     for (std::string& word : words) arguments.push_back(word.data());
     arguments.push_back(nullptr);
+    // Ctrl-Z must not stop this process, because the command would then outlive its lease.
     sigemptyset(&signals_);
-    for (const int each : {SIGCHLD, SIGINT, SIGTERM, SIGHUP}) sigaddset(&signals_, each);
+    for (const int each : {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP}) sigaddset(&signals_, each);
     ::sigprocmask(SIG_BLOCK, &signals_, nullptr);
     process_ = ::fork();
     if (process_ < 0) throw Refusal(Errc::limit, "the system can't start another process");
@@ -40,7 +41,8 @@ class Child {
   // Returns the exit status as a shell does, or nothing if the command still runs after `time`.
   std::optional<int> wait(milliseconds time) {
     const timespec limit{time.count() / 1000, time.count() % 1000 * 1'000'000};
-    if (const int got = ::sigtimedwait(&signals_, nullptr, &limit); got > 0 && got != SIGCHLD)
+    if (const int got = ::sigtimedwait(&signals_, nullptr, &limit);
+        got > 0 && got != SIGCHLD && got != SIGTSTP)
       ::kill(-process_, got);
     int status = 0;
     if (::waitpid(process_, &status, WNOHANG) != process_) return std::nullopt;

@@ -121,7 +121,6 @@ int run_serve(const CommandLine& line) {
                                .folder = line.option("data", default_folder)};
   // The replica's lock also keeps a second daemon away from the socket in this folder.
   Replica replica = open_replica(line, options.folder);
-  for (const std::string& keyspace : line.list("vouch")) or_refuse(replica.vouch(keyspace));
   const auto service = start_service(replica, options);
   const std::string address = service->node().address();
   fmt::print("ready: dashboard and API on {} with data in {}{}\n", service->url(), options.folder,
@@ -139,6 +138,15 @@ int run_serve(const CommandLine& line) {
     std::this_thread::sleep_for(stopping_time);
     ::_exit(done);
   }).detach();
+  return done;
+}
+
+// This is no option of `serve`, because an option could stay on until an old backup is restored.
+int run_vouch(const CommandLine& line) {
+  const std::string folder = line.option("data", default_folder);
+  if (!std::filesystem::exists(folder + "/replica.db"))
+    throw invalid("there is no store in " + folder + ": check --data");
+  or_refuse(open_replica(line, folder).vouch(line.argument(0)));
   return done;
 }
 

@@ -17,11 +17,23 @@ constexpr std::int64_t exact_integer_max = (std::int64_t{1} << 53) - 1;
 // The type in the form of a key that holds objects of several types.
 constexpr const char* several_types = "several";
 
-bool is_too_deep(const Json& json, int depth) {
-  if (!json.is_structured()) return false;
-  return depth == json_depth_max || std::any_of(json.begin(), json.end(), [&](const Json& inner) {
-           return is_too_deep(inner, depth + 1);
-         });
+// Checks the size of JSON before it is parsed, because each value then takes up to 100 bytes.
+void check_extent(std::string_view text, std::size_t values_max) {
+  std::ptrdiff_t depth = 0;
+  std::size_t values = 0;
+  bool in_string = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (c == '\\') ++i;
+    if (c == '"') in_string = !in_string;
+    if (in_string) continue;
+    const bool opens = c == '[' || c == '{';
+    if (c == ']' || c == '}') --depth;
+    if (opens && ++depth > json_depth_max)
+      throw Refusal(Errc::too_large, fmt::format("JSON may nest {} deep", json_depth_max));
+    if ((opens || c == ',') && ++values > values_max)
+      throw Refusal(Errc::too_large, fmt::format("the JSON has more than {} values: split it", values_max));
+  }
 }
 
 template <LeafReader R>
@@ -40,12 +52,10 @@ std::string tag_in(R& reader, std::string_view key) {
 
 }  // namespace
 
-Json parse_json(std::string_view text) {
+Json parse_json(std::string_view text, std::size_t values_max) {
+  check_extent(text, values_max);
   try {
-    Json json = Json::parse(text);
-    if (is_too_deep(json, 0))
-      throw Refusal(Errc::too_large, fmt::format("JSON may nest {} deep", json_depth_max));
-    return json;
+    return Json::parse(text);
   } catch (const Json::exception& error) {
     const std::string_view reason = error.what();
     throw Refusal(Errc::malformed,

@@ -12,8 +12,9 @@
 
 namespace syncline::service {
 
-// Parses JSON from outside. Throws a Refusal if it is malformed, or nested too deeply for recursive code.
-Json parse_json(std::string_view text);
+// Parses JSON from outside. Throws a Refusal if it is malformed, too large, or nested too deeply for
+// recursive code.
+Json parse_json(std::string_view text, std::size_t values_max = SIZE_MAX);
 // Returns JSON as one line. Replaces bytes that aren't UTF-8, which the text of an error may have.
 std::string json_text(const Json& json);
 // Wraps the numbers that JavaScript would change: large integers, and doubles without a fraction.

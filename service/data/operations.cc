@@ -186,6 +186,7 @@ void Operations::add(const Json& operation) {
 }
 
 void Operations::expect(std::string key, std::string tag) {
+  std::erase(tag, '"');  // An ETag has quotes.
   tags_.emplace_back(std::move(key), std::move(tag));
 }
 
@@ -196,6 +197,10 @@ void Operations::write(std::string_view key, const Json& form, JsonWrite mode) {
 
 void Operations::erase(std::string key) {
   steps_.emplace_back([key = std::move(key)](Update& update) { update.erase(key); });
+}
+
+bool Operations::expects_a_key() const {
+  return std::any_of(tags_.begin(), tags_.end(), [](const auto& each) { return !each.second.empty(); });
 }
 
 void Operations::apply(Update& update) const {

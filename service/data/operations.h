@@ -20,6 +20,7 @@ class Operations {
   void write(std::string_view key, const Json& form, JsonWrite mode);
   void erase(std::string key);
 
+  bool expects_a_key() const;
   // Runs the operations. Fails the update with `aborted` if a condition doesn't hold.
   void apply(Update& update) const;
 

@@ -30,7 +30,8 @@ std::string header_lines(const Response& response, bool stays_open) {
 struct Exchange {
   http::request_parser<http::string_body> parser;
   Request request;
-  BodyHandler handler;         // Empty until the header is accepted.
+  BodyHandler handler;  // Empty until the header is accepted.
+  std::size_t header_bytes = 0;
   std::size_t body_bytes = 0;  // Counted in ServerState::bodies_bytes.
 };
 
@@ -67,7 +68,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
     while (!parser.is_done()) {
       if (input_.size() == 0) return read();
       ErrorCode error;
-      input_.consume(parser.put(input_.data(), error));
+      // The parser throws if one field has 64 KiB, so it gets less at a time.
+      const std::size_t used =
+          parser.put(asio::buffer(input_.data(), ServerOptions::header_bytes_max), error);
+      input_.consume(used);
+      // The parser's own limit forgets the lines that it has taken.
+      if (!now_->handler && (now_->header_bytes += used) > ServerOptions::header_bytes_max)
+        error = http::error::header_limit;
+      if (error == http::error::need_more && used > 0) continue;
       if (error == http::error::need_more) return read();
       if (error) return refuse(error);
       if (!now_->handler && parser.is_header_done()) return handle_header();

@@ -122,7 +122,13 @@ void HttpServer::start(HeaderHandler handler) {
     sigemptyset(&pipe);
     sigaddset(&pipe, SIGPIPE);
     ::pthread_sigmask(SIG_BLOCK, &pipe, nullptr);  // A write by OpenSSL can raise SIGPIPE.
-    impl_->loop.run();
+    while (!impl_->loop.stopped()) {
+      try {
+        impl_->loop.run();
+      } catch (const std::exception&) {  // Such as a lack of memory. It costs one connection, not the daemon.
+        ++impl_->state.metrics.overloads;
+      }
+    }
   });
 }
 

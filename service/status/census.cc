@@ -27,8 +27,10 @@ Standing sum_of(const std::vector<Standing>& standings, const PeerState& link) {
 Survey Census::take(const Node& node, const std::function<bool(std::string_view)>& shows,
                     std::size_t devices) {
   Survey survey{.keyspaces = replica_.keyspaces()};
-  std::erase_if(survey.keyspaces,
-                [&](const std::string& name) { return has_votes(name) || (shows && !shows(name)); });
+  std::erase_if(survey.keyspaces, has_votes);
+  survey.is_partial = shows && std::erase_if(survey.keyspaces, std::not_fn(shows)) > 0;
+  // Only a link's own verdict covers the keyspaces beyond the limit.
+  const bool asks_link = !survey.is_partial || survey.keyspaces.size() > keyspaces_max;
   survey.keyspaces_total = survey.keyspaces.size();
   survey.keyspaces.resize(std::min(survey.keyspaces_total, keyspaces_max));
 
@@ -36,7 +38,7 @@ Survey Census::take(const Node& node, const std::function<bool(std::string_view)
   for (const std::string& name : survey.keyspaces)
     keyspaces_.try_emplace(name, Seen{replica_.now().monotonic});
   std::map<std::string, PeerState> hubs;
-  for (PeerState& link : node.peers(survey.keyspaces, devices)) {
+  for (PeerState& link : links_of(node, survey.keyspaces, devices)) {
     const bool is_device = link.role == PeerState::Role::device;
     if (link.state == PeerState::State::refused) {
       survey.refused.push_back(std::move(link));
@@ -44,7 +46,7 @@ Survey Census::take(const Node& node, const std::function<bool(std::string_view)
       const bool has_copies = !is_device || devices > 0;
       if (is_device && has_copies) --devices;
       if (is_connected(link))
-        survey.peers.push_back(judge(std::move(link), survey.keyspaces, !shows, has_copies));
+        survey.peers.push_back(judge(std::move(link), survey.keyspaces, asks_link, has_copies));
     } else if (is_connected(link) ||
                !hubs.contains(link.address)) {  // A hub may have two links for a moment.
       recall(link);
@@ -55,7 +57,7 @@ Survey Census::take(const Node& node, const std::function<bool(std::string_view)
   for (const auto& [address, link] : hubs) {
     // A device knows all hubs, but dials only two.
     const bool is_unused = node.address().empty() && !is_connected(link) && link.last_error.empty();
-    if (!is_unused) place = survey.peers.insert(place, judge(link, survey.keyspaces, !shows, true)) + 1;
+    if (!is_unused) place = survey.peers.insert(place, judge(link, survey.keyspaces, asks_link, true)) + 1;
   }
   if (!shows) hubs_ = std::move(hubs);
   return survey;
@@ -69,6 +71,32 @@ void Census::tick(const Node& node) {
   ticks_to_skip_ = (survey.keyspaces_total + survey.peers.size() * (survey.keyspaces.size() + 1)) / 2'000;
 }
 
+void Census::add_web_peer(std::string name, std::weak_ptr<Replica::Link> link) {
+  const std::lock_guard lock(mutex_);
+  web_peers_.emplace_back(std::move(name), std::move(link));
+}
+
+// Returns Node::peers(), and the peers on WebSockets as further devices.
+std::vector<PeerState> Census::links_of(const Node& node, const std::vector<std::string>& keyspaces,
+                                        std::size_t devices) {
+  std::vector<PeerState> links = node.peers(keyspaces, devices);
+  const std::size_t with_copies = links.size() + devices;
+  std::erase_if(web_peers_, [](const auto& each) { return each.second.expired(); });
+  for (const auto& [name, weak] : web_peers_) {
+    const auto link = weak.lock();
+    if (!link || !link->established()) continue;
+    links.push_back({.state = PeerState::State::connected,
+                     .role = PeerState::Role::device,
+                     .name = name,
+                     .in_sync = link->in_sync(),
+                     .lag = link->lag()});
+    if (links.size() > with_copies) continue;
+    for (const std::string& keyspace : keyspaces)
+      if (auto copy = link->peer_copy(keyspace)) links.back().copies.emplace(keyspace, std::move(*copy));
+  }
+  return links;
+}
+
 // Adds what a hub that is away had when it was last connected.
 void Census::recall(PeerState& link) const {
   const auto last = hubs_.find(link.address);
@@ -79,7 +107,7 @@ void Census::recall(PeerState& link) const {
   link.copies = last->second.copies;
 }
 
-Survey::Peer Census::judge(PeerState link, const std::vector<std::string>& keyspaces, bool sees_all,
+Survey::Peer Census::judge(PeerState link, const std::vector<std::string>& keyspaces, bool asks_link,
                            bool has_copies) {
   Survey::Peer peer{.label = !link.name.empty()      ? link.name
                              : !link.address.empty() ? link.address
@@ -87,8 +115,7 @@ Survey::Peer Census::judge(PeerState link, const std::vector<std::string>& keysp
   if (has_copies)
     for (const std::string& keyspace : keyspaces) peer.by_keyspace.push_back(standing_in(keyspace, link));
   peer.overall = sum_of(peer.by_keyspace, link);
-  if (sees_all && is_connected(link) &&
-      !link.in_sync) {  // The link also knows the keyspaces beyond the limit.
+  if (asks_link && is_connected(link) && !link.in_sync) {
     peer.overall.state = std::max(peer.overall.state, Standing::State::comparing);
     if (link.lag.changes > peer.overall.lag.value_or(PeerLag()).changes)
       peer.overall = {Standing::State::behind, link.lag};

@@ -37,6 +37,7 @@ struct Survey {
   };
   std::vector<std::string> keyspaces;  // The first ones that the caller may see.
   std::size_t keyspaces_total = 0;
+  bool is_partial = false;  // There are keyspaces that the caller doesn't see.
   std::vector<Peer> peers;
   std::vector<PeerState> refused;  // The last strangers that failed to connect.
 };
@@ -57,6 +58,8 @@ class Census {
   Survey take(const Node& node, const std::function<bool(std::string_view)>& shows, std::size_t devices);
   // Notes what the hubs have, for when they are away. Call it once a second, on one thread.
   void tick(const Node& node);
+  // Surveys this link, too, while it lives. The node doesn't know peers on WebSockets.
+  void add_web_peer(std::string name, std::weak_ptr<Replica::Link> link);
   // Returns the number of keys, up to `keys_counted_max`.
   std::size_t count_keys(const Keyspace& keyspace);
 
@@ -67,14 +70,17 @@ class Census {
     std::size_t keys = 0;
   };
 
-  Survey::Peer judge(PeerState link, const std::vector<std::string>& keyspaces, bool sees_all,
+  Survey::Peer judge(PeerState link, const std::vector<std::string>& keyspaces, bool asks_link,
                      bool has_copies);
   Standing standing_in(const std::string& keyspace, const PeerState& link);
+  std::vector<PeerState> links_of(const Node& node, const std::vector<std::string>& keyspaces,
+                                  std::size_t devices);
   void recall(PeerState& link) const;
 
   Replica& replica_;
   std::size_t ticks_to_skip_ = 0;
   std::mutex mutex_;
+  std::vector<std::pair<std::string, std::weak_ptr<Replica::Link>>> web_peers_;
   std::map<std::string, Seen> keyspaces_;
   std::map<std::string, PeerState> hubs_;  // By address, with what they had when they were last connected.
 };

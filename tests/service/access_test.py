@@ -103,6 +103,12 @@ class WithoutTokens(Case):
             self.assertRefused(daemon.ask("POST", f"/v1/{call}"), 403, "denied")
         self.assertEqual(os.stat("a/socket").st_mode & 0o777, 0o660)
 
+    def test_a_web_peer_cannot_get_around_a_secret(self):
+        subprocess.run(["syncline-keys", "secret", "secret"], check=True)
+        self.assertRefused(
+            Daemon(self, "a", "--secret", "secret").ask("GET", "/v1/peer", headers=UPGRADE), 403, "denied"
+        )
+
     def test_a_web_peer_syncs_with_the_whole_cluster(self):
         a, b = self.pair()
         peer = WebPeer(a, "", "tab", "shop")
@@ -110,6 +116,8 @@ class WithoutTokens(Case):
         b.update({"reg": "question", "set": "x" * 30_000})
         peer.until(lambda: b.value("answer") == "x" * 30_000)
         self.assertIn("\nsyncline_ws_links 1\n", a.ask("GET", "/metrics").body)
+        a.update({"counter": "n", "add": 1})
+        self.assertRegex(a.cli("status", status=1), "a WebSocket +behind")
 
 
 class WithTokens(Case):
@@ -208,6 +216,11 @@ class WithTokens(Case):
             "1\n",
         )
         self.assertIn("certificate", syncline(*words, SYNCLINE_TOKEN=self.tokens["reader"]).stderr)
+
+    def test_an_import_waits_for_its_quota(self):
+        keys = json.dumps({f"x{i}": {"value": "x" * 50_000} for i in range(50)})
+        words = ["import", "shop", "--url", self.daemon.url, "--authority", "authority.pem"]
+        self.assertEqual(syncline(*words, stdin=keys, SYNCLINE_TOKEN=self.tokens["writer"]).returncode, 0)
 
     def test_a_daemon_can_be_a_device(self):
         device = Daemon(

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import unittest
@@ -87,9 +88,23 @@ class OneDaemon(Case):
     def test_a_moved_voter_votes_only_after_its_operator_vouched(self):
         self.cli("voters", "agreed/names", "--found")
         self.daemon.stop()
-        for folder, options, status in [("b", [], 2), ("c", ["--vouch", "agreed/names"], 0)]:
+        for folder in "bc":
             shutil.copytree("a", folder)
-            Daemon(self, folder, *options).cli("put", "agreed/names", "ada", "1", status=status)
+        self.assertEqual(syncline("vouch", "agreed/names", "--data", "c").returncode, 0)
+        Daemon(self, "b").cli("put", "agreed/names", "ada", "1", status=2)
+        Daemon(self, "c").cli("put", "agreed/names", "ada", "1")
+
+    def test_callers_that_wait_for_a_key_do_not_hold_up_its_release(self):
+        self.cli("voters", "agreed/jobs", "--found")
+        key = {"keyspace": "agreed/jobs", "key": "k"}
+        lease = self.daemon.ask("POST", "/v1/hold", ttl="1h", **key).body["lease"]
+        for _ in range(257):
+            self.daemon.connect().sendall(
+                b"POST /v1/hold?keyspace=agreed/jobs&key=k&timeout=10m HTTP/1.1\r\nHost: localhost\r\n\r\n"
+            )
+        eventually(lambda: "overloads_total 0" not in self.daemon.ask("GET", "/metrics").body)
+        self.assertEqual(self.daemon.ask("DELETE", "/v1/hold", lease=lease, **key).status, 200)
+        self.daemon.kill()
 
     def holder(self, ttl):
         self.cli("voters", "agreed/jobs", "--found")
@@ -100,6 +115,7 @@ class OneDaemon(Case):
     def test_hold_runs_one_command_at_a_time(self):
         first, fence = self.holder("1m")
         self.cli("hold", "agreed/jobs", "leader", "--timeout", "100ms", "--", "true", status=1)
+        first.send_signal(signal.SIGTSTP)
         first.stdin.close()
         self.assertEqual(first.wait(PATIENCE), 7)
         self.assertGreater(int(self.cli("hold", "agreed/jobs", "leader", "--", "printenv", "SYNCLINE_FENCE")), fence)
@@ -138,6 +154,10 @@ class TwoDaemons(Case):
     def test_doctor_finds_a_wrong_cluster(self):
         b = Daemon(self, "b", "--cluster", "other", "--join", Daemon(self, "a").address)
         eventually(lambda: "the same --cluster" in b.cli("doctor", status=1))
+        b.cli("status", "--ready", status=2)
+        b.cli("put", "shop", "k", "1")
+        b.kill()
+        b.start()
         b.cli("status", "--ready", status=2)
 
     def test_members_confirm_writes(self):

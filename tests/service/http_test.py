@@ -57,6 +57,13 @@ class Http(Case):
             (HEAD + b"X: " + b"x" * 70_000 + b"\r\n\r\n", 431),
             (HEAD + b"X: x\r\n" * 20_000 + b"\r\n", 431),
             (HEAD + b"Content-Length: 200000\r\n\r\n" + b"[" * 100_000 + b"]" * 100_000, 413),
+            (HEAD + b"Content-Length: 600000\r\n\r\n" + b"0," * 300_000, 413),
+            (CHUNKED[:-2] + b"X: " + b"x" * 66_000 + b"\r\n\r\n", 431),
+            # The daemon reads 2,048 bytes at a time. Each piece ends with the first byte of a line.
+            (
+                (HEAD + b"b: ").ljust(2045, b"x") + b"\r\na" + (b": " + b"x" * 2043 + b"\r\na") * 40 + b": x\r\n\r\n",
+                431,
+            ),
             (PLAIN.replace(b"shop", b"%f"), 400),
             (PLAIN.replace(b"shop", b"a&keyspace=b"), 400),
             (PLAIN.replace(b"shop", b"shop&onec=1"), 400),

@@ -95,6 +95,7 @@ class Data(Case):
         self.assertEqual(self.put("k", [1], headers={"If-None-Match": "*"}).status, 200)
         self.assertRefused(self.put("k", [9], headers={"If-None-Match": "*"}), 412, "changed")
         seen = self.tag(key="k")
+        self.daemon.update({"expect": "k", "tag": seen})
         self.assertEqual(self.daemon.ask("GET", "/v1/data", key="k", headers={"If-None-Match": seen}).status, 304)
         self.assertEqual(self.put("k", [1, 2], headers={"If-Match": seen}).status, 200)
         self.assertRefused(self.put("k", [9], headers={"If-Match": seen}), 412, "changed")
@@ -141,6 +142,7 @@ class Data(Case):
         self.assertRefused(self.put("k", 1, confirm="majority"), 400, "invalid_argument")
         self.assertRefused(self.put("k", 1, keyspace="agreed/names"), 404, "not_found")
         self.assertRefused(self.put("k", 1, keyspace="syncline.members"), 400, "invalid_argument")
+        self.assertRefused(self.put("k", 1, headers={"If-Match": "*"}), 404, "not_found")
         self.assertEqual(next(self.daemon.events())["keys"], {})
         self.assertEqual(self.daemon.ask("GET", "/v1/status").body["keyspaces"], [])
 
