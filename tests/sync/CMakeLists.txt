@@ -2,7 +2,7 @@
 syncline_test(session_metrics_test SOURCES session_metrics_test.cc LINKS syncline::sync)
 syncline_test(sync_parts_test SOURCES engine_parts_test.cc keyspace_parts_test.cc safe_changes_test.cc session_parts_test.cc LINKS syncline::sync)
 syncline_test(sketch_test SOURCES sketch_test.cc LINKS syncline::sync syncline_dep::absl)
-syncline_test(leaf_table_test SOURCES leaf_table_test.cc LINKS syncline::sync)
+syncline_test(leaf_table_test SOURCES leaf_table_test.cc LINKS syncline::sync OPTIMISED)
 # The model of passes. Its search and some regression tests use it.
 add_library(syncline_pass_model STATIC EXCLUDE_FROM_ALL
   pass_model.cc pass_model.h pass_rules.cc pass_rules.h pass_state.cc pass_state.h state_search.h)

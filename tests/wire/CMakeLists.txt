@@ -8,7 +8,7 @@ target_link_libraries(syncline_test_messages PUBLIC syncline::wire PRIVATE syncl
 syncline_private_flags(syncline_test_messages)
 
 syncline_test(wire_codec_test SOURCES codec_test.cc LINKS syncline_test_messages)
-syncline_test(wire_bytes_test SOURCES bytes_test.cc LINKS syncline_test_messages)
+syncline_test(wire_bytes_test SOURCES bytes_test.cc LINKS syncline_test_messages OPTIMISED)
 syncline_test(wire_column_test SOURCES column_test.cc LINKS syncline_test_messages)
 syncline_test(wire_frame_test SOURCES frame_test.cc LINKS syncline_test_messages)
 syncline_test(wire_memory_test SOURCES memory_test.cc LINKS syncline::wire)
