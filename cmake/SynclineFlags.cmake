@@ -51,11 +51,14 @@ if(SYNCLINE_HARDENING)
     -Wl,-z,noexecstack -Wl,-z,relro -Wl,-z,now -Wl,--as-needed -Wl,--no-copy-dt-needed-entries)
 endif()
 
+# Position-independent code otherwise never inlines an exported function, and calls libraries by a detour.
+syncline_probe_flags(SYNCLINE_CALL_FLAGS COMPILER -fno-semantic-interposition -fno-plt)
+
 # There are over a hundred test programs, and lld links each in a fraction of the time.
 syncline_probe_flags(SYNCLINE_TEST_LINK_FLAGS LINKER -fuse-ld=lld)
 
 function(syncline_private_flags target)
-  target_compile_options(${target} PRIVATE ${SYNCLINE_WARNINGS} ${SYNCLINE_HARDENING_COMPILE_FLAGS})
+  target_compile_options(${target} PRIVATE ${SYNCLINE_WARNINGS} ${SYNCLINE_CALL_FLAGS} ${SYNCLINE_HARDENING_COMPILE_FLAGS})
   if(SYNCLINE_WERROR)
     target_compile_options(${target} PRIVATE -Werror)
   endif()
