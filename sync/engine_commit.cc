@@ -51,10 +51,11 @@ void order_by_leaf(TransactionScratch& scratch) {
   for (std::uint32_t i = 0; i < scratch.ops.size(); ++i) {
     const Op& op = scratch.ops[i];
     if (op.write == TransactionScratch::Write::none) continue;
-    if (order.empty()) shared = op.leaf.size();
+    shared = order.empty() ? op.leaf.size()
+                           : common_prefix(scratch.ops[order.front().op].leaf.substr(0, shared), op.leaf);
     order.push_back({0, i, 0});
-    shared = common_prefix(scratch.ops[order.front().op].leaf.substr(0, shared), op.leaf);
   }
+  if (order.size() < 2) return;
   for (OrderedOp& each : order) each.head = head_of(scratch.ops[each.op].leaf, shared);
   std::sort(order.begin(), order.end(), [&](const OrderedOp& a, const OrderedOp& b) {
     return a.head != b.head ? a.head < b.head : scratch.ops[a.op].leaf < scratch.ops[b.op].leaf;

@@ -5,6 +5,7 @@
 
 #include "sync/pass/leaf_symbols.h"
 #include "sync/pass/sketch.h"
+#include "sync/state/key_head.h"
 #include "sync/state/leaf_value.h"
 
 namespace syncline {
@@ -20,6 +21,24 @@ std::size_t bytes_of(const OutboundPass::Chunk& chunk) {
   std::size_t bytes = 0;
   for (const auto& [leaf, value] : chunk.leaves) bytes += leaf.size() + value.size();
   return bytes;
+}
+
+// Sorts leaves with their dots. Eight bytes of each leaf decide nearly all comparisons, so the sort seldom
+// reads the leaves, which are scattered over the log.
+template <class Names>
+Names sorted_by_leaf(const Names& names) {
+  std::size_t shared = std::string_view::npos;
+  for (const auto& name : names) shared = common_prefix(names.front().first.substr(0, shared), name.first);
+  std::vector<std::pair<std::uint64_t, const typename Names::value_type*>> order;
+  order.reserve(names.size());
+  for (const auto& name : names) order.emplace_back(head_of(name.first, shared), &name);
+  std::sort(order.begin(), order.end(), [](const auto& a, const auto& b) {
+    return a.first != b.first ? a.first < b.first : *a.second < *b.second;
+  });
+  Names sorted;
+  sorted.reserve(names.size());
+  for (const auto& each : order) sorted.push_back(*each.second);
+  return sorted;
 }
 
 }  // namespace
@@ -114,8 +133,7 @@ Result<OutboundPass::Names> OutboundPass::names_between(const LocalVersion& base
                                    names.emplace_back(leaf, IndexedDot{of, counter});
                                  });
   }
-  std::sort(names.begin(), names.end());
-  return names;
+  return sorted_by_leaf(names);
 }
 
 // Copies the names of a round, each leaf once, because the log may drop them before the round ends.

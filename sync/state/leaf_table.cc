@@ -27,7 +27,7 @@ std::size_t heads_below(const std::uint64_t* heads, std::size_t count, std::uint
   const std::uint64_t* base = heads;
   while (count > 1) {
     const std::size_t half = count / 2;
-    base += static_cast<std::size_t>(base[half - 1] < head) * half;
+    base += half & -static_cast<std::size_t>(base[half - 1] < head);
     count -= half;
   }
   return static_cast<std::size_t>(base - heads) + static_cast<std::size_t>(*base < head);
