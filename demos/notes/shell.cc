@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <future>
+#include <memory>
 #include <utility>
 
 namespace notes {
@@ -111,6 +113,11 @@ void Shell::list(const std::string&, const std::string& tag) {
 
 void Shell::offline(const std::string&, const std::string&) {
   node_.pause();
+  // The node closes its links on its own thread. Until then, the next edit could still leave.
+  auto paused = std::make_shared<std::promise<void>>();
+  const std::future<void> done = paused->get_future();
+  node_.post([paused = std::move(paused)] { paused->set_value(); });
+  done.wait();
   offline_ = true;
   print_("  offline; you can still write");
 }
