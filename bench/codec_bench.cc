@@ -66,7 +66,7 @@ struct PushSample {
 
   std::vector<std::string> leaves;
   std::string value = std::string(33, 'v');
-  std::vector<IndexedDot> removed;
+  std::vector<IndexedRange> removed;
   std::vector<RowView> all_rows;
   Push push;
 };

@@ -38,6 +38,7 @@ syncline_library(crdt UMBRELLA
     or_set.h
     reading.h
     row.h
+    run.h
     rw_set.h
     set_logic.h
     set_view.h

@@ -49,4 +49,9 @@ inline constexpr std::uint64_t pending_counter = ~std::uint64_t{0};
 // Returns whether a row can have this counter. 0 is no dot, and `pending_counter` is never assigned.
 constexpr bool is_counter(std::uint64_t counter) { return counter != 0 && counter != pending_counter; }
 
+// Returns whether `count` counters from `first` on are such counters, and at least one.
+constexpr bool are_counters(std::uint64_t first, std::uint64_t count) {
+  return first != 0 && count != 0 && count <= pending_counter - first;
+}
+
 }  // namespace syncline

@@ -79,6 +79,7 @@ syncline_library(sync
     session/border.cc
     session/change_translator.cc
     session/change_translator.h
+    session/chunk_runs.cc
     session/cut_talk.h
     session/dictionary.h
     session/devices.cc
@@ -111,6 +112,7 @@ syncline_library(sync
     state/change_feed.h
     state/digest.cc
     state/digest.h
+    state/dot_ranges.h
     state/early_changes.cc
     state/early_changes.h
     state/key_head.h
@@ -126,9 +128,14 @@ syncline_library(sync
     state/leaf_store.h
     state/leaf_table.cc
     state/leaf_table_balance.cc
+    state/leaf_value.cc
     state/leaf_value.h
     state/live_views.h
     state/local_version.h
+    state/log_block.cc
+    state/log_block.h
+    state/log_entry.cc
+    state/log_entry.h
     state/lost_leaves.h
     state/persistence.cc
     state/range_digests.cc

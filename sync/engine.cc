@@ -119,7 +119,7 @@ Result<Applied> Engine::Impl::receive_change(KeyspaceState& keyspace, const Chan
   if (const auto checked = check_order(keyspace, actor); !checked) return tl::unexpected(checked.error());
   if (change.actor == keyspace.self()) {
     LocalVersion made;
-    made.raise(change.actor, change.first + change.rows.size() - 1);
+    made.raise(change.actor, change.last());
     check_amnesia(keyspace, made);
   }
   const auto first_dot = [dot = Dot{actor, change.first}] { return to_string(dot); };
@@ -217,9 +217,9 @@ Result<void> Engine::Impl::remove_again(KeyspaceState& keyspace,
                                         std::vector<std::pair<std::string, IndexedDot>> dots, Time now) {
   if (keyspace.deliveries.access() < Access::write || is_agreed(keyspace.name)) return {};
   std::sort(dots.begin(), dots.end());
-  std::vector<IndexedDot> gone;
+  std::vector<IndexedRange> gone;
   gone.reserve(dots.size());
-  for (const auto& [leaf, dot] : dots) gone.push_back(dot);
+  for (const auto& [leaf, dot] : dots) gone.push_back({dot.actor, dot.counter});
   std::vector<RowView> again;
   for (std::size_t i = 0; i < dots.size();) {
     std::size_t end = i;
@@ -395,11 +395,8 @@ std::uint64_t Engine::pending(const KeyspaceState& keyspace) const {
 }
 
 std::optional<std::uint64_t> Engine::made_at(const KeyspaceState& keyspace, const Dot& dot) const {
-  const std::uint32_t actor = keyspace.actors.find(dot.actor);
-  const LogEntry* const entry = actor == ActorTable::none ? nullptr : keyspace.log.find(actor, dot.counter);
-  if (entry == nullptr || !entry->whole) return std::nullopt;
-  ChangeReader reader;
-  return reader.read(*entry).hlc;
+  const auto entry = keyspace.log.find(keyspace.actors.find(dot.actor), dot.counter);
+  return entry && entry->whole ? std::optional(entry->hlc) : std::nullopt;
 }
 
 Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keyspace,
@@ -410,7 +407,7 @@ Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keys
     if (!keyspace.log.covers(actor, from + 1, keyspace.version()[actor]))
       return failure(Errc::version_too_old, "the log doesn't reach back to that version: read all keys");
     keyspace.log.for_each_name(actor, from + 1, keyspace.version()[actor],
-                               [&](std::uint64_t, std::string_view leaf) { leaves.emplace_back(leaf); });
+                               [&](const RowName& name) { leaves.emplace_back(name.leaf); });
   }
   std::sort(leaves.begin(), leaves.end());
   leaves.erase(std::unique(leaves.begin(), leaves.end()), leaves.end());
@@ -436,9 +433,7 @@ std::size_t Engine::leaf_count(const KeyspaceState& keyspace) const { return key
 std::size_t Engine::leaf_memory_bytes(const KeyspaceState& keyspace) const {
   return keyspace.leaves.memory_bytes();
 }
-std::size_t Engine::log_memory_bytes(const KeyspaceState& keyspace) const {
-  return keyspace.log.memory_bytes();
-}
+std::size_t Engine::log_bytes(const KeyspaceState& keyspace) const { return keyspace.log.bytes(); }
 void Engine::cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unsent) {
   impl_->cut_log(keyspace, bytes,
                  keeps_unsent ? std::max(bytes, impl_->options.log_unsent_bytes_max) : bytes);

@@ -204,10 +204,11 @@ class SYNCLINE_EXPORT Engine {
   Result<std::vector<std::string>> touched_since(const KeyspaceState& keyspace, const Version& since) const;
   // Computes the digests from all leaves. This is slow; it is meant for tests and checks.
   Result<DigestPair> recompute_digests(const KeyspaceState& keyspace) const;
-  // The number of live leaves, and estimates of the memory that the leaves and the log take.
+  // The number of live leaves, and an estimate of their memory, and the size of the log as its limits count
+  // it.
   std::size_t leaf_count(const KeyspaceState& keyspace) const;
   std::size_t leaf_memory_bytes(const KeyspaceState& keyspace) const;
-  std::size_t log_memory_bytes(const KeyspaceState& keyspace) const;
+  std::size_t log_bytes(const KeyspaceState& keyspace) const;
   // Cuts the recent log to at most `bytes`. Peers that would have needed more of it get a larger pass. With
   // `keeps_unsent`, keeps own changes that no peer has, up to EngineOptions::log_unsent_bytes_max.
   void cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unsent = false);

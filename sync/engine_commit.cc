@@ -74,11 +74,11 @@ Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& op
                     "should write",
                     keyspace.name));
   const RecentLog& log = keyspace.log;
-  if (log.memory_bytes() > options.log_unsent_bytes_max && keyspace.deliveries.is_open(log[log.begin()]))
+  if (log.bytes() > options.log_unsent_bytes_max && keyspace.deliveries.is_open(log[log.begin()]))
     return failure(Errc::limit,
                    fmt::format("{} MiB of changes to keyspace \"{}\" wait for a hub: connect this "
                                "replica before it writes more",
-                               log.memory_bytes() >> 20, keyspace.name));
+                               log.bytes() >> 20, keyspace.name));
   return {};
 }
 
@@ -131,7 +131,7 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
     const bool spares = scratch.removes_of && op.write == TransactionScratch::Write::remove;
     for_each_live_in(op.known.value, [&](const IndexedLive& live) {
       if (spares && !scratch.removes_of->begins(keyspace.actors[live.dot.actor])) return;
-      scratch.removed.push_back(live.dot);
+      scratch.removed.push_back({live.dot.actor, live.dot.counter});
       ++each.removed;
     });
   }

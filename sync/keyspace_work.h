@@ -33,7 +33,10 @@ struct KeyspaceWork {
   std::vector<ActorPrefix> wrote_as;  // Of its former names.
 
   // Buffers for the keyspace that is working now. They are reused, so that rows need no allocation.
+  static constexpr std::size_t buffer_bytes_max = 256 * 1024;  // A larger `entry` is freed after use.
   std::string value;
+  std::string entry;
+  std::vector<IndexedRange> removed;
   ChangeReader reader;
 
   // Removes a keyspace that is about to be destroyed.

@@ -98,7 +98,7 @@ void Session::send_addresses(std::vector<std::string> addresses) {
 }
 
 void Session::send_presence(const Presence& presence) {
-  if (established() && impl_->peer.reads_presence) impl_->send(presence);
+  if (established() && impl_->peer.reads(Hello::reads_presence)) impl_->send(presence);
 }
 
 void Session::leave() {
@@ -143,7 +143,7 @@ bool Session::is_to_active_hub() const {
 
 std::optional<std::uint64_t> Session::ask_count(std::string_view keyspace, const AskCount& question) {
   Impl& impl = *impl_;
-  if (!established() || !impl.peer.reads_counts) return std::nullopt;
+  if (!established() || !impl.peer.reads(Hello::reads_counts)) return std::nullopt;
   Impl::Shared* const each = impl.find_shared(impl.engine->find_keyspace(keyspace));
   if (each == nullptr) return std::nullopt;
   impl.shared.agenda.call(each->number);
@@ -157,7 +157,8 @@ CountTalk& Session::counts() { return impl_->shared.counts; }
 
 bool Session::send_proposal(const EarlyVote& proposal) {
   Impl& impl = *impl_;
-  if (!established() || !impl.peer.reads_proposals || impl.peer.is_attached || !impl.out.empty())
+  if (!established() || !impl.peer.reads(Hello::reads_proposals) || impl.peer.is_attached ||
+      !impl.out.empty())
     return false;
   Impl::Shared* const each = impl.find_shared(impl.engine->find_keyspace(proposal.keyspace));
   if (each == nullptr) return false;

@@ -72,7 +72,7 @@ struct TransactionScratch {
   std::vector<OrderedOp> order;
   std::vector<RowView> rows;
   std::vector<const FoundLeaf*> known;
-  std::vector<IndexedDot> removed;
+  std::vector<IndexedRange> removed;
 
   void clear() {
     arena.clear();

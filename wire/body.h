@@ -86,6 +86,7 @@ struct MessageStorage {
   std::string keys;
   std::string dead_keys;
   std::vector<IndexedDot> dots;
+  std::vector<IndexedRange> removed;
   std::vector<RowView> rows;
   std::vector<IndexedLiveDot> live;
 };
@@ -132,7 +133,12 @@ class Budget {
   std::size_t key_bytes_;
 };
 
-void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, const WireLimits& limits);
+// Begins the last part of a push or a chunk, which has the lengths of runs. A body without runs lacks it.
+inline constexpr std::string_view runs_mark = "R";
+
+// With `may_pad`, fills a body with zeros if it has too many elements for its size.
+void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, const WireLimits& limits,
+              bool may_pad);
 Result<void> take_push(std::string_view body, Push& push, MessageStorage& storage, KeyspaceStreams& streams,
                        const WireLimits& limits);
 

@@ -2,6 +2,7 @@
 #include <bit>
 #include <utility>
 
+#include "crdt/run.h"
 #include "wire/body.h"
 
 namespace syncline {
@@ -54,31 +55,43 @@ struct ChunkColumns {
   ColumnMemory memory;
   Column dot_counts{memory.get()};  // One for each leaf.
   Column actors{memory.get()};      // One for each dot, like the next two.
-  Column counters{memory.get()};
+  Column counters{memory.get()};    // Less the further dots of all runs before, so that differences are gaps.
   Column have_stamps{memory.get()};
   Column stamps{memory.get()};  // Of the dots that have a stamp, by actor and counter.
   Column payload_lengths{memory.get()};
   Column dead_actors{memory.get()};  // One for each dead row.
   Column dead_counters{memory.get()};
+  // These two are written only if there are runs.
+  Column run_codes{memory.get()};  // One for each dot, see run_code().
+  Column dead_counts{memory.get()};
 };
+
+// Returns 0 for a single dot, 2 * dots if the payloads are left out, and else 1 + 2 * (bytes - dots).
+std::uint64_t run_code(const IndexedLiveDot& live) {
+  return live.is_left_out ? 2 * live.count : live.count == 1 ? 0 : 1 + 2 * (live.payload.size() - live.count);
+}
 
 void gather_dots(const Chunk& chunk, ChunkColumns& columns) {
   std::size_t dots = 0;
   for (const LeafView& leaf : chunk.leaves) dots += leaf.dots.size();
   columns.dot_counts.reserve(chunk.leaves.size());
-  for (auto* column : {&columns.actors, &columns.counters, &columns.have_stamps, &columns.payload_lengths}) {
+  for (auto* column : {&columns.actors, &columns.counters, &columns.have_stamps, &columns.payload_lengths,
+                       &columns.run_codes}) {
     column->reserve(dots);
   }
   StampOrder stamped(dots, columns.memory.get());
   Column stamps(columns.memory.get());  // By place; 0 for none.
   stamps.reserve(dots);
+  std::uint64_t further = 0;
   for (const LeafView& leaf : chunk.leaves) {
     columns.dot_counts.push_back(leaf.dots.size());
     for (const IndexedLiveDot& live : leaf.dots) {
       if (live.stamp != 0) stamped.add(live.dot, stamps.size());
       stamps.push_back(live.stamp);
       columns.actors.push_back(live.dot.actor);
-      columns.counters.push_back(live.dot.counter);
+      columns.counters.push_back(live.dot.counter - further);
+      further += live.count - 1;
+      columns.run_codes.push_back(run_code(live));
       columns.have_stamps.push_back(live.stamp != 0 ? 1 : 0);
       columns.payload_lengths.push_back(live.payload.size());
     }
@@ -113,6 +126,13 @@ void put_columns(std::string& out, const Chunk& chunk, const ChunkColumns& colum
   for (const LeafView& leaf : chunk.leaves) {
     for (const IndexedLiveDot& live : leaf.dots) out.append(live.payload);
   }
+  const auto all_are = [](const Column& values, std::uint64_t value) {
+    return std::all_of(values.begin(), values.end(), [&](std::uint64_t each) { return each == value; });
+  };
+  if (all_are(columns.run_codes, 0) && all_are(columns.dead_counts, 1)) return;
+  out.append(runs_mark);
+  put_column(out, columns.run_codes, form);
+  put_column(out, columns.dead_counts, form);
 }
 
 // Reads a chunk's leaves and dead rows.
@@ -136,12 +156,17 @@ class ChunkReader {
       if (!payload) return failure(Errc::malformed, "chunk: payload cut short");
       storage.live[i].payload = *payload;
     }
+    if (in_.rest().starts_with(runs_mark))
+      if (auto ok = read_runs(chunk, storage); !ok) return ok;
     if (in_.left() != 0) return failure(Errc::malformed, "chunk: bytes left over");
-    return {};
+    return build_dots(chunk, storage);
   }
 
  private:
   static tl::unexpected<Error> bad_column() { return failure(Errc::malformed, "chunk: bad column"); }
+  static tl::unexpected<Error> out_of_range() {
+    return failure(Errc::malformed, "chunk: counter out of range");
+  }
   static tl::unexpected<Error> too_many() { return failure(Errc::limit, "chunk: too many elements"); }
 
   bool take(Column& values, std::size_t count) {
@@ -174,19 +199,9 @@ class ChunkReader {
       return bad_column();
     }
     storage.live.resize(dots);
-    StampOrder stamped(dots, columns_.memory.get());
-    for (std::size_t i = 0; i < dots; ++i) {
-      const auto actor = to_index(columns_.actors[i], "chunk");
-      if (!actor) return tl::unexpected(actor.error());
-      if (!is_counter(columns_.counters[i])) return failure(Errc::malformed, "chunk: counter out of range");
-      if (columns_.have_stamps[i] > 1) return bad_column();
-      storage.live[i].dot = {*actor, columns_.counters[i]};
-      if (columns_.have_stamps[i] != 0) stamped.add(storage.live[i].dot, i);
-    }
-    columns_.stamps.resize(stamped.size());
+    const auto& have_stamps = columns_.have_stamps;
+    columns_.stamps.resize(static_cast<std::size_t>(std::count(have_stamps.begin(), have_stamps.end(), 1U)));
     if (!take_times(in_, columns_.stamps, 0) || !take(columns_.payload_lengths, dots)) return bad_column();
-    std::size_t next = 0;
-    stamped.visit([&](std::size_t place) { storage.live[place].stamp = columns_.stamps[next++]; });
     std::span<const IndexedLiveDot> unused = storage.live;
     for (std::size_t i = 0; i < chunk.leaves.size(); ++i) {
       const auto count = static_cast<std::size_t>(columns_.dot_counts[i]);
@@ -203,13 +218,49 @@ class ChunkReader {
     for (std::size_t i = 0; i < dead; ++i) {
       const auto actor = to_index(columns_.dead_actors[i], "chunk");
       if (!actor) return tl::unexpected(actor.error());
-      if (!is_counter(columns_.dead_counters[i]))
-        return failure(Errc::malformed, "chunk: counter out of range");
       chunk.dead[i].dot = {*actor, columns_.dead_counters[i]};
     }
     std::size_t next = 0;
     return take_leaves(in_, dead, "", budget_, limits_, storage.dead_keys,
                        [&](std::string_view leaf) { chunk.dead[next++].leaf = leaf; });
+  }
+
+  Result<void> read_runs(Chunk& chunk, MessageStorage& storage) {
+    in_.take(runs_mark.size());
+    if (!take(columns_.run_codes, storage.live.size()) || !take(columns_.dead_counts, chunk.dead.size()))
+      return bad_column();
+    for (std::size_t i = 0; i < chunk.dead.size(); ++i) chunk.dead[i].count = columns_.dead_counts[i];
+    for (std::size_t i = 0; i < storage.live.size(); ++i) {
+      IndexedLiveDot& live = storage.live[i];
+      const std::uint64_t code = columns_.run_codes[i];
+      if (code == 0) continue;
+      live.is_left_out = code % 2 == 0;
+      live.count = live.is_left_out ? code / 2 : live.payload.size() - code / 2;
+      const bool fits = live.is_left_out ? live.payload.empty() : is_run({0, live.payload}, live.count);
+      if (!fits || columns_.have_stamps[i] != 0) return failure(Errc::malformed, "chunk: bad run");
+    }
+    return {};
+  }
+
+  // Computes counters and stamps, which depend on the lengths of the runs.
+  Result<void> build_dots(Chunk& chunk, MessageStorage& storage) {
+    StampOrder stamped(columns_.stamps.size(), columns_.memory.get());
+    std::uint64_t further = 0;
+    for (std::size_t i = 0; i < storage.live.size(); ++i) {
+      IndexedLiveDot& live = storage.live[i];
+      const auto actor = to_index(columns_.actors[i], "chunk");
+      if (!actor) return tl::unexpected(actor.error());
+      live.dot = {*actor, columns_.counters[i] + further};
+      further += live.count - 1;
+      if (!are_counters(live.dot.counter, live.count)) return out_of_range();
+      if (columns_.have_stamps[i] > 1) return bad_column();
+      if (columns_.have_stamps[i] != 0) stamped.add(live.dot, i);
+    }
+    std::size_t next = 0;
+    stamped.visit([&](std::size_t place) { storage.live[place].stamp = columns_.stamps[next++]; });
+    for (const RowName& row : chunk.dead)
+      if (!are_counters(row.dot.counter, row.count)) return out_of_range();
+    return {};
   }
 
   ByteReader in_;
@@ -257,6 +308,7 @@ BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& str
   for (const RowName& row : chunk.dead) {
     columns.dead_actors.push_back(row.dot.actor);
     columns.dead_counters.push_back(row.dot.counter);
+    columns.dead_counts.push_back(row.count);
   }
   const LeafWriter leaves = leaf_keys(chunk, ColumnForm::compact);
   const LeafWriter dead = dead_keys(chunk, ColumnForm::compact);
@@ -294,16 +346,16 @@ std::size_t encoded_bytes_estimate(const LeafView& leaf) {
   std::size_t bytes = leaf_key_bytes_estimate(leaf.leaf) + column::varint_bytes(leaf.dots.size());
   for (const IndexedLiveDot& live : leaf.dots) {
     constexpr std::size_t has_stamp_bytes = 1;
-    bytes += column::varint_bytes(live.dot.actor) + column::varint_bytes(live.dot.counter) + has_stamp_bytes +
-             (live.stamp != 0 ? time_bytes_max : 0) + column::varint_bytes(live.payload.size()) +
-             live.payload.size();
+    bytes += column::varint_bytes(live.dot.actor) + varint_bytes_max + column::varint_bytes(run_code(live)) +
+             has_stamp_bytes + (live.stamp != 0 ? time_bytes_max : 0) +
+             column::varint_bytes(live.payload.size()) + live.payload.size();
   }
   return bytes;
 }
 
 std::size_t encoded_bytes_estimate(const RowName& row) {
   return leaf_key_bytes_estimate(row.leaf) + column::varint_bytes(row.dot.actor) +
-         column::varint_bytes(row.dot.counter);
+         column::varint_bytes(row.dot.counter) + column::varint_bytes(row.count);
 }
 
 }  // namespace syncline

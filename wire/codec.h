@@ -78,7 +78,8 @@ class SYNCLINE_EXPORT Encoder {
   // - The whole message has at most message_bytes_max bytes, or the process ends. Callers limit pushes and
   //   chunks with encoded_bytes_estimate().
   // - Leaf keys come from leaf_key().
-  // - A change has at least one row. Its rows, and the leaves of a chunk, are in strict order of their keys.
+  // - A change has at least one row, and `has_runs` if it needs to. The leaves of a chunk are in strict
+  // order.
   // - Counters are from 1 to 2^64 - 2, also those of a change's last row. A row without payload has no
   // stamp.
   //
@@ -88,6 +89,9 @@ class SYNCLINE_EXPORT Encoder {
   // Compresses chunks from now on if that saves at least an eighth. Call it only if the peer's Hello has
   // `reads_zstd`.
   void compress_chunks();
+  // From now on, pads very regular pushes to the size that WireLimits demands. Otherwise they are written out
+  // in full, which is several times as long. Call it only if the peer's Hello has `reads_runs`.
+  void pad_pushes();
 
  private:
   struct State;

@@ -167,7 +167,7 @@ struct Encoder::State {
   }
 
   std::vector<std::string> encode(const Push& push) {
-    put_push(body, push, streams, limits);
+    put_push(body, push, streams, limits, pads);
     return build_body<schema::Push>(MessageType::push);
   }
 
@@ -324,6 +324,7 @@ struct Encoder::State {
 
   WireLimits limits;
   bool compresses = false;
+  bool pads = false;
   KeyspaceStreams streams;
 };
 
@@ -340,5 +341,7 @@ std::vector<std::string> Encoder::encode(const Message& message) {
 }
 
 void Encoder::compress_chunks() { state_->compresses = true; }
+
+void Encoder::pad_pushes() { state_->pads = true; }
 
 }  // namespace syncline

@@ -9,6 +9,7 @@
 // Decoded.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -44,29 +45,65 @@ struct IndexedDot {
   friend auto operator<=>(const IndexedDot&, const IndexedDot&) = default;
 };
 
-// A row in a message. Its dot's counter is the change's first counter plus the row's position.
-struct RowView {
-  std::string_view leaf;
-  std::span<const IndexedDot> removed;
-  bool has_payload = false;  // If false, the row only removes dots; stamp and payload are empty.
-  std::uint64_t stamp = 0;
-  std::string_view payload;
+// Dots of one actor with consecutive counters.
+struct IndexedRange {
+  std::uint32_t actor = 0;
+  std::uint64_t counter = 0;  // Of the first dot.
+  std::uint64_t count = 1;
+
+  std::uint64_t end() const { return counter + count; }
+  IndexedDot first() const { return {actor, counter}; }
+  IndexedDot last() const { return {actor, end() - 1}; }
+  friend auto operator<=>(const IndexedRange&, const IndexedRange&) = default;
 };
 
-// A change in a message. It has at least one row; rows are in strict order of their leaves.
+// A row in a message. Its dots follow those of the row before.
+struct RowView {
+  static constexpr std::uint64_t count_max = 1'024;
+
+  std::string_view leaf;
+  std::span<const IndexedRange> removed;
+  bool has_payload = false;  // If false, the row's dots are never live; stamp and payload are empty.
+  std::uint64_t stamp = 0;
+  std::string_view payload;
+  std::uint64_t count = 1;  // How many dots it takes. Their payloads are a run (crdt/run.h).
+};
+
+// Returns whether the rows need ChangeView::has_runs.
+inline bool need_runs(std::span<const RowView> rows) {
+  return std::any_of(rows.begin(), rows.end(), [&](const RowView& row) {
+    return row.count > 1 || (&row != rows.data() && row.leaf <= (&row - 1)->leaf) ||
+           std::any_of(row.removed.begin(), row.removed.end(),
+                       [](const auto& range) { return range.count > 1; });
+  });
+}
+
+// A change in a message. It has at least one row.
 struct ChangeView {
   std::uint32_t actor = 0;
   std::uint64_t first = 0;
   std::uint64_t hlc = 0;
   std::span<const IndexedDot> dependencies;
   std::span<const RowView> rows;
+  // If false, each row and each removed range has one dot, and rows are in strict order of their leaves.
+  bool has_runs = false;
+
+  // Returns the counter of the last dot.
+  std::uint64_t last() const {
+    if (!has_runs) return first + rows.size() - 1;
+    std::uint64_t end = first;
+    for (const RowView& row : rows) end += row.count;
+    return end - 1;
+  }
 };
 
-// A live dot with its payload.
+// A live dot with its payload, or a run that begins with this dot (crdt/run.h).
 struct IndexedLiveDot {
   IndexedDot dot;
   std::uint64_t stamp = 0;
   std::string_view payload;
+  std::uint64_t count = 1;
+  bool is_left_out = false;  // Stamp and payload are empty, because the receiver's version has these dots.
 };
 
 // All live dots of one leaf when the chunk was read. No dots mean that the leaf is absent.
@@ -75,10 +112,19 @@ struct LeafView {
   std::span<const IndexedLiveDot> dots;
 };
 
-// Names the leaf that a row touched whose own dot isn't live.
+// Names the leaf that the rows with `count` dots from `dot` on touched.
 struct RowName {
   IndexedDot dot;
   std::string_view leaf;
+  std::uint64_t count = 1;
+
+  // Cuts off at most `dots` dots at the front, and returns them.
+  RowName take(std::uint64_t dots) {
+    const RowName front{dot, leaf, std::min(dots, count)};
+    dot.counter += front.count;
+    count -= front.count;
+    return front;
+  }
 };
 
 // The first message in each direction. The receiver checks the cluster before it parses anything else.
@@ -90,6 +136,7 @@ struct Hello {
   static constexpr std::uint16_t reads_presence = 8;    // Presence.
   static constexpr std::uint16_t reads_counts = 16;     // AskCount and Counted.
   static constexpr std::uint16_t reads_proposals = 32;  // Proposal.
+  static constexpr std::uint16_t reads_runs = 64;  // Runs and ranges of dots, and payloads that are left out.
 
   std::uint16_t protocol = 1;
   std::uint16_t reads = 0;

@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <span>
+#include <utility>
 
+#include "crdt/run.h"
 #include "wire/body.h"
 
 namespace syncline {
@@ -52,7 +54,7 @@ void gather_row(const RowView& row, const ChangeView& change, std::uint64_t coun
     columns.stamps.push_back(zigzag(row.stamp - stream.stamp));
     stream.stamp = row.stamp;
   }
-  for (const IndexedDot& dot : row.removed) {
+  for (const IndexedRange& dot : row.removed) {
     if (dot.actor == change.actor && dot.counter < counter) {
       columns.removed_own.push_back(counter - dot.counter);
       continue;
@@ -82,7 +84,10 @@ void gather_change(const ChangeView& change, PushStream& stream, PushColumns& co
     columns.dependency_counters.push_back(zigzag(dot.counter - stream.last_of(dot.actor)));
   }
   std::uint64_t counter = change.first;
-  for (const RowView& row : change.rows) gather_row(row, change, counter++, stream, columns);
+  for (const RowView& row : change.rows) {
+    gather_row(row, change, counter, stream, columns);
+    counter += row.count;
+  }
   stream.set_last(change.actor, counter - 1);
 }
 
@@ -117,6 +122,22 @@ void put_columns(std::string& out, const Push& push, const PushColumns& columns,
   }
 }
 
+// Writes how many dots each row takes, and then how many each removed range has.
+void put_counts(std::string& out, const Push& push) {
+  ColumnMemory memory;
+  Column rows(memory.get());
+  Column ranges(memory.get());
+  for (const ChangeView& change : push.changes) {
+    for (const RowView& row : change.rows) {
+      rows.push_back(row.count);
+      for (const IndexedRange& range : row.removed) ranges.push_back(range.count);
+    }
+  }
+  out.append(runs_mark);
+  put_column(out, rows);
+  put_column(out, ranges);
+}
+
 std::size_t elements(const PushColumns& columns) {
   return columns.actors.size() + columns.dependency_actors.size() + columns.kinds.size() +
          columns.removed_own.size();
@@ -127,6 +148,12 @@ bool within(const PushColumns& columns, const LeafWriter& leaves, std::size_t bo
             const WireLimits& limits) {
   Budget budget(body_bytes, limits);
   return budget.take_elements(elements(columns)) && budget.take_key_bytes(leaves.key_bytes());
+}
+
+// Returns a size of the body for which within() holds.
+std::size_t padded_size(const PushColumns& columns, const LeafWriter& leaves, const WireLimits& limits) {
+  return 1 + std::max(elements(columns) / limits.elements_per_byte_max,
+                      leaves.key_bytes() / limits.key_bytes_per_byte_max);
 }
 
 // Reads the columns of a push and builds its changes and rows.
@@ -144,13 +171,13 @@ class PushReader {
     if (!leaves) return leaves;
     if (auto ok = read_row_columns(); !ok) return ok;
     push.changes.resize(changes);
-    storage.dots.resize(columns_.dependency_actors.size() + columns_.removed_own.size());
-    dots_ = storage.dots;
-    unused_rows_ = storage.rows;
+    storage.dots.resize(columns_.dependency_actors.size());
+    storage.removed.resize(columns_.removed_own.size());
+    unused_ = {storage.dots, storage.removed, storage.rows};
+    if (auto ok = read_counts(); !ok) return ok;
     for (std::size_t i = 0; i < changes; ++i) {
       if (auto ok = build_change(i, push.changes[i], stream); !ok) return ok;
     }
-    if (in_.left() != 0) return failure(Errc::malformed, "push: bytes left over");
     if (changes == 0) return {};
     stream.leaf = storage.rows.back().leaf;
     stream.hlc = push.changes.back().hlc;
@@ -159,6 +186,9 @@ class PushReader {
 
  private:
   static tl::unexpected<Error> bad_column() { return failure(Errc::malformed, "push: bad column"); }
+  static tl::unexpected<Error> out_of_range() {
+    return failure(Errc::malformed, "push: counter out of range");
+  }
   static tl::unexpected<Error> too_many() { return failure(Errc::limit, "push: too many elements"); }
 
   bool take(Column& values, std::size_t count) {
@@ -217,13 +247,35 @@ class PushReader {
     return {};
   }
 
+  // Reads what follows the payloads: nothing, or put_counts() and zeros.
+  Result<void> read_counts() {
+    ByteReader in = in_;
+    for (const std::uint64_t length : columns_.payload_lengths)
+      if (!in.take(length)) return failure(Errc::malformed, "push: payload cut short");
+    has_counts_ = in.left() != 0;
+    if (!has_counts_) return {};
+    if (in.take(runs_mark.size()) != runs_mark) return failure(Errc::malformed, "push: bytes left over");
+    Column rows(unused_.rows.size(), columns_.memory.get());
+    Column ranges(unused_.ranges.size(), columns_.memory.get());
+    if (!take_column(in, rows) || !take_column(in, ranges)) return bad_column();
+    for (std::size_t i = 0; i < rows.size(); ++i) unused_.rows[i].count = rows[i];
+    for (std::size_t i = 0; i < ranges.size(); ++i) unused_.ranges[i].count = ranges[i];
+    if (in.rest().find_first_not_of('\0') == std::string_view::npos) return {};
+    return failure(Errc::malformed, "push: bytes left over");
+  }
+
+  template <class T>
+  static std::span<T> take_front(std::span<T>& unused, std::size_t count) {
+    return std::exchange(unused, unused.subspan(count)).first(count);
+  }
+
   // Builds a dot from its actor and the zigzag difference to the last counter pushed for that actor.
   Result<void> build_dot(std::uint64_t actor, std::uint64_t difference, const PushStream& stream,
                          IndexedDot& dot) {
     const auto index = to_index(actor, "push");
     if (!index) return tl::unexpected(index.error());
     dot = {*index, stream.last_of(*index) + unzigzag(difference)};
-    if (!is_counter(dot.counter)) return failure(Errc::malformed, "push: counter out of range");
+    if (!is_counter(dot.counter)) return out_of_range();
     return {};
   }
 
@@ -234,14 +286,10 @@ class PushReader {
     change.first = stream.last_of(*actor) + 1;
     if ((columns_.actors[i] & 1) != 0) change.first += unzigzag(columns_.jumps[jump_++]);
     const std::size_t rows = static_cast<std::size_t>(columns_.shapes[i] >> 1) + 1;
-    if (change.first == 0 || change.first > pending_counter - rows) {
-      return failure(Errc::malformed, "push: counter out of range");
-    }
     change.hlc = columns_.hlcs[i];
     if ((columns_.shapes[i] & 1) != 0) {
       const auto count = static_cast<std::size_t>(columns_.dependency_counts[depending_++]) + 1;
-      const std::span<IndexedDot> dependencies = dots_.first(count);
-      dots_ = dots_.subspan(count);
+      const std::span<IndexedDot> dependencies = take_front(unused_.dots, count);
       for (IndexedDot& dot : dependencies) {
         if (auto ok = build_dot(columns_.dependency_actors[dependency_],
                                 columns_.dependency_counters[dependency_], stream, dot);
@@ -252,39 +300,40 @@ class PushReader {
       }
       change.dependencies = dependencies;
     }
-    const std::span<RowView> built = unused_rows_.first(rows);
-    unused_rows_ = unused_rows_.subspan(rows);
+    const std::span<RowView> built = take_front(unused_.rows, rows);
     change.rows = built;
-    for (std::size_t row = 0; row < rows; ++row) {
-      if (row > 0 && built[row].leaf <= built[row - 1].leaf) {
-        return failure(Errc::malformed, "push: rows out of order");
-      }
-      if (auto ok = build_row(change, change.first + row, stream, built[row]); !ok) return ok;
+    std::uint64_t counter = change.first;
+    for (RowView& row : built) {
+      if (row.count > RowView::count_max || !are_counters(counter, row.count)) return out_of_range();
+      if (auto ok = build_row(change, counter, stream, row); !ok) return ok;
+      counter += row.count;
     }
-    stream.set_last(change.actor, change.first + (rows - 1));
+    change.has_runs = need_runs(built);
+    if (change.has_runs && !has_counts_) return failure(Errc::malformed, "push: rows out of order");
+    stream.set_last(change.actor, counter - 1);
     return {};
+  }
+
+  // Builds a range that the row with this first dot removes.
+  Result<void> build_removed(const IndexedDot& row, const PushStream& stream, IndexedRange& range) {
+    const std::uint64_t own = columns_.removed_own[removed_++];
+    if (own >= row.counter) return out_of_range();
+    IndexedDot dot{row.actor, row.counter - own};
+    if (own == 0) {
+      auto ok = build_dot(columns_.removed_actors[other_], columns_.removed_counters[other_], stream, dot);
+      if (!ok) return ok;
+      ++other_;
+    }
+    range = {dot.actor, dot.counter, range.count};
+    return are_counters(range.counter, range.count) ? Result<void>() : out_of_range();
   }
 
   Result<void> build_row(const ChangeView& change, std::uint64_t counter, PushStream& stream, RowView& row) {
     const std::uint64_t kind = columns_.kinds[row_++];
     const auto has = static_cast<RowHas>(kind & 3);
-    const auto removed_count = static_cast<std::size_t>(kind >> row_has_bits);
-    const std::span<IndexedDot> removed = dots_.first(removed_count);
-    dots_ = dots_.subspan(removed_count);
-    for (IndexedDot& dot : removed) {
-      const std::uint64_t own = columns_.removed_own[removed_++];
-      if (own != 0) {
-        if (own >= counter) return failure(Errc::malformed, "push: counter out of range");
-        dot = {change.actor, counter - own};
-        continue;
-      }
-      if (auto ok =
-              build_dot(columns_.removed_actors[other_], columns_.removed_counters[other_], stream, dot);
-          !ok) {
-        return ok;
-      }
-      ++other_;
-    }
+    const auto removed = take_front(unused_.ranges, static_cast<std::size_t>(kind >> row_has_bits));
+    for (IndexedRange& range : removed)
+      if (auto ok = build_removed({change.actor, counter}, stream, range); !ok) return ok;
     row.removed = removed;
     if (has == RowHas::nothing) return {};
     row.has_payload = true;
@@ -293,9 +342,8 @@ class PushReader {
       stream.stamp += unzigzag(columns_.stamps[stamp_++]);
       row.stamp = stream.stamp;
     }
-    const auto payload = in_.take(columns_.payload_lengths[payload_++]);
-    if (!payload) return failure(Errc::malformed, "push: payload cut short");
-    row.payload = *payload;
+    row.payload = *in_.take(columns_.payload_lengths[payload_++]);  // read_counts() checked the lengths.
+    if (!is_run({row.stamp, row.payload}, row.count)) return failure(Errc::malformed, "push: bad run");
     return {};
   }
 
@@ -304,8 +352,13 @@ class PushReader {
   Budget budget_;
   PushColumns columns_;
   std::size_t rows_ = 0;
-  std::span<IndexedDot> dots_;  // Not used yet, like `unused_rows_`.
-  std::span<RowView> unused_rows_;
+  bool has_counts_ = false;
+  struct Unused {
+    std::span<IndexedDot> dots;
+    std::span<IndexedRange> ranges;
+    std::span<RowView> rows;
+  };
+  Unused unused_;         // The storage that no change has taken yet.
   std::size_t jump_ = 0;  // Where to read next in each column.
   std::size_t depending_ = 0;
   std::size_t dependency_ = 0;
@@ -318,7 +371,8 @@ class PushReader {
 
 }  // namespace
 
-void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, const WireLimits& limits) {
+void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, const WireLimits& limits,
+              bool may_pad) {
   KeyspaceStream& keyspace = streams[push.keyspace];
   std::uint64_t flags = std::uint64_t{push.keyspace} << push_flag_bits;
   if (!push.definitions.empty()) flags |= defines_actors;
@@ -333,12 +387,18 @@ void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, cons
   for (const ChangeView& change : push.changes) gather_change(change, stream, columns);
   const LeafWriter compact = gather_leaves(push, stream.leaf, ColumnForm::compact);
   put_columns(out, push, columns, compact, stream.hlc, ColumnForm::compact);
-  if (!within(columns, compact, out.size(), limits)) {
-    // The columns are so regular that the receiver would take them for an attack. Writes them out in full.
+  // If the columns are very regular, the receiver would take them for an attack. Then the body must be
+  // longer.
+  const bool is_too_short = !within(columns, compact, out.size(), limits);
+  const std::size_t padded = is_too_short && may_pad ? padded_size(columns, compact, limits) : 0;
+  if (is_too_short && !may_pad) {
     out.resize(head_bytes);
     put_columns(out, push, columns, gather_leaves(push, stream.leaf, ColumnForm::literal), stream.hlc,
                 ColumnForm::literal);
   }
+  const auto has_runs = [](const ChangeView& change) { return change.has_runs; };
+  if (padded > 0 || std::any_of(push.changes.begin(), push.changes.end(), has_runs)) put_counts(out, push);
+  if (out.size() < padded) out.resize(padded);
   if (push.changes.empty()) return;
   stream.leaf = push.changes.back().rows.back().leaf;
   stream.hlc = push.changes.back().hlc;
@@ -374,6 +434,7 @@ std::size_t encoded_bytes_estimate(const ChangeView& change) {
   for (const RowView& row : change.rows) {
     bytes += leaf_key_bytes_estimate(row.leaf) + column::varint_bytes(row.removed.size() << row_has_bits) +
              row.removed.size() * dot_bytes;
+    bytes += (1 + row.removed.size()) * (change.has_runs ? varint_bytes_max : 1);  // See put_counts().
     if (!row.has_payload) continue;
     bytes += column::varint_bytes(row.payload.size()) + row.payload.size();
     if (row_has(row, change.hlc) == RowHas::payload_and_stamp) bytes += varint_bytes_max;

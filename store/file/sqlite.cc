@@ -68,7 +68,7 @@ void Statement::bind_one(int place, std::string_view value) {
   sqlite3_bind_blob64(statement_.get(), place, data, value.size(), SQLITE_STATIC);
 }
 
-void Statement::bind_one(int place, Text value) {
+void Statement::bind_one(int place, SqlText value) {
   const char* const data = value.view.empty() ? "" : value.view.data();
   sqlite3_bind_text64(statement_.get(), place, data, value.view.size(), SQLITE_STATIC, SQLITE_UTF8);
 }

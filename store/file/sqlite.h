@@ -19,7 +19,7 @@ namespace syncline {
 Error sqlite_error(sqlite3* db, std::string_view doing);
 
 // A value to bind as TEXT. A string_view is bound as a blob.
-struct Text {
+struct SqlText {
   std::string_view view;
 };
 
@@ -56,7 +56,7 @@ class Statement {
 
   void bind_one(int place, std::int64_t value) { sqlite3_bind_int64(statement_.get(), place, value); }
   void bind_one(int place, std::string_view value);
-  void bind_one(int place, Text value);
+  void bind_one(int place, SqlText value);
   template <class Value>
   void bind_one(int place, const std::optional<Value>& value) {
     value ? bind_one(place, *value) : static_cast<void>(sqlite3_bind_null(statement_.get(), place));

@@ -24,7 +24,7 @@ Result<void> make_tables(Connection& connection) {
 Result<void> migrate(Connection& connection, std::int64_t format) {
   auto done = connection.execute(fmt::format(
       "BEGIN IMMEDIATE; {} {} {} PRAGMA user_version={}; COMMIT", format < 2 ? store_schema_since_1 : "",
-      format < 3 ? store_schema_since_2 : "", store_schema_since_3, store_format));
+      format < 3 ? store_schema_since_2 : "", format < 4 ? store_schema_since_3 : "", store_format));
   if (!done && sqlite3_get_autocommit(connection.get()) == 0)
     static_cast<void>(connection.execute("ROLLBACK"));
   return done;

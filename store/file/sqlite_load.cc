@@ -30,7 +30,7 @@ Result<std::int64_t> load_facts(SqliteDatabase& database, Head& head) {
   while (head.store_id == 0)
     if (getentropy(&head.store_id, sizeof head.store_id) != 0)
       return failure(Errc::unsupported, "the system provides no random bits");
-  auto named = database[Sql::put_meta].bind(Text{"store"}, signed_of(head.store_id)).run();
+  auto named = database[Sql::put_meta].bind(SqlText{"store"}, signed_of(head.store_id)).run();
   if (!named) return tl::unexpected(named.error());
   return scrubbed;
 }

@@ -7,12 +7,13 @@ namespace syncline {
 constexpr int store_application_id = 0x534c7374;
 // Grows when the tables change, or what the engine writes into them.
 //   1  first format
-//   2  quarantine; rows of the log may share their change's stamp (sync/state/recent_log.h)
+//   2  quarantine; rows of the log may share their change's stamp (sync/state/log_entry.h)
 //   3  keyspaces.frontier
 //   4  keyspaces.unsent, prints; entries of the log may say what leaves held before
-//   (sync/state/recent_log.h);
+//   (sync/state/log_entry.h);
 //      staged passes have the ids of actors that the keyspace doesn't know (sync/pass/staged_pass.h)
-constexpr int store_format = 4;
+//   5  runs of dots in leaves (sync/state/leaf_value.h), in the log and in staged passes
+constexpr int store_format = 5;
 
 // These statements update a store of an older format.
 constexpr const char* store_schema_since_3 = R"sql(

@@ -39,7 +39,7 @@ Result<void> SqliteStore::close() {
   if (database_->options().relaxed)
     if (auto done = database_->connection().execute("PRAGMA synchronous=FULL"); !done) return done;
   if (scrub_.pages_checked() > 0)
-    if (auto done = (*database_)[Sql::put_meta].bind(Text{"scrubbed"}, scrub_.last()).run(); !done)
+    if (auto done = (*database_)[Sql::put_meta].bind(SqlText{"scrubbed"}, scrub_.last()).run(); !done)
       return done;
   if (auto done = seal_.close(*database_); !done) return done;
   return database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE);
@@ -236,7 +236,7 @@ bool SqliteStore::ready() {
   if (state_ != State::full) return state_ == State::writing;
   // Writes another value each time, because SQLite doesn't write unchanged pages.
   const auto done =
-      transact([this] { return (*database_)[Sql::put_meta].bind(Text{"tried"}, ++tries_).run(); });
+      transact([this] { return (*database_)[Sql::put_meta].bind(SqlText{"tried"}, ++tries_).run(); });
   if (done) {
     state_ = State::writing;
   } else if (done.error().code != Errc::disk_full) {

@@ -32,7 +32,8 @@ Result<void> write_head(SqliteDatabase& database, ProvenState& state, std::int64
   const std::string_view live_view = live;
   if (fresh)
     return database[Sql::put_keyspace]
-        .bind(stamp, writer, leaves, context_view, live_view, frontier, unsent, checksum, id, Text{part.name})
+        .bind(stamp, writer, leaves, context_view, live_view, frontier, unsent, checksum, id,
+              SqlText{part.name})
         .run();
   return database[Sql::update_keyspace]
       .bind(stamp, writer, leaves, context_view, live_view, frontier, unsent, checksum, id)
@@ -109,7 +110,7 @@ Result<void> write_tokens(SqliteDatabase& database, const std::vector<TokenRecor
   for (const TokenRecord& one : tokens) {
     const std::string_view token = one.token;
     const auto checksum = token_checksum(one.keyspace, token, number);
-    auto done = database[Sql::append_token].bind(number, Text{one.keyspace}, token, checksum).run();
+    auto done = database[Sql::append_token].bind(number, SqlText{one.keyspace}, token, checksum).run();
     if (!done) return done;
     ++number;
   }
@@ -120,7 +121,7 @@ Result<void> drop(SqliteDatabase& database, ProvenState& state, std::string_view
                   const KnownKeyspace& known, std::uint64_t hlc) {
   const std::int64_t id = known.id;
   // The timestamp of the keyspace is removed, too. Keeps it here, so that our clock doesn't go back.
-  if (auto done = database[Sql::put_meta].bind(Text{"hlc"}, signed_of(hlc)).run(); !done) return done;
+  if (auto done = database[Sql::put_meta].bind(SqlText{"hlc"}, signed_of(hlc)).run(); !done) return done;
   // Removes entries by number, because the log of all keyspaces may be long. The next opening skips those
   // that weren't loaded.
   for (std::size_t i = 0; i < known.log.size(); ++i)
@@ -132,17 +133,17 @@ Result<void> drop(SqliteDatabase& database, ProvenState& state, std::string_view
   state.set_head(id, std::nullopt);
   auto forget = connection.prepare("DELETE FROM tokens WHERE keyspace = ?");
   if (!forget) return tl::unexpected(forget.error());
-  if (auto done = forget->bind(Text{name}).run(); !done) return done;
+  if (auto done = forget->bind(SqlText{name}).run(); !done) return done;
   return connection.execute(fmt::format("DELETE FROM keyspaces WHERE id = {}", id));
 }
 
 Result<void> write_facts(SqliteDatabase& database, const Record& record) {
   Statement& put = database[Sql::put_meta];
   if (record.cluster)
-    if (auto done = put.bind(Text{"cluster"}, Text{*record.cluster}).run(); !done) return done;
+    if (auto done = put.bind(SqlText{"cluster"}, SqlText{*record.cluster}).run(); !done) return done;
   if (!record.addresses) return {};
   const std::string lines = to_text(*record.addresses);
-  return put.bind(Text{"addresses"}, Text{lines}).run();
+  return put.bind(SqlText{"addresses"}, SqlText{lines}).run();
 }
 
 }  // namespace

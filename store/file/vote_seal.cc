@@ -104,7 +104,7 @@ Result<void> VoteSealer::renew(SqliteDatabase& database) {
   if (!seal_.is_due(now)) return {};
   seal_.until = now + 2 * VoteSeal::margin;
   const std::string bytes = seal_.to_bytes();
-  return database[Sql::put_meta].bind(Text{"votes"}, std::string_view(bytes)).run();
+  return database[Sql::put_meta].bind(SqlText{"votes"}, std::string_view(bytes)).run();
 }
 
 Result<void> VoteSealer::close(SqliteDatabase& database) {

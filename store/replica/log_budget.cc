@@ -36,7 +36,7 @@ bool LogBudget::cut_largest(Engine& engine, bool keeps_unsent) const {
   std::vector<std::pair<std::size_t, KeyspaceState*>> logs;
   for (const std::string& name : engine.keyspace_names()) {
     KeyspaceState* const keyspace = engine.find_keyspace(name);
-    logs.emplace_back(engine.log_memory_bytes(*keyspace), keyspace);
+    logs.emplace_back(engine.log_bytes(*keyspace), keyspace);
     total += logs.back().first;
   }
   std::sort(logs.begin(), logs.end(), [](const auto& a, const auto& b) { return a.first > b.first; });
@@ -44,7 +44,7 @@ bool LogBudget::cut_largest(Engine& engine, bool keeps_unsent) const {
     if (total <= bytes_max_) return true;
     const std::size_t excess = std::min(bytes, total - bytes_max_);
     engine.cut_log(*keyspace, bytes - excess, keeps_unsent);
-    total -= bytes - engine.log_memory_bytes(*keyspace);
+    total -= bytes - engine.log_bytes(*keyspace);
   }
   return total <= bytes_max_;
 }

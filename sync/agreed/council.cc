@@ -307,9 +307,8 @@ Council::Fate Council::fate(const Order& order, const Settled& settled, const Re
   const RecentLog& log = order.keyspace->log;
   if (!log.covers(order.common, request.base + 1, order.position)) return Fate::unknown;
   bool touched = false;
-  log.for_each_name(
-      order.common, request.base + 1, order.position,
-      [&](std::uint64_t, std::string_view leaf) { touched = touched || request.touched.contains(leaf); });
+  log.for_each_name(order.common, request.base + 1, order.position,
+                    [&](const RowName& name) { touched = touched || request.touched.contains(name.leaf); });
   return touched ? Fate::refused : Fate::open;
 }
 

@@ -11,8 +11,9 @@ void VoteBook::follow(const Engine& engine, const KeyspaceState& votes) {
   if (generation_ != engine.generation() || read_ < log.begin() || read_ > log.end())
     return read_all(engine, votes);
   for (; read_ < log.end(); ++read_) {
-    const LogEntry& entry = log[read_];
-    if (!entry.whole) return read_all(engine, votes);  // A pass brought it.
+    const LogEntry entry = log[read_];
+    // A pass brought the entry, or no voter wrote it.
+    if (!entry.whole || entry.has_runs) return read_all(engine, votes);
     std::uint64_t counter = entry.first;
     for (const RowView& row : reader_.read(entry).rows)
       take(row.leaf, {votes.actors[entry.actor], counter++}, row.has_payload ? &row.payload : nullptr);

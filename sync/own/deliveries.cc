@@ -114,7 +114,7 @@ std::vector<Dot> Engine::refused(const KeyspaceState& keyspace) const {
   std::vector<Dot> dots;
   if (keyspace.deliveries.access() >= Access::write) return dots;
   for (std::uint64_t number = keyspace.log.begin(); number < keyspace.log.end(); ++number) {
-    const LogEntry& entry = keyspace.log[number];
+    const LogEntry entry = keyspace.log[number];
     if (keyspace.deliveries.is_open(entry)) dots.push_back({keyspace.actors[entry.actor], entry.last()});
   }
   return dots;

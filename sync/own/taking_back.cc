@@ -19,13 +19,13 @@ namespace syncline {
 
 struct KeyspaceState::TakingBack {
   struct OldLeaf {
-    std::vector<IndexedDot> removed;    // Other dots that the changes removed.
+    std::vector<IndexedRange> removed;  // Other dots that the changes removed.
     std::optional<std::string> before;  // The earlier value, if payloads may contain ids of actors.
     std::string now;
     std::string undone;  // `now` without the changes. What they removed may be missing.
   };
   struct NewRow {
-    std::vector<IndexedDot> removed;
+    std::vector<IndexedRange> removed;
     bool puts = false;
     std::uint64_t stamp = 0;
     std::string payload;
@@ -55,14 +55,14 @@ std::uint64_t KeyspaceState::unsent_begin() const {
 std::uint32_t KeyspaceState::newest_own_print() const {
   std::uint64_t number = log.end();
   while (number > log.begin() && !log[number - 1].is_own()) --number;
-  return number > log.begin() ? log[number - 1].print().hash : 0;
+  return number > log.begin() ? print_of(log[number - 1]).hash : 0;
 }
 
 std::optional<std::uint64_t> KeyspaceState::find_conflict(const std::vector<Prints::Known>& theirs) const {
   std::uint64_t from = unsent_begin();
   bool conflict = false;
   for (std::uint64_t number = from; number < log.end(); ++number) {
-    const LogEntry& entry = log[number];
+    const LogEntry entry = log[number];
     const OwnWork::Unsent* const unsent =
         entry.is_own() ? own_work.find({entry.actor, entry.first}) : nullptr;
     const auto peer = std::find_if(theirs.begin(), theirs.end(), [&](const Prints::Known& known) {
@@ -77,7 +77,7 @@ std::optional<std::uint64_t> KeyspaceState::find_conflict(const std::vector<Prin
       if (!conflict) from = number + 1;
       continue;
     }
-    if (has_print && *print == entry.print()) {
+    if (has_print && *print == print_of(entry)) {
       from = number + 1;  // The peer has this change, and all before it.
       conflict = false;
       continue;
@@ -95,8 +95,8 @@ void KeyspaceState::handle_received(const LocalVersion& peer) {
 void KeyspaceState::add_own_prints() {
   if (own_work.all_sent()) return;
   for (std::uint64_t number = unsent_begin(); number < log.end(); ++number) {
-    const LogEntry& entry = log[number];
-    if (own_work.is_unsent(entry)) prints.add(entry.actor, entry.print(), persisted_version()[entry.actor]);
+    const LogEntry entry = log[number];
+    if (own_work.is_unsent(entry)) prints.add(entry.actor, print_of(entry), persisted_version()[entry.actor]);
   }
 }
 
@@ -111,9 +111,9 @@ std::vector<ChangePrint> KeyspaceState::persisted_prints(std::uint32_t actor, st
   for (const ChangePrint& print : prints.of(actor))
     if (print.last > counter && print.last <= last) found.emplace(print.last, print.hash);
   for (std::uint64_t number = log.begin(); number < persisted_log_end(); ++number) {
-    const LogEntry& entry = log[number];
+    const LogEntry entry = log[number];
     if (entry.actor == actor && entry.whole && entry.first > counter)
-      found.emplace(entry.last(), entry.print().hash);
+      found.emplace(entry.last(), print_of(entry).hash);
   }
   // The oldest fingerprints show where the copies separated, and the newest show whether they did.
   const std::size_t left_out = found.size() - std::min(found.size(), Prints::prints_max);
@@ -133,7 +133,7 @@ std::vector<ChangePrint> KeyspaceState::persisted_prints(std::uint32_t actor, st
 void KeyspaceState::read_unsent(TakingBack& taking, std::uint64_t from) const {
   ChangeReader reader;
   for (std::uint64_t number = from; number < log.end(); ++number) {
-    const LogEntry& entry = log[number];
+    const LogEntry entry = log[number];
     if (!own_work.is_unsent(entry)) continue;
     taking.sent.try_emplace(entry.actor, entry.first - 1);
     std::map<std::uint32_t, std::string_view> befores;
@@ -148,17 +148,18 @@ void KeyspaceState::read_unsent(TakingBack& taking, std::uint64_t from) const {
       const auto [at, first] = taking.leaves.try_emplace(std::string(row.leaf));
       const auto before = befores.find(i);
       if (first && before != befores.end()) at->second.before = std::string(before->second);
-      for (const IndexedDot& dot : row.removed)
-        if (!taking.has(dot)) at->second.removed.push_back(dot);
+      for (IndexedRange range : row.removed) {
+        if (taking.has(range.first())) continue;
+        if (taking.has(range.last())) range.count = taking.sent.at(range.actor) - range.counter + 1;
+        at->second.removed.push_back(range);
+      }
     }
   }
   // The effects of the other store's changes must go, too, because the version goes back to before them.
   for (std::uint64_t number = log.begin(); number < log.end(); ++number) {
-    const LogEntry& entry = log[number];
+    const LogEntry entry = log[number];
     if (entry.is_own() || !taking.has({entry.actor, entry.last()})) continue;
-    log.for_each_name(entry.actor, entry.first, entry.last(), [&](std::uint64_t, std::string_view leaf) {
-      taking.leaves.try_emplace(std::string(leaf));
-    });
+    entry.for_each_name([&](const RowName& row) { taking.leaves.try_emplace(std::string(row.leaf)); });
   }
 }
 
@@ -172,10 +173,11 @@ Result<void> KeyspaceState::read_leaves(TakingBack& taking, const ActorId& fresh
     if (!found) return tl::unexpected(found.error());
     leaf.now = std::string(found->value);
     TakingBack::NewRow row{.removed = leaf.removed};
-    for_each_live_in(leaf.now, [&, &undone = leaf.undone](const IndexedLive& live) {
-      if (!taking.has(live.dot)) return append_live(undone, live);
-      const LogEntry* const entry = log.find(live.dot.actor, live.dot.counter);
-      if (entry == nullptr || !entry->is_own()) return;  // The other store wrote it, so it will come again.
+    LeafValueWriter undone(leaf.undone);
+    for_each_live_in(leaf.now, [&](const IndexedLive& live) {
+      if (!taking.has(live.dot)) return undone.add(live);
+      const auto entry = log.find(live.dot.actor, live.dot.counter);
+      if (!entry || !entry->is_own()) return;  // The other store wrote it, so it will come again.
       row.puts = true;
       row.stamp = live.payload.stamp;
       row.payload = std::string(live.payload.bytes);
@@ -197,7 +199,9 @@ Result<void> KeyspaceState::read_leaves(TakingBack& taking, const ActorId& fresh
       if (!found) return tl::unexpected(found.error());
       row.known = std::string(found->value);
     }
-    for_each_live_in(row.known, [&](const IndexedLive& live) { row.removed.push_back(live.dot); });
+    for_each_live_in(row.known, [&](const IndexedLive& live) {
+      row.removed.push_back({live.dot.actor, live.dot.counter});
+    });
     taking.rows.insert_or_assign(std::move(write.leaf), std::move(row));
   }
   return {};
@@ -229,11 +233,11 @@ void KeyspaceState::undo_unsent(TakingBack& taking, std::uint64_t from) {
 
 // Removes the changes from the log. Keeps those that came from others in the meantime.
 void KeyspaceState::cut_taken_back(const TakingBack& taking, std::uint64_t from) {
-  std::deque<LogEntry> entries;
-  for (std::uint64_t number = from; number < log.end(); ++number) entries.push_back(log[number]);
+  std::deque<OwnedLogEntry> entries;
+  for (std::uint64_t number = from; number < log.end(); ++number) entries.emplace_back(log[number]);
   log.truncate(from);
-  for (const LogEntry& entry : entries)
-    if (!taking.has({entry.actor, entry.first})) log.append(entry);
+  for (const OwnedLogEntry& owned : entries)
+    if (const LogEntry entry = owned.get(); !taking.has({entry.actor, entry.first})) log.append(entry);
   if (!in_memory()) records_.take_back_log(from, std::move(entries));
 }
 
@@ -258,7 +262,8 @@ Result<std::size_t> KeyspaceState::take_back(std::uint64_t from, const ActorId& 
     // In memory, apply() finds the leaves itself, and can't fail.
     if (in_memory()) places.clear();
     const std::vector<IndexedDot> follows = dependencies();
-    const auto applied = apply({self(), version()[self()] + 1, hlc, follows, rows}, Origin::here, places);
+    const auto applied =
+        apply({self(), version()[self()] + 1, hlc, follows, rows, need_runs(rows)}, Origin::here, places);
     SYNCLINE_ASSERT(applied.has_value());
   }
   feed.unite_from(first_event);

@@ -9,9 +9,48 @@
 
 #include "sync/keyspace_work.h"
 #include "sync/pass/pass_basis.h"
+#include "sync/state/dot_ranges.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
+
+namespace {
+
+constexpr auto by_dot = [](const RowName& a, const RowName& b) { return a.dot < b.dot; };
+
+// Returns how many dots from `dot` on the version has.
+std::uint64_t known_from(const LocalVersion& version, const IndexedDot& dot) {
+  return version.contains(dot) ? version[dot.actor] - dot.counter + 1 : 0;
+}
+
+}  // namespace
+
+void MergedRuns::read(std::string_view my_value, const LocalVersion& my_version, std::string_view their_value,
+                      const LocalVersion& their_version, std::uint64_t dots_max) {
+  parse_leaf(my_value, mine);
+  parse_leaf(their_value, theirs);
+  const auto is_long = [](const IndexedLive& run) { return run.count > 1; };
+  if (std::any_of(mine.begin(), mine.end(), is_long) || std::any_of(theirs.begin(), theirs.end(), is_long)) {
+    const auto add = [&](std::vector<IndexedLive>& to, IndexedLive run, const LocalVersion* other) {
+      while (run.count > 0) {
+        const std::uint64_t known = other != nullptr ? known_from(*other, run.dot) : 0;
+        to.push_back(run.take(std::min(known > 0 ? known : run.count, dots_max)));
+      }
+    };
+    const std::size_t my_runs = mine.size();
+    merged = mine;
+    merged.insert(merged.end(), theirs.begin(), theirs.end());
+    mine.clear();
+    theirs.clear();
+    const std::span<const IndexedLive> both(merged);
+    align_runs(both.first(my_runs), both.subspan(my_runs),
+               [&](const IndexedLive* my, const IndexedLive* their) {
+                 if (my != nullptr) add(mine, *my, their == nullptr ? &their_version : nullptr);
+                 if (their != nullptr) add(theirs, *their, my == nullptr ? &my_version : nullptr);
+               });
+  }
+  merged.clear();
+}
 
 bool KeyspaceState::names_all_since(const LocalVersion& base) const {
   const auto missing = persisted_version().since(base);
@@ -28,33 +67,36 @@ bool KeyspaceState::was_removed_by_log(Merging& merging, IndexedDot dot) const {
     for (std::uint64_t number = log.begin(); number < log.end(); ++number) {
       if (!log[number].whole) continue;
       for (const RowView& row : reader.read(log[number]).rows)
-        for (const IndexedDot& removed : row.removed)
-          merging.removed_by_log->emplace(removed.actor, removed.counter);
+        merging.removed_by_log->insert(merging.removed_by_log->end(), row.removed.begin(), row.removed.end());
     }
+    sort_and_join(*merging.removed_by_log);
   }
-  return merging.removed_by_log->contains(Merging::Key{dot.actor, dot.counter});
+  return look_up(*merging.removed_by_log, dot).is_inside;
 }
 
-// Returns whether our log has this dot at another leaf. Then two changes used one dot (I5).
 bool KeyspaceState::is_named_elsewhere(std::string_view leaf, IndexedDot dot) const {
   bool elsewhere = false;
   log.for_each_name(dot.actor, dot.counter, dot.counter,
-                    [&](std::uint64_t, std::string_view named) { elsewhere = named != leaf; });
+                    [&](const RowName& row) { elsewhere = row.leaf != leaf; });
   return elsewhere;
 }
 
 // Returns whether the sender has this dot live at another leaf. That also means a dot was used twice.
 bool KeyspaceState::is_live_elsewhere(Merging& merging, std::string_view leaf, IndexedDot dot) const {
   if (!merging.staged_live) {
-    merging.staged_live.emplace();
+    auto& live = merging.staged_live.emplace();
     for (const StagedChunk& chunk : merging.pass.chunks)
       for (const auto& [key, value] : chunk.leaves)
-        for_each_live_in(value, [&, at = std::string_view(key)](const IndexedLive& live) {
-          merging.staged_live->insert_or_assign(Merging::Key{live.dot.actor, live.dot.counter}, at);
+        for_each_run_in(value, [&, at = std::string_view(key)](const IndexedLive& run) {
+          if (version().contains(run.dot)) live.push_back({run.dot, at, run.count});
         });
+    std::stable_sort(live.begin(), live.end(), by_dot);
   }
-  const auto it = merging.staged_live->find(Merging::Key{dot.actor, dot.counter});
-  return it != merging.staged_live->end() && it->second != leaf;
+  const auto& live = *merging.staged_live;
+  const auto after = std::upper_bound(live.begin(), live.end(), RowName{dot, {}}, by_dot);
+  if (after == live.begin()) return false;
+  const RowName& run = *std::prev(after);
+  return run.dot.actor == dot.actor && dot.counter - run.dot.counter < run.count && run.leaf != leaf;
 }
 
 Result<void> KeyspaceState::merge_leaf(Merging& merging, std::string_view leaf, std::string_view theirs,
@@ -64,10 +106,11 @@ Result<void> KeyspaceState::merge_leaf(Merging& merging, std::string_view leaf, 
   if (!found) return tl::unexpected(found.error());
   const std::string_view mine = found->value;
   if (mine == theirs) return {};
-  parse_leaf(mine, merging.mine);
-  parse_leaf(theirs, merging.theirs);
   Merged& outcome = merging.outcome;
   const bool repair = merging.pass.repair;
+  MergedRuns& runs = merging.runs;
+  runs.read(mine, version(), theirs, theirs_version,
+            repair ? 1 : pending_counter);  // A repair judges each dot.
   const auto mine_covers = [&](const IndexedDot& dot) {
     if (!version().contains(dot)) return false;
     const bool reused = is_named_elsewhere(leaf, dot);
@@ -84,7 +127,7 @@ Result<void> KeyspaceState::merge_leaf(Merging& merging, std::string_view leaf, 
     if (reused) ++outcome.reused;
     // The sender takes no repair from a replica that may not carry.
     if (repair && deliveries.access() < Access::carry) {
-      const auto live = std::find_if(merging.mine.begin(), merging.mine.end(),
+      const auto live = std::find_if(runs.mine.begin(), runs.mine.end(),
                                      [&](const IndexedLive& each) { return each.dot == dot; });
       outcome.only_here.push_back({std::string(leaf), live->payload.stamp, std::string(live->payload.bytes)});
       return true;
@@ -92,10 +135,9 @@ Result<void> KeyspaceState::merge_leaf(Merging& merging, std::string_view leaf, 
     if (repair && !reused) ++outcome.kept;
     return !repair && !reused;
   };
-  merging.merged.clear();
-  merge_into(merging.merged, merging.mine, mine_covers, merging.theirs, theirs_covers);
-  work_.value.clear();
-  for (const IndexedLive& live : merging.merged) append_live(work_.value, live);
+  merge_into(runs.merged, runs.mine, mine_covers, runs.theirs, theirs_covers);
+  LeafValueWriter value(work_.value);
+  for (const IndexedLive& run : runs.merged) value.add(run);
   if (work_.value == mine) return {};
   merging.changed = true;
   if (in_memory()) {
@@ -230,20 +272,20 @@ void KeyspaceState::log_pass(const StagedPass& pass, const LocalVersion& before)
   // The names of a large keyspace would fill the log. Peers that need them get a full pass instead.
   constexpr std::size_t names_of_full_max = 65'536;
   std::vector<RowName> names;
+  const auto add = [&](RowName row) {
+    row.take(known_from(before, row.dot));
+    if (row.count > 0) names.push_back(row);
+  };
   for (const StagedChunk& chunk : pass.chunks) {
     for (const auto& [leaf, value] : chunk.leaves)
-      for_each_live_in(value, [&, key = std::string_view(leaf)](const IndexedLive& live) {
-        if (!before.contains(live.dot)) names.push_back({live.dot, key});
+      for_each_run_in(value, [&, key = std::string_view(leaf)](const IndexedLive& run) {
+        add({run.dot, key, run.count});
       });
-    for (const auto& [dot, leaf] : chunk.dead)
-      if (!before.contains(dot)) names.push_back({dot, leaf});
+    for (const auto& [range, leaf] : chunk.dead) add({range.first(), leaf, range.count});
     if (pass.full && names.size() > names_of_full_max) return;
   }
-  std::sort(names.begin(), names.end(), [](const RowName& a, const RowName& b) { return a.dot < b.dot; });
-  names.erase(std::unique(names.begin(), names.end(),
-                          [](const RowName& a, const RowName& b) { return a.dot == b.dot; }),
-              names.end());
-  for (LogEntry& entry : make_name_entries(names)) log.append(std::move(entry));
+  std::sort(names.begin(), names.end(), by_dot);
+  make_name_entries(names, [this](const LogEntry& entry) { log.append(entry); });
 }
 
 }  // namespace syncline

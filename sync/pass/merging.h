@@ -9,15 +9,23 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "sync/pass/staged_pass.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
 
+// Buffers for the merge of one leaf.
+struct MergedRuns {
+  std::vector<IndexedLive> mine, theirs, merged;
+
+  // Reads both states into pieces that merge_into() can treat like single dots: each side and each version
+  // has either all dots of a piece or none. No piece has more than `dots_max` dots.
+  void read(std::string_view my_value, const LocalVersion& my_version, std::string_view their_value,
+            const LocalVersion& their_version, std::uint64_t dots_max);
+};
+
 // The state of merging one pass.
 struct KeyspaceState::Merging {
-  using Key = std::pair<std::uint32_t, std::uint64_t>;
   struct Edit {
     std::string leaf, before, merged;
   };
@@ -28,9 +36,11 @@ struct KeyspaceState::Merging {
   Merged outcome;
   bool changed = false;
   std::vector<Edit> edits;  // If leaves are on disk: changes to write once everything was read.
-  std::optional<absl::flat_hash_map<Key, std::string_view>> staged_live;
-  std::optional<absl::flat_hash_set<Key>> removed_by_log;
-  std::vector<IndexedLive> mine, theirs, merged;
+  // These two are sorted by dot, and built on first use.
+  std::optional<std::vector<RowName>> staged_live;
+  std::optional<std::vector<IndexedRange>> removed_by_log;
+  MergedRuns runs;
+
   // For lost leaves: see mending.cc.
   bool mends = false;
   bool outdates_lost = false;                                    // The pass has newer rows of lost leaves.

@@ -5,17 +5,12 @@
 
 #include "sync/pass/leaf_symbols.h"
 #include "sync/pass/sketch.h"
+#include "sync/state/dot_ranges.h"
 #include "sync/state/key_head.h"
 #include "sync/state/leaf_value.h"
 
 namespace syncline {
 namespace {
-
-bool is_live(std::string_view value, const IndexedDot& dot) {
-  bool live = false;
-  for_each_live_in(value, [&](const IndexedLive& each) { live = live || each.dot == dot; });
-  return live;
-}
 
 std::size_t bytes_of(const OutboundPass::Chunk& chunk) {
   std::size_t bytes = 0;
@@ -113,7 +108,7 @@ Result<void> OutboundPass::name_by_sketch(Chunk& chunk) {
   auto leaves = mine.find_leaves(*keyspace_, names);
   if (!leaves) return tl::unexpected(leaves.error());
   Names named;
-  for (const std::string& leaf : *leaves) named.emplace_back(leaf, IndexedDot{});
+  for (const std::string& leaf : *leaves) named.emplace_back(leaf, IndexedRange{});
   std::sort(named.begin(), named.end());
   keep(std::move(named));
   chunk.symbols.assign(names.begin(), names.end());  // Symbols that aren't ours belong to the receiver.
@@ -128,10 +123,9 @@ Result<OutboundPass::Names> OutboundPass::names_between(const LocalVersion& base
   for (const auto& [actor, last] : end.since(base)) {
     if (!keyspace_->log.covers(actor, base[actor] + 1, last))
       return failure(Errc::version_too_old, "the log doesn't name all leaves");
-    keyspace_->log.for_each_name(actor, base[actor] + 1, last,
-                                 [&, of = actor](std::uint64_t counter, std::string_view leaf) {
-                                   names.emplace_back(leaf, IndexedDot{of, counter});
-                                 });
+    keyspace_->log.for_each_name(actor, base[actor] + 1, last, [&](const RowName& name) {
+      names.emplace_back(name.leaf, IndexedRange{name.dot.actor, name.dot.counter, name.count});
+    });
   }
   return sorted_by_leaf(names);
 }
@@ -161,15 +155,25 @@ void OutboundPass::keep(Names names) {
 Result<void> OutboundPass::read_named(Chunk& chunk, const Names& names, std::size_t& at,
                                       std::size_t bytes) const {
   std::size_t size = bytes_of(chunk);
+  std::vector<IndexedRange> live;
   while (at < names.size() && (size < bytes || chunk.leaves.empty())) {
     const std::string_view leaf = names[at].first;
     const auto found = keyspace_->leaves.find_persisted(leaf);
     if (!found) return tl::unexpected(found.error());
     const std::string_view value = found->value_or(std::string_view());
+    live.clear();
+    for_each_run_in(value, [&](const IndexedLive& run) {
+      live.push_back({run.dot.actor, run.dot.counter, run.count});
+    });
+    sort_and_join(live);
     for (; at < names.size() && names[at].first == leaf; ++at) {
-      if (names[at].second.counter == 0 || is_live(value, names[at].second)) continue;
-      chunk.dead.emplace_back(names[at].second, leaf);
-      size += sizeof(IndexedDot);
+      const IndexedRange& dots = names[at].second;
+      if (dots.counter == 0) continue;
+      cut_at(live, RowName{dots.first(), leaf, dots.count}, [&](const RowName& piece, bool is_live) {
+        if (is_live) return;
+        chunk.dead.emplace_back(IndexedRange{dots.actor, piece.dot.counter, piece.count}, leaf);
+        size += sizeof(IndexedDot);
+      });
     }
     size += leaf.size() + value.size();
     chunk.leaves.emplace_back(leaf, value);
@@ -234,7 +238,7 @@ Result<void> OutboundPass::begin_round(Chunk& chunk) {
     auto names = names_between(base_, start_);
     if (!names) return tl::unexpected(names.error());
     const std::size_t named = names->size();
-    for (const std::string& leaf : besides_) names->emplace_back(leaf, IndexedDot{});
+    for (const std::string& leaf : besides_) names->emplace_back(leaf, IndexedRange{});
     if (names->size() != named) std::sort(names->begin(), names->end());
     keep(std::move(*names));
     besides_.clear();

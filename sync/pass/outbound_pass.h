@@ -31,7 +31,7 @@ class OutboundPass {
     DigestPair digests;                                       // Set if `closing`.
     std::vector<std::uint32_t> frontier;                      // Set if `closing`.
     std::vector<std::pair<std::string, std::string>> leaves;  // Sorted; an empty value means "absent".
-    std::vector<std::pair<IndexedDot, std::string>> dead;     // Dots that aren't live any more, sorted.
+    std::vector<std::pair<IndexedRange, std::string>> dead;   // Dots that aren't live any more, sorted.
     std::vector<std::uint64_t> symbols;                       // See Chunk::symbols in wire/message.h.
     // If above 0, this isn't a chunk: the sketch needs this many more cells first.
     std::uint64_t more_cells = 0;
@@ -65,8 +65,8 @@ class OutboundPass {
   bool full() const { return full_; }
 
  private:
-  // A leaf, and a dot that touched it. The counter is 0 if no dot is known.
-  using Name = std::pair<std::string_view, IndexedDot>;
+  // A leaf, and dots that touched it. The counter is 0 if no dot is known.
+  using Name = std::pair<std::string_view, IndexedRange>;
   using Names = std::vector<Name>;  // Sorted.
 
   // Finds the leaves of a digest pass.

@@ -37,6 +37,14 @@ bool take_dot(ByteReader& in, std::uint32_t actors, IndexedDot& dot) {
   return true;
 }
 
+bool take_range(ByteReader& in, std::uint32_t actors, IndexedRange& range) {
+  IndexedDot first;
+  if (!take_dot(in, actors, first)) return false;
+  const bool has_count = in.rest().starts_with('\0') && in.varint();
+  range = {first.actor, first.counter, has_count ? in.varint().value_or(0) : 1};
+  return are_counters(range.counter, range.count);
+}
+
 // Flags of a stored pass, then of a stored chunk.
 constexpr std::uint64_t full_flag = 1;
 constexpr std::uint64_t repair_flag = 2;
@@ -65,9 +73,10 @@ bool take_ids(ByteReader& in, PassActors& actors) {
 std::string renumbered(std::string_view value, std::uint32_t known,
                        const std::vector<std::uint32_t>& indices) {
   std::string out;
-  for_each_live_in(value, [&](IndexedLive live) {
+  LeafValueWriter writer(out);
+  for_each_run_in(value, [&](IndexedLive live) {
     if (live.dot.actor >= known) live.dot.actor = indices[live.dot.actor - known];
-    append_live(out, live);
+    writer.add(live);
   });
   return out;
 }
@@ -86,7 +95,9 @@ LocalVersion renumbered(LocalVersion version, std::uint32_t known,
 
 bool lies_within(std::string_view value, const LocalVersion& version) {
   bool within = true;
-  for_each_live_in(value, [&](const IndexedLive& live) { within = within && version.contains(live.dot); });
+  for_each_run_in(value, [&](const IndexedLive& run) {
+    within = within && version.contains({run.dot.actor, run.end() - 1});
+  });
   return within;
 }
 
@@ -134,6 +145,10 @@ std::string StagedChunk::to_bytes(PassActors& actors) const {
   for (const auto& [dot, leaf] : dead) {
     put_varint(out, dot.actor);
     put_varint(out, dot.counter);
+    if (dot.count > 1) {
+      put_varint(out, 0);  // No leaf has this size.
+      put_varint(out, dot.count);
+    }
     put_text(out, leaf);
   }
   return out;
@@ -159,9 +174,9 @@ Result<StagedChunk> StagedChunk::from_bytes(std::string_view bytes, PassActors& 
   const auto dead_count = in.varint();
   if (!dead_count) return damaged();
   for (std::uint64_t i = 0; i < *dead_count; ++i) {
-    std::pair<IndexedDot, std::string> row;
-    if (!take_dot(in, actors, row.first) || !take_leaf(in, row.second)) return damaged();
-    if (!chunk.version.contains(row.first)) return damaged();
+    std::pair<IndexedRange, std::string> row;
+    if (!take_range(in, actors, row.first) || !take_leaf(in, row.second)) return damaged();
+    if (!chunk.version.contains(row.first.last())) return damaged();
     chunk.dead.push_back(std::move(row));
   }
   if (in.left() != 0) return damaged();

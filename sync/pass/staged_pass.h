@@ -30,7 +30,7 @@ struct StagedChunk {
   LocalVersion version;
   bool new_round = false;
   std::vector<std::pair<std::string, std::string>> leaves;  // Sorted. An empty value means "absent".
-  std::vector<std::pair<IndexedDot, std::string>> dead;     // Dots that aren't live any more.
+  std::vector<std::pair<IndexedRange, std::string>> dead;   // Dots that aren't live any more.
 
   std::size_t memory_bytes() const;
   // Returns the bytes for the store, with the ids that the pass got since its last chunk was stored.

@@ -31,8 +31,8 @@ Result<void> Session::Impl::check_pushed(const Shared& each, const IndexedDot& d
 Result<void> Session::Impl::check_votes_stay(const Shared& each, const ChangeView& change) const {
   if (believes(each) || !has_votes(each.state->name)) return {};
   for (const RowView& row : change.rows) {
-    for (const IndexedDot& removed : row.removed) {
-      const std::uint32_t index = (*each.names.dot_of(removed)).actor;
+    for (const IndexedRange& removed : row.removed) {
+      const std::uint32_t index = (*each.names.dot_of(removed.first())).actor;
       const ActorId& actor =
           is_stranger(index) ? each.names.strangers().id_of(index) : each.state->actors[index];
       std::string owner;  // Only a leaf that names its writer counts; see VoteBook.
@@ -86,7 +86,7 @@ void Session::Impl::tend_deliveries(Shared& each, Time now) {
   bool was_sent = false;
   bool is_coming = false;  // Another hub has it and passes it on.
   if (lacking) {
-    const LogEntry& entry = each.state->log[*lacking];
+    const LogEntry entry = each.state->log[*lacking];
     was_sent = each.peer.sent[entry.actor] >= entry.first;
     is_coming = peer.gives == Feed::Kind::none && !each.state->deliveries.is_open(entry);
   }

@@ -5,7 +5,7 @@ namespace syncline {
 Result<ChangeView> ChangeTranslator::translate(const ChangeView& change, const ActorNames& names,
                                                const ActorTable& actors) {
   dots_.clear();
-  rows_.clear();
+  removed_.clear();
   strangers_.clear();
   const auto index_of = [&](std::uint32_t actor) {
     if (!is_stranger(actor)) return actor;
@@ -15,30 +15,25 @@ Result<ChangeView> ChangeTranslator::translate(const ChangeView& change, const A
   const auto actor = names.dot_of({change.actor, change.first});
   if (!actor) return tl::unexpected(actor.error());
   const std::uint32_t own = index_of(actor->actor);  // If it is a stranger, it must be the first.
-  std::size_t count = change.dependencies.size();
-  for (const RowView& row : change.rows) count += row.removed.size();
-  dots_.reserve(count);  // Reserved, so that spans into it stay valid.
-  const auto translate_dots = [&](std::span<const IndexedDot> from) -> Result<std::span<const IndexedDot>> {
-    const std::size_t at = dots_.size();
-    for (const IndexedDot& told : from) {
-      const auto dot = names.dot_of(told);
+  const auto append = [&](auto& to, auto from) -> Result<void> {
+    for (auto told : from) {
+      const auto dot = names.dot_of({told.actor, told.counter});
       if (!dot) return tl::unexpected(dot.error());
-      dots_.push_back({index_of(dot->actor), dot->counter});
+      told.actor = index_of(dot->actor);
+      to.push_back(told);
     }
-    return std::span<const IndexedDot>(dots_.data() + at, from.size());
+    return {};
   };
-  ChangeView mapped{own, change.first, change.hlc, {}, {}};
-  const auto dependencies = translate_dots(change.dependencies);
-  if (!dependencies) return tl::unexpected(dependencies.error());
-  mapped.dependencies = *dependencies;
-  for (const RowView& row : change.rows) {
-    const auto removed = translate_dots(row.removed);
-    if (!removed) return tl::unexpected(removed.error());
-    rows_.push_back(row);
-    rows_.back().removed = *removed;
+  if (const auto ok = append(dots_, change.dependencies); !ok) return tl::unexpected(ok.error());
+  for (const RowView& row : change.rows)
+    if (const auto ok = append(removed_, row.removed); !ok) return tl::unexpected(ok.error());
+  rows_.assign(change.rows.begin(), change.rows.end());
+  const IndexedRange* removed = removed_.data();
+  for (RowView& row : rows_) {
+    row.removed = {removed, row.removed.size()};
+    removed += row.removed.size();
   }
-  mapped.rows = rows_;
-  return mapped;
+  return ChangeView{own, change.first, change.hlc, dots_, rows_, change.has_runs};
 }
 
 }  // namespace syncline

@@ -25,6 +25,7 @@ class ChangeTranslator {
  private:
   // Buffers that each call reuses.
   std::vector<IndexedDot> dots_;
+  std::vector<IndexedRange> removed_;
   std::vector<RowView> rows_;
   std::vector<ActorId> strangers_;
 };

@@ -15,13 +15,13 @@ constexpr std::size_t pushes_again = 4;
 }  // namespace
 
 void Session::Impl::choose_feed(Feed::Kind kind) {
-  if (peer.gives == kind || !peer.reads_feed) return;
+  if (peer.gives == kind || !peer.reads(Hello::reads_feed)) return;
   peer.gives = kind;
   send(Feed{kind});
 }
 
 bool Session::Impl::may_push(const Shared& each, std::uint64_t number) const {
-  const LogEntry& entry = each.state->log[number];
+  const LogEntry entry = each.state->log[number];
   const Access access = terms_of(each).here;
   // A peer that lets us only write refuses the changes of others.
   if (access < Access::write || (access < Access::carry && !each.state->is_mine(entry.actor))) return false;
@@ -39,7 +39,7 @@ Result<void> Session::Impl::on(const Feed& feed, Time) {
     const RecentLog& log = each.state->log;
     each.push_cursor = std::clamp(each.push_cursor, log.begin(), log.end());
     for (std::size_t bytes = 0; each.push_cursor > log.begin(); --each.push_cursor) {
-      bytes += log[each.push_cursor - 1].bytes.size();
+      bytes += log[each.push_cursor - 1].size();
       if (bytes > pushes_again * options.push_bytes) break;
     }
     shared.agenda.call(number);

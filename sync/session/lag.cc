@@ -12,19 +12,18 @@ void add_missing(const KeyspaceState& keyspace, const LocalVersion& peer, PeerLa
   std::uint64_t rows = 0;
   for (const IndexedDot& entry : keyspace.persisted_version().since(peer))
     rows += entry.counter - peer[entry.actor];
-  const LogEntry* oldest = nullptr;
+  LogEntry oldest;
   for (std::uint64_t number = keyspace.persisted_log_end(); rows > 0 && number > keyspace.log.begin();
        --number) {
-    const LogEntry& entry = keyspace.log[number - 1];
+    const LogEntry entry = keyspace.log[number - 1];
     if (entry.last() <= peer[entry.actor]) continue;
     rows -= std::min<std::uint64_t>(rows, entry.count);
     lag.changes += entry.whole ? 1 : entry.count;
-    oldest = entry.whole ? &entry : nullptr;
+    oldest = entry;
   }
   lag.changes += rows;  // The log no longer has them.
-  if (rows > 0 || oldest == nullptr) return;
-  ChangeReader reader;
-  const std::chrono::milliseconds made = Hlc::to_wall(reader.read(*oldest).hlc);
+  if (rows > 0 || !oldest.whole) return;
+  const std::chrono::milliseconds made = Hlc::to_wall(oldest.hlc);
   lag.since = lag.since ? std::min(*lag.since, made) : made;
 }
 

@@ -41,7 +41,7 @@ void Session::Impl::open_own(Shared& each, Time now, bool is_equal) {
   if (!in_doubt) return let_go(each);
   // A read-only store couldn't save moved changes.
   if (core().read_only) return;
-  if (peer.reads_prints) {
+  if (peer.reads(Hello::reads_prints)) {
     each.own = OwnChanges::asked;
     return send(ask);
   }
@@ -145,13 +145,14 @@ Result<void> Session::Impl::on(Shared& each, const Prints& prints, Time now) {
 void Session::Impl::take_prints(Shared& each) { each.state->take_prints(std::exchange(each.prints, {})); }
 
 // Sends fingerprints of changes in a push that were made offline.
-void Session::Impl::send_prints(const Shared& each, const std::vector<const LogEntry*>& pushed) {
+void Session::Impl::send_prints(const Shared& each, const std::vector<LogEntry>& pushed) {
   std::map<std::uint32_t, std::vector<ChangePrint>> found;
-  for (const LogEntry* const entry : pushed) {
+  for (const LogEntry& entry : pushed) {
     // The state keeps only the newest fingerprints. But the peer may get nothing after this push, so send
     // those of its older changes, too.
-    const std::vector<ChangePrint>& kept = each.state->prints.of(entry->actor);
-    if (!kept.empty() && entry->last() <= kept.back().last) found[entry->actor].push_back(entry->print());
+    const std::vector<ChangePrint>& kept = each.state->prints.of(entry.actor);
+    if (!kept.empty() && entry.last() <= kept.back().last)
+      found[entry.actor].push_back(each.state->print_of(entry));
   }
   Prints prints;
   for (auto& [actor, known] : found) put_prints(each, actor, std::move(known), prints);
@@ -177,7 +178,7 @@ void Session::Impl::send_prints(const Shared& each, const LocalVersion& asked, c
 // Adds fingerprints to a message, and sends it once it is full.
 void Session::Impl::put_prints(const Shared& each, std::uint32_t actor, std::vector<ChangePrint> known,
                                Prints& prints) {
-  if (!peer.reads_prints) return;
+  if (!peer.reads(Hello::reads_prints)) return;
   prints.keyspace = each.mine;
   const std::uint64_t last = known.back().last;
   prints.known.push_back({each.state->actors[actor], last, std::move(known)});

@@ -52,8 +52,7 @@ void Session::Impl::compare(Shared& each, Time now) {
   emit(KeyspaceCompared{each.state->name, false});
   if (!believes(each) || each.needs.wants_repair() || owns_inbound(each)) return;
   ++core().metrics.divergence_detected;
-  core().notice(Notice::Kind::divergence_detected, *each.state,
-                "equal versions, unequal states: repairing");
+  core().notice(Notice::Kind::divergence_detected, *each.state, "equal versions, unequal states: repairing");
   each.needs.want_repair(options.tick_interval);
   each.needs.delay_repair(now.monotonic);
 }
@@ -158,46 +157,6 @@ void Session::Impl::free_place_for_pass(const KeyspaceState& state, Time now) co
   Shared& each = *receiver->find_shared(&state);
   receiver->give_up_stalled(each, now);
   receiver->schedule(each);
-}
-
-// Translates a dot of a chunk into the pass's numbers for actors.
-Result<IndexedDot> Session::Impl::staged_dot(Shared& each, const IndexedDot& told) const {
-  const auto dot = each.names.dot_of(told);
-  if (!dot) return dot;
-  return IndexedDot{each.names.strangers().number_in(each.state->passes.current->actors, dot->actor),
-                    dot->counter};
-}
-
-// Translates a chunk into the pass's numbers for actors. Fails as `malformed` if a dot isn't in the chunk's
-// version.
-Result<StagedChunk> Session::Impl::stage_of(Shared& each, const Chunk& chunk) const {
-  StagedChunk staged;
-  for (const IndexedDot& entry : chunk.version) {
-    const auto dot = staged_dot(each, entry);
-    if (!dot) return tl::unexpected(dot.error());
-    each.inbound.version.raise(dot->actor, dot->counter);
-  }
-  staged.version = each.inbound.version;
-  staged.new_round = chunk.new_round;
-  staged.leaves.reserve(chunk.leaves.size());
-  for (const LeafView& leaf : chunk.leaves) {
-    std::string value;
-    for (const IndexedLiveDot& live : leaf.dots) {
-      const auto dot = staged_dot(each, live.dot);
-      if (!dot) return tl::unexpected(dot.error());
-      if (!staged.version.contains(*dot)) return failure(Errc::malformed, "a live dot beyond the version");
-      append_live(value, {*dot, {live.stamp, live.payload}});
-    }
-    staged.leaves.emplace_back(std::string(leaf.leaf), std::move(value));
-  }
-  staged.dead.reserve(chunk.dead.size());
-  for (const RowName& row : chunk.dead) {
-    const auto dot = staged_dot(each, row.dot);
-    if (!dot) return tl::unexpected(dot.error());
-    if (!staged.version.contains(*dot)) return failure(Errc::malformed, "a dead dot beyond the version");
-    staged.dead.emplace_back(*dot, std::string(row.leaf));
-  }
-  return staged;
 }
 
 Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digests, Time now) {

@@ -47,12 +47,9 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
                              {},
                              hello.address.empty() ? "at an unknown address" : "at " + hello.address});
   decoder.accept_all();
-  if (options.compress && (hello.reads & Hello::reads_zstd) != 0) encoder.compress_chunks();
-  peer.reads_prints = (hello.reads & Hello::reads_prints) != 0;
-  peer.reads_feed = (hello.reads & Hello::reads_feed) != 0;
-  peer.reads_presence = (hello.reads & Hello::reads_presence) != 0;
-  peer.reads_counts = (hello.reads & Hello::reads_counts) != 0;
-  peer.reads_proposals = (hello.reads & Hello::reads_proposals) != 0;
+  peer.features = hello.reads;
+  if (options.compress && peer.reads(Hello::reads_zstd)) encoder.compress_chunks();
+  if (peer.reads(Hello::reads_runs)) encoder.pad_pushes();
   peer.is_attached = hello.attached;
   emit(PeerGreeted{hello.node, hello.address, hello.attached});
   announce_keyspaces();
@@ -259,7 +256,7 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, Time no
     const IndexedDot first = *each.names.dot_of({change.actor, change.first});
     if (const auto allowed = check_pushed(each, first); !allowed) return allowed;
     if (const auto allowed = check_votes_stay(each, change); !allowed) return allowed;
-    const std::uint64_t last = mapped->first + mapped->rows.size() - 1;
+    const std::uint64_t last = mapped->last();
     ++metrics.changes_in;
     // If the change can't be merged now, a pass brings it later, or a device sends it again.
     if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) &&
@@ -301,6 +298,7 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
   open_own(each, now);
   if (is_void()) return {};
   each.outbound.asked = asked->known;
+  each.outbound.needs_payloads = want.repair || want.has_resume || !want.lost.empty();
   each.outbound.chunks = 0;
   each.outbound.version = {};
   each.outbound.progress = now.monotonic;
@@ -356,6 +354,12 @@ Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
   }
   ++each.inbound.chunks;
   auto staged = stage_of(each, chunk);
+  if (!staged && staged.error().code == Errc::damaged) {
+    end_inbound(each, false);
+    each.needs.note_miss();  // After the second miss, this side asks for a full pass.
+    each.needs.wait_from(now.monotonic);
+    return {};
+  }
   if (!staged) return tl::unexpected(staged.error());
   if (const auto named = stage_named(each, chunk, *staged); !named) return named;
   metrics.leaves_in += chunk.leaves.size();

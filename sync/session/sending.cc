@@ -37,7 +37,7 @@ Session::Impl::Impl(Engine& engine_, SessionOptions options_, Time now)
   hello.node = options.node;
   hello.address = options.address;
   hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
-                Hello::reads_counts | Hello::reads_proposals;
+                Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs;
   hello.attached = options.attached;
   send(hello);
 }
@@ -192,25 +192,27 @@ bool Session::Impl::send_push(Shared& each, Time now) {
   const RecentLog& log = each.state->log;
   const std::uint64_t end = shown_log_end(each, now);
   each.push_cursor = std::max(each.push_cursor, log.begin());
-  std::vector<const LogEntry*> entries;
+  std::vector<LogEntry> entries;
   std::size_t bytes = 0;
   // Each change may need a fingerprint, and a message has room for only so many.
   const auto has_room = [&] { return bytes < options.push_bytes && entries.size() < Prints::prints_max; };
   for (; each.push_cursor < end && has_room(); ++each.push_cursor) {
-    const LogEntry& entry = log[each.push_cursor];
+    const LogEntry entry = log[each.push_cursor];
     if (!entry.whole || !may_push(each, each.push_cursor)) continue;
     if (each.peer.sent[entry.actor] + 1 != entry.first) continue;
     // With its removed dots, the change might not fit into a message. After a status the peer asks for a
     // pass, which brings the change leaf by leaf. It takes no pass from a writer, whose changes are smaller
     // (check_limits() in engine_commit.cc).
     const bool is_writer = terms_of(each).here < Access::carry;
-    if (!is_writer && entry.bytes.size() > options.limits.message_bytes_max / 4) {
+    const bool is_too_large = !is_writer && entry.size() > options.limits.message_bytes_max / 4;
+    // A pass also brings runs to an older peer, dot by dot.
+    if (is_too_large || (entry.has_runs && !peer.reads(Hello::reads_runs))) {
       each.status.due = true;
       continue;
     }
     each.peer.sent.raise(entry.actor, entry.last());
-    bytes += entry.bytes.size();
-    entries.push_back(&entry);
+    bytes += entry.size();
+    entries.push_back(entry);
   }
   if (entries.empty()) return each.status.due && send_status(each, now);
   send_prints(each, entries);
@@ -324,20 +326,7 @@ bool Session::Impl::send_chunk(Shared& each, Time now) {
   chunk.by_digests = each.outbound.pass->is_by_digests();
   chunk.symbols = std::move(read->symbols);
   std::vector<IndexedLiveDot> live;
-  std::size_t count = 0;
-  for (const auto& [leaf, value] : read->leaves)
-    for_each_live_in(value, [&](const IndexedLive&) { ++count; });
-  live.reserve(count);
-  for (const auto& [leaf, value] : read->leaves) {
-    const std::size_t at = live.size();
-    for_each_live_in(value, [&](const IndexedLive& one) {
-      live.push_back({each.names.named(one.dot), one.payload.stamp, one.payload.bytes});
-    });
-    chunk.leaves.push_back({leaf, {live.data() + at, live.size() - at}});
-  }
-  for (const auto& [dot, leaf] : read->dead) chunk.dead.push_back({each.names.named(dot), leaf});
-  std::sort(chunk.dead.begin(), chunk.dead.end(),
-            [](const RowName& a, const RowName& b) { return a.dot < b.dot; });
+  fill_chunk(each, *read, chunk, live);
   for (const std::uint32_t actor : read->frontier) chunk.frontier.push_back(each.names.name(actor));
   if (chunk.number == 0) {
     each.names.name_differing(read->version, each.outbound.asked);

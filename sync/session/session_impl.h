@@ -82,6 +82,7 @@ struct Session::Impl {
     Millis progress{};              // When the peer last sent something for it.
     LocalVersion asked;             // The peer's version when it asked.
     LocalVersion version;           // Our version in the last chunk that we sent.
+    bool needs_payloads = false;    // The peer lost data, or continues a pass that may have been a full one.
     std::unique_ptr<HeldEnd> held;  // Null unless the end must wait. Then nothing else is sent.
   };
   // The pass that we receive. The keyspace has its leaves, see IncomingPasses.
@@ -179,18 +180,16 @@ struct Session::Impl {
     // greeting -> open -> closed, or greeting -> closed
     enum class State : std::uint8_t { greeting, open, closed };
     State state = State::greeting;
-    bool reads_prints = false;
-    bool reads_feed = false;
-    bool reads_presence = false;
-    bool reads_counts = false;
-    bool reads_proposals = false;
-    bool is_attached = false;  // It is a device, and this replica is one of its hubs.
+    std::uint16_t features = 0;  // See Hello::reads.
+    bool is_attached = false;    // It is a device, and this replica is one of its hubs.
     std::array<std::uint8_t, 16> node{};
     std::uint64_t store = 0;               // The half of `node` that identifies the peer's store.
     Feed::Kind wants = Feed::Kind::below;  // The feed that the peer chose...
     Feed::Kind gives = Feed::Kind::below;  // ...and the one that this side chose.
     AccessRules rules;                     // What it may do here.
     std::optional<EarlyVote> proposal;     // Its last one, until take_proposal().
+
+    bool reads(std::uint16_t feature) const { return (features & feature) != 0; }
   };
 
   Impl(Engine& engine, SessionOptions options, Time now);
@@ -306,7 +305,7 @@ struct Session::Impl {
   static void take_prints(Shared& each);
   Result<void> on(Shared& each, const AskPrints& ask, Time now);
   Result<void> on(Shared& each, const Prints& prints, Time now);
-  void send_prints(const Shared& each, const std::vector<const LogEntry*>& pushed);
+  void send_prints(const Shared& each, const std::vector<LogEntry>& pushed);
   void send_prints(const Shared& each, const LocalVersion& asked, const LocalVersion& version);
   void put_prints(const Shared& each, std::uint32_t actor, std::vector<ChangePrint> known, Prints& prints);
   // ---- digest passes (digest_passes.cc) ----
@@ -338,6 +337,9 @@ struct Session::Impl {
   void free_place_for_pass(const KeyspaceState& state, Time now) const;
   Result<void> begin_chunks(Shared& each, const Chunk& chunk);
   Result<void> stage(Shared& each, const Chunk& chunk, StagedChunk staged, Time now);
+  void fill_chunk(Shared& each, const OutboundPass::Chunk& read, Chunk& chunk,
+                  std::vector<IndexedLiveDot>& live) const;
+  bool stage_left_out(Shared& each, const LeafView& leaf, LeafValueWriter& staged) const;
   Result<IndexedDot> staged_dot(Shared& each, const IndexedDot& told) const;
   Result<StagedChunk> stage_of(Shared& each, const Chunk& chunk) const;
   void missed_something(Shared& each, const StagedPass& pass, Time now);

@@ -3,6 +3,8 @@
 #include <bit>
 #include <cstring>
 
+#include "crdt/run.h"
+
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
@@ -38,6 +40,16 @@ LeafHash::LeafHash(std::string_view leaf)
   std::memcpy(bytes, actor.bytes.data(), ActorId::size_bytes);
   std::memcpy(bytes + ActorId::size_bytes, words, sizeof words);
   return digest_of(XXH3_128bits_withSeed(bytes, sizeof bytes, seed));
+}
+
+[[gnu::flatten]] Digest hash_units(const LeafHash& leaf, const ActorId& actor, std::uint64_t counter,
+                                   std::string_view units) {
+  Digest sum;
+  for (std::size_t at = 0, size = 0; at < units.size(); at += size) {
+    size = unit_size(units[at]);
+    sum += hash_live(leaf, actor, counter++, 0, {units.data() + at, size});
+  }
+  return sum;
 }
 
 std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t with) {

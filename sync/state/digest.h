@@ -33,6 +33,9 @@ struct LeafHash {
 // Returns the hash of one live dot.
 Digest hash_live(const LeafHash& leaf, const ActorId& actor, std::uint64_t counter, std::uint64_t stamp,
                  std::string_view payload);
+// Returns the sum of hash_live() over a run of units (crdt/run.h), whose first dot has `counter`.
+Digest hash_units(const LeafHash& leaf, const ActorId& actor, std::uint64_t counter, std::string_view units);
+
 // Returns 64 bits that tell changes apart, or become an id.
 std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed);
 

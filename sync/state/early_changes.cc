@@ -4,7 +4,10 @@ namespace syncline {
 
 bool EarlyChanges::add(const ActorId& actor, const ChangeView& change, const ActorTable& actors,
                        std::span<const ActorId> strangers, Origin origin) {
-  Early early{make_log_entry(change, 0, origin), actors.size(), {strangers.begin(), strangers.end()}};
+  std::string buffer;
+  Early early{OwnedLogEntry(make_log_entry(change, origin, buffer)),
+              actors.size(),
+              {strangers.begin(), strangers.end()}};
   if (bytes_ + early.bytes() > bytes_max_) return false;
   bytes_ += early.bytes();
   ++total_;
@@ -13,8 +16,9 @@ bool EarlyChanges::add(const ActorId& actor, const ChangeView& change, const Act
 }
 
 ChangeView EarlyChanges::read(const Early& early, const ActorTable& actors, ChangeReader& reader) const {
+  const LogEntry entry = early.entry.get();
   return reader
-      .read({&early.entry},
+      .read({&entry, 1},
             [&](std::uint32_t actor) {
               return actor < early.known ? actor : actors.find(early.strangers[actor - early.known]);
             })

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "sync/state/local_version.h"
-#include "sync/state/recent_log.h"
+#include "sync/state/log_entry.h"
 #include "wire/message.h"
 
 namespace syncline {
@@ -21,12 +21,12 @@ namespace syncline {
 class EarlyChanges {
  public:
   struct Early {
-    LogEntry entry;
+    OwnedLogEntry entry;
     // Actors below `known` are the keyspace's indices. From there on `strangers` has their ids.
     std::uint32_t known = 0;
     std::vector<ActorId> strangers;
 
-    std::size_t bytes() const { return entry.bytes.size() + strangers.size() * sizeof(ActorId); }
+    std::size_t bytes() const { return entry.get().size() + strangers.size() * sizeof(ActorId); }
   };
   using Map = std::map<std::pair<ActorId, std::uint64_t>, Early>;  // By actor and first counter.
   using Iterator = Map::iterator;

@@ -30,7 +30,7 @@ std::optional<KeyspaceRecords::InFlight> KeyspaceRecords::handle_persisted(std::
   return flight;
 }
 
-void KeyspaceRecords::take_back_log(std::uint64_t from, std::deque<LogEntry> entries) {
+void KeyspaceRecords::take_back_log(std::uint64_t from, std::deque<OwnedLogEntry> entries) {
   const std::uint64_t stored = std::max(recorded_.log_end, from) - from;
   taken_back_ = std::make_unique<TakenBack>(TakenBack{from, std::move(entries), stored});
   recorded_.log_end = std::min(recorded_.log_end, from);
@@ -39,7 +39,7 @@ void KeyspaceRecords::take_back_log(std::uint64_t from, std::deque<LogEntry> ent
 void KeyspaceRecords::undo(RecentLog& log) {
   if (taken_back_ != nullptr) {
     log.truncate(taken_back_->from);
-    for (LogEntry& entry : taken_back_->entries) log.append(std::move(entry));
+    for (const OwnedLogEntry& entry : taken_back_->entries) log.append(entry.get());
     taken_back_.reset();
   }
   log.truncate(persisted_.log_end);

@@ -75,7 +75,7 @@ class KeyspaceRecords {
   std::optional<InFlight> handle_persisted(std::uint64_t sequence);
   // Notes that the newest entries of the log, from number `from` on, were taken out of it (see
   // KeyspaceState::take_back()). They come back if the record without them fails.
-  void take_back_log(std::uint64_t from, std::deque<LogEntry> entries);
+  void take_back_log(std::uint64_t from, std::deque<OwnedLogEntry> entries);
   // Goes back to what is on disk, and so does the log. The next record repeats the log cuts of the records
   // that failed, and deletes staged chunks.
   void undo(RecentLog& log);
@@ -94,7 +94,7 @@ class KeyspaceRecords {
  private:
   struct TakenBack {
     std::uint64_t from = 0;  // The number of the first entry.
-    std::deque<LogEntry> entries;
+    std::deque<OwnedLogEntry> entries;
     std::uint64_t stored = 0;  // How many of them earlier records contained.
     bool recorded = false;     // A record without them was made.
   };

@@ -6,23 +6,37 @@
 #include "sync/engine.h"
 #include "sync/keyspace_work.h"
 #include "sync/pass/pass_basis.h"
+#include "sync/state/dot_ranges.h"
 
 namespace syncline {
+
+// A row with the counter of its first dot.
+struct NumberedRow {
+  const RowView* row;
+  std::uint64_t counter;
+};
+
 namespace {
 
-bool removes(const RowView& row, const IndexedDot& dot) {
-  return std::find(row.removed.begin(), row.removed.end(), dot) != row.removed.end();
-}
+constexpr std::uint64_t golden_ratio = 0x9e3779b97f4a7c15;
 
-// Adds a row's hash to the content hash of its change. The order of the rows matters.
-std::uint64_t fold(std::uint64_t hash, std::uint64_t row) { return hash * 0x9e3779b97f4a7c15 + row; }
-
-// Returns a row's part of the content hash. It is equal on all replicas, because it hashes ids of actors and
-// not indices.
-std::uint64_t row_hash(const RowView& row, std::uint64_t payload_hash, const ActorTable& actors) {
-  std::uint64_t hash = row.has_payload ? payload_hash : hash_bytes(row.leaf, 0);
-  for (const IndexedDot& dot : row.removed) hash += hash_entry(actors[dot.actor], dot.counter).low;
-  return hash;
+// Calls fn(std::span<const NumberedRow>) with the rows of each leaf, in the order of the leaves.
+template <class Fn>
+void for_each_leaf_of(const ChangeView& change, const Fn& fn) {
+  const bool is_sorted = !change.has_runs || change.rows.size() == 1;
+  std::vector<NumberedRow> rows;
+  std::uint64_t counter = change.first;
+  for (const RowView& row : change.rows) {
+    const NumberedRow numbered{&row, std::exchange(counter, counter + row.count)};
+    is_sorted ? fn(std::span(&numbered, 1)) : rows.push_back(numbered);
+  }
+  if (is_sorted) return;
+  const auto by_leaf = [](const NumberedRow& a, const NumberedRow& b) { return a.row->leaf < b.row->leaf; };
+  std::stable_sort(rows.begin(), rows.end(), by_leaf);
+  for (auto begin = rows.cbegin(), end = begin; begin != rows.cend(); begin = end) {
+    while (end != rows.cend() && !by_leaf(*begin, *end)) ++end;
+    fn(std::span(begin, end));
+  }
 }
 
 }  // namespace
@@ -78,34 +92,39 @@ void KeyspaceState::put_leaf(std::string_view leaf, const FoundLeaf& found, std:
 
 void KeyspaceState::write_merged(std::string_view leaf, const FoundLeaf& found, std::string_view merged) {
   const LeafHash hash(leaf);
-  Digest change = leaf_digests.hash_value(hash, merged);
-  change -= leaf_digests.hash_value(hash, found.value);
-  leaf_digests.count(hash, change);
+  leaf_digests.count(hash, leaf_digests.difference(hash, found.value, merged));
   put_leaf(leaf, found, merged);
 }
 
-std::uint64_t KeyspaceState::apply_row(const RowView& row, IndexedDot dot, const FoundLeaf& found) {
-  const LeafHash leaf(row.leaf);
-  std::uint64_t payload_hash = 0;
+void KeyspaceState::apply_rows(std::uint32_t actor, std::span<const NumberedRow> rows,
+                               const FoundLeaf& found) {
+  std::span<const IndexedRange> removed = rows.front().row->removed;
+  if (rows.size() > 1 || removed.size() > 1) {
+    work_.removed.clear();
+    for (const auto& [row, counter] : rows)
+      work_.removed.insert(work_.removed.end(), row->removed.begin(), row->removed.end());
+    sort_and_join(work_.removed);
+    removed = work_.removed;
+  }
+  const LeafHash leaf(rows.front().row->leaf);
   Digest change;
-  work_.value.clear();
-  for_each_live_in(found.value, [&](const IndexedLive& live) {
-    if (removes(row, live.dot)) {
-      change -= leaf_digests.hash_of(leaf, live);
-    } else {
-      append_live(work_.value, live);
-    }
+  const bool only_adds = removed.empty() && !found.value.empty();
+  LeafValueWriter value =
+      only_adds ? LeafValueWriter(work_.value, found.value) : LeafValueWriter(work_.value);
+  for_each_run_in(only_adds ? std::string_view() : found.value, [&](const IndexedLive& run) {
+    cut_at(removed, run, [&](const IndexedLive& piece, bool is_removed) {
+      if (!is_removed) return value.add(piece);
+      change -= leaf_digests.hash_of(leaf, piece);
+    });
   });
-  if (row.has_payload) {
-    const IndexedLive live{dot, {row.stamp, row.payload}};
-    const Digest hash = leaf_digests.hash_of(leaf, live);
-    change += hash;
-    payload_hash = hash.low;
-    append_live(work_.value, live);
+  for (const auto& [row, counter] : rows) {
+    if (!row->has_payload) continue;
+    const IndexedLive live{{actor, counter}, {row->stamp, row->payload}, row->count};
+    change += leaf_digests.hash_of(leaf, live);
+    value.add(live);
   }
   leaf_digests.count(leaf, change);
-  put_leaf(row.leaf, found, work_.value);
-  return row_hash(row, payload_hash, actors);
+  put_leaf(rows.front().row->leaf, found, work_.value);
 }
 
 void KeyspaceState::handle_written() {
@@ -116,16 +135,25 @@ void KeyspaceState::handle_written() {
 
 // ---- changes ----
 
+// The hash is equal on all replicas, because it takes ids of actors and not indices.
 std::uint64_t KeyspaceState::content_hash(const ChangeView& change) const {
   std::uint64_t hash = 0;
   std::uint64_t counter = change.first;
   for (const RowView& row : change.rows) {
-    const std::uint64_t payload =
-        row.has_payload ? hash_live(row.leaf, actors[change.actor], counter, row.stamp, row.payload).low : 0;
-    hash = fold(hash, row_hash(row, payload, actors));
-    ++counter;
+    hash *= golden_ratio;
+    hash += row.has_payload ? hash_live(row.leaf, actors[change.actor], counter, row.stamp, row.payload).low
+                            : hash_bytes(row.leaf, row.count - 1);
+    for (const IndexedRange& range : row.removed)
+      hash += hash_entry(actors[range.actor], range.counter).low * range.count;
+    counter += row.count;
   }
   return hash;
+}
+
+ChangePrint KeyspaceState::print_of(const LogEntry& entry) const {
+  // Two stores may write the same at different times, so the time is part of the print.
+  const std::uint64_t hash = content_hash(work_.reader.read(entry)) ^ entry.hlc * golden_ratio;
+  return {entry.last(), static_cast<std::uint32_t>(hash * 0xbf58476d1ce4e5b9 >> 32)};
 }
 
 Result<void> KeyspaceState::apply(const ChangeView& change, Origin origin,
@@ -133,38 +161,34 @@ Result<void> KeyspaceState::apply(const ChangeView& change, Origin origin,
   SYNCLINE_ASSERT(known.empty() || known.size() == change.rows.size());
   const bool own = origin == Origin::here;
   SYNCLINE_ASSERT(own || own_work.all_sent() || own_work.has_link());
-  std::vector<std::string> befores;
+  std::vector<std::string> from_disk;  // One value for each leaf.
   if (known.empty() && !in_memory()) {
-    for (const RowView& row : change.rows) {
-      const auto found = leaves.find_for_write(row.leaf);
-      if (!found) return tl::unexpected(found.error());
-      befores.emplace_back(found->value);
-    }
+    Result<FoundLeaf> found;
+    for_each_leaf_of(change, [&](std::span<const NumberedRow> rows) {
+      if (found) found = leaves.find_for_write(rows.front().row->leaf);
+      if (found) from_disk.emplace_back(found->value);
+    });
+    if (!found) return tl::unexpected(found.error());
   }
   feed.begin(name, actors[change.actor], change.hlc, own);
   const bool may_move = own && own_work.may_move();
-  std::vector<std::pair<std::uint32_t, std::string>> kept;  // What take_back() would need.
-  std::uint64_t hash = 0;
-  for (std::size_t i = 0; i < change.rows.size(); ++i) {
-    const RowView& row = change.rows[i];
-    FoundLeaf leaf;
-    if (!known.empty()) {
-      leaf = *known[i];
-    } else if (in_memory()) {
-      leaf = *leaves.find_for_write(row.leaf);  // Reading memory can't fail.
-    } else {
-      leaf.value = befores[i];
-    }
-    if (may_move && MovedTotals::concern(row.leaf))
-      kept.emplace_back(static_cast<std::uint32_t>(i), std::string(leaf.value));
-    hash = fold(hash, apply_row(row, {change.actor, change.first + i}, leaf));
-  }
-  LogEntry entry = make_log_entry(change, hash, origin);
-  for (const auto& [row, value] : kept) entry.append_before(row, value);
+  std::string befores;  // What take_back() would need.
+  auto next_from_disk = from_disk.begin();
+  for_each_leaf_of(change, [&](std::span<const NumberedRow> rows) {
+    const RowView& row = *rows.front().row;
+    const auto place = static_cast<std::uint32_t>(&row - change.rows.data());
+    const FoundLeaf leaf = !known.empty() ? *known[place]
+                           : in_memory()  ? *leaves.find_for_write(row.leaf)  // Reading memory can't fail.
+                                          : FoundLeaf{*next_from_disk++, {}};
+    if (may_move && MovedTotals::concern(row.leaf)) append_before(befores, place, leaf.value);
+    apply_rows(change.actor, rows, leaf);
+  });
+  const LogEntry entry = make_log_entry(change, origin, work_.entry, befores);
   if (own) own_work.note_change(change.actor, entry.first, entry.last());
   prints.meet_strangers(actors, persisted_version());
-  log.append(std::move(entry));
-  raise_version(change.actor, change.first + change.rows.size() - 1);
+  log.append(entry);
+  if (work_.entry.size() > KeyspaceWork::buffer_bytes_max) std::string().swap(work_.entry);
+  raise_version(change.actor, entry.last());
   version_.follow(change, own);
   handle_written();
   return {};
@@ -184,8 +208,8 @@ bool KeyspaceState::touches_lost(const ChangeView& change) const {
 
 Result<void> KeyspaceState::check_removed(const ChangeView& change) const {
   for (const RowView& row : change.rows)
-    for (const IndexedDot& dot : row.removed)
-      if (!version().contains(dot))
+    for (const IndexedRange& range : row.removed)
+      if (!version().contains(range.last()))
         return failure(Errc::malformed, "a change removes what it doesn't depend on");
   return {};
 }
@@ -195,7 +219,7 @@ Result<void> KeyspaceState::check_removed(const ChangeView& change) const {
 bool KeyspaceState::removes_only_known(const ChangeView& change) const {
   return std::all_of(change.rows.begin(), change.rows.end(), [this](const RowView& row) {
     return std::all_of(row.removed.begin(), row.removed.end(),
-                       [this](const IndexedDot& dot) { return dot.actor < actors.size(); });
+                       [this](const IndexedRange& range) { return range.actor < actors.size(); });
   });
 }
 
@@ -209,12 +233,12 @@ Result<void> KeyspaceState::apply_from_peer(ChangeView change, const ActorId& ac
 
 Result<Applied> KeyspaceState::apply_or_buffer(const ChangeView& change, std::span<const ActorId> strangers,
                                                Origin origin) {
-  const std::uint64_t last = change.first + change.rows.size() - 1;
+  const std::uint64_t last = change.last();
   if (change.first <= version()[change.actor]) {
-    const LogEntry* logged = log.find(change.actor, change.first);
-    const bool other = logged != nullptr && logged->whole &&
+    const auto logged = log.find(change.actor, change.first);
+    const bool other = logged && logged->whole &&
                        (logged->first != change.first || !removes_only_known(change) ||
-                        logged->hash != content_hash(change));
+                        content_hash(work_.reader.read(*logged)) != content_hash(change));
     return other || last > version()[change.actor] ? Applied::reused : Applied::duplicate;
   }
   if (touches_lost(change)) return Applied::dropped;
@@ -257,7 +281,7 @@ Result<std::size_t> KeyspaceState::take_early(EarlyChanges::Iterator& it) {
     if (change.first > version()[change.actor]) {
       if (!is_due(change) || touches_lost(change)) return applied;
       if (check_removed(change)) {
-        const auto done = apply_from_peer(change, actor, it->second.entry.origin);
+        const auto done = apply_from_peer(change, actor, it->second.entry.get().origin);
         if (!done) return tl::unexpected(done.error());
         ++applied;
       }

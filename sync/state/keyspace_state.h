@@ -39,6 +39,7 @@ namespace syncline {
 struct ActorPrefix;
 struct EngineOptions;
 struct KeyspaceWork;
+struct NumberedRow;
 struct PassBasis;
 
 // What became of a change from a peer.
@@ -88,7 +89,10 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<std::size_t> drain_early();
   // Returns what a change depends on if it is made now.
   std::vector<IndexedDot> dependencies() const { return version_.dependencies(self()); }
-  std::uint64_t content_hash(const ChangeView& change) const;
+  // Returns the fingerprint of a whole change. Copies of a store tell their changes apart by it.
+  ChangePrint print_of(const LogEntry& entry) const;
+  // Returns whether the log has this dot at another leaf. Then two changes used one dot (I5).
+  bool is_named_elsewhere(std::string_view leaf, IndexedDot dot) const;
 
   // ---- digest passes (keyspace_digests.cc) ----
   // Returns the digests of ranges of what is on disk. The first call reads all leaves.
@@ -242,7 +246,9 @@ class KeyspaceState : public ChangeOrder::Item {
   void put_leaf(std::string_view leaf, const FoundLeaf& found, std::string_view value);
   // Like put_leaf(), but also updates the digests.
   void write_merged(std::string_view leaf, const FoundLeaf& found, std::string_view merged);
-  std::uint64_t apply_row(const RowView& row, IndexedDot dot, const FoundLeaf& found);
+  // Applies all rows of a change that touch one leaf.
+  void apply_rows(std::uint32_t actor, std::span<const NumberedRow> rows, const FoundLeaf& found);
+  std::uint64_t content_hash(const ChangeView& change) const;
   // In memory, notes that the newest change counts as persisted.
   void handle_written();
   void note_unrecorded();
@@ -266,7 +272,6 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<void> merge_touched(Merging& merging);
   void load_leaves(StagedPass& pass);
   bool was_removed_by_log(Merging& merging, IndexedDot dot) const;
-  bool is_named_elsewhere(std::string_view leaf, IndexedDot dot) const;
   bool is_live_elsewhere(Merging& merging, std::string_view leaf, IndexedDot dot) const;
   void log_pass(const StagedPass& pass, const LocalVersion& before);
   // Repair lost leaves meanwhile, see mending.cc.

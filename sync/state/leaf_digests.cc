@@ -2,6 +2,25 @@
 
 namespace syncline {
 
+Digest LeafDigests::difference(const LeafHash& leaf, std::string_view before, std::string_view after) const {
+  constexpr std::size_t compared_bytes_min = 48;  // Hashing shorter values is cheaper than comparing them.
+  if (std::min(before.size(), after.size()) < compared_bytes_min) {
+    Digest sum = hash_value(leaf, after);
+    return sum -= hash_value(leaf, before);
+  }
+  std::vector<IndexedLive> old_runs;
+  std::vector<IndexedLive> new_runs;
+  parse_leaf(before, old_runs);
+  parse_leaf(after, new_runs);
+  Digest sum;
+  align_runs<IndexedLive>(old_runs, new_runs, [&](const IndexedLive* gone, const IndexedLive* added) {
+    if (gone != nullptr && added != nullptr && gone->payload == added->payload) return;
+    if (gone != nullptr) sum -= hash_of(leaf, *gone);
+    if (added != nullptr) sum += hash_of(leaf, *added);
+  });
+  return sum;
+}
+
 // Peers see what is on disk. So with a source, ranges change when the record is there.
 void LeafDigests::count(const LeafHash& leaf, const Digest& change) {
   sum_ += change;

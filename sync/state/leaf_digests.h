@@ -34,15 +34,19 @@ class LeafDigests {
 
   LeafDigests(const ActorTable& actors, const LeafStore& leaves) : actors_(actors), leaves_(leaves) {}
 
-  // Returns the digest of one live dot, and of all live dots of a leaf.
-  Digest hash_of(const LeafHash& leaf, const IndexedLive& live) const {
-    return hash_live(leaf, actors_[live.dot.actor], live.dot.counter, live.payload.stamp, live.payload.bytes);
+  // Returns the digest of a run, and of all live dots of a leaf.
+  Digest hash_of(const LeafHash& leaf, const IndexedLive& run) const {
+    const ActorId& actor = actors_[run.dot.actor];
+    return run.count == 1 ? hash_live(leaf, actor, run.dot.counter, run.payload.stamp, run.payload.bytes)
+                          : hash_units(leaf, actor, run.dot.counter, run.payload.bytes);
   }
   Digest hash_value(const LeafHash& leaf, std::string_view value) const {
     Digest sum;
-    for_each_live_in(value, [&](const IndexedLive& live) { sum += hash_of(leaf, live); });
+    for_each_run_in(value, [&](const IndexedLive& live) { sum += hash_of(leaf, live); });
     return sum;
   }
+  // Returns the digest of `after` less that of `before`.
+  Digest difference(const LeafHash& leaf, std::string_view before, std::string_view after) const;
 
   // Returns the digest of all leaves that should be here.
   const Digest& sum() const { return sum_; }
@@ -83,8 +87,7 @@ class LeafDigests {
   // Call this before a leaf changes.
   void follow_write(std::string_view leaf, std::string_view before, std::string_view value) {
     if (scrub_ == nullptr || leaf > scrub_->cursor) return;
-    scrub_->sum -= hash_value(LeafHash(leaf), before);
-    scrub_->sum += hash_value(LeafHash(leaf), value);
+    scrub_->sum += difference(leaf, before, value);
   }
   // Starts the walk again, because many leaves change at once.
   void restart_scrub() { scrub_.reset(); }

@@ -1,5 +1,11 @@
-// The stored form of a leaf: its live dots one after the other, with indices of the keyspace's actors. The
-// memory store, the engine and the disk all use it.
+// The stored form of a leaf: its live dots, with indices of the keyspace's actors. The memory store, the
+// engine and the disk all use it.
+//
+// A value is a series of single dots and groups, in any order. All numbers are varints.
+//
+//   single dot   actor << 1 | has stamp, counter, [stamp], size of the payload, payload
+//   group        actor << 1, 0, ascending runs (crdt/run.h), and 0 unless the value ends here
+//   run          dots << 1 | has more bytes than dots, gap to the run before, [further bytes], payloads
 #pragma once
 
 #include <algorithm>
@@ -11,93 +17,110 @@
 #include "crdt/bytes.h"
 #include "crdt/error.h"
 #include "crdt/row.h"
+#include "crdt/run.h"
 #include "wire/message.h"
 
 namespace syncline {
 
-struct PayloadView {
-  std::uint64_t stamp = 0;
-  std::string_view bytes;
-
-  friend auto operator<=>(const PayloadView&, const PayloadView&) = default;
-};
-
-// A live dot in a stored leaf. merge_into() works on these.
-struct IndexedLive {
-  IndexedDot dot;
-  PayloadView payload;
-};
-
-// Layout: (actor << 1 | has_stamp), counter, [stamp], payload length, payload.
-inline void append_live(std::string& value, const IndexedLive& live) {
-  char head[4 * varint_bytes_max];  // Appended in one call, because this runs for every row.
-  char* at = head;
-  at += write_varint(at, (std::uint64_t{live.dot.actor} << 1) | (live.payload.stamp != 0 ? 1 : 0));
-  at += write_varint(at, live.dot.counter);
-  if (live.payload.stamp != 0) at += write_varint(at, live.payload.stamp);
-  at += write_varint(at, live.payload.bytes.size());
-  value.append(head, static_cast<std::size_t>(at - head));
-  value.append(live.payload.bytes);
-}
-
-namespace internal {
+// A run of live dots in a stored leaf. merge_into() works on these.
+using IndexedLive = BasicRun<IndexedDot>;
 
 // Reads bytes that this store wrote or checked. Malformed ones mean a bug or a damaged disk, never a peer's
 // mistake.
-inline std::uint64_t take_trusted_varint(const char*& at, const char* end) {
-  std::uint64_t value = 0;
-  for (unsigned shift = 0; at != end && shift < 64; shift += 7) {
-    const auto byte = static_cast<std::uint8_t>(*at++);
-    value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-    if (byte < 0x80) return value;
+class TrustedReader {
+ public:
+  explicit TrustedReader(std::string_view bytes) : at_(bytes.data()), end_(at_ + bytes.size()) {}
+
+  bool done() const { return at_ == end_; }
+  std::string_view rest() const { return {at_, static_cast<std::size_t>(end_ - at_)}; }
+  std::uint64_t varint() {
+    std::uint64_t value = 0;
+    for (unsigned shift = 0; at_ != end_ && shift < 64; shift += 7) {
+      const auto byte = static_cast<std::uint8_t>(*at_++);
+      value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
+      if (byte < 0x80) return value;
+    }
+    SYNCLINE_ASSERT(false && "stored bytes are cut short");
   }
-  SYNCLINE_ASSERT(false && "a stored leaf is cut short");
+  std::string_view take(std::uint64_t size) {
+    SYNCLINE_ASSERT(size <= static_cast<std::uint64_t>(end_ - at_));
+    at_ += size;
+    return {at_ - size, static_cast<std::size_t>(size)};
+  }
+  // Reads a size, and as many bytes.
+  std::string_view text() { return take(varint()); }
+
+ private:
+  const char* at_;
+  const char* end_;
+};
+
+// Calls fn(const IndexedLive&) for each run and each single dot, in stored order.
+template <class Fn>
+void for_each_run_in(std::string_view value, Fn&& fn) {
+  IndexedLive run;
+  bool in_group = false;
+  for (TrustedReader in(value); !in.done();) {
+    const std::uint64_t head = in.varint();
+    if (in_group) {
+      in_group = head != 0;
+      if (!in_group) continue;
+      run.dot.counter = run.end() + in.varint();
+      run.count = head >> 1;
+      run.payload.bytes = in.take(run.count + ((head & 1) != 0 ? in.varint() : 0));
+    } else {
+      run.dot = {static_cast<std::uint32_t>(head >> 1), in.varint()};
+      run.payload.stamp = (head & 1) != 0 ? in.varint() : 0;
+      in_group = run.dot.counter == 0;
+      run.count = in_group ? 0 : 1;
+      if (in_group) continue;
+      run.payload.bytes = in.text();
+    }
+    fn(static_cast<const IndexedLive&>(run));
+  }
 }
 
-}  // namespace internal
+// Calls fn(const IndexedLive&) for each live dot by itself, in stored order.
+template <class Fn>
+void for_each_live_in(std::string_view value, Fn&& fn) {
+  for_each_run_in(value, [&](IndexedLive run) {
+    while (run.count > 0) fn(static_cast<const IndexedLive&>(run.take(1)));
+  });
+}
+
+// Reads the runs, sorted as align_runs() and merge_into() need them.
+void parse_leaf(std::string_view value, std::vector<IndexedLive>& runs);
 
 // Returns whether a keyspace with this many actors could have stored these bytes. Call it for bytes from disk
 // that weren't read as a leaf.
-inline bool is_leaf_value(std::string_view value, std::uint32_t actors) {
-  ByteReader in(value);
-  while (in.left() > 0) {
-    const auto head = in.varint();
-    const auto counter = in.varint();
-    if (!head || *head >> 1 >= actors || !counter || !is_counter(*counter)) return false;
-    if ((*head & 1) != 0 && !in.varint()) return false;
-    const auto size = in.varint();
-    if (!size || !in.take(*size)) return false;
-  }
-  return true;
-}
+bool is_leaf_value(std::string_view value, std::uint32_t actors);
 
-// Calls fn(const IndexedLive&) for each live dot, in stored order.
-template <class Fn>
-void for_each_live_in(std::string_view value, Fn&& fn) {
-  const char* at = value.data();
-  const char* const end = at + value.size();
-  while (at != end) {
-    const std::uint64_t head = internal::take_trusted_varint(at, end);
-    IndexedLive live;
-    live.dot.actor = static_cast<std::uint32_t>(head >> 1);
-    live.dot.counter = internal::take_trusted_varint(at, end);
-    if ((head & 1) != 0) live.payload.stamp = internal::take_trusted_varint(at, end);
-    const std::uint64_t size = internal::take_trusted_varint(at, end);
-    SYNCLINE_ASSERT(size <= static_cast<std::uint64_t>(end - at));
-    live.payload.bytes = std::string_view(at, static_cast<std::size_t>(size));
-    at += size;
-    fn(static_cast<const IndexedLive&>(live));
-  }
-}
+// Writes a value. Joins runs that follow each other. The value is complete after each call.
+class LeafValueWriter {
+ public:
+  // Makes `value` empty.
+  explicit LeafValueWriter(std::string& value) : value_(value) { value_.clear(); }
+  // Makes `value` a copy of `before`, and continues it.
+  LeafValueWriter(std::string& value, std::string_view before);
 
-// Reads the live dots, sorted as merge_into() needs them.
-inline void parse_leaf(std::string_view value, std::vector<IndexedLive>& dots) {
-  dots.clear();
-  for_each_live_in(value, [&](const IndexedLive& live) { dots.push_back(live); });
-  if (dots.size() > 1) {
-    std::sort(dots.begin(), dots.end(),
-              [](const IndexedLive& a, const IndexedLive& b) { return a.dot < b.dot; });
-  }
-}
+  // Appends a run. Its payloads must not point into the value.
+  void add(const IndexedLive& run);
+
+ private:
+  // The run or single dot at the end of the value.
+  struct Last {
+    IndexedDot dot;
+    std::uint64_t count = 0;  // 0 if no run can be joined to it.
+    std::uint64_t gap = 0;    // In a group.
+    std::size_t head_at = 0;
+    std::size_t payload_at = 0;
+    bool in_group = false;
+  };
+
+  void extend_last(const IndexedLive& run);
+
+  std::string& value_;
+  Last last_;
+};
 
 }  // namespace syncline

@@ -51,14 +51,15 @@ Result<void> KeyspaceState::restore_log(std::vector<LogRecord>& records) {
   std::vector<LogEntry> entries;
   entries.reserve(records.size());
   for (LogRecord& record : records) {
-    auto entry = LogEntry::from_record(std::move(record), actors.size());
+    auto entry = LogEntry::from_record(record, actors.size());
     if (!entry) return tl::unexpected(entry.error());
     if (entry->last() > version()[entry->actor])
       return failure(Errc::damaged, "a log entry of dots out of turn");
-    entries.push_back(std::move(*entry));
+    entries.push_back(*entry);
   }
   if (!log.is_older(entries)) return failure(Errc::damaged, "a log entry of dots out of turn");
-  log.prepend(std::move(entries));
+  log.prepend(entries);
+  records = std::vector<LogRecord>();
   return {};
 }
 
@@ -151,12 +152,12 @@ std::size_t KeyspaceState::cut_log(std::size_t bytes, std::size_t unsent_bytes,
                                    std::size_t undelivered_bytes) {
   if (log.expects_older()) return 0;  // The oldest entries aren't loaded yet.
   std::size_t cut = 0;
-  for (; log.memory_bytes() > bytes && log.begin() < log.end(); ++cut) {
-    const LogEntry& oldest = log[log.begin()];
+  for (; log.bytes() > bytes && log.begin() < log.end(); ++cut) {
+    const LogEntry oldest = log[log.begin()];
     const bool undelivered = deliveries.is_open(oldest);
     const bool unsent = undelivered || own_work.is_unsent(oldest) || deliveries.is_on_one_hub(oldest) ||
                         safe.needs_oldest(log);
-    if (unsent && log.memory_bytes() <= (undelivered ? undelivered_bytes : unsent_bytes)) break;
+    if (unsent && log.bytes() <= (undelivered ? undelivered_bytes : unsent_bytes)) break;
     if (unsent) own_work.forget(oldest);
     if (undelivered) deliveries.lose();
     cut_oldest();
@@ -167,8 +168,8 @@ std::size_t KeyspaceState::cut_log(std::size_t bytes, std::size_t unsent_bytes,
 std::size_t KeyspaceState::cut_log_within(const LocalVersion& stable, std::size_t bytes) {
   if (log.expects_older()) return 0;
   std::size_t cut = 0;
-  for (; log.memory_bytes() > bytes && log.begin() < persisted_log_end(); ++cut) {
-    const LogEntry& oldest = log[log.begin()];
+  for (; log.bytes() > bytes && log.begin() < persisted_log_end(); ++cut) {
+    const LogEntry oldest = log[log.begin()];
     if (!stable.contains({oldest.actor, oldest.last()})) break;
     if (own_work.is_unsent(oldest)) break;  // Stable and unsent: this store is the only member.
     cut_oldest();

@@ -1,360 +1,61 @@
 #include "sync/state/recent_log.h"
 
 #include <algorithm>
-#include <span>
-#include <utility>
-
-#include "crdt/bytes.h"
-#include "crdt/leaf_key.h"
-#include "sync/state/leaf_value.h"
 
 namespace syncline {
 namespace {
 
-constexpr std::uint8_t has_payload_bit = 1;
-constexpr std::uint8_t has_stamp_bit = 2;
-// The row has the timestamp of its change. That is usual, so it takes no bytes.
-constexpr std::uint8_t stamped_by_change_bit = 4;
+constexpr std::size_t block_overhead = 24;  // Its number, and what malloc() adds.
 
-std::size_t memory_of(const LogEntry& entry) { return sizeof entry + entry.bytes.capacity() + 24; }
+std::size_t counted_bytes(const LogEntry& entry) { return sizeof(LogBlock) + block_overhead + entry.size(); }
 
-// Reads log entries. Their bytes are our own, and were checked when they came from a store.
-class TrustedReader {
- public:
-  explicit TrustedReader(std::string_view bytes) : at_(bytes.data()), end_(at_ + bytes.size()) {}
-  bool done() const { return at_ == end_; }
-  std::uint64_t varint() { return internal::take_trusted_varint(at_, end_); }
-  std::string_view text() {
-    const std::uint64_t size = varint();
-    SYNCLINE_ASSERT(size <= static_cast<std::uint64_t>(end_ - at_));
-    const std::string_view taken(at_, static_cast<std::size_t>(size));
-    at_ += size;
-    return taken;
-  }
-
- private:
-  const char* at_;
-  const char* end_;
-};
-
-void append_text(std::string& out, std::string_view text) {
-  put_varint(out, text.size());
-  out.append(text);
-}
-
-std::uint8_t flags_of(const RowView& row, std::uint64_t hlc) {
-  const std::uint8_t stamp = row.stamp == 0 ? 0 : row.stamp == hlc ? stamped_by_change_bit : has_stamp_bit;
-  return static_cast<std::uint8_t>(stamp | (row.has_payload ? has_payload_bit : 0));
-}
-
-// Writes the bytes of a change. Gathers small pieces, because appending each to a string costs more than
-// coding it.
-class ChangeWriter {
- public:
-  explicit ChangeWriter(std::string& out) : out_(out) {}
-
-  void varint(std::uint64_t value) {
-    if (room() < varint_bytes_max) flush();
-    size_ += write_varint(gathered_ + size_, value);
-  }
-  void text(std::string_view bytes) {
-    varint(bytes.size());
-    if (bytes.size() <= room()) {
-      size_ += bytes.copy(gathered_ + size_, bytes.size());
+// Returns the first place in [begin, end) that `is_before` rejects.
+template <class IsBefore>
+std::size_t first_not_before(std::size_t begin, std::size_t end, const IsBefore& is_before) {
+  while (begin < end) {
+    const std::size_t middle = begin + (end - begin) / 2;
+    if (is_before(middle)) {
+      begin = middle + 1;
     } else {
-      flush();
-      out_.append(bytes);
+      end = middle;
     }
   }
-  void dots(std::span<const IndexedDot> all) {
-    varint(all.size());
-    for (const IndexedDot& dot : all) {
-      varint(dot.actor);
-      varint(dot.counter);
-    }
-  }
-  // Appends the gathered bytes to the string. Call it at the end.
-  void flush() { out_.append(gathered_, std::exchange(size_, 0)); }
-
- private:
-  std::size_t room() const { return sizeof gathered_ - size_; }
-
-  std::string& out_;
-  std::size_t size_ = 0;
-  char gathered_[1'024];
-};
-
-void write_row(ChangeWriter& out, const RowView& row, std::uint64_t hlc) {
-  out.text(row.leaf);
-  out.dots(row.removed);
-  const std::uint8_t flags = flags_of(row, hlc);
-  out.varint(flags);
-  if ((flags & has_stamp_bit) != 0) out.varint(row.stamp);
-  if (row.has_payload) out.text(row.payload);
+  return begin;
 }
-
-void skip_dots(TrustedReader& in) {
-  for (std::uint64_t n = in.varint(); n > 0; --n) {
-    in.varint();
-    in.varint();
-  }
-}
-
-// Reads one row of a change. Appends the row's removed dots to `dots`, unless it is null.
-RowView take_row(TrustedReader& in, std::uint64_t hlc, std::vector<IndexedDot>* dots) {
-  RowView row;
-  row.leaf = in.text();
-  if (dots == nullptr) {
-    skip_dots(in);
-  } else {
-    for (std::uint64_t n = in.varint(); n > 0; --n) {
-      const auto actor = static_cast<std::uint32_t>(in.varint());
-      dots->push_back({actor, in.varint()});
-    }
-  }
-  const std::uint64_t flags = in.varint();
-  if ((flags & has_stamp_bit) != 0) row.stamp = in.varint();
-  if ((flags & stamped_by_change_bit) != 0) row.stamp = hlc;
-  row.has_payload = (flags & has_payload_bit) != 0;
-  if (row.has_payload) row.payload = in.text();
-  return row;
-}
-
-// Checks whether the functions above can read bytes from a store.
-class StoredReader {
- public:
-  StoredReader(std::string_view bytes, std::uint32_t actors) : in_(bytes), actors_(actors) {}
-
-  bool is_entry(bool whole, std::uint64_t count) {
-    if (whole && (!in_.varint() || !dots())) return false;
-    for (std::uint64_t i = 0; i < count; ++i)
-      if (whole ? !row() : !leaf()) return false;
-    while (whole && in_.left() > 0)
-      if (!before(count)) return false;
-    return in_.left() == 0;
-  }
-
- private:
-  bool leaf() {
-    const auto size = in_.varint();
-    if (!size) return false;
-    const auto text = in_.take(*size);
-    return text && is_leaf_key(*text);
-  }
-  bool dots() {
-    const auto count = in_.varint();
-    if (!count) return false;
-    for (std::uint64_t i = 0; i < *count; ++i) {
-      const auto actor = in_.varint();
-      const auto counter = in_.varint();
-      if (!actor || *actor >= actors_ || !counter || !is_counter(*counter)) return false;
-    }
-    return true;
-  }
-  bool row() {
-    if (!leaf() || !dots()) return false;
-    const auto flags = in_.varint();
-    constexpr std::uint64_t both = has_stamp_bit | stamped_by_change_bit;
-    if (!flags || *flags > (both | has_payload_bit) || (*flags & both) == both) return false;
-    if ((*flags & has_stamp_bit) != 0 && !in_.varint()) return false;
-    if ((*flags & has_payload_bit) == 0) return true;
-    const auto size = in_.varint();
-    return size && in_.take(*size);
-  }
-  bool before(std::uint64_t rows) {
-    const auto row = in_.varint();
-    const auto size = in_.varint();
-    if (!row || *row >= rows || !size) return false;
-    const auto value = in_.take(*size);
-    return value && is_leaf_value(*value, actors_);
-  }
-
-  ByteReader in_;
-  std::uint32_t actors_;
-};
 
 }  // namespace
 
-ChangePrint LogEntry::print() const {
-  SYNCLINE_ASSERT(whole);
-  // Two stores may write the same at different times, so the time is part of the print.
-  const std::uint64_t made_at = TrustedReader(bytes).varint();
-  const std::uint64_t mixed = (hash ^ made_at * 0x9e3779b97f4a7c15) * 0xbf58476d1ce4e5b9;
-  return {last(), static_cast<std::uint32_t>(mixed >> 32)};
+// ---- adding ----
+
+void RecentLog::append(const LogEntry& entry) {
+  // Appending moves only the bytes of the last block. A full log also reads its first block at each change.
+  if (bookmark_ != nullptr && !blocks_.empty() && bookmark_->block == &blocks_.back()) forget_bookmark();
+  if (blocks_.empty() || !blocks_.back().append(entry)) add_block(entry);
+  actors_[entry.actor]->logged.insert(entry.first, entry.last());
+  bytes_ += counted_bytes(entry);
+  ++end_;
 }
 
-void LogEntry::append_before(std::uint32_t row, std::string_view value) {
-  put_varint(bytes, row);
-  append_text(bytes, value);
-}
-
-void LogEntry::for_each_before(absl::FunctionRef<void(std::uint32_t, std::string_view)> fn) const {
-  TrustedReader in(bytes);
-  const std::uint64_t made_at = in.varint();
-  skip_dots(in);
-  for (std::uint32_t row = 0; row < count; ++row) take_row(in, made_at, nullptr);
-  while (!in.done()) {
-    const auto row = static_cast<std::uint32_t>(in.varint());
-    fn(row, in.text());
-  }
-}
-
-LogRecord LogEntry::to_record() const {
-  LogRecord record{actor, first, {}};
-  record.bytes.push_back(static_cast<char>((whole ? 1 : 0) | (is_own() ? 2 : 0)));
-  put_varint(record.bytes, count);
-  put_varint(record.bytes, hash);
-  record.bytes.append(bytes);
-  return record;
-}
-
-Result<LogEntry> LogEntry::from_record(LogRecord record, std::uint32_t actors) {
-  ByteReader in(record.bytes);
-  const auto flags = in.varint();
-  const auto count = in.varint();
-  const auto hash = in.varint();
-  if (!flags || *flags > 3 || !count || *count == 0 || *count > ~std::uint32_t{0} || !hash ||
-      !StoredReader(in.rest(), actors).is_entry((*flags & 1) != 0, *count))
-    return failure(Errc::damaged, "a log entry can't be read");
-  if (record.actor >= actors || record.first == 0 || pending_counter - record.first < *count)
-    return failure(Errc::damaged, "a log entry of dots that can't be");
-  LogEntry entry;
-  entry.actor = record.actor;
-  entry.count = static_cast<std::uint32_t>(*count);
-  entry.first = record.first;
-  entry.hash = *hash;
-  entry.whole = (*flags & 1) != 0;
-  entry.origin = (*flags & 2) != 0 ? Origin::here : Origin::elsewhere;
-  const std::size_t head = record.bytes.size() - in.left();
-  entry.bytes = std::move(record.bytes.erase(0, head));
-  return entry;
-}
-
-LogEntry make_log_entry(const ChangeView& change, std::uint64_t hash, Origin origin) {
-  LogEntry entry;
-  entry.actor = change.actor;
-  entry.count = static_cast<std::uint32_t>(change.rows.size());
-  entry.first = change.first;
-  entry.hash = hash;
-  entry.whole = true;
-  entry.origin = origin;
-  std::size_t size = 16 + 12 * change.dependencies.size();
-  for (const RowView& row : change.rows)
-    size += row.leaf.size() + row.payload.size() + 16 + 12 * row.removed.size();
-  entry.bytes.reserve(change.rows.size() == 1 ? size : size + size / 8);
-  ChangeWriter out(entry.bytes);
-  out.varint(change.hlc);
-  out.dots(change.dependencies);
-  for (const RowView& row : change.rows) write_row(out, row, change.hlc);
-  out.flush();
-  return entry;
-}
-
-std::vector<LogEntry> make_name_entries(const std::vector<RowName>& names) {
-  std::vector<LogEntry> entries;
-  for (const RowName& name : names) {
-    if (entries.empty() || entries.back().actor != name.dot.actor ||
-        entries.back().last() + 1 != name.dot.counter) {
-      entries.emplace_back();
-      entries.back().actor = name.dot.actor;
-      entries.back().first = name.dot.counter;
-    }
-    ++entries.back().count;
-    append_text(entries.back().bytes, name.leaf);
-  }
-  return entries;
-}
-
-// Where a change's dots and rows are in the reader's arrays. Indices, because the arrays move while they
-// grow.
-struct ChangeReader::Extent {
-  std::size_t dependencies = 0;
-  std::size_t rows = 0;
-  std::size_t row_count = 0;
-  std::vector<std::size_t> removed;  // The first dot of each row, and the end.
-};
-
-void ChangeReader::collect(const LogEntry& entry, ChangeView& change, std::vector<Extent>& extents,
-                           absl::FunctionRef<std::uint32_t(std::uint32_t)> named) {
-  SYNCLINE_ASSERT(entry.whole);
-  TrustedReader in(entry.bytes);
-  const std::size_t dots_before = dots_.size();
-  change.actor = named(entry.actor);
-  change.first = entry.first;
-  change.hlc = in.varint();
-  Extent extent;
-  extent.dependencies = dots_.size();
-  for (std::uint64_t n = in.varint(); n > 0; --n) {
-    const auto actor = static_cast<std::uint32_t>(in.varint());
-    dots_.push_back({actor, in.varint()});
-  }
-  extent.rows = rows_.size();
-  extent.removed.reserve(entry.count + std::size_t{1});
-  for (std::uint32_t row = 0; row < entry.count; ++row) {
-    extent.removed.push_back(dots_.size());
-    rows_.push_back(take_row(in, change.hlc, &dots_));
-  }
-  extent.removed.push_back(dots_.size());
-  for (std::size_t i = dots_before; i < dots_.size(); ++i) dots_[i].actor = named(dots_[i].actor);
-  extent.row_count = rows_.size() - extent.rows;
-  extents.push_back(std::move(extent));
-}
-
-std::vector<ChangeView> ChangeReader::read(const std::vector<const LogEntry*>& entries,
-                                           absl::FunctionRef<std::uint32_t(std::uint32_t)> named) {
-  dots_.clear();
-  rows_.clear();
-  std::vector<ChangeView> changes(entries.size());
-  std::vector<Extent> extents;
-  extents.reserve(entries.size());
-  std::size_t row_count = 0;
-  for (const LogEntry* entry : entries) row_count += entry->count;
-  rows_.reserve(row_count);
-  for (std::size_t i = 0; i < entries.size(); ++i) collect(*entries[i], changes[i], extents, named);
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    const Extent& extent = extents[i];
-    changes[i].dependencies = {dots_.data() + extent.dependencies,
-                               extent.removed.front() - extent.dependencies};
-    changes[i].rows = {rows_.data() + extent.rows, extent.row_count};
-    for (std::size_t row = 0; row < extent.row_count; ++row) {
-      rows_[extent.rows + row].removed = {dots_.data() + extent.removed[row],
-                                          extent.removed[row + 1] - extent.removed[row]};
-    }
-  }
-  return changes;
-}
-
-ChangeView ChangeReader::read(const LogEntry& entry) {
-  return read({&entry}, [](std::uint32_t actor) { return actor; }).front();
-}
-
-RecentLog::PerActor& RecentLog::of(std::uint32_t actor) {
-  if (actor >= actors_.size()) actors_.resize(actor + std::size_t{1});
-  if (actors_[actor] == nullptr) actors_[actor] = std::make_unique<PerActor>();
-  return *actors_[actor];
-}
-
-const RecentLog::PerActor* RecentLog::find_of(std::uint32_t actor) const {
-  return actor < actors_.size() ? actors_[actor].get() : nullptr;
-}
-
-void RecentLog::append(LogEntry entry) {
-  PerActor& actor = of(entry.actor);
-  SYNCLINE_ASSERT(actor.numbers.empty() || (*this)[actor.numbers.back()].last() < entry.first);
-  actor.numbers.push_back(end());
-  actor.logged.insert(entry.first, entry.last());
-  memory_bytes_ += memory_of(entry);
-  entries_.push_back(std::move(entry));
+void RecentLog::add_block(const LogEntry& entry) {
+  forget_bookmark();
+  if (entry.actor >= actors_.size()) actors_.resize(entry.actor + std::size_t{1});
+  if (actors_[entry.actor] == nullptr) actors_[entry.actor] = std::make_unique<PerActor>();
+  PerActor& actor = *actors_[entry.actor];
+  SYNCLINE_ASSERT(actor.logged.last() < entry.first);
+  actor.blocks.push_back(first_block_ + blocks_.size());
+  if (!blocks_.empty()) blocks_.back().shrink();
+  const bool follows_full = !blocks_.empty() && blocks_.back().is_full();
+  blocks_.push_back(LogBlock(end_, entry, follows_full ? blocks_.back().memory_bytes() : 0));
 }
 
 void RecentLog::expect_older(std::uint64_t count_max) {
-  SYNCLINE_ASSERT(entries_.empty());
-  base_ = count_max;
+  SYNCLINE_ASSERT(blocks_.empty());
+  begin_ = end_ = count_max;
   expects_older_ = true;
 }
 
-bool RecentLog::is_older(const std::vector<LogEntry>& entries) const {
-  if (entries.size() > base_) return false;
+bool RecentLog::is_older(std::span<const LogEntry> entries) const {
+  if (entries.size() > begin_) return false;
   std::vector<std::uint64_t> last(actors_.size());
   for (const LogEntry& entry : entries) {
     if (entry.actor >= last.size()) last.resize(entry.actor + std::size_t{1});
@@ -362,22 +63,45 @@ bool RecentLog::is_older(const std::vector<LogEntry>& entries) const {
     last[entry.actor] = entry.last();
   }
   for (std::size_t actor = 0; actor < actors_.size(); ++actor)
-    if (actors_[actor] != nullptr && (*this)[actors_[actor]->numbers.front()].first <= last[actor])
+    if (actors_[actor] != nullptr && actors_[actor]->logged.intervals().front().first <= last[actor])
       return false;
   return true;
 }
 
-void RecentLog::prepend(std::vector<LogEntry> entries) {
-  SYNCLINE_ASSERT(expects_older_ && entries.size() <= base_);
-  expects_older_ = false;
-  for (const LogEntry& entry : entries) {
-    of(entry.actor).logged.insert(entry.first, entry.last());
-    memory_bytes_ += memory_of(entry);
+void RecentLog::prepend(std::span<const LogEntry> entries) {
+  SYNCLINE_ASSERT(expects_older_ && entries.size() <= begin_);
+  RecentLog all;
+  all.begin_ = all.end_ = begin_ - entries.size();
+  for (const LogEntry& entry : entries) all.append(entry);
+  for (std::uint64_t number = begin_; number < end_; ++number) all.append((*this)[number]);
+  *this = std::move(all);
+}
+
+// ---- reading ----
+
+// Each block has at least one entry, which narrows the search at both ends.
+const LogBlock& RecentLog::block_with(std::uint64_t number) const {
+  const std::size_t size = blocks_.size();
+  return blocks_[first_not_before(size - std::min<std::size_t>(size, end_ - number),
+                                  std::min<std::size_t>(size - 1, number - begin_),
+                                  [&](std::size_t at) { return blocks_[at].end() <= number; })];
+}
+
+LogEntry RecentLog::operator[](std::uint64_t number) const {
+  SYNCLINE_ASSERT(begin_ <= number && number < end_);
+  if (bookmark_ == nullptr || bookmark_->block == nullptr || number < bookmark_->cursor.number ||
+      number >= bookmark_->block->end()) {
+    const LogBlock& block = block_with(number);
+    if (number == block.begin()) return block.front().entry;
+    if (bookmark_ == nullptr) bookmark_ = std::make_unique<Bookmark>();
+    *bookmark_ = {&block, block.front()};
   }
-  for (auto entry = entries.rbegin(); entry != entries.rend(); ++entry) {
-    of(entry->actor).numbers.push_front(--base_);
-    entries_.push_front(std::move(*entry));
-  }
+  while (bookmark_->cursor.number < number) bookmark_->block->advance(bookmark_->cursor);
+  return bookmark_->cursor.entry;
+}
+
+const RecentLog::PerActor* RecentLog::find_of(std::uint32_t actor) const {
+  return actor < actors_.size() ? actors_[actor].get() : nullptr;
 }
 
 bool RecentLog::covers(std::uint32_t actor, std::uint64_t first, std::uint64_t last) const {
@@ -387,71 +111,94 @@ bool RecentLog::covers(std::uint32_t actor, std::uint64_t first, std::uint64_t l
 }
 
 std::size_t RecentLog::place_of(const PerActor& actor, std::uint64_t counter) const {
-  std::size_t begin = 0;
-  for (std::size_t end = actor.numbers.size(); begin < end;) {
-    const std::size_t middle = begin + (end - begin) / 2;
-    if ((*this)[actor.numbers[middle]].last() < counter) {
-      begin = middle + 1;
-    } else {
-      end = middle;
-    }
-  }
-  return begin;
+  return first_not_before(0, actor.blocks.size(),
+                          [&](std::size_t place) { return block_of(actor, place).last_counter() < counter; });
 }
 
 std::optional<std::uint64_t> RecentLog::find_number(std::uint32_t actor, std::uint64_t counter) const {
-  const PerActor* const held = find_of(actor);
-  if (held == nullptr) return std::nullopt;
-  const std::size_t place = place_of(*held, counter);
-  if (place == held->numbers.size() || (*this)[held->numbers[place]].first > counter) return std::nullopt;
-  return held->numbers[place];
+  if (!covers(actor, counter, counter)) return std::nullopt;
+  const LogBlock& block = block_of(*actors_[actor], place_of(*actors_[actor], counter));
+  LogBlock::Cursor cursor = block.front();
+  while (cursor.entry.last() < counter) block.advance(cursor);
+  return cursor.number;
 }
 
-const LogEntry* RecentLog::find(std::uint32_t actor, std::uint64_t counter) const {
+std::optional<LogEntry> RecentLog::find(std::uint32_t actor, std::uint64_t counter) const {
   const auto number = find_number(actor, counter);
-  return number ? &(*this)[*number] : nullptr;
+  return number ? std::optional((*this)[*number]) : std::nullopt;
 }
 
 void RecentLog::for_each_name(std::uint32_t actor, std::uint64_t first, std::uint64_t last,
-                              absl::FunctionRef<void(std::uint64_t, std::string_view)> fn) const {
+                              absl::FunctionRef<void(const RowName&)> fn) const {
   const PerActor* const held = find_of(actor);
   if (held == nullptr || first > last) return;
-  for (std::size_t place = place_of(*held, first); place < held->numbers.size(); ++place) {
-    const LogEntry& entry = (*this)[held->numbers[place]];
-    if (entry.first > last) return;
-    TrustedReader in(entry.bytes);
-    const std::uint64_t hlc = entry.whole ? in.varint() : 0;
-    if (entry.whole) skip_dots(in);
-    for (std::uint64_t counter = entry.first; counter <= std::min(entry.last(), last); ++counter) {
-      const std::string_view leaf = entry.whole ? take_row(in, hlc, nullptr).leaf : in.text();
-      if (counter >= first) fn(counter, leaf);
+  RowName joined{{}, {}, 0};
+  const auto add = [&](RowName name) {
+    if (name.dot.counter < first) name.take(first - name.dot.counter);
+    if (name.count == 0 || name.dot.counter > last) return;
+    name = name.take(last - name.dot.counter + 1);
+    if (name.dot.counter == joined.dot.counter + joined.count && name.leaf == joined.leaf) {
+      joined.count += name.count;
+    } else if (const RowName done = std::exchange(joined, name); done.count > 0) {
+      fn(done);
     }
+  };
+  for (std::size_t place = place_of(*held, first); place < held->blocks.size(); ++place) {
+    const LogBlock& block = block_of(*held, place);
+    for (LogBlock::Cursor cursor = block.front();; block.advance(cursor)) {
+      const LogEntry& entry = cursor.entry;
+      if (cursor.number >= begin_ && entry.last() >= first)
+        entry.whole&& entry.count == 1 ? add({{actor, entry.first}, entry.leaf}) : entry.for_each_name(add);
+      if (entry.last() >= last || cursor.number + 1 == block.end()) break;
+    }
+    if (block.last_counter() >= last) break;
   }
+  if (joined.count > 0) fn(joined);
 }
 
-// Removes the oldest or newest entry from its actor's list.
-void RecentLog::drop(const LogEntry& entry, bool oldest) {
-  PerActor& actor = of(entry.actor);
-  oldest ? actor.numbers.pop_front() : actor.numbers.pop_back();
-  actor.logged.erase(entry.first, entry.last());
-  if (actor.numbers.empty()) actors_[entry.actor].reset();
-  memory_bytes_ -= memory_of(entry);
+std::size_t RecentLog::memory_bytes() const {
+  std::size_t bytes = 0;
+  for (std::size_t at = 0; at < blocks_.size(); ++at) bytes += blocks_[at].memory_bytes() + block_overhead;
+  return bytes;
+}
+
+// ---- removing ----
+
+void RecentLog::forget(const LogEntry& entry) {
+  actors_[entry.actor]->logged.erase(entry.first, entry.last());
+  bytes_ -= counted_bytes(entry);
 }
 
 std::pair<std::uint32_t, std::uint64_t> RecentLog::pop_front() {
-  const LogEntry& entry = entries_.front();
-  const std::pair<std::uint32_t, std::uint64_t> name{entry.actor, entry.first};
-  drop(entry, true);
-  entries_.pop_front();
-  ++base_;
-  return name;
+  const LogEntry entry = (*this)[begin_];
+  forget(entry);
+  if (++begin_ == blocks_.front().end()) {
+    forget_bookmark();
+    blocks_.pop_front();
+    ++first_block_;
+    actors_[entry.actor]->blocks.pop_front();
+    if (actors_[entry.actor]->blocks.empty()) actors_[entry.actor].reset();
+  }
+  return {entry.actor, entry.first};
 }
 
+// Removes whole blocks, and appends the entries again that should stay.
 void RecentLog::truncate(std::uint64_t new_end) {
-  while (end() > new_end && !entries_.empty()) {
-    drop(entries_.back(), false);
-    entries_.pop_back();
+  std::vector<OwnedLogEntry> kept;
+  while (end_ > new_end && !blocks_.empty()) {
+    const std::uint32_t actor = blocks_.back().actor();
+    const std::uint64_t from = std::max(begin_, blocks_.back().begin());
+    for (std::uint64_t number = from; number < end_; ++number) {
+      forget((*this)[number]);
+      if (number < new_end) kept.emplace_back((*this)[number]);
+    }
+    forget_bookmark();
+    blocks_.pop_back();
+    end_ = from;
+    actors_[actor]->blocks.pop_back();
+    if (actors_[actor]->blocks.empty()) actors_[actor].reset();
   }
+  for (const OwnedLogEntry& entry : kept) append(entry.get());
 }
 
 }  // namespace syncline

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "crdt/run.h"
 #include "sync/state/digest.h"
 
 namespace syncline::sim {
@@ -162,8 +163,8 @@ Finding FrameInspector::inspect_push(const Push& push, const Keyspace& keyspace,
         return "change " + to_string(*dot) + " was sent before it was on disk";
       if (sender.oracle == nullptr) continue;
       std::vector<Dot> removed;
-      for (const IndexedDot& gone : row.removed) {
-        const auto resolved = resolve(keyspace.actors, gone);
+      for (const IndexedRange& gone : row.removed) {
+        const auto resolved = resolve(keyspace.actors, gone.first());
         if (!resolved) return "a removed dot of an actor that wasn't defined";
         removed.push_back(*resolved);
       }
@@ -190,10 +191,15 @@ Finding FrameInspector::inspect_chunk(const Chunk& chunk, Keyspace& keyspace, co
   const auto* state = const_cast<Engine&>(sender.engine).find_keyspace(sender.name);  // Only to read.
   for (const LeafView& leaf : chunk.leaves) {
     LiveDots sent;
+    std::set<Dot> left_out;
     for (const IndexedLiveDot& live : leaf.dots) {
       const auto dot = resolve(keyspace.actors, live.dot);
       if (!dot) return "a live dot of an actor that wasn't defined";
-      sent.push_back(LiveDot{*dot, Payload{live.stamp, std::string(live.payload)}});
+      for (DotRun run{*dot, {live.stamp, live.payload}, live.count}; run.count > 0;) {
+        const DotRun one = run.take(1);
+        sent.push_back(LiveDot{one.dot, Payload{live.stamp, std::string(one.payload.bytes)}});
+        if (live.is_left_out) left_out.insert(one.dot);
+      }
     }
     for (const LiveDot& live : sent) {
       if (!sender.persisted.contains(live.dot))
@@ -210,6 +216,7 @@ Finding FrameInspector::inspect_chunk(const Chunk& chunk, Keyspace& keyspace, co
     if (value) {
       sender.engine.for_each_live(*state, *value, [&](const LiveDotView& dot) {
         stored.push_back(LiveDot{dot.dot, Payload{dot.stamp, std::string(dot.bytes)}});
+        if (left_out.contains(dot.dot)) stored.back().payload = {};
       });
     }
     const auto by_dot = [](const LiveDot& a, const LiveDot& b) { return a.dot < b.dot; };

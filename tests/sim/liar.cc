@@ -184,8 +184,11 @@ void Liar::lie_push(std::uint32_t keyspace) {
   const std::vector<std::string> leaves = some_leaves();
   const std::string payload = some_payload();
   const IndexedDot dot = some_dot(keyspace, push.definitions);
-  std::vector<IndexedDot> removed;
-  if (rng_.one_in(2)) removed.push_back(some_dot(keyspace, push.definitions));
+  std::vector<IndexedRange> removed;
+  if (rng_.one_in(2)) {
+    const IndexedDot dot = some_dot(keyspace, push.definitions);
+    removed.push_back({dot.actor, dot.counter});
+  }
   std::vector<IndexedDot> dependencies;
   if (rng_.one_in(3)) dependencies = some_version(keyspace, push.definitions);
   std::vector<RowView> rows;

@@ -198,7 +198,7 @@ void Machine::check_caps() {
     // only one hub has.
     const bool may_exceed = (storage && !storage->waiting.empty()) || !keyspace.state->own_work.all_sent() ||
                             run.shape.has_writers;
-    if (!may_exceed && engine->log_memory_bytes(*keyspace.state) > run.shape.engine.log_bytes_max)
+    if (!may_exceed && engine->log_bytes(*keyspace.state) > run.shape.engine.log_bytes_max)
       run.found("the recent log is larger than its budget");
   }
   if (run.shape.engine.early_bytes_max == 0 && engine->metrics().changes_waiting != 0)

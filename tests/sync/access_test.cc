@@ -61,12 +61,12 @@ TEST(Access, OfflineWorkOfAWriterArrivesWithoutAPass_R_SEC_3) {
   EXPECT_EQ(gx.session(0).metrics().changes_in, 2'000U);
   shop.x.put(shop.clock, {k});
   gx.run(milliseconds(300));
-  EXPECT_GT(shop.x.engine->log_memory_bytes(*shop.x.shop), 0U) << "the only hub that has it may be lost";
+  EXPECT_GT(shop.x.engine->log_bytes(*shop.x.shop), 0U) << "the only hub that has it may be lost";
   Link gh(shop.clock, shop.g, shop.h);
   gh.run(milliseconds(300));
   Border hx(shop.clock, shop.h, shop.x, may(Access::write));
   hx.run(milliseconds(1'500));
-  EXPECT_EQ(shop.x.engine->log_memory_bytes(*shop.x.shop), 0U) << "what two hubs have needn't be kept";
+  EXPECT_EQ(shop.x.engine->log_bytes(*shop.x.shop), 0U) << "what two hubs have needn't be kept";
 }
 
 // Dropping a change that no hub has would lose it for all others.

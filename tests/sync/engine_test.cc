@@ -130,7 +130,7 @@ TEST(Engine, TheLogIsCutToItsBudgetAndPeersBelowItGetAFullPass) {
   }
   const Version before = a.version();
   for (int i = 0; i < 100; ++i) a.put(clock, {leaf(std::to_string(i % 10))}, "x");
-  EXPECT_LE(a.engine->log_memory_bytes(*a.shop), 1'000U);
+  EXPECT_LE(a.engine->log_bytes(*a.shop), 1'000U);
   EXPECT_GT(a.engine->metrics().log_cut, 0U);
   EXPECT_EQ(a.engine->touched_since(*a.shop, before).error().code, Errc::version_too_old);
   Link link(clock, a, b);
@@ -144,9 +144,7 @@ TEST(Engine, TheLogIsCutToItsBudgetAndPeersBelowItGetAFullPass) {
 TEST(Engine, PairsOfAddAndRemoveLeaveLessThanAKilobyte_R_AE_4) {
   TestClock clock;
   Peer a(1, EngineOptions{.log_bytes_max = 400, .log_unsent_bytes_max = 0}), b(2);
-  const auto memory = [&] {
-    return a.engine->leaf_memory_bytes(*a.shop) + a.engine->log_memory_bytes(*a.shop);
-  };
+  const auto memory = [&] { return a.engine->leaf_memory_bytes(*a.shop) + a.engine->log_bytes(*a.shop); };
   const auto pairs = [&](std::size_t count) {
     for (; count > 0; --count) {
       a.put(clock, {k}, "x");
@@ -417,10 +415,10 @@ TEST(Engine, AFailedCommitLeavesNothingInTheLog) {
   Peer peer(1, {}, true);
   peer.put(clock, {k});
   peer.persist();
-  const std::size_t before = peer.engine->log_memory_bytes(*peer.shop);
+  const std::size_t before = peer.engine->log_bytes(*peer.shop);
   peer.put(clock, {k});
   peer.engine->handle_failed(Error{Errc::storage, "disk full"});
-  EXPECT_EQ(peer.engine->log_memory_bytes(*peer.shop), before);
+  EXPECT_EQ(peer.engine->log_bytes(*peer.shop), before);
 }
 
 TEST(Engine, NoticesComeAsLongAsTheyArePolled) {

@@ -89,7 +89,8 @@ TEST(HostileSession, WildIndicesAndCountersAreRefused) {
   lies.push_back(Cut{.keyspace = 0, .epoch = huge});
   lies.push_back(Ask{.keyspace = 99, .leaf = k});
   lies.push_back(Push{.keyspace = 99});
-  const std::vector<RowView> rows{{k, wild, true, 0, payload}};
+  const std::vector<IndexedRange> gone{{12'345, 1}};
+  const std::vector<RowView> rows{{k, gone, true, 0, payload}};
   ChangeView change{.actor = 0, .first = 1, .hlc = 1, .dependencies = {}, .rows = rows};
   lies.push_back(
       Push{.keyspace = 0, .definitions = {stranger}, .changes = {change}});  // Removes an unknown dot.
@@ -200,7 +201,7 @@ TEST(HostileSession, AWaitingChangeThatTurnsOutInvalidIsDropped_R_SEC_4) {
   Peer honest(2);
   const Dot coming = honest.put(victim.clock, {leaf("z")});
   const std::vector<IndexedDot> dependencies{{1, coming.counter}};
-  const std::vector<IndexedDot> unseen{{0, 50}};
+  const std::vector<IndexedRange> unseen{{0, 50}};
   const std::vector<RowView> rows{{k, unseen, true, 0, "p"}};
   const ChangeView trap{.actor = 0, .first = 1, .hlc = 1, .dependencies = dependencies, .rows = rows};
   EXPECT_TRUE(victim.hear(Push{.keyspace = 0, .definitions = {stranger, coming.actor}, .changes = {trap}}));

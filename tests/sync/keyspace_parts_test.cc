@@ -26,7 +26,7 @@ std::string leaf(std::string_view key) { return leaf_key(key, Type::lww_register
 
 std::string value(std::uint32_t writer, std::uint64_t counter, std::string_view bytes) {
   std::string stored;
-  append_live(stored, {{writer, counter}, {0, bytes}});
+  LeafValueWriter(stored).add({{writer, counter}, {0, bytes}});
   return stored;
 }
 

@@ -17,7 +17,7 @@ constexpr std::uint64_t hub_h = 7, hub_k = 8, hub_l = 9;
 class SafeChangesTest : public testing::Test {
  protected:
   void write(std::uint64_t changes) {
-    for (; changes > 0; --changes) log.append({.actor = 0, .count = 1, .first = log.end() + 1});
+    for (; changes > 0; --changes) log.append({.actor = 0, .first = log.end() + 1, .count = 1});
   }
   std::uint64_t shown(milliseconds now) { return safe.shown_end(log, log.end(), now); }
   bool acknowledge(std::uint64_t hub, std::uint64_t changes) {

@@ -64,7 +64,7 @@ class Row {
   }
 
   Version stable(std::size_t who) { return peers_[who]->engine->stable_version(*peers_[who]->shop); }
-  std::size_t log_bytes(std::size_t who) { return peers_[who]->engine->log_memory_bytes(*peers_[who]->shop); }
+  std::size_t log_bytes(std::size_t who) { return peers_[who]->engine->log_bytes(*peers_[who]->shop); }
 
   TestClock clock;
 

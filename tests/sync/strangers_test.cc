@@ -80,7 +80,7 @@ class StagedNames : public ::testing::Test {
       const IndexedDot dot{pass_.actors.add(keyspace_, writer(id)), id + 1};
       chunk.version.raise(dot.actor, dot.counter);
       std::string value;
-      append_live(value, {dot, {0, "x"}});
+      LeafValueWriter(value).add({dot, {0, "x"}});
       chunk.leaves.emplace_back(leaf(std::to_string(id)), value);
     }
     pass_.stage(std::move(chunk));

@@ -60,7 +60,7 @@ class Writers {
   }
 
   // Returns a change with one row. `depends` says whether its writer has applied all changes before it.
-  ChangeView change(std::uint32_t actor, const std::string& leaf, std::vector<IndexedDot> removed = {},
+  ChangeView change(std::uint32_t actor, const std::string& leaf, std::vector<IndexedRange> removed = {},
                     std::uint64_t hlc_step = 1, bool depends = false) {
     hlc_ += hlc_step;
     std::vector<IndexedDot> dependencies;
@@ -112,7 +112,7 @@ TEST(Bytes, SingleOverwriteCostsAtMost48OverRaw) {
   writers.push({.changes = {writers.change(0, random_leaf(writers.random()))}});
   writers.skip(0, 1'000'000);
   for (int i = 0; i < 100; ++i) {
-    const IndexedDot old{0, 1 + writers.random().below(1'000'000)};
+    const IndexedRange old{0, 1 + writers.random().below(1'000'000)};
     const Push push{.changes = {writers.change(0, random_leaf(writers.random()), {old}, millisecond)}};
     const std::size_t bytes = writers.push(push);
     if (i == 0) continue;  // This push skips the unused counters, so it is larger.
@@ -140,7 +140,7 @@ TEST(Bytes, BatchOfOverwritesCostsAtMost8OverRawEach) {
   writers.skip(0, 1'000'000);
   Push push;
   for (int i = 0; i < 1000; ++i) {
-    const IndexedDot old{0, 1 + writers.random().below(1'000'000)};
+    const IndexedRange old{0, 1 + writers.random().below(1'000'000)};
     const std::uint64_t step = i % 3 == 0 ? millisecond : 1;
     push.changes.push_back(writers.change(0, random_leaf(writers.random()), {old}, step));
   }
@@ -157,7 +157,7 @@ TEST(Bytes, EightWritersInterleavedCostAtMost12OverRawEach) {
       Push push;
       for (int i = 0; i < 1000; ++i) {
         const auto actor = static_cast<std::uint32_t>(writers.random().below(8));
-        std::vector<IndexedDot> removed;
+        std::vector<IndexedRange> removed;
         if (overwrites) {
           removed.push_back(
               {static_cast<std::uint32_t>(writers.random().below(8)), 1 + writers.random().below(100'000)});
@@ -179,7 +179,7 @@ TEST(Bytes, CounterIncrementTakesAtMost20BytesOfBody) {
   const std::string leaf = leaf_key("likes", Type::pn_counter, "0123456789abcdef");
   std::size_t bytes = 0;
   for (std::uint64_t counter = 1; counter <= 10; ++counter) {
-    std::vector<IndexedDot> removed;
+    std::vector<IndexedRange> removed;
     if (counter > 1) removed.push_back({0, counter - 1});
     const RowView row{.leaf = leaf,
                       .removed = box.keep(std::move(removed)),
@@ -284,7 +284,7 @@ TEST(Bytes, EstimatesCountRemovedDotsAndTimestamps) {
   Random random(1);
   MessageBox box;
   const std::string key = leaf_key("orders", Type::or_set, "a");
-  std::vector<IndexedDot> removed;
+  std::vector<IndexedRange> removed;
   std::vector<IndexedLiveDot> live;
   for (std::uint32_t i = 0; i < many; ++i) {
     removed.push_back({i, 1 + random.below(std::uint64_t{1} << 50)});

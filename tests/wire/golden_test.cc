@@ -80,7 +80,7 @@ Message large_push(MessageBox& box) {
            .hlc = hlc,
            .rows = box.keep(std::vector<RowView>{{.leaf = box.keep(apples), .has_payload = true},
                                                  {.leaf = box.keep(likes),
-                                                  .removed = box.keep(std::vector<IndexedDot>{{0, 5}}),
+                                                  .removed = box.keep(std::vector<IndexedRange>{{0, 5}}),
                                                   .has_payload = true,
                                                   .payload = "\x01\x02\x03"}})},
           {.actor = 1,
@@ -88,7 +88,7 @@ Message large_push(MessageBox& box) {
            .hlc = hlc + 3,
            .dependencies = box.keep(std::vector<IndexedDot>{{0, 9}}),
            .rows = box.keep(std::vector<RowView>{
-               {.leaf = box.keep(apples), .removed = box.keep(std::vector<IndexedDot>{{0, 8}})},
+               {.leaf = box.keep(apples), .removed = box.keep(std::vector<IndexedRange>{{0, 8}})},
                {.leaf = box.keep(pears), .has_payload = true},
                {.leaf = box.keep(name), .has_payload = true, .stamp = 42, .payload = "Ada"}})},
       }};
@@ -277,7 +277,7 @@ TEST(Golden, ALaterPushDependsOnEarlierOnes) {
                              .first = counter,
                              .hlc = hlc + counter * 70'000,
                              .rows = box.keep(std::vector<RowView>{
-                                 {.leaf = pears, .removed = box.keep(std::vector<IndexedDot>{{0, 1}})},
+                                 {.leaf = pears, .removed = box.keep(std::vector<IndexedRange>{{0, 1}})},
                                  {.leaf = last, .has_payload = true, .stamp = stamp, .payload = "v"}})}}};
   };
   Encoder encoder;

@@ -402,7 +402,7 @@ TEST(Hostile, DisorderedAndInvalidContentIsMalformed) {
   refused(change({{.leaf = a}}, pending_counter));
   refused(Status{.version = {{1, pending_counter}}});
   refused(change({{.leaf = a}}, 0));
-  refused(change({{.leaf = a, .removed = {&zero, 1}}}));
+  refused(change({{.leaf = a, .removed = box.keep(std::vector<IndexedRange>{{1, 0}})}}));
   refused(change({{.leaf = std::string_view("k\0\x01", 3)}}));           // A key without type.
   refused(change({{.leaf = std::string_view("k\0\x01\0e\0\x01", 7)}}));  // Type zero.
   refused(

@@ -8,6 +8,7 @@
 
 #include "crdt/leaf_key.h"
 #include "crdt/row.h"
+#include "crdt/run.h"
 
 namespace syncline::test {
 namespace {
@@ -26,10 +27,11 @@ class Inspector {
       std::string_view before;
       for (const RowView& row : change.rows) {
         leaf(row.leaf);
-        check(before < row.leaf, "rows out of order");
+        check(change.has_runs || before < row.leaf, "rows out of order");
         before = row.leaf;
         check(row.has_payload || (row.stamp == 0 && row.payload.empty()), "a stamp without payload");
-        dots(row.removed);
+        check(!row.has_payload || is_run({row.stamp, row.payload}, row.count), "not a run");
+        for (const IndexedRange& gone : row.removed) range(gone.counter, gone.count);
       }
     }
   }
@@ -40,11 +42,14 @@ class Inspector {
       leaf(view.leaf);
       check(before < view.leaf, "leaves out of order");
       before = view.leaf;
-      for (const IndexedLiveDot& live : view.dots) dots({&live.dot, 1});
+      for (const IndexedLiveDot& live : view.dots) {
+        range(live.dot.counter, live.count);
+        check(live.is_left_out || is_run({live.stamp, live.payload}, live.count), "not a run");
+      }
     }
     for (const RowName& row : chunk.dead) {
       leaf(row.leaf);
-      dots({&row.dot, 1});
+      range(row.dot.counter, row.count);
     }
   }
   void operator()(const Want& want) {
@@ -69,6 +74,9 @@ class Inspector {
     if (!fine && flaw_.empty()) flaw_ = otherwise;
   }
   void leaf(std::string_view bytes) { check(parse_leaf_key(bytes).has_value(), "not a leaf key"); }
+  void range(std::uint64_t first, std::uint64_t count) {
+    check(are_counters(first, count), "counters out of range");
+  }
   void dots(std::span<const IndexedDot> dots) {
     for (const IndexedDot& dot : dots) {
       check(dot.counter > 0 && dot.counter < pending_counter, "counter out of range");
@@ -108,8 +116,8 @@ class Describer {
       add("\nchange", change.actor, change.first, change.hlc);
       dots("after", change.dependencies);
       for (const RowView& row : change.rows) {
-        add("\n row", row.leaf, row.has_payload, row.stamp, row.payload);
-        dots("removes", row.removed);
+        add("\n row", row.leaf, row.has_payload, row.stamp, row.payload, row.count);
+        for (const IndexedRange& gone : row.removed) add("removes", gone.actor, gone.counter, gone.count);
       }
     }
   }
@@ -146,10 +154,11 @@ class Describer {
     for (const LeafView& leaf : chunk.leaves) {
       add("\nleaf", leaf.leaf);
       for (const IndexedLiveDot& live : leaf.dots) {
-        add("\n dot", live.dot.actor, live.dot.counter, live.stamp, live.payload);
+        add("\n dot", live.dot.actor, live.dot.counter, live.stamp, live.payload, live.count,
+            live.is_left_out);
       }
     }
-    for (const RowName& row : chunk.dead) add("\ndead", row.dot.actor, row.dot.counter, row.leaf);
+    for (const RowName& row : chunk.dead) add("\ndead", row.dot.actor, row.dot.counter, row.leaf, row.count);
   }
   void operator()(const Refuse& refuse) { add("refuse", refuse.keyspace, refuse.pass, refuse.reason); }
   void operator()(const Addresses& addresses) { list("addresses", addresses.addresses); }

@@ -52,6 +52,18 @@ std::string_view random_payload(Random& random, MessageBox& box) {
   return box.keep(random.bytes(random.one_in(3) ? random.below(100) : 5));
 }
 
+std::string_view random_units(Random& random, MessageBox& box, std::uint64_t count) {
+  constexpr std::string_view units[] = {"a", "b", "ä", "€", "\x82xy"};
+  std::string bytes;
+  while (count-- > 0) bytes += units[random.below(std::size(units))];
+  return box.keep(bytes);
+}
+
+// Returns how many dots a range from `first` on has.
+std::uint64_t random_count(Random& random, const IndexedDot& first, bool has_runs) {
+  return has_runs ? std::min<std::uint64_t>(1 + random.below(9), pending_counter - first.counter) : 1;
+}
+
 DigestPair random_digests(Random& random) {
   return {{random.next(), random.next()}, {random.next(), random.next()}};
 }
@@ -62,18 +74,27 @@ ChangeView random_change(Random& random, MessageBox& box, std::size_t rows_max) 
   change.actor = random_dot(random).actor;
   change.hlc = random.skewed();
   change.first = 1 + random.below(1000);
-  if (random.one_in(10)) change.first = pending_counter - leaves.size();  // The last that fit.
+  const bool has_runs = random.one_in(4);
+  if (!has_runs && random.one_in(10)) change.first = pending_counter - leaves.size();  // The last that fit.
   change.dependencies = box.keep(random_dots(random, random.below(4)));
   std::vector<RowView> rows;
   for (const std::string& leaf : leaves) {
-    RowView row{.leaf = box.keep(leaf), .removed = box.keep(random_dots(random, random.below(3)))};
+    std::vector<IndexedRange> removed;
+    for (const IndexedDot& dot : random_dots(random, random.below(3)))
+      removed.push_back({dot.actor, dot.counter, random_count(random, dot, has_runs)});
+    RowView row{
+        .leaf = box.keep(leaf), .removed = box.keep(removed), .count = random_count(random, {}, has_runs)};
     row.has_payload = !random.one_in(3);
-    if (row.has_payload) {
+    if (row.has_payload && row.count > 1) {
+      row.payload = random_units(random, box, row.count);
+    } else if (row.has_payload) {
       row.payload = random_payload(random, box);
       row.stamp = random.one_in(2) ? change.hlc : random.one_in(2) ? 0 : random.next();
     }
     rows.push_back(row);
   }
+  if (has_runs) rows.push_back(RowView(rows.front()));
+  change.has_runs = has_runs;
   change.rows = box.keep(std::move(rows));
   return change;
 }
@@ -129,6 +150,7 @@ Chunk random_chunk(Random& random, MessageBox& box, std::size_t size) {
   if (chunk.by_digests)
     for (std::size_t i = random.below(5); i > 0; --i)
       chunk.symbols.push_back((chunk.symbols.empty() ? 0 : chunk.symbols.back()) + (random.next() >> 20));
+  const bool has_runs = random.one_in(3);
   for (const std::string& leaf : random_leaves(random, random.below(size + 1))) {
     std::vector<IndexedLiveDot> live;
     const std::size_t dots = random.one_in(3) ? random.below(4) : 1;
@@ -136,12 +158,17 @@ Chunk random_chunk(Random& random, MessageBox& box, std::size_t size) {
       live.push_back({.dot = random_dot(random),
                       .stamp = random.one_in(3) ? 0 : random.skewed(),
                       .payload = random_payload(random, box)});
+      const IndexedDot dot = live.back().dot;
+      const std::uint64_t count = random_count(random, dot, has_runs);
+      if (count > 1) live.back() = {dot, 0, random_units(random, box, count), count};
+      if (has_runs && random.one_in(4)) live.back() = {dot, 0, {}, count, true};
     }
     chunk.leaves.push_back({box.keep(leaf), box.keep(std::move(live))});
   }
   const std::size_t dead = random.below(size + 1);
   for (std::size_t i = 0; i < dead; ++i) {
     chunk.dead.push_back({random_dot(random), box.keep(random_leaf(random))});
+    chunk.dead.back().count = random_count(random, chunk.dead.back().dot, has_runs);
   }
   return chunk;
 }

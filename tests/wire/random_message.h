@@ -31,6 +31,9 @@ class MessageBox {
   std::span<const IndexedDot> keep(std::vector<IndexedDot> dots) {
     return dots_.emplace_back(std::move(dots));
   }
+  std::span<const IndexedRange> keep(std::vector<IndexedRange> ranges) {
+    return ranges_.emplace_back(std::move(ranges));
+  }
   std::span<const RowView> keep(std::vector<RowView> rows) { return rows_.emplace_back(std::move(rows)); }
   std::span<const IndexedLiveDot> keep(std::vector<IndexedLiveDot> live) {
     return live_.emplace_back(std::move(live));
@@ -39,6 +42,7 @@ class MessageBox {
  private:
   std::deque<std::string> texts_;
   std::deque<std::vector<IndexedDot>> dots_;
+  std::deque<std::vector<IndexedRange>> ranges_;
   std::deque<std::vector<RowView>> rows_;
   std::deque<std::vector<IndexedLiveDot>> live_;
 };

@@ -1,0 +1,130 @@
+// Translates between stored leaves and the runs of a chunk.
+//
+// A pass sends whole leaves. If the asker's version has a dot, then the asker has its payload or has removed
+// it. So a pass that the log names leaves such payloads out, and the asker takes them from its own leaf.
+// Other passes need all payloads, because the asker checks them against the sender's digest.
+#include <algorithm>
+
+#include "sync/session/session_impl.h"
+#include "sync/state/dot_ranges.h"
+
+namespace syncline {
+namespace {
+
+// Leaving out fewer bytes doesn't pay for the asker's second read of the leaf.
+constexpr std::size_t left_out_bytes_min = 8;
+
+}  // namespace
+
+// Gives `chunk` the leaves and names that were read. It borrows from `read` and `live`.
+void Session::Impl::fill_chunk(Shared& each, const OutboundPass::Chunk& read, Chunk& chunk,
+                               std::vector<IndexedLiveDot>& live) const {
+  const bool reads_runs = peer.reads(Hello::reads_runs);
+  const bool may_leave_out = reads_runs && !each.outbound.needs_payloads && !chunk.full && !chunk.by_digests;
+  std::vector<std::size_t> ends;
+  ends.reserve(read.leaves.size());
+  live.reserve(read.leaves.size());
+  for (const auto& [leaf, value] : read.leaves) {
+    for_each_run_in(value, [&](IndexedLive run) {
+      const std::uint64_t known = may_leave_out ? each.outbound.asked[run.dot.actor] : 0;
+      if (known >= run.dot.counter && run.payload.bytes.size() >= left_out_bytes_min) {
+        const IndexedLive piece = run.take(known - run.dot.counter + 1);
+        live.push_back({each.names.named(piece.dot), 0, {}, piece.count, true});
+      }
+      while (run.count > 0) {
+        const IndexedLive piece = run.take(reads_runs ? run.count : 1);
+        live.push_back({each.names.named(piece.dot), piece.payload.stamp, piece.payload.bytes, piece.count});
+      }
+    });
+    ends.push_back(live.size());
+  }
+  chunk.leaves.reserve(ends.size());
+  for (std::size_t i = 0, at = 0; i < ends.size(); at = ends[i++])
+    chunk.leaves.push_back({read.leaves[i].first, {live.data() + at, ends[i] - at}});
+
+  // A peer that lacks some names finds the leaves for its own passes by digests.
+  constexpr std::uint64_t single_names_max = 64;
+  for (const auto& [range, leaf] : read.dead) {
+    RowName name{each.names.named(range.first()), leaf, range.count};
+    if (!reads_runs && name.count > single_names_max) continue;
+    while (name.count > 0) chunk.dead.push_back(name.take(reads_runs ? name.count : 1));
+  }
+  std::sort(chunk.dead.begin(), chunk.dead.end(),
+            [](const RowName& a, const RowName& b) { return a.dot < b.dot; });
+}
+
+// Writes the dots of a leaf whose payloads were left out, as far as they are live here. Returns false if this
+// replica can't tell what the sender has: its own leaf is lost, or a dot was used twice.
+bool Session::Impl::stage_left_out(Shared& each, const LeafView& leaf, LeafValueWriter& staged) const {
+  const KeyspaceState& state = *each.state;
+  std::vector<IndexedRange> wanted;
+  for (const IndexedLiveDot& live : leaf.dots) {
+    if (!live.is_left_out) continue;
+    const auto dot = each.names.dot_of(live.dot);
+    if (!dot || is_stranger(dot->actor)) return false;
+    wanted.push_back({dot->actor, dot->counter, live.count});
+    if (!state.version().contains(wanted.back().last())) return false;
+  }
+  if (wanted.empty()) return true;
+  const auto own = state.leaves.find_for_write(leaf.leaf);
+  if (!own) return false;
+  sort_and_join(wanted);
+  std::vector<IndexedRange> found;
+  for_each_run_in(own->value, [&](const IndexedLive& run) {
+    cut_at(wanted, run, [&](IndexedLive piece, bool is_wanted) {
+      if (!is_wanted) return;
+      found.push_back({piece.dot.actor, piece.dot.counter, piece.count});
+      piece.dot.actor = each.names.strangers().number_in(state.passes.current->actors, piece.dot.actor);
+      staged.add(piece);
+    });
+  });
+  sort_and_join(found);
+  return std::none_of(wanted.begin(), wanted.end(), [&](const IndexedRange& range) {
+    return !look_up(found, range.first()).is_inside && state.is_named_elsewhere(leaf.leaf, range.first());
+  });
+}
+
+// Translates a dot of a chunk into the pass's numbers for actors.
+Result<IndexedDot> Session::Impl::staged_dot(Shared& each, const IndexedDot& told) const {
+  const auto dot = each.names.dot_of(told);
+  if (!dot) return dot;
+  return IndexedDot{each.names.strangers().number_in(each.state->passes.current->actors, dot->actor),
+                    dot->counter};
+}
+
+// Translates a chunk into the pass's numbers for actors. Fails as `malformed` if a dot isn't in the chunk's
+// version, and as `damaged` if this replica needs a payload that was left out.
+Result<StagedChunk> Session::Impl::stage_of(Shared& each, const Chunk& chunk) const {
+  StagedChunk staged;
+  for (const IndexedDot& entry : chunk.version) {
+    const auto dot = staged_dot(each, entry);
+    if (!dot) return tl::unexpected(dot.error());
+    each.inbound.version.raise(dot->actor, dot->counter);
+  }
+  staged.version = each.inbound.version;
+  staged.new_round = chunk.new_round;
+  staged.leaves.reserve(chunk.leaves.size());
+  for (const LeafView& leaf : chunk.leaves) {
+    LeafValueWriter value(staged.leaves.emplace_back(leaf.leaf, std::string()).second);
+    if (!stage_left_out(each, leaf, value)) return failure(Errc::damaged, "a payload was left out");
+    for (const IndexedLiveDot& live : leaf.dots) {
+      const auto dot = staged_dot(each, live.dot);
+      if (!dot) return tl::unexpected(dot.error());
+      if (!staged.version.contains({dot->actor, dot->counter + live.count - 1}))
+        return failure(Errc::malformed, "a live dot beyond the version");
+      if (!live.is_left_out) value.add({*dot, {live.stamp, live.payload}, live.count});
+    }
+  }
+  staged.dead.reserve(chunk.dead.size());
+  for (const RowName& row : chunk.dead) {
+    const auto dot = staged_dot(each, row.dot);
+    if (!dot) return tl::unexpected(dot.error());
+    const IndexedRange range{dot->actor, dot->counter, row.count};
+    if (!staged.version.contains(range.last()))
+      return failure(Errc::malformed, "a dead dot beyond the version");
+    staged.dead.emplace_back(range, std::string(row.leaf));
+  }
+  return staged;
+}
+
+}  // namespace syncline

@@ -1,0 +1,141 @@
+#include "sync/state/leaf_value.h"
+
+namespace syncline {
+namespace {
+
+// The numbers in front of a payload. Gathering them is cheaper than appending each to a string.
+class PayloadHead {
+ public:
+  void add(std::uint64_t number) { size_ += write_varint(bytes_ + size_, number); }
+  void add_group(std::uint32_t actor) {
+    add(std::uint64_t{actor} << 1);
+    add(0);
+  }
+  void add_run(std::uint64_t count, std::uint64_t gap, std::size_t bytes) {
+    add(count << 1 | (bytes > count ? 1 : 0));
+    add(gap);
+    if (bytes > count) add(bytes - count);
+  }
+  void add_single(const IndexedLive& live) {
+    add(std::uint64_t{live.dot.actor} << 1 | (live.payload.stamp != 0 ? 1 : 0));
+    add(live.dot.counter);
+    if (live.payload.stamp != 0) add(live.payload.stamp);
+    add(live.payload.bytes.size());
+  }
+
+  std::size_t size() const { return size_; }
+  std::string_view view() const { return {bytes_, size_}; }
+
+ private:
+  char bytes_[5 * varint_bytes_max];
+  std::size_t size_ = 0;
+};
+
+// Reads the runs of a group. Returns whether a writer could have made them.
+bool is_group(ByteReader& in) {
+  std::uint64_t end = 0;
+  while (in.left() > 0) {
+    const auto head = in.varint();
+    if (head == 0U) return end != 0 && in.left() > 0;
+    const auto gap = in.varint();
+    if (!head || !gap || *gap >= pending_counter - end || end + *gap == 0) return false;
+    const std::uint64_t count = *head >> 1;
+    const auto further = (*head & 1) != 0 ? in.varint() : 0;
+    if (!further || *further > in.left() || count == 0 || count > pending_counter - end - *gap) return false;
+    const auto payloads = in.take(count + *further);
+    if (!payloads || units_size(*payloads, count) != payloads->size()) return false;
+    end += *gap + count;
+  }
+  return end != 0;
+}
+
+}  // namespace
+
+void parse_leaf(std::string_view value, std::vector<IndexedLive>& runs) {
+  runs.clear();
+  for_each_run_in(value, [&](const IndexedLive& run) { runs.push_back(run); });
+  if (runs.size() < 2) return;
+  std::sort(runs.begin(), runs.end(),
+            [](const IndexedLive& a, const IndexedLive& b) { return a.dot < b.dot; });
+}
+
+bool is_leaf_value(std::string_view value, std::uint32_t actors) {
+  ByteReader in(value);
+  while (in.left() > 0) {
+    const auto head = in.varint();
+    const auto counter = in.varint();
+    if (!head || *head >> 1 >= actors || !counter) return false;
+    if (*counter == 0 && (*head & 1) == 0 && is_group(in)) continue;
+    if (!is_counter(*counter) || ((*head & 1) != 0 && !in.varint())) return false;
+    const auto size = in.varint();
+    if (!size || !in.take(*size)) return false;
+  }
+  return true;
+}
+
+// Only the last run matters for what follows.
+LeafValueWriter::LeafValueWriter(std::string& value, std::string_view before) : value_(value) {
+  value_.assign(before);
+  for (TrustedReader in(before); !in.done();) {
+    last_.head_at = before.size() - in.rest().size();
+    const std::uint64_t head = in.varint();
+    std::string_view payload;
+    if (last_.in_group && head == 0) {
+      last_.in_group = false;
+    } else if (last_.in_group) {
+      last_.gap = in.varint();
+      last_.dot.counter += last_.count + last_.gap;
+      last_.count = head >> 1;
+      payload = in.take(last_.count + ((head & 1) != 0 ? in.varint() : 0));
+    } else {
+      last_.dot = {static_cast<std::uint32_t>(head >> 1), in.varint()};
+      last_.in_group = last_.dot.counter == 0;
+      const std::uint64_t stamp = (head & 1) != 0 ? in.varint() : 0;
+      if (!last_.in_group) payload = in.text();
+      last_.count = IndexedLive{last_.dot, {stamp, payload}}.has_units() ? 1 : 0;
+    }
+    last_.payload_at = before.size() - payload.size();
+  }
+}
+
+void LeafValueWriter::add(const IndexedLive& run) {
+  const bool has_units = run.has_units();
+  const std::uint64_t end = last_.dot.counter + last_.count;
+  const bool follows =
+      last_.count > 0 && has_units && run.dot.actor == last_.dot.actor && run.dot.counter >= end;
+  if (follows && run.dot.counter == end) return extend_last(run);
+
+  PayloadHead head;
+  if (follows && last_.in_group) {
+    last_.gap = run.dot.counter - end;
+  } else {
+    if (last_.in_group) head.add(0);
+    last_.in_group = run.count > 1;
+    last_.gap = run.dot.counter;
+    if (last_.in_group) head.add_group(run.dot.actor);
+  }
+  last_.head_at = value_.size() + head.size();
+  last_.in_group ? head.add_run(run.count, last_.gap, run.payload.bytes.size()) : head.add_single(run);
+  last_.payload_at = value_.size() + head.size();
+  last_.dot = run.dot;
+  last_.count = has_units ? run.count : 0;
+  value_.append(head.view()).append(run.payload.bytes);
+}
+
+void LeafValueWriter::extend_last(const IndexedLive& run) {
+  value_.append(run.payload.bytes);
+  last_.count += run.count;
+  PayloadHead head;
+  if (!last_.in_group) {
+    head.add_group(run.dot.actor);
+    last_.in_group = true;
+    last_.gap = last_.dot.counter;
+  }
+  const std::size_t at = last_.head_at;
+  last_.head_at += head.size();
+  head.add_run(last_.count, last_.gap, value_.size() - last_.payload_at);
+  value_.replace(at, last_.payload_at - at, head.view());
+  last_.payload_at = at + head.size();
+}
+
+}  // namespace syncline

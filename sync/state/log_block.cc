@@ -1,0 +1,100 @@
+// An entry is: flags, [count], [step of the timestamp], [size of the leaf], size of the bytes, [leaf], bytes.
+#include "sync/state/log_block.h"
+
+#include <bit>
+
+#include "crdt/bytes.h"
+#include "sync/state/leaf_value.h"
+
+namespace syncline {
+namespace {
+
+enum EntryFlags : unsigned {
+  origin_bits = 3,
+  is_whole_change = 4,
+  change_has_runs = 8,
+  has_several_dots = 16,
+  has_other_leaf = 32,
+  has_other_step = 64,  // The timestamp isn't the one before plus 1.
+};
+
+// A later timestamp usually begins a millisecond, so its low 16 bits are 0. The rotation moves them to the
+// top.
+constexpr int hlc_counter_bits = 16;
+constexpr std::uint64_t millisecond_of(std::uint64_t hlc) {
+  return hlc >> hlc_counter_bits << hlc_counter_bits;
+}
+
+}  // namespace
+
+LogBlock::LogBlock(std::uint64_t number, const LogEntry& entry, std::size_t bytes)
+    : number_(number), first_(entry.first), actor_(entry.actor) {
+  if (bytes > 0) bytes_.reserve(bytes);
+  write(entry);
+}
+
+bool LogBlock::append(const LogEntry& entry) {
+  if (entry.actor != actor_ || entry.first != last_ + 1 || is_full() ||
+      bytes_.size() + entry.size() > bytes_max)
+    return false;
+  write(entry);
+  return true;
+}
+
+void LogBlock::write(const LogEntry& entry) {
+  char head[1 + 4 * varint_bytes_max];
+  std::size_t size = 1;
+  auto flags = static_cast<unsigned>(entry.origin);
+  const auto add = [&](unsigned flag, std::uint64_t number) {
+    flags |= flag;
+    size += write_varint(head + size, number);
+  };
+  const bool is_other_leaf = entry.leaf != std::string_view(bytes_.data() + leaf_at_, leaf_size_);
+  if (entry.whole) flags |= is_whole_change;
+  if (entry.has_runs) flags |= change_has_runs;
+  if (entry.count != 1) add(has_several_dots, entry.count);
+  if (entry.hlc != hlc_ + 1)
+    add(has_other_step, std::rotr(entry.hlc - millisecond_of(hlc_), hlc_counter_bits));
+  if (is_other_leaf) add(has_other_leaf, entry.leaf.size());
+  add(0, entry.bytes.size());
+  head[0] = static_cast<char>(flags);
+
+  if (entries_++ == 0) bytes_.reserve(size + entry.leaf.size() + entry.bytes.size());
+  bytes_.append(head, size);
+  if (is_other_leaf) {
+    leaf_at_ = static_cast<std::uint32_t>(bytes_.size());
+    leaf_size_ = static_cast<std::uint32_t>(entry.leaf.size());
+    bytes_.append(entry.leaf);
+  }
+  bytes_.append(entry.bytes);
+  last_ = entry.last();
+  hlc_ = entry.hlc;
+}
+
+LogBlock::Cursor LogBlock::front() const {
+  Cursor cursor{.entry = {.actor = actor_, .first = first_}, .number = number_ - 1};
+  advance(cursor);
+  return cursor;
+}
+
+void LogBlock::advance(Cursor& cursor) const {
+  TrustedReader in(std::string_view(bytes_).substr(cursor.next_at));
+  LogEntry& entry = cursor.entry;
+  const std::uint64_t flags = in.varint();
+  entry.origin = static_cast<Origin>(flags & origin_bits);
+  entry.whole = (flags & is_whole_change) != 0;
+  entry.has_runs = (flags & change_has_runs) != 0;
+  entry.first += entry.count;
+  entry.count = (flags & has_several_dots) != 0 ? in.varint() : 1;
+  entry.hlc = (flags & has_other_step) != 0
+                  ? millisecond_of(entry.hlc) + std::rotl(in.varint(), hlc_counter_bits)
+                  : entry.hlc + 1;
+  const std::uint64_t leaf_size = (flags & has_other_leaf) != 0 ? in.varint() : 0;
+  const std::uint64_t size = in.varint();
+  if ((flags & has_other_leaf) != 0) entry.leaf = in.take(leaf_size);
+  entry.bytes = in.take(size);
+  cursor.next_at = bytes_.size() - in.rest().size();
+  ++cursor.number;
+}
+
+}  // namespace syncline

@@ -1,0 +1,61 @@
+// Entries of the recent log that follow each other, with consecutive dots of one actor.
+//
+// Each entry is stored as the difference to the one before, so a keystroke takes about 12 bytes. Internal to
+// sync/.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "sync/state/log_entry.h"
+
+namespace syncline {
+
+class LogBlock {
+ public:
+  // An entry that was read. It is valid until the block changes or moves.
+  struct Cursor {
+    LogEntry entry;
+    std::uint64_t number = 0;  // The entry's number in the log.
+    std::size_t next_at = 0;
+  };
+
+  // Begins a block with its first entry, which has this number in the log. Reserves `bytes`.
+  LogBlock(std::uint64_t number, const LogEntry& entry, std::size_t bytes);
+
+  // Appends an entry. Returns false, and changes nothing, if the entry needs a new block.
+  bool append(const LogEntry& entry);
+  // Frees the memory that was reserved for further entries.
+  void shrink() { bytes_.shrink_to_fit(); }
+
+  Cursor front() const;
+  // Moves to the next entry, which must exist.
+  void advance(Cursor& cursor) const;
+
+  std::uint32_t actor() const { return actor_; }
+  std::uint64_t last_counter() const { return last_; }
+  // The block has the entries with the numbers in [begin, end).
+  std::uint64_t begin() const { return number_; }
+  std::uint64_t end() const { return number_ + entries_; }
+  bool is_full() const { return entries_ == entries_max; }
+  std::size_t memory_bytes() const { return sizeof *this + bytes_.capacity(); }
+
+ private:
+  static constexpr std::size_t entries_max =
+      64;  // A reader decodes all entries before the one that it wants.
+  static constexpr std::size_t bytes_max = 4'096;
+
+  void write(const LogEntry& entry);
+
+  std::string bytes_;
+  std::uint64_t number_;
+  std::uint64_t first_;
+  std::uint64_t last_ = 0;
+  std::uint64_t hlc_ = 0;  // Of the last entry, like the place of the leaf in `bytes_`.
+  std::uint32_t leaf_at_ = 0;
+  std::uint32_t leaf_size_ = 0;
+  std::uint32_t actor_;
+  std::uint32_t entries_ = 0;
+};
+
+}  // namespace syncline
