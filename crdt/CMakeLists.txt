@@ -28,6 +28,7 @@ syncline_library(crdt UMBRELLA
     leaf_access.h
     leaf_key.h
     leaf_map.h
+    list.h
     lww.h
     lww_logic.h
     moved_totals.h
@@ -40,9 +41,27 @@ syncline_library(crdt UMBRELLA
     row.h
     run.h
     rw_set.h
+    sequence/bunches.h
+    sequence/difference.h
+    sequence/editor.h
+    sequence/elements.h
+    sequence/garbage.h
+    sequence/index.h
+    sequence/index_cache.h
+    sequence/item_tree.h
+    sequence/list_logic.h
+    sequence/moved_sequences.h
+    sequence/order.h
+    sequence/pages.h
+    sequence/parts.h
+    sequence/spans.h
+    sequence/text_logic.h
+    sequence/utf8.h
     set_logic.h
     set_view.h
     standalone.h
+    text.h
+    text_history.h
     uniques.h
     uniques_logic.h
     uniques_summary.h
@@ -58,6 +77,18 @@ syncline_library(crdt UMBRELLA
     leaf_map.cc
     moved_totals.cc
     operation.cc
+    sequence/bunches.cc
+    sequence/difference.cc
+    sequence/elements.cc
+    sequence/garbage.cc
+    sequence/index.cc
+    sequence/item_tree.cc
+    sequence/moved_sequences.cc
+    sequence/order.cc
+    sequence/order_builder.cc
+    sequence/pages.cc
+    sequence/parts.cc
+    sequence/spans.cc
     uniques_summary.cc
     value.cc
     version.cc

@@ -8,6 +8,7 @@
 
 #include "crdt/operation.h"
 #include "crdt/reading.h"
+#include "crdt/sequence/text_logic.h"
 
 namespace syncline {
 
@@ -78,6 +79,9 @@ bool assign_scalar(A& access, Place place, Type type, const Value& value) {
     case Type::uniques:
     case Type::histogram:
       return assigning::assign_summary(access, place, type, value);
+    case Type::text:
+      if (value.text() == nullptr) return assigning::misfit(access, place, type);
+      return sequence::text_assign(access, place, *value.text());
     default:
       return assigning::misfit(access, place, type);
   }

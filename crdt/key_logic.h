@@ -30,6 +30,7 @@ class Erasure {
     } else {
       std::string_view element;
       shown_ = shown_ || is_summary(object->type) ||
+               (is_sequence(object->type) && sequence::shows_content(leaf, live)) ||
                (flat_element(leaf, object->prefix_size(), buffer_, element) &&
                 !leaf_reading(object->type, element, live).empty());
       leaves_.emplace_back(leaf);

@@ -17,8 +17,13 @@
 #include "crdt/leaf.h"
 #include "crdt/leaf_key.h"
 #include "crdt/row.h"
+#include "crdt/run.h"
 
 namespace syncline {
+
+namespace sequence {
+struct Index;
+}
 
 // Reads leaves.
 //
@@ -57,6 +62,14 @@ concept LeafReader = requires(R& reader, std::string_view leaf, void (*see)(cons
 //                             no row and returns false.
 //   fail(error)               Makes the whole change fail. The first error counts.
 //
+// Lists and texts keep many dots at one leaf. Don't use put() for such a leaf, but:
+//
+//   next_counter()            Returns the counter that append() gives to its first dot.
+//   append(slot, payloads, n) Adds a run of n dots (crdt/run.h), and keeps the leaf's other dots.
+//   remove(slot, dot, n)      Removes n live dots with consecutive counters.
+//   index(leaf prefix)        Returns the object's index, which the caller must keep in step with these
+//   writes.
+//
 // Don't write during a scan: collect the leaves first.
 template <class A>
 concept LeafAccess = LeafReader<A> &&
@@ -68,6 +81,10 @@ concept LeafAccess = LeafReader<A> &&
   access.for_each_live(access.open(leaf), see);
   access.put(access.open(leaf), std::uint64_t{0}, bytes);
   { access.remove(access.open(leaf)) } -> std::same_as<bool>;
+  { access.next_counter() } -> std::same_as<std::uint64_t>;
+  access.append(access.open(leaf), PayloadView(), 1);
+  access.remove(access.open(leaf), Dot(), 1);
+  { access.index(leaf) } -> std::same_as<sequence::Index&>;
   access.fail(std::move(error));
 };
 

@@ -41,10 +41,14 @@ enum class Type : std::uint8_t {
   bounded_counter = 15,
   uniques = 16,
   histogram = 17,
+  text = 18,
+  list = 19,
 };
 
 // Returns whether objects of this type hold other objects by name.
 constexpr bool is_map(Type type) { return type == Type::or_map || type == Type::g_map; }
+// Returns whether objects of this type keep their content in an order (crdt/sequence/).
+constexpr bool is_sequence(Type type) { return type == Type::text || type == Type::list; }
 
 // The parts of a leaf key.
 struct LeafPath {
@@ -171,7 +175,8 @@ struct ObjectLeaf {
 
   std::size_t prefix_size() const { return place.size() + 1; }  // The size of leaf_prefix().
 };
-// Splits a leaf key. Returns nothing if something other than maps is around the object. Borrows `leaf`.
+// Splits a leaf key. Returns nothing if something other than maps and lists is around the object. Borrows
+// `leaf`.
 SYNCLINE_EXPORT std::optional<ObjectLeaf> object_leaf(std::string_view leaf);
 template <std::same_as<std::string> Text>
 std::optional<ObjectLeaf> object_leaf(Text&& leaf) = delete;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "crdt/bytes.h"
+#include "crdt/sequence/index.h"
 
 namespace syncline {
 namespace {
@@ -39,7 +40,7 @@ Result<LiveDots> take_leaf(ByteReader& in, const CausalContext& context, std::sp
 }  // namespace
 
 LeafMap::LeafMap(const LeafMap& other) : leaves_(other.leaves_), context_(other.context_) {
-  for (auto it = leaves_.begin(); it != leaves_.end(); ++it) index(it);
+  for (auto it = leaves_.begin(); it != leaves_.end(); ++it) note_places(it);
 }
 
 LeafMap& LeafMap::operator=(const LeafMap& other) {
@@ -47,7 +48,7 @@ LeafMap& LeafMap::operator=(const LeafMap& other) {
   return *this;
 }
 
-void LeafMap::index(Leaves::iterator place) {
+void LeafMap::note_places(Leaves::iterator place) {
   for (const LiveDot& live : place->second) places_.emplace(live.dot, place);
 }
 
@@ -67,10 +68,13 @@ void LeafMap::merge(const LeafMap& other) {
   std::sort(touched.begin(), touched.end());
   touched.erase(std::unique(touched.begin(), touched.end()), touched.end());
   static const LiveDots absent;
+  Leaves indexed;
   for (const std::string_view key : touched) {
     const auto mine = leaves_.find(key);
     const auto theirs = other.leaves_.find(key);
     if (mine != leaves_.end() && theirs != other.leaves_.end() && mine->second == theirs->second) continue;
+    if (indexes_.contains(sequence::object_of_page(key)))
+      indexed.emplace(key, mine == leaves_.end() ? absent : mine->second);
     replace(key,
             syncline::merge(
                 mine == leaves_.end() ? absent : mine->second, [this](const Dot& dot) { return covers(dot); },
@@ -78,6 +82,33 @@ void LeafMap::merge(const LeafMap& other) {
                 [&other](const Dot& dot) { return other.covers(dot); }));
   }
   context_.merge(other.context_);  // Comes last, because the leaves had to be merged by the old contexts.
+  follow(indexed);
+}
+
+sequence::Index& LeafMap::open_index(std::string_view object) const {
+  auto& kept = indexes_[std::string(object)];
+  if (kept == nullptr || kept->order.is_outdated())
+    kept = std::make_shared<sequence::Index>(sequence::Index::build(object, sequence::scan_of(*this)));
+  return *kept;
+}
+
+void LeafMap::forget_index(std::string_view leaf) {
+  if (!indexes_.empty()) indexes_.erase(std::string(sequence::object_of_page(leaf)));
+}
+
+void LeafMap::follow(const Leaves& before) {
+  std::map<std::string_view, std::vector<sequence::PageChange>> objects;
+  for (const auto& [leaf, dots] : before) {
+    sequence::PageChange& page = objects[sequence::object_of_page(leaf)].emplace_back();
+    page.leaf = leaf;
+    for (const LiveDot& live : dots)
+      page.before.push_back({live.dot, {live.payload.stamp, live.payload.bytes}});
+    for_each_live(leaf, [&](const LiveDotView& live) {
+      page.after.push_back({live.dot, {live.stamp, live.bytes}});
+    });
+  }
+  for (const auto& [object, pages] : objects)
+    indexes_.find(object)->second->follow(pages, sequence::scan_of(*this));
 }
 
 void LeafMap::replace(std::string_view key, LiveDots merged) {
@@ -97,7 +128,7 @@ void LeafMap::replace(std::string_view key, LiveDots merged) {
     if (merged.empty()) return;
     it = leaves_.emplace(key, std::move(merged)).first;
   }
-  index(it);
+  note_places(it);
 }
 
 void LeafMap::drop(const Dot& dot) {
@@ -112,6 +143,12 @@ void LeafMap::drop(const Dot& dot) {
 
 void LeafMap::apply(std::string_view leaf, const Dot& dot, std::span<const Dot> removed,
                     std::optional<Payload> payload) {
+  indexes_.clear();
+  apply_row(leaf, dot, removed, std::move(payload));
+}
+
+void LeafMap::apply_row(std::string_view leaf, const Dot& dot, std::span<const Dot> removed,
+                        std::optional<Payload> payload) {
   for (const Dot& gone : removed) {
     drop(gone);
     context_.insert(gone);
@@ -126,9 +163,10 @@ void LeafMap::apply(std::string_view leaf, const Dot& dot, std::span<const Dot> 
   places_.emplace(dot, it);
 }
 
-void LeafMap::revert(std::string_view leaf, LiveDots before, const Dot& dot) {
+void LeafMap::revert(std::string_view leaf, LiveDots before, const Dot& first, std::uint64_t count) {
+  forget_index(leaf);
   replace(leaf, std::move(before));
-  context_.erase(dot);
+  while (count > 0) context_.erase({first.actor, first.counter + --count});
 }
 
 // Format: the context, the number of leaves, then each leaf. A leaf is its key with its length, the number of
@@ -170,7 +208,7 @@ Result<LeafMap> LeafMap::from_bytes(std::string_view bytes) {
     if (!map.leaves_.empty() && *key <= map.leaves_.rbegin()->first) return malformed("leaves out of order");
     auto leaf = take_leaf(in, map.context_, actors);
     if (!leaf) return tl::unexpected<Error>(leaf.error());
-    map.index(map.leaves_.emplace_hint(map.leaves_.end(), std::string(*key), std::move(*leaf)));
+    map.note_places(map.leaves_.emplace_hint(map.leaves_.end(), std::string(*key), std::move(*leaf)));
   }
   if (in.left() != 0) return malformed("bytes left over");
   return map;
@@ -182,20 +220,44 @@ bool LeafEdit::remove(const Slot& slot) {
   return true;
 }
 
-void LeafEdit::write(const std::string& leaf, std::optional<Payload> payload) {
-  const Dot dot{self_, state_.context().next_counter(self_)};
+const LeafEdit::Written& LeafEdit::begin_rows(const std::string& leaf, std::uint64_t count) {
   const auto found = state_.leaves().find(leaf);
-  LiveDots before = found == state_.leaves().end() ? LiveDots{} : found->second;
+  written_.push_back(
+      {leaf, found == state_.leaves().end() ? LiveDots{} : found->second, {self_, next_counter()}, count});
+  return written_.back();
+}
+
+void LeafEdit::add_row(const std::string& leaf, std::span<const Dot> removed,
+                       std::optional<Payload> payload) {
+  const Dot dot{self_, next_counter()};
+  state_.apply_row(leaf, dot, removed, payload);
+  delta_.apply_row(leaf, dot, removed, std::move(payload));
+}
+
+void LeafEdit::write(const std::string& leaf, std::optional<Payload> payload) {
   std::vector<Dot> removed;
-  for (const LiveDot& live : before) removed.push_back(live.dot);
-  written_.push_back(Written{leaf, std::move(before), dot});
-  state_.apply(leaf, dot, removed, payload);
-  delta_.apply(leaf, dot, removed, std::move(payload));
+  for (const LiveDot& live : begin_rows(leaf, 1).before) removed.push_back(live.dot);
+  state_.forget_index(leaf);
+  add_row(leaf, removed, std::move(payload));
+}
+
+void LeafEdit::append(const Slot& slot, PayloadView payloads, std::uint64_t count) {
+  if (!is_run(payloads, count)) return fail({Errc::invalid_argument, "append: the payloads aren't a run"});
+  for (DotRun run{begin_rows(slot.leaf, count).dot, payloads, count}; run.count > 0;)
+    add_row(slot.leaf, {}, Payload{payloads.stamp, std::string(run.take(1).payload.bytes)});
+}
+
+void LeafEdit::remove(const Slot& slot, const Dot& first, std::uint64_t count) {
+  std::vector<Dot> removed;
+  for (const LiveDot& live : begin_rows(slot.leaf, 1).before)
+    if (live.dot.actor == first.actor && live.dot.counter - first.counter < count)
+      removed.push_back(live.dot);
+  add_row(slot.leaf, removed, std::nullopt);
 }
 
 void LeafEdit::undo() {
   for (auto it = written_.rbegin(); it != written_.rend(); ++it)
-    state_.revert(it->leaf, std::move(it->before), it->dot);
+    state_.revert(it->leaf, std::move(it->before), it->dot, it->count);
   written_.clear();
   delta_ = LeafMap();
 }

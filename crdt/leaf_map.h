@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -44,8 +45,8 @@ class SYNCLINE_EXPORT LeafMap {
   void apply(std::string_view leaf, const Dot& dot, std::span<const Dot> removed,
              std::optional<Payload> payload);
 
-  // Undoes the row of `dot`: restores the leaf, and removes the dot from the context.
-  void revert(std::string_view leaf, LiveDots before, const Dot& dot);
+  // Undoes the rows of `count` dots from `first` on: restores the leaf, and removes them from the context.
+  void revert(std::string_view leaf, LiveDots before, const Dot& first, std::uint64_t count = 1);
 
   // Sorted by key. No leaf is empty.
   const Leaves& leaves() const& { return leaves_; }
@@ -74,6 +75,9 @@ class SYNCLINE_EXPORT LeafMap {
     }
   }
 
+  // Returns the index of a text or list. It is valid until the object changes.
+  const sequence::Index& index(std::string_view object) const { return open_index(object); }
+
   // Appends canonical bytes: equal states have equal bytes.
   void append_bytes(std::string& out) const;
   // Returns the state in `bytes`. Fails with `malformed` unless they are canonical and the context includes
@@ -85,18 +89,28 @@ class SYNCLINE_EXPORT LeafMap {
   }
 
  private:
+  friend class LeafEdit;
   static LiveDotView view(const LiveDot& live) { return {live.dot, live.payload.stamp, live.payload.bytes}; }
 
   // Returns whether the dot was removed here. Only call it for a dot that isn't live at the leaf in question.
   // False if the dot was reused and is live at another leaf, because that says nothing about this one.
   bool covers(const Dot& dot) const { return context_.contains(dot) && !places_.contains(dot); }
   void replace(std::string_view key, LiveDots merged);
-  void index(Leaves::iterator place);
+  void note_places(Leaves::iterator place);
+  // Like apply(), but leaves indexes as they are.
+  void apply_row(std::string_view leaf, const Dot& dot, std::span<const Dot> removed,
+                 std::optional<Payload> payload);
+  sequence::Index& open_index(std::string_view object) const;
+  void forget_index(std::string_view leaf);
+  // Brings indexes up to date. `before` has the old dots of their pages that changed.
+  void follow(const Leaves& before);
   void drop(const Dot& dot);
 
   Leaves leaves_;
   CausalContext context_;                        // Includes every live dot.
   std::multimap<Dot, Leaves::iterator> places_;  // Where each live dot is.
+  // Indexes of the texts and lists that were used, by their leaf_prefix(). A copy builds its own.
+  mutable std::map<std::string, std::shared_ptr<sequence::Index>, std::less<>> indexes_;
 };
 
 // Makes one mutation of a LeafMap. Writes directly to `state`, which must outlive it, and collects the delta.
@@ -134,6 +148,10 @@ class SYNCLINE_EXPORT LeafEdit {
     write(slot.leaf, Payload{stamp, std::string(bytes)});
   }
   bool remove(const Slot& slot);
+  std::uint64_t next_counter() const { return state_.context().next_counter(self_); }
+  void append(const Slot& slot, PayloadView payloads, std::uint64_t count);
+  void remove(const Slot& slot, const Dot& first, std::uint64_t count);
+  sequence::Index& index(std::string_view object) { return state_.open_index(object); }
   void fail(Error error) {
     if (!error_) error_ = std::move(error);
   }
@@ -148,7 +166,12 @@ class SYNCLINE_EXPORT LeafEdit {
     std::string leaf;
     LiveDots before;
     Dot dot;
+    std::uint64_t count;
   };
+
+  // Remembers how to undo the next `count` rows, which are for this leaf.
+  const Written& begin_rows(const std::string& leaf, std::uint64_t count);
+  void add_row(const std::string& leaf, std::span<const Dot> removed, std::optional<Payload> payload);
 
   void write(const std::string& leaf, std::optional<Payload> payload);
 

@@ -47,6 +47,9 @@ const char* operation_of(Type type, std::string_view element, bool put, std::str
     case Type::uniques:
     case Type::histogram:
       return put ? "add to" : "erase";
+    case Type::text:
+    case Type::list:
+      return "edit";
     case Type::or_map:
     case Type::g_map:
       break;

@@ -98,10 +98,7 @@ requires(is_map(map_type)) class NestedMap : public Standalone<NestedMap<map_typ
   // Hlc. If an operation fails, returns the first error; nothing changed then.
   template <class Fn>
   [[nodiscard]] Result<NestedMap> update(const ActorId& actor, std::uint64_t now, Fn&& write) {
-    return this->try_mutate(actor, now, [&write](LeafEdit& edit) {
-      BasicMapWriter<LeafEdit, map_type> map(WriteHome<LeafEdit>(edit, {}));
-      write(map);
-    });
+    return this->template write_with<BasicMapWriter<LeafEdit, map_type>>(actor, now, write);
   }
 
   // A view is valid as long as the map.

@@ -13,6 +13,7 @@
 #include "crdt/leaf_access.h"
 #include "crdt/lww_logic.h"
 #include "crdt/mv_logic.h"
+#include "crdt/sequence/index.h"
 #include "crdt/set_logic.h"
 #include "crdt/uniques_logic.h"
 #include "crdt/value.h"
@@ -26,6 +27,7 @@ enum class Shape {
   elements,  // A set of values.
   fields,    // A value for each field name.
   children,  // Objects by name.
+  items,     // Values and objects in an order.
 };
 
 constexpr Shape shape_of(Type type) {
@@ -40,7 +42,10 @@ constexpr Shape shape_of(Type type) {
     case Type::dw_flag:
     case Type::uniques:
     case Type::histogram:
+    case Type::text:
       return Shape::scalar;
+    case Type::list:
+      return Shape::items;
     case Type::g_set:
     case Type::or_set:
     case Type::rw_set:
@@ -66,15 +71,15 @@ constexpr bool is_summary(Type type) { return type == Type::uniques || type == T
 // Returns whether each leaf can be read without the object's other leaves.
 constexpr bool is_leafwise(Type type) {
   return is_known(type) && !is_map(type) && !is_resettable_counter(type) && type != Type::bounded_counter &&
-         !is_summary(type);
+         !is_summary(type) && !is_sequence(type);
 }
 
 // Returns the type's name as it appears in JSON. If only newer code knows type 77, this is "type_77".
 inline std::string type_name(Type type) {
   constexpr const char* names[] = {
-      "g_counter",   "pn_counter",   "or_set",          "lww_register", "lww_map",  "or_map",
-      "mv_register", "max_register", "min_register",    "ew_flag",      "dw_flag",  "g_set",
-      "g_map",       "rw_set",       "bounded_counter", "uniques",      "histogram"};
+      "g_counter",       "pn_counter",   "or_set",    "lww_register", "lww_map", "or_map", "mv_register",
+      "max_register",    "min_register", "ew_flag",   "dw_flag",      "g_set",   "g_map",  "rw_set",
+      "bounded_counter", "uniques",      "histogram", "text",         "list"};
   const auto number = static_cast<unsigned>(type);
   return is_known(type) ? names[number - 1] : "type_" + std::to_string(number);
 }
@@ -120,6 +125,8 @@ inline std::vector<Value> leaf_reading(Type type, std::string_view element,
     case Type::g_map:
     case Type::uniques:
     case Type::histogram:
+    case Type::text:
+    case Type::list:
       break;
   }
   return shown;
@@ -135,6 +142,11 @@ std::optional<Value> scalar_reading(R& reader, Place place, Type type) {
   if (type == Type::bounded_counter) {
     const bounded::Reading reading = bounded::read(reader, place);
     return reading.exists ? std::optional<Value>(bounded::clamp(reading.total)) : std::nullopt;
+  }
+  if (type == Type::text) {
+    return sequence::with_index(reader, place, type, [](const sequence::Index& index) {
+      return index.size() > 0 ? std::optional<Value>(index.text()) : std::nullopt;
+    });
   }
   if (is_summary(type)) {
     const std::int64_t count = type == Type::uniques ? uniques_summary(reader, place).count()
@@ -203,14 +215,16 @@ void for_each_child(R& reader, Place map, Type map_type, std::string_view from, 
   }
 }
 
-// Returns whether readers see an object of this type at this place. An empty map or set, a flag that is off,
-// and a counter after a reset don't exist.
+// Returns whether readers see an object of this type at this place. An empty map, set or text, a flag that is
+// off, and a counter after a reset don't exist.
 template <LeafReader R>
 bool object_exists(R& reader, Place place, Type type) {
   bool exists = false;
   switch (shape_of(type)) {
     case Shape::scalar:
-      return scalar_reading(reader, place, type).has_value();
+    case Shape::items:
+      return is_sequence(type) ? sequence::has_content(reader, place, type)
+                               : scalar_reading(reader, place, type).has_value();
     case Shape::elements:
     case Shape::fields:
       for_each_shown(reader, place, type, [&exists](std::string_view, const Value&) {

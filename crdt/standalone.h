@@ -19,7 +19,8 @@ namespace syncline {
 // write under one actor. A copy restored from a backup needs a new actor, too.
 //
 // Not thread-safe. `Derived` defines `type`. It also defines `dot_is_valid(element, live dot)`, unless it is
-// a map of objects: those may be of types that are newer than this program.
+// a map of objects: those may be of types that are newer than this program. Lists and texts ignore
+// dots that no writer makes.
 template <class Derived>
 class Standalone {
  public:
@@ -69,6 +70,15 @@ class Standalone {
     return delta;
   }
 
+  // Like try_mutate(), but calls `write` with a writer of the whole object.
+  template <class Writer, class Fn>
+  Result<Derived> write_with(const ActorId& actor, std::uint64_t hlc, Fn&& write) {
+    return try_mutate(actor, hlc, [&write](LeafEdit& edit) {
+      Writer writer(WriteHome<LeafEdit>(edit, {}));
+      write(writer);
+    });
+  }
+
   // Like try_mutate(), for mutations that can't fail.
   template <class Fn>
   Derived mutate(const ActorId& actor, std::uint64_t hlc, Fn&& fn) {
@@ -86,7 +96,7 @@ class Standalone {
   static Result<void> check_leaf(std::string_view key, const LiveDots& leaf) {
     const std::string prefix = leaf_prefix({}, Derived::type);
     if (!key.starts_with(prefix)) return failure(Errc::malformed, "state: a leaf of another type");
-    if constexpr (is_map(Derived::type)) {
+    if constexpr (is_map(Derived::type) || is_sequence(Derived::type)) {
       if (!parse_leaf_key(key)) return failure(Errc::malformed, "state: an invalid leaf key");
     } else {
       std::string buffer;

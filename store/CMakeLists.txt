@@ -44,12 +44,15 @@ syncline_library(store UMBRELLA
     offers.cc
     ordering.cc
     ordering.h
+    past.h
     record_backup.cc
     record_backup.h
     replica.cc
     replica_link.cc
     replica_state.cc
     replica_state.h
+    sequence_events.cc
+    sequence_events.h
     update.cc
     watching.cc
     file/checked_files.cc

@@ -29,15 +29,18 @@ Result<Collected> ReplicaState::collect(KeyspaceSlot& slot, std::size_t leaves_m
   const auto due = slot.collecting->next(*engine, keyspace, leaves_max);
   if (!due) return tl::unexpected(due.error());
   const bool finished = slot.collecting->finished();
-  if (due->empty()) return Collected{0, finished};
+  if (due->leaves.empty() && due->sequences.empty()) return Collected{0, finished};
   Transaction transaction = engine->begin(keyspace, now());
-  for (const std::string& leaf : *due) transaction.remove(transaction.open(leaf));
+  for (const std::string& leaf : due->leaves) transaction.remove(transaction.open(leaf));
+  std::size_t removed = due->leaves.size();
+  for (const auto& [object, garbage] : due->sequences)
+    removed += sequence::remove_garbage(transaction, object, garbage);
   if (const auto written = engine->commit(std::move(transaction)); !written)
     return tl::unexpected(written.error());
   const Result<void> stored = drain_engine();
   links.wake_later();
   if (!stored) return tl::unexpected(stored.error());
-  return Collected{due->size(), finished};
+  return Collected{removed, finished};
 }
 
 }  // namespace syncline

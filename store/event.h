@@ -12,6 +12,7 @@
 
 #include "crdt/dot.h"
 #include "crdt/leaf_key.h"
+#include "crdt/sequence/parts.h"
 #include "crdt/value.h"
 #include "crdt/version.h"
 
@@ -27,10 +28,15 @@ namespace syncline {
 //   LwwMap                      one for each field
 //   OrMap, GMap                 one for each name that appeared (`true`) or disappeared, before those of
 //                               the objects under it
+//   Text, List                  one, with edits instead of values
 struct Event {
+  // In a replayed batch, a text or list has one edit, which erases this much and inserts what is there now.
+  static constexpr std::size_t everything = std::string::npos;
+
   std::string key;
-  std::vector<std::string> path;  // The names in maps that lead from the key to the object.
-  Type type{};                    // The object's type.
+  std::vector<std::string>
+      path;     // The names in maps, and ids in lists, that lead from the key to the object.
+  Type type{};  // The object's type.
   // For a set: the element's canonical bytes. For a map: the name of the field or child.
   std::string element;
   std::optional<Value> before;
@@ -40,6 +46,10 @@ struct Event {
   // unknown, or if something was only removed.
   std::optional<ActorId> origin;
   std::optional<std::chrono::milliseconds> time;
+  // Apply these edits in their order to the text or list as it was after the previous event.
+  std::vector<TextEdit> text{};
+  std::vector<ListEdit> list{};
+  bool has_new_spans = false;  // Formats of the text were added or removed: read its spans() again.
 };
 
 // The events of a batch. Owns its data, so that a batch can be copied and kept.

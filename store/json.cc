@@ -37,6 +37,17 @@ Json children_to_json(Reader& reader, Place map, Type map_type, JsonTypes types)
   return all;
 }
 
+Json items_to_json(Reader& reader, Place list, JsonTypes types) {
+  Json all = Json::array();
+  for (const ListItem& item : sequence::list_items(reader, list)) {
+    all.push_back(item.type ? Json() : value_to_json(item.value));
+    if (!item.type) continue;
+    const std::string path = child_path(list, Type::list, item.id);
+    add_object(all.back(), true, types, reader, Place::at(path), *item.type);
+  }
+  return all;
+}
+
 // Converts everything under one key. `of_key` has the types that it has there.
 Json groups_to_json(Reader& reader, const std::vector<LeafGroup>& of_key, JsonTypes types) {
   Json place;
@@ -51,7 +62,7 @@ Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types) {
   switch (shape_of(type)) {
     case Shape::scalar: {
       const auto value = scalar_reading(reader, place, type);
-      return value ? value_to_json(*value) : Json(nullptr);
+      return value ? value_to_json(*value) : type == Type::text ? Json("") : Json(nullptr);
     }
     case Shape::elements: {
       Json elements = Json::array();
@@ -71,6 +82,8 @@ Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types) {
     }
     case Shape::children:
       return children_to_json(reader, place, type, types);
+    case Shape::items:
+      return items_to_json(reader, place, types);
     case Shape::unknown:
       break;
   }

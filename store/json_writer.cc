@@ -53,6 +53,7 @@ class JsonWriter {
 
   std::optional<Type> type_for(Place place, const Json& json) {
     if (value_from(json)) return type_there(place, Shape::scalar).value_or(Type::lww_register);
+    if (json.is_array() && object_exists(transaction_, place, Type::list)) return Type::list;
     if (json.is_array()) return type_there(place, Shape::elements).value_or(Type::or_set);
     if (!json.is_object()) return std::nullopt;
     if (const auto map = type_there(place, Shape::children)) return map;
@@ -75,6 +76,9 @@ class JsonWriter {
         if (!json.is_object()) break;
         if (replaces_) remove_other_children(place, type, json);
         return write_members(json, [&](const std::string& name) { return child_path(place, type, name); });
+      case Shape::items:
+        if (!json.is_array()) break;
+        return write_items(place, json);
       case Shape::unknown:
         break;
     }
@@ -83,7 +87,7 @@ class JsonWriter {
 
   void write_scalar(Place place, Type type, const Value& value) {
     assign_scalar(transaction_, place, type, value);
-    if (!replaces_) return;
+    if (!replaces_ || type == Type::text) return;
     // A flag that is off reads as nothing.
     if (scalar_reading(transaction_, place, type).value_or(false) == value) return;
     if (!is_summary(type) || summary_reading(transaction_, place, type) != value) cannot_go_back(place, type);
@@ -96,6 +100,52 @@ class JsonWriter {
     if (values.size() != json.size()) return;
     if (replaces_) remove_other_elements(place, type, values);
     assign_elements(transaction_, place, type, std::move(values));
+  }
+
+  // Returns the element of a list that the JSON stands for, without an id. Moves `json` to an object's
+  // content.
+  static std::optional<ListItem> item_from(const Json*& json) {
+    if (const auto value = value_from(*json)) return ListItem{{}, *value, {}};
+    if (!json->contains("$types")) return ListItem{{}, {}, json->is_array() ? Type::list : Type::or_map};
+    const Json& typed = json->at("$types");
+    if (json->size() != 1 || !typed.is_object() || typed.size() != 1) return std::nullopt;
+    json = &typed.front();
+    const auto type = type_of_name(typed.begin().key());
+    return type ? std::optional(ListItem{{}, {}, type}) : std::nullopt;
+  }
+
+  // Keeps the elements that the list has already. JSON has no ids, so objects of one type match by their
+  // order.
+  void write_items(Place place, const Json& json) {
+    const auto token_of = [](const ListItem& item) {
+      return item.type ? "o" + type_name(*item.type) : "v" + item.value.to_bytes();
+    };
+    std::vector<std::pair<ListItem, const Json*>> wanted;
+    std::vector<std::string> from, to;
+    for (const Json& element : json) {
+      const Json* content = &element;
+      const auto item = item_from(content);
+      if (!item) return fail(place, "an element of a list must have one known type");
+      wanted.emplace_back(*item, content);
+      to.push_back(token_of(*item));
+    }
+    for (const ListItem& item : sequence::list_items(transaction_, place)) from.push_back(token_of(item));
+    for (const auto& [erased, inserted] : sequence::hunks_between(from, to)) {
+      sequence::list_erase(transaction_, place, inserted.begin, erased.end - erased.begin);
+      for (std::size_t at = inserted.begin; at < inserted.end; ++at)
+        sequence::list_insert(transaction_, place, at, wanted[at].first.value, wanted[at].first.type);
+    }
+    for (std::size_t at = 0; at < wanted.size() && !transaction_.failed(); ++at)
+      if (const auto type = wanted[at].first.type) write_item(place, at, *type, *wanted[at].second);
+  }
+
+  void write_item(Place list, std::size_t at, Type type, const Json& json) {
+    const WriteHome item =
+        WriteHome(transaction_, list).below(Type::list, sequence::list_id(transaction_, list, at, type));
+    if (transaction_.failed()) return;
+    if (!json.is_null())
+      return JsonWriter(transaction_, JsonWrite::replace).write_object(item.place(), type, json);
+    erase_place(transaction_, item.place());
   }
 
   void remove_other_elements(Place place, Type type, const std::vector<Value>& values) {

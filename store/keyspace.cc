@@ -25,6 +25,7 @@ void end_watch(ReplicaState& state, KeyspaceSlot& slot, const std::shared_ptr<Wa
   auto lock = state.mutex.lock();
   watcher->ended = true;
   slot.watchers.remove(watcher);
+  if (slot.watchers.empty()) state.watched_indexes.drop(&slot);
   if (slot.watchers.empty() && slot.keyspace != nullptr) state.engine->watch(*slot.keyspace, false);
   state.watch_queue.wait_for(lock, *watcher);
 }

@@ -58,6 +58,8 @@ using CounterView = PnCounter::View<KeyspaceHome>;
 using SetView = OrSet<Value>::View<KeyspaceHome>;
 using MapView = LwwMap<Value>::View<KeyspaceHome>;
 using RegisterView = LwwRegister<Value>::View<KeyspaceHome>;
+using TextView = Text::View<KeyspaceHome>;
+using ListView = List::View<KeyspaceHome>;
 
 // A handle on one keyspace. It is cheap to copy. Any thread may use it; each call takes the replica's only
 // lock. Reads are local and see every write made here.
@@ -121,6 +123,8 @@ class SYNCLINE_EXPORT Keyspace {
   SetView set(std::string_view key) const;
   MapView map(std::string_view key) const;
   RegisterView reg(std::string_view key) const;
+  TextView text(std::string_view key) const;
+  ListView list(std::string_view key) const;
   // Reads an object of any type, such as shop.at<GCounter>("visits").total(). For a type of your own, this
   // constructs a T::View<KeyspaceHome> from a KeyspaceHome.
   template <class T>
@@ -325,5 +329,7 @@ inline CounterView Keyspace::counter(std::string_view key) const { return at<PnC
 inline SetView Keyspace::set(std::string_view key) const { return at<OrSet<Value>>(key); }
 inline MapView Keyspace::map(std::string_view key) const { return at<LwwMap<Value>>(key); }
 inline RegisterView Keyspace::reg(std::string_view key) const { return at<LwwRegister<Value>>(key); }
+inline TextView Keyspace::text(std::string_view key) const { return at<Text>(key); }
+inline ListView Keyspace::list(std::string_view key) const { return at<List>(key); }
 
 }  // namespace syncline

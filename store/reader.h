@@ -30,6 +30,8 @@ class Reader {
   View<OrSet<Value>> set(std::string_view key) { return at<OrSet<Value>>(key); }
   View<LwwMap<Value>> map(std::string_view key) { return at<LwwMap<Value>>(key); }
   View<LwwRegister<Value>> reg(std::string_view key) { return at<LwwRegister<Value>>(key); }
+  View<Text> text(std::string_view key) { return at<Text>(key); }
+  View<List> list(std::string_view key) { return at<List>(key); }
   template <class T>
   View<T> at(std::string_view key) {
     return View<T>(ReadHome<Reader>(*this, Place(key).path()));
@@ -66,6 +68,14 @@ class Reader {
     if (!scanned) fail(std::move(scanned.error()));
   }
 
+  // Returns the index of the text or list with this leaf_prefix(). It is valid until the next call.
+  const sequence::Index& index(std::string_view object) {
+    auto found = engine_.index(keyspace_, object);
+    if (found) return **found;
+    fail(std::move(found.error()));
+    return *(empty_ = std::make_unique<sequence::Index>());
+  }
+
   // Returns the actor under which this replica writes here, or nothing before its first write.
   std::optional<ActorId> self() const { return engine_.own_actor(keyspace_); }
 
@@ -81,6 +91,7 @@ class Reader {
   const KeyspaceState& keyspace_;
   std::vector<LiveDotView> live_;
   std::optional<Error> error_;
+  std::unique_ptr<sequence::Index> empty_;  // Stands in for an index that the disk failed to give.
 };
 
 static_assert(LeafReader<Reader>);

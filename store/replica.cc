@@ -146,6 +146,7 @@ Result<void> drop(ReplicaState& state, std::string_view name) {
     slot.keyspace = nullptr;
     slot.problem = why;
     slot.watchers.forget_version();
+    state.watched_indexes.drop(&slot);
     slot.life = state.writer.tokens().begin_life();
     state.writer.tokens().drop_unsaved(name);
     slot.collecting.reset();

@@ -163,7 +163,7 @@ void ReplicaState::queue_changes(std::vector<LeavesChanged> changes) {
     });
     const auto found = slots.find(begin->keyspace);
     if (found != slots.end() && !found->second.watchers.empty() && find(found->second) != nullptr) {
-      for (TypedChange& change : typed_changes(*engine, *found->second.keyspace, {begin, end}))
+      for (TypedChange& change : typed_changes(*engine, found->second, {begin, end}, watched_indexes))
         watch_queue.add(found->second.watchers, std::move(change));
     }
     begin = end;

@@ -32,6 +32,7 @@
 #include "store/replica/scrubbed_file.h"
 #include "store/replica/timekeeper.h"
 #include "store/replica/watch_queue.h"
+#include "store/sequence_events.h"
 
 namespace syncline {
 
@@ -68,6 +69,7 @@ struct ReplicaState {
   Members members;
   CollectingSchedule collecting;
   WatchQueue watch_queue;
+  WatchedIndexes watched_indexes;  // Their owners are slots.
 
   // ---- call all below under the lock ----
   Time now() const { return keeper.now(); }
@@ -166,8 +168,8 @@ class Turn {
 // Returns the events for changes of one keyspace, in order. Changes that no reader can notice have no events.
 // The engine must have the state after the last change. Sorts the leaves of each change. O(leaves · log
 // leaves).
-std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState& keyspace,
-                                       std::span<LeavesChanged> changes);
+std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceSlot& slot,
+                                       std::span<LeavesChanged> changes, WatchedIndexes& indexes);
 // Returns what changed after `since` under keys that start with `prefix`, as one change with the values of
 // now. All changes must be committed. Fails as `version_too_old` if the log doesn't reach back so far, and if
 // the disk does.

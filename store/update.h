@@ -25,6 +25,8 @@ using CounterWriter = PnCounter::Writer<Transaction>;
 using SetWriter = OrSet<Value>::Writer<Transaction>;
 using MapWriter = LwwMap<Value>::Writer<Transaction>;
 using RegisterWriter = LwwRegister<Value>::Writer<Transaction>;
+using TextWriter = Text::Writer<Transaction>;
+using ListWriter = List::Writer<Transaction>;
 
 // What Update::write_json() does with existing data. Both ways write only what differs.
 enum class JsonWrite {
@@ -42,6 +44,8 @@ class SYNCLINE_EXPORT Update {
   SetWriter set(std::string_view key) { return at<OrSet<Value>>(key); }
   MapWriter map(std::string_view key) { return at<LwwMap<Value>>(key); }
   RegisterWriter reg(std::string_view key) { return at<LwwRegister<Value>>(key); }
+  TextWriter text(std::string_view key) { return at<Text>(key); }
+  ListWriter list(std::string_view key) { return at<List>(key); }
   // Writes an object of any type, such as tx.at<GCounter>("visits").add(1) or
   // tx.at<OrMap>("user/42").at<EwFlag>("verified").enable(). Your own type needs a T::Writer<Transaction>. It
   // is constructed from a WriteHome<Transaction> (crdt/home.h), keeps it, and writes through its LeafAccess.
@@ -57,8 +61,9 @@ class SYNCLINE_EXPORT Update {
   // `wrong_type` if there is a bounded counter.
   bool erase(std::string_view key);
   // Writes each member of a JSON object to the key of its name. Keeps existing data.
-  // - A value is assigned to the existing counter, flag or register, or else to an LwwRegister.
-  // - An array's values are inserted into the existing set, or else into an OrSet. An MvRegister then has
+  // - A value is assigned to the existing counter, flag, register or text, or else to an LwwRegister.
+  // - An array's values are inserted into the existing set, or else into an OrSet. An MvRegister or a List
+  // then has
   //   these values and no others.
   // - An object's members are written to the existing LwwMap, or else as children of an OrMap.
   // - {"$types":{"pn_counter":3}} names the type.

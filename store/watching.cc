@@ -7,97 +7,29 @@
 #include <string>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "crdt/hlc.h"
 #include "crdt/reading.h"
 #include "store/leaf_group.h"
+#include "store/past.h"
 #include "store/replica_state.h"
 
 namespace syncline {
 namespace {
 
-// Reads a keyspace as it was before some of its latest changes. To do so, it puts the old values of changed
-// leaves over the current ones. A LeafReader.
-class Past {
- public:
-  Past(const Engine& engine, const KeyspaceState& keyspace) : engine_(engine), keyspace_(keyspace) {}
-
-  // Goes back to the state before this change. Call it for the newest change first. Refers to the leaves of
-  // `change`.
-  void undo(const LeavesChanged& change) {
-    for (const ChangedLeaf& leaf : change.leaves) was_.insert_or_assign(leaf.leaf, leaf.before);
-  }
-
-  template <class See>
-  void for_each_live(std::string_view leaf, See&& see) {
-    if (const auto at = was_.find(leaf); at != was_.end()) return each(at->second, see);
-    const auto found = engine_.find(keyspace_, leaf);
-    if (!found) {
-      error_ = found.error();
-    } else if (*found) {
-      each(**found, see);
-    }
-  }
-  template <class Visit>
-  void scan(std::string_view prefix, Visit&& visit) {
-    scan_from(prefix, prefix, visit);
-  }
-  template <class Visit>
-  void scan_from(std::string_view prefix, std::string_view from, Visit&& visit) {
-    auto next = was_.lower_bound(from);
-    bool going = true;
-    const auto tell = [&](std::string_view leaf, std::string_view value) {
-      if (value.empty()) return;
-      live_.clear();
-      each(value, [this](const LiveDotView& dot) { live_.push_back(dot); });
-      going = visit(leaf, std::span<const LiveDotView>(live_));
-    };
-    const auto scanned = engine_.scan(keyspace_, from, [&](std::string_view leaf, std::string_view value) {
-      if (!leaf.starts_with(prefix)) return false;
-      for (; going && next != was_.end() && next->first < leaf; ++next) tell(next->first, next->second);
-      if (!going) return false;
-      if (next != was_.end() && next->first == leaf) {
-        tell(leaf, next->second);
-        ++next;
-      } else {
-        tell(leaf, value);
-      }
-      return going;
-    });
-    if (!scanned) error_ = scanned.error();
-    for (; going && next != was_.end() && next->first.starts_with(prefix); ++next)
-      tell(next->first, next->second);
-  }
-  // Returns why a read failed, or nothing.
-  const std::optional<Error>& error() const { return error_; }
-  // Calls see(const LiveDotView&) for each dot in a leaf's stored value.
-  template <class See>
-  void each(std::string_view value, See&& see) const {
-    if (!value.empty()) engine_.for_each_live(keyspace_, value, see);
-  }
-  // Returns when the change that made this dot was made, if that is known.
-  std::optional<std::chrono::milliseconds> time_of(const LiveDotView& dot) const {
-    const std::uint64_t hlc = engine_.made_at(keyspace_, dot.dot).value_or(dot.stamp);
-    return hlc == 0 ? std::nullopt : std::optional(Hlc::to_wall(hlc));
-  }
-
- private:
-  const Engine& engine_;
-  const KeyspaceState& keyspace_;
-  absl::btree_map<std::string_view, std::string_view> was_;
-  std::vector<LiveDotView> live_;
-  std::optional<Error> error_;
+// What the events of a change follow: those of the change before, or in a replay, a version.
+struct EventBasis {
+  WatchedIndexes* indexes = nullptr;
+  const void* owner = nullptr;  // Of the keyspace's entries in `indexes`.
+  const Version* since = nullptr;
 };
-
-static_assert(LeafReader<Past>);
 
 // Creates the events of one change, object by object.
 class Teller {
  public:
   // `before` and `after` read the leaves before and after the change. In a replay, the change is everything
-  // that happened after the version `since`, and `before` only lacks its leaves. Otherwise `since` is null.
-  Teller(const LeavesChanged& change, Past& before, Past& after, const Version* since)
-      : change_(change), before_(before), after_(after), since_(since) {
+  // that happened after a version, and `before` only lacks its leaves.
+  Teller(const LeavesChanged& change, Past& before, Past& after, const EventBasis& basis)
+      : change_(change), before_(before), after_(after), basis_(basis) {
     if (change.origin) from_change_ = {change.origin, Hlc::to_wall(change.hlc)};
   }
 
@@ -109,6 +41,9 @@ class Teller {
     for (auto& [map, name] : names.names) event.path.push_back(std::move(name));
     if (is_leafwise(object.type)) {
       for (const ChangedLeaf& leaf : leaves) tell_leaf(event, object, leaf);
+    } else if (is_sequence(object.type)) {
+      tell_sequence(std::move(event), std::string_view(leaves.front().leaf).substr(0, object.prefix_size()),
+                    leaves);
     } else {
       attribute(event, leaves);
       event.before = scalar_reading(before_, Place::at(object.place), object.type);
@@ -151,8 +86,8 @@ class Teller {
       std::vector<Dot> known;
       before_.each(leaf.before, [&](const LiveDotView& dot) { known.push_back(dot.dot); });
       after_.for_each_live(std::string_view(leaf.leaf), [&](const LiveDotView& dot) {
-        const bool was_there = since_ != nullptr
-                                   ? since_->contains(dot.dot)
+        const bool was_there = basis_.since != nullptr
+                                   ? basis_.since->contains(dot.dot)
                                    : std::find(known.begin(), known.end(), dot.dot) != known.end();
         if (!was_there) live_.push_back(dot);
       });
@@ -172,7 +107,7 @@ class Teller {
     std::vector<std::string> path;
     for (const auto& [type, name] : names.names) {
       const std::string child(place.substr(0, child_path(Place::at(map), type, name).size()));
-      if (told_.insert(child).second) {
+      if (is_map(type) && told_.insert(child).second) {
         const auto there = [](bool exists) { return exists ? std::optional<Value>(true) : std::nullopt; };
         Event event = event_at(names.key, type, from_change_);
         event.path = path;
@@ -195,6 +130,18 @@ class Teller {
     return found;
   }
 
+  void tell_sequence(Event event, std::string_view object, std::span<const ChangedLeaf> leaves) {
+    if (basis_.since != nullptr) {
+      add_whole(event, object, after_);
+    } else {
+      auto& index = basis_.indexes->use(basis_.owner, object);
+      if (!change_.origin) index.reset();  // A pass may bring back a lost page, which the index still has.
+      add_edits(event, object, leaves, index, before_, after_);
+    }
+    const bool has_news = !event.text.empty() || !event.list.empty() || event.has_new_spans;
+    if (has_news && !before_.error() && !after_.error()) events_.push_back(std::move(event));
+  }
+
   void tell_leaf(Event event, const ObjectLeaf& object, const ChangedLeaf& leaf) {
     std::string_view element;
     if (!flat_element(leaf.leaf, object.prefix_size(), buffer_, element)) return;
@@ -202,7 +149,7 @@ class Teller {
     const std::vector<Value> before = shown(before_, object.type, element, leaf.leaf);
     const std::vector<Value> after = shown(after_, object.type, element, leaf.leaf);
     if (shape_of(object.type) == Shape::elements) {
-      if (since_ != nullptr) tell_gone(event, element, after);
+      if (basis_.since != nullptr) tell_gone(event, element, after);
       for (const Value& value : before) tell_element(event, value, value, after);
       for (const Value& value : after) tell_element(event, value, {}, before);
       return;
@@ -236,7 +183,7 @@ class Teller {
 
   void add(Event event) {
     if (before_.error() || after_.error()) return;
-    if (since_ != nullptr) {
+    if (basis_.since != nullptr) {
       event.before.reset();
     } else if (event.before == event.after) {
       return;
@@ -247,7 +194,7 @@ class Teller {
   const LeavesChanged& change_;
   Past& before_;
   Past& after_;
-  const Version* since_;
+  EventBasis basis_;
   Writer from_change_;
   std::vector<LiveDotView> live_;
   std::string buffer_;
@@ -255,13 +202,11 @@ class Teller {
   std::vector<Event> events_;
 };
 
-std::vector<Event> events_of(LeavesChanged& change, Past& before, Past& after,
-                             const Version* since = nullptr) {
-  std::vector<ChangedLeaf>& leaves = change.leaves;
-  std::sort(leaves.begin(), leaves.end(),
-            [](const ChangedLeaf& a, const ChangedLeaf& b) { return a.leaf < b.leaf; });
-  before.undo(change);
-  Teller teller(change, before, after, since);
+// The leaves of the change must be sorted.
+std::vector<Event> events_of(const LeavesChanged& change, Past& before, Past& after,
+                             const EventBasis& basis) {
+  const std::vector<ChangedLeaf>& leaves = change.leaves;
+  Teller teller(change, before, after, basis);
   for (std::size_t begin = 0; begin < leaves.size();) {
     const std::string_view first = leaves[begin].leaf;
     const auto object = object_leaf(first);
@@ -269,9 +214,12 @@ std::vector<Event> events_of(LeavesChanged& change, Past& before, Past& after,
     LeafGroup group;
     const std::size_t prefix_size = known ? object->prefix_size() : parse_group(first, group);
     std::size_t end = begin + 1;
-    while (prefix_size != 0 && end < leaves.size() &&
-           leaves[end].leaf.starts_with(first.substr(0, prefix_size)))
-      ++end;
+    const auto belongs = [&](std::string_view leaf) {
+      if (!leaf.starts_with(first.substr(0, prefix_size))) return false;
+      return !known || object->type != Type::list ||
+             child_size(leaf, prefix_size) == 0;  // Not in an element.
+    };
+    while (prefix_size != 0 && end < leaves.size() && belongs(leaves[end].leaf)) ++end;
     if (known) {
       teller.tell(*object, std::span<const ChangedLeaf>(leaves).subspan(begin, end - begin));
     } else if (prefix_size != 0) {  // Otherwise, no code that we know wrote the leaf.
@@ -284,24 +232,29 @@ std::vector<Event> events_of(LeavesChanged& change, Past& before, Past& after,
 
 }  // namespace
 
-// Starts with the newest change. To read the state after a change, undoes all later ones.
-std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState& keyspace,
-                                       std::span<LeavesChanged> changes) {
-  Past before(engine, keyspace);
-  Past after(engine, keyspace);
-  std::vector<TypedChange> told;
+// Undoes all changes, and then goes through them in their order.
+std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceSlot& slot,
+                                       std::span<LeavesChanged> changes, WatchedIndexes& indexes) {
+  Past before(engine, *slot.keyspace);
+  Past after(engine, *slot.keyspace);
   for (std::size_t i = changes.size(); i-- > 0;) {
+    std::sort(changes[i].leaves.begin(), changes[i].leaves.end(),
+              [](const ChangedLeaf& a, const ChangedLeaf& b) { return a.leaf < b.leaf; });
+    before.undo(changes[i]);
+    if (i > 0) after.undo(changes[i]);
+  }
+  std::vector<TypedChange> told;
+  for (std::size_t i = 0; i < changes.size(); ++i) {
+    if (i > 0) before.redo(changes[i - 1]), after.redo(changes[i]);
     LeavesChanged& change = changes[i];
     TypedChange& typed = told.emplace_back();
     typed.batch.origin = change.origin;
     if (change.origin) typed.batch.time = Hlc::to_wall(change.hlc);
     typed.batch.local = change.local;
-    typed.events = events_of(change, before, after);
+    typed.events = events_of(change, before, after, {&indexes, &slot});
     typed.lowered = std::move(change.lowered);
     typed.raised = std::move(change.raised);
-    if (i > 0) after.undo(change);
   }
-  std::reverse(told.begin(), told.end());
   return told;
 }
 
@@ -318,7 +271,8 @@ Result<TypedChange> typed_replay(const Engine& engine, const KeyspaceState& keys
   Past after(engine, keyspace);
   TypedChange replay;
   replay.batch.replayed = true;
-  replay.events = events_of(change, before, after, &since);
+  before.undo(change);
+  replay.events = events_of(change, before, after, {.since = &since});
   for (const Past* const past : {&before, &after})
     if (past->error()) return tl::unexpected(*past->error());
   return replay;

@@ -71,6 +71,8 @@ syncline_library(sync
     pass/staged_pass.h
     record.cc
     access_rules.cc
+    run_edits.cc
+    run_edits.h
     session.cc
     session/acknowledgements.cc
     session/actor_names.cc
@@ -137,6 +139,8 @@ syncline_library(sync
     state/log_entry.cc
     state/log_entry.h
     state/lost_leaves.h
+    state/open_indexes.cc
+    state/open_indexes.h
     state/persistence.cc
     state/range_digests.cc
     state/range_digests.h

@@ -173,6 +173,12 @@ class SYNCLINE_EXPORT Engine {
   void for_each_live(const KeyspaceState& keyspace, std::string_view value,
                      absl::FunctionRef<void(const LiveDotView&)> fn) const;
 
+  // Like for_each_live(), but gives sorted runs.
+  void runs_of(const KeyspaceState& keyspace, std::string_view value, std::vector<DotRun>& runs) const;
+  // Returns the index of the text or list with this leaf_prefix(). It is valid until the next index() or
+  // change.
+  Result<const sequence::Index*> index(const KeyspaceState& keyspace, std::string_view object) const;
+
   // version() and digests() include changes that aren't on disk yet. The persisted ones don't.
   Version version(const KeyspaceState& keyspace) const;
   Version persisted_version(const KeyspaceState& keyspace) const;

@@ -28,12 +28,12 @@ tl::unexpected<Error> too_large(const Op& op, std::string_view why) {
       refused_write(Errc::too_large, op.leaf, op.write == TransactionScratch::Write::put, op.payload, why));
 }
 
-Result<void> check_leaf(const Op& op, const EngineOptions& options) {
+Result<void> check_leaf(const Op& op, std::size_t payload_bytes, const EngineOptions& options) {
   if (op.leaf.size() > options.key_bytes_max)
     return too_large(op, fmt::format("a key of {} bytes; at most {}", op.leaf.size(), options.key_bytes_max));
-  if (op.write == TransactionScratch::Write::put && op.payload.size() > options.value_bytes_max)
-    return too_large(
-        op, fmt::format("a value of {} bytes; at most {}", op.payload.size(), options.value_bytes_max));
+  if (payload_bytes > options.value_bytes_max)
+    return too_large(op,
+                     fmt::format("a value of {} bytes; at most {}", payload_bytes, options.value_bytes_max));
   if (options.path_depth_max + 1 < leaf_depth_max) {
     const auto object = object_leaf(op.leaf);
     if (object && object->depth > options.path_depth_max + 1)
@@ -43,14 +43,14 @@ Result<void> check_leaf(const Op& op, const EngineOptions& options) {
   return {};
 }
 
-// Puts the operations that write into `scratch.order`, sorted by their leaves.
+// Puts the operations that replace or remove a whole leaf into `scratch.order`, sorted by their leaves.
 void order_by_leaf(TransactionScratch& scratch) {
   std::vector<OrderedOp>& order = scratch.order;
   order.clear();
   std::size_t shared = 0;
   for (std::uint32_t i = 0; i < scratch.ops.size(); ++i) {
     const Op& op = scratch.ops[i];
-    if (op.write == TransactionScratch::Write::none) continue;
+    if (op.write == TransactionScratch::Write::none || op.write == TransactionScratch::Write::edit) continue;
     shared = order.empty() ? op.leaf.size()
                            : common_prefix(scratch.ops[order.front().op].leaf.substr(0, shared), op.leaf);
     order.push_back({0, i, 0});
@@ -60,6 +60,45 @@ void order_by_leaf(TransactionScratch& scratch) {
   std::sort(order.begin(), order.end(), [&](const OrderedOp& a, const OrderedOp& b) {
     return a.head != b.head ? a.head < b.head : scratch.ops[a.op].leaf < scratch.ops[b.op].leaf;
   });
+}
+
+// Fills `scratch.rows` and `scratch.known` for a change that begins with this dot. Returns
+// ChangeView::has_runs.
+bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const IndexedDot& first) {
+  scratch.rows.clear();
+  scratch.known.clear();
+  scratch.removed.clear();
+  if (!scratch.edits.empty()) {
+    for (const RunEdits::SlotRow& each : scratch.edits.finish(first)) {
+      scratch.rows.emplace_back(each.row).leaf = scratch.ops[each.slot].leaf;
+      scratch.known.push_back(&scratch.ops[each.slot].known);
+    }
+  }
+  order_by_leaf(scratch);
+  bool has_ranges = false;
+  for (OrderedOp& each : scratch.order) {
+    const Op& op = scratch.ops[each.op];
+    const bool spares = scratch.removes_of && op.write == TransactionScratch::Write::remove;
+    for_each_run_in(op.known.value, [&](const IndexedLive& live) {
+      if (spares && !scratch.removes_of->begins(keyspace.actors[live.dot.actor])) return;
+      scratch.removed.push_back({live.dot.actor, live.dot.counter, live.count});
+      has_ranges = has_ranges || live.count > 1;
+      ++each.removed;
+    });
+  }
+  std::size_t at = 0;
+  for (const OrderedOp& each : scratch.order) {
+    const Op& op = scratch.ops[each.op];
+    const bool put = op.write == TransactionScratch::Write::put;
+    scratch.rows.push_back({op.leaf,
+                            {scratch.removed.data() + at, each.removed},
+                            put,
+                            put ? op.stamp : 0,
+                            put ? op.payload : std::string_view()});
+    at += each.removed;
+    scratch.known.push_back(&op.known);
+  }
+  return has_ranges || (!scratch.edits.empty() && need_runs(scratch.rows));
 }
 
 Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& options) {
@@ -91,10 +130,14 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
   std::size_t bytes = 0;
   for (const Op& op : scratch.ops) {
     if (op.write == TransactionScratch::Write::none) continue;
-    if (auto checked = check_leaf(op, options); !checked) return checked;
-    bytes +=
-        row_bytes + op.leaf.size() + (op.write == TransactionScratch::Write::put ? op.payload.size() : 0);
-    if (++rows > options.change_rows_max)
+    const std::size_t payload = op.write == TransactionScratch::Write::put ? op.payload.size() : 0;
+    const RunEdits::Cost cost = op.write == TransactionScratch::Write::edit
+                                    ? scratch.edits.cost(op.edit)
+                                    : RunEdits::Cost{1, payload, payload};
+    if (auto checked = check_leaf(op, cost.largest_payload, options); !checked) return checked;
+    bytes += cost.rows * (row_bytes + op.leaf.size()) + cost.bytes;
+    rows += cost.rows;
+    if (rows > options.change_rows_max)
       return too_large(op, fmt::format("a change of more than {} rows", options.change_rows_max));
     if (bytes > options.change_bytes_max)
       return too_large(op, fmt::format("a change of more than {} bytes", options.change_bytes_max));
@@ -113,49 +156,25 @@ Result<Version> Engine::commit(Transaction&& transaction) {
 }
 
 Result<Version> Engine::apply(const Transaction& open, Origin origin) {
-  Impl& impl = *impl_;
   KeyspaceState& keyspace = *open.keyspace_;
   TransactionScratch& scratch = *open.scratch_;
-  order_by_leaf(scratch);
-  const std::uint32_t self = keyspace.actors.intern(open.self_);
+  const bool is_own = keyspace.self() != ActorTable::none && keyspace.actors[keyspace.self()] == open.self_;
+  const std::uint32_t self = is_own ? keyspace.self() : keyspace.actors.intern(open.self_);
+  const IndexedDot first{self, keyspace.version()[self] + 1};
+  const bool has_runs = make_rows(scratch, keyspace, first);
+  if (!scratch.rows.empty()) {
+    // In an agreed keyspace, there is one actor, and its changes follow each other.
+    const std::vector<IndexedDot> dependencies =
+        origin == Origin::here ? keyspace.dependencies() : std::vector<IndexedDot>();
+    const ChangeView change{self, first.counter, open.hlc_, dependencies, scratch.rows, has_runs};
+    if (const auto applied = keyspace.apply(change, origin, scratch.known); !applied)
+      return tl::unexpected(applied.error());
+    ++impl_->metrics.changes_local;
+    impl_->queue_events(keyspace);
+  }
+  impl_->work.indexes.end_change(true);
   Version token;
-  if (scratch.order.empty()) {
-    token.raise(keyspace.actors[self], keyspace.version()[self]);
-    return token;
-  }
-  scratch.rows.clear();
-  scratch.known.clear();
-  scratch.removed.clear();
-  for (OrderedOp& each : scratch.order) {
-    const Op& op = scratch.ops[each.op];
-    const bool spares = scratch.removes_of && op.write == TransactionScratch::Write::remove;
-    for_each_live_in(op.known.value, [&](const IndexedLive& live) {
-      if (spares && !scratch.removes_of->begins(keyspace.actors[live.dot.actor])) return;
-      scratch.removed.push_back({live.dot.actor, live.dot.counter});
-      ++each.removed;
-    });
-  }
-  std::size_t at = 0;
-  for (const OrderedOp& each : scratch.order) {
-    const Op& op = scratch.ops[each.op];
-    const bool put = op.write == TransactionScratch::Write::put;
-    scratch.rows.push_back({op.leaf,
-                            {scratch.removed.data() + at, each.removed},
-                            put,
-                            put ? op.stamp : 0,
-                            put ? op.payload : std::string_view()});
-    at += each.removed;
-    scratch.known.push_back(&op.known);
-  }
-  // In an agreed keyspace, there is one actor, and its changes follow each other.
-  const std::vector<IndexedDot> dependencies =
-      origin == Origin::here ? keyspace.dependencies() : std::vector<IndexedDot>();
-  const ChangeView change{self, keyspace.version()[self] + 1, open.hlc_, dependencies, scratch.rows};
-  if (const auto applied = keyspace.apply(change, origin, scratch.known); !applied)
-    return tl::unexpected(applied.error());
-  ++impl.metrics.changes_local;
-  impl.queue_events(keyspace);
-  token.raise(keyspace.actors[self], keyspace.version()[self]);
+  token.raise(open.self_, keyspace.version()[self]);
   return token;
 }
 

@@ -12,6 +12,7 @@
 
 #include "sync/access_rules.h"
 #include "sync/change_order.h"
+#include "sync/state/open_indexes.h"
 #include "sync/state/recent_log.h"
 
 namespace syncline {
@@ -32,6 +33,8 @@ struct KeyspaceWork {
   std::optional<ActorPrefix> writes_as;
   std::vector<ActorPrefix> wrote_as;  // Of its former names.
 
+  OpenIndexes indexes;
+
   // Buffers for the keyspace that is working now. They are reused, so that rows need no allocation.
   static constexpr std::size_t buffer_bytes_max = 256 * 1024;  // A larger `entry` is freed after use.
   std::string value;
@@ -43,6 +46,7 @@ struct KeyspaceWork {
   void forget(const KeyspaceState& keyspace, const LeafStore& leaves) {
     std::erase(unrecorded, &keyspace);
     std::erase(losing, &leaves);
+    indexes.forget(keyspace);
   }
 };
 

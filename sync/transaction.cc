@@ -8,6 +8,7 @@
 #include "sync/state/keyspace_state.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/live_views.h"
+#include "sync/state/open_indexes.h"
 #include "sync/transaction_scratch.h"
 
 namespace syncline {
@@ -42,7 +43,9 @@ Transaction::Transaction(Transaction&& other) noexcept
       hlc_(other.hlc_) {}
 
 Transaction::~Transaction() {
-  if (scratch_ != nullptr) scratch_->clear();
+  if (scratch_ == nullptr) return;
+  scratch_->clear();
+  keyspace_->indexes().end_change(false);
 }
 
 ActorId Transaction::self() const { return self_; }
@@ -55,7 +58,7 @@ void Transaction::fail(Error error) {
 
 Transaction::Slot Transaction::open(std::string_view leaf) {
   auto& ops = scratch_->ops;
-  auto& index = scratch_->index;
+  auto& places = scratch_->index;
   const auto next = static_cast<std::uint32_t>(ops.size());
   if (!ops.empty() && ops.back().leaf == leaf) return {next - 1};
   if (ops.size() < unindexed_max) {
@@ -63,10 +66,10 @@ Transaction::Slot Transaction::open(std::string_view leaf) {
       if (ops[i].leaf == leaf) return {i};
     return add_op(scratch_->arena.copy(leaf));
   }
-  for (std::uint32_t i = static_cast<std::uint32_t>(index.size()); i < next; ++i)
-    index.emplace(ops[i].leaf, i);
+  for (std::uint32_t i = static_cast<std::uint32_t>(places.size()); i < next; ++i)
+    places.emplace(ops[i].leaf, i);
   bool fresh = false;
-  const auto at = index.lazy_emplace(leaf, [&](const auto& make) {
+  const auto at = places.lazy_emplace(leaf, [&](const auto& make) {
     fresh = true;
     make(scratch_->arena.copy(leaf), next);
   });
@@ -89,6 +92,8 @@ Transaction::Slot Transaction::add_op(std::string_view leaf) {
 
 void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
   Op& op = scratch_->ops[slot.index];
+  if (op.write == Write::edit)
+    return fail({Errc::invalid_argument, "put() can't follow append() at one leaf"});
   op.write = Write::put;
   op.stamp = stamp;
   if (bytes.size() <= op.payload_capacity) {
@@ -104,6 +109,12 @@ void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
 
 bool Transaction::remove(Slot slot) {
   Op& op = scratch_->ops[slot.index];
+  keyspace_->indexes().forget_page(*keyspace_, op.leaf);
+  if (op.write == Write::edit) {
+    const std::string value = scratch_->edits.value(op.edit, op.known.value);
+    remove_runs(slot, value);
+    return !value.empty();
+  }
   const bool was_there = op.write == Write::put || (op.write == Write::none && !op.known.value.empty());
   op.write = op.known.value.empty() ? Write::none : Write::remove;
   return was_there;
@@ -111,12 +122,74 @@ bool Transaction::remove(Slot slot) {
 
 void Transaction::remove_only_of(const ActorPrefix& writers) { scratch_->removes_of = writers; }
 
+// ---- runs ----
+
+std::uint64_t Transaction::next_counter() const {
+  return keyspace_->version()[keyspace_->self()] + 1 + scratch_->edits.dots();
+}
+
+// Returns false, and fails the transaction, if the leaf can't be edited.
+bool Transaction::begin_edit(Slot slot, bool is_valid) {
+  Op& op = scratch_->ops[slot.index];
+  if (scratch_->reads) {
+    fail({Errc::unsupported, "an agreed keyspace can't hold texts or lists: use a register or a map"});
+    return false;
+  }
+  if (!is_valid || op.write == Write::put) {
+    fail({Errc::invalid_argument, "a run or a range that doesn't fit its leaf"});
+    return false;
+  }
+  if (op.write == Write::edit) return true;
+  op.edit = scratch_->edits.begin(slot.index);
+  if (std::exchange(op.write, Write::edit) == Write::remove) remove_runs(slot, op.known.value);
+  return true;
+}
+
+void Transaction::remove_runs(Slot slot, std::string_view value) {
+  for_each_run_in(value, [&](const IndexedLive& run) {
+    scratch_->edits.remove(scratch_->ops[slot.index].edit, {run.dot.actor, run.dot.counter, run.count});
+  });
+}
+
+void Transaction::append(Slot slot, PayloadView payloads, std::uint64_t count) {
+  if (!begin_edit(slot, is_run(payloads, count))) return;
+  scratch_->edits.append(scratch_->ops[slot.index].edit,
+                         {{keyspace_->self(), next_counter()}, payloads, count});
+}
+
+void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
+  const bool is_own = first.actor == self_;
+  const IndexedRange range{is_own ? keyspace_->self() : keyspace_->actors.find(first.actor), first.counter,
+                           count};
+  const std::uint64_t end = is_own ? next_counter() : keyspace_->version()[range.actor] + 1;
+  if (!begin_edit(slot, are_counters(first.counter, count) && range.end() <= end)) return;
+  scratch_->edits.remove(scratch_->ops[slot.index].edit, range);
+}
+
+sequence::Index& Transaction::index(std::string_view object) {
+  return keyspace_->indexes().write(
+      *keyspace_, object, [this](std::string_view prefix, const sequence::PageVisit& visit) {
+        std::vector<DotRun> runs;
+        const auto stored = [&](std::string_view leaf, std::string_view value) {
+          read_runs(value, keyspace_->actors, runs);
+          visit(leaf, runs);
+          return true;
+        };
+        scan_values(prefix, prefix, stored, [](std::string_view, const LiveDotView&) { return true; });
+      });
+}
+
+// ---- reading ----
+
 void Transaction::each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&)> fn) const {
   const Op& op = scratch_->ops[slot.index];
   if (op.write == Write::put) {
     fn({{self_, pending_counter}, op.stamp, op.payload});
   } else if (op.write == Write::none) {
     each_in_order(op.known.value, keyspace_->actors, fn);
+  } else if (op.write == Write::edit) {
+    each_in_order(scratch_->arena.copy(scratch_->edits.value(op.edit, op.known.value)), keyspace_->actors,
+                  fn);
   }
 }
 
@@ -139,6 +212,19 @@ void Transaction::each_live(std::string_view leaf, absl::FunctionRef<void(const 
 void Transaction::scan_from(
     std::string_view prefix, std::string_view from,
     absl::FunctionRef<bool(std::string_view, std::span<const LiveDotView>)> visit) const {
+  const auto stored = [&](std::string_view leaf, std::string_view value) {
+    return with_views(value, keyspace_->actors,
+                      [&](std::span<const LiveDotView> views) { return visit(leaf, views); });
+  };
+  scan_values(prefix, from, stored, [&](std::string_view leaf, const LiveDotView& live) {
+    return visit(leaf, {&live, 1});
+  });
+}
+
+// Calls `pending` for leaves that put() wrote, and `stored` for all others.
+void Transaction::scan_values(std::string_view prefix, std::string_view from,
+                              absl::FunctionRef<bool(std::string_view, std::string_view)> stored,
+                              absl::FunctionRef<bool(std::string_view, const LiveDotView&)> pending) const {
   if (scratch_->reads) scratch_->reads->add_range(from, prefix_end(prefix));
   auto& by_leaf = scratch_->by_leaf;
   for (auto i = static_cast<std::uint32_t>(by_leaf.size()); i < scratch_->ops.size(); ++i)
@@ -153,9 +239,10 @@ void Transaction::scan_from(
   bool going = true;
   const auto visit_written = [&] {
     const Op& op = scratch_->ops[next++->second];
-    if (op.write != Write::put) return;
-    const LiveDotView live{{self_, pending_counter}, op.stamp, op.payload};
-    going = visit(op.leaf, {&live, 1});
+    if (op.write == Write::put) going = pending(op.leaf, {{self_, pending_counter}, op.stamp, op.payload});
+    if (op.write != Write::edit) return;
+    const std::string value = scratch_->edits.value(op.edit, op.known.value);
+    going = value.empty() || stored(op.leaf, value);
   };
   const auto scanned = keyspace_->leaves.scan(from, [&](std::string_view leaf, std::string_view value) {
     if (!leaf.starts_with(prefix)) return false;
@@ -163,8 +250,7 @@ void Transaction::scan_from(
     if (going && has_written() && next->first == leaf) {
       visit_written();
     } else if (going) {
-      going = with_views(value, keyspace_->actors,
-                         [&](std::span<const LiveDotView> views) { return visit(leaf, views); });
+      going = stored(leaf, value);
     }
     return going;
   });

@@ -21,6 +21,7 @@
 #include "crdt/dot.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
+#include "crdt/leaf_access.h"
 #include "crdt/row.h"
 
 namespace syncline {
@@ -59,6 +60,13 @@ class SYNCLINE_EXPORT Transaction {
   bool remove(Slot slot);
   // Makes remove() leave what other writers than these wrote. Call it before the first write.
   void remove_only_of(const ActorPrefix& writers);
+  // Work on some of a leaf's dots, as LeafAccess describes. In an agreed keyspace, they fail the transaction
+  // as `unsupported`, because only the decision gives the dots their counters.
+  std::uint64_t next_counter() const;
+  void append(Slot slot, PayloadView payloads, std::uint64_t count);
+  void remove(Slot slot, const Dot& first, std::uint64_t count);
+  sequence::Index& index(std::string_view object);
+
   // Calls `visit` for each leaf whose key starts with `prefix`, in key order, until it returns false.
   // Includes this transaction's writes. `visit` must not write.
   void scan(std::string_view prefix,
@@ -81,6 +89,11 @@ class SYNCLINE_EXPORT Transaction {
   Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, ActorId self, std::uint64_t hlc);
 
   Slot add_op(std::string_view leaf);
+  bool begin_edit(Slot slot, bool is_valid);
+  void remove_runs(Slot slot, std::string_view value);
+  void scan_values(std::string_view prefix, std::string_view from,
+                   absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> stored,
+                   absl::FunctionRef<bool(std::string_view leaf, const LiveDotView& live)> pending) const;
   void each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&)> fn) const;
   void each_live(std::string_view leaf, absl::FunctionRef<void(const LiveDotView&)> fn) const;
 

@@ -16,6 +16,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "crdt/error.h"
 #include "sync/agreed/request.h"
+#include "sync/run_edits.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
@@ -46,7 +47,7 @@ struct OrderedOp {
 };
 
 struct TransactionScratch {
-  enum class Write : std::uint8_t { none, put, remove };
+  enum class Write : std::uint8_t { none, put, remove, edit };
 
   // An open leaf, and what it held when it was opened.
   struct Op {
@@ -55,11 +56,13 @@ struct TransactionScratch {
     std::string_view payload;
     std::uint64_t stamp = 0;
     std::uint32_t payload_capacity = 0;
+    std::uint32_t edit = 0;  // With Write::edit, its number in `edits`.
     Write write = Write::none;
   };
 
   Arena arena;
   std::vector<Op> ops;
+  RunEdits edits;
   absl::flat_hash_map<std::string_view, std::uint32_t> index;  // Places in `ops`, once there are many.
   std::map<std::string_view, std::uint32_t> by_leaf;           // Places in `ops`, sorted. Only scans fill it.
   std::optional<Error> error;
@@ -77,6 +80,7 @@ struct TransactionScratch {
   void clear() {
     arena.clear();
     ops.clear();
+    if (!edits.empty()) edits.clear();
     // erase() keeps a small table's memory. That is cheaper than to let it grow again after clear().
     constexpr std::size_t kept_max = 4096;
     if (index.size() > kept_max) index.clear();

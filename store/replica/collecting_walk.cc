@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "crdt/collecting.h"
-#include "store/reader.h"
+#include "store/past.h"
 
 namespace syncline {
 
@@ -14,12 +14,36 @@ bool CollectingWalk::begin(const Engine& engine, const KeyspaceState& keyspace) 
   if (stable.empty() || (stable == stable_ && stable_ == before_)) return false;
   before_ = std::exchange(stable_, std::move(stable));
   from_.clear();
+  sequence_.clear();
+  noted_before_ = std::exchange(noted_, {});
   return true;
 }
 
-Result<std::vector<std::string>> CollectingWalk::next(Engine& engine, const KeyspaceState& keyspace,
-                                                      std::size_t leaves_max) {
-  std::vector<std::string> due;
+// Returns the garbage of a text or list that was garbage in a stable version, too. The first member collects,
+// and so does a writer of the garbage.
+sequence::Garbage CollectingWalk::due_in(const std::string& object, const Engine& engine,
+                                         const KeyspaceState& keyspace, Past& now) {
+  auto earlier = noted_before_.extract(object);
+  if (earlier && !stable_.includes(earlier.mapped().version)) {
+    noted_.insert(std::move(earlier));
+    return {};
+  }
+  sequence::Garbage garbage = sequence::Garbage::find(object, now.page_scan());
+  const auto is_own = [own = engine.own_actor(keyspace)](const auto& each) {
+    return each.first.actor == own;
+  };
+  const bool collects = engine.members().own() == std::size_t{0} ||
+                        std::any_of(garbage.dots.begin(), garbage.dots.end(), is_own);
+  if (garbage.empty() || !collects || now.error()) return {};
+  const Noted& found = noted_[object] = {engine.version(keyspace), garbage};
+  if (!stable_.includes(found.version))
+    garbage.keep_common(earlier ? earlier.mapped().garbage : sequence::Garbage());
+  return garbage;
+}
+
+Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceState& keyspace,
+                                                 std::size_t leaves_max) {
+  Due due;
   walking_ = walking_ || begin(engine, keyspace);
   if (!walking_) return due;
   const auto own = engine.own_actor(keyspace);
@@ -29,13 +53,18 @@ Result<std::vector<std::string>> CollectingWalk::next(Engine& engine, const Keys
   };
   std::size_t seen = 0;
   std::string next;
-  Reader reader(engine, keyspace);
+  Past reader(engine, keyspace);
   reader.scan_from({}, from_, [&](std::string_view leaf, std::span<const LiveDotView> live) {
     if (seen == leaves_max) next = leaf;
     if (seen++ == leaves_max) return false;
-    if (is_collectable(leaf, live, stable_, collects)) due.emplace_back(leaf);
+    if (is_collectable(leaf, live, stable_, collects)) due.leaves.emplace_back(leaf);
+    const std::string_view object = sequence::object_of_page(leaf);
+    if (!object.empty() && object != sequence_)
+      due.sequences.emplace_back(sequence_ = object, sequence::Garbage());
     return true;
   });
+  for (auto& [object, garbage] : due.sequences) garbage = due_in(object, engine, keyspace, reader);
+  std::erase_if(due.sequences, [](const SequenceGarbage& each) { return each.second.empty(); });
   if (reader.error()) return tl::unexpected(*reader.error());
   walking_ = !next.empty();
   from_ = std::move(next);

@@ -5,25 +5,37 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <vector>
 
+#include "crdt/sequence/garbage.h"
 #include "crdt/version.h"
 #include "sync/engine.h"
 
 namespace syncline {
 
+class Past;
+
 class CollectingWalk {
  public:
-  // Reads the next `leaves_max` leaves, and returns those with markers to remove. Begins a new walk if the
+  using SequenceGarbage =
+      std::pair<std::string, sequence::Garbage>;  // Of the object with this leaf_prefix().
+  struct Due {
+    std::vector<std::string> leaves;
+    std::vector<SequenceGarbage> sequences;
+  };
+
+  // Reads the next `leaves_max` leaves, and returns what to remove. Begins a new walk if the
   // last one is finished and more is stable than before. Fails if the disk does.
-  Result<std::vector<std::string>> next(Engine& engine, const KeyspaceState& keyspace,
-                                        std::size_t leaves_max);
+  Result<Due> next(Engine& engine, const KeyspaceState& keyspace, std::size_t leaves_max);
   // Returns whether the last leaf was reached.
   bool finished() const { return !walking_; }
 
  private:
   bool begin(const Engine& engine, const KeyspaceState& keyspace);
+  sequence::Garbage due_in(const std::string& object, const Engine& engine, const KeyspaceState& keyspace,
+                           Past& now);
 
   std::string from_;  // The next leaf.
   bool walking_ = false;
@@ -31,6 +43,15 @@ class CollectingWalk {
   // collected only if the previous one has them, so that their writers had time to do it.
   Version stable_;
   Version before_;
+
+  // Garbage of a text or list, and what this replica had when it found the garbage.
+  struct Noted {
+    Version version;
+    sequence::Garbage garbage;
+  };
+  std::string sequence_;  // The last text or list that this walk came to.
+  std::map<std::string, Noted> noted_;
+  std::map<std::string, Noted> noted_before_;  // By the walk before.
 };
 
 }  // namespace syncline

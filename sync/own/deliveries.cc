@@ -120,8 +120,8 @@ std::vector<Dot> Engine::refused(const KeyspaceState& keyspace) const {
   return dots;
 }
 
-// Only its owner can write a share of a counter, so such a share stays removed. Of several values at one
-// leaf, the newest returns.
+// Only its owner can write a share of a counter, so such a share stays removed. So does a part of a text or
+// list, because its place depends on its dot. Of several values at one leaf, the newest returns.
 Result<void> Engine::Impl::write_again(KeyspaceState& keyspace, std::vector<KeyspaceState::OnlyHere> dots,
                                        Time now) {
   if (keyspace.deliveries.access() < Access::write) return {};
@@ -130,7 +130,8 @@ Result<void> Engine::Impl::write_again(KeyspaceState& keyspace, std::vector<Keys
   });
   std::vector<RowView> rows;
   for (const KeyspaceState::OnlyHere& each : dots)
-    if (!MovedTotals::concern(each.leaf) && (rows.empty() || rows.back().leaf != each.leaf))
+    if (!MovedTotals::concern(each.leaf) && sequence::object_of_any_page(each.leaf).empty() &&
+        (rows.empty() || rows.back().leaf != each.leaf))
       rows.push_back({each.leaf, {}, true, each.stamp, each.payload});
   if (rows.empty()) return {};
   const std::uint32_t self = writer(keyspace);

@@ -27,6 +27,7 @@ class SYNCLINE_EXPORT Erasing {
   bool finished() const { return finished_; }
 
  private:
+  bool remove_content(Transaction& transaction, const std::string& page) const;
   // Removes what the owner of a counter's share has counted. Returns false if that was removed already.
   static bool reset_share(Transaction& transaction, const std::string& leaf);
 

@@ -10,6 +10,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "crdt/moved_totals.h"
+#include "crdt/sequence/moved_sequences.h"
 #include "fmt/core.h"
 #include "sync/engine_impl.h"
 #include "sync/state/keyspace_state.h"
@@ -36,6 +37,9 @@ struct KeyspaceState::TakingBack {
   std::vector<std::uint32_t> followed;          // Actors that the first of the changes depends on.
   std::map<std::string, OldLeaf, std::less<>> leaves;
   std::map<std::string, NewRow, std::less<>> rows;
+  // The new dots of texts and lists, whose rows come first, and what their pages hold before.
+  std::vector<sequence::MovedSequences::Write> inserted;
+  std::map<std::string, std::string, std::less<>> pages;
   std::size_t changes = 0;
 
   bool has(const IndexedDot& dot) const {
@@ -173,9 +177,11 @@ Result<void> KeyspaceState::read_leaves(TakingBack& taking, const ActorId& fresh
     if (!found) return tl::unexpected(found.error());
     leaf.now = std::string(found->value);
     TakingBack::NewRow row{.removed = leaf.removed};
+    const bool is_page = !sequence::object_of_any_page(key).empty();
     LeafValueWriter undone(leaf.undone);
     for_each_live_in(leaf.now, [&](const IndexedLive& live) {
       if (!taking.has(live.dot)) return undone.add(live);
+      if (is_page) return;  // read_sequences() moves the dot.
       const auto entry = log.find(live.dot.actor, live.dot.counter);
       if (!entry || !entry->is_own()) return;  // The other store wrote it, so it will come again.
       row.puts = true;
@@ -204,6 +210,31 @@ Result<void> KeyspaceState::read_leaves(TakingBack& taking, const ActorId& fresh
     });
     taking.rows.insert_or_assign(std::move(write.leaf), std::move(row));
   }
+  return {};
+}
+
+// Computes the new dots of texts and lists. Call it after read_leaves().
+Result<void> KeyspaceState::read_sequences(TakingBack& taking, const ActorId& fresh) const {
+  std::set<std::string_view> objects;
+  for (const auto& [key, leaf] : taking.leaves)
+    if (leaf.undone != leaf.now) objects.insert(sequence::object_of_any_page(key));
+  objects.erase(std::string_view());
+  sequence::MovedSequences moved;
+  for (const std::string_view object : objects) {
+    const auto scanned = leaves.scan(object, [&](std::string_view leaf, std::string_view value) {
+      if (sequence::object_of_any_page(leaf) != object) return leaf.starts_with(object);
+      const auto touched = taking.leaves.find(leaf);
+      taking.pages.emplace(leaf, touched != taking.leaves.end() ? touched->second.undone : value);
+      for_each_live_in(value, [&](const IndexedLive& live) {
+        const bool is_taken = taking.has(live.dot);
+        if (!is_taken || log.find(live.dot.actor, live.dot.counter).value_or(LogEntry()).is_own())
+          moved.see(leaf, view_of(live, actors), is_taken);
+      });
+      return true;
+    });
+    if (!scanned) return scanned;
+  }
+  taking.inserted = std::move(moved).writes(fresh);
   return {};
 }
 
@@ -245,20 +276,24 @@ Result<std::size_t> KeyspaceState::take_back(std::uint64_t from, const ActorId& 
   TakingBack taking;
   read_unsent(taking, from);
   if (const auto read = read_leaves(taking, fresh); !read) return tl::unexpected(read.error());
+  if (const auto read = read_sequences(taking, fresh); !read) return tl::unexpected(read.error());
   const std::size_t first_event = feed.size();
   feed.begin(name, fresh, hlc, true);
   undo_unsent(taking, from);
   own_work.write_as(actors.intern(fresh));
-  if (!taking.rows.empty()) {
-    std::vector<RowView> rows;
-    std::vector<FoundLeaf> known;
+  std::vector<RowView> rows;
+  std::deque<FoundLeaf> known;
+  for (const auto& [page, payload, count] : taking.inserted) {
+    rows.push_back({page, {}, !payload.bytes.empty(), payload.stamp, payload.bytes, count});
+    known.push_back({taking.pages[page], {}});
+  }
+  for (const auto& [key, row] : taking.rows) {
+    rows.push_back({key, row.removed, row.puts, row.stamp, row.payload});
+    known.push_back({row.known, {}});
+  }
+  if (!rows.empty()) {
     std::vector<const FoundLeaf*> places;
-    known.reserve(taking.rows.size());
-    for (const auto& [key, row] : taking.rows) {
-      rows.push_back({key, row.removed, row.puts, row.stamp, row.payload});
-      known.push_back({row.known, {}});
-      places.push_back(&known.back());
-    }
+    for (const FoundLeaf& leaf : known) places.push_back(&leaf);
     // In memory, apply() finds the leaves itself, and can't fail.
     if (in_memory()) places.clear();
     const std::vector<IndexedDot> follows = dependencies();

@@ -258,6 +258,7 @@ Result<KeyspaceState::Merged> KeyspaceState::merge_pass(StagedPass& pass) {
     return tl::unexpected(merged.error());
   }
   mend(merging);
+  if (pass.repair || merging.mends) work_.indexes.forget(*this);  // They may know what was lost.
   if (restores) leaf_digests.handle_repaired(sum_before, pass.version().includes(before));
   if (!is_first) log_pass(pass, before);
   merge_version(pass.version(), pass.frontier);

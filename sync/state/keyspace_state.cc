@@ -52,6 +52,8 @@ KeyspaceState::KeyspaceState(std::string name_, const EngineOptions& options, Le
 
 KeyspaceState::~KeyspaceState() = default;
 
+OpenIndexes& KeyspaceState::indexes() const { return work_.indexes; }
+
 void KeyspaceState::note_change() { work_.changes.note(*this); }
 
 void KeyspaceState::note_unrecorded() {
@@ -86,6 +88,7 @@ void KeyspaceState::put_leaf(std::string_view leaf, const FoundLeaf& found, std:
     passes.current->basis->touch(leaf, found.value);
   leaf_digests.follow_write(leaf, found.value, value);
   feed.add_leaf(leaf, found.value);
+  work_.indexes.note_write(*this, leaf, found.value);
   leaves.put(leaf, found, value);
   if (!in_memory()) note_unrecorded();
 }

@@ -40,6 +40,7 @@ struct ActorPrefix;
 struct EngineOptions;
 struct KeyspaceWork;
 struct NumberedRow;
+class OpenIndexes;
 struct PassBasis;
 
 // What became of a change from a peer.
@@ -72,6 +73,8 @@ class KeyspaceState : public ChangeOrder::Item {
   // Returns the actor under which this replica writes, or ActorTable::none before it wrote.
   std::uint32_t self() const { return own_work.actor(); }
   bool in_memory() const { return leaves.in_memory(); }
+  // Returns the indexes of texts and lists, which all keyspaces of the engine share.
+  OpenIndexes& indexes() const;
   // Makes sessions look at this keyspace, because peers may have to hear something new or a leaf was lost.
   void note_change();
 
@@ -285,6 +288,7 @@ class KeyspaceState : public ChangeOrder::Item {
   std::uint64_t unsent_begin() const;
   void read_unsent(TakingBack& taking, std::uint64_t from) const;
   Result<void> read_leaves(TakingBack& taking, const ActorId& fresh) const;
+  Result<void> read_sequences(TakingBack& taking, const ActorId& fresh) const;
   void undo_unsent(TakingBack& taking, std::uint64_t from);
   void cut_taken_back(const TakingBack& taking, std::uint64_t from);
 

@@ -21,9 +21,18 @@ inline LiveDotView view_of(const IndexedLive& live, const ActorTable& actors) {
 inline std::vector<LiveDotView> sorted_views(std::string_view value, const ActorTable& actors) {
   std::vector<LiveDotView> views;
   for_each_live_in(value, [&](const IndexedLive& live) { views.push_back(view_of(live, actors)); });
-  std::sort(views.begin(), views.end(),
-            [](const LiveDotView& a, const LiveDotView& b) { return a.dot < b.dot; });
+  const auto by_dot = [](const LiveDotView& a, const LiveDotView& b) { return a.dot < b.dot; };
+  if (!std::is_sorted(views.begin(), views.end(), by_dot)) std::sort(views.begin(), views.end(), by_dot);
   return views;
+}
+
+// Reads the runs of a stored value, sorted by dot.
+inline void read_runs(std::string_view value, const ActorTable& actors, std::vector<DotRun>& runs) {
+  runs.clear();
+  for_each_run_in(value, [&](const IndexedLive& run) {
+    runs.push_back({{actors[run.dot.actor], run.dot.counter}, run.payload, run.count});
+  });
+  std::sort(runs.begin(), runs.end(), [](const DotRun& a, const DotRun& b) { return a.dot < b.dot; });
 }
 
 // Returns fn(std::span<const LiveDotView>) of the value's live dots. Allocates nothing for a single dot,
@@ -32,9 +41,9 @@ template <class Fn>
 auto with_views(std::string_view value, const ActorTable& actors, Fn&& fn) {
   std::size_t count = 0;
   IndexedLive last;
-  for_each_live_in(value, [&](const IndexedLive& live) {
-    last = live;
-    ++count;
+  for_each_run_in(value, [&](const IndexedLive& run) {
+    last = run;
+    count += run.count;
   });
   if (count > 1) return fn(std::span<const LiveDotView>(sorted_views(value, actors)));
   const LiveDotView view = count == 1 ? view_of(last, actors) : LiveDotView();

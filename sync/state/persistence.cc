@@ -113,6 +113,7 @@ void KeyspaceState::undo() {
   leaves.undo(persisted.leaf_count);
   leaf_digests.undo(persisted.digests.state);
   feed.undo();
+  work_.indexes.forget(*this);
   early.clear();
   passes.current.reset();
   passes.parked.reset();

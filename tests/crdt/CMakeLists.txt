@@ -31,3 +31,9 @@ syncline_test(crdt_types_test
     types_test.cc
     writers.h
   LINKS syncline::crdt)
+syncline_test(crdt_sequences_test SOURCES sequences_test.cc LINKS syncline::crdt)
+syncline_test(sequence_search_test
+  SOURCES order_search_test.cc plain_order.h plain_sequences.h sequence_traces_test.cc
+  LINKS syncline::crdt syncline_dep::absl
+  TIMEOUT 900
+  DEEP)

@@ -1,0 +1,74 @@
+#include "crdt/sequence/bunches.h"
+
+#include <algorithm>
+
+namespace syncline::sequence {
+
+std::optional<Id> Bunches::find(const Dot& dot) const {
+  const auto found = first_ids_.find(dot.actor);
+  if (found == first_ids_.end() || dot.counter >= counter_end) return std::nullopt;
+  return found->second + dot.counter;
+}
+
+std::optional<Id> Bunches::intern(const Dot& dot) {
+  constexpr std::size_t writers_max = (id_at(~Slot{0}) >> counter_bits) - 1;
+  if (const auto known = find(dot)) return known;
+  if (writers_.size() == writers_max || dot.counter >= counter_end) return std::nullopt;
+  const Id first = Id{writers_.size() + 1} << counter_bits;
+  writers_.push_back({dot.actor, {{first, start_slot}}, first});
+  first_ids_.emplace(dot.actor, first);
+  return first + dot.counter;
+}
+
+// Returns the place of the id's bunch among those of its actor.
+std::size_t Bunches::place_of(Id id) const {
+  const std::vector<Link>& links = writer_of(id).links;
+  if (links.back().header <= id) return links.size() - 1;
+  const auto above =
+      std::partition_point(links.begin(), links.end(), [id](const Link& link) { return link.header <= id; });
+  return static_cast<std::size_t>(above - links.begin()) - 1;
+}
+
+Bunch Bunches::bunch_at(const Writer& writer, std::size_t place) {
+  const std::vector<Link>& links = writer.links;
+  const Id end = place + 1 < links.size() ? links[place + 1].header : links.front().header + counter_end;
+  return {links[place].header, end, links[place].parent};
+}
+
+Bunch Bunches::of(Id id) const { return id == 0 ? Bunch() : bunch_at(writer_of(id), place_of(id)); }
+
+std::vector<Bunch> Bunches::all() const {
+  std::vector<Bunch> bunches;
+  for (const Writer& writer : writers_)
+    for (std::size_t place = 0; place < writer.links.size(); ++place)
+      bunches.push_back(bunch_at(writer, place));
+  return bunches;
+}
+
+// Climbs from each bunch. A climb that meets its own trail has found a circle.
+void Bunches::break_circles() {
+  const auto above = [this](Id header) { return of(id_at(of(header).parent)).header; };
+  std::map<Id, Id> reached_from{{0, 0}};
+  for (const Bunch& bunch : all()) {
+    if (reached_from.contains(bunch.header)) continue;
+    Id met = bunch.header;
+    while (reached_from.emplace(met, bunch.header).second) met = above(met);
+    if (reached_from[met] != bunch.header) continue;
+    Id least = met;
+    for (Id each = above(met); each != met; each = above(each))
+      if (dot_of(each) < dot_of(least)) least = each;
+    writer_of(least).links[place_of(least)].parent = start_slot;
+  }
+}
+
+void Bunches::shrink() {
+  for (Writer& writer : writers_) writer.links.shrink_to_fit();
+}
+
+std::size_t Bunches::memory_bytes() const {
+  std::size_t bytes = 0;
+  for (const Writer& writer : writers_) bytes += 3 * sizeof writer + writer.links.capacity() * sizeof(Link);
+  return bytes;
+}
+
+}  // namespace syncline::sequence

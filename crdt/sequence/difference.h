@@ -1,0 +1,33 @@
+// Finds few edits that turn one text or list into another.
+#pragma once
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "crdt/sequence/parts.h"
+
+namespace syncline::sequence {
+
+// Replaces the old tokens in `from` by the new tokens in `to`.
+struct Hunk {
+  TextRange from;
+  TextRange to;
+};
+
+// Returns the hunks in ascending order, by Myers, "An O(ND) Difference Algorithm" (1986). If more than 1,000
+// tokens differ, returns one hunk from the first difference to the last. So it takes O(1,000 · tokens) at
+// most.
+SYNCLINE_EXPORT std::vector<Hunk> hunks_between(std::span<const std::string_view> from,
+                                                std::span<const std::string_view> to);
+inline std::vector<Hunk> hunks_between(const std::vector<std::string>& from,
+                                       const std::vector<std::string>& to) {
+  using Views = std::vector<std::string_view>;
+  return hunks_between(Views(from.begin(), from.end()), Views(to.begin(), to.end()));
+}
+
+// Returns edits to apply in this order. Both texts must be valid UTF-8. Compares whole words first: a new
+// word that kept scattered letters of the old one would merge badly with concurrent edits.
+SYNCLINE_EXPORT std::vector<TextEdit> edits_between(std::string_view from, std::string_view to);
+
+}  // namespace syncline::sequence

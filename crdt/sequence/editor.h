@@ -1,0 +1,118 @@
+// Changes one text or list within a change: writes its pages, and keeps its index in step.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "crdt/operation.h"
+#include "crdt/sequence/index.h"
+#include "crdt/sequence/spans.h"
+
+namespace syncline::sequence {
+
+// Returns a stamp that beats `seen`, unless a peer used the greatest possible one.
+constexpr std::uint64_t stamp_above(std::uint64_t stamp, std::uint64_t seen) {
+  return std::max({stamp, seen, seen + 1});
+}
+
+// Valid until the access uses another index, or writes the object's leaves in another way. Callers check
+// positions first, with has().
+template <LeafAccess A>
+class Editor {
+ public:
+  Editor(A& access, Place place, Type type) : access_(access), index_(open(access, place, type)) {}
+
+  const Index& index() const { return index_; }
+  Dot next() const { return {access_.self(), access_.next_counter()}; }
+
+  // Returns whether `count` characters or elements from `at` on exist. If not, fails the change.
+  bool has(std::size_t at, std::size_t count) {
+    if (at <= index_.size() && count <= index_.size() - at) return true;
+    return refuse(Errc::invalid_argument,
+                  "position " + std::to_string(at) +
+                      (count > 1 ? " with a length of " + std::to_string(count) : "") +
+                      " is beyond its size, " + std::to_string(index_.size()));
+  }
+  // Fails the change, and returns false.
+  bool refuse(Errc code, std::string_view why) {
+    const std::string_view object = index_.object;
+    access_.fail(refused(code, "edit", type_of(object), place_of(object), why));
+    return false;
+  }
+
+  // ---- text ----
+  // Inserts `count` characters of valid UTF-8, at least one.
+  void insert(std::size_t at, std::string_view text, std::size_t count) {
+    if (make_room(at, text, count)) append(LeafKind::content, {0, text}, count);
+  }
+  void erase(std::size_t at, std::size_t count) {
+    while (count > 0) {
+      const DotRun erased = index_.order.erase(at, count);
+      remove(LeafKind::content, erased);
+      count -= erased.count;
+    }
+  }
+  void add(const Mark& mark) { append(LeafKind::spans, {mark.stamp, mark.to_payload()}, 1); }
+  void remove(const Mark& mark) { remove(LeafKind::spans, {mark.dot, {}}); }
+
+  // ---- list ----
+  // Gives a position to an element that has none. An object needs its presence first.
+  void place(std::size_t at, ElementDot position) {
+    if (make_room(at, element_character, 1)) add(std::move(position));
+  }
+  void add_presence(ElementId id) { add(ElementDot{{}, ElementDot::Kind::presence, id, 0, {}}); }
+  // Removes all positions of an element, and with `for_good` also its presence.
+  void take_out(ElementId id, bool for_good) {
+    if (const auto at = index_.position_of(id)) index_.order.erase(*at, 1);
+    for (const ElementDot* const each : index_.elements.dots_of(id)) {
+      if (each->kind == ElementDot::Kind::presence && !for_good) continue;
+      const Dot dot = each->dot;
+      remove(LeafKind::content, {dot, {}});
+      index_.elements.remove(dot);
+    }
+  }
+
+ private:
+  static Index& open(A& access, Place place, Type type) {
+    std::string& object = access.key_buffer();
+    object.clear();
+    place.append_to(object);
+    object.push_back(static_cast<char>(type));
+    return access.index(object);
+  }
+
+  // Puts the characters into the order, and writes a header if they need one.
+  bool make_room(std::size_t at, std::string_view text, std::size_t count) {
+    const Dot first = next();
+    if (!index_.order.has_room(first, count)) return refuse(Errc::limit, "it has too many writers or writes");
+    if (const auto header = index_.order.insert(at, first, text))
+      append(LeafKind::content, {0, to_payload(*header)}, 1);
+    return true;
+  }
+  void add(ElementDot dot) {
+    dot.dot = next();
+    append(LeafKind::content, {0, dot.to_payload()}, 1);
+    index_.elements.add(std::move(dot));
+  }
+  void append(LeafKind kind, PayloadView payloads, std::uint64_t count) {
+    for_each_page(kind, {next(), payloads, count},
+                  [&](const auto& page, const DotRun& run) { access_.append(page, run.payload, run.count); });
+  }
+  void remove(LeafKind kind, const DotRun& dots) {
+    for_each_page(kind, dots,
+                  [&](const auto& page, const DotRun& run) { access_.remove(page, run.dot, run.count); });
+  }
+  template <class Fn>
+  void for_each_page(LeafKind kind, DotRun run, const Fn& fn) {
+    const std::uint64_t dots = page_dots(type_of(index_.object), kind);  // A power of two.
+    while (run.count > 0) {
+      const DotRun piece = run.take(dots - (run.dot.counter & (dots - 1)));
+      fn(access_.open(page_key(access_.key_buffer(), index_.object, kind, piece.dot)), piece);
+    }
+  }
+
+  A& access_;
+  Index& index_;
+};
+
+}  // namespace syncline::sequence

@@ -1,0 +1,80 @@
+// The elements of a list, and which of their dots readers see.
+//
+// An element has a random id, and a dot for its *position*. A move removes the positions that it saw, and
+// writes a new one with a greater stamp. After concurrent moves there are several, and the greatest (stamp,
+// dot) counts. A position carries the element's value, so a move outlives a concurrent deletion.
+//
+// A move can't carry an object, such as a map. So an object also has a dot for its *presence*, which only a
+// deletion removes. Without it, the element is hidden.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "crdt/run.h"
+#include "crdt/sequence/parts.h"
+
+namespace syncline::sequence {
+
+using ElementId = std::uint64_t;
+
+// Convert between an id and ListItem::id.
+SYNCLINE_EXPORT std::string element_name(ElementId id);
+SYNCLINE_EXPORT std::optional<ElementId> element_named(std::string_view name);
+
+// A dot of a list that isn't a header.
+struct SYNCLINE_EXPORT ElementDot {
+  enum class Kind : char { value = 'v', object = 'o', presence = 'p' };
+
+  Dot dot;
+  Kind kind = Kind::value;
+  ElementId id = 0;
+  std::uint64_t stamp = 0;  // 0 until the element moves.
+  std::string content;      // The canonical bytes of the value, or the type of the object.
+
+  // Returns the position of a new element. Copies of a store make equal dots, so the time and the content go
+  // into the id, too.
+  static ElementDot make(const Dot& next, std::uint64_t hlc, Kind kind, std::string content);
+  // Returns nothing for a payload that no writer makes.
+  static std::optional<ElementDot> from(const DotRun& dot);
+  std::string to_payload() const;
+  // Returns the element of a position, with the value that the position carries.
+  ListItem to_item() const;
+};
+
+class SYNCLINE_EXPORT Elements {
+ public:
+  void add(ElementDot dot);
+  void remove(const Dot& dot);
+
+  // Returns the dot, which must be here.
+  const ElementDot& at(const Dot& dot) const { return dots_.at(dot); }
+  const std::map<Dot, ElementDot>& all() const { return dots_; }
+  // Returns all dots of an element. The pointers live until these dots are removed.
+  std::vector<const ElementDot*> dots_of(ElementId id) const;
+  // Returns the position where readers see the element, or null. O(log dots).
+  const ElementDot* shown(ElementId id) const;
+
+ private:
+  // Sorts the dots of an element: first its presences, last the position that counts.
+  struct Rank {
+    ElementId id = 0;
+    bool is_position = false;
+    std::uint64_t stamp = 0;
+    Dot dot{};
+
+    friend auto operator<=>(const Rank&, const Rank&) = default;
+  };
+  static Rank rank_of(const ElementDot& dot) {
+    return {dot.id, dot.kind != ElementDot::Kind::presence, dot.stamp, dot.dot};
+  }
+
+  std::map<Dot, ElementDot> dots_;
+  std::set<Rank> ranks_;
+};
+
+}  // namespace syncline::sequence

@@ -1,0 +1,180 @@
+#include "crdt/sequence/index.h"
+
+#include <algorithm>
+
+#include "crdt/sequence/difference.h"
+
+namespace syncline::sequence {
+namespace {
+
+DotRun character_for(const Dot& position) { return {position, {0, element_character}}; }
+
+// The dots that came and went on some pages.
+struct PageDifference {
+  PageDifference(Type type, std::span<const PageChange> pages) {
+    std::vector<DotRun> before;
+    std::vector<DotRun> after;
+    const auto into = [](auto& all) { return [&all](const auto& one) { all.push_back(one); }; };
+    for (const PageChange& page : pages) {
+      keep_own_dots(page.leaf, LeafKind::content, page.before, before);
+      keep_own_dots(page.leaf, LeafKind::content, page.after, after);
+      align_runs<DotRun>(before, after, [&](const DotRun* was, const DotRun* is) {
+        if (was != nullptr && is != nullptr && was->payload == is->payload) return;
+        if (was != nullptr) for_each_part(type, *was, into(removed_headers), into(removed));
+        if (is != nullptr) for_each_part(type, *is, into(added_headers), into(added));
+      });
+    }
+  }
+
+  std::vector<Header> removed_headers, added_headers;
+  std::vector<DotRun> removed, added;
+};
+
+// Appends edits to a list, and joins those that touch.
+template <class Edit>
+class EditJoiner {
+ public:
+  explicit EditJoiner(std::vector<Edit>& edits) : edits_(edits) {}
+
+  void erase(std::size_t at, std::size_t count) { edit_at(at).erased += count; }
+  // Returns where to append the `count` characters or items.
+  auto& insert(std::size_t at, std::size_t count) {
+    Edit& edit = edit_at(at);
+    end_ += count;
+    return edit.inserted;
+  }
+
+ private:
+  Edit& edit_at(std::size_t at) {
+    if (std::exchange(end_, at) != at) edits_.push_back({at, 0, {}});
+    return edits_.back();
+  }
+
+  std::vector<Edit>& edits_;
+  std::size_t end_ = std::string::npos;  // The position behind the last edit.
+};
+
+bool follow_text(Order& order, const PageDifference& difference, std::vector<TextEdit>& edits) {
+  EditJoiner joiner(edits);
+  const Order::Report erased = [&](std::size_t at, const DotRun& run) { joiner.erase(at, run.count); };
+  const Order::Report inserted = [&](std::size_t at, const DotRun& run) {
+    joiner.insert(at, run.count).append(run.payload.bytes);
+  };
+  for (const DotRun& run : difference.removed)
+    if (!order.remove(run, erased)) return false;
+  for (const DotRun& run : difference.added)
+    if (!order.add(run, inserted)) return false;
+  return true;
+}
+
+// Only the position that readers see is in the order. To the order, the others are deleted characters.
+bool follow_list(Index& index, const PageDifference& difference, std::vector<ListEdit>& edits) {
+  Elements& elements = index.elements;
+  std::map<ElementId, std::optional<ElementDot>> was_shown;
+  for (const auto* runs : {&difference.removed, &difference.added}) {
+    for (const DotRun& run : *runs) {
+      auto dot = ElementDot::from(run);
+      if (!dot) continue;
+      const ElementDot* const shown = elements.shown(dot->id);
+      was_shown.try_emplace(dot->id, shown != nullptr ? std::optional(*shown) : std::nullopt);
+      runs == &difference.added ? elements.add(std::move(*dot)) : elements.remove(dot->dot);
+    }
+  }
+  std::set<Dot> hidden, revealed;
+  for (const auto& [id, was] : was_shown) {
+    const ElementDot* const is = elements.shown(id);
+    if (was && is != nullptr && was->dot == is->dot && was->content == is->content) continue;
+    if (was) hidden.insert(was->dot);
+    if (is != nullptr) revealed.insert(is->dot);
+  }
+  EditJoiner joiner(edits);
+  const Order::Report erased = [&](std::size_t at, const DotRun&) { joiner.erase(at, 1); };
+  const Order::Report inserted = [&](std::size_t at, const DotRun& run) {
+    joiner.insert(at, 1).push_back(elements.at(run.dot).to_item());
+  };
+  for (const Dot& dot : hidden)
+    if (!index.order.remove(character_for(dot), erased)) return false;
+  for (const Dot& dot : revealed)
+    if (!index.order.add(character_for(dot), inserted)) return false;
+  return true;
+}
+
+// Returns the payloads of a list's positions, in order. A follow_list() that failed may have removed some.
+std::vector<std::string> payloads_of(const Index& index) {
+  std::vector<std::string> payloads;
+  for (std::size_t at = 0; at < index.size(); ++at) {
+    const auto found = index.elements.all().find(index.order.dot_at(at));
+    payloads.push_back(found != index.elements.all().end() ? found->second.to_payload() : std::string());
+  }
+  return payloads;
+}
+
+void add_edits_between(const Index& from, const Index& to, Edits& edits) {
+  if (type_of(from.object) == Type::text) {
+    for (TextEdit& edit : edits_between(from.text(), to.text())) edits.text.push_back(std::move(edit));
+    return;
+  }
+  for (const Hunk& hunk : hunks_between(payloads_of(from), payloads_of(to))) {
+    edits.list.push_back({hunk.to.begin, hunk.from.end - hunk.from.begin, {}});
+    for (std::size_t at = hunk.to.begin; at < hunk.to.end; ++at)
+      edits.list.back().inserted.push_back(to.element_at(at).to_item());
+  }
+}
+
+}  // namespace
+
+Index Index::build(std::string_view object, const PageScan& scan) {
+  Index index{std::string(object), {}, {}};
+  const Type type = type_of(object);
+  Order::Builder builder;
+  const auto add_header = [&](const Header& header) { builder.add(header); };
+  const auto add_content = [&](const DotRun& run) {
+    if (type == Type::text) return builder.add(run);
+    if (auto dot = ElementDot::from(run)) index.elements.add(std::move(*dot));
+  };
+  for_each_run(scan, object, LeafKind::content,
+               [&](const DotRun& run) { for_each_part(type, run, add_header, add_content); });
+  for (const auto& [dot, element] : index.elements.all())
+    if (index.elements.shown(element.id) == &element) builder.add(character_for(dot));
+  index.order = std::move(builder).finish();
+  return index;
+}
+
+void Index::follow(std::span<const PageChange> pages, const PageScan& scan, Edits* edits) {
+  const PageDifference difference(type_of(object), pages);
+  Edits unwanted;
+  Edits& made = edits != nullptr ? *edits : unwanted;
+  const bool has_followed = !order.is_outdated() && difference.removed_headers.empty() &&
+                            order.add(difference.added_headers) &&
+                            (type_of(object) == Type::text ? follow_text(order, difference, made.text)
+                                                           : follow_list(*this, difference, made.list));
+  if (has_followed) return;
+  Index fresh = build(object, scan);
+  if (edits != nullptr) add_edits_between(*this, fresh, *edits);
+  *this = std::move(fresh);
+}
+
+std::optional<std::size_t> Index::position_of(ElementId id) const {
+  const ElementDot* const shown = elements.shown(id);
+  return shown != nullptr ? order.find({.character = shown->dot, .side = Side::right}) : std::nullopt;
+}
+
+bool shows_content(std::string_view leaf, std::span<const LiveDotView> live) {
+  std::vector<DotRun> kept;
+  bool shows = false;
+  for (auto each = live.begin(); each != live.end() && !shows; ++each) {
+    const DotRun dot{each->dot, {each->stamp, each->bytes}};
+    keep_own_dots(leaf, LeafKind::content, {&dot, 1}, kept);
+    if (kept.empty()) continue;
+    const Type type = type_of(object_of_page(leaf));
+    const auto see = [&](const DotRun& content) {
+      const auto element = ElementDot::from(content);
+      shows = type == Type::text || (element && element->kind != ElementDot::Kind::object);
+    };
+    for_each_part(
+        type, dot, [](const Header&) {}, see);
+  }
+  return shows;
+}
+
+}  // namespace syncline::sequence

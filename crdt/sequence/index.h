@@ -1,0 +1,77 @@
+// The index of one text or list, which turns positions into dots and back.
+//
+// It is a cache: it follows from the object's content pages, and can be dropped at any time.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "crdt/sequence/elements.h"
+#include "crdt/sequence/order.h"
+
+namespace syncline::sequence {
+
+// The character that stands for an element in the order of a list.
+inline constexpr std::string_view element_character = ".";
+
+// Two states of a content page, each sorted by dot.
+struct PageChange {
+  std::string_view leaf;
+  std::vector<DotRun> before;
+  std::vector<DotRun> after;
+};
+
+// What readers saw change. An item has the value that its position carries.
+struct Edits {
+  std::vector<TextEdit> text;
+  std::vector<ListEdit> list;
+};
+
+struct SYNCLINE_EXPORT Index {
+  // Reads all content pages of the object.
+  static Index build(std::string_view object, const PageScan& scan);
+
+  // Brings the index up to date after pages have changed. `pages` must be sorted, and `scan` must read the
+  // new state. Usually takes O(changed dots · log items), but builds the index again if a header was removed.
+  void follow(std::span<const PageChange> pages, const PageScan& scan, Edits* edits = nullptr);
+
+  std::size_t size() const { return order.size(); }
+  std::string text() const { return order.tree().text(0, size()); }
+  const ElementDot& element_at(std::size_t position) const { return elements.at(order.dot_at(position)); }
+  // Returns where readers see the element, or nothing.
+  std::optional<std::size_t> position_of(ElementId id) const;
+
+  std::string object;  // Its leaf_prefix().
+  Order order;
+  Elements elements;  // Empty for a text.
+};
+
+// Returns whether this leaf shows that its text or list isn't empty.
+SYNCLINE_EXPORT bool shows_content(std::string_view leaf, std::span<const LiveDotView> live);
+
+// Returns fn(const Index&). Builds an index if the reader doesn't keep them. `fn` must not use another index.
+template <LeafReader R, class Fn>
+auto with_index(R& reader, Place place, Type type, Fn&& fn) {
+  const std::string object = leaf_prefix(place, type);
+  if constexpr (requires { reader.index(object); }) {
+    return fn(static_cast<const Index&>(reader.index(object)));
+  } else {
+    return fn(Index::build(object, scan_of(reader)));
+  }
+}
+
+// Returns whether the text or list has any content. Needs no index.
+template <LeafReader R>
+bool has_content(R& reader, Place place, Type type) {
+  const std::string pages = leaves_of(leaf_prefix(place, type), LeafKind::content);
+  bool found = false;
+  reader.scan(std::string_view(pages),
+              [&found](std::string_view leaf, std::span<const LiveDotView> live) -> bool {
+                found = shows_content(leaf, live);
+                return !found;
+              });
+  return found;
+}
+
+}  // namespace syncline::sequence

@@ -1,0 +1,66 @@
+// Keeps the indexes of the texts and lists that were used last.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "crdt/sequence/index.h"
+
+namespace syncline::sequence {
+
+// `Entry` is what the user keeps for each object: its index, and perhaps more. An `owner` tells keyspaces
+// apart.
+template <class Entry>
+class IndexCache {
+ public:
+  static constexpr std::size_t entries_max = 256;
+
+  std::size_t size() const { return entries_.size(); }
+
+  // Returns null if the object has no entry.
+  Entry* find(const void* owner, std::string_view object) {
+    const auto found = entries_.find(KeyView(owner, object));
+    return found == entries_.end() ? nullptr : &found->second.entry;
+  }
+  // Returns the object's entry. To make room for a new one, drops the entry that was unused for longest.
+  Entry& use(const void* owner, std::string_view object) {
+    auto found = entries_.find(KeyView(owner, object));
+    if (found == entries_.end()) {
+      const auto by_use = [](const auto& a, const auto& b) { return a.second.used < b.second.used; };
+      if (size() == entries_max) entries_.erase(std::min_element(entries_.begin(), entries_.end(), by_use));
+      found = entries_.try_emplace(Key(owner, object)).first;
+    }
+    found->second.used = ++uses_;
+    return found->second.entry;
+  }
+  // Drops the entries for which drops(owner, entry) returns true.
+  template <class Drops>
+  void drop_if(const Drops& drops) {
+    std::erase_if(entries_, [&](const auto& each) { return drops(each.first.first, each.second.entry); });
+  }
+  void drop(const void* owner) {
+    drop_if([owner](const void* each, const Entry&) { return each == owner; });
+  }
+
+ private:
+  using Key = std::pair<const void*, std::string>;
+  using KeyView = std::pair<const void*, std::string_view>;
+  struct Less {
+    using is_transparent = void;
+    bool operator()(KeyView a, KeyView b) const {
+      return a.first != b.first ? std::less<>()(a.first, b.first) : a.second < b.second;
+    }
+  };
+  struct Used {
+    Entry entry;
+    std::uint64_t used = 0;
+  };
+
+  std::map<Key, Used, Less> entries_;
+  std::uint64_t uses_ = 0;
+};
+
+}  // namespace syncline::sequence

@@ -1,0 +1,188 @@
+#include "crdt/sequence/order.h"
+
+#include <algorithm>
+
+namespace syncline::sequence {
+
+// ---- finding ----
+
+const std::set<Order::Child>& Order::children() const {
+  if (!children_) {
+    children_.emplace();
+    Cursor cursor = tree_.seek(0).behind;
+    while (const auto item = ItemTree::next(cursor))
+      if (item->is_header()) children_->insert(child_of(bunches_.of(item->id)));
+  }
+  return *children_;
+}
+
+// Returns where this child belongs, or the character with this slot. That is behind the character or child
+// before it in its bunch. A child ends where its own last character or child ends.
+Order::Cursor Order::locate(Child child) const {
+  const std::set<Child>& all = children();
+  for (Bunch bunch = bunches_.of(id_at(child.slot));;) {
+    const ItemTree::Found before = tree_.floor(std::max(id_behind(child.slot) - 1, bunch.header));
+    const Slot from = slot_beside(before.id, before.id == bunch.header ? Side::left : Side::right);
+    const auto next = all.lower_bound(child);
+    if (next == all.begin() || std::prev(next)->slot < from) return before.behind;
+    bunch = bunches_.of(std::prev(next)->header);
+    child = {slot_beside(bunch.end, Side::left) - 1};
+  }
+}
+
+Anchor Order::anchor(std::size_t position, Side side) const {
+  const std::size_t behind = side == Side::left ? position : position + 1;
+  const Id id = behind <= size() ? tree_.seek(behind).id : 0;
+  return {bunches_.dot_of(id), bunches_.of(id).header % counter_end, side, position};
+}
+
+std::optional<std::size_t> Order::find(const Anchor& anchor) const {
+  if (anchor.character.counter == 0) return anchor.side == Side::left ? 0 : size();
+  if (const auto id = bunches_.find(anchor.character)) {
+    const Bunch bunch = bunches_.of(*id);
+    const ItemTree::Found found = tree_.floor(*id);
+    if (found.id == *id && *id != bunch.header)
+      return tree_.position_of(found.behind) - (anchor.side == Side::left ? 0 : 1);
+    if (bunch.header % counter_end != anchor.header) return std::nullopt;
+    if (bunch.has(found.id)) return tree_.position_of(locate({slot_of(*id)}));
+  }
+  // A bunch that isn't stored is in the tree only if something is or was in it.
+  if (anchor.header != 0) return std::nullopt;
+  return tree_.position_of(locate({start_slot, anchor.character.actor}));
+}
+
+std::size_t Order::memory_bytes() const {
+  constexpr std::size_t child_bytes = sizeof(Child) + 48;
+  return tree_.memory_bytes() + bunches_.memory_bytes() + (children_ ? children_->size() * child_bytes : 0);
+}
+
+// ---- what this replica writes ----
+
+// Returns whether the item is a character of the bunch, or a child of it from this slot on.
+bool Order::continues(std::optional<Item> item, const Bunch& bunch, Slot from) const {
+  if (!item) return false;
+  if (!item->is_header()) return bunch.has(item->id);
+  const Slot parent = bunches_.of(item->id).parent;
+  return parent >= from && bunch.has(id_at(parent));
+}
+
+// The letters are the cases in docs/internals/sequences.md. Nothing is ever hung on an empty bunch, so that
+// such a bunch can be garbage-collected.
+Order::Plan Order::plan(std::size_t position, Id next) const {
+  auto [before, cursor] = tree_.seek(position);
+  const Bunch newest = bunches_.newest(next);
+  const Bunch of_before = bunches_.of(before);
+  const Slot right = slot_beside(before, Side::right);
+  Cursor behind = cursor;
+  std::optional<Item> item = ItemTree::next(behind);
+  const bool is_continued = continues(item, of_before, right);
+  if (!is_continued && newest.has(before)) return {{}, cursor};  // a
+  if (item && item->id == newest.header && !continues(ItemTree::peek(behind), newest, 0))
+    return {{}, behind};                                                       // b
+  if (!is_continued) return {right, cursor};                                   // c
+  if (!item->is_header()) return {slot_beside(item->id, Side::left), cursor};  // e
+
+  std::vector<Id> between;  // The headers up to the next character.
+  for (; item && item->is_header(); item = ItemTree::next(behind)) {
+    between.push_back(Id{item->id});
+    cursor = behind;
+  }
+  if (!item) return {right, {}};                                                      // c
+  if (between.back() == newest.header && !newest.has(item->id)) return {{}, cursor};  // d
+  const Bunch of_next = bunches_.of(item->id);
+  const bool begins_here = std::find(between.begin(), between.end(), of_next.header) != between.end();
+  if (begins_here || of_next.has(before)) return {slot_beside(item->id, Side::left), {}};  // e
+  return {right, {}};                                                                      // f
+}
+
+Order::Cursor Order::insert_header(const Bunch& bunch, std::optional<Cursor> cursor) {
+  const Cursor behind = tree_.insert(cursor ? *cursor : locate(child_of(bunch)), bunch.header, {});
+  if (children_) children_->insert(child_of(bunch));
+  bunches_.note_used(id_at(bunch.parent));
+  return behind;
+}
+
+std::optional<Header> Order::insert(std::size_t position, const Dot& next, std::string_view text) {
+  Id id = *bunches_.intern(next);
+  is_outdated_ = is_outdated_ || !bunches_.is_unused(id);
+  auto [parent, cursor] = plan(position, id);
+  std::optional<Header> header;
+  if (parent) {
+    const Id beside = id_at(*parent);
+    header = {next, bunches_.dot_of(beside), *parent < slot_of(beside) ? Side::left : Side::right};
+    cursor = insert_header({id, id + 1, *parent}, cursor);
+    bunches_.add(id++, *parent);
+  }
+  while (!text.empty()) {
+    const Length piece = measure(text.substr(0, ItemTree::item_bytes_max));
+    cursor = tree_.insert(*cursor, id, text.substr(0, piece.utf8));
+    id += piece.characters;
+    text.remove_prefix(piece.utf8);
+  }
+  bunches_.note_used(id - 1);
+  return header;
+}
+
+DotRun Order::erase(std::size_t position, std::size_t count) {
+  const Item erased = tree_.erase(position, count);
+  return {bunches_.dot_of(erased.id), {}, erased.characters};
+}
+
+// ---- what others wrote ----
+
+// Makes sure that the tree has the bunch's header. If too many above it are missing, they hang in a circle.
+bool Order::insert_with_parents(Bunch bunch, std::size_t missing_max) {
+  std::vector<Bunch> missing;
+  for (; !has(bunch.header); bunch = bunches_.of(id_at(bunch.parent))) {
+    if (missing.size() == missing_max) return false;
+    missing.push_back(bunch);
+  }
+  std::for_each(missing.rbegin(), missing.rend(), [this](const Bunch& each) { insert_header(each, {}); });
+  return true;
+}
+
+bool Order::add(std::span<const Header> headers) {
+  for (const Header& header : headers) {
+    const auto id = bunches_.intern(header.dot);
+    const auto parent = intern_parent(bunches_, header);
+    if (!id || !parent || !bunches_.is_unused(*id)) return false;
+    bunches_.add(*id, *parent);
+    bunches_.note_used(*id);
+  }
+  return std::all_of(headers.begin(), headers.end(), [&](const Header& header) {
+    return insert_with_parents(bunches_.of(*bunches_.find(header.dot)), headers.size() + 1);
+  });
+}
+
+bool Order::add(DotRun characters, const Report& report) {
+  const auto first = bunches_.intern(characters.dot);
+  if (!first || !insert_with_parents(bunches_.of(*first), 1)) return false;
+  const Id last = *first + characters.count - 1;
+  if (tree_.floor(last).id >= *first) return false;
+  bunches_.note_used(last);
+  for (Id id = *first; id <= last;) {
+    const auto child = children().lower_bound({slot_of(id)});  // It may stand between the characters.
+    const DotRun piece =
+        characters.take(child == children().end() ? characters.count : id_behind(child->slot) - id);
+    const Cursor behind = tree_.insert(locate({slot_of(id)}), id, piece.payload.bytes);
+    if (report) report(tree_.position_of(behind) - piece.count, piece);
+    id += piece.count;
+  }
+  return true;
+}
+
+bool Order::remove(const DotRun& characters, const Report& report) {
+  const auto first = bunches_.find(characters.dot);
+  if (!first) return false;
+  for (Id id = *first, end = id + characters.count; id < end;) {
+    const ItemTree::Found found = tree_.floor(id);
+    if (found.id != id || bunches_.of(id).header == id) return false;
+    const std::size_t position = tree_.position_of(found.behind) - 1;
+    const DotRun piece = erase(position, end - id);
+    if (report) report(position, piece);
+    id += piece.count;
+  }
+  return true;
+}
+
+}  // namespace syncline::sequence

@@ -1,0 +1,122 @@
+// The order of a text as a function of its live dots, kept up to date while dots come and go.
+//
+// A bunch is read in the order of its counters. For each character come its left children, the character, and
+// its right children; siblings are sorted by the dots of their headers. A deleted character keeps its place,
+// because its header stays. This is the order of Weidner and Kleppmann, "The Art of the Fugue" (2023), except
+// that continued typing stands behind what others inserted there meanwhile.
+//
+// Calls take O(log items) unless they say otherwise. A list uses one character for each element.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "crdt/sequence/bunches.h"
+
+namespace syncline::sequence {
+
+class SYNCLINE_EXPORT Order {
+ public:
+  class Builder;
+  // Takes the position of characters that were just added or removed, and their dots.
+  using Report = std::function<void(std::size_t at, const DotRun& characters)>;
+
+  const ItemTree& tree() const { return tree_; }
+  std::size_t size() const { return tree_.length().characters; }
+  // Returns the dot of the character at this position, which must exist.
+  Dot dot_at(std::size_t position) const { return bunches_.dot_of(tree_.seek(position + 1).id); }
+  // Returns the anchor for a position from 0 to size().
+  Anchor anchor(std::size_t position, Side side) const;
+  // Returns the anchor's position, or nothing if its character and its header are both missing.
+  std::optional<std::size_t> find(const Anchor& anchor) const;
+
+  // ---- what this replica writes ----
+  // Returns whether insert() can take `count` dots from `next` on.
+  bool has_room(const Dot& next, std::size_t count) {
+    return bunches_.intern({next.actor, next.counter + count}).has_value();
+  }
+  // Inserts valid UTF-8 at a position from 0 to size(), under the dots from `next` on. If the text needs a
+  // header, the header takes the first dot and is returned.
+  std::optional<Header> insert(std::size_t position, const Dot& next, std::string_view text);
+  // Erases the character at this position, and perhaps further ones, at most `count`. Returns their dots.
+  DotRun erase(std::size_t position, std::size_t count);
+  // Returns whether the order must be built again, because a peer had named a dot before insert() made it.
+  bool is_outdated() const { return is_outdated_; }
+
+  // ---- what others wrote; after `false`, build the order again ----
+  // Adds headers, each actor's in ascending order. Add them before their characters.
+  [[nodiscard]] bool add(std::span<const Header> headers);
+  // Add or remove characters of one page.
+  [[nodiscard]] bool add(DotRun characters, const Report& report);
+  [[nodiscard]] bool remove(const DotRun& characters, const Report& report);
+
+  std::size_t memory_bytes() const;
+
+ private:
+  using Cursor = ItemTree::Cursor;
+  // A bunch where it hangs. Siblings have equal slots.
+  struct Child {
+    Slot slot = 0;
+    ActorId actor{};
+    Id header = 0;
+
+    friend auto operator<=>(const Child&, const Child&) = default;
+  };
+  // How to insert.
+  struct Plan {
+    std::optional<Slot> parent;    // Set if the text needs a header.
+    std::optional<Cursor> cursor;  // Empty if siblings decide the exact place.
+  };
+
+  Plan plan(std::size_t position, Id next) const;
+  bool continues(std::optional<Item> item, const Bunch& bunch, Slot from) const;
+  Child child_of(const Bunch& bunch) const {
+    return {bunch.parent, bunches_.dot_of(bunch.header).actor, bunch.header};
+  }
+  const std::set<Child>& children() const;
+  Cursor locate(Child child) const;
+  bool has(Id id) const { return tree_.floor(id).id == id; }
+  Cursor insert_header(const Bunch& bunch, std::optional<Cursor> cursor);
+  bool insert_with_parents(Bunch bunch, std::size_t missing_max);
+
+  Bunches bunches_;
+  ItemTree tree_;
+  mutable std::optional<std::set<Child>> children_;  // All headers in the tree. Built on first use.
+  bool is_outdated_ = false;
+};
+
+// Builds an order from all live dots at once, in O(bytes + runs + bunches log bunches).
+class SYNCLINE_EXPORT Order::Builder {
+ public:
+  // Each actor's headers must ascend, and so must its characters.
+  void add(const Header& header);
+  void add(const DotRun& characters);
+  Order finish() &&;
+
+ private:
+  // Characters with consecutive dots, and their place in `text_`.
+  struct Piece {
+    Id id;
+    std::size_t at;
+    std::uint32_t count;
+    std::uint32_t bytes;
+  };
+  class Walk;
+
+  Order order_;
+  std::vector<Piece> pieces_;
+  std::string text_;
+};
+
+// Returns the slot of a header's parent, or nothing if Bunches::intern() fails.
+inline std::optional<Slot> intern_parent(Bunches& bunches, const Header& header) {
+  if (header.parent.counter == 0) return start_slot;
+  const auto parent = bunches.intern(header.parent);
+  return parent ? std::optional(slot_beside(*parent, header.side)) : std::nullopt;
+}
+
+}  // namespace syncline::sequence

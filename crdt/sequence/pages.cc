@@ -1,0 +1,88 @@
+#include "crdt/sequence/pages.h"
+
+#include <array>
+
+#include "crdt/bytes.h"
+
+namespace syncline::sequence {
+namespace {
+
+// No byte of a page's name is 0, so none needs an escape.
+constexpr std::size_t tag_bytes = 4;
+constexpr std::size_t number_digits = 5;
+constexpr std::uint64_t number_base = 255;
+
+// Takes the end of the id, because all ids of a device begin alike. Actors with equal tags share pages.
+std::array<char, tag_bytes> tag_of(const ActorId& actor) {
+  std::array<char, tag_bytes> tag;
+  for (std::size_t i = 0; i < tag_bytes; ++i)
+    tag[i] = static_cast<char>(std::max<std::uint8_t>(actor.bytes[ActorId::size_bytes - tag_bytes + i], 1));
+  return tag;
+}
+
+// A header's first byte is 10sxxxxx: s is its side, and xxxxx bytes follow.
+constexpr unsigned header_bits = 0x80;
+constexpr unsigned right_bit = 0x20;
+
+}  // namespace
+
+std::string_view page_key(std::string& buffer, std::string_view object, LeafKind kind, const Dot& dot) {
+  std::array<char, page_name_bytes> name{static_cast<char>(kind)};
+  std::copy_n(tag_of(dot.actor).begin(), tag_bytes, name.begin() + 1);
+  std::uint64_t number = dot.counter >> std::countr_zero(page_dots(type_of(object), kind));
+  for (std::size_t digit = number_digits; digit > 0; --digit, number /= number_base)
+    name[tag_bytes + digit] = static_cast<char>(1 + number % number_base);
+  name.back() = 1;
+  buffer.clear();
+  return buffer.append(object).append(name.data(), name.size());
+}
+
+void keep_own_dots(std::string_view leaf, LeafKind kind, std::span<const DotRun> runs,
+                   std::vector<DotRun>& kept) {
+  kept.clear();
+  const std::string_view object = object_of_page(leaf, kind);
+  if (object.empty()) return;
+  const std::string_view tag = leaf.substr(object.size() + 1, tag_bytes);
+  std::uint64_t number = 0;
+  for (const char digit : leaf.substr(object.size() + 1 + tag_bytes, number_digits))
+    number = number * number_base + static_cast<std::uint8_t>(digit) - 1;
+  const std::uint64_t dots = page_dots(type_of(object), kind);
+  const std::uint64_t end = std::min((number + 1) * dots, counter_end);
+  for (DotRun run : runs) {
+    const bool follows = !kept.empty() && kept.back().dot.actor == run.dot.actor;
+    if (!follows && !std::equal(tag.begin(), tag.end(), tag_of(run.dot.actor).begin())) continue;
+    const std::uint64_t first = follows ? kept.back().end() : number * dots;
+    if (run.dot.counter < first) run.take(first - run.dot.counter);
+    if (run.count > 0 && run.dot.counter < end) kept.push_back(run.take(end - run.dot.counter));
+  }
+}
+
+// The parent follows the first byte: nothing for the start, the distance for an earlier dot of the same
+// actor, and else the whole id and the counter.
+std::string to_payload(const Header& header) {
+  std::string bytes(1, '\0');
+  if (header.parent.counter != 0) {
+    const bool is_own = header.parent.actor == header.dot.actor && header.parent < header.dot;
+    if (!is_own) bytes.append(header.parent.actor.view());
+    put_varint(bytes, is_own ? header.dot.counter - header.parent.counter : header.parent.counter);
+  }
+  bytes[0] =
+      static_cast<char>(header_bits | (header.side == Side::right ? right_bit : 0) | (bytes.size() - 1));
+  return bytes;
+}
+
+std::optional<Header> header_from(const DotRun& dot) {
+  const std::string_view bytes = dot.payload.bytes;
+  if (!dot.has_units() || !continues_character(bytes.front())) return std::nullopt;
+  Header header{dot.dot, {}};
+  ByteReader in(bytes.substr(1));
+  if (in.left() == 0) return header;
+  if ((static_cast<std::uint8_t>(bytes.front()) & right_bit) == 0) header.side = Side::left;
+  const auto other = in.take(ActorId::size_bytes);
+  const std::uint64_t number = in.varint().value_or(0);
+  if (in.left() != 0 || number == 0 || number >= (other ? counter_end : dot.dot.counter)) return std::nullopt;
+  header.parent = other ? Dot{*ActorId::from(*other), number} : Dot{dot.dot.actor, dot.dot.counter - number};
+  return header;
+}
+
+}  // namespace syncline::sequence

@@ -1,0 +1,64 @@
+// The rules of a text, wherever its leaves are. crdt/text.h describes each call.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "crdt/sequence/difference.h"
+#include "crdt/sequence/editor.h"
+
+namespace syncline::sequence {
+
+// Returns the number of characters. Fails the change and returns nothing unless `text` is UTF-8.
+template <LeafAccess A>
+std::optional<std::size_t> checked_length(Editor<A>& editor, std::string_view text) {
+  const Length valid = measure(text);
+  if (valid.utf8 == text.size()) return valid.characters;
+  editor.refuse(Errc::invalid_argument,
+                "byte " + std::to_string(valid.utf8) + " of the new text isn't UTF-8");
+  return std::nullopt;
+}
+
+template <LeafAccess A>
+bool text_splice(A& access, Place place, std::size_t at, std::size_t erased, std::string_view inserted) {
+  Editor editor(access, place, Type::text);
+  const auto count = checked_length(editor, inserted);
+  if (!count || !editor.has(at, erased)) return false;
+  editor.erase(at, erased);
+  if (*count > 0) editor.insert(at, inserted, *count);
+  return true;
+}
+
+template <LeafAccess A>
+bool text_assign(A& access, Place place, std::string_view text) {
+  Editor editor(access, place, Type::text);
+  if (!checked_length(editor, text)) return false;
+  const std::vector<TextEdit> edits = edits_between(editor.index().text(), text);
+  for (const TextEdit& edit : edits) text_splice(access, place, edit.at, edit.erased, edit.inserted);
+  return !edits.empty();
+}
+
+// An edge that expands stays beside the character outside. Removes the marks that can never show again.
+template <LeafAccess A>
+void text_mark(A& access, Place place, TextRange range, std::string_view attribute, const Value& value,
+               Expand expand) {
+  Editor editor(access, place, Type::text);
+  if (range.begin > range.end) editor.refuse(Errc::invalid_argument, "the range ends before it begins");
+  if (!editor.has(range.end, 0) || range.begin >= range.end) return;
+  const Order& order = editor.index().order;
+  const auto expands = [expand](Expand edge) { return expand == edge || expand == Expand::both; };
+  Mark mark{.dot = {},
+            .stamp = access.hlc(),
+            .begin = order.anchor(range.begin, expands(Expand::before) ? Side::left : Side::right),
+            .end = order.anchor(range.end, expands(Expand::after) ? Side::right : Side::left),
+            .attribute = std::string(attribute),
+            .value = value};
+  for (const Mark& seen : read_marks(editor.index().object, scan_of(access))) {
+    if (seen.attribute != attribute) continue;
+    mark.stamp = stamp_above(mark.stamp, seen.stamp);
+    if (mark.covers(seen, order)) editor.remove(seen);
+  }
+  editor.add(mark);
+}
+
+}  // namespace syncline::sequence

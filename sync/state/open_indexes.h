@@ -1,0 +1,62 @@
+// The indexes of the texts and lists that were read or written last, in all keyspaces of an engine.
+//
+// A transaction keeps the indexes that it uses in step with its own writes. For all other writes, an index
+// only remembers what each page held before, and catches up when it is used again. So a hub that never reads
+// a text does no work for it. Internal to sync/.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "crdt/sequence/index_cache.h"
+
+namespace syncline {
+
+class KeyspaceState;
+
+class OpenIndexes {
+ public:
+  // Returns the index of an object, which is valid until the next call. `scan` reads the keyspace. If it
+  // fails, call forget() after using the index.
+  sequence::Index& read(const KeyspaceState& keyspace, std::string_view object,
+                        const sequence::PageScan& scan);
+  // Like read(), for the open transaction. `scan` includes its writes.
+  sequence::Index& write(const KeyspaceState& keyspace, std::string_view object,
+                         const sequence::PageScan& scan);
+  // Ends the open transaction. Unless its writes were applied, drops the indexes that it used.
+  void end_change(bool is_applied) {
+    if (!std::exchange(is_change_open_, false)) return;
+    if (!is_applied)
+      cache_.drop_if([this](const void*, const Entry& entry) { return entry.change == change_; });
+    ++change_;
+  }
+
+  // Notes that a leaf of the keyspace is about to change.
+  void note_write(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before) {
+    if (cache_.size() > 0) remember(keyspace, leaf, before);
+  }
+  // Drops the index that has this page, if the leaf is a page.
+  void forget_page(const KeyspaceState& keyspace, std::string_view leaf) {
+    if (Entry* const entry = cache_.size() > 0 ? entry_of_page(keyspace, leaf) : nullptr) *entry = {};
+  }
+  void forget(const KeyspaceState& keyspace) { cache_.drop(&keyspace); }
+
+ private:
+  struct Entry {
+    std::optional<sequence::Index> index;
+    std::map<std::string, std::string, std::less<>> before;  // Pages that changed, as the index knows them.
+    std::uint64_t change = 0;                                // The last transaction that used it.
+  };
+
+  Entry* entry_of_page(const KeyspaceState& keyspace, std::string_view leaf);
+  void remember(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before);
+  Entry& current(const KeyspaceState& keyspace, std::string_view object, const sequence::PageScan& scan);
+  static bool catch_up(const KeyspaceState& keyspace, Entry& entry, const sequence::PageScan& scan);
+
+  sequence::IndexCache<Entry> cache_;
+  std::uint64_t change_ = 1;  // The number of the open or next transaction that uses an index.
+  bool is_change_open_ = false;
+};
+
+}  // namespace syncline

@@ -1,0 +1,205 @@
+// Text and List, used alone.
+#include <gtest/gtest.h>
+
+#include "crdt/crdt.h"
+#include "tests/support/actor.h"
+#include "tests/support/random.h"
+#include "tests/support/scale.h"
+
+namespace syncline {
+namespace {
+
+template <class T>
+class TwoCopies : public testing::Test {
+ protected:
+  using Write = std::function<void(typename T::template Writer<LeafEdit>&)>;
+
+  // Ada and Bob write at the same time, Bob by a later clock. Then they merge each other's deltas.
+  void at_once(
+      const Write& hers, const Write& his = [](auto&) {}) {
+    const auto her_delta = ada.update(actor(1), ++now_, hers);
+    const auto his_delta = bob.update(actor(2), ++now_, his);
+    ASSERT_TRUE(her_delta && his_delta);
+    ada.merge(*T::from_bytes(his_delta->to_bytes())), bob.merge(*her_delta);
+    EXPECT_EQ(ada, bob);
+  }
+  std::string refusal(const Write& write) {
+    const T before = ada;
+    const auto delta = ada.update(actor(1), 0, write);
+    EXPECT_EQ(ada, before);
+    return delta ? "" : to_string(delta.error());
+  }
+  std::size_t dots() const {
+    std::size_t count = 0;
+    for (const auto& [leaf, live] : ada.state().leaves()) count += live.size();
+    return count;
+  }
+
+  T ada, bob;
+
+ private:
+  std::uint64_t now_ = 0;
+};
+using TextAlone = TwoCopies<Text>;
+using ListAlone = TwoCopies<List>;
+using Spans = std::vector<TextSpan>;
+using Listed = std::vector<Value>;
+
+TEST_F(TextAlone, ConcurrentEditsAllTakeEffect) {
+  at_once([](auto& text) { text.insert(0, "Hello world"); });
+  at_once([](auto& text) { text.splice(0, 5, "Grüß"); }, [](auto& text) { text.insert(11, " 🌍"); });
+  EXPECT_EQ(bob.str(), "Grüß world 🌍");
+  EXPECT_EQ(ada.view().slice(2, 2) + ada.view().slice(11, 9) + ada.view().slice(99, 1), "üß🌍");
+}
+
+TEST_F(TextAlone, DeletedCharactersLeaveOnlyTheirHeader) {
+  for (std::size_t at = 0; at < 300; ++at) ASSERT_TRUE(ada.splice(actor(1), at, 0, "x"));
+  ASSERT_TRUE(ada.splice(actor(1), 0, 300, ""));
+  EXPECT_EQ(dots(), 1U);
+}
+
+TEST_F(TextAlone, WrongCallsChangeNothingAndSayWhy) {
+  EXPECT_EQ(refusal([](auto& text) { text.insert(0, "ab"), text.erase(1, 2); }),
+            "invalid_argument: edit text: position 1 with a length of 2 is beyond its size, 2");
+  for (const char* bad : {"a\x80", "a\xc3", "a\xc0\xaf", "a\xed\xa0\x80", "a\xf4\x90\x80\x80", "a\xe2\x82z"})
+    EXPECT_EQ(refusal([&](auto& text) { text.assign(bad); }),
+              "invalid_argument: edit text: byte 1 of the new text isn't UTF-8");
+  EXPECT_EQ(ada.str(), "");
+}
+
+TEST_F(TextAlone, PositionsConvertToUtf8AndUtf16) {
+  std::string all;
+  for (int i = 0; i < 4'000; ++i) all += "aä€😀";
+  ASSERT_TRUE(ada.splice(actor(1), 0, 0, all));
+  const auto text = ada.view();
+  for (std::size_t i = 0; i < 4'000; i += 7) {
+    ASSERT_EQ(text.utf8(4 * i + 3), 10 * i + 6);
+    ASSERT_EQ(text.utf16(4 * i + 4), 5 * i + 5);
+    ASSERT_EQ(text.from_utf8(10 * i + 5), 4 * i + 2);
+    ASSERT_EQ(text.from_utf16(5 * i + 4), 4 * i + 3);
+  }
+  EXPECT_EQ(text.from_utf16(99'999), 16'000U);
+}
+
+TEST_F(TextAlone, AssignWritesOnlyWhatDiffers) {
+  at_once([](auto& text) { text.assign("The cat sat on the mat"); });
+  at_once([](auto& text) { text.assign("A cat sat on the hat"); },
+          [](auto& text) { text.assign("The cat slept on the mat"); });
+  EXPECT_EQ(ada.str(), "A cat slept on the hat");
+}
+
+TEST(TextDifference, ItsEditsTurnOneTextIntoTheOther) {
+  Random random(1);
+  constexpr const char* pieces[] = {"a", "b", " ", " ", "ä", "ö", "Ĥ", "😀"};
+  for (std::size_t run = 0; run < scaled(5'000); ++run) {
+    std::string from, to;
+    for (std::string* text : {&from, &to})
+      for (std::size_t i = run == 0 ? 4'000 : random.below(12); i > 0; --i) *text += pieces[random.below(8)];
+    for (const auto& [at, erased, inserted] : sequence::edits_between(from, to))
+      from.replace(units_size(from, at), units_size(from, at + erased) - units_size(from, at), inserted);
+    ASSERT_EQ(from, to);
+  }
+}
+
+TEST_F(TextAlone, AnchorsFollowEditsAndOutliveTheirCharacter) {
+  at_once([](auto& text) { text.insert(0, "abcd"); });
+  const Anchor left = *Anchor::from_bytes(ada.view().anchor(2, Side::left).to_bytes());
+  const Anchor right = ada.view().anchor(2, Side::right);
+  at_once([](auto& text) { text.insert(2, "XY"); }, [](auto& text) { text.insert(0, "..."); });
+  EXPECT_EQ(bob.view().find(left), 5U);
+  EXPECT_EQ(bob.view().find(right), 7U);
+  at_once([](auto& text) { text.erase(4, 4); });
+  EXPECT_EQ(bob.view().find(left), 4U);
+  EXPECT_EQ(bob.view().find(right), 4U);
+  EXPECT_FALSE(Anchor::from_bytes(left.to_bytes() + "x") || Anchor::from_bytes(""));
+}
+
+TEST_F(TextAlone, BoldExpandsAndALinkDoesNot) {
+  at_once([](auto& text) { text.insert(0, "a fox."); });
+  at_once(
+      [](auto& text) {
+        text.mark({2, 5}, "bold", true), text.mark({2, 5}, "link", "url", Expand::none);
+      },
+      [](auto& text) { text.insert(5, "es"), text.insert(3, "o"), text.insert(2, "red "); });
+  EXPECT_EQ(ada.str(), "a red fooxes.");
+  EXPECT_EQ(bob.view().spans(), (Spans{{{6, 12}, "bold", true}, {{6, 10}, "link", "url"}}));
+}
+
+TEST_F(TextAlone, TheLaterFormatWinsAndRepeatedMarksDoNotPileUp) {
+  at_once([](auto& text) { text.insert(0, "abcdef"); });
+  at_once(
+      [](auto& text) {
+        text.mark({0, 4}, "colour", "red");
+      },
+      [](auto& text) {
+        text.mark({2, 6}, "colour", "blue");
+      });
+  EXPECT_EQ(ada.view().spans(), (Spans{{{0, 2}, "colour", "red"}, {{2, 6}, "colour", "blue"}}));
+  for (int i = 0; i < 5; ++i)
+    at_once([](auto& text) { text.mark({0, 6}, "colour", "red"), text.unmark({0, 6}, "colour"); });
+  EXPECT_EQ(ada.view().spans(), Spans());
+  EXPECT_EQ(dots(), 1 + 6 + 1U);
+}
+
+TEST_F(TextAlone, UndoLeavesWhatOthersWroteAndRestoresAroundIt) {
+  TextHistory history;
+  at_once([&](auto& text) { history.splice(text, 0, 0, "abcd"), history.end_step(); });
+  at_once([&](auto& text) { history.splice(text, 1, 2, ""); }, [](auto& text) { text.insert(2, "X"); });
+  for (const char* wanted : {"abXcd", "X"}) {
+    at_once([&](auto& text) { history.undo(text); });
+    EXPECT_EQ(bob.str(), wanted);
+  }
+  at_once([&](auto& text) { history.redo(text); });
+  EXPECT_EQ(bob.str(), "abXcd");
+}
+
+TEST_F(TextAlone, DeltasMayArriveInAnyOrder) {
+  std::vector<Text> deltas;
+  for (const TextEdit& edit : {TextEdit{0, 0, "ab"}, {1, 0, "c"}, {2, 0, "d"}, {0, 1, "e"}})
+    deltas.push_back(*ada.splice(actor(1), edit.at, edit.erased, edit.inserted));
+  std::vector<std::size_t> order{0, 1, 2, 3};
+  do {
+    Text copy;
+    for (const std::size_t each : order) {
+      copy.merge(deltas[each]);
+      EXPECT_EQ(copy.str(), Text(copy).str()) << "a new index reads another text";
+    }
+    EXPECT_EQ(copy.str(), "ecdb");
+  } while (std::next_permutation(order.begin(), order.end()));
+}
+
+TEST_F(ListAlone, AMoveByTwoPeopleLeavesOneElement) {
+  at_once([](auto& list) { list.push_back("tea"), list.push_back("milk"), list.push_back("bread"); });
+  at_once([](auto& list) { list.move(2, 0); }, [](auto& list) { list.move(2, 1); });
+  EXPECT_EQ(ada.values(), (Listed{"tea", "bread", "milk"}));
+  at_once([](auto& list) { list.erase(1); });
+  EXPECT_EQ(bob.values(), (Listed{"tea", "milk"}));
+}
+
+TEST_F(ListAlone, AMoveKeepsAConcurrentValueAndBeatsADeletion) {
+  at_once([](auto& list) { list.push_back("tea"), list.push_back("milk"); });
+  const std::string id = ada.view().items().at(1).id;
+  at_once([](auto& list) { list.set(1, "oat milk"); }, [](auto& list) { list.move(1, 0); });
+  EXPECT_EQ(bob.values(), (Listed{"oat milk", "tea"}));
+  at_once([](auto& list) { list.move(0, 1); }, [](auto& list) { list.erase(0); });
+  EXPECT_EQ(bob.values(), (Listed{"tea", "oat milk"}));
+  EXPECT_EQ(bob.view().find(id), 1U);
+  at_once([](auto& list) { list.erase(1); }, [](auto& list) { list.set(1, "cream"); });
+  EXPECT_EQ(bob.values(), Listed{"tea"});
+  EXPECT_EQ(bob.view().find(id), std::nullopt);
+}
+
+TEST_F(ListAlone, AnObjectKeepsConcurrentEditsWhenItMovesButNotWhenItIsErased) {
+  using Writer = List::Writer<LeafEdit>;
+  at_once([](Writer& list) { list.push_back(1), list.insert<OrMap>(1).at<Text>("title").assign("call"); });
+  at_once([](Writer& list) { list.move(1, 0); },
+          [](Writer& list) { list.edit<OrMap>(1).at<Text>("title").insert(4, " Bob"); });
+  EXPECT_EQ(ada.view().at<OrMap>(ada.view().items().at(0).id).at<Text>("title").str(), "call Bob");
+  EXPECT_EQ(refusal([](Writer& list) { list.set(0, 2); }),
+            "wrong_type: edit list: element 0 is of type or_map, not value");
+  at_once([](Writer& list) { list.erase(0); }, [](Writer& list) { list.move(0, 1); });
+  EXPECT_EQ(bob.values(), Listed{1});
+}
+
+}  // namespace
+}  // namespace syncline
