@@ -25,8 +25,8 @@ syncline_bench(codec_bench SOURCES codec_bench.cc LINKS syncline::wire benchmark
 syncline_bench(digest_bench SOURCES digest_bench.cc record.h LINKS syncline::sync syncline_dep::absl syncline_dep::fmt)
 
 syncline_bench(workloads
-  SOURCES data.h home.h links.h record.h w1.cc w2.cc w2_maps.h w2_wire.cc w3.cc w4.cc w5.cc w6.cc w7.cc workloads.cc workloads.h
-  LINKS syncline::store syncline_dep::absl syncline_dep::fmt)
+  SOURCES data.h home.h links.h record.h text.cc w1.cc w2.cc w2_maps.h w2_wire.cc w3.cc w4.cc w5.cc w6.cc w7.cc workloads.cc workloads.h
+  LINKS syncline::store syncline_dep::absl syncline_dep::fmt nlohmann_json::nlohmann_json)
 
 syncline_bench(report SOURCES report.cc LINKS syncline_dep::fmt nlohmann_json::nlohmann_json)
 

@@ -240,6 +240,36 @@ void print_w6(const Records& records, Table& table) {
               Better::lower, "{:.0f}");
 }
 
+void print_text(const Records& records, Table& table) {
+  const auto at_most = [&](const char* what, const char* phase, const Measure& measure, double target) {
+    table.value(fmt::format("Text: {}", what), {"text", phase}, measure, target, Better::lower, "{:.1f}");
+  };
+  const auto nanoseconds = [](const nlohmann::json& record) {
+    return field(record, "cpu_ms") * 1e6 / field(record, "n");
+  };
+  at_most("a change for each keystroke, ms", "keystrokes", of("cpu_ms"), 110);
+  at_most("one transaction, ms", "one_transaction", of("cpu_ms"), 30);
+  at_most("a keystroke in 10 million characters, ns", "keystrokes_in_10_million", nanoseconds, 400);
+  at_most("a change of one register, ns", "small_changes", nanoseconds, 200);
+  at_most("state on the wire, bytes", "state", of("bytes"), 55'000);
+  at_most("from the wire to the first read, ms", "state_to_first_read", of("cpu_ms"), 1);
+  at_most("from a closed file to the first read, ms", "file_to_first_read", of("cpu_ms"), 2);
+  at_most("push of one keystroke, bytes", "push_alone", of("bytes_op"), 12);
+  at_most("push of ten, bytes each", "push_in_tens", of("bytes_op"), 4.5);
+  at_most("log, bytes per keystroke", "log", of("bytes_op"), 20);
+  at_most("memory, bytes per character", "memory_closed", of("bytes_op"), 2.5);
+  at_most("memory with the index, bytes per character", "memory_open", of("bytes_op"), 6);
+  at_most("merge of two branches by pushes, ms", "merge_by_push", of("cpu_ms"), 40);
+  at_most("merge of two branches by a pass, ms", "merge_by_pass", of("cpu_ms"), 8);
+  for (const char* peer : {"yjs", "loro-crdt", "diamond-types-node"}) {
+    const auto with = records.measure({"text", "keystrokes", peer}, of("cpu_ms"));
+    const auto without = records.measure({"text", "keystrokes_without_deltas", peer}, of("cpu_ms"));
+    if (with && without)
+      table.plain(fmt::format("Text: the keystrokes in {}, ms", peer),
+                  fmt::format("{:.0f} ({:.0f} with deltas)", *without, *with));
+  }
+}
+
 // Very many keyspaces: what one costs among 100,000, held against what it costs alone or among 1,000.
 void print_w7(const Records& records, Table& table) {
   const auto microseconds = [](const nlohmann::json& record) { return 1e6 / rate(record); };
@@ -300,6 +330,7 @@ void print_table(const Records& records) {
   print_w5(records, table);
   print_w6(records, table);
   print_w7(records, table);
+  print_text(records, table);
   table.value("Two nodes over loopback, rate / raw echo", {"net", "ratio"}, of("ratio"), 0.2, Better::higher);
   table.summary();
 }

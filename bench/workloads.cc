@@ -50,6 +50,9 @@ constexpr Command commands[] = {
     {"w6", 1'000'000, run_w6},
     {"w7", 100'000, run_w7},
     {"w7-file", 100'000, run_w7_file},
+    {"text", 5, [](std::size_t n) { run_text(n, TextParts::all); }},
+    {"text-replay", 5, [](std::size_t n) { run_text(n, TextParts::replay); }},
+    {"text-state", 5, [](std::size_t n) { run_text(n, TextParts::state); }},
 };
 
 int usage() {

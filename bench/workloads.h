@@ -41,4 +41,8 @@ void run_w6(std::size_t n);
 void run_w7(std::size_t n);
 void run_w7_file(std::size_t n);
 
+// Replays the recorded keystrokes of a paper, and measures time, memory and bytes. Prints the best of `runs`.
+enum class TextParts { all, replay, state };
+void run_text(std::size_t runs, TextParts parts);
+
 }  // namespace syncline::bench

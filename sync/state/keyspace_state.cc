@@ -179,18 +179,18 @@ Result<void> KeyspaceState::apply(const ChangeView& change, Origin origin,
   auto next_from_disk = from_disk.begin();
   for_each_leaf_of(change, [&](std::span<const NumberedRow> rows) {
     const RowView& row = *rows.front().row;
-    const auto place = static_cast<std::uint32_t>(&row - change.rows.data());
-    const FoundLeaf leaf = !known.empty() ? *known[place]
+    const auto number = static_cast<std::uint32_t>(&row - change.rows.data());
+    const FoundLeaf leaf = !known.empty() ? *known[number]
                            : in_memory()  ? *leaves.find_for_write(row.leaf)  // Reading memory can't fail.
                                           : FoundLeaf{*next_from_disk++, {}};
-    if (may_move && MovedTotals::concern(row.leaf)) append_before(befores, place, leaf.value);
+    if (may_move && MovedTotals::concern(row.leaf)) append_before(befores, number, leaf.value);
     apply_rows(change.actor, rows, leaf);
   });
   const LogEntry entry = make_log_entry(change, origin, work_.entry, befores);
   if (own) own_work.note_change(change.actor, entry.first, entry.last());
   prints.meet_strangers(actors, persisted_version());
   log.append(entry);
-  if (work_.entry.size() > KeyspaceWork::buffer_bytes_max) std::string().swap(work_.entry);
+  if (work_.entry.size() > KeyspaceWork::buffer_bytes_max) work_.entry.clear(), work_.entry.shrink_to_fit();
   raise_version(change.actor, entry.last());
   version_.follow(change, own);
   handle_written();
