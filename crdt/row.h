@@ -3,6 +3,9 @@
 // A change is one atomic transaction in one keyspace. It has exactly one row for each leaf that it touches,
 // sorted by leaf. The rows' dots have consecutive counters. A row takes its removed dots out of the leaf,
 // then adds its payload under its own dot. A row without a payload only removes.
+//
+// Texts and lists also have rows with several dots, and several rows for a leaf: see RowView in
+// wire/message.h.
 #pragma once
 
 #include <cstdint>

@@ -9,7 +9,7 @@ syncline_test(keyspace_test
 syncline_test(catalogue_test SOURCES catalogue_test.cc harness.h LINKS syncline::store)
 syncline_test(json_test SOURCES harness.h json_test.cc LINKS syncline::store)
 syncline_test(summaries_test SOURCES harness.h summaries_test.cc LINKS syncline::store)
-syncline_test(sequences_test SOURCES harness.h sequences_test.cc LINKS syncline::store)
+syncline_test(sequences_test SOURCES harness.h sequence_pages_test.cc sequences_test.cc LINKS syncline::store)
 syncline_test(watch_test
   SOURCES
     harness.h

@@ -53,3 +53,4 @@ syncline_test(outside_order_search_test
 syncline_test(council_test SOURCES council_test.cc peers.h LINKS syncline_sim syncline::store)
 syncline_test(order_sim_test SOURCES order_sim_test.cc peers.h LINKS syncline_sim syncline::store TIMEOUT 600 DEEP)
 syncline_test(big_collection_test SOURCES big_collection_test.cc peers.h LINKS syncline_sim TIMEOUT 600 DEEP)
+syncline_test(runs_test SOURCES frame_surgery.h peers.h runs_test.cc LINKS syncline::sim syncline_dep::absl OPTIMISED)

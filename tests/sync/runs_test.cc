@@ -1,0 +1,240 @@
+// Runs of dots in leaves, in the merge, in the log and on links.
+#include <gtest/gtest.h>
+
+#include "crdt/text.h"
+#include "sync/own/erasing.h"
+#include "sync/pass/merging.h"
+#include "tests/support/actor.h"
+#include "tests/support/random.h"
+#include "tests/support/scale.h"
+#include "tests/sync/peers.h"
+
+namespace syncline {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Most states agree on a dot's payload. Some payloads aren't units.
+LiveDots random_leaf(Random& random, const LocalVersion& version) {
+  const Payload payloads[] = {{0, "a"}, {0, "ä"},    {0, "b"}, {0, "\x81x"},
+                              {0, "😀"}, {0, "long"}, {7, "c"}, {0, ""}};
+  LiveDots dots;
+  for (std::uint8_t who = 0; who < 2; ++who)
+    for (std::uint64_t counter = 1; counter <= version[who]; ++counter)
+      if (random.chance(3, 4))
+        dots.push_back(
+            {{actor(who), counter}, payloads[random.chance(1, 12) ? random.below(8) : counter % 5]});
+  return dots;
+}
+
+IndexedDot indexed(const Dot& dot) { return {dot.actor.bytes[0], dot.counter}; }
+
+// Appends each dot with a new writer, as one change after the other does.
+std::string value_of(const LiveDots& dots) {
+  std::string value;
+  for (const auto& [dot, payload] : dots)
+    LeafValueWriter(value, std::string(value)).add({indexed(dot), {payload.stamp, payload.bytes}});
+  return value;
+}
+
+LiveDots dots_in(std::string_view value) {
+  LiveDots dots;
+  for_each_live_in(value, [&](const IndexedLive& live) {
+    dots.push_back({{actor(static_cast<std::uint8_t>(live.dot.actor)), live.dot.counter},
+                    {live.payload.stamp, std::string(live.payload.bytes)}});
+  });
+  return dots;
+}
+
+TEST(Runs, MergeLikeSingleDots_R_CRDT_1) {
+  Random random(1);
+  MergedRuns runs;
+  for (std::size_t pair = 0; pair < scaled(400'000); ++pair) {
+    LocalVersion a, b;
+    for (const std::uint32_t who : {0U, 1U}) a.raise(who, random.below(9)), b.raise(who, random.below(9));
+    const LiveDots mine = random_leaf(random, a), theirs = random_leaf(random, b);
+    const std::string my_value = value_of(mine), their_value = value_of(theirs);
+    runs.read(my_value, a, their_value, b, pending_counter);
+    merge_into(
+        runs.merged, runs.mine, [&](const IndexedDot& dot) { return a.contains(dot); }, runs.theirs,
+        [&](const IndexedDot& dot) { return b.contains(dot); });
+    std::string merged;
+    LeafValueWriter writer(merged);
+    for (const IndexedLive& run : runs.merged) writer.add(run);
+    ASSERT_TRUE(is_leaf_value(merged, 2));
+    ASSERT_EQ(dots_in(merged), merge(
+                                   mine, [&](const Dot& dot) { return a.contains(indexed(dot)); }, theirs,
+                                   [&](const Dot& dot) { return b.contains(indexed(dot)); }))
+        << pair;
+  }
+}
+
+TEST(Runs, TakeOneByteForEachLetter) {
+  LiveDots dots;
+  for (std::uint64_t counter = 1; counter <= 200; ++counter) dots.push_back({{actor(0), counter}, {0, "x"}});
+  EXPECT_EQ(value_of(dots).size(), 205U);
+  EXPECT_EQ(dots_in(value_of(dots)), dots);
+}
+
+TEST(Runs, ADamagedValueIsRefusedOrCanBeReadAndContinued) {
+  Random random(1);
+  LocalVersion version;
+  version.raise(0, 9), version.raise(1, 9);
+  std::size_t refused = 0;
+  for (std::size_t run = 0; run < scaled(50'000); ++run) {
+    std::string value = value_of(random_leaf(random, version));
+    const auto byte = static_cast<char>(random.below(random.chance(1, 2) ? 4 : 256));
+    value[random.below(value.size())] = byte;
+    if (!is_leaf_value(value, 2) && ++refused > 0) continue;
+    std::string longer;
+    LeafValueWriter(longer, value).add({{1, 10}, {0, "z"}});
+    ASSERT_TRUE(is_leaf_value(longer, 2));
+    ASSERT_EQ(dots_in(longer).size(), dots_in(value).size() + 1);
+  }
+  EXPECT_GT(refused, 0U);
+}
+
+TEST(LogBlocks, ReadLikeAPlainListOfEntries) {
+  Random random(1);
+  RecentLog log;
+  std::deque<LogRecord> plain;
+  std::uint64_t next[] = {1, 1};
+  std::uint32_t who = 0;
+  std::string buffer;
+  for (std::uint64_t step = 0, hlc = 0; step < scaled(100'000); ++step) {
+    if (random.chance(1, 50)) who = 1 - who;
+    hlc += random.chance(1, 2) ? 1 : random.next() >> (step % 64);
+    const std::string key = leaf(random.chance(1, 5) ? "b" : "a"), text(1 + random.below(3), 'x');
+    const RowView row{key, {}, true, 0, text, text.size()};
+    const LogEntry entry =
+        make_log_entry({who, next[who], hlc, {}, {&row, 1}, row.count > 1}, Origin::here, buffer);
+    next[who] += row.count;
+    log.append(entry), plain.push_back(entry.to_record());
+
+    const std::size_t at = random.below(plain.size());
+    LogRecord wanted = plain[at];
+    ASSERT_EQ(log[log.begin() + at].to_record(), wanted);
+    ASSERT_EQ(log.find_number(wanted.actor, wanted.first), log.begin() + at);
+    ASSERT_EQ((*LogEntry::from_record(wanted, 2)).to_record(), plain[at]);
+    if (random.chance(1, 200)) log.truncate(log.begin() + at), plain.resize(at);
+    for (; !plain.empty() && random.chance(1, 3); plain.pop_front()) {
+      const auto [actor, first] = log.pop_front();
+      ASSERT_EQ(first, plain.front().first);
+      ASSERT_FALSE(log.find(actor, first));
+      log.for_each_name(actor, first, first, [](const RowName&) { FAIL() << "a name that was cut"; });
+    }
+  }
+  log.truncate(0);
+  EXPECT_EQ(log.bytes() + log.memory_bytes(), 0U);
+}
+
+class RunsOnLinks : public testing::Test {
+ protected:
+  void splice(Peer& peer, std::size_t at, std::size_t erased, std::string_view inserted) {
+    clock.pass(150ms);
+    Transaction tx = peer.engine->begin(*peer.shop, clock.now);
+    sequence::text_splice(tx, "note", at, erased, inserted);
+    ASSERT_TRUE(peer.engine->commit(std::move(tx)));
+  }
+  static std::string text(const Peer& peer) {
+    return (*peer.engine->index(*peer.shop, leaf_prefix("note", Type::text)))->text();
+  }
+  // Links both for a while. Returns the payloads in the chunks from Ada.
+  std::string payloads_of_pass() {
+    std::string payloads;
+    Link link(clock, ada, bob);
+    link.operate_on(0, [&](Message& message) {
+      if (const auto* chunk = std::get_if<Chunk>(&message))
+        for (const LeafView& each : chunk->leaves)
+          for (const IndexedLiveDot& live : each.dots) payloads += live.payload;
+      return true;
+    });
+    link.run(10s);
+    expect_equal(ada, bob);
+    return payloads;
+  }
+
+  TestClock clock;
+  Peer ada{1}, bob{2, {}, true};
+};
+
+TEST_F(RunsOnLinks, AKeystrokeTakesFewBytesOfLogAndOfAPush) {
+  Link link(clock, ada, bob);
+  link.settle();
+  for (std::size_t at = 0; at < 1'000; ++at) splice(ada, at, 0, "x");
+  EXPECT_LE(ada.shop->log.memory_bytes(), 20'000U);
+  link.collect(0);
+  std::size_t bytes = 0;
+  for (const std::string& frame : link.frames(0)) bytes += frame.size();
+  EXPECT_LE(bytes, 2'500U);
+  link.settle();
+  expect_equal(ada, bob);
+}
+
+TEST_F(RunsOnLinks, APassLeavesOutPayloadsThatTheAskerHasOrRemoved) {
+  splice(ada, 0, 0, "a known sentence");
+  payloads_of_pass();
+  splice(ada, 16, 0, " grows"), splice(bob, 2, 6, "");
+  EXPECT_EQ(payloads_of_pass(), " grows");
+  EXPECT_EQ(text(bob), "a sentence grows");
+}
+
+TEST_F(RunsOnLinks, AnAskerThatLostTheLeafStillGetsAllPayloads_R_DUR_6) {
+  splice(ada, 0, 0, "a known sentence");
+  payloads_of_pass();
+  EXPECT_EQ(text(bob), "a known sentence");
+  splice(ada, 0, 2, "the ");
+  Link link(clock, ada, bob);
+  link.operate_on(1, [&, page = bob.content().begin()->first](Message& message) mutable {
+    if (std::holds_alternative<Want>(message) && !page.empty()) {
+      EXPECT_EQ(bob.engine->distrust(*bob.shop, std::exchange(page, {})), true);
+    }
+    return true;
+  });
+  link.run(10s);
+  expect_equal(ada, bob);
+  EXPECT_EQ(bob.engine->metrics().leaves_mended, 1U);
+  EXPECT_EQ(bob.engine->metrics().divergence_detected, 0U);
+  EXPECT_EQ(text(bob), "the known sentence");
+}
+
+TEST_F(RunsOnLinks, AnOlderPeerGetsSingleDotsWithAllPayloads_R_UPG_1) {
+  Link link(clock, ada, bob);
+  link.operate_on(1, [](Message& message) {
+    if (auto* hello = std::get_if<Hello>(&message)) hello->reads ^= Hello::reads_runs;
+    return true;
+  });
+  bool saw_runs = false;
+  link.operate_on(0, [&](Message& message) {
+    if (const auto* push = std::get_if<Push>(&message))
+      for (const ChangeView& change : push->changes) saw_runs |= change.has_runs;
+    if (const auto* chunk = std::get_if<Chunk>(&message)) {
+      for (const RowName& name : chunk->dead) saw_runs |= name.count > 1;
+      for (const LeafView& each : chunk->leaves)
+        for (const IndexedLiveDot& live : each.dots) saw_runs |= live.count > 1 || live.is_left_out;
+    }
+    return true;
+  });
+  for (int round = 0; round < 3; ++round) {
+    splice(ada, 0, 0, "one more sentence "), splice(ada, 3, 5, "");
+    link.run(2s);
+    expect_equal(ada, bob);
+  }
+  EXPECT_FALSE(saw_runs);
+}
+
+TEST_F(RunsOnLinks, ErasingAWriterKeepsTheOrderOfWhatOthersWrote) {
+  for (const char* letter : {"c", "b", "a"}) splice(ada, 0, 0, letter);
+  payloads_of_pass();
+  splice(bob, 3, 0, "3"), splice(bob, 2, 0, "2"), splice(bob, 1, 0, "1");
+  ActorPrefix hers;
+  const ActorId her_id = *ada.engine->own_actor(*ada.shop);
+  std::copy_n(her_id.bytes.begin(), hers.bytes.size(), hers.bytes.begin());
+  Transaction tx = bob.engine->begin(*bob.shop, clock.now);
+  Erasing(hers).write(tx);
+  ASSERT_TRUE(bob.engine->commit(std::move(tx)));
+  EXPECT_EQ(text(bob), "123");
+}
+
+}  // namespace
+}  // namespace syncline
