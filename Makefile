@@ -6,12 +6,13 @@ JOBS ?= $(shell nproc)
 MINUTES ?= 60
 SEED ?= 1000000
 
-.PHONY: help demo syncline peer picture test asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace tidy format clean deps deps-test deps-clang deps-lint
+.PHONY: help demo syncline peer pad picture test asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace tidy format clean deps deps-test deps-clang deps-lint
 
 help:
 	@echo "make demo       peers gossip this repository's history to agreement (ARGS=--help)"
 	@echo "make syncline   builds the daemon and its command line: build/release/service/syncline"
 	@echo "make peer       builds a peer to play with on several machines, and syncline-keys"
+	@echo "make pad        builds an editor for one text on several machines, and syncline-keys"
 	@echo "make test       build and test (release)"
 	@echo "make test-all   release and asan, with g++ and clang; shared libraries"
 	@echo "make asan|tsan|clang|asan-clang|shared   one of them"
@@ -72,8 +73,8 @@ demo: deps build/release/build.ninja
 syncline: deps build/release/build.ninja
 	@cmake --build --preset release -j $(JOBS) --target syncline_program syncline-keys
 
-peer: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target peer syncline-keys
+peer pad: deps build/release/build.ninja
+	@cmake --build --preset release -j $(JOBS) --target $@ syncline-keys
 
 # The trace that comes with the program, so that the picture shows the same data on every machine.
 picture: deps build/release/build.ninja

@@ -58,6 +58,16 @@ syncline_demo(notes LINKS syncline::net syncline_dep::fmt
     notes/tour.cc
     terminal/terminal.cc)
 
+# An editor for several people. The parts that need neither a terminal nor a replica are a library.
+add_library(pad_parts STATIC pad/keys.cc pad/layout.cc pad/screen.cc pad/unicode.cc)
+target_include_directories(pad_parts PUBLIC "${PROJECT_SOURCE_DIR}")
+target_compile_features(pad_parts PUBLIC cxx_std_20)
+target_link_libraries(pad_parts PRIVATE syncline_dep::fmt)
+syncline_private_flags(pad_parts)
+syncline_compile_together(pad_parts)
+syncline_demo(pad LINKS pad_parts syncline::net syncline_dep::fmt
+  SOURCES pad/editor.cc pad/main.cc pad/network.cc pad/options.cc pad/terminal.cc)
+
 syncline_demo(registry SOURCES registry/main.cc registry/voter.cc registry/voter.h LINKS syncline::net syncline_dep::fmt)
 
 # The README's first program, and an example of your own transport.
