@@ -7,7 +7,6 @@
 #include <fmt/core.h>
 #include <stdio.h>
 
-#include <chrono>
 #include <random>
 #include <string>
 #include <string_view>
@@ -85,11 +84,6 @@ int complain(const std::string& what, int status) {
   return status;
 }
 
-std::uint64_t milliseconds_now() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-}
-
 int run(const Options& options) {
   terminal::Terminal terminal;
   if (!terminal::catch_signals()) return complain("can't create a pipe for signals", 1);
@@ -103,8 +97,7 @@ int run(const Options& options) {
   auto replica = syncline::Replica::open(std::move(replica_options));
   if (!replica) return complain(syncline::to_string(replica.error()), 1);
   std::random_device random;
-  Notebook notebook(
-      replica->keyspace("notes"), [&random] { return std::uint64_t{random()}; }, milliseconds_now);
+  Notebook notebook(replica->keyspace("notes"), [&random] { return std::uint64_t{random()}; });
   auto node = syncline::Node::start(*replica, options.node);
   if (!node) return complain(syncline::to_string(node.error()), 1);
   if (terminal.interactive())

@@ -10,128 +10,125 @@ namespace {
 
 using syncline::Errc;
 using syncline::failure;
+using syncline::ListWriter;
+using syncline::OrMap;
 using syncline::Result;
+using syncline::Text;
 using syncline::Update;
-using syncline::Value;
-using Text = syncline::MvRegister<Value>;
+using Mark = syncline::LwwRegister<std::string>;
+using Tags = syncline::OrSet<std::string>;
 
-constexpr std::string_view folder = "note/";
+constexpr std::string_view list_key = "notes";
 constexpr std::size_t mark_letters = 4;
 
-// Keys begin with the time, so that they sort by age. The mark makes them unique.
-std::string new_key(std::uint64_t time, std::uint64_t random) {
+std::string new_mark(std::uint64_t random) {
   constexpr std::string_view letters = "abcdefghjkmnpqrstuvwxyz";  // Not i, l and o, which look like digits.
-  std::string key = fmt::format("{}{:012x}", folder, time & 0xffff'ffff'ffffU);
-  for (std::size_t i = 0; i < mark_letters; ++i, random /= letters.size()) {
-    key += letters[random % letters.size()];
-  }
-  return key;
+  std::string mark;
+  for (; mark.size() < mark_letters; random /= letters.size()) mark += letters[random % letters.size()];
+  return mark;
 }
 
-std::string mark_of(std::string_view key) { return std::string(key.substr(key.size() - mark_letters)); }
-
-std::vector<std::string> texts_of(const std::vector<Value>& values) {
-  std::vector<std::string> texts;
-  for (const Value& value : values) {
-    if (const auto* text = value.text()) texts.push_back(*text);
+template <class View>
+std::vector<Note> notes_in(const View& list) {
+  std::vector<Note> notes;
+  for (const syncline::ListItem& item : list.items()) {
+    const auto note = list.template at<OrMap>(item.id);
+    notes.push_back({.id = item.id,
+                     .mark = note.template at<Mark>("mark").value().value_or(item.id),
+                     .text = note.template at<Text>("text").str(),
+                     .tags = note.template at<Tags>("tags").elements()});
   }
-  return texts;
+  return notes;
+}
+
+// Returns the position of the only note that has this mark or id.
+Result<std::size_t> position_of(const std::vector<Note>& notes, std::string_view mark) {
+  const auto matches = [mark](const Note& note) { return note.mark == mark || note.id == mark; };
+  const auto found = std::find_if(notes.begin(), notes.end(), matches);
+  if (found == notes.end())
+    return failure(Errc::invalid_argument, fmt::format("there is no note {}; list shows all notes", mark));
+  if (const auto second = std::find_if(found + 1, notes.end(), matches); second != notes.end()) {
+    return failure(Errc::invalid_argument,
+                   fmt::format("two notes are called {}: use {} or {}", mark, found->id, second->id));
+  }
+  return static_cast<std::size_t>(found - notes.begin());
 }
 
 }  // namespace
 
 std::string shown(const Note& note) {
-  std::string tags;
-  for (const auto& tag : note.tags) tags += "  #" + tag;
-  if (note.texts.empty()) return fmt::format("{}  (its text was deleted){}", note.mark, tags);
-  if (note.texts.size() == 1) return fmt::format("{}  {}{}", note.mark, note.texts.front(), tags);
-  std::string lines = fmt::format("{}  edited in {} places; edit it again to keep one text{}", note.mark,
-                                  note.texts.size(), tags);
-  for (const auto& text : note.texts) lines += "\n      | " + text;
-  return lines;
+  std::string line = fmt::format("{}  {}", note.mark, note.text);
+  for (const auto& tag : note.tags) line += "  #" + tag;
+  return line;
 }
 
-Notebook::Notebook(syncline::Keyspace keyspace, std::function<std::uint64_t()> draw,
-                   std::function<std::uint64_t()> clock)
-    : keyspace_(std::move(keyspace)), draw_(std::move(draw)), clock_(std::move(clock)) {}
+Notebook::Notebook(syncline::Keyspace keyspace, std::function<std::uint64_t()> draw)
+    : keyspace_(std::move(keyspace)), draw_(std::move(draw)) {}
 
 Result<std::string> Notebook::add(const std::string& text) {
-  const std::string key = new_key(clock_(), draw_());
-  const auto written = keyspace_.update([&](Update& update) { update.at<Text>(key).set(Value(text)); });
+  std::string mark = new_mark(draw_());
+  const auto written = keyspace_.update([&](Update& update) {
+    ListWriter all = update.list(list_key);
+    auto note = all.insert<OrMap>(all.size());
+    note.at<Mark>("mark").set(mark);
+    note.at<Text>("text").insert(0, text);
+  });
   if (!written) return tl::unexpected(written.error());
-  return mark_of(key);
+  return mark;
 }
 
+// Finds the note inside the update, because a peer may move it at any other time.
 Result<void> Notebook::write(std::string_view mark,
-                             const std::function<void(Update&, const std::string&)>& write) {
-  const auto key = find(mark);
-  if (!key) return tl::unexpected(key.error());
-  const auto written = keyspace_.update([&](Update& update) { write(update, *key); });
+                             const std::function<void(ListWriter&, std::size_t)>& change) {
+  const auto written = keyspace_.update([&](Update& update) {
+    ListWriter all = update.list(list_key);
+    const auto at = position_of(notes_in(all), mark);
+    if (!at) return update.fail(at.error());
+    change(all, *at);
+  });
   if (!written) return tl::unexpected(written.error());
   return {};
 }
 
 Result<void> Notebook::edit(std::string_view mark, const std::string& text) {
-  return write(mark, [&](Update& update, const std::string& key) { update.at<Text>(key).set(Value(text)); });
+  return write(mark,
+               [&](ListWriter& all, std::size_t at) { all.edit<OrMap>(at).at<Text>("text").assign(text); });
 }
 
 Result<void> Notebook::tag(std::string_view mark, const std::string& tag) {
-  return write(mark, [&](Update& update, const std::string& key) { update.set(key).insert(Value(tag)); });
+  return write(mark,
+               [&](ListWriter& all, std::size_t at) { all.edit<OrMap>(at).at<Tags>("tags").insert(tag); });
 }
 
 Result<void> Notebook::untag(std::string_view mark, const std::string& tag) {
-  return write(mark, [&](Update& update, const std::string& key) { update.set(key).erase(Value(tag)); });
+  return write(mark,
+               [&](ListWriter& all, std::size_t at) { all.edit<OrMap>(at).at<Tags>("tags").erase(tag); });
+}
+
+Result<void> Notebook::move(std::string_view mark, std::size_t to) {
+  return write(mark, [to](ListWriter& all, std::size_t at) { all.move(at, std::min(to, all.size() - 1)); });
 }
 
 Result<void> Notebook::remove(std::string_view mark) {
-  return write(mark, [](Update& update, const std::string& key) { update.erase(key); });
-}
-
-Result<std::string> Notebook::find(std::string_view mark) const {
-  std::vector<std::string> found;
-  const auto scanned = keyspace_.for_each_key(folder, [&](std::string_view key, syncline::Type) {
-    if (key.ends_with(mark) && (found.empty() || found.back() != key)) found.emplace_back(key);
-    return found.size() < 2;
-  });
-  if (!scanned) return tl::unexpected(scanned.error());
-  if (found.empty() || mark.size() < mark_letters) {
-    return failure(Errc::invalid_argument, fmt::format("there is no note {}; list shows all notes", mark));
-  }
-  if (found.size() > 1) {
-    return failure(Errc::invalid_argument,
-                   fmt::format("two notes end with {}: use {} or {}", mark, found[0], found[1]));
-  }
-  return found.front();
+  return write(mark, [](ListWriter& all, std::size_t at) { all.erase(at); });
 }
 
 Result<Note> Notebook::read(std::string_view mark) const {
-  const auto key = find(mark);
-  if (!key) return tl::unexpected(key.error());
-  return read_key(*key);
-}
-
-Result<Note> Notebook::read_key(const std::string& key) const {
-  const auto texts = keyspace_.at<Text>(key).values();
-  if (!texts) return tl::unexpected(texts.error());
-  const auto tags = keyspace_.set(key).elements();
-  if (!tags) return tl::unexpected(tags.error());
-  return Note{.mark = mark_of(key), .texts = texts_of(*texts), .tags = texts_of(*tags)};
+  const auto notes = list();
+  if (!notes) return tl::unexpected(notes.error());
+  const auto at = position_of(*notes, mark);
+  if (!at) return tl::unexpected(at.error());
+  return (*notes)[*at];
 }
 
 Result<std::vector<Note>> Notebook::list(const std::string& tag) const {
-  std::vector<std::string> keys;
-  const auto scanned = keyspace_.for_each_key(folder, [&](std::string_view key, syncline::Type) {
-    if (keys.empty() || keys.back() != key) keys.emplace_back(key);
-    return true;
-  });
-  if (!scanned) return tl::unexpected(scanned.error());
   std::vector<Note> notes;
-  for (const auto& key : keys) {
-    auto note = read_key(key);
-    if (!note) return tl::unexpected(note.error());
-    const bool wanted = tag.empty() || std::binary_search(note->tags.begin(), note->tags.end(), tag);
-    if (wanted) notes.push_back(std::move(*note));
-  }
+  const auto looked =
+      keyspace_.read([&](syncline::Reader& reader) { notes = notes_in(reader.list(list_key)); });
+  if (!looked) return tl::unexpected(looked.error());
+  std::erase_if(notes, [&](const Note& note) {
+    return !tag.empty() && !std::binary_search(note.tags.begin(), note.tags.end(), tag);
+  });
   return notes;
 }
 

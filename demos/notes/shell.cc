@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <future>
 #include <memory>
@@ -40,9 +41,10 @@ Shell::Shell(Notebook& notebook, syncline::Node& node, Print print)
 const std::vector<Shell::Command>& Shell::commands() {
   static const std::vector<Command> all{
       {"add", "TEXT", "add a note", false, true, &Shell::add},
-      {"edit", "NOTE TEXT", "replace its text", true, true, &Shell::edit},
+      {"edit", "NOTE TEXT", "change its text; only the difference is written", true, true, &Shell::edit},
       {"tag", "NOTE TAG", "add a tag", true, true, &Shell::tag},
       {"untag", "NOTE TAG", "remove a tag", true, true, &Shell::untag},
+      {"move", "NOTE PLACE", "move it in the list; place 1 is the top", true, true, &Shell::move},
       {"del", "NOTE", "delete it", true, false, &Shell::remove},
       {"list", "[TAG]", "show all notes, or those with a tag", false, false, &Shell::list},
       {"offline", "", "disconnect; you can still write", false, false, &Shell::offline},
@@ -96,6 +98,16 @@ void Shell::edit(const std::string& mark, const std::string& text) { show(mark, 
 void Shell::tag(const std::string& mark, const std::string& tag) { show(mark, notebook_.tag(mark, tag)); }
 
 void Shell::untag(const std::string& mark, const std::string& tag) { show(mark, notebook_.untag(mark, tag)); }
+
+void Shell::move(const std::string& mark, const std::string& place) {
+  std::size_t number = 0;
+  const char* const end = place.data() + place.size();
+  if (std::from_chars(place.data(), end, number).ptr != end || number == 0)
+    return print_(fmt::format("{} isn't a place; use a number, such as 1 for the top", place));
+  const auto moved = notebook_.move(mark, number - 1);
+  if (!moved) return complain(moved.error());
+  list({}, {});
+}
 
 void Shell::remove(const std::string& mark, const std::string&) {
   const auto removed = notebook_.remove(mark);

@@ -38,6 +38,7 @@ class Shell {
   void edit(const std::string& mark, const std::string& text);
   void tag(const std::string& mark, const std::string& tag);
   void untag(const std::string& mark, const std::string& tag);
+  void move(const std::string& mark, const std::string& place);
   void remove(const std::string& mark, const std::string&);
   void list(const std::string&, const std::string& tag);
   void offline(const std::string&, const std::string&);

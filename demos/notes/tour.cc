@@ -86,8 +86,7 @@ class Copy {
         print_(std::move(print)),
         replica_(std::move(replica)),
         // These numbers aren't random, so that each tour shows the same marks.
-        notebook_(
-            replica_.keyspace("notes"), [this] { return ++drawn_ * 7'919; }, [this] { return ++drawn_; }) {}
+        notebook_(replica_.keyspace("notes"), [this] { return ++drawn_ * 7'919; }) {}
 
   std::string name_;
   Shell::Print print_;
@@ -105,21 +104,23 @@ bool agree(const Copy& a, const Copy& b) {
 // Plays what two people do. Returns whether the copies are equal in the end.
 bool tell(Copy& laptop, Copy& phone, const Shell::Print& print) {
   laptop.type("add Call the plumber");
+  laptop.type("add Water the plants");
   laptop.type("add Buy milk");
   laptop.type("sync");
   phone.type("sync");
   phone.type("list");
   const auto plumber = laptop.mark(0);
-  const auto milk = laptop.mark(1);
+  const auto milk = laptop.mark(2);
 
   print("\n-- Both go offline and continue to write.");
   laptop.type("offline");
   phone.type("offline");
   laptop.type("edit " + milk + " Buy milk and eggs");
   laptop.type("tag " + milk + " shopping");
+  laptop.type("move " + milk + " 1");
   laptop.type("del " + plumber);
   phone.type("edit " + milk + " Buy oat milk");
-  phone.type("edit " + plumber + " Call the plumber before noon");
+  phone.type("move " + milk + " 2");
 
   print("\n-- They connect again.");
   laptop.type("online");
@@ -128,13 +129,8 @@ bool tell(Copy& laptop, Copy& phone, const Shell::Print& print) {
   phone.type("sync");
   laptop.type("list");
   phone.type("list");
-  print("-- Both edited the milk, so both texts are there.");
-  print("-- The laptop deleted the plumber without having seen the phone's edit, so the edit stays.");
-  print("-- The next edit of the milk replaces both texts.");
-  phone.type("edit " + milk + " Buy oat milk and eggs");
-  phone.type("sync");
-  laptop.type("sync");
-  laptop.type("list");
+  print("-- Both edited the milk, and its text has both edits.");
+  print("-- Both moved the milk, and the list has it once.");
   return agree(laptop, phone);
 }
 

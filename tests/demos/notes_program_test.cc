@@ -44,6 +44,19 @@ TEST(NotesProgram, KeepsNotesInItsFileFromRunToRun) {
   EXPECT_THAT(third.output, HasSubstr("not connected"));
 }
 
+TEST(NotesProgram, KeepsTheOrderThatTheUserChose) {
+  const Folder folder;
+  const auto type = [&](const std::string& lines) {
+    return run({notes_program, folder.path("n.db")}, lines).output;
+  };
+  const auto added = type("add One\nadd Two\nadd Three\n");
+  const auto one = mark_before(added, "One");
+  type("move " + mark_before(added, "Three") + " 1\nmove " + one + " 99\n");
+  EXPECT_THAT(type("move " + one + " 0\nmove " + one + " 1st\n"),
+              AllOf(HasSubstr("0 isn't a place"), HasSubstr("1st isn't a place")));
+  EXPECT_THAT(type("list\n"), ::testing::MatchesRegex(".{8}Three\n.{8}Two\n.{8}One\n"));
+}
+
 TEST(NotesProgram, BadInputGetsALineThatHelps) {
   const Folder folder;
   const auto outcome = run({notes_program, folder.path("n.db")},
@@ -67,7 +80,7 @@ TEST(NotesProgram, WrongUsageIsStatusTwo) {
   EXPECT_THAT(nowhere.output, HasSubstr("no/such/folder"));
 }
 
-TEST(NotesProgram, CopiesThatWereEditedApartShowBothTexts) {
+TEST(NotesProgram, CopiesThatWereEditedApartMergeTheirTexts) {
   const Folder folder;
   Program ada({notes_program, folder.path("ada.db")});
   ada.write("add Buy milk\nstatus\n");
@@ -86,21 +99,19 @@ TEST(NotesProgram, CopiesThatWereEditedApartShowBothTexts) {
   ada.write("edit " + milk + " Buy milk and eggs\n");
   ASSERT_NE(ada.read_until("Buy milk and eggs"), "");
   bob.write("online\nsync\nlist\nquit\n");
-  EXPECT_THAT(bob.read_all(), AllOf(HasSubstr("edited in 2 places"), HasSubstr("| Buy milk and eggs"),
-                                    HasSubstr("| Buy oat milk")));
+  EXPECT_THAT(bob.read_all(), HasSubstr("Buy oat milk and eggs"));
   EXPECT_EQ(bob.wait(), 0);
   ada.write("list\nquit\n");
-  EXPECT_THAT(ada.read_all(), HasSubstr("edited in 2 places"));
+  EXPECT_THAT(ada.read_all(), HasSubstr("Buy oat milk and eggs"));
   EXPECT_EQ(ada.wait(), 0);
 }
 
 TEST(NotesProgram, TheTourEndsWithEqualCopies) {
   const auto outcome = run({notes_program, "--tour"});
   EXPECT_EQ(outcome.status, 0) << outcome.output;
-  EXPECT_THAT(outcome.output,
-              AllOf(HasSubstr("edited in 2 places"), HasSubstr("Call the plumber before noon"),
-                    HasSubstr("Buy oat milk and eggs  #shopping"),
-                    HasSubstr("Both copies are equal and unchanged.")));
+  EXPECT_THAT(outcome.output, ::testing::ContainsRegex(
+                                  "phone> list\n.{8}Buy oat milk and eggs  #shopping\n.{8}Water the plants\n"
+                                  "-- Both copies are equal and unchanged."));
 }
 
 TEST(NotesProgram, OnATerminalItPromptsAndCtrlCEndsIt) {
