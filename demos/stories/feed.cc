@@ -14,7 +14,7 @@ using syncline::Keyspace;
 using syncline::OrMap;
 using syncline::PnCounter;
 using syncline::Update;
-using Text = syncline::LwwRegister<std::string>;
+using Line = syncline::LwwRegister<std::string>;
 using People = syncline::OrSet<std::string>;   // Adding wins.
 using Readers = syncline::RwSet<std::string>;  // Removing wins.
 
@@ -27,7 +27,7 @@ std::string names(const std::vector<std::string>& all) {
 void post(Keyspace& feed, const char* id, const char* text) {
   must(feed.update([&](Update& tx) {
     auto entry = tx.at<OrMap>("user/ada").at<OrMap>("posts").at<OrMap>(id);
-    entry.at<Text>("text").set(text);
+    entry.at<Line>("text").set(text);
     entry.at<PnCounter>("likes").add(1);  // Ada likes her own posts.
   }));
 }
@@ -70,10 +70,10 @@ int main(int argc, char** argv) {
   must(laptop.update([](Update& tx) {
     tx.at<OrMap>("user/ada").at<People>("followers").insert("bob");
     tx.at<OrMap>("user/ada").at<Readers>("diary readers").insert("bob");
-    tx.at<OrMap>("user/ada").at<OrMap>("about").at<Text>("city").set("Ghent");
+    tx.at<OrMap>("user/ada").at<OrMap>("about").at<Line>("city").set("Ghent");
   }));
   must(phone.update(
-      [](Update& tx) { tx.at<OrMap>("user/ada").at<OrMap>("about").at<Text>("language").set("Dutch"); }));
+      [](Update& tx) { tx.at<OrMap>("user/ada").at<OrMap>("about").at<Line>("language").set("Dutch"); }));
 
   say("Phone and laptop connect.");
   meet(phone_replica, laptop_replica);
@@ -81,7 +81,7 @@ int main(int argc, char** argv) {
 
   const auto ada = phone.at<OrMap>("user/ada");
   const auto first = ada.at<OrMap>("posts").at<OrMap>("1");
-  check(must(first.at<PnCounter>("likes").total()) == 3 && !must(first.at<Text>("text").value()),
+  check(must(first.at<PnCounter>("likes").total()) == 3 && !must(first.at<Line>("text").value()),
         "of post 1 the three likes are left that the deletion hadn't seen; its text and the like before are "
         "gone");
   check(must(ada.at<OrMap>("posts").at<OrMap>("2").at<PnCounter>("likes").total()) == 3,
