@@ -246,6 +246,8 @@ void Shell::tell(const syncline::EventBatch& batch) const {
     std::string what;
     if (event.type == Type::or_set) {
       what = fmt::format("{} {}", event.after ? "+" : "-", shown_element(event.element));
+    } else if (syncline::is_sequence(event.type)) {
+      what = "was edited";
     } else {
       const std::string place = event.type == Type::lww_map ? shown(Value(event.element)) + ": " : "";
       what = fmt::format("{}{} -> {}", place, event.before ? shown(*event.before) : "nothing",
