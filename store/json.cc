@@ -43,7 +43,9 @@ Json items_to_json(Reader& reader, Place list, JsonTypes types) {
     all.push_back(item.type ? Json() : value_to_json(item.value));
     if (!item.type) continue;
     const std::string path = child_path(list, Type::list, item.id);
-    add_object(all.back(), true, types, reader, Place::at(path), *item.type);
+    // Without a type, write_json() takes an element for a value, a list or an OrMap.
+    const bool is_plain = item.type == Type::list || item.type == Type::or_map;
+    add_object(all.back(), is_plain, types, reader, Place::at(path), *item.type);
   }
   return all;
 }

@@ -239,7 +239,8 @@ TEST_F(Sequences, JsonComesBackTheSameAndKeepsUnchangedElements) {
     list.push_back(2), list.push_back(1), list.insert<OrMap>(2).at<Text>("title").assign("call");
     list.insert<List>(3).push_back(true), list.insert<Text>(4), list.insert<PnCounter>(5);
   }));
-  EXPECT_EQ(must(adas.to_json()), R"({"note":"hello","todo":[2,1,{"title":"call"},[true],"",null]})");
+  EXPECT_EQ(must(adas.to_json()), R"({"note":"hello","todo":[2,1,{"title":"call"},[true],)"
+                                  R"({"$types":{"text":""}},{"$types":{"pn_counter":null}}]})");
   const std::string typed = must(adas.to_json({}, JsonTypes::always));
   must(bobs.update([&](Update& tx) { tx.write_json(typed); }));
   EXPECT_EQ(must(bobs.to_json({}, JsonTypes::always)), typed);
