@@ -10,27 +10,6 @@
 namespace syncline::bindings {
 namespace {
 
-std::string parse_path(sl_text place) {
-  constexpr const char* expected = R"(a place such as ["cart/42"])";
-  const Json names = parse(place);
-  if (!names.is_array() || names.empty()) refuse_text(place, expected);
-  std::string path;
-  for (const Json& json : names) {
-    const auto name = value_from(json).value_or(Value()).text();
-    if (!name) refuse_text(place, expected);
-    path = path.empty() ? Place(*name).path() : child_path(Place::at(path), Type::or_map, *name);
-    if (path_depth(path) >= leaf_depth_max)
-      throw Error{Errc::too_large, "maps nest at most " + std::to_string(leaf_depth_max - 1) + " deep"};
-  }
-  return path;
-}
-
-Type parse_type(sl_text name) {
-  const auto type = type_of_name(view(name));
-  if (!type) refuse_text(name, "a type such as or_set");
-  return *type;
-}
-
 std::string parse_name(sl_text element) {
   const auto name = parse_value(element).text();
   if (!name) refuse_text(element, "a name as a JSON string");
@@ -43,11 +22,59 @@ std::string json_or_empty(const std::optional<Value>& value) {
 
 }  // namespace
 
-Object::Object(sl_text place, sl_text type) : path_(parse_path(place)), type_(parse_type(type)) {}
+Route::Route(sl_text place) {
+  constexpr const char* expected = R"(a place such as ["cart/42"])";
+  const Json names = parse(place);
+  if (!names.is_array() || names.empty()) refuse_text(place, expected);
+  if (names.size() > leaf_depth_max)
+    throw Error{Errc::too_large, "maps nest at most " + std::to_string(leaf_depth_max - 1) + " deep"};
+  const auto name_in = [&](const Json& json) {
+    const auto name = value_from(json).value_or(Value()).text();
+    if (!name) refuse_text(place, expected);
+    return *name;
+  };
+  key = name_in(names[0]);
+  for (std::size_t i = 1; i < names.size(); ++i) {
+    const auto element = ElementName::from(names[i]);
+    element ? steps.emplace_back(*element) : steps.emplace_back(name_in(names[i]));
+  }
+}
+
+std::string Route::path_to_write(Transaction& transaction, Type type) const {
+  const auto type_before = [&](std::size_t step) {
+    if (step == steps.size()) return type;
+    return std::holds_alternative<ElementName>(steps[step]) ? Type::list : Type::or_map;
+  };
+  std::string path = Place(key).path();
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    const auto* const element = std::get_if<ElementName>(&steps[i]);
+    path = element != nullptr ? element->path(transaction, Place::at(path), type_before(i + 1))
+                              : child_path(Place::at(path), Type::or_map, std::get<std::string>(steps[i]));
+  }
+  return path;
+}
+
+Type parse_type(sl_text name) {
+  const auto type = type_of_name(view(name));
+  if (!type) refuse_text(name, "a type such as or_set");
+  return *type;
+}
+
+ElementName parse_element(sl_text element) {
+  const auto name = ElementName::from(parse(element));
+  if (!name) refuse_text(element, ElementName::forms);
+  return *name;
+}
+
+Object::Object(Transaction& transaction, sl_text place, sl_text type)
+    : type_(parse_type(type)), path_(Route(place).path_to_write(transaction, type_)) {}
 
 void Object::put(Transaction& transaction, sl_text element, sl_text value) const {
   if (type_ == Type::lww_map) {
     map_set(transaction, place(), parse_name(element), parse_value(value));
+  } else if (type_ == Type::list && element.size != 0) {
+    sequence::list_set(transaction, place(), parse_element(element).position(transaction, place()),
+                       parse_value(value));
   } else if (is_set(type_)) {
     expect_empty(value, "value");
     set_insert(transaction, type_, place(), parse_value(element).to_bytes());
@@ -82,6 +109,13 @@ void Object::put_value(Transaction& transaction, const Value& value) const {
       histogram_add(transaction, place(),
                     value.real() ? *value.real() : static_cast<double>(*value.integer()));
       break;
+    case Type::text:
+      if (!value.text()) refuse_type("put into", "pass a JSON string");
+      sequence::text_assign(transaction, place(), *value.text());
+      break;
+    case Type::list:
+      ListWriter(WriteHome<Transaction>(transaction, place())).push_back(value);
+      break;
     default:
       refuse_type("put into", "use sl_add() for a counter, and a longer place for an object in a map");
   }
@@ -106,6 +140,8 @@ void Object::remove(Transaction& transaction, sl_text element) const {
     set_erase(transaction, type_, place(), parse_value(element).to_bytes());
   } else if (type_ == Type::lww_map) {
     map_remove(transaction, place(), parse_name(element));
+  } else if (type_ == Type::list) {
+    sequence::list_erase(transaction, place(), parse_element(element).position(transaction, place()), 1);
   } else if (type_ == Type::or_map) {
     OrMap::Writer<Transaction>(WriteHome<Transaction>(transaction, place())).erase(parse_name(element));
   } else {
@@ -122,8 +158,16 @@ std::string Object::read(R& reader, sl_text element) const {
     const Value value = parse_value(element);
     return set_contains(reader, type_, place(), value.to_bytes()) ? dump(value_to_json(value)) : "";
   }
+  if (type_ == Type::list && element.size != 0) {
+    const auto item = parse_element(element).item(reader, place());
+    return item ? dump(item_to_json(*item)) : "";
+  }
   expect_empty(element, "element");
   if (shape_of(type_) == Shape::scalar) return json_or_empty(scalar_reading(reader, place(), type_));
+  if (type_ == Type::list) {
+    const std::vector<ListItem> items = sequence::list_items(reader, place());
+    return items.empty() ? "" : dump(items_to_json(items));
+  }
   Json values = Json::array();
   for_each_shown(reader, place(), type_, [&](std::string_view, const Value& value) {
     values.push_back(value_to_json(value));
@@ -132,11 +176,21 @@ std::string Object::read(R& reader, sl_text element) const {
   return values.empty() ? "" : dump(values);
 }
 
-std::string Object::peek(Transaction& transaction, sl_text element) const {
-  return read(transaction, element);
+template <LeafReader R>
+std::string Object::read_at(R& reader, sl_text place, sl_text type, sl_text element) {
+  const Route route(place);
+  const Type wanted = parse_type(type);
+  const auto path = path_to_read(reader, route.key, route.steps);
+  return path ? Object(*path, wanted).read(reader, element) : "";
 }
 
-std::string Object::get(Reader& reader, sl_text element) const { return read(reader, element); }
+std::string Object::peek(Transaction& transaction, sl_text place, sl_text type, sl_text element) {
+  return read_at(transaction, place, type, element);
+}
+
+std::string Object::get(Reader& reader, sl_text place, sl_text type, sl_text element) {
+  return read_at(reader, place, type, element);
+}
 
 void Object::expect_empty(sl_text argument, const char* name) const {
   if (argument.size != 0) refuse("the type " + type_name(type_) + " takes no `" + name + "`: leave it empty");

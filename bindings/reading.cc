@@ -36,6 +36,7 @@ Json batch_to_json(const EventBatch& batch) {
     Json& json = events.emplace_back(write_to_json(event.key, event));
     if (event.before) json["before"] = value_to_json(*event.before);
     if (event.after) json["after"] = value_to_json(*event.after);
+    if (is_sequence(event.type)) add_edits_to_json(event, json);
     if (event.origin) json["writer"] = to_string(*event.origin);
   }
   return {{"version", version_to_text(batch.version)},
@@ -53,10 +54,19 @@ std::string digest_to_text(const Digest& digest) {
 sl_code sl_get(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text element, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
-    const Object object(place, type);
     std::string found;
-    take(unwrap(keyspace).read([&](Reader& reader) { found = object.get(reader, element); }));
+    take(unwrap(keyspace).read([&](Reader& reader) { found = Object::get(reader, place, type, element); }));
     out = copy_out(found);
+  });
+}
+
+sl_code sl_spans(sl_keyspace* keyspace, sl_text place, sl_bytes* json) {
+  return call([&] {
+    sl_bytes& out = required(json, "json");
+    const Route route(place);
+    Json spans;
+    take(unwrap(keyspace).read([&](Reader& reader) { spans = read_spans(reader, route.key, route.steps); }));
+    out = copy_out(dump(spans));
   });
 }
 
@@ -71,7 +81,7 @@ sl_code sl_describe(sl_keyspace* keyspace, sl_text key, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
     Json writes = Json::array();
-    for (const LiveWrite& write : take(unwrap(keyspace).describe(view(key))))
+    for (const LiveWrite& write : condensed(take(unwrap(keyspace).describe(view(key)))))
       writes.emplace_back(write_to_json(view(key), write))["writer"] = to_string(write.dot.actor);
     out = copy_out(dump(writes));
   });

@@ -105,6 +105,7 @@ sl_code sl_keyspace_drop(sl_replica* replica, sl_text name);
 // ---- writing ----
 // A place is a JSON array: a key, then names in nested or_maps. Examples: ["cart/42"], ["user/7","address"].
 // A type is a name such as or_set. An element and a value are JSON, such as 3 or "apples" with its quotes.
+// An element of a list is a position or {"id":ID}. It can also be a step of a place: ["tasks",0,"title"].
 // A version is printable text that stands for a set of changes. It is valid on each replica of the keyspace.
 
 // Writes one change. Returns 0 to commit the change, or another number to cancel it.
@@ -119,13 +120,25 @@ typedef int (*sl_writer)(void* context, sl_update* update);
 // whose token succeeded recently.
 sl_code sl_write(sl_keyspace* keyspace, sl_text once, sl_writer write, void* context, sl_bytes* version);
 // Inserts `element` into a set, or sets the field `element` of an lww_map to `value`. Writes `value` to a
-// register or flag, or adds it to a uniques or histogram. An argument that the type doesn't take must be
-// empty.
+// register or flag, or adds it to a uniques or histogram. Makes a text read as `value`, and writes only the
+// difference. Sets `element` of a list to `value`, or appends `value` without an element. An argument that
+// the type doesn't take must be empty.
 sl_code sl_put(sl_update* update, sl_text place, sl_text type, sl_text element, sl_text value);
 // Adds to a counter. The update can fail with sl_overflow, or with sl_no_rights for a bounded_counter.
 sl_code sl_add(sl_update* update, sl_text place, sl_text type, int64_t by);
-// Removes an element from an or_set or rw_set, a field from an lww_map, or a name from an or_map.
+// Removes an element from an or_set, rw_set or list, a field from an lww_map, or a name from an or_map.
 sl_code sl_remove(sl_update* update, sl_text place, sl_text type, sl_text element);
+// Replaces `erased` characters of a text by `inserted`, which is plain UTF-8. Positions count code points.
+// In texts and lists, a position beyond the end or an unknown id fails the update with sl_invalid_argument.
+sl_code sl_splice(sl_update* update, sl_text place, size_t at, size_t erased, sl_text inserted);
+// Formats the characters from `begin` up to `end`. `attribute` is plain text, and the value null removes the
+// format. `expand` names the edges at which later typing gets the format: none, before, after or both.
+sl_code sl_mark(sl_update* update, sl_text place, size_t begin, size_t end, sl_text attribute, sl_text value,
+                sl_text expand);
+// Inserts `value` into a list, or an empty object of `type`. One of the two arguments must be empty.
+sl_code sl_insert(sl_update* update, sl_text place, size_t at, sl_text type, sl_text value);
+// Moves an element of a list, so that its position is `to` afterwards.
+sl_code sl_move(sl_update* update, sl_text place, sl_text element, size_t to);
 // Removes everything under a key, which is plain text. Concurrent writes of other replicas survive.
 sl_code sl_erase(sl_update* update, sl_text key);
 // Writes each member of a JSON object to the key of its name, and keeps existing data.
@@ -137,11 +150,15 @@ sl_code sl_peek(sl_update* update, sl_text place, sl_text type, sl_text element,
 
 // Returns the value of an object, or 0 bytes if there is none. A set or mv_register reads as an array. With
 // `element`, returns only this element of a set or this field of an lww_map. For whole maps, use sl_json().
+// A list reads as an array, or as one `element`. Each element has an "id", and a "value" or a "type".
 sl_code sl_get(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text element, sl_bytes* json);
+// Returns a JSON array of a text's formats. Each has "begin", "end", "attribute" and "value".
+sl_code sl_spans(sl_keyspace* keyspace, sl_text place, sl_bytes* json);
 // Returns everything under the keys that start with `prefix`, as a JSON object.
 sl_code sl_json(sl_keyspace* keyspace, sl_text prefix, sl_bytes* json);
 // Returns a JSON array of the live writes under a key, including concurrent ones. Each has "place", "type"
-// and "writer". It may have "element", and "time_ms" since 1970.
+// and "writer". It may have "element", and "time_ms" since 1970. A text or list has only the newest write of
+// each writer.
 sl_code sl_describe(sl_keyspace* keyspace, sl_text key, sl_bytes* json);
 // Returns this replica's version, and then its digest. Replicas with equal digests have equal data. Either
 // output may be null.
