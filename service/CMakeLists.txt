@@ -41,10 +41,12 @@ add_library(syncline_service STATIC
   access/gate.cc access/gate.h
   access/write_quotas.h
   dashboard/files.h "${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc"
+  data/action.h
   data/duration.h
   data/key_form.cc data/key_form.h
   data/operations.cc data/operations.h
   data/refusal.h
+  data/sequence_actions.cc data/sequence_actions.h
   events/bookmarks.cc events/bookmarks.h
   events/cursor.h
   events/event_stream.cc events/event_stream.h

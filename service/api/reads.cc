@@ -2,6 +2,7 @@
 #include "crdt/reading.h"
 #include "net/tls/identity.h"
 #include "service/api/call.h"
+#include "service/data/sequence_actions.h"
 #include "service/events/event_stream.h"
 
 namespace syncline::service {
@@ -38,7 +39,7 @@ void add_writes(const Call& call, const Keyspace& keyspace, const std::string& k
   for (const NodeInfo& node : call.daemon.node->nodes())
     if (!node.name.empty()) names[actors_of(call.daemon.options.node.cluster, node.name)] = node.name;
   const std::optional<ActorId> own = keyspace.actor();
-  const std::vector<LiveWrite> writes = or_refuse(keyspace.describe(key));
+  const std::vector<LiveWrite> writes = bindings::condensed(or_refuse(keyspace.describe(key)));
   const auto leaf_of = [&](std::size_t i) {
     return std::tie(writes[i].path, writes[i].type, writes[i].element);
   };
@@ -55,12 +56,23 @@ void add_writes(const Call& call, const Keyspace& keyspace, const std::string& k
   }
 }
 
+// Returns the path to the object that a parameter names. Without a value, it names the key's own object.
+std::optional<std::vector<bindings::PathStep>> path_asked(const Call& call, const char* parameter) {
+  const auto text = call.request.parameter(parameter);
+  if (!text) return std::nullopt;
+  return path_in(text->empty() ? Json::array() : parse_json(*text));
+}
+
 Response get_key(const Call& call, const Keyspace& keyspace, const std::string& key) {
   Json form;
   std::string tag;
+  const auto text = path_asked(call, "spans"), list = path_asked(call, "items");
   or_refuse(keyspace.read([&](Reader& reader) {
     form = key_form(reader, key, types_asked(call));
     tag = key_tag(reader, key);
+    if (form.is_null()) return;
+    if (text) form["spans"] = for_javascript(bindings::read_spans(reader, key, *text));
+    if (list) form["items"] = for_javascript(bindings::read_items(reader, key, *list));
   }));
   if (form.is_null()) throw not_found("key \"" + key + "\"");
   if (call.has("writes")) add_writes(call, keyspace, key, form);

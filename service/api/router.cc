@@ -43,7 +43,7 @@ Response get_ready(Call& call) {
 constexpr const char* of_key_writes = "keyspace key once confirm timeout";
 constexpr Route routes[] = {
     {"GET", "/v1/data", Needs::read, Waits::for_disk, get_data,
-     "keyspace key prefix after limit types writes fresh"},
+     "keyspace key prefix after limit types writes spans items fresh"},
     {"PUT", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
     {"PATCH", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
     {"DELETE", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},

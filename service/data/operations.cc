@@ -5,25 +5,11 @@
 #include "crdt/reading.h"
 #include "service/data/key_form.h"
 #include "service/data/refusal.h"
+#include "service/data/sequence_actions.h"
 #include "store/leaf_group.h"
 
 namespace syncline::service {
 namespace {
-
-std::string name_in(const Json& json) {
-  auto name = json.is_string() ? name_of(json.get_ref<const std::string&>()) : std::nullopt;
-  if (!name) throw invalid(json_text(json) + " isn't a name: use a string, and write a first $ twice");
-  return std::move(*name);
-}
-
-Value value_in(const Json& json) {
-  auto value = value_from(json);
-  if (!value) throw invalid("a value must be a string, a number of 64 bits, true, false or null");
-  return std::move(*value);
-}
-
-// What an operation does to one object.
-using Action = std::function<void(Transaction&, Place, Type)>;
 
 Action add_to_counter(const Json& json) {
   const std::optional<std::int64_t> amount = value_in(json).integer();
@@ -101,7 +87,14 @@ const std::vector<Verb>& verbs() {
        set_register,
        {Type::lww_register, Type::mv_register, Type::max_register, Type::min_register}},
       {"uniques", "add", add_to_uniques, {Type::uniques}},
-      {"histogram", "add", add_to_histogram, {Type::histogram}}};
+      {"histogram", "add", add_to_histogram, {Type::histogram}},
+      {"text", "splice", splice_text, {Type::text}},
+      {"text", "assign", assign_text, {Type::text}},
+      {"text", "mark", mark_text, {Type::text}},
+      {"list", "insert", insert_item, {Type::list}},
+      {"list", "erase", erase_item, {Type::list}},
+      {"list", "set", set_item, {Type::list}},
+      {"list", "move", move_item, {Type::list}}};
   return all;
 }
 
@@ -127,31 +120,42 @@ Type choose_type(Transaction& leaves, Place place, const std::vector<Type>& type
   return types.front();
 }
 
-std::function<void(Update&)> step_of(const Verb& verb, const Json& operation) {
-  std::vector<std::string> names;
-  for (const Json& name : operation.value("path", Json::array())) names.push_back(name_in(name));
-  if (names.size() >= leaf_depth_max)
-    throw invalid(fmt::format("maps nest at most {} deep", leaf_depth_max - 1));
-  return [key = name_in(operation[verb.object]), names, types = types_of(verb, operation),
-          action = verb.parse(operation[verb.verb])](Update& update) {
-    Transaction& leaves = update.leaves();
-    std::string path = Place(key).path();
-    for (const std::string& name : names)
-      path = child_path(Place::at(path), choose_type(leaves, Place::at(path), {Type::or_map, Type::g_map}),
-                        name);
-    action(leaves, Place::at(path), choose_type(leaves, Place::at(path), types));
-  };
+// Returns the types that the object may have before this step of the path. After the last step, these are
+// `last`.
+std::vector<Type> types_before(const std::vector<bindings::PathStep>& steps, std::size_t step,
+                               const std::vector<Type>& last) {
+  if (step == steps.size()) return last;
+  if (std::holds_alternative<std::string>(steps[step])) return {Type::or_map, Type::g_map};
+  return {Type::list};
 }
 
-// Returns whether the operation has all `needed` members, and no others than the `allowed` ones.
-bool has_members(const Json& operation, std::initializer_list<const char*> needed,
-                 std::initializer_list<const char*> allowed = {}) {
-  const auto count = [&](std::initializer_list<const char*> names) {
-    std::size_t found = 0;
-    for (const char* const name : names) found += operation.count(name);
-    return found;
+// Returns the path and the type of the object at which the steps end.
+std::pair<std::string, Type> follow_path(Transaction& leaves, std::string_view key,
+                                         const std::vector<bindings::PathStep>& steps,
+                                         const std::vector<Type>& last) {
+  std::string path = Place(key).path();
+  Type type = choose_type(leaves, key, types_before(steps, 0, last));
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    const std::vector<Type> types = types_before(steps, i + 1, last);
+    if (const auto* const element = std::get_if<bindings::ElementName>(&steps[i])) {
+      // An element has its type even while it is empty.
+      const ListItem item = element->item(leaves, Place::at(path)).value_or(ListItem());
+      type = std::count(types.begin(), types.end(), item.type) > 0 ? *item.type : types.front();
+      path = element->path(leaves, Place::at(path), type);
+    } else {
+      path = child_path(Place::at(path), type, std::get<std::string>(steps[i]));
+      type = choose_type(leaves, Place::at(path), types);
+    }
+  }
+  return {path, type};
+}
+
+std::function<void(Update&)> step_of(const Verb& verb, const Json& operation) {
+  return [key = name_in(operation[verb.object]), steps = path_in(operation.value("path", Json::array())),
+          types = types_of(verb, operation), action = verb.parse(operation[verb.verb])](Update& update) {
+    const auto [path, type] = follow_path(update.leaves(), key, steps, types);
+    if (!update.failed()) action(update.leaves(), Place::at(path), type);
   };
-  return count(needed) == needed.size() && needed.size() + count(allowed) == operation.size();
 }
 
 }  // namespace

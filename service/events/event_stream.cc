@@ -51,10 +51,21 @@ std::string EventStream::part_of(Following&) {
     }
     if (!next.entry) break;
     ++cursor_.number;
+    const std::string rest = edits_of(*next.entry) + next.entry->about;
     const std::string members = members_of(*next.entry);
-    if (!members.empty()) events += event_text("change", id_line(), members, next.entry->about);
+    if (!members.empty()) events += event_text("change", id_line(), members, rest);
   }
   return events;
+}
+
+// Returns the member "edited", unless the reader's values may have these edits already. Call it before
+// members_of(), which advances the cursor.
+std::string EventStream::edits_of(const Journal::Entry& entry) const {
+  if (cursor_.dots >= entry.dots) return {};
+  std::string edits;
+  for (const auto& [key, json] : entry.edits)
+    if (key.starts_with(options_.prefix)) append_item(edits, json);
+  return edits.empty() ? edits : fmt::format(R"(,"edited":[{}])", edits);
 }
 
 std::string EventStream::members_of(const Journal::Entry& entry) {

@@ -42,6 +42,7 @@ class EventStream final : public Stream {
   std::string part_of(Replaying& replaying);
   std::string part_of(Copying& copying);
   void catch_up();
+  std::string edits_of(const Journal::Entry& entry) const;
   std::string members_of(const Journal::Entry& entry);
   void read(absl::FunctionRef<void(Reader&)> look);
   std::string id_line() const { return "id: " + cursor_.text() + "\n"; }

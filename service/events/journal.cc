@@ -2,6 +2,7 @@
 
 #include <random>
 
+#include "bindings/sequence_json.h"
 #include "service/data/key_form.h"
 
 namespace syncline::service {
@@ -10,6 +11,23 @@ namespace {
 constexpr std::size_t overhead_bytes = 128;  // Of an entry, and of each key in it.
 // Each reader copies an entry to send it. So a larger change goes out in parts, like a snapshot.
 constexpr std::size_t entry_bytes_max = 256 * 1024;
+
+// Adds the edits of all texts and lists to the entry, or none if they don't fit.
+void keep_edits(const EventBatch& batch, Journal::Entry& entry) {
+  std::vector<std::pair<std::string, std::string>> edits;
+  std::size_t bytes = entry.bytes;
+  for (const Event& event : batch.events) {
+    if (!is_sequence(event.type)) continue;
+    Json json = {{"key", member_name(event.key)}, {"path", Json::array()}, {"type", type_name(event.type)}};
+    for (const std::string& name : event.path) json["path"].push_back(member_name(name));
+    bindings::add_edits_to_json(event, json);
+    edits.emplace_back(event.key, json_text(for_javascript(std::move(json))));
+    bytes += event.key.size() + edits.back().second.size() + overhead_bytes;
+    if (bytes > entry_bytes_max) return;
+  }
+  entry.edits = std::move(edits);
+  entry.bytes = bytes;
+}
 
 // Returns null if the entry would be too large or can't be read.
 std::shared_ptr<const Journal::Entry> entry_of(const Keyspace& keyspace, const EventBatch& batch) {
@@ -26,7 +44,9 @@ std::shared_ptr<const Journal::Entry> entry_of(const Keyspace& keyspace, const E
       if (entry->bytes > entry_bytes_max) return;
     }
   });
-  return read && entry->bytes <= entry_bytes_max ? entry : nullptr;
+  if (!read || entry->bytes > entry_bytes_max) return nullptr;
+  if (batch.origin && entry->dots == batch.version.size()) keep_edits(batch, *entry);
+  return entry;
 }
 
 }  // namespace

@@ -20,8 +20,10 @@ class Journal {
   struct Entry {
     std::vector<std::string> keys;     // Sorted.
     std::vector<std::string> members;  // What key_member() returned for each key, soon after the change.
-    std::string about;                 // Members of a JSON object that name the writer and the time.
-    std::uint64_t dots = 0;            // The size of the version from which `members` was read.
+    // The edits of texts and lists as JSON, each with its key. Empty if `members` also show later changes.
+    std::vector<std::pair<std::string, std::string>> edits;
+    std::string about;       // Members of a JSON object that name the writer and the time.
+    std::uint64_t dots = 0;  // The size of the version from which `members` was read.
     std::size_t bytes = 0;
   };
   // What comes after a cursor.

@@ -23,7 +23,7 @@ function(program_test name script)
     ENVIRONMENT "SYNCLINE_BUILD=${PROJECT_BINARY_DIR}")
 endfunction()
 
-foreach(subject IN ITEMS access cli events http json metrics)
+foreach(subject IN ITEMS access cli events http json metrics sequences)
   program_test(service_${subject}_test ${subject}_test.py)
 endforeach()
 program_test(service_idle_test idle_test.py slow)

@@ -85,6 +85,25 @@ class Reading : public testing::Test {
   unsigned writes = 0, snapshots = 0, wakes = 0;
 };
 
+TEST_F(Reading, GetsNoEditThatItsValueHasAlready) {
+  const auto type = [&](const char* key) {
+    must(shop().update([&](Update& tx) { tx.text(key).insert(0, "x"); }));
+  };
+  const auto has = [](const std::string& part, const char* word) {
+    return part.find(word) != std::string::npos;
+  };
+  type("k0"), type("k1");
+  EventStream events(replica, journals->open("shop"), {"k", "", [] { return true; }, 1});
+  events.start([] {});
+  ASSERT_TRUE(has(*events.poll(), "more"));
+  type("k1");
+  ASSERT_TRUE(has(*events.poll(), "xx")) << "The snapshot's second part has the edit.";
+  const std::string repeated = *events.poll();
+  EXPECT_TRUE(has(repeated, "xx") && !has(repeated, "edited")) << repeated;
+  type("k1");
+  EXPECT_TRUE(has(*events.poll(), "edited"));
+}
+
 TEST_F(Reading, EndsWithThePresentDataWhateverHappens) {
   write("k0");
   std::mt19937 random(1);

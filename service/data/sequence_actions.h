@@ -1,0 +1,21 @@
+// Parses the arguments of the operations on texts and lists; docs/http.md lists them.
+#pragma once
+
+#include "bindings/sequence_json.h"
+#include "service/data/action.h"
+
+namespace syncline::service {
+
+// Each function throws a Refusal if the JSON has another form.
+std::vector<bindings::PathStep> path_in(const Json& json);
+
+Action splice_text(const Json& json);
+Action assign_text(const Json& json);
+Action mark_text(const Json& json);
+
+Action insert_item(const Json& json);
+Action erase_item(const Json& json);
+Action set_item(const Json& json);
+Action move_item(const Json& json);
+
+}  // namespace syncline::service
