@@ -69,6 +69,25 @@ TEST_F(Kafka, TheTopicShowsEachKeyAsItIs) {
   EXPECT_THAT(kafka.table().values, UnorderedElementsAre(Pair("apples", "3"), Pair("cart", R"(["apples"])")));
 }
 
+TEST_F(Kafka, AnEditedTextOrListIsSentWhole) {
+  const auto exporter = start_export();
+  ASSERT_TRUE(exporter) << to_string(exporter.error());
+  const auto written = shop.update([](Update& tx) {
+    tx.text("note").insert(0, "green tea");
+    tx.list("cart").push_back("milk");
+    tx.list("cart").push_back("bread");
+  });
+  ASSERT_TRUE(exporter->wait_for(*written, soon));
+  const auto edited = shop.update([](Update& tx) {
+    tx.text("note").erase(0, 6);
+    tx.list("cart").move(1, 0);
+  });
+  ASSERT_TRUE(exporter->wait_for(*edited, soon));
+  EXPECT_THAT(kafka.table().values,
+              UnorderedElementsAre(Pair("note", R"("tea")"), Pair("cart", R"(["bread","milk"])")));
+  EXPECT_EQ(exporter->metrics().removals, 0U);
+}
+
 TEST_F(Kafka, AKeyThatWasRemovedDuringALongPauseLeavesTheTopic) {
   ASSERT_TRUE(shop.update([](Update& tx) {
     tx.counter("apples").add(3);
