@@ -35,6 +35,8 @@ bounded::Own own_of(const ActorId& owner, std::span<const LiveDotView> live) {
 }  // namespace
 
 bool MovedTotals::concern(std::string_view leaf) {
+  if (!sequence::object_of_page(leaf).empty())
+    return false;  // This check is faster, and runs for each keystroke.
   const auto object = object_leaf(leaf);
   return object && (is_resettable_counter(object->type) || object->type == Type::bounded_counter ||
                     object->type == Type::histogram);

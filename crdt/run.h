@@ -22,6 +22,9 @@ constexpr std::size_t unit_size(char first) {
   return byte < 0x80 ? 1 : byte < 0xc0 ? 1 + (byte & 0x1fU) : byte < 0xe0 ? 2 : byte < 0xf0 ? 3 : 4;
 }
 
+// Returns whether the byte is 10xxxxxx.
+constexpr bool continues_character(char byte) { return (static_cast<std::uint8_t>(byte) & 0xc0) == 0x80; }
+
 // Returns how many bytes at the front are below 0x80.
 inline std::size_t ascii_prefix(std::string_view bytes) {
   std::size_t at = 0;

@@ -85,6 +85,7 @@ struct MessageStorage {
   std::string body;                  // The decompressed body, if it came compressed.
   std::string keys;
   std::string dead_keys;
+  std::string payloads;  // Of a chunk, if some were sent out of order.
   std::vector<IndexedDot> dots;
   std::vector<IndexedRange> removed;
   std::vector<RowView> rows;

@@ -78,19 +78,19 @@ ItemTree::Node* ItemTree::descend(std::size_t Length::*unit, std::size_t count, 
 }
 
 ItemTree::Found ItemTree::seek(std::size_t position) const {
-  if (recent_ == nullptr || position <= before_recent_ ||
-      position > before_recent_ + recent_->length.characters) {
-    Length before;
-    recent_ = descend(&Length::characters, position, before);
-    before_recent_ = before.characters;
+  auto [at, before_node, before] = recent_;
+  if (at.node == nullptr || position <= before_node || position > before_node + at.node->length.characters) {
+    Length length;
+    at = {descend(&Length::characters, position, length)};
+    before = before_node = length.characters;
   }
-  if (position == 0) return {0, {recent_}};
-  const std::vector<Item>& items = recent_->items;
-  std::size_t left = position - before_recent_;
-  std::size_t item = 0;
-  std::size_t item_at = 0;
-  for (; items[item].characters < left; ++item) left -= items[item].characters, item_at += items[item].bytes;
-  return {items[item].id + left - 1, behind(recent_, item, left, item_at)};
+  if (position == 0) return {0, at};
+  if (position <= before) at = {at.node}, before = before_node;
+  const Item* item = &at.node->items[at.item];
+  for (; before + item->characters < position; ++item, ++at.item)
+    before += item->characters, at.item_at += item->bytes;
+  recent_ = {at, before_node, before};
+  return {item->id + (position - before - 1), behind(at.node, at.item, position - before, at.item_at)};
 }
 
 ItemTree::Found ItemTree::floor(Id id) const {
@@ -180,6 +180,7 @@ void ItemTree::cut_item(Cursor& cursor) {
 
 ItemTree::Cursor ItemTree::insert(Cursor cursor, Id id, std::string_view text) {
   const Length added = measure(text);
+  if (cursor.node != recent_.item.node || cursor.item <= recent_.item.item) recent_ = {};
   cut_item(cursor);
   Node* const node = cursor.node;
   if (cursor.item == 0 || !extend(node->items[cursor.item - 1], id, added)) {
@@ -189,7 +190,6 @@ ItemTree::Cursor ItemTree::insert(Cursor cursor, Id id, std::string_view text) {
   node->text.insert(cursor.item_at, text);
   cursor.item_at += added.utf8;
   for (Node* above = node; above != nullptr; above = above->parent) above->length += added;
-  if (node != recent_) recent_ = nullptr;
   if (node->items.size() <= items_max && node->text.size() <= node_bytes_max) return cursor;
   Node* const right = split(node, node->items.size() / 2);
   if (cursor.item <= node->items.size()) return cursor;
@@ -277,7 +277,7 @@ ItemTree::Node* ItemTree::split(Node* node, std::size_t kept) {
 
 // Removes an empty node. Nodes that are nearly empty stay, because an index seldom lives long enough to care.
 void ItemTree::remove(Node* node) {
-  recent_ = nullptr;
+  recent_ = {};
   Node* const parent = node->parent;
   if (parent == nullptr) return;
   parent->children.erase(place_in_parent(node));

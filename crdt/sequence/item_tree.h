@@ -97,9 +97,13 @@ class SYNCLINE_EXPORT ItemTree {
 
   std::unique_ptr<Node> root_ = std::make_unique<Node>();
   mutable std::optional<std::map<Id, Node*>> nodes_;  // The node of each item. Built by floor().
-  // The node of the last seek(), and how many characters are before it. People type at one place.
-  mutable Node* recent_ = nullptr;
-  mutable std::size_t before_recent_ = 0;
+  // Where the last seek() ended. People type at one place.
+  struct Recent {
+    Cursor item;  // Its node is null if an edit elsewhere has made this invalid.
+    std::size_t before_node = 0;
+    std::size_t before_item = 0;
+  };
+  mutable Recent recent_;
 };
 
 }  // namespace syncline::sequence

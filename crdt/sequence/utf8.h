@@ -24,8 +24,6 @@ struct Length {
   }
 };
 
-constexpr bool continues_character(char byte) { return (static_cast<std::uint8_t>(byte) & 0xc0) == 0x80; }
-
 // Returns whether `bytes` begin with a character of several bytes. RFC 3629 forbids forms that are longer
 // than needed, surrogates, and code points above U+10FFFF.
 inline bool begins_with_wide(std::string_view bytes) {

@@ -223,10 +223,15 @@ Result<void> KeyspaceState::merge_leaves(Merging& merging) {
 // leaves once they are written. So a new replica needs little memory beside its state.
 void KeyspaceState::load_leaves(StagedPass& pass) {
   const auto newest = newest_of(pass);
+  // check_digests() has shown what the leaves add up to. Only the digests of ranges need them hashed again.
+  const bool needs_hashes = !in_memory() || leaf_digests.ranges() != nullptr;
+  if (Digest sum = leaf_digests.sum(); !needs_hashes) leaf_digests.set_sum(sum += pass.digests.state);
   for (StagedChunk& chunk : pass.chunks) {
-    for (const auto& [leaf, value] : chunk.leaves)
-      if (!value.empty() && (!newest || newest->at(leaf) == &chunk))
-        write_merged(leaf, leaves.place_of_absent(leaf), value);
+    for (const auto& [leaf, value] : chunk.leaves) {
+      if (value.empty() || (newest && newest->at(leaf) != &chunk)) continue;
+      const FoundLeaf absent = leaves.place_of_absent(leaf);
+      needs_hashes ? write_merged(leaf, absent, value) : put_leaf(leaf, absent, value);
+    }
     if (!newest) chunk.leaves = {};  // Otherwise `newest` refers to them.
   }
 }

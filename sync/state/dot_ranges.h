@@ -41,11 +41,11 @@ inline RangeLookup look_up(std::span<const IndexedRange> ranges, const IndexedDo
 
 // Cuts a run or a range at the borders of such ranges, and calls fn(piece, is_inside) for each piece.
 template <class R, class Fn>
-void cut_at(std::span<const IndexedRange> ranges, R run, Fn&& fn) {
-  while (run.count > 0) {
-    const RangeLookup found = look_up(ranges, run.dot);
+void cut_at(std::span<const IndexedRange> ranges, const R& whole, Fn&& fn) {
+  RangeLookup found = look_up(ranges, whole.dot);
+  if (found.count >= whole.count) return fn(whole, found.is_inside);
+  for (R run = whole; run.count > 0; found = look_up(ranges, run.dot))
     fn(run.take(found.count), found.is_inside);
-  }
 }
 
 }  // namespace syncline

@@ -375,6 +375,12 @@ LeafTable::Cursor LeafTable::begin() const { return lower_bound({}); }
 LeafTable::Position LeafTable::find_position(std::string_view key) const {
   Position position;
   if (root_ == nullptr) return position;
+  if (overwritten_.moves_ == moves_ && overwritten_.leaf_ != nullptr) {
+    position = overwritten_;
+    position.block_ = position.leaf_->blocks[position.index_];
+    if (position.block_->key() == key) return position;
+    position.block_ = nullptr;
+  }
   position.leaf_ = descend(key);
   position.bounds_ = position.leaf_->bounds;
   position.freed_ = freed_;
@@ -415,6 +421,7 @@ bool LeafTable::put_at(const Position& position, std::string_view key, std::stri
     return put(key, value);
   const bool exact = position.moves_ == moves_;
   const Slot slot = exact ? Slot{position.index_, position.block_ != nullptr} : locate(*leaf, key);
+  if (exact && slot.found) overwritten_ = position;
   return write(leaf, nullptr, slot, key, value);
 }
 

@@ -216,6 +216,7 @@ class LeafTable {
     bool in_run = false;
   };
   Hint hint_;
+  Position overwritten_;  // By the last put_at(). The next small change often goes there, too.
 };
 
 inline std::string_view LeafTable::Cursor::key() const { return leaf_->blocks[index_]->key(); }

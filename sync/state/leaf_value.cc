@@ -51,6 +51,29 @@ bool is_group(ByteReader& in) {
 
 }  // namespace
 
+// Reads eight bytes at once where it can, because a timestamp has nine.
+std::uint64_t TrustedReader::long_varint() {
+  std::uint64_t value = 0;
+  unsigned shift = 0;
+  if (std::endian::native == std::endian::little && end_ - at_ >= 8) {
+    std::memcpy(&value, at_, sizeof value);
+    const std::uint64_t ends = ~value & 0x8080'8080'8080'8080;
+    value &= ends ^ (ends - 1);
+    value = (value & 0x007f'007f'007f'007f) | (value & 0x7f00'7f00'7f00'7f00) >> 1;
+    value = (value & 0x0000'3fff'0000'3fff) | (value & 0x3fff'0000'3fff'0000) >> 2;
+    value = (value & 0x0fff'ffff) | (value & 0x0fff'ffff'0000'0000) >> 4;
+    at_ += ends != 0 ? std::countr_zero(ends) / 8 + 1 : 8;
+    if (ends != 0) return value;
+    shift = 56;
+  }
+  for (; at_ != end_ && shift < 64; shift += 7) {
+    const auto byte = static_cast<std::uint8_t>(*at_++);
+    value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
+    if (byte < 0x80) return value;
+  }
+  SYNCLINE_ASSERT(false && "stored bytes are cut short");
+}
+
 void parse_leaf(std::string_view value, std::vector<IndexedLive>& runs) {
   runs.clear();
   for_each_run_in(value, [&](const IndexedLive& run) { runs.push_back(run); });
@@ -98,11 +121,18 @@ LeafValueWriter::LeafValueWriter(std::string& value, std::string_view before) : 
   }
 }
 
-void LeafValueWriter::add(const IndexedLive& run) {
-  const bool has_units = run.has_units();
+void LeafValueWriter::add_single(const IndexedLive& live) {
+  PayloadHead head;
+  if (last_.in_group) head.add(0);
+  head.add_single(live);
+  last_.in_group = false;
+  last_.count = 0;
+  value_.append(head.view()).append(live.payload.bytes);
+}
+
+void LeafValueWriter::add_units(const IndexedLive& run) {
   const std::uint64_t end = last_.dot.counter + last_.count;
-  const bool follows =
-      last_.count > 0 && has_units && run.dot.actor == last_.dot.actor && run.dot.counter >= end;
+  const bool follows = last_.count > 0 && run.dot.actor == last_.dot.actor && run.dot.counter >= end;
   if (follows && run.dot.counter == end) return extend_last(run);
 
   PayloadHead head;
@@ -118,7 +148,7 @@ void LeafValueWriter::add(const IndexedLive& run) {
   last_.in_group ? head.add_run(run.count, last_.gap, run.payload.bytes.size()) : head.add_single(run);
   last_.payload_at = value_.size() + head.size();
   last_.dot = run.dot;
-  last_.count = has_units ? run.count : 0;
+  last_.count = run.count;
   value_.append(head.view()).append(run.payload.bytes);
 }
 
@@ -134,7 +164,8 @@ void LeafValueWriter::extend_last(const IndexedLive& run) {
   const std::size_t at = last_.head_at;
   last_.head_at += head.size();
   head.add_run(last_.count, last_.gap, value_.size() - last_.payload_at);
-  value_.replace(at, last_.payload_at - at, head.view());
+  if (head.size() != last_.payload_at - at) value_.replace(at, last_.payload_at - at, head.size(), '\0');
+  head.view().copy(value_.data() + at, head.size());
   last_.payload_at = at + head.size();
 }
 

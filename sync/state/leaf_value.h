@@ -34,13 +34,8 @@ class TrustedReader {
   bool done() const { return at_ == end_; }
   std::string_view rest() const { return {at_, static_cast<std::size_t>(end_ - at_)}; }
   std::uint64_t varint() {
-    std::uint64_t value = 0;
-    for (unsigned shift = 0; at_ != end_ && shift < 64; shift += 7) {
-      const auto byte = static_cast<std::uint8_t>(*at_++);
-      value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-      if (byte < 0x80) return value;
-    }
-    SYNCLINE_ASSERT(false && "stored bytes are cut short");
+    const bool is_short = at_ != end_ && static_cast<std::uint8_t>(*at_) < 0x80;
+    return is_short ? static_cast<std::uint8_t>(*at_++) : long_varint();
   }
   std::string_view take(std::uint64_t size) {
     SYNCLINE_ASSERT(size <= static_cast<std::uint64_t>(end_ - at_));
@@ -51,6 +46,8 @@ class TrustedReader {
   std::string_view text() { return take(varint()); }
 
  private:
+  std::uint64_t long_varint();
+
   const char* at_;
   const char* end_;
 };
@@ -104,7 +101,7 @@ class LeafValueWriter {
   LeafValueWriter(std::string& value, std::string_view before);
 
   // Appends a run. Its payloads must not point into the value.
-  void add(const IndexedLive& run);
+  void add(const IndexedLive& run) { run.has_units() ? add_units(run) : add_single(run); }
 
  private:
   // The run or single dot at the end of the value.
@@ -117,6 +114,8 @@ class LeafValueWriter {
     bool in_group = false;
   };
 
+  void add_single(const IndexedLive& live);
+  void add_units(const IndexedLive& run);
   void extend_last(const IndexedLive& run);
 
   std::string& value_;

@@ -13,7 +13,7 @@ namespace syncline {
 
 class LogBlock {
  public:
-  // An entry that was read. It is valid until the block changes or moves.
+  // An entry that was read. It is valid until the block moves or its memory_bytes() change.
   struct Cursor {
     LogEntry entry;
     std::uint64_t number = 0;  // The entry's number in the log.

@@ -28,9 +28,13 @@ std::size_t first_not_before(std::size_t begin, std::size_t end, const IsBefore&
 // ---- adding ----
 
 void RecentLog::append(const LogEntry& entry) {
-  // Appending moves only the bytes of the last block. A full log also reads its first block at each change.
-  if (bookmark_ != nullptr && !blocks_.empty() && bookmark_->block == &blocks_.back()) forget_bookmark();
-  if (blocks_.empty() || !blocks_.back().append(entry)) add_block(entry);
+  LogBlock* const last = blocks_.empty() ? nullptr : &blocks_.back();
+  const std::size_t memory = last != nullptr ? last->memory_bytes() : 0;
+  if (last == nullptr || !last->append(entry)) {
+    add_block(entry);
+  } else if (last->memory_bytes() != memory) {
+    forget_bookmark();
+  }
   actors_[entry.actor]->logged.insert(entry.first, entry.last());
   bytes_ += counted_bytes(entry);
   ++end_;
