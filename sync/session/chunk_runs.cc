@@ -14,6 +14,15 @@ namespace {
 // Leaving out fewer bytes doesn't pay for the asker's second read of the leaf.
 constexpr std::size_t left_out_bytes_min = 8;
 
+bool has_a_dot_twice(std::string_view value) {
+  std::vector<IndexedLive> runs;
+  parse_leaf(value, runs);
+  const auto overlap = [](const IndexedLive& a, const IndexedLive& b) {
+    return a.dot.actor == b.dot.actor && b.dot.counter < a.end();
+  };
+  return std::adjacent_find(runs.begin(), runs.end(), overlap) != runs.end();
+}
+
 }  // namespace
 
 // Gives `chunk` the leaves and names that were read. It borrows from `read` and `live`.
@@ -93,7 +102,7 @@ Result<IndexedDot> Session::Impl::staged_dot(Shared& each, const IndexedDot& tol
 }
 
 // Translates a chunk into the pass's numbers for actors. Fails as `malformed` if a dot isn't in the chunk's
-// version, and as `damaged` if this replica needs a payload that was left out.
+// version or is twice in a leaf, and as `damaged` if this replica needs a payload that was left out.
 Result<StagedChunk> Session::Impl::stage_of(Shared& each, const Chunk& chunk) const {
   StagedChunk staged;
   for (const IndexedDot& entry : chunk.version) {
@@ -114,6 +123,8 @@ Result<StagedChunk> Session::Impl::stage_of(Shared& each, const Chunk& chunk) co
         return failure(Errc::malformed, "a live dot beyond the version");
       if (!live.is_left_out) value.add({*dot, {live.stamp, live.payload}, live.count});
     }
+    if (leaf.dots.size() > 1 && has_a_dot_twice(staged.leaves.back().second))
+      return failure(Errc::malformed, "a leaf has a dot twice");
   }
   staged.dead.reserve(chunk.dead.size());
   for (const RowName& row : chunk.dead) {
