@@ -7,14 +7,18 @@ add_library(syncline_simulator STATIC EXCLUDE_FROM_ALL
   inspector.cc inspector.h
   kept_data.cc kept_data.h
   liar.cc liar.h
+  liar_runs.cc
   life_cycle.cc
   machine.cc machine.h
   marks.cc marks.h
   members.cc members.h
   mirror.cc mirror.h
+  noting_transaction.h
   operations.cc operations.h
   oracle.cc oracle.h
   run.cc run.h
+  sequence_checks.cc sequence_checks.h
+  sequence_edits.cc sequence_edits.h
   session_end.cc session_end.h
   shape.cc shape.h
   shrink.cc

@@ -24,6 +24,22 @@ Version part_of(const Version& version, const std::set<ActorId>& named, bool of_
   return part;
 }
 
+void reach_runs(const Push& push, Marks& marks) {
+  for (const ChangeView& change : push.changes) {
+    for (const RowView& row : change.rows) {
+      if (row.count > 1) marks.reach(row.has_payload ? Mark::run_pushed : Mark::dead_run_pushed);
+      for (const IndexedRange& range : row.removed)
+        if (range.count > 1) marks.reach(Mark::range_removed);
+    }
+  }
+}
+
+void reach_runs(const Chunk& chunk, Marks& marks) {
+  for (const LeafView& leaf : chunk.leaves)
+    for (const IndexedLiveDot& live : leaf.dots)
+      if (live.count > 1) marks.reach(live.is_left_out ? Mark::payload_left_out : Mark::run_in_pass);
+}
+
 }  // namespace
 
 Finding FrameInspector::inspect(std::string_view frame, const Engine& engine, const Disk* disk,
@@ -75,6 +91,7 @@ Finding FrameInspector::inspect(std::string_view frame, const Engine& engine, co
   }
   if (const auto* push = std::get_if<Push>(&message)) {
     marks.reach(Mark::push_sent);
+    reach_runs(*push, marks);
     return with(push->keyspace, push->definitions, [&](Keyspace& keyspace, const Sender& sender) {
       return inspect_push(*push, keyspace, sender);
     });
@@ -88,6 +105,7 @@ Finding FrameInspector::inspect(std::string_view frame, const Engine& engine, co
   if (const auto* chunk = std::get_if<Chunk>(&message)) {
     if (chunk->new_round && chunk->number != 0) marks.reach(Mark::another_round);
     marks.reach(Mark::dead_row_named, chunk->dead.size());
+    reach_runs(*chunk, marks);
     return with(chunk->keyspace, chunk->definitions, [&](Keyspace& keyspace, const Sender& sender) {
       return inspect_chunk(*chunk, keyspace, sender);
     });
@@ -155,26 +173,36 @@ Finding FrameInspector::inspect_digests(const DigestPair& digests, const Sender&
 
 Finding FrameInspector::inspect_push(const Push& push, const Keyspace& keyspace, const Sender& sender) const {
   for (const ChangeView& change : push.changes) {
-    for (std::size_t i = 0; i < change.rows.size(); ++i) {
-      const RowView& row = change.rows[i];
-      const auto dot = resolve(keyspace.actors, IndexedDot{change.actor, change.first + i});
-      if (!dot) return "a change of an actor that wasn't defined";
-      if (!sender.persisted.contains(*dot))
-        return "change " + to_string(*dot) + " was sent before it was on disk";
-      if (sender.oracle == nullptr) continue;
-      std::vector<Dot> removed;
-      for (const IndexedRange& gone : row.removed) {
-        const auto resolved = resolve(keyspace.actors, gone.first());
-        if (!resolved) return "a removed dot of an actor that wasn't defined";
-        removed.push_back(*resolved);
-      }
-      if (Finding finding =
-              sender.oracle->check_row(*dot, row.leaf, removed, row.has_payload, row.stamp, row.payload);
-          !finding.empty())
-        return finding;
+    const auto last = resolve(keyspace.actors, IndexedDot{change.actor, change.last()});
+    if (!last) return "a change of an actor that wasn't defined";
+    if (!sender.persisted.contains(*last))
+      return "change " + to_string(*last) + " was sent before it was on disk";
+    if (sender.oracle == nullptr) continue;
+    Dot dot{last->actor, change.first};
+    for (const RowView& row : change.rows) {
+      if (Finding finding = inspect_row(row, dot, keyspace, *sender.oracle); !finding.empty()) return finding;
+      dot.counter += row.count;
     }
   }
   return {};
+}
+
+Finding FrameInspector::inspect_row(const RowView& row, const Dot& first, const Keyspace& keyspace,
+                                    const Oracle& oracle) const {
+  const std::vector<Dot> none;
+  std::vector<Dot> removed;
+  for (const IndexedRange& range : row.removed) {
+    auto gone = resolve(keyspace.actors, range.first());
+    if (!gone) return "a removed dot of an actor that wasn't defined";
+    for (; gone->counter < range.end(); ++gone->counter) removed.push_back(*gone);
+  }
+  Finding finding;
+  for (DotRun run{first, {row.stamp, row.payload}, row.count}; run.count > 0 && finding.empty();) {
+    const DotRun one = run.take(1);
+    finding = oracle.check_row(one.dot, row.leaf, run.count == 0 ? removed : none, row.has_payload, row.stamp,
+                               one.payload.bytes);
+  }
+  return finding;
 }
 
 Finding FrameInspector::inspect_chunk(const Chunk& chunk, Keyspace& keyspace, const Sender& sender) const {
@@ -195,6 +223,8 @@ Finding FrameInspector::inspect_chunk(const Chunk& chunk, Keyspace& keyspace, co
     for (const IndexedLiveDot& live : leaf.dots) {
       const auto dot = resolve(keyspace.actors, live.dot);
       if (!dot) return "a live dot of an actor that wasn't defined";
+      if (live.is_left_out && (chunk.full || chunk.by_digests))
+        return "a pass that is checked by digests left out a payload";
       for (DotRun run{*dot, {live.stamp, live.payload}, live.count}; run.count > 0;) {
         const DotRun one = run.take(1);
         sent.push_back(LiveDot{one.dot, Payload{live.stamp, std::string(one.payload.bytes)}});
@@ -225,11 +255,12 @@ Finding FrameInspector::inspect_chunk(const Chunk& chunk, Keyspace& keyspace, co
     if (sent != stored) return "a chunk has another value of a leaf than the disk";
   }
   for (const RowName& name : chunk.dead) {
-    const auto dot = resolve(keyspace.actors, name.dot);
+    auto dot = resolve(keyspace.actors, {name.dot.actor, name.dot.counter + name.count - 1});
     if (!dot) return "a dead row of an actor that wasn't defined";
     if (!sender.persisted.contains(*dot)) return "row " + to_string(*dot) + " was sent before it was on disk";
     if (sender.oracle == nullptr) continue;
-    if (Finding finding = sender.oracle->check_row_name(*dot, name.leaf); !finding.empty()) return finding;
+    for (; dot->counter >= name.dot.counter; --dot->counter)
+      if (Finding finding = sender.oracle->check_row_name(*dot, name.leaf); !finding.empty()) return finding;
   }
   return chunk.closing ? inspect_digests(chunk.digests, sender) : Finding();
 }

@@ -60,6 +60,8 @@ class FrameInspector {
   Finding inspect_rest(const Rest& rest, Keyspace& keyspace, const Sender& sender) const;
   Finding inspect_digests(const DigestPair& digests, const Sender& sender) const;
   Finding inspect_push(const Push& push, const Keyspace& keyspace, const Sender& sender) const;
+  Finding inspect_row(const RowView& row, const Dot& first, const Keyspace& keyspace,
+                      const Oracle& oracle) const;
   Finding inspect_chunk(const Chunk& chunk, Keyspace& keyspace, const Sender& sender) const;
 
   Decoder decoder_;

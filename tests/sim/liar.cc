@@ -83,11 +83,14 @@ void Liar::learn(std::uint32_t keyspace, const std::vector<ActorId>& definitions
 }
 
 void Liar::learn(const Message& message) {
-  if (const auto* status = std::get_if<Status>(&message))
+  if (const auto* status = std::get_if<Status>(&message)) {
     learn(status->keyspace, status->definitions, status->version);
+    if (status->has_digests) heard_[status->keyspace].context = status->digests.context;
+  }
   if (const auto* want = std::get_if<Want>(&message)) {
     learn(want->keyspace, want->definitions, want->version);
     remember(passes_, want->pass, rng_);
+    if (draws_runs()) lie_chunk_of_runs(want->keyspace);
   }
   if (const auto* chunk = std::get_if<Chunk>(&message)) {
     learn(chunk->keyspace, chunk->definitions, chunk->version);
@@ -186,8 +189,8 @@ void Liar::lie_push(std::uint32_t keyspace) {
   const IndexedDot dot = some_dot(keyspace, push.definitions);
   std::vector<IndexedRange> removed;
   if (rng_.one_in(2)) {
-    const IndexedDot dot = some_dot(keyspace, push.definitions);
-    removed.push_back({dot.actor, dot.counter});
+    const IndexedDot gone = some_dot(keyspace, push.definitions);
+    removed.push_back({gone.actor, gone.counter});
   }
   std::vector<IndexedDot> dependencies;
   if (rng_.one_in(3)) dependencies = some_version(keyspace, push.definitions);
@@ -287,12 +290,12 @@ void Liar::lie() {
       return lie_status(keyspace);
     case 2:
     case 3:
-      return lie_push(keyspace);
+      return draws_runs() ? lie_push_of_runs(keyspace) : lie_push(keyspace);
     case 4:
       return lie_want(keyspace);
     case 5:
     case 6:
-      return lie_chunk(keyspace);
+      return draws_runs() ? lie_chunk_of_runs(keyspace) : lie_chunk(keyspace);
     case 7:
       return rng_.one_in(2) ? lie_cut(keyspace) : lie_sketch(keyspace);
     default:

@@ -30,6 +30,7 @@ class Liar : public End {
   // What the peer defined for a keyspace on its list, and what the liar defined for one on its own list.
   struct Heard {
     std::vector<ActorId> actors;
+    Digest context;  // Of the peer's version.
   };
   struct Told {
     std::vector<ActorId> actors;
@@ -41,6 +42,7 @@ class Liar : public End {
              const std::vector<IndexedDot>& version);
   void say(const Message& message);
   void lie();
+  bool draws_runs() { return run_.shape.operations.has_sequences && !rng_.one_in(3); }
 
   // ---- random content ----
   std::uint32_t index_of(std::uint32_t keyspace, const ActorId& actor, std::vector<ActorId>& definitions);
@@ -57,6 +59,12 @@ class Liar : public End {
   void lie_chunk(std::uint32_t keyspace);
   void lie_cut(std::uint32_t keyspace);
   void lie_sketch(std::uint32_t keyspace);
+
+  // ---- runs; in liar_runs.cc ----
+  std::string some_page(const Dot& dot);
+  std::string some_run(Dot dot, std::uint64_t count);
+  void lie_push_of_runs(std::uint32_t keyspace);
+  void lie_chunk_of_runs(std::uint32_t keyspace);
 
   Run& run_;
   const Machine& machine_;

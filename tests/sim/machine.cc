@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sync/state/keyspace_state.h"
+#include "tests/sim/sequence_checks.h"
 
 namespace syncline::sim {
 
@@ -165,9 +166,15 @@ void Machine::check_moved() {
     return run.found("own changes were moved although no other store wrote under that actor");
   for (auto& [name, keyspace] : keyspaces) {
     const auto changes = keyspace.view.mirror.refresh(*engine, *keyspace.state, true, true);
-    keyspace.view.version = engine->version(*keyspace.state);
-    if (const auto self = engine->own_actor(*keyspace.state))
-      run.oracles.find(name)->second.note_made(*self, 0, keyspace.view.version.counter(*self), changes);
+    Version before = std::exchange(keyspace.view.version, engine->version(*keyspace.state));
+    const auto self = engine->own_actor(*keyspace.state);
+    if (!self) continue;
+    run.oracles.find(name)->second.note_made(*self, 0, keyspace.view.version.counter(*self), changes);
+    if (!has_page_of(changes, *self)) continue;
+    run.reach(Mark::sequence_moved);
+    before.raise(*self, keyspace.view.version.counter(*self));
+    const bool also_merged = !before.includes(keyspace.view.version);
+    if (!also_merged) run.found(check_content_stayed(*engine, *keyspace.state, changes));
   }
   run.reach(Mark::work_moved);
 }
@@ -178,6 +185,8 @@ void Machine::check(bool thorough) {
     if (run.violation) return;
     Oracle& oracle = run.oracles.find(name)->second;
     run.found(oracle.check(keyspace.view, *engine, *keyspace.state, thorough, run.shape.is_loose()));
+    if (thorough && !run.violation && run.shape.operations.has_sequences)
+      run.found(check_indexes(*engine, *keyspace.state));
   }
 }
 

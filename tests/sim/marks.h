@@ -24,6 +24,11 @@ enum class Mark : std::uint8_t {
   pass_restaged,        // A machine started with the chunks of an unfinished pass on its disk.
   another_round,        // Leaves changed during a pass, so it needed another round.
   dead_row_named,       // A pass named the leaf of a dot that isn't live anywhere.
+  run_pushed,           // A pushed row had several live dots.
+  dead_run_pushed,      // A pushed row had several dots that were never live.
+  range_removed,        // A pushed row removed a range of several dots.
+  run_in_pass,          // A pass had a run of several dots.
+  payload_left_out,     // A pass left out payloads that the asker had.
   message_continued,    // A message took several frames.
   tick_equal,           // A tick found that peers were equal (layer L0).
   replay_taken,         // Frames of an earlier connection were sent again and did no harm.
@@ -46,6 +51,7 @@ enum class Mark : std::uint8_t {
   resumed_twice,        // Two machines continued from the same snapshot.
   amnesia_noticed,      // A machine learned that peers know more changes of it than it does.
   work_moved,           // A machine moved its own changes to a fresh actor.
+  sequence_moved,       // Content of a text or list moved to a fresh actor.
   dot_reuse_noticed,    // One dot was found at two rows.
   lie_told,             // A peer sent false data.
   lie_refused,          // A session ended because of false data.

@@ -6,6 +6,7 @@
 
 #include "crdt/key_logic.h"
 #include "crdt/reading.h"
+#include "tests/sim/sequence_edits.h"
 
 namespace syncline::sim {
 namespace {
@@ -137,6 +138,18 @@ Promise write(Transaction& tx, const OperationLimits& limits, Rng& rng) {
   }
 }
 
+// Makes all writes of a transaction. Returns the promise of the last one.
+Promise write_some(Transaction& tx, SequenceEdits& edits, const OperationLimits& limits, Rng& rng) {
+  if (limits.has_sequences && rng.one_in(50)) return edits.collect(some_key(limits, rng)), Promise();
+  const auto write_one = [&] {
+    if (limits.has_sequences && rng.one_in(3)) return edits.write(some_key(limits, rng)), Promise();
+    return write(tx, limits, rng);
+  };
+  Promise promise = write_one();
+  for (std::uint64_t more = rng.one_in(3) ? rng.between(1, 2) : 0; more != 0; --more) promise = write_one();
+  return promise;
+}
+
 Finding check_promise(const Promise& promise, const EngineReader& reader) {
   switch (promise.kind) {
     case Promise::Kind::none:
@@ -168,27 +181,29 @@ Finding operate(Engine& engine, KeyspaceState& keyspace, Time now, std::uint32_t
     view.mirror.refresh(engine, keyspace, false, false);
     return view.mirror.readable() && view.mirror.changed() == 0 && engine.version(keyspace) == before;
   };
-  Transaction tx = engine.begin(keyspace, now);
+  NotingTransaction tx(engine.begin(keyspace, now));
   const ActorId self = tx.self();
-  Promise promise = write(tx, limits, rng);
-  for (std::uint64_t more = rng.one_in(3) ? rng.between(1, 2) : 0; more != 0; --more)
-    promise = write(tx, limits, rng);
+  SequenceEdits edits(tx, rng, loose);
+  const Promise promise = write_some(tx, edits, limits, rng);
   if (loose)
     set_insert(tx, Type::g_set, journal_key, Value(static_cast<std::int64_t>(rng.next() >> 2)).to_bytes());
   if (rng.one_in(50)) {
     { const Transaction given_up = std::move(tx); }
     if (disk != nullptr) disk->fail_read(0);
-    return nothing_happened() ? Finding() : "an abandoned transaction left something behind";
+    return nothing_happened() ? edits.check(engine, keyspace)
+                              : "an abandoned transaction left something behind";
   }
+  const std::vector<std::string> pages = tx.pages();
   const bool fails = tx.failed();
   const auto token = engine.commit(std::move(tx));
   if (disk != nullptr) disk->fail_read(0);
   if (!token) {
     if (token.error().code == Errc::damaged && !engine.lost_leaves(keyspace).empty())
       return engine.version(keyspace) == before ? Finding() : "a failed transaction grew the version";
-    if (!fails && token.error().code != Errc::storage)
+    const bool edit_was_refused = edits.has_failed() && token.error().code == Errc::invalid_argument;
+    if (edit_was_refused || (!fails && token.error().code != Errc::storage))
       return "a sound transaction failed: " + to_string(token.error());
-    return nothing_happened() ? Finding()
+    return nothing_happened() ? edits.check(engine, keyspace)
                               : "a failed transaction left something behind: " + to_string(token.error());
   }
   if (fails) return "a failed transaction was committed";
@@ -200,11 +215,12 @@ Finding operate(Engine& engine, KeyspaceState& keyspace, Time now, std::uint32_t
   if (loose) {
     oracle.note_made(self, before.counter(self), after.counter(self), changes);
   } else {
-    if (Finding finding = oracle.add_change(replica, self, view, after, changes); !finding.empty())
+    if (Finding finding = oracle.add_change(replica, self, view, after, pages, changes); !finding.empty())
       return finding;
   }
   view.mirrored = std::move(after);
   view.mirrored_digests = engine.digests(keyspace);
+  if (Finding finding = edits.check(engine, keyspace); !finding.empty()) return finding;
   // If dots were used twice, a reset may have seen more of a counter than exists here.
   if (loose && promise.kind == Promise::Kind::counts) return {};
   return check_promise(promise, EngineReader(engine, keyspace));

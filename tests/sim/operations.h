@@ -53,6 +53,7 @@ class EngineReader {
 struct OperationLimits {
   std::uint64_t keys = 2;
   std::size_t value_bytes_max = 40;
+  bool has_sequences = false;  // Some writes edit texts and lists.
 };
 
 // Commits a transaction with one to three writes, and checks that they can be read. Some transactions are

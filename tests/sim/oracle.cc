@@ -43,10 +43,41 @@ bool is_function(Map& map, std::uint64_t key, const Value& value) {
 
 }  // namespace
 
+// Gives the rows of an edited page their payloads. Its last row removes the dots that the page lost.
+Finding Oracle::fill_page_rows(const Dot& first, const LeafChange& change, std::vector<Row>& rows) const {
+  Row& last =
+      *std::find_if(rows.rbegin(), rows.rend(), [&](const Row& row) { return row.leaf == change.leaf; });
+  for (const LiveDot& old : change.before) {
+    const auto kept = std::partition_point(change.after.begin(), change.after.end(),
+                                           [&](const LiveDot& each) { return each.dot < old.dot; });
+    if (kept != change.after.end() && *kept == old) continue;
+    const auto removed = index_.find(old.dot.actor);
+    if (removed == index_.end()) return "a dot of an unknown actor was live at " + quoted(change.leaf);
+    last.removed.emplace_back(removed->second, old.dot.counter);
+  }
+  for (const auto& [dot, payload] : change.after) {
+    if (dot.actor != first.actor || dot.counter < first.counter) continue;
+    const std::uint64_t place = dot.counter - first.counter;
+    if (place >= rows.size() || rows[place].leaf != change.leaf)
+      return to_string(dot) + " wasn't appended to " + quoted(change.leaf);
+    Row& row = rows[place];
+    row.has_payload = true;
+    row.stamp = payload.stamp;
+    row.payload = payload.bytes;
+    row.hash = hash_live(hash_bytes(change.leaf), dot, row.stamp, row.payload);
+  }
+  return {};
+}
+
 // Derives the rows of a change from what it did to the leaves.
-Finding Oracle::rows_of(const ActorId& self, std::uint64_t first, const std::vector<LeafChange>& leaves,
-                        std::vector<Row>& rows) const {
+Finding Oracle::rows_of(const ActorId& self, std::uint64_t first, const std::vector<std::string>& pages,
+                        const std::vector<LeafChange>& leaves, std::vector<Row>& rows) const {
+  for (const std::string& page : pages) rows.push_back({.leaf = page});
   for (const LeafChange& change : leaves) {
+    if (std::find(pages.begin(), pages.end(), change.leaf) != pages.end()) {
+      if (Finding finding = fill_page_rows({self, first}, change, rows); !finding.empty()) return finding;
+      continue;
+    }
     Row row{.leaf = change.leaf};
     for (const LiveDot& dot : change.before) {
       if (std::find(change.after.begin(), change.after.end(), dot) != change.after.end())
@@ -72,14 +103,15 @@ Finding Oracle::rows_of(const ActorId& self, std::uint64_t first, const std::vec
 }
 
 Finding Oracle::add_change(std::uint32_t replica, const ActorId& self, const View& before,
-                           const Version& after, const std::vector<LeafChange>& leaves) {
+                           const Version& after, const std::vector<std::string>& pages,
+                           const std::vector<LeafChange>& leaves) {
   const std::uint64_t first = before.version.counter(self) + 1;
   const std::uint64_t last = after.counter(self);
   std::vector<Row> rows;
-  if (Finding finding = rows_of(self, first, leaves, rows); !finding.empty()) return finding;
+  if (Finding finding = rows_of(self, first, pages, leaves, rows); !finding.empty()) return finding;
   if (last + 1 - first != rows.size())
-    return "a change that touched " + std::to_string(rows.size()) + " leaves took " +
-           std::to_string(last + 1 - first) + " dots";
+    return "a change that needs " + std::to_string(rows.size()) + " dots took " +
+           std::to_string(last + 1 - first);
   Version grown = before.version;
   if (!rows.empty()) grown.raise(self, last);
   if (grown != after) return "a write changed the version beyond its own dots";

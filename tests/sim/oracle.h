@@ -50,9 +50,10 @@ class Oracle {
   };
 
   // Records the change that `replica` made under `self`, and checks it. The change led from `before.version`
-  // to `after` and changed `leaves`. It must use the actor's next counters without gaps, one for each leaf.
+  // to `after` and changed `leaves`. It must use the actor's next counters without gaps: one for each entry
+  // of `pages` (see NotingTransaction), and then one for each other leaf.
   Finding add_change(std::uint32_t replica, const ActorId& self, const View& before, const Version& after,
-                     const std::vector<LeafChange>& leaves);
+                     const std::vector<std::string>& pages, const std::vector<LeafChange>& leaves);
   // Records a change when dots may be used twice. Only notes which payloads were written.
   void note_made(const ActorId& self, std::uint64_t before, std::uint64_t last,
                  const std::vector<LeafChange>& leaves);
@@ -84,6 +85,7 @@ class Oracle {
   std::uint64_t bytes_made() const { return bytes_made_; }
 
  private:
+  // Has one dot. Of the dots of a run, the last one removes what the run removes.
   struct Row {
     std::string leaf;
     std::vector<std::pair<std::uint32_t, std::uint64_t>> removed;  // (actor, counter)
@@ -111,8 +113,9 @@ class Oracle {
   };
 
   const Row* find_row(const Dot& dot) const;
-  Finding rows_of(const ActorId& self, std::uint64_t first, const std::vector<LeafChange>& leaves,
-                  std::vector<Row>& rows) const;
+  Finding fill_page_rows(const Dot& first, const LeafChange& change, std::vector<Row>& rows) const;
+  Finding rows_of(const ActorId& self, std::uint64_t first, const std::vector<std::string>& pages,
+                  const std::vector<LeafChange>& leaves, std::vector<Row>& rows) const;
   Finding advance(View& view, const Version& to);
   Finding cover(View& view, std::size_t actor, std::uint64_t row) const;
   std::string describe_difference(const View& view, const Engine& engine,

@@ -39,6 +39,9 @@ struct SimOptions {
   Defect defect = Defect::none;
 };
 
+// Returns whether the machines also edit texts and lists in the run with this seed.
+constexpr bool writes_sequences(std::uint64_t seed) { return seed % 3 == 0; }
+
 // Counts events, to measure speed and to check that runs reach what they should.
 struct SimCounts {
   std::uint64_t frames = 0;
