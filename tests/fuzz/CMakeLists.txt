@@ -35,9 +35,9 @@ syncline_fuzz(wire SOURCES wire_fuzz.cc LINKS syncline_fuzz_frames)
 # g++ 12 warns of an overflow in its own std::string that can't happen.
 set_source_files_properties(state_fuzz.cc PROPERTIES
   COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
-syncline_fuzz(state SOURCES state_fuzz.cc LINKS syncline_fuzz_frames)
+syncline_fuzz(state SOURCES sequences.h state_fuzz.cc LINKS syncline_fuzz_frames)
 syncline_fuzz(session SOURCES session_fuzz.cc LINKS syncline_fuzz_frames syncline_sim)
-syncline_fuzz(replicas SOURCES replicas_fuzz.cc LINKS syncline_sim)
+syncline_fuzz(replicas SOURCES replicas_fuzz.cc sequences.h LINKS syncline_sim)
 syncline_fuzz(store SOURCES store_fuzz.cc LINKS syncline_fuzz_frames syncline_sim)
 syncline_fuzz(keys SOURCES keys_fuzz.cc LINKS syncline::net)
 syncline_fuzz(policy SOURCES policy_fuzz.cc LINKS syncline::net)

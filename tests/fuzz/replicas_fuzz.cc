@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "tests/fuzz/sequences.h"
 #include "tests/fuzz/target.h"
 #include "tests/sync/peers.h"
 
@@ -29,6 +30,8 @@ class Trio {
     const std::size_t one = what / 8 % 3;  // A replica, or the link to the next one.
     const std::size_t from = number % 2;
     const std::string key = leaf(std::to_string(number % 5));
+    if (what >= 128 && what % 8 < 3)
+      return edit(*replicas_[one], what % 8 == 2 ? Type::list : Type::text, number);
     switch (what % 8) {
       case 0:
         replicas_[one]->put(clock_, {key}, std::to_string(number));
@@ -66,10 +69,28 @@ class Trio {
         links_[link]->settle(1'000);
       }
     }
-    for (const auto& replica : replicas_) expect_equal(*replicas_[0], *replica);
+    for (const auto& replica : replicas_) {
+      expect_equal(*replicas_[0], *replica);
+      for (const Type type : {Type::text, Type::list})
+        EXPECT_EQ(order_of(*replicas_[0], type), order_of(*replica, type));
+    }
   }
 
  private:
+  // Edits the text or the list. Some changes have two edits, and some are abandoned.
+  void edit(Peer& replica, Type type, std::uint8_t number) {
+    Transaction tx = replica.engine->begin(*replica.shop, clock_.now);
+    edit_sequence(tx, "s", type, number);
+    if (number % 3 == 0) edit_sequence(tx, "s", type, number / 3U);
+    if (number % 17 == 0) return;
+    EXPECT_TRUE(replica.engine->commit(std::move(tx)).has_value());
+  }
+  static std::vector<Dot> order_of(const Peer& replica, Type type) {
+    const sequence::Index& index = **replica.engine->index(*replica.shop, leaf_prefix("s", type));
+    std::vector<Dot> dots;
+    for (std::size_t at = 0; at < index.size(); ++at) dots.push_back(index.order.dot_at(at));
+    return dots;
+  }
   // Link 0 is between the replicas 0 and 1, link 1 between 1 and 2, and link 2 between 2 and 0.
   void connect(std::size_t link) {
     links_[link].reset();

@@ -7,9 +7,46 @@
 
 #include "tests/crdt/law_subjects.h"
 #include "tests/fuzz/frames.h"
+#include "tests/fuzz/sequences.h"
 
 namespace syncline::fuzz {
 namespace {
+
+// Random states of a Text or a List. Different states use the same dots for different content.
+template <class T>
+struct Sequences {
+  using State = T;
+
+  static void edit(State& state, const ActorId& actor, std::size_t number) {
+    LeafMap leaves = state.state();
+    LeafEdit change(leaves, actor);
+    edit_sequence(change, {}, State::type, number);
+    if (change.error()) return;
+    const LeafMap delta = change.take_delta();
+    state.merge(*State::from_bytes(encode_state(State::type, delta.context(), delta.leaves())));
+  }
+  static void mutate(State& state, const ActorId& actor, Random& random) {
+    edit(state, actor, random.below(255));
+  }
+  static State arbitrary(Random& random) {
+    State state;
+    for (std::size_t left = random.below(8); left > 0; --left)
+      mutate(state, law_actor(random.below(law_actors)), random);
+    return state;
+  }
+};
+
+// A state's index follows each merge, but a copy builds a new index. Both must read alike.
+template <class State>
+void expect_current_index(const State& state) {
+  const State copy = state;
+  if constexpr (State::type == Type::text) {
+    EXPECT_EQ(state.str(), copy.str());
+    EXPECT_EQ(state.view().spans(), copy.view().spans());
+  } else {
+    EXPECT_EQ(state.view().items(), copy.view().items());
+  }
+}
 
 // Merges the states of one type among the frames, in both orders. Returns whether there are any.
 template <class Subject>
@@ -28,6 +65,14 @@ bool merge(const std::vector<Frame>& frames) {
     EXPECT_EQ(all, other);
     other.merge(*state);
     EXPECT_EQ(all, other) << "merged twice";
+    if constexpr (is_sequence(State::type)) {
+      expect_current_index(all);
+      ActorId writer;
+      writer.bytes.fill(0xa5);
+      if (all.state().context().actors().contains(writer)) continue;
+      Subject::edit(all, writer, frame.body.size() % 255);
+      expect_current_index(all);
+    }
   }
   return any;
 }
@@ -62,11 +107,11 @@ Target target_of() {
           .mutate = mutate_frames};
 }
 
-const AddTargets added(
-    {target_of<SetLaws, RegisterLaws, MapLaws, CounterLaws<GCounter>, CounterLaws<PnCounter>, GSetLaws,
-               RwSetLaws, MvLaws<MvRegister<std::int64_t>>, MvLaws<MaxRegister<std::int64_t>>,
-               MvLaws<MinRegister<std::int64_t>>, FlagLaws<EwFlag>, FlagLaws<DwFlag>, BoundedLaws,
-               UniquesLaws, HistogramLaws, NestedLaws<OrMap>, NestedLaws<GMap>>()});
+const AddTargets added({target_of<
+    SetLaws, RegisterLaws, MapLaws, CounterLaws<GCounter>, CounterLaws<PnCounter>, GSetLaws, RwSetLaws,
+    MvLaws<MvRegister<std::int64_t>>, MvLaws<MaxRegister<std::int64_t>>, MvLaws<MinRegister<std::int64_t>>,
+    FlagLaws<EwFlag>, FlagLaws<DwFlag>, BoundedLaws, UniquesLaws, HistogramLaws, NestedLaws<OrMap>,
+    NestedLaws<GMap>, Sequences<Text>, Sequences<List>>()});
 
 }  // namespace
 }  // namespace syncline::fuzz
