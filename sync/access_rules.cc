@@ -14,8 +14,13 @@ bool AccessRules::Rule::matches(std::string_view keyspace) const {
 }
 
 bool AccessRules::allows_something() const {
-  return std::any_of(rules_.begin(), rules_.end(),
-                     [](const Rule& rule) { return rule.access > Access::none; }) ||
+  // A rule grants nothing if a rule that says `none` covers all its keyspaces.
+  const auto grants = [this](const Rule& rule) {
+    return std::none_of(rules_.begin(), rules_.end(), [&](const Rule& other) {
+      return other.access == Access::none && other.matches(rule.keyspaces);
+    });
+  };
+  return std::any_of(rules_.begin(), rules_.end(), grants) ||
          std::any_of(answers_.begin(), answers_.end(),
                      [](const auto& answer) { return answer.second > Access::none; });
 }

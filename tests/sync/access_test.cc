@@ -375,5 +375,12 @@ TEST(AccessRules, TakeTheGreatestAccessUnlessOneSaysNone_R_SEC_3) {
   EXPECT_EQ(AccessRules({}, phone).of(members_keyspace), Access::none);
 }
 
+TEST(AccessRules, ARevokedNameGetsNothingFromALineForManyNames_R_SEC_3) {
+  const AccessRules revoked({{"orders", Access::write}, {"menu*", Access::read}, {"*", Access::none}}, phone);
+  EXPECT_TRUE(revoked.is_nothing());
+  EXPECT_EQ(revoked.of(members_keyspace), Access::none);
+  EXPECT_FALSE(AccessRules({{"menu*", Access::read}, {"menu", Access::none}}, phone).is_nothing());
+}
+
 }  // namespace
 }  // namespace syncline
