@@ -53,8 +53,7 @@ bool Engine::Impl::takes_offer(std::string_view name, const AccessRules& peer, T
 }
 
 bool Engine::Impl::may_begin(const KeyspaceState& keyspace, const ActorId& actor, Time now) {
-  ActorPrefix name;
-  std::copy_n(actor.bytes.begin(), name.bytes.size(), name.bytes.begin());
+  const ActorPrefix name = prefix_of(actor);
   const auto answer = admission.quotas.add_actor(name, keyspace.name, keyspace.actors_of(name),
                                                  options.begun_by_name, now.monotonic);
   if (answer == NameQuotas::Answer::allowed) return true;
@@ -260,6 +259,7 @@ Result<void> Engine::Impl::restore(Head head) {
     if (const auto restored = keyspace->restore(stored); !restored)
       return failure(restored.error().code,
                      fmt::format("keyspace \"{}\": {}", stored.name, restored.error().detail));
+    if (!stored.actors.empty()) admission.quotas.restore_keyspace(stored.actors.front());
     queue_events(keyspaces.add(std::move(keyspace)));  // The limit of the log may be lower than before.
   }
   return {};

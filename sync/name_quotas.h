@@ -1,8 +1,12 @@
 // Counts what peers of each name began here: keyspaces, and actors in each keyspace. Internal to sync/.
 //
 // Only names beyond DailyQuota::Limits::at_first take memory for their days.
+//
+// The counts survive a restart, because the store has the actors of each keyspace. If a limited peer created
+// a keyspace, the first actor there is creator_mark() of its name. This actor has no changes.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <map>
@@ -15,6 +19,20 @@
 
 namespace syncline {
 
+inline ActorPrefix prefix_of(const ActorId& actor) {
+  ActorPrefix name;
+  std::copy_n(actor.bytes.begin(), name.bytes.size(), name.bytes.begin());
+  return name;
+}
+
+// Returns the id that marks the keyspaces which this name created.
+inline ActorId creator_mark(const ActorPrefix& name) {
+  ActorId mark;
+  mark.bytes.fill(0xff);
+  std::copy(name.bytes.begin(), name.bytes.end(), mark.bytes.begin());
+  return mark;
+}
+
 class NameQuotas {
  public:
   enum class Answer { allowed, refused, refused_today };  // `refused` is the first refusal of a day.
@@ -26,13 +44,18 @@ class NameQuotas {
     DailyQuota& quota = actors_[{name, std::string(keyspace)}];
     return quota.allows(count, limits, now) ? Answer::allowed : refusal(quota);
   }
-  // Says whether a name may create a keyspace, and counts the keyspace then. Counts since the start.
+  // Says whether a name may create a keyspace, and counts the keyspace then.
   Answer add_keyspace(const ActorPrefix& name, const DailyQuota::Limits& limits,
                       std::chrono::milliseconds now) {
     Created& created = keyspaces_[name];
     if (!created.quota.allows(created.count, limits, now)) return refusal(created.quota);
     ++created.count;
     return Answer::allowed;
+  }
+  // Counts a keyspace from the store for the name that created it, if there is one.
+  void restore_keyspace(const ActorId& first_actor) {
+    const ActorPrefix name = prefix_of(first_actor);
+    if (first_actor == creator_mark(name)) ++keyspaces_[name].count;
   }
 
  private:

@@ -62,7 +62,8 @@ std::size_t KeyspaceState::actors_of(const ActorPrefix& writers) const {
                                           [&](std::uint32_t actor) { return compare(actor) < 0; });
   const auto end =
       std::partition_point(begin, sorted.end(), [&](std::uint32_t actor) { return compare(actor) == 0; });
-  return static_cast<std::size_t>(end - begin);
+  const bool is_creator = begin != end && actors[0] == creator_mark(writers);
+  return static_cast<std::size_t>(end - begin) - (is_creator ? 1 : 0);
 }
 
 std::optional<std::uint64_t> KeyspaceState::note_deliveries(std::uint64_t store, const LocalVersion& hub) {

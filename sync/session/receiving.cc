@@ -125,7 +125,10 @@ Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
 bool Session::Impl::take_offer(const std::string& name, Time now) {
   // A name that the peer may not write to isn't worth a keyspace, or a word.
   if (peer.rules.of(name) < Access::write) return true;
-  if (!core().takes_offer(name, peer.rules, now, lacks_offer) || !engine->open_keyspace(name)) return false;
+  if (!core().takes_offer(name, peer.rules, now, lacks_offer)) return false;
+  const auto opened = engine->open_keyspace(name);
+  if (!opened) return false;
+  if (peer.rules.is_limited()) (*opened)->actors.intern(creator_mark(peer.rules.writer()));
   ++core().news;
   return true;
 }

@@ -100,6 +100,37 @@ TEST(NameLimits, AKeyspaceBeyondTheLimitIsNotCreated_R_SEC_3) {
   EXPECT_NE(hub.engine->find_keyspace("d"), nullptr);
 }
 
+// A hub stores only keyspaces with changes, so Ada writes to each.
+TEST(NameLimits, KeyspacesStillCountAfterARestart_R_SEC_3) {
+  TestClock clock;
+  Peer hub(1, {.begun_by_name = {.at_first = 2, .a_day = 0}}, true);
+  hub.engine->hold({""}, 100);
+  const auto x = device(clock, 2, ada), y = device(clock, 3, bob);
+  for (const char* name : {"a", "b", "c"}) {
+    x->shop = *x->engine->open_keyspace(name);
+    x->put(clock, {k});
+  }
+  ASSERT_TRUE(y->engine->open_keyspace("of bob"));
+  DeviceLink(clock, hub, *x, may_write(ada)).run(milliseconds(300));
+  hub.restart();
+  hub.engine->hold({""}, 100);
+  DeviceLink(clock, hub, *x, may_write(ada)).run(milliseconds(300));
+  DeviceLink(clock, hub, *y, may_write(bob)).run(milliseconds(300));
+  EXPECT_EQ(hub.engine->keyspace_names(), (std::vector<std::string>{"a", "b", "of bob", "shop"}));
+}
+
+TEST(NameLimits, CreatingAKeyspaceUsesUpNoActor) {
+  TestClock clock;
+  Peer hub(1, {.begun_by_name = {.at_first = 1, .a_day = 0}});
+  hub.engine->hold({""}, 100);
+  const auto x = device(clock, 2, ada);
+  x->shop = *x->engine->open_keyspace("notes");
+  x->put(clock, {k});
+  DeviceLink(clock, hub, *x, may_write(ada)).run(milliseconds(1'500));
+  hub.shop = *hub.engine->open_keyspace("notes");
+  expect_equal(hub, *x);
+}
+
 // The only hub was lost. The device had another name when it wrote.
 TEST(FormerName, StillBringsItsChanges_R_SEC_3) {
   TestClock clock;
