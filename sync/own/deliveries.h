@@ -7,6 +7,8 @@
 // If that hub is lost for good before another one has the change, the replica must bring it again. So the log
 // also keeps a change that only one hub has, but only within the limit for unsent changes.
 //
+// A device that may carry can lose this right at any time. So it keeps its changes within that limit, too.
+//
 // Internal to sync/.
 #pragma once
 
@@ -30,16 +32,21 @@ class Deliveries {
   Access access() const { return access_; }
   // Returns whether this is news.
   bool set_access(Access access) { return std::exchange(access_, access) != access; }
+  // Notes whether this replica is a device with a name.
+  void set_device(bool is_device) { is_device_ = is_device; }
+  // Returns whether the log needs to know which changes the hubs have.
+  bool are_tracked() const { return is_device_ || access_ < Access::carry; }
 
-  // Returns what the store keeps: nothing for `carry`. Stands behind the bytes of OwnWork.
+  // Returns what the store keeps: nothing unless are_tracked(). Stands behind the bytes of OwnWork.
   std::string to_bytes() const {
-    return access_ == Access::carry ? std::string() : std::string{static_cast<char>(access_), '\0', '\0'};
+    return are_tracked() ? std::string{static_cast<char>(access_), '\0', '\0'} : std::string();
   }
   // Reads to_bytes() at the end of `bytes`, and returns what stands before it.
   std::string_view take_bytes(std::string_view bytes) {
     // The bytes of OwnWork never end with a zero.
     if (bytes.size() < 3 || bytes.back() != '\0') return bytes;
     access_ = std::min(static_cast<Access>(bytes[bytes.size() - 3]), Access::carry);
+    is_device_ = access_ == Access::carry;
     return bytes.substr(0, bytes.size() - 3);
   }
 
@@ -54,6 +61,12 @@ class Deliveries {
   // Returns whether only this replica can bring the change again if the hub that has it is lost.
   bool is_on_one_hub(const LogEntry& entry) const {
     return is_brought(entry) && count_hubs({entry.actor, entry.last()}) == 1;
+  }
+
+  // Returns whether this device may have to bring the change itself if it loses the right to carry.
+  bool is_needed_without_carry(const LogEntry& entry) const {
+    return is_device_ && access_ == Access::carry && entry.is_own() && entry.whole &&
+           count_hubs({entry.actor, entry.last()}) < 2;
   }
 
   // Notes that the log drops a change that is_open(). No hub gets it any more.
@@ -74,6 +87,7 @@ class Deliveries {
   std::size_t count_hubs(const IndexedDot& dot) const;
 
   Access access_ = Access::carry;
+  bool is_device_ = false;
   std::uint64_t lost_ = 0;
   std::vector<Hub> hubs_;  // The hubs that were linked last, the latest at the end.
 };

@@ -78,11 +78,13 @@ void Session::Impl::set_access(std::string_view keyspace, Access access, Time no
 // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
 void Session::Impl::tend_deliveries(Shared& each, Time now) {
   const Access access = terms_of(each).here;
-  if (access == Access::carry || !each.peer.has_version) return;
+  const bool is_tracked =
+      access < Access::carry || (options.attached && each.state->deliveries.are_tracked());
+  if (!is_tracked || !each.peer.has_version) return;
   const LocalVersion& hub = each.peer.version.known;
   const auto lacking = each.state->note_deliveries(peer.store, hub);
   if (!lacking) core().queue_events(*each.state);  // The log may drop them now.
-  if (access < Access::write || each.own != OwnChanges::open) return;
+  if (access != Access::write || each.own != OwnChanges::open) return;
   bool was_sent = false;
   bool is_coming = false;  // Another hub has it and passes it on.
   if (lacking) {

@@ -36,6 +36,7 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
     if (options.has_hubs) keyspace.safe.expect_hubs();
   }
   core().note_access(keyspace, match.access);
+  keyspace.deliveries.set_device(options.attached && core().work.writes_as);
   put_varint(slot.kept, keyspace.persisted_log_end());
   put_varint(slot.kept, keyspace.persisted_passes());
   ++shared.unmet;
@@ -50,7 +51,7 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
     each.own = OwnChanges::open;
     keyspace.own_work.open_link();
     learn(each, {keyspace.persisted_version(), {}});
-    if (match.access < Access::carry) {
+    if (match.access < Access::carry || keyspace.deliveries.are_tracked()) {
       keyspace.note_deliveries(peer.store, keyspace.persisted_version());
       core().queue_events(keyspace);  // The log may drop changes that two hubs have.
     }

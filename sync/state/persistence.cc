@@ -155,7 +155,7 @@ std::size_t KeyspaceState::cut_log(std::size_t bytes, std::size_t unsent_bytes,
     const LogEntry& oldest = log[log.begin()];
     const bool undelivered = deliveries.is_open(oldest);
     const bool unsent = undelivered || own_work.is_unsent(oldest) || deliveries.is_on_one_hub(oldest) ||
-                        safe.needs_oldest(log);
+                        deliveries.is_needed_without_carry(oldest) || safe.needs_oldest(log);
     if (unsent && log.memory_bytes() <= (undelivered ? undelivered_bytes : unsent_bytes)) break;
     if (unsent) own_work.forget(oldest);
     if (undelivered) deliveries.lose();
