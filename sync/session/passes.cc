@@ -52,8 +52,7 @@ void Session::Impl::compare(Shared& each, Time now) {
   emit(KeyspaceCompared{each.state->name, false});
   if (!believes(each) || each.needs.wants_repair() || owns_inbound(each)) return;
   ++core().metrics.divergence_detected;
-  core().notice(Notice::Kind::divergence_detected, *each.state,
-                "equal versions, unequal states: repairing");
+  core().notice(Notice::Kind::divergence_detected, *each.state, "equal versions, unequal states: repairing");
   each.needs.want_repair(options.tick_interval);
   each.needs.delay_repair(now.monotonic);
 }
@@ -77,7 +76,7 @@ void Session::Impl::evaluate(Shared& each, Time now) {
   } else if (!needs.is_behind() || needs.has_caught_up(version)) {
     // On first contact, ask at once. Later, pushes may still bring the newest changes, so ask only for what
     // is missing after `pass_grace`.
-    const bool first_contact = !needs.is_behind() && (!each.status.pair || !each.peer.equal);
+    const bool first_contact = !needs.is_behind() && !each.peer.equal;
     needs.set_behind(first_contact ? now.monotonic - options.pass_grace : now.monotonic, each.peer.version);
   }
   const bool repair_due = needs.is_repair_due(now.monotonic);
