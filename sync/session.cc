@@ -32,9 +32,9 @@ Result<void> Session::handle_frame(Time now, std::string_view frame) {
 void Session::handle_timeout(Time now) {
   Impl& impl = *impl_;
   if (impl.is_void() || !impl.is_open()) return;
+  impl.look_for_changes();
   const bool is_tick = now.monotonic >= impl.ticks.due && impl.ticks.begun;
   if (is_tick) impl.send_tick(now);
-  impl.look_for_changes();
   std::vector<std::uint32_t> due = impl.shared.agenda.take_due(now.monotonic);
   if (is_tick) {
     impl.shared.meets_left = Impl::SharedKeyspaces::meets_max;
@@ -43,9 +43,14 @@ void Session::handle_timeout(Time now) {
     due.erase(std::unique(due.begin(), due.end()), due.end());
   }
   for (const std::uint32_t number : due) {
+    // A device whose data hasn't changed wouldn't answer the tick of its reserve hub.
+    if (is_tick && impl.peer.wants == Feed::Kind::none) impl.tell_all(impl.open(number), true);
     impl.handle_due(impl.open(number), now);
     if (impl.is_void()) return;
   }
+  // This work may have brought the tick forward, but no deadline may stay in the past.
+  impl.look_for_changes();
+  impl.ticks.due = std::max(impl.ticks.due, now.monotonic + Impl::Millis(1));
 }
 
 std::optional<std::string> Session::poll_frame(Time now) {

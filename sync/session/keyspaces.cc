@@ -72,7 +72,12 @@ void Session::Impl::look_for_changes() {
   ChangeOrder& changes = core().work.changes;
   if (shared.changes_seen == changes.end()) return;
   changes.for_each_since(shared.changes_seen, [this](ChangeOrder::Item& item) {
-    if (Shared* const each = find_shared(&static_cast<KeyspaceState&>(item))) look_at(*each);
+    Shared* const each = find_shared(&static_cast<KeyspaceState&>(item));
+    if (each == nullptr) return;
+    look_at(*each);
+    // If a device's active hub is silent, only a tick of this reserve hub shows that a change exists.
+    if (peer.wants == Feed::Kind::none && ticks.sent)
+      ticks.due = std::min(ticks.due, *ticks.sent + options.tick_interval * 2 / 3);
   });
   shared.changes_seen = changes.end();
 }
