@@ -14,6 +14,8 @@ syncline_library(net UMBRELLA
     board.h
     check_options.cc
     check_options.h
+    hub_list.cc
+    hub_list.h
     kept_addresses.cc
     kept_addresses.h
     links.cc

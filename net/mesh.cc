@@ -49,7 +49,7 @@ Mesh::Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_p
       listener_(std::move(listener)),
       mailbox_(std::move(mailbox)),
       topology_(draw_node_id(replica.member_id()), address_of(options_, listener_.get()), options_),
-      kept_(replica),
+      stored_{KeptAddresses(replica), HubList(replica, options_, topology_)},
       reporter_(replica, options_, topology_, std::move(board)),
       links_(*this, replica, options_, loop, mailbox_, topology_, std::move(tls)),
       roster_talk_(replica, options_, topology_, links_),
@@ -75,7 +75,8 @@ void Mesh::start() {
                   "plaintext: what is sent off this machine can be read and changed on the way", address());
   }
   if (listener_) reporter_.log(LogLevel::info, "listening", address());
-  kept_.load(topology_.book(), now());
+  stored_.own.load(topology_.book(), now());
+  stored_.shared.tend(links_.peers(), now());
   for (const std::string& address : options_.join) join(address);
   if (topology_.is_device()) topology_.attach(options_.attach, now());
   links_.check();
@@ -100,12 +101,14 @@ void Mesh::join(const std::string& address) {
 void Mesh::forget(const std::string& address) {
   cancel_dial(address);
   topology_.book().forget(address);
+  stored_.shared.remove(address);
   keep_addresses();
   changed_ = true;
 }
 
 void Mesh::keep_addresses() {
-  if (const auto kept = kept_.save(topology_.book()); !kept) {
+  if (stored_.shared.tend(links_.peers(), now())) changed_ = true;
+  if (const auto kept = stored_.own.save(topology_.book()); !kept) {
     reporter_.log(LogLevel::warning, "the addresses of other nodes can't be kept", {},
                   to_string(kept.error()));
   }
@@ -330,6 +333,7 @@ void Mesh::handle_event(TcpLink& link, const SessionEvent& event) {
     roster_talk_.handle_event(link, *presence);
   } else if (const auto* const left = std::get_if<PeerLeft>(&event)) {
     roster_talk_.handle_event(link, *left);
+    if (!link.peer().is_device()) stored_.shared.remove(link.peer().address);
   } else {
     reporter_.handle_verdict();
   }

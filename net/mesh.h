@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "net/hub_list.h"
 #include "net/kept_addresses.h"
 #include "net/links.h"
 #include "net/peers/topology.h"
@@ -71,6 +72,10 @@ class Mesh final : private TcpLink::Owner {
     paused,    // Has no links, dials nobody and refuses connections.
     draining,  // Its links send their last frames, and end.
   };
+  struct StoredAddresses {
+    KeptAddresses own;  // What this node knows.
+    HubList shared;     // What all hubs know.
+  };
 
   Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_ptr<Board> board,
        std::unique_ptr<Listener> listener, std::shared_ptr<Mailbox> mailbox,
@@ -115,7 +120,7 @@ class Mesh final : private TcpLink::Owner {
   const std::unique_ptr<Listener> listener_;  // Null if this node only dials.
   const std::shared_ptr<Mailbox> mailbox_;
   Topology topology_;
-  KeptAddresses kept_;
+  StoredAddresses stored_;
   Reporter reporter_;
   TcpLinks links_;
   RosterTalk roster_talk_;

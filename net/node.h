@@ -236,8 +236,8 @@ class SYNCLINE_EXPORT Node {
   // and with `closed` after stop().
   Result<void> join(std::string address);
   // Forgets the address of a machine that won't come back, also in the replica's file. Doesn't close a link
-  // to it. Other nodes keep the address until they forget it, too, and this node learns it again from those
-  // that connect later. Fails like join().
+  // to it. If this node is a hub with `security` or `insecure_plaintext`, all hubs forget the address,
+  // unless it is in their NodeOptions::join. Fails like join().
   Result<void> forget(std::string_view address);
   // Reads the files of `NodeOptions::security` again. New links use them, and links that are open live on.
   // Links of devices whose access changed or whose token is gone end. Fails with `invalid_argument` if the

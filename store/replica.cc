@@ -177,6 +177,7 @@ std::vector<std::string> Replica::keyspaces() const {
   const auto lock = state_->mutex.lock();
   std::vector<std::string> names = state_->engine->keyspace_names();
   std::erase(names, members_keyspace);
+  std::erase(names, hubs_keyspace);
   return names;
 }
 

@@ -35,7 +35,7 @@ std::uint32_t Engine::Impl::writer(KeyspaceState& keyspace) {
 }
 
 bool Engine::Impl::takes_offer(std::string_view name, const AccessRules& peer, Time now, bool& lacks_room) {
-  if (name == members_keyspace) return true;  // Every replica gets the list of members.
+  if (name == members_keyspace || name == hubs_keyspace) return true;
   if (!admission.holding.covers(name)) return false;
   if (!admission.holding.has_room(keyspaces.size())) {
     ++metrics.offers_declined;

@@ -44,6 +44,8 @@ enum class Origin : std::uint8_t;
 
 // The system keyspace with the list of members. A replica opens it as soon as a peer lists it.
 inline constexpr std::string_view members_keyspace = "syncline.members";
+// The system keyspace with the addresses of hubs. Only hubs share it.
+inline constexpr std::string_view hubs_keyspace = "syncline.hubs";
 
 struct EngineOptions {
   // Seeds the ids that this engine draws. Pass fresh random bits at every start.

@@ -75,6 +75,7 @@ void Session::Impl::emit(SessionEvent event) {
 
 // Returns whether the peer may learn of this keyspace.
 bool Session::Impl::is_served(const std::string& name) const {
+  if (name == hubs_keyspace) return peer.rules.may_introduce() && !peer.is_attached && !options.attached;
   return peer.rules.of(name) > Access::none &&
          (options.keyspaces.empty() || name == members_keyspace ||
           std::binary_search(options.keyspaces.begin(), options.keyspaces.end(), name));

@@ -1,0 +1,45 @@
+// The addresses of all hubs, in the keyspace `syncline.hubs`. See docs/internals/addresses.md.
+//
+// An address stays on the list until its hub leaves or moves, or an operator removes it. A failed link never
+// changes the list.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <string>
+
+#include "net/peers/topology.h"
+
+namespace syncline {
+
+class HubList {
+ public:
+  // All arguments must outlive the list. Devices keep no list, and neither do nodes that can't leave their
+  // machine.
+  HubList(Replica& replica, const NodeOptions& options, Topology& topology);
+
+  // Takes an address off the list at the next tend().
+  void remove(const std::string& address);
+  // Writes removals and the addresses of linked hubs. Tells the address book what has changed on the list.
+  // Returns whether anything has. If the store fails, the next call tries again.
+  bool tend(const LinkPeers& links, std::chrono::milliseconds now);
+
+ private:
+  using Stores = std::map<std::string, std::string>;  // The store of each hub, by its address.
+
+  bool read(const LinkPeers& links, std::chrono::milliseconds now);
+  void write(const LinkPeers& links);
+  bool must_list(const LinkPeer& hub, const LinkPeers& links) const;
+  void remove_former_ports(const LinkPeer& hub, const LinkPeers& links);
+
+  Replica& replica_;
+  const NodeOptions& options_;
+  Topology& topology_;
+  const bool is_kept_;
+  Stores listed_;
+  Version read_at_;                 // The keyspace's version when `listed_` was read.
+  std::set<std::string> removals_;  // Addresses whose removal isn't written yet.
+};
+
+}  // namespace syncline
