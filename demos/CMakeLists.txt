@@ -20,6 +20,7 @@ endif()
 add_library(gossip_parts STATIC
   gossip/attachments.cc
   gossip/channel.cc
+  gossip/credentials.cc
   gossip/fleet.cc
   gossip/git_history.cc
   gossip/messages.cc
@@ -43,6 +44,7 @@ syncline_demo(gossip LINKS gossip_parts
     gossip/main.cc
     gossip/main_loop.cc
     gossip/orchestrator.cc
+    gossip/revocation.cc
     gossip/worker.cc)
 if(SYNCLINE_SERVICE)  # For --web.
   target_link_libraries(gossip PRIVATE syncline_service)

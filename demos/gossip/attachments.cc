@@ -25,6 +25,7 @@ std::string role_of(const Peer& peer, const std::vector<Peer*>& peers) {
   const auto is_device = [](const Peer* one) { return one->is_device; };
   if (std::none_of(peers.begin(), peers.end(), is_device)) return {};
   if (!peer.is_device) return "hub";
+  if (peer.is_revoked) return "revoked";
   const Peer* const hub = hub_of(peer, peers);
   return hub == nullptr ? "device" : "device at " + hub->name();
 }

@@ -21,6 +21,8 @@ enum class MessageKind : std::uint8_t {
   reach,   // id, version: send `reached` when you have it
   report,  // asks for `status`
   dump,    // asks for `contents`
+  order,   // adds 1 to the counter of orders
+  reload,  // reads the policy again
   stop,
   // Sent by a peer:
   ready,     // address, which is empty for a device

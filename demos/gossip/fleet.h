@@ -23,6 +23,7 @@ struct Peer {
   std::size_t number = 0;  // 0, 1, 2... A replacement gets the number of the peer that it replaces.
   bool replacement = false;
   bool is_device = false;  // Otherwise, it is a hub.
+  bool is_revoked = false;
   pid_t pid = 0;
   Channel channel;
   bool ready = false;

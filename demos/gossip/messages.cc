@@ -27,6 +27,8 @@ std::string encode(const PeerSetup& setup) {
       .number(setup.web ? 1 : 0)
       .number(setup.attach.size());
   for (const auto& hub : setup.attach) out.text(hub);
+  const syncline::Security& files = setup.security;
+  out.text(files.authority).text(files.certificate).text(files.key).text(files.policy);
   return out.take();
 }
 
@@ -38,6 +40,9 @@ Result<PeerSetup> decode_setup(std::string body) {
   setup.store = in.text();
   setup.web = in.number() != 0;
   in.each([&] { setup.attach.emplace_back(in.text()); });
+  syncline::Security& files = setup.security;
+  for (std::string* path : {&files.authority, &files.certificate, &files.key, &files.policy})
+    *path = in.text();
   if (!in.complete()) return failure(Errc::malformed, broken);
   return setup;
 }
@@ -51,7 +56,7 @@ std::string encode(const PeerStatus& status) {
       .number(status.bytes_out)
       .number(status.pushed)
       .number(status.duplicates);
-  return out.number(status.early).take();
+  return out.number(status.early).number(status.orders).number(status.refused).take();
 }
 
 Result<PeerStatus> decode_status(std::string body) {
@@ -67,6 +72,8 @@ Result<PeerStatus> decode_status(std::string body) {
   status.pushed = in.number();
   status.duplicates = in.number();
   status.early = in.number();
+  status.orders = in.number();
+  status.refused = in.number();
   if (!good || !in.complete()) return failure(Errc::malformed, broken);
   return status;
 }

@@ -19,6 +19,7 @@ struct PeerSetup {
   std::string store;                // The file for its data. Empty: in memory.
   std::vector<std::string> attach;  // Addresses of hubs. If there are any, the peer is a device.
   bool web = false;                 // The peer serves the dashboard.
+  syncline::Security security;      // Only the files of a certificate, and the policy.
 };
 
 // The state of a peer, which it sends on request.
@@ -31,6 +32,8 @@ struct PeerStatus {
   std::uint64_t pushed = 0;      // Changes of other peers that were pushed.
   std::uint64_t duplicates = 0;  // Pushed changes that the peer had already.
   std::uint64_t early = 0;       // Changes that wait for those on which they depend.
+  std::uint64_t orders = 0;      // The counter of orders; see revocation.h.
+  std::uint64_t refused = 0;     // Links that the peer didn't accept.
 };
 
 // A change to make, and the versions that the peer must have before.

@@ -166,7 +166,8 @@ peers and failures
   --peers N         2 to 64 (default: 8, or as many as the trace names)
   --hubs N --devices N
                     instead of --peers: at least 3 hubs, which are connected to each
-                    other, and devices, each connected to two of the hubs
+                    other, and devices, each connected to two of the hubs; all have
+                    certificates, and one device is revoked at the end
   --partition none|halves|isolate
                     how the network is cut after a third of the changes: not at all,
                     into two halves (default), or with one peer alone; it heals after

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "demos/gossip/attachments.h"
+#include "demos/gossip/revocation.h"
 #include "demos/gossip/survivors.h"
 
 namespace gossip {
@@ -38,8 +39,10 @@ Orchestrator::Orchestrator(const Plan& plan, const Options& options, std::uint64
 Result<Report> Orchestrator::run() {
   const auto total = plan_.changes.size();
   const bool cuts = options_.partition != Options::Partition::none;
-  Status ok = start_hubs();
-  if (ok && hubs_ < plan_.peers) ok = start_devices();
+  const bool has_devices = hubs_ < plan_.peers;
+  Status ok = has_devices ? make_credentials() : Status();
+  if (ok) ok = start_hubs();
+  if (ok && has_devices) ok = start_devices();
   if (ok) ok = replay_until(total / 3);
   if (ok && cuts) ok = cut();
   if (ok) ok = replay_until(total / 2);
@@ -49,6 +52,8 @@ Result<Report> Orchestrator::run() {
   if (ok) ok = replay_until(total);
   if (ok) ok = settle();
   if (ok) ok = prove();
+  if (ok) count_all_traffic();
+  if (ok && has_devices) ok = revoke_one();
   if (!ok) return tl::unexpected(ok.error());
   finish_report();
   if (options_.web) keep_dashboard();
@@ -57,6 +62,14 @@ Result<Report> Orchestrator::run() {
 }
 
 // ---- the steps of a run ----
+
+Orchestrator::Status Orchestrator::make_credentials() {
+  auto made = Credentials::make(cluster(), hubs_, plan_.peers);
+  if (!made) return tl::unexpected(made.error());
+  credentials_ = std::move(*made);
+  loop_.event("Each peer gets a certificate. Devices may write, but only under their own names");
+  return {};
+}
 
 Orchestrator::Status Orchestrator::start_hubs() {
   Fleet& fleet = loop_.fleet();
@@ -122,7 +135,8 @@ Orchestrator::Status Orchestrator::replay_until(std::size_t done) {
 bool Orchestrator::waiting_can_go_on() {
   std::array<Version, 2> sides;
   for (const auto* peer : loop_.fleet().running()) {
-    sides.at(network_.side(peer->number)).merge(peer->status.version);
+    // A device can't pass on what it got from the other side before the cut.
+    if (!peer->is_device) sides.at(network_.side(peer->number)).merge(peer->status.version);
   }
   const Schedule& schedule = loop_.replay().schedule();
   const auto waiting = schedule.waiting_at_peers();
@@ -342,12 +356,20 @@ void Orchestrator::count_arrivals() {
                                        grouped(schedule.total()), hubs_, plan_.peers - hubs_));
 }
 
-void Orchestrator::finish_report() {
-  const Replay& replay = loop_.replay();
+void Orchestrator::count_all_traffic() {
   for (const auto* peer : loop_.fleet().running()) {
     count_traffic(*peer);
-    report_.received += replay.received_by(*peer);
+    report_.received += loop_.replay().received_by(*peer);
   }
+}
+
+Orchestrator::Status Orchestrator::revoke_one() {
+  Peer& device = *loop_.fleet().find(hubs_ + pick(plan_.peers - hubs_, "revoked"));
+  return revoke_device(device, *credentials_, loop_, report_);
+}
+
+void Orchestrator::finish_report() {
+  const Replay& replay = loop_.replay();
   report_.source = plan_.source;
   report_.seed = seed_;
   report_.peers = plan_.peers;
@@ -382,7 +404,8 @@ Result<Peer*> Orchestrator::spawn(std::size_t number, bool replacement) {
   if (!peer) return peer;
   (*peer)->replacement = replacement;
   (*peer)->is_device = number >= hubs_;
-  PeerSetup setup{.cluster = fmt::format("gossip-{:016x}", seed_), .web = options_.web && number == 0};
+  PeerSetup setup{.cluster = cluster(), .web = options_.web && number == 0};
+  if (credentials_) setup.security = credentials_->of(number);
   if (!options_.keep.empty()) {
     setup.log = fmt::format("{}/peer-{}{}.log", options_.keep, number + 1, replacement ? "-replacement" : "");
   }
@@ -393,6 +416,8 @@ Result<Peer*> Orchestrator::spawn(std::size_t number, bool replacement) {
   (*peer)->channel.send(encode(setup));
   return peer;
 }
+
+std::string Orchestrator::cluster() const { return fmt::format("gossip-{:016x}", seed_); }
 
 void Orchestrator::join(Peer& peer, const Peer& other) {
   peer.channel.send(MessageWriter(MessageKind::join).text(other.address).take());

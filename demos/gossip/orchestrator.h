@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "demos/gossip/credentials.h"
 #include "demos/gossip/main_loop.h"
 #include "demos/gossip/network.h"
 #include "demos/gossip/options.h"
@@ -34,6 +35,7 @@ class Orchestrator {
   using Status = syncline::Result<void>;
 
   // The steps of a run, in this order.
+  Status make_credentials();
   Status start_hubs();
   Status start_devices();
   Status replay_until(std::size_t done);
@@ -47,11 +49,14 @@ class Orchestrator {
   Status settle();
   Status prove();
   void count_arrivals();
+  void count_all_traffic();
+  Status revoke_one();
   void finish_report();
   void keep_dashboard();
 
   syncline::Result<Peer*> spawn(std::size_t number, bool replacement);
   void join(Peer& peer, const Peer& other);  // Tells the peer one address.
+  std::string cluster() const;
   Status apply_cut();
   void send_cut(Peer& peer);
   // Returns a number less than `below`. It only depends on the seed and on `what`.
@@ -62,7 +67,8 @@ class Orchestrator {
   const Plan& plan_;
   const Options& options_;
   const std::uint64_t seed_;
-  const std::size_t hubs_;  // The first peers are hubs, and the others are devices.
+  const std::size_t hubs_;                    // The first peers are hubs, and the others are devices.
+  std::unique_ptr<Credentials> credentials_;  // Null without devices.
   MainLoop loop_;
   Network network_;
   Report report_;

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <fstream>
+#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -83,6 +84,7 @@ syncline::NodeOptions node_options(const PeerSetup& setup) {
       .cluster = setup.cluster, .tick_interval = 250ms, .backoff_min = 50ms, .backoff_max = 500ms};
   if (setup.attach.empty()) options.listen = "127.0.0.1:0";
   options.attach = setup.attach;
+  options.security = setup.security;
   return options;
 }
 
@@ -204,6 +206,10 @@ class Worker {
         channel_.send(encode(*contents));
         return {};
       }
+      case MessageKind::order:
+        return order();
+      case MessageKind::reload:
+        return reload();
       case MessageKind::stop:
         stopped_ = true;
         return {};
@@ -227,10 +233,26 @@ class Worker {
     if (!replica) return tl::unexpected(replica.error());
     replica_ = std::move(*replica);
     keyspace_ = replica_->keyspace("history");
+    if (setup->security.enabled()) orders_ = replica_->keyspace("orders");
     auto node = start_node(*replica_, node_options(*setup), setup->web);
     if (!node) return tl::unexpected(node.error());
     node_ = node->node;
     channel_.send(MessageWriter(MessageKind::ready).text(node_->address()).text(node->dashboard).take());
+    return {};
+  }
+
+  syncline::Result<void> order() {
+    const auto written = orders_->update([](syncline::Update& update) { update.counter("orders").add(1); });
+    return written ? orders_->flush() : tl::unexpected(written.error());
+  }
+
+  // Returns when the new policy is in force.
+  syncline::Result<void> reload() {
+    if (auto read = node_->reload(); !read) return read;
+    const auto applied = std::make_shared<std::promise<void>>();
+    const auto done = applied->get_future();
+    node_->post([applied] { applied->set_value(); });
+    done.wait();
     return {};
   }
 
@@ -331,9 +353,11 @@ class Worker {
     status.pushed = metrics.changes_remote;
     status.duplicates = metrics.changes_duplicate;
     status.early = metrics.changes_waiting;
-    const auto traffic = node_->metrics().traffic;
-    status.bytes_in = traffic.bytes_in;
-    status.bytes_out = traffic.bytes_out;
+    const auto of_node = node_->metrics();
+    status.bytes_in = of_node.traffic.bytes_in;
+    status.bytes_out = of_node.traffic.bytes_out;
+    status.refused = of_node.links.refused;
+    if (orders_) status.orders = static_cast<std::uint64_t>(orders_->counter("orders").total().value_or(0));
     status.version = keyspace_->version();
     status.digest = bytes_of(keyspace_->digests());
     return status;
@@ -349,6 +373,7 @@ class Worker {
   std::shared_ptr<Log> log_;
   std::optional<Replica> replica_;
   std::optional<Keyspace> keyspace_;
+  std::optional<Keyspace> orders_;       // Only in a run with devices.
   std::shared_ptr<Node> node_;           // After the replica, so that the node is destroyed first.
   std::map<std::size_t, Task> waiting_;  // By position.
   std::vector<std::pair<std::uint64_t, Version>> reaches_;

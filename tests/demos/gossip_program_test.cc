@@ -129,8 +129,12 @@ TEST(GossipProgram, DevicesMoveToAnotherHubWhenTheirsIsKilled) {
     const auto json = report(folder);
     ASSERT_THAT(json["peers"], SizeIs(12));
     for (std::size_t i = 0; i < 12; ++i) {
-      EXPECT_THAT(json["peers"][i]["role"].get<std::string>(), StartsWith(i < 3 ? "hub" : "device at "));
+      const auto role = json["peers"][i]["role"].get<std::string>();
+      const std::string proof = "orders of revoked peer " + std::to_string(i + 1) + ":";
+      const bool is_revoked = outcome.output.find(proof) != std::string::npos;
+      EXPECT_THAT(role, StartsWith(i < 3 ? "hub" : is_revoked ? "revoked" : "device at "));
     }
+    EXPECT_THAT(outcome.output, HasSubstr("5 from before at all 11 others, 5 from after at none"));
   }
   EXPECT_TRUE(moved) << "None of the killed hubs had a device.";
 }
