@@ -14,6 +14,7 @@ add_library(syncline_simulator STATIC EXCLUDE_FROM_ALL
   mirror.cc mirror.h
   operations.cc operations.h
   oracle.cc oracle.h
+  policies.cc policies.h
   run.cc run.h
   session_end.cc session_end.h
   shape.cc shape.h
@@ -28,6 +29,7 @@ syncline_private_flags(syncline_simulator)
 syncline_compile_together(syncline_simulator)
 
 syncline_test(sim_test SOURCES sim_test.cc LINKS syncline_simulator TIMEOUT 900 SHARDS 4 DEEP)
+syncline_test(sim_devices_test SOURCES devices_test.cc LINKS syncline_simulator TIMEOUT 900 DEEP)
 syncline_test(sim_parts_test
   SOURCES machine_test.cc obstacles_test.cc snapshots_test.cc
   LINKS syncline_simulator)

@@ -21,6 +21,7 @@ void Sim::Impl::operate() {
   const auto r = static_cast<std::uint32_t>(rng.below(run.shape.replicas));
   ++run.counts.operations;
   run.network.disturb();
+  run.policies.disturb();
   disturb_clock(r);
   disturb_life(r);
   lose_hub();
@@ -168,12 +169,18 @@ void Sim::Impl::lose_hub() {
   hub.note_shown();
   if (hub.showed_unsafe) return;
   run.reach(Mark::hub_lost);
-  hub.is_lost = true;
-  hub.storage->disk = Disk();
+  take_away(r);
+}
+
+// Stops a machine for good. Changes that only this machine has needn't arrive anywhere.
+void Sim::Impl::take_away(std::uint32_t r) {
+  Machine& machine = machines[r];
+  machine.is_lost = true;
+  machine.storage->disk = Disk();
   fall(r, Comeback::older);
-  hub.stop();
+  machine.stop();
   reckon();
-  ++hub.life;
+  ++machine.life;
 }
 
 void Sim::Impl::clone(std::uint32_t r) {

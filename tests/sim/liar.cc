@@ -34,6 +34,12 @@ Liar::Liar(Run& run, const Machine& machine, std::uint64_t seed)
   decoder_.accept_all();
   const std::uint64_t word = rng_.next();
   std::memcpy(self_.bytes.data(), &word, sizeof word);
+  if (run.options.devices && !run.shape.devices.liar_only_forges) {
+    // It has few ids, so it tells two hubs different changes under one dot.
+    self_ = {};
+    std::ranges::copy(writer_prefix(machine.number).bytes, self_.bytes.begin());
+    self_.bytes.back() = static_cast<std::uint8_t>(word % 3);
+  }
   Hello hello;
   hello.cluster = "sim";
   std::memcpy(hello.node.data(), &word, sizeof word);
@@ -52,7 +58,7 @@ std::optional<std::string> Liar::send() {
 void Liar::run() {
   const std::chrono::milliseconds now = machine_.time().monotonic;
   if (now < due_) return;
-  due_ = now + std::chrono::milliseconds(rng_.between(10, 1'000));
+  due_ = now + std::chrono::milliseconds(rng_.between(10, run_.options.devices ? 200 : 1'000));
   if (run_.dice.strikes(Fault::lie)) lie();
 }
 
@@ -122,7 +128,7 @@ std::uint64_t Liar::some_counter() {
 // Returns a dot that it received, a similar one, or one of its own.
 IndexedDot Liar::some_dot(std::uint32_t keyspace, std::vector<ActorId>& definitions) {
   Dot dot{self_, some_counter()};
-  if (!dots_.empty() && !rng_.one_in(4)) dot = dots_[rng_.below(dots_.size())];
+  if (!dots_.empty() && !rng_.one_in(run_.options.devices ? 2 : 4)) dot = dots_[rng_.below(dots_.size())];
   if (rng_.one_in(2)) dot.counter = rng_.one_in(2) ? dot.counter + rng_.below(3) : some_counter();
   return {index_of(keyspace, dot.actor, definitions), dot.counter};
 }
@@ -277,7 +283,8 @@ void Liar::lie_sketch(std::uint32_t keyspace) {
 
 void Liar::lie() {
   run_.reach(Mark::lie_told);
-  const auto keyspace = static_cast<std::uint32_t>(rng_.below(2));
+  // Most hubs don't share "till" with a device, and would end the link before it has told many lies.
+  const auto keyspace = static_cast<std::uint32_t>(run_.options.devices ? rng_.one_in(10) : rng_.below(2));
   switch (rng_.below(9)) {
     case 0:
     case 1:

@@ -45,14 +45,12 @@ bool Machine::start() {
   return true;
 }
 
-ActorPrefix Machine::writer_prefix(std::uint32_t number) {
-  return {{'w', static_cast<std::uint8_t>(number)}};
-}
-
-void Machine::limit(Session& session, std::uint32_t peer) const {
-  if (!run.shape.is_writer(peer)) return;
+AccessRules Machine::rules_for(std::uint32_t peer) const {
+  if (run.options.devices && (run.shape.is_writer(peer) || run.shape.is_liar(peer)))
+    return run.policies.rules(number, peer);
+  if (!run.shape.is_writer(peer)) return {};
   const bool reads = run.chaos && mix(run.schedule.now(), peer) % 4 == 0;
-  session.limit_peer({{{"*", reads ? Access::read : Access::write}}, writer_prefix(peer)});
+  return {{{"*", reads ? Access::read : Access::write}}, writer_prefix(peer)};
 }
 
 void Machine::open_keyspaces() {
@@ -89,7 +87,7 @@ SessionOptions Machine::session_options() const {
   session.node = identity.node;
   session.address = "replica-" + std::to_string(number);
   session.attached = run.shape.has_feeds && number % 2 == 1;
-  session.has_hubs = run.shape.lost_hub.has_value();
+  session.has_hubs = run.shape.lost_hub.has_value() || (run.options.devices && !session.attached);
   return session;
 }
 

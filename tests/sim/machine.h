@@ -42,8 +42,8 @@ struct Machine {
   void note_shown();
   Time time() const { return clock.read(run.schedule.now()); }
   SessionOptions session_options() const;
-  // Limits what the peer may do in a new session, if it is a writer.
-  void limit(Session& session, std::uint32_t peer) const;
+  // Returns what the peer may do in a new session.
+  AccessRules rules_for(std::uint32_t peer) const;
 
   // ---- work after an event ----
   // Passes the engine's records to the storage.
@@ -83,7 +83,6 @@ struct Machine {
   bool showed_unsafe = false;
 
  private:
-  static ActorPrefix writer_prefix(std::uint32_t number);
   void open_keyspaces();
   void check_moved();
   void check_notice(const Notice& notice);

@@ -48,6 +48,9 @@ constexpr const char* mark_names[] = {
     "lie_refused",
     "divergence_repaired",
     "hub_lost",
+    "name_revoked",
+    "greeting_refused",
+    "carrier_demoted",
 };
 static_assert(std::size(mark_names) == mark_count);
 

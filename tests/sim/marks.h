@@ -51,12 +51,17 @@ enum class Mark : std::uint8_t {
   lie_refused,          // A session ended because of false data.
   divergence_repaired,  // Equal versions with unequal states were found, and repaired in the end.
   hub_lost,             // A hub was lost for good.
+  name_revoked,         // A hub heard that a name is revoked for good.
+  greeting_refused,     // A hub refused a device without any access.
+  carrier_demoted,      // A device lost the right to carry.
 };
-inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::hub_lost) + 1;
+inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::carrier_demoted) + 1;
 
 const char* name(Mark mark);
-// Returns whether the mark needs a fault that the seed never draws.
-constexpr bool is_rare(Mark mark) { return mark == Mark::leaf_mended; }
+// Returns whether the mark needs a fault that the seed never draws, or SimOptions::devices.
+constexpr bool is_rare(Mark mark) {
+  return mark == Mark::leaf_mended || (mark >= Mark::name_revoked && mark <= Mark::carrier_demoted);
+}
 
 // How often each mark was reached.
 struct Marks {

@@ -12,6 +12,7 @@
 #include "sim/rng.h"
 #include "sim/schedule.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/policies.h"
 #include "tests/sim/shape.h"
 #include "tests/sim/sim.h"
 
@@ -44,6 +45,7 @@ struct Run {
   Schedule schedule;
   Dice dice;
   Network network;
+  Policies policies{*this};
   std::map<std::string, Oracle, std::less<>> oracles;  // For each keyspace.
   bool chaos = true;                                   // False as soon as all faults have ended.
   SimCounts counts;

@@ -35,10 +35,11 @@ SessionEnd::SessionEnd(Sim::Impl& sim, std::uint32_t host, std::uint32_t peer)
       machine_(sim.machines[host]),
       peer_(sim.machines[peer]),
       peer_life_(peer_.life),
+      rules_(machine_.rules_for(peer)),
       session_(*machine_.engine, machine_.session_options(), machine_.time()),
       splitter_(run_.shape.session.limits),
-      inspector_(run_.shape.session.limits, run_.shape.is_writer(peer)) {
-  machine_.limit(session_, peer);
+      inspector_(run_.shape.session.limits, rules_.is_limited()) {
+  session_.limit_peer(rules_);
   if (Tamper::is_for(run_.options.defect))
     tamper_ = std::make_unique<Tamper>(run_.options.defect, run_.shape.session.limits);
 }
@@ -52,6 +53,7 @@ SessionEnd::~SessionEnd() {
 }
 
 Result<void> SessionEnd::receive(std::string_view bytes) {
+  if (run_.options.devices && rules_.is_limited()) run_.policies.admit(peer_, rules_);
   splitter_.feed(bytes);
   for (;;) {
     auto frame = splitter_.next();
@@ -102,15 +104,27 @@ std::optional<std::string> SessionEnd::send() {
   return frame;
 }
 
-void SessionEnd::take_events() {
-  if (run_.shape.is_writer(peer_.number) && session_.metrics().passes_in > 0)
+void SessionEnd::check_access() const {
+  bool carries = false;
+  for (const auto& [name, keyspace] : machine_.keyspaces) {
+    const Access access = rules_.of(name);
+    carries = carries || access == Access::carry;
+    if (access == Access::none && session_.peer_copy(name))
+      run_.found("a hub shares " + name + " with a device that may not read it");
+  }
+  if (!carries && session_.metrics().passes_in > 0)
     run_.found("a hub took a pass from a replica that may only write");
+}
+
+void SessionEnd::take_events() {
+  if (rules_.is_limited()) check_access();
   while (auto event = session_.poll_event()) {
     if (run_.shape.has_feeds && std::holds_alternative<PeerGreeted>(*event))
       session_.choose_feed(static_cast<Feed::Kind>(mix(run_.schedule.now(), machine_.number) % 3));
     const auto* compared = std::get_if<KeyspaceCompared>(&*event);
     // A lost leaf makes digests unequal.
-    const bool allowed = run_.shape.is_loose() || run_.shape.has(Fault::rot);
+    const bool allowed =
+        run_.shape.is_loose() || run_.shape.has(Fault::rot) || run_.shape.is_liar(peer_.number);
     if (compared != nullptr && !compared->equal && !allowed)
       run_.found("equal versions were found with unequal digests");
   }

@@ -27,6 +27,8 @@ class SessionEnd : public End {
  private:
   std::optional<std::string> make_frame();
   void take_events();
+  // Checks that the session gives a device no more than the rules allow.
+  void check_access() const;
   // Checks that the peer has on disk what the session reports of it.
   void check_acknowledged() const;
 
@@ -35,6 +37,7 @@ class SessionEnd : public End {
   const Machine& machine_;
   const Machine& peer_;
   std::uint64_t peer_life_;
+  const AccessRules rules_;  // What the peer may do.
   Session session_;
   FrameSplitter splitter_;
   FrameInspector inspector_;          // Inspects what this side sends.

@@ -9,9 +9,10 @@ namespace {
 void draw_topology(Shape& shape, Rng& rng, const SimOptions& options) {
   const bool may_be_in_memory = options.defect == Defect::none;
   shape.replicas = static_cast<std::uint32_t>(rng.between(3, 5));
+  if (options.devices) ++shape.replicas;
   if (options.replicas != 0) shape.replicas = options.replicas;
   if (shape.has_clone) ++shape.replicas;
-  const std::uint64_t topology = rng.below(4);  // Half of the runs are a full mesh.
+  const std::uint64_t topology = options.devices ? 0 : rng.below(4);  // Half of the runs are a full mesh.
   for (std::uint32_t a = 0; a < shape.replicas; ++a) {
     for (std::uint32_t b = a + 1; b < shape.replicas; ++b) {
       const bool line = b == a + 1;
@@ -83,17 +84,33 @@ void provide_for(Defect defect, Shape& shape) {
   }
 }
 
-// Lets hubs limit some machines in a few runs, if the links allow it: writers only talk to hubs. Nobody can
-// replace what a hub's disk loses if only writers have it.
-void draw_writers(Shape& shape, std::uint64_t seed) {
-  Rng rng(mix(seed, 0x77726974));
-  const bool is_line = shape.links.size() + 1 == shape.replicas && shape.links.back().first != 0;
-  if (!rng.one_in(4) || is_line || shape.has_clone || shape.is_loose()) return;
+// Writers only talk to hubs. Nobody can replace what a hub's disk loses if only writers have it.
+void limit_odd_machines(Shape& shape) {
   shape.has_writers = true;
   std::erase_if(shape.links, [&](const auto& link) {
     return shape.is_writer(link.first) && shape.is_writer(link.second);
   });
   shape.faults.set(Fault::amnesia, 0).set(Fault::restore, 0).set(Fault::rot, 0);
+}
+
+// Lets hubs limit some machines in a few runs, if the links allow it.
+void draw_writers(Shape& shape, std::uint64_t seed) {
+  Rng rng(mix(seed, 0x77726974));
+  const bool is_line = shape.links.size() + 1 == shape.replicas && shape.links.back().first != 0;
+  if (!rng.one_in(4) || is_line || shape.has_clone || shape.is_loose()) return;
+  limit_odd_machines(shape);
+}
+
+void draw_devices(Shape& shape, std::uint64_t seed) {
+  Rng rng(mix(seed, 0x64657669));
+  limit_odd_machines(shape);
+  shape.has_feeds = true;
+  shape.faults.set(Fault::resume, 0).set(Fault::lie, rng.one_in(3) ? 0 : 1);
+  shape.devices.liar_only_forges = rng.one_in(2);
+  if (rng.one_in(2)) return;
+  shape.devices.revoked = 1;
+  shape.devices.revoked_after = rng.between(10, 200);
+  shape.in_memory[1] = false;
 }
 
 // Chooses a hub that is lost for good, in runs with writers. All others must still be linked, and
@@ -133,7 +150,7 @@ Shape draw_shape(Rng& rng, const SimOptions& options) {
   Shape shape;
   shape.session.cluster = "sim";
   shape.faults = Faults::draw(rng);
-  shape.has_clone = shape.faults[Fault::clone] != 0;
+  shape.has_clone = shape.faults[Fault::clone] != 0 && !options.devices;
   draw_topology(shape, rng, options);
   shape.operations.keys = rng.between(1, 4);
   shape.operations.value_bytes_max = rng.pick(std::array<std::size_t, 3>{4, 40, 3'000});
@@ -153,8 +170,12 @@ Shape draw_shape(Rng& rng, const SimOptions& options) {
   shape.engine.log_stable_bytes = shape.engine.log_bytes_max / 4;
   if (defect == Defect::none) draw_apart(shape.faults, options.seed);
   shape.has_feeds = defect == Defect::none && Rng(mix(options.seed, 0x66656564)).one_in(4);
-  if (defect == Defect::none && options.with.empty()) draw_writers(shape, options.seed);
-  draw_lost_hub(shape, options.seed);
+  if (options.devices) {
+    draw_devices(shape, options.seed);
+  } else {
+    if (defect == Defect::none && options.with.empty()) draw_writers(shape, options.seed);
+    draw_lost_hub(shape, options.seed);
+  }
   for (const auto& [fault, once_in] : options.with) shape.faults.set(fault, once_in);
   for (const Fault fault : options.without)
     if (is_apart(fault)) shape.faults.set(fault, 0);

@@ -20,6 +20,15 @@ namespace syncline::sim {
 
 inline constexpr Micros tick = second;
 
+// What the seed decides in a run with SimOptions::devices.
+struct DeviceShape {
+  // The liar only uses ids of other names. Its lies must have no effect, so all checks apply.
+  bool liar_only_forges = false;
+  // A device whose name is revoked for good, and after how many operations hubs begin to hear of that.
+  std::optional<std::uint32_t> revoked;
+  std::uint64_t revoked_after = 0;
+};
+
 struct Shape {
   std::uint32_t replicas = 0;  // The last one is reserved for a copy if has_clone is set.
   bool has_clone = false;
@@ -34,6 +43,7 @@ struct Shape {
   // the machines wrote which are left.
   std::optional<std::uint32_t> lost_hub;
   std::uint64_t lost_after = 0;
+  DeviceShape devices;
   OperationLimits operations;
   EngineOptions engine;    // Without the machine's entropy.
   SessionOptions session;  // Without the machine's node and address.
@@ -44,7 +54,7 @@ struct Shape {
 
   bool has(Fault fault) const { return faults[fault] != 0; }
   // Returns whether the run has faults that allow fewer checks, see sim.h.
-  bool is_loose() const { return has(Fault::lie) || has(Fault::resume); }
+  bool is_loose() const { return (has(Fault::lie) && !devices.liar_only_forges) || has(Fault::resume); }
   bool is_copy(std::uint32_t r) const { return has_clone && r + 1 == replicas; }
   // Returns whether hubs limit what the machine may do.
   bool is_writer(std::uint32_t r) const { return has_writers && r % 2 == 1; }

@@ -47,7 +47,7 @@ Sim::Impl::Impl(SimOptions options) : run(std::move(options), *this), members(ru
   }
   for (const auto& [a, b] : shape.links) run.network.add_link(a, b);
   for (std::uint32_t r = 0; r < shape.replicas && hosts > shape.replicas; ++r)
-    run.network.add_link(r, shape.replicas);
+    if (!shape.is_writer(r)) run.network.add_link(r, shape.replicas);
   run.schedule.after(shape.operation_gap, [this] { operate(); });
 }
 
@@ -109,7 +109,9 @@ void Sim::Impl::replay(std::uint32_t r, std::uint32_t peer) {
   if (frames.empty()) return;
   const Machine& machine = machines[r];
   Session session(*machine.engine, machine.session_options(), machine.time());
-  machine.limit(session, peer);
+  const AccessRules rules = machine.rules_for(peer);
+  session.limit_peer(rules);
+  if (run.options.devices && rules.is_limited()) run.policies.admit(machines[peer], rules);
   for (const std::string& frame : frames) {
     const bool taken = session.handle_frame(machine.time(), frame).has_value();
     while (session.poll_frame(machine.time())) {
@@ -123,6 +125,8 @@ void Sim::Impl::replay(std::uint32_t r, std::uint32_t peer) {
 void Sim::Impl::refused(std::uint32_t host, std::uint32_t peer, const Error& error, bool damaged) {
   if (damaged) return run.reach(Mark::damage_refused);
   if (run.shape.is_liar(peer)) return run.reach(Mark::lie_refused);
+  if (run.options.devices && error.detail.find("no access to any keyspace") != std::string::npos)
+    return run.reach(Mark::greeting_refused);
   // The peer may have passed on a lie that it believed. In the end, all must still agree.
   if (run.shape.is_loose()) return;
   const bool read_failed = error.code == Errc::storage && run.shape.has(Fault::read_error);
@@ -144,6 +148,7 @@ void Sim::Impl::settle(std::uint32_t r) {
 
 void Sim::Impl::check(std::uint32_t r, bool thorough) {
   machines[r].check(thorough);
+  if (run.options.devices) found(run.policies.check(machines[r]));
   if (!run.shape.is_loose()) members.check(r);
 }
 
@@ -162,6 +167,8 @@ Sim::~Sim() = default;
 
 bool Sim::run() {
   impl_->run_chaos();
+  // The others must agree without the revoked device.
+  if (const auto revoked = impl_->run.shape.devices.revoked) impl_->take_away(*revoked);
   if (!impl_->run.violation) Calm(*impl_).run();
   impl_->finish();
   return !impl_->run.violation;
@@ -180,6 +187,7 @@ std::string replay(const SimOptions& options) {
   for (const auto& [fault, once_in] : options.with)
     command += std::string(" --with ") + name(fault) + "=" + std::to_string(once_in);
   if (options.replicas != 0) command += " --replicas " + std::to_string(options.replicas);
+  if (options.devices) command += " --devices yes";
   if (options.defect != Defect::none) command += std::string(" --defect ") + name(options.defect);
   return command;
 }

@@ -37,6 +37,7 @@ struct SimOptions {
   std::vector<std::pair<Fault, std::uint64_t>> with;
   std::uint32_t replicas = 0;  // 0 for as many as the seed drew.
   Defect defect = Defect::none;
+  bool devices = false;  // Runs hubs and devices under policies that change; see policies.h.
 };
 
 // Counts events, to measure speed and to check that runs reach what they should.

@@ -66,6 +66,7 @@ struct Sim::Impl : Hosts {
   void resume(std::uint32_t r);
   void rot(std::uint32_t r);
   void lose_hub();
+  void take_away(std::uint32_t r);
 
   Run run;
   std::vector<Machine> machines;  // The liar's machine comes last, if there is one.

@@ -26,6 +26,7 @@ constexpr const char* usage =
     "  --without FAULT  leave out a kind of fault\n"
     "  --with FAULT=N   add a fault, once in N occasions; the only way to get rot\n"
     "  --replicas N     run 2 to 6 machines; by default, the seed decides\n"
+    "  --devices yes    run hubs and devices, with changing policies and a device that lies\n"
     "  --seconds N      run the following seeds, too, for N seconds\n"
     "  --seeds N        run N seeds (1)\n"
     "  --defect NAME    plant a defect, see tests/sim/defects.h\n"
@@ -80,6 +81,8 @@ bool take(Command& command, std::string_view flag, const char* value) {
     command.seconds = std::strtod(value, nullptr);
   } else if (flag == "--seeds") {
     command.seeds = number;
+  } else if (flag == "--devices") {
+    options.devices = std::string_view(value) == "yes";
   } else if (flag == "--marks") {
     command.marks = std::string_view(value) == "yes";
   } else if (flag == "--soak") {
