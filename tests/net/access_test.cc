@@ -131,6 +131,15 @@ TEST_F(DeviceAccess, AHubReadsSlowlyFromADeviceThatSendsMuch_R_SEC_3) {
   EXPECT_TRUE(a.shop.wait_for(last, patience));
 }
 
+TEST_F(DeviceAccess, TwoStoresWithOneNameKeepTheirLinks) {
+  Peer a(hub("hub-1", "ada shop write"));
+  const NodeOptions ada = device("ada", {a.address()});
+  Peer first(ada), second(ada);
+  ASSERT_TRUE(second.shop.wait_for(first.put("order", "tea"), patience));
+  ASSERT_TRUE(first.shop.wait_for(second.put("order", "milk"), patience));
+  EXPECT_EQ(a.log.count(LogLevel::info, "peer connected"), 2U);
+}
+
 TEST_F(DeviceAccess, ADeviceCannotPoseAsAHub_R_SEC_3) {
   NodeOptions options = device("ada", {"127.0.0.1:1"});
   options.attach.clear();

@@ -41,6 +41,7 @@ syncline_test(engine_test
     strangers_test.cc
     talk.h
   LINKS syncline_sim)
+syncline_test(traces_test SOURCES border.h example_leaves.h peers.h traces_test.cc LINKS syncline_sim)
 syncline_test(sync_names_test SOURCES example_leaves.h names_test.cc peers.h LINKS syncline_sim)
 syncline_test(engine_search_test SOURCES engine_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 600 DEEP)
 syncline_test(own_work_search_test SOURCES own_work_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 900 DEEP)

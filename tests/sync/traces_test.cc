@@ -1,0 +1,254 @@
+// Replays the shortest sequences of steps that broke other rules for hubs and devices.
+// docs/testing/traces.md lists them, each with the planted defect that its test catches.
+#include <gtest/gtest.h>
+
+#include <variant>
+
+#include "tests/sync/border.h"
+#include "tests/sync/example_leaves.h"
+
+namespace syncline {
+namespace {
+
+using std::chrono::milliseconds;
+
+// G and H are hubs. X is an honest device, and W one that loses its access. Devices cut their logs as much as
+// they can.
+class Trace : public testing::Test {
+ protected:
+  static constexpr milliseconds a_while{3'000};
+
+  Trace() {
+    EXPECT_TRUE(x.engine->write_as(phone, clock.now));
+    EXPECT_TRUE(w.engine->write_as(thief, clock.now));
+  }
+
+  void meet(Peer& a, Peer& b) { Link(clock, a, b, {.relay = false}).run(a_while); }
+  void attach(Peer& device, Peer& hub, Access access) {
+    Border(clock, hub, device, may(access, &device == &w ? thief : phone)).run(a_while);
+  }
+  // Moves frames, and returns whether the hub ends the link with `denied`.
+  bool is_denied(Link& link) {
+    for (int round = 0; round < 20; ++round) {
+      link.collect(1);
+      for (auto& frames = link.frames(1); !frames.empty(); frames.pop_front())
+        if (const auto taken = link.session(0).handle_frame(clock.now, frames.front()); !taken)
+          return taken.error().code == Errc::denied;
+      link.collect(0);
+      while (link.deliver(0)) {
+      }
+    }
+    return false;
+  }
+  void revoke_w_at(Peer& hub) {
+    Border link(clock, hub, w, may(Access::none, thief));
+    EXPECT_TRUE(is_denied(link));
+  }
+  // Makes the hub of this link the device's reserve hub.
+  static void keep_in_reserve(Link& link) {
+    link.run(a_while);
+    link.session(1).choose_feed(Feed::Kind::none);
+    link.settle();
+  }
+
+  TestClock clock;
+  Peer g{1}, h{2}, x{3, {.log_bytes_max = 0}, true}, w{4, {.log_bytes_max = 0}};
+};
+
+// ---- rights ----
+
+TEST_F(Trace, AForgedChangeDoesNotDisplaceTheRealOne_R_SEC_3) {
+  const Dot h1 = h.put(clock, {k}, "real");
+  {
+    Border gw(clock, g, w, may(Access::write, thief));
+    gw.run(a_while);
+    gw.operate_on(1, [&](Message& message) {
+      if (auto* const push = std::get_if<Push>(&message)) push->definitions = {h1.actor};
+      return true;
+    });
+    w.put(clock, {k}, "forged");
+    ASSERT_TRUE(is_denied(gw));
+  }
+  meet(g, h);
+  expect_equal(g, h);
+}
+
+TEST_F(Trace, AHubThatRevokedFirstTakesThePushOfAnother_R_SEC_3) {
+  Link gh(clock, g, h, {.relay = false});
+  gh.run(a_while);
+  revoke_w_at(g);
+  const Dot w1 = w.put(clock, {k});
+  attach(w, h, Access::write);
+  gh.settle();
+  EXPECT_EQ(g.live(k), std::vector{w1});
+  expect_equal(g, h);
+}
+
+TEST_F(Trace, AWriterSmugglesNothingInByAPass_R_SEC_3) {
+  revoke_w_at(h);
+  w.put(clock, {k});
+  meet(w, x);
+  ASSERT_EQ(x.live(k).size(), 1U);
+  attach(x, h, Access::write);
+  EXPECT_TRUE(h.version().empty());
+}
+
+TEST_F(Trace, AHubThatRevokedFirstTakesThePassOfAnother_R_SEC_3) {
+  const Dot w1 = w.put(clock, {k});
+  attach(w, h, Access::write);
+  h.put(clock, {m});
+  revoke_w_at(g);
+  meet(g, h);
+  EXPECT_EQ(g.live(k), std::vector{w1});
+  expect_equal(g, h);
+}
+
+TEST_F(Trace, ARevocationLeavesWhatAHubHasMerged_R_SEC_3) {
+  const Dot w1 = w.put(clock, {k});
+  attach(w, g, Access::write);
+  revoke_w_at(h);  // H hasn't seen w1.
+  revoke_w_at(g);
+  meet(g, h);
+  EXPECT_EQ(h.live(k), std::vector{w1});
+  expect_equal(g, h);
+}
+
+// W sets its clock back to a time when it could write, and ignores what the hub grants.
+TEST_F(Trace, ABackdatedChangeIsRefused_R_SEC_3) {
+  const TestClock earlier = clock;
+  attach(w, g, Access::write);
+  w.put(earlier, {k});
+  Border gw(clock, g, w, may(Access::read, thief));
+  gw.operate_on(0, [](Message& message) {
+    if (auto* const list = std::get_if<Keyspaces>(&message)) list->access = {Access::write};
+    return true;
+  });
+  EXPECT_TRUE(is_denied(gw));
+  EXPECT_TRUE(g.version().empty());
+}
+
+TEST_F(Trace, WorkThatOnlyARevokedCarrierGotStillArrives_R_SEC_3) {
+  const Dot x1 = x.put(clock, {k});
+  attach(x, w, Access::write);
+  ASSERT_EQ(w.live(k), std::vector{x1});
+  revoke_w_at(g);
+  attach(x, g, Access::write);
+  EXPECT_EQ(g.live(k), std::vector{x1});
+}
+
+TEST_F(Trace, WorkThatBuildsOnARevokedCarrierWaitsForTheOperator_R_SEC_3) {
+  w.put(clock, {k});
+  attach(x, w, Access::write);
+  const Dot x1 = x.put(clock, {k});
+  revoke_w_at(g);
+  attach(x, g, Access::write);
+  EXPECT_TRUE(g.version().empty());
+  attach(x, g, Access::carry);
+  EXPECT_EQ(g.live(k), std::vector{x1});
+}
+
+// X writes while its link still seems to work, so the change counts as sent.
+TEST_F(Trace, ADemotedCarrierStillBringsItsOwnWork_R_SEC_3) {
+  {
+    Border gx(clock, g, x, may(Access::carry));
+    gx.run(a_while);
+    x.put(clock, {k});
+    x.persist();
+  }
+  x.restart();
+  ASSERT_TRUE(x.engine->write_as(phone, clock.now));
+  attach(x, g, Access::write);
+  EXPECT_EQ(g.live(k).size(), 1U);
+}
+
+TEST_F(Trace, ACarrierCutsWhatTwoHubsHave) {
+  x.put(clock, {k});
+  attach(x, g, Access::carry);
+  EXPECT_GT(x.engine->log_memory_bytes(*x.shop), 0U);
+  attach(x, h, Access::carry);
+  EXPECT_EQ(x.engine->log_memory_bytes(*x.shop), 0U);
+}
+
+TEST_F(Trace, TwoChangesUnderOneDotLeaveNoDeviceDifferent_R_SEC_3) {
+  Peer twin(4);  // It draws the same ids as W.
+  ASSERT_TRUE(twin.engine->write_as(thief, clock.now));
+  ASSERT_EQ(w.put(clock, {k}), twin.put(clock, {m}));
+  attach(w, g, Access::write);
+  attach(x, g, Access::write);
+  Border(clock, h, twin, may(Access::write, thief)).run(a_while);
+  attach(x, h, Access::write);
+  expect_equal(h, x);
+  meet(g, h);
+  attach(x, h, Access::write);
+  expect_equal(g, h);
+  expect_equal(h, x);
+}
+
+TEST_F(Trace, WorkUnderAnIdFromBeforeACrashArrives_R_SEC_3) {
+  attach(x, g, Access::write);
+  const Dot x1 = x.put(clock, {k});
+  x.persist();
+  x.restart();
+  ASSERT_TRUE(x.engine->write_as(phone, clock.now));
+  ASSERT_NE(x.put(clock, {m}).actor, x1.actor);
+  attach(x, g, Access::write);
+  EXPECT_EQ(g.live(k), std::vector{x1});
+  expect_equal(g, x);
+}
+
+// ---- distribution ----
+
+// The link to H is older than the refusal of G.
+TEST_F(Trace, TheReserveHubTakesWhatTheActiveOneRefuses_R_SEC_3) {
+  Border hx(clock, h, x, may(Access::write));
+  keep_in_reserve(hx);
+  const Dot x1 = x.put(clock, {k});
+  Border gx(clock, g, x, may(Access::read));
+  gx.run(a_while);
+  ASSERT_EQ(x.engine->refused(*x.shop), std::vector{x1});
+  hx.run(a_while);
+  EXPECT_EQ(h.live(k), std::vector{x1});
+}
+
+// No time passes in settle(), so only a push can bring the change to G.
+TEST_F(Trace, AReserveHubPushesOnWhatItGotLate) {
+  Link gh(clock, g, h, {.relay = false});
+  gh.run(a_while);
+  Border hx(clock, h, x, may(Access::write));
+  keep_in_reserve(hx);
+  const Dot x1 = x.put(clock, {k});
+  hx.run(a_while);
+  gh.settle();
+  EXPECT_EQ(g.live(k), std::vector{x1});
+}
+
+// H always has a change that X lacks, but G brings each of them within 50 ms.
+TEST_F(Trace, ADeviceThatIsAlwaysALittleBehindAsksForNoPass) {
+  Link gh(clock, g, h, {.relay = false});
+  Border gx(clock, g, x, may(Access::carry)), hx(clock, h, x, may(Access::carry));
+  gh.run(a_while);
+  gx.run(a_while);
+  gx.session(1).choose_feed(Feed::Kind::all);
+  keep_in_reserve(hx);
+  for (int i = 0; i < 20; ++i) {
+    h.put(clock, {k});
+    hx.session(1).tick_now(clock.now);
+    hx.run(milliseconds(50));
+    gh.settle();
+    gx.settle();
+  }
+  expect_equal(h, x);
+  EXPECT_EQ(hx.session(1).metrics().passes_in, 0U);
+}
+
+// The active hub is silent. H has just sent a tick, so the next regular one is a second away.
+TEST_F(Trace, AReserveHubBringsAChangeWithinATick) {
+  Border hx(clock, h, x, may(Access::write));
+  keep_in_reserve(hx);
+  const Dot h1 = h.put(clock, {k});
+  hx.run(milliseconds(950));
+  EXPECT_EQ(x.live(k), std::vector{h1});
+}
+
+}  // namespace
+}  // namespace syncline
