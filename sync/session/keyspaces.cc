@@ -36,6 +36,7 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
     if (options.has_hubs) keyspace.safe.expect_hubs();
   }
   core().note_access(keyspace, match.access);
+  keyspace.deliveries.set_device(options.attached && core().work.writes_as);
   put_varint(slot.kept, keyspace.persisted_log_end());
   put_varint(slot.kept, keyspace.persisted_passes());
   ++shared.unmet;
@@ -50,7 +51,7 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
     each.own = OwnChanges::open;
     keyspace.own_work.open_link();
     learn(each, {keyspace.persisted_version(), {}});
-    if (match.access < Access::carry) {
+    if (match.access < Access::carry || keyspace.deliveries.are_tracked()) {
       keyspace.note_deliveries(peer.store, keyspace.persisted_version());
       core().queue_events(keyspace);  // The log may drop changes that two hubs have.
     }
@@ -71,7 +72,12 @@ void Session::Impl::look_for_changes() {
   ChangeOrder& changes = core().work.changes;
   if (shared.changes_seen == changes.end()) return;
   changes.for_each_since(shared.changes_seen, [this](ChangeOrder::Item& item) {
-    if (Shared* const each = find_shared(&static_cast<KeyspaceState&>(item))) look_at(*each);
+    Shared* const each = find_shared(&static_cast<KeyspaceState&>(item));
+    if (each == nullptr) return;
+    look_at(*each);
+    // If a device's active hub is silent, only a tick of this reserve hub shows that a change exists.
+    if (peer.wants == Feed::Kind::none && ticks.sent)
+      ticks.due = std::min(ticks.due, *ticks.sent + options.tick_interval * 2 / 3);
   });
   shared.changes_seen = changes.end();
 }
