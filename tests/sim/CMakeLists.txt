@@ -7,14 +7,19 @@ add_library(syncline_simulator STATIC EXCLUDE_FROM_ALL
   inspector.cc inspector.h
   kept_data.cc kept_data.h
   liar.cc liar.h
+  liar_runs.cc
   life_cycle.cc
   machine.cc machine.h
   marks.cc marks.h
   members.cc members.h
   mirror.cc mirror.h
+  noting_transaction.h
   operations.cc operations.h
   oracle.cc oracle.h
+  policies.cc policies.h
   run.cc run.h
+  sequence_checks.cc sequence_checks.h
+  sequence_edits.cc sequence_edits.h
   session_end.cc session_end.h
   shape.cc shape.h
   shrink.cc
@@ -28,6 +33,7 @@ syncline_private_flags(syncline_simulator)
 syncline_compile_together(syncline_simulator)
 
 syncline_test(sim_test SOURCES sim_test.cc LINKS syncline_simulator TIMEOUT 900 SHARDS 4 DEEP)
+syncline_test(sim_devices_test SOURCES devices_test.cc LINKS syncline_simulator TIMEOUT 900 DEEP)
 syncline_test(sim_parts_test
   SOURCES machine_test.cc obstacles_test.cc snapshots_test.cc
   LINKS syncline_simulator)

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sync/state/keyspace_state.h"
+#include "tests/sim/sequence_checks.h"
 
 namespace syncline::sim {
 
@@ -45,14 +46,12 @@ bool Machine::start() {
   return true;
 }
 
-ActorPrefix Machine::writer_prefix(std::uint32_t number) {
-  return {{'w', static_cast<std::uint8_t>(number)}};
-}
-
-void Machine::limit(Session& session, std::uint32_t peer) const {
-  if (!run.shape.is_writer(peer)) return;
+AccessRules Machine::rules_for(std::uint32_t peer) const {
+  if (run.options.devices && (run.shape.is_writer(peer) || run.shape.is_liar(peer)))
+    return run.policies.rules(number, peer);
+  if (!run.shape.is_writer(peer)) return {};
   const bool reads = run.chaos && mix(run.schedule.now(), peer) % 4 == 0;
-  session.limit_peer({{{"*", reads ? Access::read : Access::write}}, writer_prefix(peer)});
+  return {{{"*", reads ? Access::read : Access::write}}, writer_prefix(peer)};
 }
 
 void Machine::open_keyspaces() {
@@ -89,7 +88,7 @@ SessionOptions Machine::session_options() const {
   session.node = identity.node;
   session.address = "replica-" + std::to_string(number);
   session.attached = run.shape.has_feeds && number % 2 == 1;
-  session.has_hubs = run.shape.lost_hub.has_value();
+  session.has_hubs = run.shape.lost_hub.has_value() || (run.options.devices && !session.attached);
   return session;
 }
 
@@ -165,9 +164,15 @@ void Machine::check_moved() {
     return run.found("own changes were moved although no other store wrote under that actor");
   for (auto& [name, keyspace] : keyspaces) {
     const auto changes = keyspace.view.mirror.refresh(*engine, *keyspace.state, true, true);
-    keyspace.view.version = engine->version(*keyspace.state);
-    if (const auto self = engine->own_actor(*keyspace.state))
-      run.oracles.find(name)->second.note_made(*self, 0, keyspace.view.version.counter(*self), changes);
+    Version before = std::exchange(keyspace.view.version, engine->version(*keyspace.state));
+    const auto self = engine->own_actor(*keyspace.state);
+    if (!self) continue;
+    run.oracles.find(name)->second.note_made(*self, 0, keyspace.view.version.counter(*self), changes);
+    if (!has_page_of(changes, *self)) continue;
+    run.reach(Mark::sequence_moved);
+    before.raise(*self, keyspace.view.version.counter(*self));
+    const bool also_merged = !before.includes(keyspace.view.version);
+    if (!also_merged) run.found(check_content_stayed(*engine, *keyspace.state, changes));
   }
   run.reach(Mark::work_moved);
 }
@@ -178,6 +183,8 @@ void Machine::check(bool thorough) {
     if (run.violation) return;
     Oracle& oracle = run.oracles.find(name)->second;
     run.found(oracle.check(keyspace.view, *engine, *keyspace.state, thorough, run.shape.is_loose()));
+    if (thorough && !run.violation && run.shape.operations.has_sequences)
+      run.found(check_indexes(*engine, *keyspace.state));
   }
 }
 

@@ -21,6 +21,11 @@ constexpr const char* mark_names[] = {
     "pass_restaged",
     "another_round",
     "dead_row_named",
+    "run_pushed",
+    "dead_run_pushed",
+    "range_removed",
+    "run_in_pass",
+    "payload_left_out",
     "message_continued",
     "tick_equal",
     "replay_taken",
@@ -43,11 +48,15 @@ constexpr const char* mark_names[] = {
     "resumed_twice",
     "amnesia_noticed",
     "work_moved",
+    "sequence_moved",
     "dot_reuse_noticed",
     "lie_told",
     "lie_refused",
     "divergence_repaired",
     "hub_lost",
+    "name_revoked",
+    "greeting_refused",
+    "carrier_demoted",
 };
 static_assert(std::size(mark_names) == mark_count);
 

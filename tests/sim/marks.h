@@ -24,6 +24,11 @@ enum class Mark : std::uint8_t {
   pass_restaged,        // A machine started with the chunks of an unfinished pass on its disk.
   another_round,        // Leaves changed during a pass, so it needed another round.
   dead_row_named,       // A pass named the leaf of a dot that isn't live anywhere.
+  run_pushed,           // A pushed row had several live dots.
+  dead_run_pushed,      // A pushed row had several dots that were never live.
+  range_removed,        // A pushed row removed a range of several dots.
+  run_in_pass,          // A pass had a run of several dots.
+  payload_left_out,     // A pass left out payloads that the asker had.
   message_continued,    // A message took several frames.
   tick_equal,           // A tick found that peers were equal (layer L0).
   replay_taken,         // Frames of an earlier connection were sent again and did no harm.
@@ -46,17 +51,23 @@ enum class Mark : std::uint8_t {
   resumed_twice,        // Two machines continued from the same snapshot.
   amnesia_noticed,      // A machine learned that peers know more changes of it than it does.
   work_moved,           // A machine moved its own changes to a fresh actor.
+  sequence_moved,       // Content of a text or list moved to a fresh actor.
   dot_reuse_noticed,    // One dot was found at two rows.
   lie_told,             // A peer sent false data.
   lie_refused,          // A session ended because of false data.
   divergence_repaired,  // Equal versions with unequal states were found, and repaired in the end.
   hub_lost,             // A hub was lost for good.
+  name_revoked,         // A hub heard that a name is revoked for good.
+  greeting_refused,     // A hub refused a device without any access.
+  carrier_demoted,      // A device lost the right to carry.
 };
-inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::hub_lost) + 1;
+inline constexpr std::size_t mark_count = static_cast<std::size_t>(Mark::carrier_demoted) + 1;
 
 const char* name(Mark mark);
-// Returns whether the mark needs a fault that the seed never draws.
-constexpr bool is_rare(Mark mark) { return mark == Mark::leaf_mended; }
+// Returns whether the mark needs a fault that the seed never draws, or SimOptions::devices.
+constexpr bool is_rare(Mark mark) {
+  return mark == Mark::leaf_mended || (mark >= Mark::name_revoked && mark <= Mark::carrier_demoted);
+}
 
 // How often each mark was reached.
 struct Marks {

@@ -37,7 +37,11 @@ struct SimOptions {
   std::vector<std::pair<Fault, std::uint64_t>> with;
   std::uint32_t replicas = 0;  // 0 for as many as the seed drew.
   Defect defect = Defect::none;
+  bool devices = false;  // Runs hubs and devices under policies that change; see policies.h.
 };
+
+// Returns whether the machines also edit texts and lists in the run with this seed.
+constexpr bool writes_sequences(std::uint64_t seed) { return seed % 3 == 0; }
 
 // Counts events, to measure speed and to check that runs reach what they should.
 struct SimCounts {
