@@ -44,6 +44,7 @@ class SqliteDatabase {
 
   const SqliteStoreOptions& options() const { return options_; }
   Connection& connection() { return connection_; }
+  Statements& statements() { return statements_; }
   Statement& operator[](Sql which) { return statements_[which]; }
   CheckedFiles& files() { return *files_; }
   const CheckedFiles& files() const { return *files_; }

@@ -40,4 +40,18 @@ Result<void> Statements::prepare(Connection& connection) {
   return {};
 }
 
+Result<Statement> Statements::take_scan(Connection& connection) {
+  if (idle_scans_.empty())
+    return connection.prepare(
+        "SELECT leaf, value, checksum FROM leaves WHERE keyspace = ? AND leaf >= ? ORDER BY leaf");
+  Statement scan = std::move(idle_scans_.back());
+  idle_scans_.pop_back();
+  return scan;
+}
+
+void Statements::give_back_scan(Statement scan) {
+  scan.reset();
+  idle_scans_.push_back(std::move(scan));
+}
+
 }  // namespace syncline

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstddef>
+#include <vector>
 
 #include "store/file/sqlite.h"
 
@@ -38,8 +39,14 @@ class Statements {
   Result<void> prepare(Connection& connection);
   Statement& operator[](Sql which) { return all_[static_cast<std::size_t>(which)]; }
 
+  // Returns a statement that scans the leaves of a keyspace from a leaf on. Each scan needs its own, because
+  // its visitor may scan, too. Prepares one only if none was given back.
+  Result<Statement> take_scan(Connection& connection);
+  void give_back_scan(Statement scan);
+
  private:
   std::array<Statement, static_cast<std::size_t>(Sql::count)> all_;
+  std::vector<Statement> idle_scans_;  // At most as many as scans were nested.
 };
 
 }  // namespace syncline

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "crdt/leaf_key.h"
 #include "fmt/core.h"
 #include "store/file/record_sums.h"
@@ -60,10 +61,9 @@ Result<void> StoredLeaves::scan(
     const Keyspace& keyspace, std::string_view from,
     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) {
   if (auto begun = database_.begin_reading(); !begun) return begun;
-  // Uses its own statement, because the visitor may read, too.
-  auto rows = database_.connection().prepare(
-      "SELECT leaf, value, checksum FROM leaves WHERE keyspace = ? AND leaf >= ? ORDER BY leaf");
+  auto rows = database_.statements().take_scan(database_.connection());
   if (!rows) return tl::unexpected(rows.error());
+  const absl::Cleanup give_back = [&] { database_.statements().give_back_scan(std::move(*rows)); };
   rows->bind(keyspace.id, from);
   for (;;) {
     const auto row = rows->step();
