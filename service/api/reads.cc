@@ -56,15 +56,11 @@ void add_writes(const Call& call, const Keyspace& keyspace, const std::string& k
 }
 
 Response get_key(const Call& call, const Keyspace& keyspace, const std::string& key) {
-  Json form;
-  std::string tag;
-  or_refuse(keyspace.read([&](Reader& reader) {
-    form = key_form(reader, key, types_asked(call));
-    tag = key_tag(reader, key);
-  }));
-  if (form.is_null()) throw not_found("key \"" + key + "\"");
-  if (call.has("writes")) add_writes(call, keyspace, key, form);
-  return tagged(call, tag, [&] { return json_text(form); });
+  TaggedForm read;
+  or_refuse(keyspace.read([&](Reader& reader) { read = tagged_form(reader, key, types_asked(call)); }));
+  if (read.form.is_null()) throw not_found("key \"" + key + "\"");
+  if (call.has("writes")) add_writes(call, keyspace, key, read.form);
+  return tagged(call, read.tag, [&] { return json_text(read.form); });
 }
 
 Response get_keys(const Call& call, const Keyspace& keyspace) {

@@ -37,8 +37,7 @@ void check_extent(std::string_view text, std::size_t values_max) {
 }
 
 template <LeafReader R>
-std::string tag_in(R& reader, std::string_view key) {
-  const std::vector<Type> types = types_at(reader, key);
+std::string tag_in(R& reader, std::string_view key, const std::vector<Type>& types) {
   std::uint64_t sum = 0;
   for (const Type type : types) {
     reader.scan(leaf_prefix(key, type), [&](std::string_view, std::span<const LiveDotView> live) {
@@ -48,6 +47,20 @@ std::string tag_in(R& reader, std::string_view key) {
     });
   }
   return types.empty() ? std::string() : fmt::format("{:016x}", sum);
+}
+
+Json form_of(Reader& reader, std::string_view key, const std::vector<Type>& there, JsonTypes types) {
+  const auto value_of = [&](Type type) {
+    const bool is_whole = is_summary(type) && types == JsonTypes::always;
+    return for_javascript(is_whole ? value_to_json(summary_reading(reader, key, type))
+                                   : object_to_json(reader, key, type, types));
+  };
+  Json form;
+  for (const Type type : there) {
+    form["type"] = there.size() == 1 ? type_name(type) : several_types;
+    (there.size() == 1 ? form["value"] : form["value"]["$types"][type_name(type)]) = value_of(type);
+  }
+  return form;
 }
 
 }  // namespace
@@ -81,18 +94,7 @@ Json for_javascript(Json json) {
 }
 
 Json key_form(Reader& reader, std::string_view key, JsonTypes types) {
-  const auto value_of = [&](Type type) {
-    const bool is_whole = is_summary(type) && types == JsonTypes::always;
-    return for_javascript(is_whole ? value_to_json(summary_reading(reader, key, type))
-                                   : object_to_json(reader, key, type, types));
-  };
-  const std::vector<Type> there = types_at(reader, key);
-  Json form;
-  for (const Type type : there) {
-    form["type"] = there.size() == 1 ? type_name(type) : several_types;
-    (there.size() == 1 ? form["value"] : form["value"]["$types"][type_name(type)]) = value_of(type);
-  }
-  return form;
+  return form_of(reader, key, types_at(reader, key), types);
 }
 
 std::string key_member(Reader& reader, std::string_view key, JsonTypes types) {
@@ -109,8 +111,14 @@ std::string writing_of(std::string_view key, const Json& form) {
   return json_text(writing);
 }
 
-std::string key_tag(Reader& reader, std::string_view key) { return tag_in(reader, key); }
-std::string key_tag(Update& update, std::string_view key) { return tag_in(update.leaves(), key); }
+std::string key_tag(Update& update, std::string_view key) {
+  return tag_in(update.leaves(), key, types_at(update.leaves(), key));
+}
+
+TaggedForm tagged_form(Reader& reader, std::string_view key, JsonTypes types) {
+  const std::vector<Type> there = types_at(reader, key);
+  return {form_of(reader, key, there, types), tag_in(reader, key, there)};
+}
 
 KeyPage read_page(Reader& reader, const PageQuery& query) {
   KeyPage page;

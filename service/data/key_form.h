@@ -27,9 +27,15 @@ std::string key_member(Reader& reader, std::string_view key, JsonTypes types = J
 // Returns the text for Update::write_json() that writes a form, whose type may be missing. Throws a Refusal.
 std::string writing_of(std::string_view key, const Json& form);
 
-// Return a hash of all live dots under a key, which changes with each write. Empty if nothing is there.
-std::string key_tag(Reader& reader, std::string_view key);
+// Returns a hash of all live dots under a key, which changes with each write. Empty if nothing is there.
 std::string key_tag(Update& update, std::string_view key);
+
+struct TaggedForm {
+  Json form;
+  std::string tag;
+};
+// Returns what key_form() and key_tag() would, but looks for the key's types only once.
+TaggedForm tagged_form(Reader& reader, std::string_view key, JsonTypes types);
 
 // Which keys to read.
 struct PageQuery {
