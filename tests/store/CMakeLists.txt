@@ -46,6 +46,7 @@ syncline_test(file_test
     file_test.cc
     harness.h
     sample_store.h
+    scan_cost_test.cc
   LINKS syncline::store syncline_dep::sqlite)
 target_compile_definitions(file_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 syncline_test(disk_faults_test SOURCES faulty_disk.cc faulty_disk.h harness.h disk_faults_test.cc

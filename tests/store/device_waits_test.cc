@@ -158,6 +158,18 @@ TEST(DeviceWaits, AHubInTheMinorityGivesNoMajority) {
   must(world.catch_up(till));
 }
 
+TEST(DeviceWaits, AHubThatLacksAConfirmedWriteLetsNoDeviceCatchUp) {
+  HubsWithDevices world(1);
+  world.is_apart = {true};
+  const Version written = world.write(phone);
+  must(world.confirm(phone, written, Quorum::majority()));
+  EXPECT_EQ(code_of(world.catch_up(till)), "timeout");
+  EXPECT_FALSE(world.shop(till).version().includes(written));
+  world.is_apart = {};
+  must(world.catch_up(till));
+  EXPECT_TRUE(world.shop(till).version().includes(written));
+}
+
 TEST(DeviceWaits, ADeviceThatIsAMemberCountsOnce) {
   HubsWithDevices world(1);
   must(world.replicas[0].add_member(world.replicas[till].member_id()));

@@ -11,6 +11,7 @@
 #include "store/reader.h"
 #include "store/update.h"
 #include "sync/agreed/names.h"
+#include "sync/agreed/vote_book.h"
 #include "tests/sync/peers.h"
 
 namespace syncline {
@@ -245,6 +246,22 @@ TEST_F(EarlyProposal, IsNotMistakenForARequestAfterACrash_R_ORD_1) {
     EXPECT_EQ(reader.reg("first").value(), Value(1));
     EXPECT_EQ(reader.reg("second").value(), Value(2));
   }
+}
+
+// Voters count acceptances by ballot. With two proposals in one ballot, both could get decided.
+TEST_F(EarlyProposal, HasItsBallotToItselfAfterACrash_R_ORD_1) {
+  const Vote lost = Vote::from_bytes(proposal.vote).value();
+  peer.proven = true;
+  peer.restart();
+  start();
+  ask([](Update& tx) { tx.reg("second").set(2); });
+  settle();
+  VoteBook book;
+  book.follow(*peer.engine, *peer.engine->find_keyspace("votes/shop"));
+  const Vote& next = book.votes().at(lost.accepted.maker).vote;
+  ASSERT_EQ(next.position, lost.position);
+  EXPECT_GT(next.promised.round, lost.accepted.round);
+  EXPECT_TRUE(next.accepted.is_none()) << "the other voter hasn't promised yet";
 }
 
 TEST_F(EarlyProposal, DoesNotCountAsItsMakersVote_R_ORD_1) {

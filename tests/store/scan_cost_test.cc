@@ -1,0 +1,65 @@
+// What a scan costs. Each read of a set or a map is one.
+#include <sqlite3.h>
+
+#include <ctime>
+
+#include "store/file/sqlite_store.h"
+#include "tests/store/file_fixture.h"
+
+namespace syncline {
+namespace {
+
+// Counts the queries that SQLite compiles.
+class ScanCost : public FileTest {
+ protected:
+  ScanCost() { sqlite3_auto_extension(reinterpret_cast<void (*)()>(handle_open)); }
+  ~ScanCost() override { sqlite3_cancel_auto_extension(reinterpret_cast<void (*)()>(handle_open)); }
+
+  static inline std::atomic<int> compiled = 0;
+
+ private:
+  static int handle_open(sqlite3* db, char**, const sqlite3_api_routines*) {
+    const auto count = [](void*, int action, const char*, const char*, const char*, const char*) {
+      if (action == SQLITE_SELECT) ++compiled;
+      return SQLITE_OK;
+    };
+    return sqlite3_set_authorizer(db, count, nullptr);
+  }
+};
+
+TEST_F(ScanCost, NestedScansOfAFileCompileTheirQueriesOnce) {
+  for (const int element : {1, 2, 3}) write(path, element);
+  const auto store = must(SqliteStore::open({.path = path}));
+  must(store->load());
+  compiled = 0;
+  int pairs = 0;
+  for (int i = 0; i < 10; ++i) {
+    must(store->scan("shop", "", [&](std::string_view, std::string_view) {
+      return store->scan("shop", "", [&](std::string_view, std::string_view) { return ++pairs > 0; })
+          .has_value();
+    }));
+  }
+  EXPECT_EQ(pairs, 10 * 3 * 3);
+  EXPECT_EQ(compiled, 2);
+}
+
+// An import reads each key before it writes it.
+TEST_F(ScanCost, DoesNotGrowWithTheWritesOfItsUpdate) {
+  const auto processor_time = [&](int updates, int keys) {
+    Replica replica = open_replica(clock, 1);
+    const std::clock_t began = std::clock();
+    for (int i = 0; i < updates; ++i) {
+      must(replica.keyspace("shop").update([&](Update& tx) {
+        for (int key = i * keys; key < (i + 1) * keys; ++key) {
+          auto cart = tx.set(std::to_string(key));
+          if (cart.size() == 0) cart.insert("apples");
+        }
+      }));
+    }
+    return std::clock() - began;
+  };
+  EXPECT_LT(processor_time(1, 20'000), 5 * processor_time(200, 100));
+}
+
+}  // namespace
+}  // namespace syncline
