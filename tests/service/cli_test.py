@@ -10,7 +10,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from harness import PATIENCE, Case, Daemon, eventually, needs, read_line, syncline
+from harness import PATIENCE, ROOT, Case, Daemon, eventually, needs, read_line, syncline
 
 
 class OneDaemon(Case):
@@ -212,6 +212,17 @@ class Surroundings(Case):
             self.assertRegex(page.stdout, rf"\n +{name}\b")
             self.assertIn("--data DIR", syncline(name, "--help").stdout)
         self.assertRegex(syncline("--version").stdout, r"syncline \d+\.\d+")
+
+    @needs("groff")
+    def test_the_manual_of_syncline_keys_has_all_that_its_help_names(self):
+        page = subprocess.run(
+            ["groff", "-man", "-ww", "-Tascii", "-P-cbu", ROOT / "tools/syncline-keys.1"], capture_output=True, text=True
+        )
+        self.assertEqual(page.stderr, "")
+        names = re.findall(r"(?<=syncline-keys )\w+|--\w+", subprocess.getoutput("syncline-keys --help"))
+        self.assertIn("secret", names)
+        for name in names:
+            self.assertRegex(page.stdout, rf"\n +{name} [A-Z]")
 
     def test_bash_completes(self):
         for words, completed in [("--data a doc", "doctor"), ("status --wa", "--wait-equal")]:
