@@ -237,7 +237,7 @@ Session::Impl::Millis Session::Impl::due_of(const Shared& each) const {
   if (must_help(each)) due = std::min(due, each.redelivery.due().value_or(due));
   if (!believes(each) && each.state->safe.due()) due = std::min(due, *each.state->safe.due());
   const bool receives = owns_inbound(each);
-  if (receives) due = std::min(due, each.state->passes.current->progress + options.pass_timeout);
+  if (receives) due = std::min(due, stalls_at(each));
   if (has_cut_to_tell(each) && (each.cuts == nullptr || !each.cuts->now))
     due = std::min(due, each.cuts == nullptr ? Millis{0} : each.cuts->due);
   if (receives || !each.names.peer_knows_all() || !may_merge(each)) return due;

@@ -52,8 +52,7 @@ void Session::Impl::compare(Shared& each, Time now) {
   emit(KeyspaceCompared{each.state->name, false});
   if (!believes(each) || each.needs.wants_repair() || owns_inbound(each)) return;
   ++core().metrics.divergence_detected;
-  core().notice(Notice::Kind::divergence_detected, *each.state,
-                "equal versions, unequal states: repairing");
+  core().notice(Notice::Kind::divergence_detected, *each.state, "equal versions, unequal states: repairing");
   each.needs.want_repair(options.tick_interval);
   each.needs.delay_repair(now.monotonic);
 }
@@ -140,10 +139,16 @@ void Session::Impl::end_inbound(Shared& each, bool keep_staged) {
   each.inbound.want_due = false;
 }
 
+// Returns when the pass that this session receives counts as stalled. While late chunks come, the pass may
+// only wait behind those of other keyspaces. Asking again would make that queue longer.
+Session::Impl::Millis Session::Impl::stalls_at(const Shared& each) const {
+  return std::max(each.state->passes.current->progress, peer.late_chunk) + options.pass_timeout;
+}
+
 // Gives up the pass that this session receives if it made no progress for too long. Waits a tick before it
 // asks again, so that other sessions can ask their peers first.
 void Session::Impl::give_up_stalled(Shared& each, Time now) {
-  if (each.state->passes.current->progress + options.pass_timeout > now.monotonic) return;
+  if (stalls_at(each) > now.monotonic) return;
   end_inbound(each, true);
   const auto others_first = now.monotonic + options.tick_interval;
   each.needs.wait_from(others_first);

@@ -338,8 +338,10 @@ Result<void> Session::Impl::on(Shared& each, const Refuse& refuse, Time now) {
 }
 
 Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
-  // Ignore chunks of a pass that was given up.
-  if (!owns_inbound(each) || each.inbound.want_due || chunk.pass != each.inbound.id) return {};
+  const bool was_given_up = !owns_inbound(each) || each.inbound.want_due || chunk.pass != each.inbound.id;
+  if (was_given_up || now.monotonic - each.state->passes.current->progress > options.pass_timeout / 2)
+    peer.late_chunk = now.monotonic;
+  if (was_given_up) return {};
   // If something was written here in the meantime, the peer may have other changes under the same dots.
   if (!may_merge(each)) {
     end_inbound(each, true);

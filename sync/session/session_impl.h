@@ -191,6 +191,8 @@ struct Session::Impl {
     Feed::Kind gives = Feed::Kind::below;  // ...and the one that this side chose.
     AccessRules rules;                     // What it may do here.
     std::optional<EarlyVote> proposal;     // Its last one, until take_proposal().
+    // When a chunk last came late, which shows that answers queue up on this link.
+    Millis late_chunk = Millis::min();
   };
 
   Impl(Engine& engine, SessionOptions options, Time now);
@@ -334,6 +336,7 @@ struct Session::Impl {
   void begin_inbound(Shared& each, Time now);
   void ask_for(Shared& each, std::unique_ptr<StagedPass> pass, Time now);
   void end_inbound(Shared& each, bool keep_staged);
+  Millis stalls_at(const Shared& each) const;
   void give_up_stalled(Shared& each, Time now);
   void free_place_for_pass(const KeyspaceState& state, Time now) const;
   Result<void> begin_chunks(Shared& each, const Chunk& chunk);

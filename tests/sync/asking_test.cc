@@ -31,6 +31,31 @@ TEST(Asking, AHangingLinkDoesntBlockOtherPeers) {
   expect_equal(b, c);
 }
 
+// The link carries 20 frames a second, so most answers wait much longer than `pass_timeout`.
+TEST(Asking, PassesThatQueueUpOnASlowLinkAreNotAskedForAgainAndAgain) {
+  constexpr std::size_t keyspaces = 600;
+  TestClock clock;
+  Peer a(1), b(2);
+  for (std::size_t i = 0; i < keyspaces; ++i) {
+    Transaction tx = a.engine->begin(**a.engine->open_keyspace(std::to_string(i)), clock.now);
+    tx.put(tx.open(leaf("x")), 0, "x");
+    ASSERT_TRUE(a.engine->commit(std::move(tx)));
+    ASSERT_TRUE(b.engine->open_keyspace(std::to_string(i)));
+  }
+  Link link(clock, a, b);
+  for (int step = 0; step < 10'000 && !link.session(1).in_sync(); ++step) {
+    clock.pass(milliseconds(50));
+    for (const std::size_t end : {0U, 1U}) {
+      link.session(end).handle_timeout(clock.now);
+      if (link.frames(end).size() < 200) link.collect(end, 200);
+      link.deliver(end);
+    }
+  }
+  EXPECT_TRUE(link.session(1).in_sync());
+  EXPECT_EQ(link.session(1).metrics().passes_in, keyspaces);
+  EXPECT_LE(link.session(0).metrics().passes_out, 3 * keyspaces);
+}
+
 // A writes all the time, and its pushes take 100 ms to B. C gets each change at once and tells B its version.
 // So B always lacks something that C has, but each change only for a short time.
 TEST(Asking, ChangesThatPushesBringAreNotAskedFor) {
