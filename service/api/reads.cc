@@ -64,19 +64,17 @@ std::optional<std::vector<bindings::PathStep>> path_asked(const Call& call, cons
 }
 
 Response get_key(const Call& call, const Keyspace& keyspace, const std::string& key) {
-  Json form;
-  std::string tag;
+  TaggedForm read;
   const auto text = path_asked(call, "spans"), list = path_asked(call, "items");
   or_refuse(keyspace.read([&](Reader& reader) {
-    form = key_form(reader, key, types_asked(call));
-    tag = key_tag(reader, key);
-    if (form.is_null()) return;
-    if (text) form["spans"] = for_javascript(bindings::read_spans(reader, key, *text));
-    if (list) form["items"] = for_javascript(bindings::read_items(reader, key, *list));
+    read = tagged_form(reader, key, types_asked(call));
+    if (read.form.is_null()) return;
+    if (text) read.form["spans"] = for_javascript(bindings::read_spans(reader, key, *text));
+    if (list) read.form["items"] = for_javascript(bindings::read_items(reader, key, *list));
   }));
-  if (form.is_null()) throw not_found("key \"" + key + "\"");
-  if (call.has("writes")) add_writes(call, keyspace, key, form);
-  return tagged(call, tag, [&] { return json_text(form); });
+  if (read.form.is_null()) throw not_found("key \"" + key + "\"");
+  if (call.has("writes")) add_writes(call, keyspace, key, read.form);
+  return tagged(call, read.tag, [&] { return json_text(read.form); });
 }
 
 Response get_keys(const Call& call, const Keyspace& keyspace) {
