@@ -30,6 +30,22 @@ TEST(Agreed, AVoterAloneDecidesAtOnce_R_ORD_2) {
   EXPECT_EQ(names.version(), *agreed);
 }
 
+TEST(Agreed, TextsAndListsAreRefused) {
+  TestClock clock;
+  Replica ada = open_replica(clock, 1);
+  must(ada.found(registry));
+  Keyspace names = ada.keyspace(registry);
+  EXPECT_EQ(code_of(names.agree(
+                [](Update& tx) { tx.text("t").insert(0, "ab"), tx.text("t").splice(1, 1, "c"); }, 10s)),
+            "unsupported");
+  EXPECT_EQ(
+      code_of(names.agree(
+          [](Update& tx) { tx.list("l").push_back(1), tx.list("l").push_back(2), tx.list("l").move(0, 1); },
+          10s)),
+      "unsupported");
+  EXPECT_EQ(must(names.text("t").size()) + must(names.list("l").size()), 0U);
+}
+
 TEST(Agreed, NoIncrementIsLostBetweenThreads_R_ORD_3) {
   TestClock clock;
   Replica ada = open_replica(clock, 1);

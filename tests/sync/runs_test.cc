@@ -171,6 +171,16 @@ TEST_F(RunsOnLinks, AKeystrokeTakesFewBytesOfLogAndOfAPush) {
   expect_equal(ada, bob);
 }
 
+// Files of format 5 have these bytes, so they must never change.
+TEST_F(RunsOnLinks, APageIsStoredAsDocumented_R_UPG_1) {
+  using namespace std::string_literals;
+  splice(ada, 0, 0, "aöc"), splice(ada, 2, 1, ""), splice(ada, 1, 0, "x");
+  const std::string tag = ActorId(*ada.engine->own_actor(*ada.shop)).view().substr(12);
+  const auto page = ada.engine->find(*ada.shop, "note\0\1\x12\1"s + tag + "\1\1\1\1\1\0\1"s);
+  ASSERT_TRUE(page && *page);
+  EXPECT_EQ(**page, "\0\0"s + "\7\1\1\xa0" + "aö" + "\5\2\1\x81\3" + "x");
+}
+
 TEST_F(RunsOnLinks, APassLeavesOutPayloadsThatTheAskerHasOrRemoved) {
   splice(ada, 0, 0, "a known sentence");
   payloads_of_pass();
