@@ -85,7 +85,6 @@ struct MessageStorage {
   std::string body;                  // The decompressed body, if it came compressed.
   std::string keys;
   std::string dead_keys;
-  std::string payloads;  // Of a chunk, if some were sent out of order.
   std::vector<IndexedDot> dots;
   std::vector<IndexedRange> removed;
   std::vector<RowView> rows;
@@ -96,6 +95,7 @@ struct MessageStorage {
 struct BodyContent {
   std::size_t elements = 0;
   std::size_t key_bytes = 0;
+  bool has_text = false;  // Some of its payloads are runs.
 };
 
 // Counts down how many elements and key bytes a body may still expand to. If less is left than asked for, a

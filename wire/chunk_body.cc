@@ -111,46 +111,6 @@ LeafWriter dead_keys(const Chunk& chunk, ColumnForm form) {
   return keys;
 }
 
-// Writes the payloads. Those in runs that aren't characters come last, because text compresses better without
-// them. Returns the sizes of the gaps before, between and after their places.
-std::vector<std::uint64_t> put_payloads(std::string& out, const Chunk& chunk) {
-  std::vector<std::uint64_t> gaps;
-  std::string moved;
-  std::size_t gap_at = out.size();
-  for (const LeafView& leaf : chunk.leaves) {
-    for (const IndexedLiveDot& live : leaf.dots) {
-      if (live.count == 1) out.append(live.payload);
-      for (std::string_view rest = live.payload; live.count > 1 && !rest.empty();) {
-        const bool moves = continues_character(rest.front());
-        const std::string_view piece = rest.substr(0, std::max(ascii_prefix(rest), unit_size(rest.front())));
-        if (moves) gaps.push_back(out.size() - std::exchange(gap_at, out.size()));
-        (moves ? moved : out).append(piece);
-        rest.remove_prefix(piece.size());
-      }
-    }
-  }
-  gaps.push_back(out.size() - gap_at);
-  out.append(moved);
-  return gaps;
-}
-
-// Reverses put_payloads(). Returns false if the gaps don't fit.
-bool restore_payloads(std::string_view sent, std::span<const std::uint64_t> gaps, std::string& payloads) {
-  ByteReader kept(sent);
-  ByteReader moved(sent);
-  for (const std::uint64_t gap : gaps)
-    if (!moved.take(gap)) return false;
-  payloads.reserve(sent.size());
-  for (const std::uint64_t& gap : gaps) {
-    payloads.append(*kept.take(gap));
-    if (&gap == &gaps.back()) break;
-    const auto unit = moved.take(moved.left() > 0 ? unit_size(moved.rest().front()) : 1);
-    if (!unit) return false;
-    payloads.append(*unit);
-  }
-  return moved.left() == 0;
-}
-
 void put_columns(std::string& out, const Chunk& chunk, const ChunkColumns& columns, const LeafWriter& leaves,
                  const LeafWriter& dead, ColumnForm form) {
   leaves.put(out);
@@ -163,7 +123,9 @@ void put_columns(std::string& out, const Chunk& chunk, const ChunkColumns& colum
   put_column(out, columns.dead_actors, form);
   put_sequence(out, columns.dead_counters, form);
   dead.put(out);
-  const std::vector<std::uint64_t> gaps = put_payloads(out, chunk);
+  for (const LeafView& leaf : chunk.leaves) {
+    for (const IndexedLiveDot& live : leaf.dots) out.append(live.payload);
+  }
   const auto all_are = [](const Column& values, std::uint64_t value) {
     return std::all_of(values.begin(), values.end(), [&](std::uint64_t each) { return each == value; });
   };
@@ -171,8 +133,6 @@ void put_columns(std::string& out, const Chunk& chunk, const ChunkColumns& colum
   out.append(runs_mark);
   put_column(out, columns.run_codes, form);
   put_column(out, columns.dead_counts, form);
-  put_varint(out, gaps.size());
-  put_column(out, gaps, ColumnForm::literal);
 }
 
 // Reads a chunk's leaves and dead rows.
@@ -191,15 +151,13 @@ class ChunkReader {
     if (auto ok = read_leaf_keys(chunk, storage); !ok) return ok;
     if (auto ok = read_dots(chunk, storage); !ok) return ok;
     if (auto ok = read_dead(chunk, storage); !ok) return ok;
-    std::string_view payloads = in_.rest();
     for (std::size_t i = 0; i < storage.live.size(); ++i) {
       const auto payload = in_.take(columns_.payload_lengths[i]);
       if (!payload) return failure(Errc::malformed, "chunk: payload cut short");
       storage.live[i].payload = *payload;
     }
-    payloads.remove_suffix(in_.left());
     if (in_.rest().starts_with(runs_mark))
-      if (auto ok = read_runs(chunk, storage, payloads); !ok) return ok;
+      if (auto ok = read_runs(chunk, storage); !ok) return ok;
     if (in_.left() != 0) return failure(Errc::malformed, "chunk: bytes left over");
     return build_dots(chunk, storage);
   }
@@ -267,20 +225,13 @@ class ChunkReader {
                        [&](std::string_view leaf) { chunk.dead[next++].leaf = leaf; });
   }
 
-  Result<void> read_runs(Chunk& chunk, MessageStorage& storage, std::string_view sent) {
+  Result<void> read_runs(Chunk& chunk, MessageStorage& storage) {
     in_.take(runs_mark.size());
     if (!take(columns_.run_codes, storage.live.size()) || !take(columns_.dead_counts, chunk.dead.size()))
       return bad_column();
-    Column gaps(columns_.memory.get());
-    const auto count = in_.varint();
-    if (!count || *count > in_.left() || !take(gaps, *count) ||
-        !restore_payloads(sent, gaps, storage.payloads))
-      return bad_column();
-    ByteReader payloads(storage.payloads);
     for (std::size_t i = 0; i < chunk.dead.size(); ++i) chunk.dead[i].count = columns_.dead_counts[i];
     for (std::size_t i = 0; i < storage.live.size(); ++i) {
       IndexedLiveDot& live = storage.live[i];
-      live.payload = *payloads.take(live.payload.size());
       const std::uint64_t code = columns_.run_codes[i];
       if (code == 0) continue;
       live.is_left_out = code % 2 == 0;
@@ -363,7 +314,9 @@ BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& str
   const LeafWriter dead = dead_keys(chunk, ColumnForm::compact);
   put_columns(out, chunk, columns, leaves, dead, ColumnForm::compact);
   const BodyContent content{.elements = chunk.leaves.size() + columns.actors.size() + chunk.dead.size(),
-                            .key_bytes = leaves.key_bytes() + dead.key_bytes()};
+                            .key_bytes = leaves.key_bytes() + dead.key_bytes(),
+                            .has_text = std::any_of(columns.run_codes.begin(), columns.run_codes.end(),
+                                                    [](std::uint64_t code) { return code % 2 == 1; })};
   if (Budget(out.size(), limits).take(content)) return content;
   // The columns are so regular that the receiver would take them for an attack. Writes them out in full.
   out.resize(head_bytes);
@@ -396,9 +349,8 @@ std::size_t encoded_bytes_estimate(const LeafView& leaf) {
   for (const IndexedLiveDot& live : leaf.dots) {
     constexpr std::size_t has_stamp_bytes = 1;
     bytes += column::varint_bytes(live.dot.actor) + varint_bytes_max + column::varint_bytes(run_code(live)) +
-             (live.count > 1 ? 2 * live.payload.size() : 0) + has_stamp_bytes +
-             (live.stamp != 0 ? time_bytes_max : 0) + column::varint_bytes(live.payload.size()) +
-             live.payload.size();
+             has_stamp_bytes + (live.stamp != 0 ? time_bytes_max : 0) +
+             column::varint_bytes(live.payload.size()) + live.payload.size();
   }
   return bytes;
 }

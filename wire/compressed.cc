@@ -10,7 +10,9 @@ namespace syncline {
 namespace {
 
 // The fastest of the regular levels. docs/performance.md shows what higher levels save.
-constexpr int level = 1;
+constexpr int fast_level = 1;
+// Makes edited prose a tenth smaller than the fast level does.
+constexpr int text_level = 6;
 // Compressing smaller bodies would hardly save a packet.
 constexpr std::size_t body_bytes_min = 512;
 // Of a larger body, a sample of this size is compressed first, so that incompressible data costs little time.
@@ -48,7 +50,8 @@ std::string sample_of(std::string_view body) {
 }
 
 // Returns the compressed body, or nothing if it needs more than `bytes_max`.
-std::optional<std::string> compress_into(std::size_t bytes_max, std::string_view body) {
+std::optional<std::string> compress_into(std::size_t bytes_max, std::string_view body,
+                                         int level = fast_level) {
   std::string out(bytes_max, '\0');
   const std::size_t bytes =
       ZSTD_compressCCtx(compressor(), out.data(), out.size(), body.data(), body.size(), level);
@@ -59,13 +62,13 @@ std::optional<std::string> compress_into(std::size_t bytes_max, std::string_view
 
 }  // namespace
 
-std::optional<std::string> compress(std::string_view body) {
+std::optional<std::string> compress(std::string_view body, bool has_text) {
   if (body.size() < body_bytes_min) return std::nullopt;
   // A sample has fewer repetitions than the whole body. If a sixteenth is saved there, the body probably
   // saves an eighth.
   constexpr std::size_t of_sample = sample_bytes - sample_bytes / 16;
   if (body.size() > 2 * sample_bytes && !compress_into(of_sample, sample_of(body))) return std::nullopt;
-  return compress_into(worth_it(body.size()), body);
+  return compress_into(worth_it(body.size()), body, has_text ? text_level : fast_level);
 }
 
 Result<std::string> decompress(std::string_view compressed, const WireLimits& limits) {

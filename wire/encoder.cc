@@ -211,7 +211,7 @@ struct Encoder::State {
   // Compresses the body. Returns false and leaves the body unchanged if that saves too little, or if the
   // receiver would take the result for an attack.
   bool compress_body(const BodyContent& content) {
-    auto compressed = compress(body);
+    auto compressed = compress(body, content.has_text);
     if (!compressed || body.size() > compressed->size() * limits.body_bytes_per_byte_max ||
         !Budget::of_compressed(compressed->size(), limits).take(content))
       return false;
