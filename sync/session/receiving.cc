@@ -193,7 +193,9 @@ void Session::Impl::note_equal(Shared& each, Time now) {
 void Session::Impl::tell_all(Shared& each, bool waits) {
   // If our status was sent and the peer's is known or on its way, both sides know what is missing.
   const bool told = each.status.pair && *each.status.pair == each.state->persisted_digests();
-  if (told && (each.peer.digests || (each.status.asked && waits))) return;
+  // If the peer couldn't read our sum, it may wait for a pass. But a hub takes no pass from a device.
+  const bool both_know = each.peer.digests && each.names.peer_knows_all();
+  if (told && (both_know || (each.status.asked && waits))) return;
   each.status.due = each.status.asks = true;
   shared.agenda.call(each.number);
 }
