@@ -37,6 +37,7 @@ std::size_t Deliveries::count_hubs(const IndexedDot& dot) const {
 
 bool KeyspaceState::set_access(Access access) {
   if (!deliveries.set_access(access)) return false;
+  note_change();  // Sessions with other hubs may have to deliver changes now.
   note_unrecorded();
   return true;
 }
