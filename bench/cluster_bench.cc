@@ -3,7 +3,8 @@
 //   cluster_bench [HUBS [DEVICES [SCENE]]]
 //
 // The scenes: `calm`; `loss` (1 % of all frames are late); `dead` (a hub stops without a word); `minute` (the
-// cluster is cut in halves for a minute); `idle`. Without a name, all of them run.
+// cluster is cut in halves for a minute); `idle`; `policy` (like `calm`, but devices may only write). Without
+// a name, all of them run.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -95,6 +96,7 @@ struct Scene {
   std::string_view name;
   std::uint64_t lost_in = 0;
   std::function<void(VirtualCluster&, Spread&)> play;
+  bool limits_devices = false;
 };
 
 double to_ms(Micros time) { return static_cast<double>(time) / millisecond; }
@@ -102,6 +104,7 @@ double to_ms(Micros time) { return static_cast<double>(time) / millisecond; }
 void measure(const ClusterOptions& options, const Scene& scene) {
   ClusterOptions chosen = options;
   chosen.lost_in = scene.lost_in;
+  chosen.limits_devices = scene.limits_devices;
   const Stopwatch watch;
   const double before = allocated_bytes();
   VirtualCluster cluster(chosen);
@@ -110,6 +113,7 @@ void measure(const ClusterOptions& options, const Scene& scene) {
   std::vector<std::uint64_t> sent(cluster.size());
   for (std::uint32_t n = 0; n < cluster.size(); ++n) sent[n] = cluster.bytes_out(n);
   const std::uint64_t changes = cluster.changes_in();
+  const std::uint64_t passes = cluster.passes_in();
   const Micros begin = cluster.now();
 
   Spread spread(cluster);
@@ -130,6 +134,7 @@ void measure(const ClusterOptions& options, const Scene& scene) {
         .number("median_ms", to_ms(took[took.size() / 2]))
         .number("worst_ms", to_ms(took.back()));
   record.number("unfinished", static_cast<double>(spread.unfinished()))
+      .number("passes", static_cast<double>(cluster.passes_in() - passes))
       .number("hub_bytes_s", hubs / options.hubs)
       .number("device_bytes_s", devices / options.devices)
       .print();
@@ -164,6 +169,7 @@ int run(int argc, char** argv) {
   };
   const std::vector<Scene> scenes{
       {"calm", 0, write},
+      {"policy", 0, write, true},
       {"loss", 100, write},
       {"dead", 0, write_through_death},
       {"minute", 0, write_through_cut},

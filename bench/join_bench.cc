@@ -6,16 +6,18 @@
 // other has nothing. The time ends when their digests are equal.
 //
 // There are three kinds of data: random bytes, short texts, and orders in JSON. Each is sent with and
-// without compression.
+// without compression, and then compressed over TLS.
 //
 // `grown_mb` is the memory that was needed only meanwhile. FRAMES_FILE gets the frames with texts, to
 // try other compressors.
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <string>
@@ -24,6 +26,7 @@
 
 #include "bench/data.h"
 #include "bench/record.h"
+#include "net/keys.h"
 #include "net/node.h"
 #include "store/replica.h"
 
@@ -130,26 +133,30 @@ void fill(Replica& replica, const Entries& entries) {
   }
 }
 
-void measure(Replica& source, const char* variant, bool compress, std::size_t entries) {
+void measure(Replica& source, const char* variant, bool compress, std::size_t entries,
+             const Security& security = {}) {
   auto fresh = Replica::open();
   require(fresh.has_value(), "no replica");
   const Keyspace there = source.keyspace(keyspace_name);
   const Keyspace here = fresh->keyspace(keyspace_name);
-  NodeOptions giver{.cluster = "bench", .listen = "127.0.0.1:0"};
+  NodeOptions giver{.cluster = "bench", .listen = "127.0.0.1:0", .security = security};
   giver.session.compress = compress;
   auto a = Node::start(source, giver);
   require(a.has_value(), "no node");
   const double before = allocated_bytes();
   Peak peak;
   const Stopwatch watch;
-  auto b = Node::start(*fresh, {.cluster = "bench", .join = {a->address()}});
+  auto b = Node::start(*fresh, {.cluster = "bench", .join = {a->address()}, .security = security});
   require(b.has_value(), "no node");
   require(here.wait_for(there.version(), std::chrono::minutes(10)).has_value(), "all entries arrive");
   require(here.digests() == there.digests(), "the digests are equal");
   const Elapsed time = watch.elapsed();
   const double grown = peak.stop() - allocated_bytes();
   const SessionMetrics traffic = b->metrics().traffic;
-  Record("syncline", "join", variant, entries, compress ? "compressed" : "plain")
+  Record("syncline", "join", variant, entries,
+         security.enabled() ? "encrypted"
+         : compress         ? "compressed"
+                            : "plain")
       .took(time)
       .ops(entries)
       .bytes(static_cast<double>(traffic.bytes_in + traffic.bytes_out))
@@ -183,14 +190,20 @@ int run(int argc, char** argv) {
     fmt::print(stderr, "usage: join_bench [ENTRIES [REPETITIONS [FRAMES_FILE]]]\n");
     return 2;
   }
+  const Security security{.secret = std::filesystem::temp_directory_path() /
+                                    fmt::format("join_bench-{}.secret", ::getpid())};
+  std::ofstream(security.secret) << make_secret().value_or("");
   for (const char* variant : {"random", "text", "json"}) {
     auto full = Replica::open();
     require(full.has_value(), "no replica");
     fill(*full, entries_of(variant, count));
-    for (std::size_t rep = 0; rep < repetitions; ++rep)
+    for (std::size_t rep = 0; rep < repetitions; ++rep) {
       for (const bool compress : {true, false}) measure(*full, variant, compress, count);
+      measure(*full, variant, true, count, security);
+    }
     if (variant == std::string_view("text") && argc > 3) write_frames(*full, argv[3]);
   }
+  std::filesystem::remove(security.secret);
   return 0;
 }
 

@@ -1,6 +1,7 @@
 #include "bench/virtual_cluster.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "bench/record.h"
@@ -8,6 +9,16 @@
 namespace syncline::bench {
 
 using std::chrono::milliseconds;
+
+namespace {
+
+ActorPrefix name_of_device(std::uint32_t node) {
+  ActorPrefix name;
+  std::memcpy(name.bytes.data(), &node, sizeof node);
+  return name;
+}
+
+}  // namespace
 
 VirtualCluster::VirtualCluster(const ClusterOptions& options)
     : options_(options), rng_(options.seed), nodes_(options.hubs + options.devices) {
@@ -24,6 +35,8 @@ VirtualCluster::VirtualCluster(const ClusterOptions& options)
     auto opened = Replica::open(std::move(replica));
     require(opened.has_value(), "a replica in memory opens");
     node.replica = std::make_unique<Replica>(std::move(*opened));
+    if (options.limits_devices && !is_hub(n))
+      require(node.replica->write_as(name_of_device(n)).has_value(), "a device takes its name");
     node.keyspace = std::make_unique<Keyspace>(node.replica->keyspace("shop"));
   }
   for (std::uint32_t a = 0; a < options.hubs; ++a)
@@ -72,6 +85,8 @@ void VirtualCluster::open(std::uint32_t link) {
       if (!std::exchange(ends_[each].woken, true)) woken_.push_back(each);
     });
   }
+  if (options_.limits_devices && !is_hub(a))
+    ends_[2 * link + 1].link->limit_peer({{{"*", Access::write}}, name_of_device(a)});
   send(2 * link);
   send(2 * link + 1);
 }

@@ -33,6 +33,8 @@ struct ClusterOptions {
   std::uint64_t lost_in = 0;
   sim::Micros resend = 200 * sim::millisecond;
   sim::Micros dead_after = 15 * sim::second;  // A silent link ends after this time.
+  // Devices may only write, as under a policy. Otherwise they may carry, as with a shared secret.
+  bool limits_devices = false;
 };
 
 class VirtualCluster {
