@@ -15,6 +15,8 @@ foreach(library IN ITEMS syncline_fuzz_replay syncline_fuzz_libfuzzer)
   syncline_private_flags(${library})
 endforeach()
 
+target_compile_definitions(syncline_fuzz_replay PRIVATE SYNCLINE_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
+
 add_custom_target(fuzz_programs)
 
 # syncline_fuzz(<name> SOURCES <sources...> LINKS <targets...>): the sources add fuzz targets (target.h).

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <fstream>
 #include <ostream>
 #include <string>
 #include <utility>
@@ -70,6 +71,19 @@ TEST_P(EveryTarget, TakesSeedsAndChangedSeeds) {
           input, [&](std::string& bytes) { change_bytes(bytes, rng); }, rng);
       if (!take(input)) return;
     }
+  }
+}
+
+TEST_P(EveryTarget, TakesWhatTheFuzzerFound) {
+  std::ifstream file(SYNCLINE_CORPUS "/" + GetParam().name + ".bin", std::ios::binary);
+  if (!file) GTEST_SKIP() << "no inputs are kept: run make fuzz ARGS='--keep " << GetParam().name << "'";
+  ASSERT_NE(file.peek(), EOF);
+  while (file.peek() != EOF) {
+    std::size_t size = 0;
+    for (const int shift : {0, 8, 16, 24}) size |= static_cast<std::size_t>(file.get() & 0xff) << shift;
+    std::string input(size, '\0');
+    ASSERT_TRUE(file.read(input.data(), static_cast<std::streamsize>(size)));
+    if (!take(std::move(input))) return;
   }
 }
 
