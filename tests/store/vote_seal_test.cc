@@ -60,7 +60,7 @@ TEST_F(Restart, AFileThatChangedAfterItsSealDoesNotVote_R_ORD_1) {
     const auto database = must(SqliteDatabase::open({.path = path}));
     const SealedFiles files = SealedFiles::of(path).value();
     const std::string seal = VoteSeal{1, files.place, files.changed - 1h, true}.to_bytes();
-    must((*database)[Sql::put_meta].bind(Text{"votes"}, std::string_view(seal)).run());
+    must((*database)[Sql::put_meta].bind(SqlText{"votes"}, std::string_view(seal)).run());
   }
   EXPECT_FALSE(decides(boot(path)));
 }
