@@ -4,6 +4,7 @@
 #include <xxhash.h>
 
 #include <cmath>
+#include <map>
 
 #include "service/data/refusal.h"
 #include "store/leaf_group.h"
@@ -36,17 +37,32 @@ void check_extent(std::string_view text, std::size_t values_max) {
   }
 }
 
+// The types that readers see under a key, and a tag that changes with each of their dots.
+struct KeySurvey {
+  std::vector<Type> types;
+  std::string tag;
+};
+
+// Finds both in one scan, because starting a scan of a file costs more than reading a few leaves.
 template <LeafReader R>
-std::string tag_in(R& reader, std::string_view key, const std::vector<Type>& types) {
-  std::uint64_t sum = 0;
-  for (const Type type : types) {
-    reader.scan(leaf_prefix(key, type), [&](std::string_view, std::span<const LiveDotView> live) {
-      for (const LiveDotView& each : live)
-        sum += XXH64(each.dot.actor.bytes.data(), ActorId::size_bytes, each.dot.counter);
-      return true;
-    });
+KeySurvey survey_of(R& reader, std::string_view key) {
+  const std::string path = Place(key).path();
+  std::map<Type, std::uint64_t> sums;
+  reader.scan(path, [&](std::string_view leaf, std::span<const LiveDotView> live) {
+    std::uint64_t& sum = sums[Type{static_cast<std::uint8_t>(leaf[path.size()])}];
+    for (const LiveDotView& each : live)
+      sum += XXH64(each.dot.actor.bytes.data(), ActorId::size_bytes, each.dot.counter);
+    return true;
+  });
+  KeySurvey survey;
+  std::uint64_t total = 0;
+  for (const auto& [type, sum] : sums) {
+    if (is_hidden(type) || !object_exists(reader, key, type)) continue;
+    survey.types.push_back(type);
+    total += sum;
   }
-  return types.empty() ? std::string() : fmt::format("{:016x}", sum);
+  if (!survey.types.empty()) survey.tag = fmt::format("{:016x}", total);
+  return survey;
 }
 
 Json form_of(Reader& reader, std::string_view key, const std::vector<Type>& there, JsonTypes types) {
@@ -111,13 +127,11 @@ std::string writing_of(std::string_view key, const Json& form) {
   return json_text(writing);
 }
 
-std::string key_tag(Update& update, std::string_view key) {
-  return tag_in(update.leaves(), key, types_at(update.leaves(), key));
-}
+std::string key_tag(Update& update, std::string_view key) { return survey_of(update.leaves(), key).tag; }
 
 TaggedForm tagged_form(Reader& reader, std::string_view key, JsonTypes types) {
-  const std::vector<Type> there = types_at(reader, key);
-  return {form_of(reader, key, there, types), tag_in(reader, key, there)};
+  KeySurvey survey = survey_of(reader, key);
+  return {form_of(reader, key, survey.types, types), std::move(survey.tag)};
 }
 
 KeyPage read_page(Reader& reader, const PageQuery& query) {
