@@ -261,9 +261,9 @@ void print_text(const Records& records, Table& table) {
   at_most("memory with the index, bytes per character", "memory_open", of("bytes_op"), 6);
   at_most("merge of two branches by pushes, ms", "merge_by_push", of("cpu_ms"), 40);
   at_most("merge of two branches by a pass, ms", "merge_by_pass", of("cpu_ms"), 8);
-  for (const char* peer : {"yjs", "loro-crdt", "diamond-types-node"}) {
-    const auto with = records.measure({"text", "keystrokes", peer}, of("cpu_ms"));
-    const auto without = records.measure({"text", "keystrokes_without_deltas", peer}, of("cpu_ms"));
+  for (const char* peer : {"syncline", "yjs", "loro-crdt", "diamond-types-node"}) {
+    const auto with = records.measure({"text", "keystrokes_with_deltas", peer}, of("cpu_ms"));
+    const auto without = records.measure({"text", "keystrokes", peer}, of("cpu_ms"));
     if (with && without)
       table.plain(fmt::format("Text: the keystrokes in {}, ms", peer),
                   fmt::format("{:.0f} ({:.0f} with deltas)", *without, *with));

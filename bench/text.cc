@@ -136,6 +136,21 @@ class TextBench {
         .print();
   }
 
+  // Like the first part of replay(), but also makes the frame for a peer after each keystroke.
+  void deltas() {
+    best("keystrokes_with_deltas", [&] {
+      Typist ada(clock_), bob(clock_);
+      LinkPair link(ada.replica, bob.replica, clock_);
+      link.sync();
+      const Stopwatch watch;
+      for (const Keystroke& keystroke : all()) {
+        ada.type({&keystroke, 1});
+        require(link.a().send().has_value(), "each keystroke is pushed");
+      }
+      return checked(ada.pad, watch);
+    });
+  }
+
   // Two people add 50,000 characters each to the paper. Measures what one does to read the other's work.
   void merge(const char* phase, bool by_push) {
     std::vector<Keystroke> hers, his;
@@ -239,6 +254,7 @@ void run_text(std::size_t runs, TextParts parts) {
   if (parts != TextParts::state) bench.replay(), bench.small_changes();
   if (parts != TextParts::replay) bench.state();
   if (parts != TextParts::all) return;
+  bench.deltas();
   bench.pushes("push_alone", 1);
   bench.pushes("push_in_tens", 10);
   bench.pushes("push_in_hundreds", 100);

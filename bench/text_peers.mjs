@@ -1,7 +1,7 @@
 // node text_peers.mjs FOLDER TRACE: replays the keystrokes of `workloads text` with other libraries.
 //
 // FOLDER has their npm packages; a missing one is skipped. Each keystroke is a transaction of its own. The
-// phase "keystrokes" also makes the delta for peers, and "keystrokes_without_deltas" doesn't.
+// phase "keystrokes_with_deltas" also makes the bytes for peers.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
@@ -52,9 +52,9 @@ for (const [peer, open] of Object.entries(editors)) {
     console.error(`skipped: ${peer} isn't installed in ${folder}`);
     continue;
   }
-  for (const phase of ['keystrokes', 'keystrokes_without_deltas']) {
+  for (const phase of ['keystrokes', 'keystrokes_with_deltas']) {
     let bytes = 0;
-    const editor = open(library, phase === 'keystrokes' && ((delta) => void (bytes += delta.length)));
+    const editor = open(library, phase !== 'keystrokes' && ((delta) => void (bytes += delta.length)));
     const start = process.cpuUsage();
     pos.forEach((at, i) => editor.type(at, ins[i] === '\x7f' ? null : ins[i]));
     if (editor.read() !== end) throw new Error(`${peer} doesn't read the recorded text`);
