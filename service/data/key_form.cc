@@ -47,19 +47,29 @@ struct KeySurvey {
 template <LeafReader R>
 KeySurvey survey_of(R& reader, std::string_view key) {
   const std::string path = Place(key).path();
-  std::map<Type, std::uint64_t> sums;
+  struct Seen {
+    std::uint64_t sum = 0;
+    bool is_shown = false;  // One leaf alone proves that the object exists.
+  };
+  std::map<Type, Seen> seen;
+  std::string buffer;
   reader.scan(path, [&](std::string_view leaf, std::span<const LiveDotView> live) {
-    std::uint64_t& sum = sums[Type{static_cast<std::uint8_t>(leaf[path.size()])}];
+    const Type type{static_cast<std::uint8_t>(leaf[path.size()])};
+    auto& [sum, is_shown] = seen[type];
+    std::string_view element;
+    is_shown = is_shown ||
+               (shape_of(type) != Shape::scalar && flat_element(leaf, path.size() + 1, buffer, element) &&
+                !leaf_reading(type, element, live).empty());
     for (const LiveDotView& each : live)
       sum += XXH64(each.dot.actor.bytes.data(), ActorId::size_bytes, each.dot.counter);
     return true;
   });
   KeySurvey survey;
   std::uint64_t total = 0;
-  for (const auto& [type, sum] : sums) {
-    if (is_hidden(type) || !object_exists(reader, key, type)) continue;
+  for (const auto& [type, of_type] : seen) {
+    if (is_hidden(type) || !(of_type.is_shown || object_exists(reader, key, type))) continue;
     survey.types.push_back(type);
-    total += sum;
+    total += of_type.sum;
   }
   if (!survey.types.empty()) survey.tag = fmt::format("{:016x}", total);
   return survey;
