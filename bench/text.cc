@@ -104,7 +104,7 @@ class TextBench {
     std::uint64_t bytes = 0;
     best("state_to_first_read", [&] {
       Typist bob(clock_);
-      LinkPair link(ada.replica, bob.replica, clock_);
+      LinkPair link(logged.replica, bob.replica, clock_);
       link.sync();
       bytes = link.to_b().bytes;
       return link.to_b().receiving + checked(bob.pad, Stopwatch());

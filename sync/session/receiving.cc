@@ -321,7 +321,13 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
     }
   }
   if (begin_digest_pass(each, want, asked->known)) return {};
-  const bool full = want.full || want.by_digests || !each.state->names_all_since(asked->known);
+  // A new replica needs all leaves. Reading many of them in order is twice as fast as finding them by the
+  // log.
+  constexpr std::uint64_t named_dots_max = 65'536;
+  const bool is_large_first =
+      asked->known.size() == 0 && engine->persisted_version(*each.state).size() > named_dots_max;
+  const bool full =
+      want.full || want.by_digests || is_large_first || !each.state->names_all_since(asked->known);
   each.outbound.pass = std::make_unique<OutboundPass>(*each.state, asked->known, full, want.lost);
   return {};
 }

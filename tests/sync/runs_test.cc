@@ -189,6 +189,14 @@ TEST_F(RunsOnLinks, APassLeavesOutPayloadsThatTheAskerHasOrRemoved) {
   EXPECT_EQ(text(bob), "a sentence grows");
 }
 
+TEST_F(RunsOnLinks, ANewReplicaGetsALargeStateByAFullPass) {
+  splice(ada, 0, 0, std::string(70'000, 'x'));
+  Link link(clock, ada, bob);
+  link.run(1s);
+  expect_equal(ada, bob);
+  EXPECT_EQ(link.session(1).metrics().full_passes_in, 1U);
+}
+
 TEST_F(RunsOnLinks, AnAskerThatLostTheLeafStillGetsAllPayloads_R_DUR_6) {
   splice(ada, 0, 0, "a known sentence");
   payloads_of_pass();
