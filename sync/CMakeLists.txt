@@ -48,6 +48,8 @@ syncline_library(sync
     own/deliveries.h
     own/erasing.cc
     own/erasing.h
+    own/offered_changes.cc
+    own/offered_changes.h
     own/offline_prints.cc
     own/offline_prints.h
     own/own_work.cc

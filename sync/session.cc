@@ -211,7 +211,9 @@ bool Session::peer_has(std::string_view keyspace, const Version& version) const 
   if (!established()) return false;
   Impl::Shared* const each = impl_->find_shared(impl_->engine->find_keyspace(keyspace));
   if (each == nullptr || !impl_->believes(*each)) return false;
+  // Until fingerprints were compared, the peer may have a copy's changes under our dots.
   const bool has =
+      impl_->may_merge(*each) &&
       std::all_of(version.entries().begin(), version.entries().end(), [&](const Version::Entry& entry) {
         const std::uint32_t actor = each->state->actors.find(entry.first);
         return actor != ActorTable::none && each->peer.version.known[actor] >= entry.second;

@@ -137,6 +137,7 @@ struct Hello {
   static constexpr std::uint16_t reads_counts = 16;     // AskCount and Counted.
   static constexpr std::uint16_t reads_proposals = 32;  // Proposal.
   static constexpr std::uint16_t reads_runs = 64;  // Runs and ranges of dots, and payloads that are left out.
+  static constexpr std::uint16_t reads_offers = 128;  // Offers and receipts in Prints.
 
   std::uint16_t protocol = 1;
   std::uint16_t reads = 0;
@@ -407,7 +408,15 @@ struct AskPrints {
 
 // Fingerprints of changes that the sender has on disk. Answers AskPrints. Also comes before a Push or a
 // closing Chunk, for the changes in it that were made offline.
+//
+// There, an entry without fingerprints is an offer: the sender wrote under this actor, and no peer has
+// acknowledged its changes above the counter.
 struct Prints {
+  enum class Kind : std::uint8_t {
+    ahead,    // Belongs to the next Push or closing Chunk.
+    answer,   // Answers AskPrints.
+    receipt,  // Answers offers: up to these counters, the sender has applied the receiver's very changes.
+  };
   static constexpr std::size_t prints_max = 1'024;  // For one actor.
 
   struct Known {
@@ -418,7 +427,7 @@ struct Prints {
   };
 
   std::uint32_t keyspace = 0;
-  bool answer = false;
+  Kind kind = Kind::ahead;
   std::vector<Known> known;
 };
 

@@ -75,7 +75,7 @@ Result<void> take_ask_prints(std::string_view body, AskPrints& ask, const WireLi
 void put_prints(std::string& out, const Prints& prints) {
   put_varint(out, prints.keyspace);
   put_varint(out, prints.known.size());
-  out.push_back(prints.answer ? '\1' : '\0');
+  out.push_back(static_cast<char>(prints.kind));
   for (const Prints::Known& known : prints.known) {
     out.append(known.actor.view());
     put_varint(out, known.counter);
@@ -94,10 +94,10 @@ Result<void> take_prints(std::string_view body, Prints& prints, const WireLimits
   ByteReader in(body);
   const auto count = take_head(in, prints.keyspace, limits);
   if (!count) return tl::unexpected(count.error());
-  const auto flags = in.take(1);
-  if (!flags) return cut_short();
-  if (static_cast<std::uint8_t>(flags->front()) > 1) return failure(Errc::malformed, "prints: unknown flags");
-  prints.answer = flags->front() != 0;
+  const auto kind = in.take(1);
+  if (!kind) return cut_short();
+  prints.kind = static_cast<Prints::Kind>(kind->front());
+  if (prints.kind > Prints::Kind::receipt) return failure(Errc::malformed, "prints: unknown kind");
   for (std::size_t i = 0; i < *count; ++i) {
     const auto dot = take_dot(in);
     if (!dot) return tl::unexpected(dot.error());

@@ -103,8 +103,6 @@ class ActorNames {
   Result<LinkVersion> version_of(const std::vector<IndexedDot>& entries, const LocalVersion& base) const;
   // Returns `version` without the actors that the peer named.
   LocalVersion beside_names(LocalVersion version) const;
-  // Returns whether the peer has named this actor of the keyspace.
-  bool is_named_by_peer(std::uint32_t actor) const { return theirs_.has(actor); }
   // Returns the peer's entries for actors that it didn't name, as far as its statuses tell. `peer` is its
   // version.
   LocalVersion unnamed_of_peer(const LinkVersion& peer) const;

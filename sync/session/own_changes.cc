@@ -10,6 +10,16 @@ namespace {
 
 // Sent before the last chunk of a pass, in messages of at most AskPrints::actors_max each.
 constexpr std::size_t actors_told_max = 1'024;
+// Each offer adds an entry of its own, and perhaps one with fingerprints.
+constexpr std::size_t entries_ahead_max = actors_told_max + 2 * AskPrints::actors_max;
+
+// Adds the fingerprint of an unsent change to a sorted list.
+void add_unsent_print(const KeyspaceState& state, const IndexedDot& last, std::vector<ChangePrint>& prints) {
+  const auto entry = state.log.find(last.actor, last.counter);
+  if (!entry || !state.own_work.is_unsent(*entry)) return;
+  const auto at = std::lower_bound(prints.begin(), prints.end(), ChangePrint{entry->last(), 0});
+  if (at == prints.end() || at->last != entry->last()) prints.insert(at, state.print_of(*entry));
+}
 
 }  // namespace
 
@@ -73,13 +83,19 @@ void Session::Impl::let_go(Shared& each) {
   if (believes(each)) core().check_amnesia(*each.state, each.peer.version.known);
 }
 
-// Notes that the peer has this dot. Returns true if the peer can't have got it over this link although the
-// change counts as unsent. Another store may have written it. Then nothing is merged until the peer was asked
+// Notes that the peer has this dot. Returns true if the change counts as unsent, and the peer gave no receipt
+// for it. Another store may have written it. Then nothing is merged until the peer was asked
 // again.
 bool Session::Impl::is_surprising(Shared& each, const IndexedDot& has) const {
   if (each.own != OwnChanges::open || !believes(each)) return false;
   const OwnWork::Unsent* const mine = each.state->own_work.find(has);
-  if (mine == nullptr || has.counter <= each.peer.sent[has.actor]) return false;
+  if (mine == nullptr) return false;
+  const auto covers = [&](const IndexedDot& last) {
+    return last.actor == has.actor && has.counter <= last.counter;
+  };
+  if (std::any_of(each.peer.receipts.begin(), each.peer.receipts.end(), covers)) return false;
+  // An older peer gives no receipts.
+  if (!peer.reads(Hello::reads_offers) && each.peer.sent.contains(has)) return false;
   each.peer.version.raise(has.actor, has.counter);
   each.own = OwnChanges::unknown;
   each.state->own_work.close_link();
@@ -93,11 +109,9 @@ bool Session::Impl::is_surprising(Shared& each, const LocalVersion& has) const {
   });
 }
 
-// For actors that the peer didn't name, a pass only repeats the version that we sent. So these are ignored.
 bool Session::Impl::is_surprising(Shared& each, StagedPass& pass) const {
   const auto& unsent = each.state->own_work.unsent();
   return std::any_of(unsent.begin(), unsent.end(), [&](const OwnWork::Unsent& mine) {
-    if (!each.names.is_named_by_peer(mine.actor)) return false;
     // The pass has its own numbers for actors.
     const std::uint32_t number = pass.actors.add(each.state->actors, mine.actor);
     return is_surprising(each, IndexedDot{mine.actor, pass.version()[number]});
@@ -113,7 +127,7 @@ void Session::Impl::handle_received(Shared& each) {
 Result<void> Session::Impl::on(Shared& each, const AskPrints& ask, Time) {
   Prints answer;
   answer.keyspace = each.mine;
-  answer.answer = true;
+  answer.kind = Prints::Kind::answer;
   for (const Dot& dot : ask.above) {
     const std::uint32_t actor = each.state->actors.find(dot.actor);
     if (actor == ActorTable::none) continue;
@@ -125,9 +139,12 @@ Result<void> Session::Impl::on(Shared& each, const AskPrints& ask, Time) {
 }
 
 Result<void> Session::Impl::on(Shared& each, const Prints& prints, Time now) {
-  // They belong to the next push, or to the end of a pass.
-  if (!prints.answer) {
-    if (each.prints.size() + prints.known.size() > actors_told_max) each.prints.clear();
+  if (prints.kind == Prints::Kind::receipt) {
+    handle_receipt(each, prints);
+    return {};
+  }
+  if (prints.kind == Prints::Kind::ahead) {
+    if (each.prints.size() + prints.known.size() > entries_ahead_max) each.prints.clear();
     for (const Prints::Known& known : prints.known)
       if (believes(each) || peer.rules.covers(known.actor)) each.prints.push_back(known);
     return {};
@@ -142,49 +159,95 @@ Result<void> Session::Impl::on(Shared& each, const Prints& prints, Time now) {
   return {};
 }
 
-void Session::Impl::take_prints(Shared& each) { each.state->take_prints(std::exchange(each.prints, {})); }
+// Tells the peer which offered changes were taken. It hears this before any message that names their dots.
+void Session::Impl::send_receipt(const Shared& each, OfferedChanges offered) {
+  std::vector<Prints::Known> taken = std::move(offered).finish();
+  if (!taken.empty()) send(Prints{each.mine, Prints::Kind::receipt, std::move(taken)});
+}
+
+void Session::Impl::handle_receipt(Shared& each, const Prints& receipt) {
+  for (const Prints::Known& known : receipt.known) {
+    const IndexedDot last{each.state->actors.find(known.actor), known.counter};
+    if (each.state->own_work.find(last) == nullptr) continue;
+    std::erase_if(each.peer.receipts, [&](const IndexedDot& earlier) { return earlier.actor == last.actor; });
+    each.peer.receipts.push_back(last);
+  }
+}
+
+// Returns the actors of our unsent changes, each with its last acknowledged counter. Returns none if the peer
+// can't give a receipt.
+std::vector<IndexedDot> Session::Impl::offers(const Shared& each) const {
+  std::vector<IndexedDot> found;
+  if (!peer.reads(Hello::reads_offers) || !believes(each)) return found;
+  for (const OwnWork::Unsent& mine : each.state->own_work.unsent()) {
+    const auto is_same = [&](const IndexedDot& earlier) { return earlier.actor == mine.actor; };
+    if (found.size() < AskPrints::actors_max && std::none_of(found.begin(), found.end(), is_same))
+      found.push_back({mine.actor, mine.sent});
+  }
+  return found;
+}
 
 // Sends fingerprints of changes in a push that were made offline.
 void Session::Impl::send_prints(const Shared& each, const std::vector<LogEntry>& pushed) {
+  const KeyspaceState& state = *each.state;
   std::map<std::uint32_t, std::vector<ChangePrint>> found;
+  bool has_unsent = false;
   for (const LogEntry& entry : pushed) {
     // The state keeps only the newest fingerprints. But the peer may get nothing after this push, so send
     // those of its older changes, too.
-    const std::vector<ChangePrint>& kept = each.state->prints.of(entry.actor);
-    if (!kept.empty() && entry.last() <= kept.back().last)
-      found[entry.actor].push_back(each.state->print_of(entry));
+    const std::vector<ChangePrint>& kept = state.prints.of(entry.actor);
+    const bool is_unsent = state.own_work.is_unsent(entry);
+    if (is_unsent || (!kept.empty() && entry.last() <= kept.back().last))
+      found[entry.actor].push_back(state.print_of(entry));
+    has_unsent = has_unsent || is_unsent;
   }
-  Prints prints;
-  for (auto& [actor, known] : found) put_prints(each, actor, std::move(known), prints);
-  if (!prints.known.empty()) send(prints);
+  const std::vector<IndexedDot> offered = has_unsent ? offers(each) : std::vector<IndexedDot>();
+  // The peer compares its newest change of each actor. That should be the last one before this push.
+  for (const IndexedDot& offer : offered) {
+    const auto first = std::find_if(pushed.begin(), pushed.end(),
+                                    [&](const LogEntry& entry) { return entry.actor == offer.actor; });
+    const std::uint64_t before = first != pushed.end() ? first->first - 1 : each.peer.sent[offer.actor];
+    add_unsent_print(state, {offer.actor, before}, found[offer.actor]);
+  }
+  send_prints(each, std::move(found), offered);
 }
 
 // Sends fingerprints of changes that were made offline, before the last chunk of a pass.
 void Session::Impl::send_prints(const Shared& each, const LocalVersion& asked, const LocalVersion& version) {
-  Prints prints;
-  std::size_t told = 0;
+  std::map<std::uint32_t, std::vector<ChangePrint>> found;
   each.state->prints.for_each([&](std::uint32_t actor, const std::vector<ChangePrint>& known) {
-    if (version[actor] <= asked[actor] || told == actors_told_max) return;
-    std::vector<ChangePrint> news;
+    if (version[actor] <= asked[actor] || found.size() == actors_told_max) return;
     for (const ChangePrint& print : known)
-      if (print.last > asked[actor] && print.last <= version[actor]) news.push_back(print);
-    if (news.empty()) return;
-    ++told;
-    put_prints(each, actor, std::move(news), prints);
+      if (print.last > asked[actor] && print.last <= version[actor]) found[actor].push_back(print);
   });
-  if (!prints.known.empty()) send(prints);
+  const std::vector<IndexedDot> offered = offers(each);
+  for (const IndexedDot& offer : offered)
+    for (const std::uint64_t last : {each.peer.sent[offer.actor], version[offer.actor]})
+      add_unsent_print(*each.state, {offer.actor, last}, found[offer.actor]);
+  send_prints(each, std::move(found), offered);
 }
 
-// Adds fingerprints to a message, and sends it once it is full.
-void Session::Impl::put_prints(const Shared& each, std::uint32_t actor, std::vector<ChangePrint> known,
-                               Prints& prints) {
+// Sends fingerprints and offers, in as many messages as they need.
+void Session::Impl::send_prints(const Shared& each, std::map<std::uint32_t, std::vector<ChangePrint>> found,
+                                const std::vector<IndexedDot>& offered) {
   if (!peer.reads(Hello::reads_prints)) return;
+  Prints prints;
   prints.keyspace = each.mine;
-  const std::uint64_t last = known.back().last;
-  prints.known.push_back({each.state->actors[actor], last, std::move(known)});
-  if (prints.known.size() < AskPrints::actors_max) return;
-  send(prints);
-  prints.known.clear();
+  const auto put = [&](const IndexedDot& dot, std::vector<ChangePrint> known) {
+    prints.known.push_back({each.state->actors[dot.actor], dot.counter, std::move(known)});
+    if (prints.known.size() < AskPrints::actors_max) return;
+    send(prints);
+    prints.known.clear();
+  };
+  for (auto& [actor, known] : found) {
+    if (known.empty()) continue;
+    // The peer needs the first one to compare, and keeps the newest.
+    while (known.size() > Prints::prints_max) known.erase(known.begin() + 1);
+    const IndexedDot last{actor, known.back().last};
+    put(last, std::move(known));
+  }
+  for (const IndexedDot& offer : offered) put(offer, {});
+  if (!prints.known.empty()) send(prints);
 }
 
 }  // namespace syncline

@@ -119,7 +119,6 @@ void Session::Impl::begin_inbound(Shared& each, Time now) {
 void Session::Impl::ask_for(Shared& each, std::unique_ptr<StagedPass> pass, Time now) {
   pass->peer = peer.node;
   pass->owner = this;
-  each.prints.clear();
   pass->progress = now.monotonic;
   each.state->passes.current = std::move(pass);
   each.inbound.want_due = true;
@@ -169,14 +168,15 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
   const std::unique_ptr<StagedPass> pass = std::move(each.state->passes.current);
   pass->digests = digests;
   each.state->stage_for_record({}, true);
-  if (is_surprising(each, *pass)) {
+  OfferedChanges offered(*each.state, std::exchange(each.prints, {}));
+  if (is_surprising(each, *pass) || !offered.fit()) {
     each.needs.wait_from(now.monotonic - options.pass_grace);
     evaluate(each, now);
     return {};
   }
   const auto merged = core().merge_pass(*each.state, *pass, now);
   // Also after an error, because the pass may be merged nevertheless.
-  take_prints(each);
+  send_receipt(each, std::move(offered));
   if (!merged) return tl::unexpected(merged.error());
   if (!*merged) {
     missed_something(each, *pass, now);

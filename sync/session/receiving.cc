@@ -18,7 +18,10 @@ Result<void> Session::Impl::receive(const Message& message, Time now) {
           if (!found) return tl::unexpected(found.error());
           if constexpr (requires { each.definitions; })
             if (const auto defined = define(**found, each.definitions); !defined) return defined;
-          return on(**found, each, now);
+          auto handled = on(**found, each, now);
+          // Fingerprints of a pass that wasn't merged must not count for the next push.
+          if constexpr (requires { each.closing; }) (*found)->prints.clear();
+          return handled;
         } else {
           return on(each, now);
         }
@@ -243,9 +246,10 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
 }
 
 Result<void> Session::Impl::on(Shared& each, const Push& push, Time now) {
-  const auto taken = take_changes(each, push, now);
+  OfferedChanges offered(*each.state, std::exchange(each.prints, {}));
+  const auto taken = take_changes(each, push, offered, now);
   // Also after an error, because the first changes may be applied.
-  take_prints(each);
+  send_receipt(each, std::move(offered));
   if (!taken) return taken;
   // They describe an older version than the peer has now.
   each.peer.digests.reset();
@@ -253,7 +257,8 @@ Result<void> Session::Impl::on(Shared& each, const Push& push, Time now) {
   return {};
 }
 
-Result<void> Session::Impl::take_changes(Shared& each, const Push& push, Time now) {
+Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const OfferedChanges& offered,
+                                         Time now) {
   for (const ChangeView& change : push.changes) {
     if (change.rows.empty()) return failure(Errc::malformed, "a change without rows");
     const auto mapped = translator.translate(change, each.names, each.state->actors);
@@ -263,9 +268,10 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, Time no
     if (const auto allowed = check_votes_stay(each, change); !allowed) return allowed;
     const std::uint64_t last = mapped->last();
     ++metrics.changes_in;
+    for (const IndexedDot& dot : mapped->dependencies) is_surprising(each, dot);
     // If the change can't be merged now, a pass brings it later, or a device sends it again.
     if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) &&
-        may_begin(each, first, now)) {
+        offered.admit(*mapped, translator.strangers()) && may_begin(each, first, now)) {
       const auto origin = peer.is_attached || !believes(each) ? Origin::below : Origin::elsewhere;
       const auto applied = core().receive_change(*each.state, *mapped, translator.strangers(), origin, now);
       if (!applied) return tl::unexpected(applied.error());

@@ -15,6 +15,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -22,6 +23,7 @@
 #include "absl/container/btree_set.h"
 #include "sync/access_rules.h"
 #include "sync/engine_impl.h"
+#include "sync/own/offered_changes.h"
 #include "sync/pass/outbound_pass.h"
 #include "sync/session.h"
 #include "sync/session/actor_names.h"
@@ -57,6 +59,7 @@ struct Session::Impl {
     bool has_version = false;           // Whether `version` is complete.
     LinkVersion version;                // What the peer has on disk.
     LocalVersion sent;                  // What the peer has on disk, plus what we sent since.
+    std::vector<IndexedDot> receipts;   // Up to these dots, the peer took the changes that we offered.
     std::optional<DigestPair> digests;  // Belongs to exactly `version`.
     std::optional<DigestPair> equal;    // The last pair that was equal on both sides.
   };
@@ -260,7 +263,7 @@ struct Session::Impl {
   bool meet_next();
   Result<void> on(Shared& each, const Status& status, Time now);
   Result<void> on(Shared& each, const Push& push, Time now);
-  Result<void> take_changes(Shared& each, const Push& push, Time now);
+  Result<void> take_changes(Shared& each, const Push& push, const OfferedChanges& offered, Time now);
   Result<void> on(Shared& each, const Want& want, Time now);
   Result<void> on(Shared& each, const Chunk& chunk, Time now);
   Result<void> on(Shared& each, const Refuse& refuse, Time now);
@@ -304,12 +307,15 @@ struct Session::Impl {
   void open_own(Shared& each, Time now, bool is_equal = false);
   Result<void> compare_own(Shared& each, const Prints& prints, Time now);
   void let_go(Shared& each);
-  static void take_prints(Shared& each);
+  void send_receipt(const Shared& each, OfferedChanges offered);
+  static void handle_receipt(Shared& each, const Prints& receipt);
+  std::vector<IndexedDot> offers(const Shared& each) const;
   Result<void> on(Shared& each, const AskPrints& ask, Time now);
   Result<void> on(Shared& each, const Prints& prints, Time now);
   void send_prints(const Shared& each, const std::vector<LogEntry>& pushed);
   void send_prints(const Shared& each, const LocalVersion& asked, const LocalVersion& version);
-  void put_prints(const Shared& each, std::uint32_t actor, std::vector<ChangePrint> known, Prints& prints);
+  void send_prints(const Shared& each, std::map<std::uint32_t, std::vector<ChangePrint>> found,
+                   const std::vector<IndexedDot>& offered);
   // ---- digest passes (digest_passes.cc) ----
   Result<void> on(Shared& each, const Ranges& ranges, Time now);
   Result<void> on(Shared& each, const Sketch& sketch, Time now);

@@ -90,6 +90,8 @@ class KeyspaceState : public ChangeOrder::Item {
                                   Origin origin);
   // Applies the waiting changes whose turn has come. Returns how many.
   Result<std::size_t> drain_early();
+  // Returns whether the change is the next one of its actor, and all that it depends on is here.
+  bool is_due(const ChangeView& change) const;
   // Returns what a change depends on if it is made now.
   std::vector<IndexedDot> dependencies() const { return version_.dependencies(self()); }
   // Returns the fingerprint of a whole change. Copies of a store tell their changes apart by it.
@@ -257,7 +259,6 @@ class KeyspaceState : public ChangeOrder::Item {
   void note_unrecorded();
 
   // ---- changes from peers ----
-  bool is_due(const ChangeView& change) const;
   bool touches_lost(const ChangeView& change) const;
   bool removes_only_known(const ChangeView& change) const;
   Result<void> check_removed(const ChangeView& change) const;

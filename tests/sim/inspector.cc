@@ -57,7 +57,7 @@ Finding FrameInspector::inspect(std::string_view frame, const Engine& engine, co
   const bool was_held = holds_ends_ && end != nullptr && end->closing;
   const bool just_made = !std::exchange(mid_message_, false) && !was_held;
   // Prints are made together with the next message. That one may leave later than it was read.
-  if (const auto* prints = std::get_if<Prints>(&message)) mid_message_ = !prints->answer;
+  if (const auto* prints = std::get_if<Prints>(&message)) mid_message_ = prints->kind == Prints::Kind::ahead;
   if (const auto* list = std::get_if<Keyspaces>(&message))
     names_.insert(names_.end(), list->names.begin(), list->names.end());
 

@@ -34,6 +34,7 @@ syncline_test(engine_test
     hostile_session_test.cc
     many_keyspaces_test.cc
     peers.h
+    offered_changes_test.cc
     offline_prints_test.cc
     promptness_test.cc
     session_names_test.cc

@@ -109,6 +109,15 @@ bool meet(TestClock& clock, Peer& a, Peer& b, std::size_t frames_max = ~std::siz
   return false;
 }
 
+// X meets the hub in the middle of Y's meeting.
+struct Race {
+  Path before, meanwhile;
+  std::size_t frames;  // Y's link stands still after so many frames.
+  std::size_t first;   // Then the frames of this end arrive first: 0 is Y, and 1 is the hub.
+  bool breaks;         // Then the link breaks.
+  bool pushes;         // Otherwise, only passes bring data.
+};
+
 class World {
  public:
   explicit World(const Scene& scene) : scene_(scene) {
@@ -154,6 +163,16 @@ class World {
         write(step);
     }
     histories_[step.who] = sim::mix(histories_[step.who] + 1, event);
+  }
+
+  void take(const Race& race) {
+    for (const Step& step : race.before) take(step);
+    Link link(clock_, *peers_[y], *peers_[hub], {.push_bytes = race.pushes ? 1U : 0U, .actors_named = 1});
+    link.may_end().settle(race.frames);
+    for (const Step& step : race.meanwhile) take(step);
+    link.collect(race.first);
+    while (link.deliver(race.first)) continue;
+    if (!race.breaks) link.run(milliseconds(300));
   }
 
   std::vector<Step> next_steps() const {
@@ -332,6 +351,38 @@ INSTANTIATE_TEST_SUITE_P(
         Trace{"ACopyWithoutProof", {{Act::add, x, 1}, {Act::count, y}, {Act::lose_proof, y}}, killed},
         Trace{"ACopiedFile", {{Act::meet, x, hub}, {Act::cut, hub}, {Act::remove, x, 1}}, copied_file}),
     [](const auto& param) { return std::string(param.param.name); });
+
+std::vector<Race> all_races() {
+  const Path befores[] = {
+      {{Act::add, x, 1}, {Act::count, y}},
+      {{Act::count, x}, {Act::count, y}, {Act::count, y}},
+      {{Act::count, x}, {Act::add, x, 1}, {Act::remove, y, 0}},
+      {{Act::add_again, x}, {Act::add_again, y}, {Act::count, hub}, {Act::cut, hub}},
+      {{Act::add, x, 1}, {Act::count, y}, {Act::lose_proof, y}, {Act::count, y}},
+  };
+  constexpr Step meets{Act::meet, x, hub};
+  const Path meanwhiles[] = {
+      {meets}, {meets, {Act::cut, hub}}, {meets, {Act::remove, hub, 0}}, {meets, {Act::count, y}}};
+  std::vector<Race> races;
+  for (const Path& before : befores)
+    for (const Path& meanwhile : meanwhiles)
+      for (std::size_t frames = 5; frames < 22; ++frames)
+        for (unsigned bits = 0; bits < 8; ++bits)
+          races.push_back({before, meanwhile, frames, bits & 1, (bits & 2) != 0, (bits & 4) != 0});
+  return races;
+}
+
+TEST(OwnWorkSearch, CopiesThatSendAtTheSameMomentLoseNothing_R_ID_4) {
+  const std::vector<Race> races = all_races();
+  const Scene scene{.name = "a race"};
+  for (std::size_t i = 0; i < races.size(); i += depth(7, 1, 1)) {
+    const Race& race = races[i];
+    World world(scene);
+    world.take(race);
+    ASSERT_EQ(world.verdict(), "") << "race " << i << ": " << describe(race.before) << "; Y's link moves "
+                                   << race.frames << " frames; " << describe(race.meanwhile);
+  }
+}
 
 TEST(OwnWorkSearch, RunningCopiesLoseNothing_R_ID_4) { search({.name = "running copies"}, depth(2, 4, 5)); }
 TEST(OwnWorkSearch, CopiesThatAreKilledLoseNothing_R_ID_4) {

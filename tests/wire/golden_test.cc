@@ -239,7 +239,7 @@ std::vector<Golden> goldens(MessageBox& box) {
       {"proposal", Proposal{1, "a vote"}},
       {"ask_prints", AskPrints{.keyspace = 1, .above = {{actor(0xaa), 4}, {actor(0xbb), 0}}}},
       {"prints", Prints{.keyspace = 1,
-                        .answer = true,
+                        .kind = Prints::Kind::answer,
                         .known = {{actor(0xaa), 300, {{5, 0x11223344}, {200, 1}}}, {actor(0xbb), 0, {}}}}},
   };
 }

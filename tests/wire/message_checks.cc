@@ -172,7 +172,7 @@ class Describer {
     for (const Dot& dot : ask.above) add(std::string_view(dot.actor.view()), dot.counter);
   }
   void operator()(const Prints& prints) {
-    add("prints", prints.keyspace, prints.answer);
+    add("prints", prints.keyspace, static_cast<unsigned>(prints.kind));
     for (const Prints::Known& known : prints.known) {
       add(" of", std::string_view(known.actor.view()), known.counter);
       for (const ChangePrint& print : known.prints) add(print.last, print.hash);

@@ -110,7 +110,7 @@ AskPrints random_ask_prints(Random& random) {
 Prints random_prints(Random& random) {
   Prints prints;
   prints.keyspace = static_cast<std::uint32_t>(random.below(3));
-  prints.answer = random.one_in(2);
+  prints.kind = static_cast<Prints::Kind>(random.below(3));
   for (const ActorId& actor : random_actors(random, random.below(4))) {
     Prints::Known& known = prints.known.emplace_back();
     known.actor = actor;

@@ -1,0 +1,72 @@
+// Offers and receipts of changes that were written offline (sync/own/offered_changes.h).
+#include <gtest/gtest.h>
+
+#include "tests/sync/peers.h"
+
+namespace syncline {
+namespace {
+
+class OfflineOffers : public testing::Test {
+ protected:
+  OfflineOffers() { y.node[2] = 1; }
+
+  TestClock clock;
+  Peer x{1}, y{1}, hub{9};  // X and Y write under one actor.
+};
+
+TEST_F(OfflineOffers, CostNoRoundTripAndOlderPeersGetNone_R_ID_4) {
+  for (const bool is_old : {false, true}) {
+    for (const char* each : {"a", "b", "c"}) y.put(clock, {leaf(each)});
+    Link link(clock, y, hub, {.push_bytes = 1});
+    int receipts = 0;
+    link.operate_on(1, [&](Message& message) {
+      if (auto* hello = std::get_if<Hello>(&message); hello && is_old) hello->reads ^= Hello::reads_offers;
+      if (const auto* prints = std::get_if<Prints>(&message)) {
+        EXPECT_EQ(prints->kind, Prints::Kind::receipt);
+        ++receipts;
+      }
+      return !std::holds_alternative<Want>(message);  // The pushes must be enough.
+    });
+    link.run(std::chrono::milliseconds(500));
+    EXPECT_EQ(receipts, is_old ? 0 : 3);
+    EXPECT_TRUE(link.session(0).peer_has("shop", y.version()));
+    expect_equal(y, hub);
+  }
+}
+
+TEST_F(OfflineOffers, AChangeOfTheCopyConfirmsNothing_R_ID_4) {
+  ASSERT_EQ(x.put(clock, {leaf("x")}), y.put(clock, {leaf("y")}));
+  Link(clock, x, hub).settle();
+  const Version written = y.version();
+  Link link(clock, y, hub);
+  while (link.may_end().settle(1) > 0) EXPECT_FALSE(link.session(0).peer_has("shop", written));
+  EXPECT_EQ(y.engine->metrics().changes_moved, 1U);
+}
+
+TEST_F(OfflineOffers, NeverWaitAmongEarlyChanges_R_ID_4) {
+  Peer other(5);
+  other.put(clock, {leaf("other")});
+  Link(clock, y, other).settle();
+  x.put(clock, {leaf("x")});
+  y.put(clock, {leaf("y1")}), y.put(clock, {leaf("y2")});
+  {
+    // The hub gets Y's changes, but not the one that they depend on.
+    Link link(clock, y, hub, {.push_bytes = 1});
+    link.operate_on(0, [](Message& message) {
+      const auto* push = std::get_if<Push>(&message);
+      return push ? push->changes.front().rows.front().leaf != leaf("other")
+                  : !std::holds_alternative<Chunk>(message);
+    });
+    link.settle();
+    ASSERT_EQ(link.session(1).metrics().changes_in, 2U);
+  }
+  Link(clock, x, hub).settle();
+  Link(clock, other, hub).settle();
+  EXPECT_TRUE(hub.live(leaf("y2")).empty());
+  for (int i = 0; i < 2; ++i) Link(clock, y, hub).may_end().settle();
+  EXPECT_EQ(hub.content().size(), 4U);
+  expect_equal(y, hub);
+}
+
+}  // namespace
+}  // namespace syncline
