@@ -43,6 +43,14 @@ tl::unexpected<Error> uncertain(const Error& error) {
   return failure(Errc::timeout, to_string(error) + "; the change may still take effect");
 }
 
+// Returns the error of a call that has sent only an empty request.
+tl::unexpected<Error> unavailable(const Error& error, std::string_view name) {
+  if (error.code != Errc::timeout) return tl::unexpected(error);
+  return failure(Errc::no_peer, fmt::format("keyspace \"{}\" is unavailable, because no majority of its "
+                                            "voters answers: nothing changed, so try again later",
+                                            name));
+}
+
 Result<void> check_has_voters(const ReplicaState& state, std::string_view name) {
   if (!state.agreed.council->outside(name)) return {};
   return failure(Errc::invalid_argument,
@@ -173,8 +181,13 @@ Result<Council::Fate> Agreeing::cancel(Request& request, steady_clock::time_poin
 Result<void> Agreeing::decide(Make make, milliseconds timeout) {
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
   const auto end = steady_clock::now() + std::min(timeout, milliseconds(std::chrono::hours(24 * 365)));
-  for (;;) {
-    auto request = ask(make);
+  for (bool is_first = true;; is_first = false) {
+    // A request that has left can't be called back. So stalled voters must decide an empty one first.
+    bool is_probe = false;
+    auto request = ask([&] {
+      is_probe = is_first && state_->agreed.council->is_stalled(name_);
+      return is_probe ? run([](Update&) {}) : make();
+    });
     if (!request) return tl::unexpected(request.error());
     auto fate = wait(*request, end);
     if (fate && *fate == Council::Fate::unknown) fate = cancel(*request, end);
@@ -182,8 +195,8 @@ Result<void> Agreeing::decide(Make make, milliseconds timeout) {
     // What others know of the request is removed together with the next change.
     if (!turn->closed()) turn->agreed.council->withdraw(name_, *request);
     turn.finish();
-    if (!fate) return uncertain(fate.error());
-    if (*fate == Council::Fate::applied) return {};
+    if (!fate) return is_probe ? unavailable(fate.error(), name_) : uncertain(fate.error());
+    if (*fate == Council::Fate::applied && !is_probe) return {};
   }
 }
 

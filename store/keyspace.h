@@ -104,8 +104,9 @@ class SYNCLINE_EXPORT Keyspace {
   //
   // Instead of voters, a system such as etcd can decide; see Replica::use_order().
   //
-  // Fails like update(). Also fails with `no_peer`, without an effect, if no voter can be asked. After a
-  // `timeout`, the change may still take effect. Waits for the network, so don't call it from a watcher.
+  // Fails like update(). Also fails with `no_peer`, without an effect, if no voter can be asked, or if an
+  // earlier request found no majority and there still is none. After a `timeout`, the change may still take
+  // effect. Waits for the network, so don't call it from a watcher.
   Result<Version> agree(absl::FunctionRef<void(Update&)> write, std::chrono::milliseconds timeout);
 
   // Waits until nobody holds `key` in this agreed keyspace, and then holds it: for a lock, an election, or a

@@ -78,22 +78,32 @@ std::int64_t last_order(const Keyspace& registry) {
   return last && *last ? *(*last)->integer() : 0;
 }
 
-// Stops a majority of the voters for a while. Returns whether reads go on, and a write fails in time.
+// Tries a write during the cut, and prints how it ends. Returns its error if that came in time.
+std::optional<Errc> try_write(Keyspace& registry, const char* key) {
+  const auto asked = Clock::now();
+  const auto written = registry.agree([&](Update& tx) { tx.reg(key).set("hello"); }, 500ms);
+  const auto took = Clock::now() - asked;
+  fmt::print("        the {} may wait 500 ms, and ends after {} ms:\n          {}\n", key, took / 1ms,
+             written ? "IT TOOK EFFECT" : to_string(written.error()));
+  return !written && took < 1s ? std::optional(written.error().code) : std::nullopt;
+}
+
+// Stops a majority of the voters for a while. Returns whether reads go on, and writes fail in time.
 bool cut_off(Keyspace registry, const Voters& processes) {
   fmt::print("        three of five voters stand still for 3 s, so nobody can decide\n");
   processes.signal_first(3, SIGSTOP);
-  std::this_thread::sleep_for(2500ms);
+  // The first write leaves before this replica can know of the cut.
+  const bool notices = try_write(registry, "first write").has_value();
+  std::this_thread::sleep_for(2s);
   const std::int64_t before = last_order(registry);
-  const auto asked = Clock::now();
-  const auto written = registry.agree([](Update& tx) { tx.reg("motto").set("hello"); }, 500ms);
-  const auto took = Clock::now() - asked;
+  const bool is_unavailable = try_write(registry, "next write") == Errc::no_peer;
   const bool stands = last_order(registry) == before;
   processes.signal_first(3, SIGCONT);
   fmt::print("        meanwhile, all {} orders can be read, and none was added: {}\n", before,
              stands ? "yes" : "NO");
-  fmt::print("        a write that may wait 500 ms ends after {} ms: {}\n", took / 1ms,
-             written ? "IT TOOK EFFECT" : name(written.error().code));
-  return stands && !written && took < 1s;
+  const bool is_absent = registry.catch_up(60s) && !registry.reg("next write").value().value_or(Value(true));
+  fmt::print("        the voters are back, and that write has had no effect: {}\n", is_absent ? "yes" : "NO");
+  return notices && is_unavailable && stands && is_absent;
 }
 
 // Waits until all voters have reported the digest that the observer's copy has.
@@ -113,7 +123,7 @@ bool have_equal_digests(const Keyspace& registry, const Keyspace& shared) {
 std::optional<std::chrono::milliseconds> watch(const Options& options, const Keyspace& registry,
                                                Voters& processes) {
   Clock::duration longest{};
-  auto changed = Clock::now(), trouble = changed;
+  auto changed = Clock::now(), trouble = changed - 2s;  // Even a short run gets some trouble.
   std::size_t victim = 0;
   for (std::int64_t seen = 0; seen < options.names;) {
     std::this_thread::sleep_for(5ms);

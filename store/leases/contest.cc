@@ -40,6 +40,7 @@ Result<void> check_lease(const Keyspace& keyspace, milliseconds ttl) {
 }
 
 Result<Lease> LeaseContest::win(milliseconds timeout) {
+  std::optional<Error> undecided;  // An earlier try may still take the key.
   for (const Deadline end(timeout);;) {
     if (const auto is_free = wait_until_free(end.left()); !is_free) return tl::unexpected(is_free.error());
     // If the voters get too little time, the key may be taken for a caller that has given up.
@@ -47,7 +48,9 @@ Result<Lease> LeaseContest::win(milliseconds timeout) {
     if (lease) return lease;
     const Errc why = lease.error().code;
     if (why == Errc::aborted) continue;  // Another replica was faster.
-    if ((why != Errc::no_peer && why != Errc::timeout) || end.has_come()) return lease;
+    if (why != Errc::no_peer && why != Errc::timeout) return lease;
+    if (why == Errc::timeout) undecided = lease.error();
+    if (end.has_come()) return tl::unexpected(undecided.value_or(lease.error()));
     if (why == Errc::no_peer) {
       const milliseconds rest = std::min(end.left(), no_peer_rest);
       static_cast<void>(keyspace_.wait_until([](Reader&) { return false; }, rest));

@@ -268,6 +268,23 @@ void Council::urge(std::string_view name, Request& request) {
 void Council::withdraw(std::string_view name, const Request& request) {
   own_[std::string(name)].end(request.id.number);
   asked_.emplace(name);
+  if (request.attempts > 0 && fate(name, request) == Fate::open)
+    given_up_[std::string(name)] = position(name);
+}
+
+bool Council::is_stalled(std::string_view name) const {
+  constexpr std::uint64_t attempts_in_vain = 3;  // Fewer are normal after a voter died.
+  const auto given_up = given_up_.find(name);
+  if (given_up != given_up_.end() && given_up->second == position(name)) return true;
+  const auto book = books_.find(name);
+  if (book == books_.end()) return false;
+  for (const auto& [replica, requests] : book->second.requests()) {
+    for (const auto& [number, request] : requests) {
+      const auto order = request.attempts >= attempts_in_vain ? order_of(name) : std::nullopt;
+      if (order && is_open(*order, settled_of(*order, replica), request)) return true;
+    }
+  }
+  return false;
 }
 
 bool Council::write_vote_leaf(KeyspaceState& votes, std::string_view leaf, std::optional<std::string> payload,

@@ -79,6 +79,8 @@ class SYNCLINE_EXPORT Council {
   void cancel(std::string_view keyspace, Request& request);
   // Ends a request. If it is open, it may still take effect.
   void withdraw(std::string_view keyspace, const Request& request);
+  // Returns whether the voters seem to have no majority: a request was repeated in vain, here or elsewhere.
+  bool is_stalled(std::string_view keyspace) const;
 
   // ---- keyspaces whose order is kept outside (outside_order.cc) ----
   // How far such a keyspace has come on this replica.
@@ -165,6 +167,7 @@ class SYNCLINE_EXPORT Council {
   std::map<std::string, Insisted, std::less<>> insisted_;
   std::map<std::string, OwnRequests, std::less<>> own_;
   std::map<std::string, std::uint64_t, std::less<>> positions_;  // Up to which decisions were counted.
+  std::map<std::string, std::uint64_t, std::less<>> given_up_;   // Where a repeated request ended undecided.
   std::set<std::string> asked_;  // Keyspaces that step() must look at because of a request.
   std::map<std::string, Early, std::less<>> early_;  // By agreed keyspace.
   std::vector<EarlyVote> proposals_;

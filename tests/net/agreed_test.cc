@@ -81,6 +81,22 @@ TEST_F(Agreed, AfterCatchingUpReadsSeeEveryDecision_R_ORD_3) {
   EXPECT_FALSE(names[0].catch_up(50ms)) << "one voter can't know what the others decide";
 }
 
+TEST_F(Agreed, AMinorityThatKnowsOfTheCutLetsNoChangeLeave_R_ORD_2) {
+  ASSERT_TRUE(take(names[3], "first", "dora"));
+  b.node.reset(), c.node.reset();
+  EXPECT_EQ(names[3].hold("lock", "dora", 200ms, 600ms).error().code, Errc::timeout) << "its first try left";
+  ASSERT_TRUE(eventually([&] { return names[3].catch_up(150ms).error().code == Errc::no_peer; }));
+
+  const auto refused = names[3].agree([](Update&) { ADD_FAILURE() << "the change was made"; }, 10ms);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Errc::no_peer);
+  EXPECT_EQ(*names[3].reg("first").value(), Value("dora"));
+
+  b.start(quick({a.address()}));
+  EXPECT_TRUE(take(names[3], "second", "dora"));
+  EXPECT_EQ(*names[3].reg("second").value(), Value("dora"));
+}
+
 TEST_F(Agreed, OldVotersCanStopAsSoonAsTheyAreReplaced_R_ORD_2) {
   ASSERT_TRUE(take(names[0], "first", "ada"));
   ASSERT_TRUE(a.replica.set_voters(registry, {*d.replica.voter_id(registry)}, patience));

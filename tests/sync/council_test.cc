@@ -89,6 +89,22 @@ TEST_F(CouncilTest, ARepeatedRequestTakesEffectOnce_R_ORD_3) {
   EXPECT_EQ(council->position(shop), position) << "it was decided again";
 }
 
+TEST_F(CouncilTest, VotersAreStalledFromTheThirdRepetitionUntilTheyDecide) {
+  Request request = ask([](Update& tx) { tx.reg("name").set("ada"); });
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_FALSE(council->is_stalled(shop));
+    council->urge(shop, request);
+    council->step([&] { return clock.now; });  // The vote doesn't reach the disk.
+  }
+  EXPECT_TRUE(council->is_stalled(shop));
+  council->withdraw(shop, request);
+  council->step([&] { return clock.now; });
+  EXPECT_TRUE(council->is_stalled(shop));
+  peer.persist();
+  settle();
+  EXPECT_FALSE(council->is_stalled(shop));
+}
+
 TEST_F(CouncilTest, ACancelledRequestNeverTakesEffect_R_ORD_3) {
   const Request request = ask([](Update& tx) { tx.reg("name").set("ada"); });
   Request cancels = request;
