@@ -59,6 +59,7 @@ syncline_library(sync
     pass/digest_pass.cc
     pass/leaf_symbols.cc
     pass/leaf_symbols.h
+    pass/lost_copies.h
     pass/mending.cc
     pass/merging.cc
     pass/merging.h

@@ -75,7 +75,9 @@ void Engine::Impl::report_lost(const KeyspaceState& keyspace) {
     ++metrics.leaves_lost;
     notice(Notice::Kind::leaf_lost, keyspace, describe_leaf(leaf));
   }
-  keyspaces.all()[keyspace.place]->note_change();  // Sessions ask peers for them.
+  KeyspaceState& damaged = *keyspaces.all()[keyspace.place];
+  damaged.passes.copies = std::make_unique<LostCopies>(damaged.leaves.lost().list(), damaged.version());
+  damaged.note_change();  // Sessions ask peers for them.
 }
 
 void Engine::Impl::queue_events(KeyspaceState& keyspace) {

@@ -3,7 +3,8 @@
 // Of a lost leaf only the key is known. The state digest minus all readable leaves also gives the sum of the
 // lost leaves' hashes. The peer's copies of the lost leaves are taken unchanged if they add up to this sum.
 // They are also taken if the peer's version includes ours, because the peer then has the effect of every row
-// that we had. All other leaves of the pass are merged as usual.
+// that we had. Otherwise they are merged with those of earlier passes, until no row is missing
+// (lost_copies.h). All other leaves of the pass are merged as usual.
 //
 // The digest describes the lost leaves only while our version covers nothing newer there. If a pass brings
 // newer rows of lost leaves and can't repair them, forget_what_was_lost() spoils the digest. Otherwise an
@@ -20,8 +21,43 @@
 namespace syncline {
 namespace {
 
-// Added to a state digest that no longer describes the lost leaves.
-constexpr Digest unknown_term{0x9e3779b97f4a7c15, 0xd1b54a32d192ed03};
+// Returns the earlier copies of the lost leaves, merged with those of a peer that has this version.
+LostCopies merge_copies(const KeyspaceState& keyspace,
+                        const absl::flat_hash_map<std::string_view, std::string_view>& told,
+                        const LocalVersion& version) {
+  const LostLeaves& lost = keyspace.leaves.lost();
+  const LostCopies* const earlier = keyspace.passes.copies.get();
+  const bool has_all = earlier != nullptr && earlier->values.size() == lost.waiting();
+  LostCopies copies = has_all ? *earlier : LostCopies(lost.list(), keyspace.version());
+  const auto in_earlier = [&](const IndexedDot& dot) { return copies.version.contains(dot); };
+  const auto in_theirs = [&](const IndexedDot& dot) { return version.contains(dot); };
+  MergedRuns runs;
+  for (const std::string& leaf : lost.list()) {
+    const auto theirs = told.find(leaf);
+    runs.read(copies.values[leaf], copies.version, theirs == told.end() ? std::string_view() : theirs->second,
+              version, pending_counter);
+    merge_into(runs.merged, runs.mine, in_earlier, runs.theirs, in_theirs);
+    std::string merged;
+    LeafValueWriter value(merged);
+    for (const IndexedLive& run : runs.merged) value.add(run);
+    copies.values[leaf] = std::move(merged);
+  }
+  copies.version.merge(version);
+  return copies;
+}
+
+// Returns whether the log shows that all dots which the copies don't know belong to other leaves.
+bool are_complete(const LostCopies& copies, const KeyspaceState& keyspace) {
+  bool complete = true;
+  for (const IndexedDot& last : copies.needed.since(copies.version)) {
+    const std::uint64_t first = copies.version[last.actor] + 1;
+    if (!keyspace.log.covers(last.actor, first, last.counter)) return false;
+    keyspace.log.for_each_name(last.actor, first, last.counter, [&](const RowName& row) {
+      if (keyspace.leaves.lost().waits(row.leaf)) complete = false;
+    });
+  }
+  return complete;
+}
 
 }  // namespace
 
@@ -33,7 +69,8 @@ std::string describe_leaf(std::string_view leaf) {
 // Decides whether the pass can repair the lost leaves, and computes the digest of all others. The sum of
 // several hashes can't be split, so a pass repairs all lost leaves or none.
 Result<void> KeyspaceState::prepare_mending(Merging& merging) const {
-  if (leaves.lost().waiting() == 0) return {};
+  const std::size_t waiting = leaves.lost().waiting();
+  if (waiting == 0) return {};
   const StagedPass& pass = merging.pass;
   auto& told = merging.told;
   for_each_staged(pass, [&](const StagedChunk&, std::string_view leaf, std::string_view value) {
@@ -41,27 +78,32 @@ Result<void> KeyspaceState::prepare_mending(Merging& merging) const {
     return true;
   });
   merging.outdates_lost = (pass.full || !told.empty()) && !version().includes(pass.version());
-  if (pass.repair || (!pass.full && told.size() < leaves.lost().waiting())) return {};
+  if (pass.repair || (!pass.full && told.size() < waiting)) return {};
   Digest whole;
   for (const auto& [leaf, value] : told) whole += leaf_digests.hash_value(LeafHash(leaf), value);
+  merging.count_without_lost = 0;
+  merging.without_lost = {};
   const auto scanned = leaves.scan_sound({}, [&](std::string_view leaf, std::string_view value) {
     ++merging.count_without_lost;
     merging.without_lost += leaf_digests.hash_value(LeafHash(leaf), value);
     return true;
   });
   if (!scanned) return scanned;
+  // If the scan found more damage, the pass may say nothing about those leaves.
+  if (leaves.lost().waiting() > waiting) return prepare_mending(merging);
   whole += merging.without_lost;
-  if (whole != leaf_digests.sum() && !pass.version().includes(version())) return {};
+  if (whole != leaf_digests.sum() && !pass.version().includes(version())) {
+    merging.copies = std::make_unique<LostCopies>(merge_copies(*this, told, pass.version()));
+    if (!are_complete(*merging.copies, *this)) return {};
+    for (const auto& [leaf, value] : merging.copies->values) told[leaf] = value;
+  }
   merging.state_before = leaf_digests.sum();
   merging.count_before = leaves.count();
   merging.mends = true;
   return {};
 }
 
-void KeyspaceState::forget_what_was_lost() {
-  Digest sum = leaf_digests.sum();
-  leaf_digests.set_sum(sum += unknown_term);
-}
+void KeyspaceState::forget_what_was_lost() { leaf_digests.set_sum(LeafDigests::unknown); }
 
 // Prepares to merge a repair of a keyspace that lost data. The digests then match the leaves that are here.
 Result<void> KeyspaceState::begin_repair() {
@@ -78,8 +120,10 @@ Result<void> KeyspaceState::begin_repair() {
 void KeyspaceState::mend(Merging& merging) {
   if (!merging.mends) {
     if (merging.outdates_lost) forget_what_was_lost();
+    if (merging.outdates_lost || merging.copies != nullptr) passes.copies = std::move(merging.copies);
     return;
   }
+  passes.copies.reset();
   leaf_digests.forget_ranges();  // They include the lost leaves.
   leaf_digests.restart_scrub();
   Digest sum = leaf_digests.sum();

@@ -45,8 +45,9 @@ struct KeyspaceState::Merging {
   bool mends = false;
   bool outdates_lost = false;                                    // The pass has newer rows of lost leaves.
   absl::flat_hash_map<std::string_view, std::string_view> told;  // Lost leaves with the sender's values.
-  Digest state_before;                                           // The digest of our leaves before the merge.
-  Digest without_lost;                                           // The digest of all leaves that aren't lost.
+  std::unique_ptr<LostCopies> copies;  // With the sender's, if the pass has all lost leaves.
+  Digest state_before;                 // The digest of our leaves before the merge.
+  Digest without_lost;                 // The digest of all leaves that aren't lost.
   std::size_t count_before = 0;
   std::size_t count_without_lost = 0;
 };

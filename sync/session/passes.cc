@@ -40,6 +40,8 @@ void Session::Impl::compare(Shared& each, Time now) {
   const auto own = each.state->persisted_pair_at(each.peer.digests->context);
   if (!own) return;
   each.peer.has_version = true;
+  // Lost leaves explain the difference. A repair wouldn't help, and could bring back removed data.
+  if (own->state == LeafDigests::unknown || each.peer.digests->state == LeafDigests::unknown) return;
   if (own->state == each.peer.digests->state) {
     if (own->context == each.state->persisted_digests().context) {
       learn(each, {each.state->persisted_version(), {}});

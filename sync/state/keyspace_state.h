@@ -21,6 +21,7 @@
 #include "sync/own/deliveries.h"
 #include "sync/own/offline_prints.h"
 #include "sync/own/own_work.h"
+#include "sync/pass/lost_copies.h"
 #include "sync/pass/staged_pass.h"
 #include "sync/stability/stability.h"
 #include "sync/state/actor_table.h"
@@ -50,6 +51,7 @@ enum class Applied { now, duplicate, reused, waits, dropped };
 struct IncomingPasses {
   std::unique_ptr<StagedPass> current;  // Some session is receiving it.
   std::unique_ptr<StagedPass> parked;   // It was interrupted, and may continue.
+  std::unique_ptr<LostCopies> copies;   // May be null.
   // Grows with each merged pass. Pushes can't pass on what a pass brought, because the log has no changes of
   // it.
   std::uint64_t merged = 0;
@@ -69,7 +71,7 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<void> restore_log(std::vector<LogRecord>& records);
 
   const LocalVersion& version() const { return version_.get(); }
-  DigestPair digests() const { return {version_.digest(), leaf_digests.sum()}; }
+  DigestPair digests() const { return {version_.digest(), leaf_digests.shown()}; }
   // Returns the actor under which this replica writes, or ActorTable::none before it wrote.
   std::uint32_t self() const { return own_work.actor(); }
   bool in_memory() const { return leaves.in_memory(); }
@@ -154,6 +156,7 @@ class KeyspaceState : public ChangeOrder::Item {
   void end_sessions() {
     own_work.close_all_links();
     safe.clear();
+    passes.copies.reset();  // The version may have gone back.
   }
   // Remembers the fingerprints of our unsent changes. Peers receive them together with the changes.
   void add_own_prints();

@@ -62,7 +62,7 @@ Result<std::size_t> LeafDigests::recount() {
   if (!scanned) return tl::unexpected(scanned.error());
   missing_ = sum_;
   *missing_ -= sum;
-  sum_ = sum;
+  set_sum(sum);
   return count;
 }
 
@@ -104,7 +104,7 @@ Result<LeafDigests::Scrubbed> LeafDigests::scrub(std::size_t leaves_max) {
 }
 
 void LeafDigests::undo(const Digest& persisted) {
-  sum_ = persisted;
+  set_sum(persisted);
   deltas_.clear();
   scrub_.reset();
   missing_.reset();

@@ -31,6 +31,8 @@ class LeafDigests {
     Digest change;
   };
   using RangeDeltas = std::vector<RangeDelta>;
+  // Stands for the sum while lost leaves have changes that couldn't be counted.
+  static constexpr Digest unknown{0x9e3779b97f4a7c15, 0xd1b54a32d192ed03};
 
   LeafDigests(const ActorTable& actors, const LeafStore& leaves) : actors_(actors), leaves_(leaves) {}
 
@@ -50,7 +52,12 @@ class LeafDigests {
 
   // Returns the digest of all leaves that should be here.
   const Digest& sum() const { return sum_; }
-  void set_sum(const Digest& sum) { sum_ = sum; }
+  void set_sum(const Digest& sum) {
+    sum_ = sum;
+    is_unknown_ = sum == unknown;
+  }
+  // Returns what the disk and peers get: sum(), or `unknown` from set_sum(unknown) until the next set_sum().
+  const Digest& shown() const { return is_unknown_ ? unknown : sum_; }
   // Adds the change of a leaf's digest to all digests that contain the leaf.
   void count(const LeafHash& leaf, const Digest& change);
 
@@ -107,6 +114,7 @@ class LeafDigests {
   std::unique_ptr<RangeDigests> ranges_;
   RangeDeltas deltas_;  // With a source: changes since the last record.
   std::unique_ptr<Walk> scrub_;
+  bool is_unknown_ = false;
   bool distrusted_ = false;
   std::optional<Digest> missing_;  // While distrusted: the digest of what was lost, once it is known.
 };

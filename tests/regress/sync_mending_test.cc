@@ -2,6 +2,9 @@
 // and a peer that has the leaf restores it.
 #include <gtest/gtest.h>
 
+#include <set>
+
+#include "tests/support/scale.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
 
@@ -143,7 +146,10 @@ TEST_F(LostLeaf, IsNotMendedByAnOldCopyOnceItsRemovalWasHeardOf_R_DUR_6) {
   run(a, c, milliseconds(1'000));
   const Dot news = b.put(clock, {m}, "news");
   b.persist();
+  Peer knows_news(4);
+  run(b, knows_news, milliseconds(1'000));
   lose(k);
+  b.engine->cut_log(*b.shop, 0, true);  // It would show that the news isn't about k.
   c.remove(clock, {k});
   for (Peer* other : {&c, &a}) {
     Link link(clock, *other, b);
@@ -152,6 +158,7 @@ TEST_F(LostLeaf, IsNotMendedByAnOldCopyOnceItsRemovalWasHeardOf_R_DUR_6) {
     ASSERT_FALSE(other->version().contains(news));
     EXPECT_EQ(b.engine->lost_leaves(*b.shop), std::vector{k});
   }
+  run(knows_news, c, milliseconds(1'000));
   Link bc(clock, b, c);
   bc.run(milliseconds(3'000));
   expect_equal(b, c);
@@ -185,6 +192,98 @@ TEST_F(LostLeaf, IsNotTakenForAbsentAfterARecount_R_DUR_6) {
   EXPECT_FALSE(a.live(k).empty());
   expect_equal(a, b);
   expect_equal(a, fresh);
+}
+
+TEST_F(LostLeaf, ThatIsFoundWhileAnotherIsRestoredIsNotTakenForAbsent_R_DUR_6) {
+  const Content whole = b.content();
+  lose(k);
+  ASSERT_TRUE(b.disk->rot("shop", m));
+  Link link(clock, a, b);
+  link.run(milliseconds(3'000));
+  EXPECT_EQ(b.content(), whole);
+  EXPECT_EQ(b.engine->metrics().divergence_detected, 0U);
+}
+
+// A repair keeps what only one side has, so it can bring back removed data.
+TEST_F(LostLeaf, StartsNoRepairOfAllLeaves_R_DUR_6) {
+  lose(k);
+  b.engine->cut_log(*b.shop, 0, true);
+  c.put(clock, {k});
+  run(b, c, milliseconds(500));
+  run(a, c, milliseconds(500));
+  ASSERT_EQ(a.version(), b.version());
+  run(a, b, milliseconds(3'000));
+  expect_equal(a, b);
+  for (const Peer* peer : {&a, &b}) EXPECT_EQ(peer->engine->metrics().divergence_detected, 0U);
+}
+
+// A and C are linked only through B, which has lost k. Only A has what B had.
+class LostBetweenPeers {
+ public:
+  static constexpr unsigned steps = 10;
+
+  LostBetweenPeers() {
+    write(a_, true), write(a_, true);
+    meet(a_);
+    EXPECT_TRUE(b_.disk->rot("shop", k));
+    EXPECT_FALSE(b_.engine->find(*b_.shop, k));
+  }
+  void take(unsigned step) {
+    Peer& peer = step % 2 == 0 ? a_ : c_;
+    if (step < 4) return write(peer, step < 2);
+    if (step < 6) return meet(peer);
+    if (step == 6) return Link(clock_, a_, c_).run(milliseconds(0));
+    if (step == 7) b_.put(clock_, {m});
+    b_.persist();
+    if (step == 8) b_.engine->cut_log(*b_.shop, 0);
+    if (step == 9) b_.restart();
+    taken_.insert(step);
+    check();
+  }
+  void finish() {
+    for (Peer* peer : {&c_, &a_, &c_, &a_}) meet(*peer);
+    // After a restart, only the log can show that B's own write wasn't about k.
+    if (taken_ == std::set{7U, 8U, 9U}) return;
+    expect_equal(a_, b_), expect_equal(c_, b_);
+  }
+
+ private:
+  void write(Peer& peer, bool puts) {
+    const std::vector<Dot> seen = peer.live(k);
+    if (!puts && seen.empty()) return;
+    const Dot dot = puts ? peer.put(clock_, {k}) : peer.remove(clock_, {k});
+    if (puts) removed_by_[dot];
+    for (const Dot& each : seen) removed_by_[each].push_back(dot);
+  }
+  void meet(Peer& peer) {
+    Link(clock_, peer, b_).run(milliseconds(300));
+    check();
+  }
+  // If B can read k, it has exactly the dots that its version calls for.
+  void check() const {
+    if (!b_.engine->find(*b_.shop, k)) return;
+    const auto has = [version = b_.version()](const Dot& dot) { return version.contains(dot); };
+    std::vector<Dot> expected;
+    for (const auto& [dot, removers] : removed_by_)
+      if (has(dot) && std::none_of(removers.begin(), removers.end(), has)) expected.push_back(dot);
+    EXPECT_EQ(b_.live(k), expected);
+  }
+
+  TestClock clock_;
+  Peer a_{1}, b_{2, {}, true}, c_{3};
+  std::map<Dot, std::vector<Dot>> removed_by_;
+  std::set<unsigned> taken_;  // The steps of B.
+};
+
+TEST(LostLeafSearch, PeersRestoreItTogether_R_DUR_6) {
+  const unsigned paths = depth(100, 1'000, 100'000);  // Each digit is a step.
+  for (unsigned path = paths; path < 2 * paths && !HasFailure(); ++path) {
+    SCOPED_TRACE(path);
+    LostBetweenPeers world;
+    for (unsigned rest = path; rest > 1; rest /= LostBetweenPeers::steps)
+      world.take(rest % LostBetweenPeers::steps);
+    world.finish();
+  }
 }
 
 // If the commit of the restored leaf fails, the leaf is lost again.

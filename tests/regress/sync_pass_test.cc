@@ -122,8 +122,9 @@ TEST(OneChangeTwoLeaves, ACutBetweenThemShowsNeither) {
 
 TEST(OneChangeTwoLeaves, AChunkThatCommitsAloneLosesHalf) {
   TestClock clock;
-  Peer a(1), b(2);
-  a.put(clock, {k, m});
+  Peer a(1), b(2), writer(3);
+  writer.put(clock, {k, m});
+  Link(clock, writer, a).settle();
   Link link(clock, a, b, SessionOptions{.chunk_bytes = 1});
   // The first chunk claims to be the last.
   link.operate_on(0, [&](Message& message) {

@@ -137,9 +137,10 @@ void Sim::Impl::rot(std::uint32_t r) {
   const auto shop_of = [](const Machine& machine) -> const KeyspaceState& {
     return *machine.keyspaces.at("shop").state;
   };
-  if (rotten && machines[rotten->first].storage->disk.is_rotten("shop", rotten->second)) return;
-  for (const Machine& machine : machines)
+  for (const Machine& machine : machines) {
+    if (rotten && machine.storage && machine.storage->disk.is_rotten("shop", *rotten)) return;
     if (machine.engine && !machine.engine->lost_leaves(shop_of(machine)).empty()) return;
+  }
   const Machine& machine = machines[r];
   const Version has = machine.engine->version(shop_of(machine));
   const bool is_held = std::any_of(machines.begin(), machines.end(), [&](const Machine& other) {
@@ -154,9 +155,9 @@ void Sim::Impl::rot(std::uint32_t r) {
     return true;
   });
   if (leaves.empty()) return;
-  rotten.emplace(r, leaves[run.dice.rng(Fault::rot).below(leaves.size())]);
-  disk.rot("shop", rotten->second);
-  (void)machine.engine->find(shop_of(machine), rotten->second);
+  rotten.emplace(leaves[run.dice.rng(Fault::rot).below(leaves.size())]);
+  disk.rot("shop", *rotten);
+  (void)machine.engine->find(shop_of(machine), *rotten);
 }
 
 // Takes a hub away for good once its time has come. A hub that was alone for a second may have shown devices

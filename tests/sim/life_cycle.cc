@@ -12,9 +12,9 @@ namespace syncline::sim {
 void Sim::Impl::start(std::uint32_t r) {
   Machine& machine = machines[r];
   if (!machine.start()) return;
-  if (rotten && rotten->first == r && machine.storage->disk.is_rotten("shop", rotten->second))
-    // A store would report the damaged leaf, too.
-    (void)machine.engine->distrust(*machine.keyspaces.at("shop").state, rotten->second);
+  if (rotten && machine.storage && machine.storage->disk.is_rotten("shop", *rotten))
+    // A store would report the damaged leaf, too. So would its clone.
+    (void)machine.engine->distrust(*machine.keyspaces.at("shop").state, *rotten);
   members.renew(r);
   check(r, true);
 }

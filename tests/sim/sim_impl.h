@@ -73,8 +73,8 @@ struct Sim::Impl : Hosts {
   Members members;
   // For each machine and peer: the first frames that the machine sent over an earlier connection.
   std::map<std::pair<std::uint32_t, std::uint32_t>, std::vector<std::string>> recorded;
-  // The damaged leaf of "shop", and its machine.
-  std::optional<std::pair<std::uint32_t, std::string>> rotten;
+  // The damaged leaf of "shop".
+  std::optional<std::string> rotten;
   std::uint64_t trace = 0;
 };
 

@@ -76,8 +76,7 @@ TEST_P(Simulation, ConvergesThroughChaos_R_AE_3) {
 
 INSTANTIATE_TEST_SUITE_P(Block, Simulation, testing::Range<std::uint64_t>(0, blocks));
 
-// Few seeds draw both texts and one of these faults. The seeds don't grow with the scale: with so many
-// snapshots, about one run in 150 loses a change that two copies of a machine sent under one dot.
+// Few seeds draw both texts and one of these faults.
 TEST(SimulationRun, TextsAndListsSurviveLiesAndMovesToAFreshActor) {
   for (const auto& fault : {std::pair<Fault, std::uint64_t>(Fault::lie, 1), {Fault::resume, 50}}) {
     Marks marks;
@@ -90,6 +89,19 @@ TEST(SimulationRun, TextsAndListsSurviveLiesAndMovesToAFreshActor) {
     }
     EXPECT_GT(marks[Mark::sequence_moved], 0U) << name(fault.first);
   }
+}
+
+// Leaves out snapshots, because they can take away the only other copy of the leaf.
+TEST(SimulationRun, DamagedLeavesAreRepaired_R_DUR_6) {
+  Marks marks;
+  for (std::uint64_t seed = 1; seed <= 10 + scaled(40); ++seed) {
+    const SimOptions options{
+        .seed = seed, .events = 600, .without = {Fault::resume}, .with = {{Fault::rot, 100}}};
+    Sim sim(options);
+    ASSERT_TRUE(sim.run()) << describe(sim, options);
+    marks.add(sim.counts().marks);
+  }
+  EXPECT_GT(marks[Mark::leaf_mended], 0U);
 }
 
 TEST(SimulationRun, EqualSeedsGiveEqualRuns) {

@@ -1,0 +1,28 @@
+// The copies of a keyspace's lost leaves that passes have brought, merged with each other.
+//
+// If two peers are linked only through this replica, neither may have all changes of a lost leaf. Together
+// they do. Internal to sync/.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sync/state/local_version.h"
+
+namespace syncline {
+
+struct LostCopies {
+  // Begins without a copy. `here` is the keyspace's version.
+  LostCopies(const std::vector<std::string>& leaves, LocalVersion here) : needed(std::move(here)) {
+    for (const std::string& leaf : leaves) values[leaf];
+  }
+
+  std::map<std::string, std::string> values;  // By leaf. Empty for a leaf without live dots.
+  LocalVersion version;                       // A replica with this version has exactly these values.
+  // The keyspace's version at the beginning. Its later rows of these leaves are in `version`.
+  LocalVersion needed;
+};
+
+}  // namespace syncline
