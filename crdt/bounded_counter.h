@@ -23,7 +23,7 @@ concept AskingHome = requires(const Home& home, std::string_view request) {
 template <class Home>
 class BasicBoundedView {
  public:
-  explicit BasicBoundedView(Home home) : home_(std::move(home)) {}
+  explicit BasicBoundedView(Home&& home) : home_(std::move(home)) {}
 
   // Returns what is left of all that was added, or 0 if nothing was.
   typename Home::template Answer<std::int64_t> total() const {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,9 +27,51 @@ inline std::size_t write_varint(char* to, std::uint64_t value) {
 }
 
 inline void put_varint(std::string& out, std::uint64_t value) {
+  if (value < 0x80) return out.push_back(static_cast<char>(value));
   char buffer[varint_bytes_max];
   out.append(buffer, write_varint(buffer, value));
 }
+
+// Copies `bytes` to `to`, which must not overlap them. Returns the end of the copy. Most keys and payloads
+// are so short that calling memcpy() would cost more than the copying.
+inline char* copy_bytes(char* to, std::string_view bytes) {
+  const char* const from = bytes.data();
+  const std::size_t size = bytes.size();
+  const auto copy_both_ends = [=](std::size_t width) {
+    std::memcpy(to, from, width);
+    std::memcpy(to + size - width, from + size - width, width);
+  };
+  if (size < 4) {
+    if (size > 0) to[0] = from[0], to[size / 2] = from[size / 2], to[size - 1] = from[size - 1];
+  } else if (size < 8) {
+    copy_both_ends(4);
+  } else if (size <= 16) {
+    copy_both_ends(8);
+  } else {
+    std::memcpy(to, from, size);
+  }
+  return to + size;
+}
+
+// Builds bytes in a buffer that is used again and again. Makes room once, which is faster than many appends.
+class ByteWriter {
+ public:
+  // Overwrites `buffer` from its start. The caller must write at most `size_max` bytes.
+  ByteWriter(std::string& buffer, std::size_t size_max) {
+    if (buffer.size() < size_max) buffer.resize(size_max);
+    begin_ = at_ = buffer.data();
+  }
+
+  void byte(char value) { *at_++ = value; }
+  void varint(std::uint64_t value) { at_ += write_varint(at_, value); }
+  void raw(std::string_view bytes) { at_ = copy_bytes(at_, bytes); }
+  // Returns what was written. The buffer itself may be longer.
+  std::string_view view() const { return {begin_, static_cast<std::size_t>(at_ - begin_)}; }
+
+ private:
+  char* begin_;
+  char* at_;
+};
 
 // Maps small numbers of either sign to small numbers: 0, -1, 1, -2 become 0, 1, 2, 3. A difference is taken
 // modulo 2^64, so every two numbers have one.

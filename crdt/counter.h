@@ -13,7 +13,7 @@ namespace syncline {
 template <class Home, Type type>
 class BasicCounterView {
  public:
-  explicit BasicCounterView(Home home) : home_(std::move(home)) {}
+  explicit BasicCounterView(Home&& home) : home_(std::move(home)) {}
 
   // Returns 0 if the counter doesn't exist. Clamped to 64 bits. O(actors that counted).
   typename Home::template Answer<std::int64_t> total() const {

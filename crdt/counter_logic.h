@@ -48,11 +48,11 @@ struct Totals {
 
 // Returns the payload for `totals`, built in `buffer` to reuse its memory.
 inline std::string_view build_payload(std::string& buffer, const Totals& totals) {
-  buffer.clear();
-  put_varint(buffer, totals.at);
-  put_varint(buffer, totals.plus);
-  put_varint(buffer, totals.minus);
-  return buffer;
+  ByteWriter out(buffer, 3 * varint_bytes_max);
+  out.varint(totals.at);
+  out.varint(totals.plus);
+  out.varint(totals.minus);
+  return out.view();
 }
 
 inline std::optional<Totals> from_bytes(std::string_view bytes) {

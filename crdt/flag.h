@@ -13,7 +13,7 @@ namespace syncline {
 template <class Home, Type type>
 class BasicFlagView {
  public:
-  explicit BasicFlagView(Home home) : home_(std::move(home)) {}
+  explicit BasicFlagView(Home&& home) : home_(std::move(home)) {}
 
   // Returns false if the flag was never touched. O(log leaves).
   typename Home::template Answer<bool> enabled() const {

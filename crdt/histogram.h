@@ -14,7 +14,7 @@ namespace syncline {
 template <class Home>
 class BasicHistogramView {
  public:
-  explicit BasicHistogramView(Home home) : home_(std::move(home)) {}
+  explicit BasicHistogramView(Home&& home) : home_(std::move(home)) {}
 
   // Returns how many numbers were added.
   typename Home::template Answer<std::int64_t> count() const {

@@ -91,11 +91,11 @@ concept LeafAccess = LeafReader<A> &&
 // Returns leaf_key(place, type, element), built in `buffer` to reuse its memory.
 inline std::string_view build_leaf_key(std::string& buffer, Place place, Type type,
                                        std::string_view element) {
-  buffer.clear();
-  place.append_to(buffer);
-  buffer.push_back(static_cast<char>(type));
-  append_escaped(buffer, element);
-  return buffer;
+  ByteWriter out(buffer, escaped_bytes_max(place.size()) + 1 + escaped_bytes_max(element.size()));
+  place.write_to(out);
+  out.byte(static_cast<char>(type));
+  write_escaped(out, element);
+  return out.view();
 }
 
 // Finds the path element of a leaf whose type isn't a map of objects: the bytes after the leaf_prefix(),

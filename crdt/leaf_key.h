@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "crdt/bytes.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
 
@@ -64,6 +65,19 @@ class Place;
 SYNCLINE_EXPORT void append_escaped(std::string& out, std::string_view text);
 // Appends `text` escaped, but not ended. All strings that start with `text` start with these bytes.
 SYNCLINE_EXPORT void append_escaped_prefix(std::string& out, std::string_view text);
+
+// Returns how many bytes a text of this size takes at most, escaped and with its end.
+constexpr std::size_t escaped_bytes_max(std::size_t size) { return 2 * size + 2; }
+// Like append_escaped(), but writes to `out`.
+inline void write_escaped(ByteWriter& out, std::string_view text) {
+  for (std::size_t zero; (zero = text.find('\0')) != std::string_view::npos; text.remove_prefix(zero + 1)) {
+    out.raw(text.substr(0, zero + 1));
+    out.byte('\xff');
+  }
+  out.raw(text);
+  out.byte('\0');
+  out.byte('\1');
+}
 
 // Returns what the keys of all leaves of an object start with: the path of its place, and its type. Append a
 // path element to get a leaf key.
@@ -116,6 +130,8 @@ class Place {
   }
   // Returns about how many bytes append_to() appends.
   std::size_t size() const { return bytes_.size(); }
+  // Like append_to(), but writes at most escaped_bytes_max(size()) bytes to `out`.
+  void write_to(ByteWriter& out) const { is_path_ ? out.raw(bytes_) : write_escaped(out, bytes_); }
 
  private:
   friend class OwnedPlace;
@@ -124,17 +140,17 @@ class Place {
   bool is_path_ = true;
 };
 
-// A place that owns its bytes. Allocates memory only for a long path.
+// A place that owns its bytes. Allocates memory only for a long path, or for a key with a zero byte.
 class OwnedPlace {
  public:
   explicit OwnedPlace(Place place) {
-    if (!place.is_path_ && place.bytes_.find('\0') == std::string_view::npos) {
-      take(place.bytes_, path_end);
-    } else if (place.is_path_) {
-      take(place.bytes_, {});
-    } else {
-      take(place.path(), {});
+    const bool is_plain = place.is_path_ || place.bytes_.find('\0') == std::string_view::npos;
+    if (!is_plain || place.size() + path_end.size() > short_max) {
+      take_long(place);
+      return;
     }
+    path_end.copy(copy_bytes(short_.data(), place.bytes_), path_end.size());
+    size_ = place.size() + (place.is_path_ ? 0 : path_end.size());
   }
 
   // The place lives as long as this object.
@@ -147,15 +163,10 @@ class OwnedPlace {
   static constexpr std::size_t short_max = 56;
   static constexpr std::string_view path_end{"\0\1", 2};  // Like append_escaped() writes it.
 
-  void take(std::string_view bytes, std::string_view end) {
-    size_ = bytes.size() + end.size();
-    char* to = short_.data();
-    if (size_ > short_max) {
-      long_.resize(size_);
-      to = long_.data();
-    }
-    bytes.copy(to, bytes.size());
-    end.copy(to + bytes.size(), end.size());
+  [[gnu::noinline]] void take_long(Place place) {
+    const std::string path = place.path();
+    long_.assign(path.begin(), path.end());
+    size_ = path.size();
   }
 
   std::size_t size_ = 0;

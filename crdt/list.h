@@ -19,7 +19,7 @@ class BasicListView {
   using Answer = typename Home::template Answer<T>;
 
  public:
-  explicit BasicListView(Home home) : home_(std::move(home)) {}
+  explicit BasicListView(Home&& home) : home_(std::move(home)) {}
 
   Answer<std::size_t> size() const {
     return look([](const sequence::Index& index) { return index.size(); });

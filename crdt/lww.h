@@ -27,7 +27,7 @@ std::optional<T> object_of(std::optional<Value> value) {
 template <class Home, class T>
 class BasicRegisterView {
  public:
-  explicit BasicRegisterView(Home home) : home_(std::move(home)) {}
+  explicit BasicRegisterView(Home&& home) : home_(std::move(home)) {}
 
   // Returns the value, or nothing if it was never set or was cleared. O(log leaves).
   typename Home::template Answer<std::optional<T>> value() const {
@@ -60,7 +60,7 @@ class BasicRegisterWriter : public BasicRegisterView<WriteHome<A>, T> {
 template <class Home, class T>
 class BasicFieldsView {
  public:
-  explicit BasicFieldsView(Home home) : home_(std::move(home)) {}
+  explicit BasicFieldsView(Home&& home) : home_(std::move(home)) {}
 
   // Returns the field's value, or nothing if there is no such field. O(log leaves).
   typename Home::template Answer<std::optional<T>> find(std::string_view field) const {

@@ -29,7 +29,7 @@ std::vector<T> objects_of(std::vector<Value> values) {
 template <class Home, class T, Type type>
 class BasicMvView {
  public:
-  explicit BasicMvView(Home home) : home_(std::move(home)) {}
+  explicit BasicMvView(Home&& home) : home_(std::move(home)) {}
 
   // Returns all values that no later write replaced, unique and in the order of their canonical bytes. There
   // are several only after concurrent writes. There is none if the register was never set or was cleared.

@@ -16,7 +16,7 @@ namespace syncline {
 template <class Home, Type type>
 class BasicMapView {
  public:
-  explicit BasicMapView(Home home) : home_(std::move(home)) {}
+  explicit BasicMapView(Home&& home) : home_(std::move(home)) {}
 
   // Returns the object of type T under a name, whether it exists or not: map.at<PnCounter>("likes").total(),
   // or map.at<OrMap>("address").at<...>(...).

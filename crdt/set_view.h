@@ -15,7 +15,7 @@ namespace syncline {
 template <class Home, class T, Type type>
 class BasicSetView {
  public:
-  explicit BasicSetView(Home home) : home_(std::move(home)) {}
+  explicit BasicSetView(Home&& home) : home_(std::move(home)) {}
 
   typename Home::template Answer<bool> contains(const T& element) const {  // O(log leaves).
     return home_.look([&element](auto& reader, Place place) {

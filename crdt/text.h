@@ -22,7 +22,7 @@ class BasicTextView {
   using Length = sequence::Length;
 
  public:
-  explicit BasicTextView(Home home) : home_(std::move(home)) {}
+  explicit BasicTextView(Home&& home) : home_(std::move(home)) {}
 
   // Returns the text as UTF-8.
   Answer<std::string> str() const { return slice(0, std::string::npos); }

@@ -13,7 +13,7 @@ namespace syncline {
 template <class Home>
 class BasicUniquesView {
  public:
-  explicit BasicUniquesView(Home home) : home_(std::move(home)) {}
+  explicit BasicUniquesView(Home&& home) : home_(std::move(home)) {}
 
   // Returns about how many different values were added. The standard error is 0.8 %.
   typename Home::template Answer<std::int64_t> count() const {

@@ -22,6 +22,12 @@ class SYNCLINE_EXPORT Version {
   using Entry = std::pair<ActorId, std::uint64_t>;
 
   Version() = default;
+  // Makes the version that has this dot and all earlier ones of its actor.
+  static Version up_to(const Dot& last) {
+    Version version;
+    if (last.counter > 0) version.entries_ = std::vector<Entry>(1, {last.actor, last.counter});
+    return version;
+  }
 
   // Returns the actor's greatest counter, or 0 if there is none. O(log actors).
   std::uint64_t counter(const ActorId& actor) const;

@@ -73,7 +73,7 @@ Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::str
   if (token != nullptr && tokens.knows(slot.life, *token)) return state.engine->version(*keyspace);
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
 
-  Transaction transaction = state.engine->begin(*keyspace, state.now());
+  Transaction transaction = state.engine->begin(*keyspace, {.wall = state.keeper.wall_time()});
   {
     const Inside inside(state.mutex);
     Update update(transaction);

@@ -77,8 +77,9 @@ Result<void> ReplicaState::drain_engine(Commit when) {
   const Result<void> outcome = commit(hurries ? Commit::now : Commit::when_due);
   tend_members();
   file.report_damage(*engine, log);
-  links.follow(engine->generation(), Error{Errc::closed, "this replica undid changes: see its notices"});
-  const bool answered = handle_events();
+  if (!links.follows(engine->generation()))
+    links.follow(engine->generation(), Error{Errc::closed, "this replica undid changes: see its notices"});
+  const bool answered = engine->has_events() && handle_events();
   if (!answered && step == Council::Step::none) return outcome;
   links.wake_later();
   agreed.looks_later = !answered && when == Commit::with_next_vote;
@@ -115,7 +116,7 @@ void ReplicaState::fail_commit(const Error& error) {
 }
 
 std::optional<Error> ReplicaState::refusal() {
-  if (writer.ask_again(now().monotonic)) {
+  if (writer.refusal() && writer.ask_again(now().monotonic)) {
     engine->set_read_only(writer.refusal().has_value());
     links.wake_later();
   }
@@ -230,11 +231,13 @@ void ReplicaState::close_store() {
 void Turn::finish() {
   state_->mutex.notify_change();
   state_->agreed.notify();
-  state_->log.write(lock_);
+  if (state_->log.has_lines()) state_->log.write(lock_);
   state_->links.wake(lock_, caller_, state_->log);
-  for (std::string& thrown : state_->watch_queue.deliver(lock_))
-    state_->log.add(LogLevel::error, "a watcher threw", {{"what", std::move(thrown)}});
-  state_->log.write(lock_);
+  if (state_->watch_queue.has_waiting()) {
+    for (std::string& thrown : state_->watch_queue.deliver(lock_))
+      state_->log.add(LogLevel::error, "a watcher threw", {{"what", std::move(thrown)}});
+  }
+  if (state_->log.has_lines()) state_->log.write(lock_);
   lock_.unlock();
 }
 

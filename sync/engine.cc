@@ -79,13 +79,14 @@ void Engine::Impl::report_lost(const KeyspaceState& keyspace) {
 }
 
 void Engine::Impl::queue_events(KeyspaceState& keyspace) {
-  report_lost(keyspace);
+  if (!work.losing.empty()) report_lost(keyspace);
   if (keyspace.feed.is_watched()) {
     for (LeavesChanged& touched : keyspace.feed.take())
       if (!touched.leaves.empty() || !touched.raised.empty() || !touched.lowered.empty())
         events.add(std::move(touched));
   }
-  cut_log(keyspace, options.log_bytes_max, options.log_unsent_bytes_max);
+  if (keyspace.log.bytes() > options.log_bytes_max)
+    cut_log(keyspace, options.log_bytes_max, options.log_unsent_bytes_max);
 }
 
 // commit() refuses changes long before those that wait for a hub reach their limit here. So only changes of
@@ -470,6 +471,8 @@ void Engine::hold(std::vector<std::string> prefixes, std::size_t keyspaces_max) 
   impl_->admission.holding = HeldKeyspaces(std::move(prefixes), keyspaces_max);
 }
 std::uint64_t Engine::news() const { return impl_->news; }
+
+bool Engine::has_events() const { return !impl_->events.empty() || !impl_->work.losing.empty(); }
 
 std::optional<EngineEvent> Engine::poll_event() {
   for (const LeafStore* const leaves : std::exchange(impl_->work.losing, {}))

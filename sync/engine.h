@@ -299,6 +299,8 @@ class SYNCLINE_EXPORT Engine {
   // an acknowledgement. If it grew during a call, wake the other sessions.
   std::uint64_t news() const;
 
+  // Returns false if poll_event() would return nothing. Costs much less.
+  bool has_events() const;
   // Returns the next event, or nothing.
   std::optional<EngineEvent> poll_event();
   const EngineMetrics& metrics() const;

@@ -74,6 +74,7 @@ bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const
       scratch.known.push_back(&scratch.ops[each.slot].known);
     }
   }
+  if (scratch.edits.size() == scratch.ops.size()) return need_runs(scratch.rows);
   order_by_leaf(scratch);
   bool has_ranges = false;
   for (OrderedOp& each : scratch.order) {
@@ -173,9 +174,7 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
     impl_->queue_events(keyspace);
   }
   impl_->work.indexes.end_change(true);
-  Version token;
-  token.raise(open.self_, keyspace.version()[self]);
-  return token;
+  return Version::up_to({open.self_, keyspace.version()[self]});
 }
 
 }  // namespace syncline

@@ -25,6 +25,7 @@ class EventQueue {
   void add(Notice notice);
   bool add(Asked asked);
   void add(KeyspacesOffered offered);
+  bool empty() const { return events_.empty(); }
   // Removes and returns the oldest event.
   std::optional<EngineEvent> poll();
 

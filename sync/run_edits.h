@@ -26,6 +26,7 @@ class RunEdits {
     std::size_t largest_payload = 0;
   };
 
+  std::size_t size() const { return used_; }  // How many leaves are edited.
   bool empty() const { return used_ == 0; }
   // Returns how many counters the new dots took.
   std::uint64_t dots() const { return dots_; }

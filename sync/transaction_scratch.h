@@ -27,7 +27,7 @@ class Arena {
   std::string_view copy(std::string_view text) {
     if (text.empty()) return {};
     auto* const bytes = static_cast<char*>(memory_.allocate(text.size(), 1));
-    std::memcpy(bytes, text.data(), text.size());
+    copy_bytes(bytes, text);
     return {bytes, text.size()};
   }
   // Frees everything but keeps the first block for later.
@@ -84,7 +84,7 @@ struct TransactionScratch {
     // erase() keeps a small table's memory. That is cheaper than to let it grow again after clear().
     constexpr std::size_t kept_max = 4096;
     if (index.size() > kept_max) index.clear();
-    index.erase(index.begin(), index.end());
+    if (!index.empty()) index.erase(index.begin(), index.end());
     if (!by_leaf.empty()) by_leaf.clear();
     error.reset();
     reads.reset();

@@ -10,14 +10,15 @@ std::optional<Id> Bunches::find(const Dot& dot) const {
   return found->second + dot.counter;
 }
 
-std::optional<Id> Bunches::intern(const Dot& dot) {
+// Returns the actor's first id, or 0 if there are too many actors.
+Id Bunches::intern(const ActorId& actor) {
   constexpr std::size_t writers_max = (id_at(~Slot{0}) >> counter_bits) - 1;
-  if (const auto known = find(dot)) return known;
-  if (writers_.size() == writers_max || dot.counter >= counter_end) return std::nullopt;
+  if (const auto known = first_ids_.find(actor); known != first_ids_.end()) return known->second;
+  if (writers_.size() == writers_max) return 0;
   const Id first = Id{writers_.size() + 1} << counter_bits;
-  writers_.push_back({dot.actor, {{first, start_slot}}, first});
-  first_ids_.emplace(dot.actor, first);
-  return first + dot.counter;
+  writers_.push_back({actor, {{first, start_slot}}, first});
+  first_ids_.emplace(actor, first);
+  return first;
 }
 
 // Returns the place of the id's bunch among those of its actor.

@@ -37,7 +37,11 @@ class SYNCLINE_EXPORT Bunches {
  public:
   // Returns the id of a dot: a number for its actor, from 1 on, above its counter. Returns nothing if four
   // million other actors came first.
-  std::optional<Id> intern(const Dot& dot);
+  std::optional<Id> intern(const Dot& dot) {
+    if (dot.counter >= counter_end) return std::nullopt;
+    if (recent_ == 0 || writer_of(recent_).actor != dot.actor) recent_ = intern(dot.actor);
+    return recent_ != 0 ? std::optional(recent_ + dot.counter) : std::nullopt;
+  }
   // Like intern(), but returns nothing for a new actor.
   std::optional<Id> find(const Dot& dot) const;
   Dot dot_of(Id id) const { return id == 0 ? Dot() : Dot{writer_of(id).actor, id % counter_end}; }
@@ -77,11 +81,13 @@ class SYNCLINE_EXPORT Bunches {
 
   Writer& writer_of(Id id) { return writers_[(id >> counter_bits) - 1]; }
   const Writer& writer_of(Id id) const { return writers_[(id >> counter_bits) - 1]; }
+  Id intern(const ActorId& actor);
   std::size_t place_of(Id id) const;
   static Bunch bunch_at(const Writer& writer, std::size_t place);
 
   std::vector<Writer> writers_;
   std::map<ActorId, Id> first_ids_;
+  Id recent_ = 0;  // The first id of the actor that was interned last.
 };
 
 }  // namespace syncline::sequence

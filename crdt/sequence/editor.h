@@ -74,11 +74,10 @@ class Editor {
 
  private:
   static Index& open(A& access, Place place, Type type) {
-    std::string& object = access.key_buffer();
-    object.clear();
-    place.append_to(object);
-    object.push_back(static_cast<char>(type));
-    return access.index(object);
+    ByteWriter object(access.key_buffer(), escaped_bytes_max(place.size()) + 1);
+    place.write_to(object);
+    object.byte(static_cast<char>(type));
+    return access.index(object.view());
   }
 
   // Puts the characters into the order, and writes a header if they need one.

@@ -167,9 +167,8 @@ void ItemTree::add_item(const Cursor& cursor, Item item) {
   if (nodes_) nodes_->emplace(Id{item.id}, cursor.node);
 }
 
-// If the cursor is inside an item, cuts the item in two there.
+// Cuts an item in two at the cursor, which must be inside it.
 void ItemTree::cut_item(Cursor& cursor) {
-  if (cursor.offset == 0) return;
   const Item whole = cursor.node->items[cursor.item];
   const std::size_t characters = cursor.offset;
   const std::size_t bytes = bytes_of(whole, cursor.node->text, cursor.item_at, characters);
@@ -181,7 +180,7 @@ void ItemTree::cut_item(Cursor& cursor) {
 ItemTree::Cursor ItemTree::insert(Cursor cursor, Id id, std::string_view text) {
   const Length added = measure(text);
   if (cursor.node != recent_.item.node || cursor.item <= recent_.item.item) recent_ = {};
-  cut_item(cursor);
+  if (cursor.offset > 0) cut_item(cursor);
   Node* const node = cursor.node;
   if (cursor.item == 0 || !extend(node->items[cursor.item - 1], id, added)) {
     add_item(cursor, item_of(id, added.characters, added.utf8));

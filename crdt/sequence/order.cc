@@ -102,28 +102,37 @@ Order::Cursor Order::insert_header(const Bunch& bunch, std::optional<Cursor> cur
   return behind;
 }
 
-std::optional<Header> Order::insert(std::size_t position, const Dot& next, std::string_view text) {
-  Id id = *bunches_.intern(next);
+// Moves `typing_` to this position. Returns the header if the text needs one there.
+std::optional<Header> Order::begin_typing(std::size_t position, const Dot& next) {
+  const Id id = *bunches_.intern(next);
   is_outdated_ = is_outdated_ || !bunches_.is_unused(id);
-  auto [parent, cursor] = plan(position, id);
-  std::optional<Header> header;
-  if (parent) {
-    const Id beside = id_at(*parent);
-    header = {next, bunches_.dot_of(beside), *parent < slot_of(beside) ? Side::left : Side::right};
-    cursor = insert_header({id, id + 1, *parent}, cursor);
-    bunches_.add(id++, *parent);
+  const auto [parent, cursor] = plan(position, id);
+  if (!parent) {
+    typing_ = {id, position, *cursor};
+    return std::nullopt;
   }
+  typing_ = {id + 1, position, insert_header({id, id + 1, *parent}, cursor)};
+  bunches_.add(id, *parent);
+  const Id beside = id_at(*parent);
+  return Header{next, bunches_.dot_of(beside), *parent < slot_of(beside) ? Side::left : Side::right};
+}
+
+std::optional<Header> Order::insert(std::size_t position, const Dot& next, std::string_view text) {
+  const bool goes_on = position == typing_.position && bunches_.intern(next) == typing_.next && !is_outdated_;
+  std::optional<Header> header = goes_on ? std::nullopt : begin_typing(position, next);
   while (!text.empty()) {
     const Length piece = measure(text.substr(0, ItemTree::item_bytes_max));
-    cursor = tree_.insert(*cursor, id, text.substr(0, piece.utf8));
-    id += piece.characters;
+    typing_.cursor = tree_.insert(typing_.cursor, typing_.next, text.substr(0, piece.utf8));
+    typing_.next += piece.characters;
+    typing_.position += piece.characters;
     text.remove_prefix(piece.utf8);
   }
-  bunches_.note_used(id - 1);
+  bunches_.note_used(typing_.next - 1);
   return header;
 }
 
 DotRun Order::erase(std::size_t position, std::size_t count) {
+  typing_.next = 0;
   const Item erased = tree_.erase(position, count);
   return {bunches_.dot_of(erased.id), {}, erased.characters};
 }
@@ -142,6 +151,7 @@ bool Order::insert_with_parents(Bunch bunch, std::size_t missing_max) {
 }
 
 bool Order::add(std::span<const Header> headers) {
+  typing_.next = 0;
   for (const Header& header : headers) {
     const auto id = bunches_.intern(header.dot);
     const auto parent = intern_parent(bunches_, header);
@@ -155,6 +165,7 @@ bool Order::add(std::span<const Header> headers) {
 }
 
 bool Order::add(DotRun characters, const Report& report) {
+  typing_.next = 0;
   const auto first = bunches_.intern(characters.dot);
   if (!first || !insert_with_parents(bunches_.of(*first), 1)) return false;
   const Id last = *first + characters.count - 1;

@@ -71,8 +71,15 @@ class SYNCLINE_EXPORT Order {
     std::optional<Slot> parent;    // Set if the text needs a header.
     std::optional<Cursor> cursor;  // Empty if siblings decide the exact place.
   };
+  // Where the last insert() ended. If the writer goes on there, no plan is needed.
+  struct Typing {
+    Id next = 0;  // 0 after any other change.
+    std::size_t position = 0;
+    Cursor cursor;
+  };
 
   Plan plan(std::size_t position, Id next) const;
+  std::optional<Header> begin_typing(std::size_t position, const Dot& next);
   bool continues(std::optional<Item> item, const Bunch& bunch, Slot from) const;
   Child child_of(const Bunch& bunch) const {
     return {bunch.parent, bunches_.dot_of(bunch.header).actor, bunch.header};
@@ -86,6 +93,7 @@ class SYNCLINE_EXPORT Order {
   Bunches bunches_;
   ItemTree tree_;
   mutable std::optional<std::set<Child>> children_;  // All headers in the tree. Built on first use.
+  Typing typing_;
   bool is_outdated_ = false;
 };
 

@@ -27,14 +27,15 @@ constexpr unsigned right_bit = 0x20;
 }  // namespace
 
 std::string_view page_key(std::string& buffer, std::string_view object, LeafKind kind, const Dot& dot) {
-  std::array<char, page_name_bytes> name{static_cast<char>(kind)};
-  std::copy_n(tag_of(dot.actor).begin(), tag_bytes, name.begin() + 1);
-  std::uint64_t number = dot.counter >> std::countr_zero(page_dots(type_of(object), kind));
-  for (std::size_t digit = number_digits; digit > 0; --digit, number /= number_base)
-    name[tag_bytes + digit] = static_cast<char>(1 + number % number_base);
-  name.back() = 1;
-  buffer.clear();
-  return buffer.append(object).append(name.data(), name.size());
+  ByteWriter key(buffer, object.size() + page_name_bytes);
+  key.raw(object);
+  key.byte(static_cast<char>(kind));
+  key.raw({tag_of(dot.actor).data(), tag_bytes});
+  std::size_t digit = key.view().size() + number_digits;
+  key.raw({"\1\1\1\1\1\0\1", number_digits + 2});  // Page 0, and the end of the key.
+  std::uint64_t number = dot.counter % counter_end >> std::countr_zero(page_dots(type_of(object), kind));
+  for (; number > 0; number /= number_base) buffer[--digit] = static_cast<char>(1 + number % number_base);
+  return key.view();
 }
 
 void keep_own_dots(std::string_view leaf, LeafKind kind, std::span<const DotRun> runs,

@@ -35,8 +35,8 @@ inline bool begins_with_wide(std::string_view bytes) {
          std::all_of(bytes.begin() + 1, bytes.begin() + unit_size(bytes[0]), continues_character);
 }
 
-// Returns the length of the valid UTF-8 at the front of `bytes`.
-inline Length measure(std::string_view bytes) {
+// Like measure(), but has no shortcut.
+inline Length measure_any(std::string_view bytes) {
   for (Length length;;) {
     const std::size_t ascii = ascii_prefix(bytes.substr(length.utf8));
     length += {ascii, ascii, ascii};
@@ -44,6 +44,12 @@ inline Length measure(std::string_view bytes) {
     const std::size_t size = unit_size(bytes[length.utf8]);
     length += {1, size, size == 4 ? 2U : 1U};
   }
+}
+
+// Returns the length of the valid UTF-8 at the front of `bytes`.
+inline Length measure(std::string_view bytes) {
+  const bool is_one_key = bytes.size() == 1 && static_cast<std::uint8_t>(bytes.front()) < 0x80;
+  return is_one_key ? Length{1, 1, 1} : measure_any(bytes);
 }
 
 }  // namespace syncline::sequence

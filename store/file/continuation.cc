@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "crdt/bytes.h"
 #include "sync/state/digest.h"
 
 namespace syncline {
@@ -17,10 +18,10 @@ std::uint64_t checksum(const Words& words) {
   return hash_bytes({reinterpret_cast<const char*>(words.data()), sizeof words}, 1);
 }
 
-void put_word(std::string& line, std::uint64_t word, char end) {
+void put_word(ByteWriter& line, std::uint64_t word, char end) {
   static constexpr char digits[] = "0123456789abcdef";
-  for (int shift = 60; shift >= 0; shift -= 4) line.push_back(digits[(word >> shift) & 15]);
-  line.push_back(end);
+  for (int shift = 60; shift >= 0; shift -= 4) line.byte(digits[(word >> shift) & 15]);
+  line.byte(end);
 }
 
 std::optional<std::uint64_t> get_word(std::string_view digits) {
@@ -50,9 +51,9 @@ std::string ContinuationNote::to_line() const {
                     static_cast<std::uint64_t>(stamp.changed),
                     static_cast<std::uint64_t>(stamp.touched)};
   std::string line;
-  line.reserve(line_bytes);
-  for (const std::uint64_t word : words) put_word(line, word, ' ');
-  put_word(line, checksum(words), '\n');
+  ByteWriter out(line, line_bytes);
+  for (const std::uint64_t word : words) put_word(out, word, ' ');
+  put_word(out, checksum(words), '\n');
   return line;
 }
 

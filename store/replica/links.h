@@ -58,6 +58,7 @@ class Links {
   // Ends all sessions for good if they were made for an older generation of the engine; see
   // Engine::generation().
   void follow(std::uint64_t generation, const Error& why);
+  bool follows(std::uint64_t generation) const { return generation == generation_; }
 
  private:
   std::vector<std::shared_ptr<LinkState>> all_;

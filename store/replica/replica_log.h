@@ -29,6 +29,7 @@ class ReplicaLog {
   void add(Notice notice);
   // Returns the notices since the last call, the oldest first.
   std::vector<Notice> take_notices();
+  bool has_lines() const { return !lines_.empty(); }
   // Calls the hook for all lines that wait. Releases the lock meanwhile.
   void write(ReplicaMutex::Lock& lock);
 

@@ -9,15 +9,20 @@ using std::chrono::milliseconds;
 milliseconds steady_time() {
   return duration_cast<milliseconds>(std::chrono::steady_clock::now().time_since_epoch());
 }
-Time system_time() {
-  const auto wall = std::chrono::system_clock::now().time_since_epoch();
-  return Time{.monotonic = steady_time(), .wall = duration_cast<milliseconds>(wall)};
+milliseconds system_time() {
+  return duration_cast<milliseconds>(std::chrono::system_clock::now().time_since_epoch());
 }
 
 }  // namespace
 
 Timekeeper::Timekeeper(std::function<Time()> clock, bool host_runs)
-    : clock_(clock ? std::move(clock) : system_time), host_runs_(host_runs) {}
+    : clock_(std::move(clock)), host_runs_(host_runs) {}
+
+Time Timekeeper::now() const {
+  return clock_ ? clock_() : Time{.monotonic = steady_time(), .wall = system_time()};
+}
+
+milliseconds Timekeeper::wall_time() const { return clock_ ? clock_().wall : system_time(); }
 
 milliseconds Timekeeper::chore_time() const { return host_runs_ ? now().monotonic : steady_time(); }
 

@@ -25,7 +25,9 @@ class Timekeeper {
   // Without `clock`, uses the system's clocks.
   Timekeeper(std::function<Time()> clock, bool host_runs);
 
-  Time now() const { return clock_(); }
+  Time now() const;
+  // Returns now().wall, and reads no other clock.
+  std::chrono::milliseconds wall_time() const;
   bool host_runs() const { return host_runs_; }
   // Returns the time by which chores are due.
   std::chrono::milliseconds chore_time() const;
@@ -47,7 +49,7 @@ class Timekeeper {
   void join();
 
  private:
-  std::function<Time()> clock_;
+  std::function<Time()> clock_;  // Empty for the system's clocks.
   bool host_runs_;
   bool stopped_ = false;
   std::chrono::milliseconds wakes_at_ = never;  // When the waiting thread looks for chores again.

@@ -77,6 +77,7 @@ class WatchQueue {
   void end_offers(Lock& lock, const std::shared_ptr<Watcher>& watcher);
   // Queues names of keyspaces that a peer offers.
   void add_offer(std::vector<std::string> names);
+  bool has_waiting() const { return !waiting_.empty(); }
   // Calls watchers, without the lock, until nothing waits. If another thread already does so, leaves the
   // events to it and only waits for room. Returns the messages of exceptions that watchers threw.
   std::vector<std::string> deliver(Lock& lock);

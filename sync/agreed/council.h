@@ -165,8 +165,8 @@ class SYNCLINE_EXPORT Council {
   std::map<std::string, Insisted, std::less<>> insisted_;
   std::map<std::string, OwnRequests, std::less<>> own_;
   std::map<std::string, std::uint64_t, std::less<>> positions_;  // Up to which decisions were counted.
-  std::set<std::string> asked_;  // Keyspaces that step() must look at because of a request.
-  std::map<std::string, Early, std::less<>> early_;  // By agreed keyspace.
+  std::set<std::string> asked_;                                  // Keyspaces that step() must look at.
+  std::map<std::string, Early, std::less<>> early_;              // By agreed keyspace.
   std::vector<EarlyVote> proposals_;
   std::uint64_t decisions_ = 0;
 };

@@ -15,18 +15,18 @@ namespace syncline {
 Council::Step Council::step(absl::FunctionRef<Time()> clock) {
   KeyspaceWork& work = engine_.impl_->work;
   proposals_.clear();
-  std::set<std::string> changed = std::exchange(asked_, {});
   const auto add = [&](const std::string& name) {
-    if (is_agreed(name)) changed.insert(name);
-    if (has_votes(name)) changed.insert(agreed_by(name));
+    if (is_agreed(name)) asked_.insert(name);
+    if (has_votes(name)) asked_.insert(agreed_by(name));
   };
   // The order has what is on disk. A vote that just came isn't, and the answer should share its commit.
   for (const KeyspaceState* const keyspace : work.unrecorded) add(keyspace->name);
   work.changes.for_each_since(
       seen_, [&](const ChangeOrder::Item& item) { add(static_cast<const KeyspaceState&>(item).name); });
   seen_ = work.changes.end();
+  if (asked_.empty()) return Step::none;
   Step done = Step::none;
-  for (const std::string& name : changed) done = std::max(done, step(name, clock()));
+  for (const std::string& name : std::exchange(asked_, {})) done = std::max(done, step(name, clock()));
   return done;
 }
 

@@ -26,17 +26,18 @@ inline void sort_and_join(std::vector<IndexedRange>& ranges) {
 
 // Says whether a dot is in a set, and for how many dots from this one on the answer is the same.
 struct RangeLookup {
-  bool is_inside = false;
   std::uint64_t count = ~std::uint64_t{0};
+  bool is_inside = false;
 };
 
 // Looks for a dot in ranges that are sorted and don't overlap. O(log ranges).
-inline RangeLookup look_up(std::span<const IndexedRange> ranges, const IndexedDot& dot) {
+[[gnu::always_inline]] inline RangeLookup look_up(std::span<const IndexedRange> ranges,
+                                                  const IndexedDot& dot) {
   const auto at = std::partition_point(ranges.begin(), ranges.end(),
                                        [&](const IndexedRange& range) { return range.last() < dot; });
   if (at == ranges.end() || at->actor != dot.actor) return {};
-  if (dot.counter < at->counter) return {false, at->counter - dot.counter};
-  return {true, at->end() - dot.counter};
+  if (dot.counter < at->counter) return {at->counter - dot.counter, false};
+  return {at->end() - dot.counter, true};
 }
 
 // Cuts a run or a range at the borders of such ranges, and calls fn(piece, is_inside) for each piece.

@@ -36,17 +36,13 @@ std::uint8_t flags_of(const RowView& row, std::uint64_t hlc) {
                                    (row.count > 1 ? has_count_bit : 0));
 }
 
-// Writes into memory that is known to be large enough.
-class ChangeWriter {
+class ChangeWriter : public ByteWriter {
  public:
   static constexpr std::size_t range_bytes_max = 3 * varint_bytes_max;
   static constexpr std::size_t row_bytes_max = 4 * varint_bytes_max;  // Without leaf, ranges and payload.
 
-  explicit ChangeWriter(char* to) : at_(to) {}
+  using ByteWriter::ByteWriter;
 
-  const char* end() const { return at_; }
-  void varint(std::uint64_t value) { at_ += write_varint(at_, value); }
-  void raw(std::string_view bytes) { at_ += bytes.copy(at_, bytes.size()); }
   void text(std::string_view bytes) {
     varint(bytes.size());
     raw(bytes);
@@ -66,9 +62,6 @@ class ChangeWriter {
     if ((flags & has_stamp_bit) != 0) varint(row.stamp);
     if (row.has_payload) text(row.payload);
   }
-
- private:
-  char* at_;
 };
 
 // Calls fn(const IndexedRange&) for each range. Returns their number.
@@ -270,8 +263,7 @@ LogEntry make_log_entry(const ChangeView& change, Origin origin, std::string& bu
     size_max += ChangeWriter::row_bytes_max + row.leaf.size() + row.payload.size() +
                 row.removed.size() * ChangeWriter::range_bytes_max;
   }
-  if (buffer.size() < size_max) buffer.resize(size_max);
-  ChangeWriter out(buffer.data());
+  ChangeWriter out(buffer, size_max);
   out.varint(change.dependencies.size());
   for (const IndexedDot& dot : change.dependencies) out.range({dot.actor, dot.counter});
   for (const RowView& row : change.rows) {
@@ -287,7 +279,7 @@ LogEntry make_log_entry(const ChangeView& change, Origin origin, std::string& bu
           .count = change.last() - change.first + 1,
           .hlc = change.hlc,
           .leaf = change.rows.front().leaf,
-          .bytes = {buffer.data(), static_cast<std::size_t>(out.end() - buffer.data())}};
+          .bytes = out.view()};
 }
 
 void append_before(std::string& befores, std::uint32_t row, std::string_view value) {

@@ -21,13 +21,13 @@ template <class T>
 class ShortQueue {
  public:
   std::size_t size() const { return many_ ? many_->size() : few_.size(); }
-  bool empty() const { return size() == 0; }
+  bool empty() const { return !many_ && few_.empty(); }
   T& operator[](std::size_t at) { return many_ ? (*many_)[at] : few_[at]; }
   const T& operator[](std::size_t at) const { return many_ ? (*many_)[at] : few_[at]; }
-  T& front() { return (*this)[0]; }
-  const T& front() const { return (*this)[0]; }
-  T& back() { return (*this)[size() - 1]; }
-  const T& back() const { return (*this)[size() - 1]; }
+  T& front() { return many_ ? many_->front() : few_.front(); }
+  const T& front() const { return many_ ? many_->front() : few_.front(); }
+  T& back() { return many_ ? many_->back() : few_.back(); }
+  const T& back() const { return many_ ? many_->back() : few_.back(); }
 
   void push_back(T entry) {
     grow();
