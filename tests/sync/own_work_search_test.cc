@@ -27,7 +27,7 @@
 #include "crdt/value.h"
 #include "sim/rng.h"
 #include "tests/sim/operations.h"
-#include "tests/sync/peers.h"
+#include "tests/sync/border.h"
 #include "tests/sync/search_worlds.h"
 
 namespace syncline {
@@ -115,7 +115,7 @@ struct Race {
   std::size_t frames;  // Y's link stands still after so many frames.
   std::size_t first;   // Then the frames of this end arrive first: 0 is Y, and 1 is the hub.
   bool breaks;         // Then the link breaks.
-  bool pushes;         // Otherwise, only passes bring data.
+  bool pushes;         // Y is a device and pushes its changes. Otherwise, a pass brings them.
 };
 
 class World {
@@ -124,6 +124,7 @@ class World {
     for (std::uint64_t i = 0; i < stores; ++i)
       peers_.push_back(std::make_unique<Peer>(i == hub ? 9 : 1, EngineOptions{}, true));
     peers_[y]->node[2] = 1;  // Without different ids, sessions would take the copies for one store.
+    for (const Who each : {x, y}) EXPECT_TRUE(peers_[each]->engine->write_as(phone, clock_.now));
     // Before the copy, all stores get one element and one count.
     image([](Transaction& tx) { set_insert(tx, Type::or_set, "set", element(0)), count_one(tx); }, 0);
     note({Act::add, x, 0}, 0), note({Act::count, x, 0}, 0);
@@ -167,7 +168,8 @@ class World {
 
   void take(const Race& race) {
     for (const Step& step : race.before) take(step);
-    Link link(clock_, *peers_[y], *peers_[hub], {.push_bytes = race.pushes ? 1U : 0U, .actors_named = 1});
+    Link link(clock_, *peers_[y], *peers_[hub], {.push_bytes = 1, .actors_named = 1});
+    if (race.pushes) link.session(1).limit_peer(may(Access::write));
     link.may_end().settle(race.frames);
     for (const Step& step : race.meanwhile) take(step);
     link.collect(race.first);
@@ -239,7 +241,10 @@ class World {
     bool undone = false;  // A store that had seen this write removed or reset it.
   };
 
-  void restart(std::uint8_t who) { peers_[who]->restart(who == x ? 1'000 : 5'000); }
+  void restart(std::uint8_t who) {
+    peers_[who]->restart(who == x ? 1'000 : 5'000);
+    EXPECT_TRUE(peers_[who]->engine->write_as(phone, clock_.now));
+  }
   static std::string element(std::uint8_t which) { return Value(std::int64_t{which}).to_bytes(); }
   static std::string number(unsigned write) { return Value(std::int64_t{write}).to_bytes(); }
   static void count_one(Transaction& tx) { counter_add(tx, Type::pn_counter, "counter", 1); }

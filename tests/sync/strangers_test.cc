@@ -235,8 +235,9 @@ TEST(InventedNames, EndWithAPassThatIsNeverMerged_R_SEC_4) {
 // The session refuses the closing chunk, because the digests don't match.
 TEST(InventedNames, EndWithAPassThatIsRefused_R_SEC_4) {
   TestClock clock;
-  Peer victim(1);
+  Peer victim(1), other(2);
   victim.put(clock, {leaf("a")});
+  Link(clock, victim, other).settle();  // A pass that claims an unsent change is dropped unread.
   Liar liar(clock, victim);
   liar.say(Status{.definitions = invented(many), .version = one_each(many), .has_digests = true});
   const auto pass = liar.wait();
