@@ -59,6 +59,7 @@ syncline_library(store UMBRELLA
     file/checked_files.h
     file/continuation.cc
     file/continuation.h
+    file/gathered_writes.h
     file/head_sum.h
     file/leaf_cache.cc
     file/leaf_cache.h

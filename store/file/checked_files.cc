@@ -7,6 +7,7 @@
 
 #include "crdt/error.h"
 #include "fmt/core.h"
+#include "store/file/gathered_writes.h"
 #include "store/file/leaf_page.h"
 #include "sync/state/digest.h"
 
@@ -19,6 +20,7 @@ struct CheckedFilesCalls {
     sqlite3_file base;
     CheckedFiles* owner;
     bool has_pages;
+    GatheredWrites* gathered;  // Null unless this is the log. close() deletes it.
     sqlite3_file* below() { return reinterpret_cast<sqlite3_file*>(this + 1); }
   };
 
@@ -87,6 +89,14 @@ struct CheckedFilesCalls {
     handle.has_pages = (flags & SQLITE_OPEN_MAIN_DB) != 0;
     const int code = below(vfs)->xOpen(below(vfs), name, handle.below(), flags, out_flags);
     if (handle.below()->pMethods != nullptr) handle.base.pMethods = &methods;
+    // Unless overwriting is safe, SQLite writes the rest of a commit's padding after the sync.
+    const bool gathers = code == SQLITE_OK && (flags & SQLITE_OPEN_WAL) != 0 &&
+                         handle.owner->syncs_commits_ &&
+                         (traits(file) & SQLITE_IOCAP_POWERSAFE_OVERWRITE) != 0;
+    const auto write_below = [to = handle.below()](std::string_view bytes, std::int64_t offset) {
+      return to->pMethods->xWrite(to, bytes.data(), static_cast<int>(bytes.size()), offset);
+    };
+    handle.gathered = gathers ? new GatheredWrites(write_below) : nullptr;
     return code;
   }
   static int remove(sqlite3_vfs* vfs, const char* name, int sync) {
@@ -107,10 +117,17 @@ struct CheckedFilesCalls {
     return below(vfs)->xGetLastError != nullptr ? below(vfs)->xGetLastError(below(vfs), size, out) : 0;
   }
 
-  static int close(sqlite3_file* file) { return below(file)->pMethods->xClose(below(file)); }
+  static int flush(sqlite3_file* file) {
+    return handle_of(file).gathered != nullptr ? handle_of(file).gathered->flush() : SQLITE_OK;
+  }
+  static int close(sqlite3_file* file) {
+    delete handle_of(file).gathered;  // Bytes that still wait belong to no commit.
+    return below(file)->pMethods->xClose(below(file));
+  }
   static int read(sqlite3_file* file, void* out, int size, sqlite3_int64 offset) {
-    const int code = below(file)->pMethods->xRead(below(file), out, size, offset);
     Handle& handle = handle_of(file);
+    int code = handle.gathered != nullptr ? handle.gathered->flush_for_read(offset, size) : SQLITE_OK;
+    if (code == SQLITE_OK) code = below(file)->pMethods->xRead(below(file), out, size, offset);
     if (code != SQLITE_OK || !is_page(handle, size, offset)) return code;
     auto* const page = static_cast<char*>(out);
     const std::string_view view(page, static_cast<std::size_t>(size));
@@ -119,6 +136,8 @@ struct CheckedFilesCalls {
   }
   static int write(sqlite3_file* file, const void* data, int size, sqlite3_int64 offset) {
     Handle& handle = handle_of(file);
+    if (handle.gathered != nullptr)
+      return handle.gathered->add({static_cast<const char*>(data), static_cast<std::size_t>(size)}, offset);
     if (is_page(handle, size, offset)) {
       std::string& page = handle.owner->page_;
       page.assign(static_cast<const char*>(data), static_cast<std::size_t>(size));
@@ -129,11 +148,16 @@ struct CheckedFilesCalls {
     return below(file)->pMethods->xWrite(below(file), data, size, offset);
   }
   static int truncate(sqlite3_file* file, sqlite3_int64 size) {
-    return below(file)->pMethods->xTruncate(below(file), size);
+    const int code = flush(file);
+    return code != SQLITE_OK ? code : below(file)->pMethods->xTruncate(below(file), size);
   }
-  static int sync(sqlite3_file* file, int flags) { return below(file)->pMethods->xSync(below(file), flags); }
+  static int sync(sqlite3_file* file, int flags) {
+    const int code = flush(file);
+    return code != SQLITE_OK ? code : below(file)->pMethods->xSync(below(file), flags);
+  }
   static int file_size(sqlite3_file* file, sqlite3_int64* out) {
-    return below(file)->pMethods->xFileSize(below(file), out);
+    const int code = flush(file);
+    return code != SQLITE_OK ? code : below(file)->pMethods->xFileSize(below(file), out);
   }
   static int lock(sqlite3_file* file, int level) { return below(file)->pMethods->xLock(below(file), level); }
   static int unlock(sqlite3_file* file, int level) {
@@ -174,9 +198,10 @@ const sqlite3_io_methods CheckedFilesCalls::methods = {
     .xUnfetch = nullptr,
 };
 
-CheckedFiles::CheckedFiles(const std::string& base)
+CheckedFiles::CheckedFiles(const std::string& base, bool syncs_commits)
     : base_(sqlite3_vfs_find(base.empty() ? nullptr : base.c_str())),
-      name_(fmt::format("syncline-{}", static_cast<const void*>(this))) {
+      name_(fmt::format("syncline-{}", static_cast<const void*>(this))),
+      syncs_commits_(syncs_commits) {
   SYNCLINE_ASSERT(base_ != nullptr);
   static_assert(sizeof(CheckedFilesCalls::Handle) % sizeof(void*) == 0);  // Aligns the file behind it.
   vfs_.iVersion = 1;

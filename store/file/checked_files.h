@@ -30,8 +30,9 @@ class CheckedFiles {
   static constexpr int checksum_bytes = 8;
 
   // Uses the files of the VFS with this name, or of SQLite's default VFS if it is empty. Must outlive the
-  // connections that use it.
-  explicit CheckedFiles(const std::string& base);
+  // connections that use it. If each commit ends with a sync, set `syncs_commits`: writes to the log then
+  // wait for that sync.
+  CheckedFiles(const std::string& base, bool syncs_commits);
   ~CheckedFiles();
   CheckedFiles(const CheckedFiles&) = delete;
   CheckedFiles& operator=(const CheckedFiles&) = delete;
@@ -56,6 +57,7 @@ class CheckedFiles {
   sqlite3_vfs* base_;
   sqlite3_vfs vfs_{};
   std::string name_;
+  bool syncs_commits_;
   std::string page_;  // Buffer for a page with its checksum.
   std::uint64_t damaged_pages_ = 0;
   std::uint64_t mended_pages_ = 0;

@@ -70,7 +70,7 @@ tl::unexpected<Error> unreadable_page() {
 }  // namespace
 
 Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::open(const SqliteStoreOptions& options) {
-  auto files = std::make_unique<CheckedFiles>(options.vfs);
+  auto files = std::make_unique<CheckedFiles>(options.vfs, !options.relaxed);
   auto connection = Connection::open(options.path, files->vfs());
   if (!connection) return tl::unexpected(connection.error());
   if (auto done = set_up(*connection, options); !done) {

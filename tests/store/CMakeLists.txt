@@ -58,6 +58,7 @@ syncline_test(commit_window_test SOURCES commit_window_test.cc harness.h LINKS s
 syncline_test(leaf_cache_test SOURCES leaf_cache_test.cc LINKS syncline::store syncline_dep::absl)
 syncline_test(store_parts_test
   SOURCES
+    gathered_writes_test.cc
     harness.h
     quarantine_test.cc
     replica_parts_test.cc
