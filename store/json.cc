@@ -60,27 +60,24 @@ Json groups_to_json(Reader& reader, const std::vector<LeafGroup>& of_key, JsonTy
 
 }  // namespace
 
+void add_shown(Json& object, Shape shape, std::string_view element, const Value& value) {
+  (shape == Shape::fields ? object[member_name(element)] : object.emplace_back()) = value_to_json(value);
+}
+
 Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types) {
-  switch (shape_of(type)) {
+  switch (const Shape shape = shape_of(type)) {
     case Shape::scalar: {
       const auto value = scalar_reading(reader, place, type);
       return value ? value_to_json(*value) : type == Type::text ? Json("") : Json(nullptr);
     }
-    case Shape::elements: {
-      Json elements = Json::array();
-      for_each_shown(reader, place, type, [&elements](std::string_view, const Value& value) {
-        elements.push_back(value_to_json(value));
-        return true;
-      });
-      return elements;
-    }
+    case Shape::elements:
     case Shape::fields: {
-      Json fields = Json::object();
-      for_each_shown(reader, place, type, [&fields](std::string_view field, const Value& value) {
-        fields[member_name(field)] = value_to_json(value);
+      Json object = shape == Shape::fields ? Json::object() : Json::array();
+      for_each_shown(reader, place, type, [&](std::string_view element, const Value& value) {
+        add_shown(object, shape, element, value);
         return true;
       });
-      return fields;
+      return object;
     }
     case Shape::children:
       return children_to_json(reader, place, type, types);

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "crdt/reading.h"
 #include "store/keyspace.h"
 
 namespace syncline {
@@ -26,5 +27,8 @@ std::optional<Value> value_from(const Json& json);
 
 // Returns what readers see of one object. `types` applies to the children of a map.
 Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types);
+
+// Adds what readers see of one leaf to the JSON of its object, which has elements or fields.
+void add_shown(Json& object, Shape shape, std::string_view element, const Value& value);
 
 }  // namespace syncline

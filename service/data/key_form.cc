@@ -37,54 +37,56 @@ void check_extent(std::string_view text, std::size_t values_max) {
   }
 }
 
-// The types that readers see under a key, and a tag that changes with each of their dots.
+// The objects that readers see under a key, and a tag that changes with each of their dots.
 struct KeySurvey {
-  std::vector<Type> types;
+  struct Object {
+    std::uint64_t sum = 0;
+    Json value;  // Null unless the scan alone showed it.
+  };
+  std::map<Type, Object> objects;
   std::string tag;
 };
 
 // Finds both in one scan, because starting a scan of a file costs more than reading a few leaves.
 template <LeafReader R>
-KeySurvey survey_of(R& reader, std::string_view key) {
+KeySurvey survey_of(R& reader, std::string_view key, bool reads_values) {
   const std::string path = Place(key).path();
-  struct Seen {
-    std::uint64_t sum = 0;
-    bool is_shown = false;  // One leaf alone proves that the object exists.
-  };
-  std::map<Type, Seen> seen;
+  KeySurvey survey;
   std::string buffer;
   reader.scan(path, [&](std::string_view leaf, std::span<const LiveDotView> live) {
     const Type type{static_cast<std::uint8_t>(leaf[path.size()])};
-    auto& [sum, is_shown] = seen[type];
+    KeySurvey::Object& object = survey.objects[type];
+    const Shape shape = shape_of(type);
     std::string_view element;
-    is_shown = is_shown ||
-               (shape_of(type) != Shape::scalar && flat_element(leaf, path.size() + 1, buffer, element) &&
-                !leaf_reading(type, element, live).empty());
+    if (reads_values && (shape == Shape::elements || shape == Shape::fields) &&
+        flat_element(leaf, path.size() + 1, buffer, element))
+      for (const Value& value : leaf_reading(type, element, live))
+        add_shown(object.value, shape, element, value);
     for (const LiveDotView& each : live)
-      sum += XXH64(each.dot.actor.bytes.data(), ActorId::size_bytes, each.dot.counter);
+      object.sum += XXH64(each.dot.actor.bytes.data(), ActorId::size_bytes, each.dot.counter);
     return true;
   });
-  KeySurvey survey;
+  std::erase_if(survey.objects, [&](const auto& each) {
+    return is_hidden(each.first) || (each.second.value.is_null() && !object_exists(reader, key, each.first));
+  });
   std::uint64_t total = 0;
-  for (const auto& [type, of_type] : seen) {
-    if (is_hidden(type) || !(of_type.is_shown || object_exists(reader, key, type))) continue;
-    survey.types.push_back(type);
-    total += of_type.sum;
-  }
-  if (!survey.types.empty()) survey.tag = fmt::format("{:016x}", total);
+  for (const auto& [type, object] : survey.objects) total += object.sum;
+  if (!survey.objects.empty()) survey.tag = fmt::format("{:016x}", total);
   return survey;
 }
 
-Json form_of(Reader& reader, std::string_view key, const std::vector<Type>& there, JsonTypes types) {
-  const auto value_of = [&](Type type) {
-    const bool is_whole = is_summary(type) && types == JsonTypes::always;
-    return for_javascript(is_whole ? value_to_json(summary_reading(reader, key, type))
-                                   : object_to_json(reader, key, type, types));
-  };
+Json form_of(Reader& reader, std::string_view key, std::map<Type, KeySurvey::Object> objects,
+             JsonTypes types) {
   Json form;
-  for (const Type type : there) {
-    form["type"] = there.size() == 1 ? type_name(type) : several_types;
-    (there.size() == 1 ? form["value"] : form["value"]["$types"][type_name(type)]) = value_of(type);
+  for (auto& [type, object] : objects) {
+    if (is_summary(type) && types == JsonTypes::always) {
+      object.value = value_to_json(summary_reading(reader, key, type));
+    } else if (object.value.is_null()) {
+      object.value = object_to_json(reader, key, type, types);
+    }
+    form["type"] = objects.size() == 1 ? type_name(type) : several_types;
+    (objects.size() == 1 ? form["value"] : form["value"]["$types"][type_name(type)]) =
+        for_javascript(std::move(object.value));
   }
   return form;
 }
@@ -120,7 +122,9 @@ Json for_javascript(Json json) {
 }
 
 Json key_form(Reader& reader, std::string_view key, JsonTypes types) {
-  return form_of(reader, key, types_at(reader, key), types);
+  std::map<Type, KeySurvey::Object> objects;
+  for (const Type type : types_at(reader, key)) objects.try_emplace(type);
+  return form_of(reader, key, std::move(objects), types);
 }
 
 std::string key_member(Reader& reader, std::string_view key, JsonTypes types) {
@@ -137,11 +141,13 @@ std::string writing_of(std::string_view key, const Json& form) {
   return json_text(writing);
 }
 
-std::string key_tag(Update& update, std::string_view key) { return survey_of(update.leaves(), key).tag; }
+std::string key_tag(Update& update, std::string_view key) {
+  return survey_of(update.leaves(), key, false).tag;
+}
 
 TaggedForm tagged_form(Reader& reader, std::string_view key, JsonTypes types) {
-  KeySurvey survey = survey_of(reader, key);
-  return {form_of(reader, key, survey.types, types), std::move(survey.tag)};
+  KeySurvey survey = survey_of(reader, key, true);
+  return {form_of(reader, key, std::move(survey.objects), types), std::move(survey.tag)};
 }
 
 KeyPage read_page(Reader& reader, const PageQuery& query) {
