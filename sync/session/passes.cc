@@ -40,6 +40,8 @@ void Session::Impl::compare(Shared& each, Time now) {
   const auto own = each.state->persisted_pair_at(each.peer.digests->context);
   if (!own) return;
   each.peer.has_version = true;
+  // Lost leaves explain the difference. A repair wouldn't help, and could bring back removed data.
+  if (own->state == LeafDigests::unknown || each.peer.digests->state == LeafDigests::unknown) return;
   if (own->state == each.peer.digests->state) {
     if (own->context == each.state->persisted_digests().context) {
       learn(each, {each.state->persisted_version(), {}});
@@ -119,7 +121,6 @@ void Session::Impl::begin_inbound(Shared& each, Time now) {
 void Session::Impl::ask_for(Shared& each, std::unique_ptr<StagedPass> pass, Time now) {
   pass->peer = peer.node;
   pass->owner = this;
-  each.prints.clear();
   pass->progress = now.monotonic;
   each.state->passes.current = std::move(pass);
   each.inbound.want_due = true;
@@ -169,14 +170,15 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
   const std::unique_ptr<StagedPass> pass = std::move(each.state->passes.current);
   pass->digests = digests;
   each.state->stage_for_record({}, true);
-  if (is_surprising(each, *pass)) {
+  OfferedChanges offered(*each.state, std::exchange(each.prints, {}));
+  if (is_surprising(each, *pass) || !offered.fit()) {
     each.needs.wait_from(now.monotonic - options.pass_grace);
     evaluate(each, now);
     return {};
   }
   const auto merged = core().merge_pass(*each.state, *pass, now);
   // Also after an error, because the pass may be merged nevertheless.
-  take_prints(each);
+  send_receipt(each, std::move(offered));
   if (!merged) return tl::unexpected(merged.error());
   if (!*merged) {
     missed_something(each, *pass, now);
