@@ -97,7 +97,8 @@ soak: deps build/release/build.ninja
 	  ctest --test-dir build/release -C $@ -L '^$@$$' -j $(JOBS) --output-on-failure --no-tests=error -V
 
 # The targets share the time. ARGS names some of them; --help lists the options.
-fuzz: deps-clang build/fuzz/build.ninja
+fuzz: deps-clang build/fuzz/build.ninja build/fuzz-fast/build.ninja
+	@cmake --build --preset fuzz-fast -j $(JOBS) --target fuzz_programs
 	@cmake --build --preset fuzz -j $(JOBS) --target fuzz_programs
 	@tests/fuzz/run --jobs $(JOBS) --minutes $(MINUTES) $(ARGS)
 

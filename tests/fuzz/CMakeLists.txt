@@ -17,6 +17,13 @@ endforeach()
 
 target_compile_definitions(syncline_fuzz_replay PRIVATE SYNCLINE_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
 
+# An input is new if it reaches more of the library. Reaching more of these helpers only makes inputs longer.
+if(SYNCLINE_FUZZ)
+  foreach(helper IN ITEMS syncline_test_messages syncline_fuzz_frames syncline_fuzz_libfuzzer)
+    target_compile_options(${helper} PRIVATE -fno-sanitize-coverage=inline-8bit-counters,pc-table -fno-sanitize=fuzzer-no-link)
+  endforeach()
+endif()
+
 add_custom_target(fuzz_programs)
 
 # syncline_fuzz(<name> SOURCES <sources...> LINKS <targets...>): the sources add fuzz targets (target.h).

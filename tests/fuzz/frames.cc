@@ -47,13 +47,41 @@ bool change_last_list(std::string& body, const ChangeBytes& change) {
   return false;
 }
 
+// Changes a body, but keeps its size and the pointers of its root if it is a Cap'n Proto message. A broken
+// pointer ends in an exception, which is slow and reaches none of our code.
+void change_between_pointers(std::string& body, const ChangeBytes& change) {
+  const std::string before = body;
+  change(body);
+  if (before.size() < word_bytes || (word_at(before, 0) & 0xffff'ffff) != 0) return;
+  const std::uint64_t root = word_at(before, 0);
+  const std::size_t pointers = std::min<std::size_t>(word_bytes * (1 + (root >> 32 & 0xffff)), before.size());
+  body.resize(before.size());
+  before.copy(body.data(), word_bytes);
+  before.copy(body.data() + pointers, word_bytes * (root >> 48), pointers);
+}
+
+// Returns the size of the first frame. The input must contain a header.
+std::size_t first_frame_bytes(std::string_view input) {
+  return std::clamp<std::size_t>(word_at(input, 0) & 0xff'ffff, test::frame_header_bytes, input.size());
+}
+
+// Returns a random frame with its header. Copies nothing, because fuzzing spends much of its time here.
+std::string_view pick_frame(std::string_view input, sim::Rng& rng) {
+  std::string_view picked;
+  for (std::uint64_t seen = 1; input.size() >= test::frame_header_bytes; ++seen) {
+    const std::size_t bytes = first_frame_bytes(input);
+    if (rng.one_in(seen)) picked = input.substr(0, bytes);
+    input.remove_prefix(bytes);
+  }
+  return picked;
+}
+
 }  // namespace
 
 std::vector<Frame> split_frames(std::string_view input) {
   std::vector<Frame> frames;
   while (input.size() >= test::frame_header_bytes) {
-    const std::size_t bytes =
-        std::clamp<std::size_t>(word_at(input, 0) & 0xff'ffff, test::frame_header_bytes, input.size());
+    const std::size_t bytes = first_frame_bytes(input);
     frames.push_back({static_cast<std::uint8_t>(input[3]),
                       std::string(input.substr(test::frame_header_bytes, bytes - test::frame_header_bytes))});
     input.remove_prefix(bytes);
@@ -68,28 +96,26 @@ std::string join_frames(const std::vector<Frame>& frames) {
 }
 
 void mutate_frames(std::string& input, const ChangeBytes& change, sim::Rng& rng) {
-  std::vector<Frame> frames = split_frames(input);
-  if (frames.empty() || rng.one_in(20)) return change(input);  // Also damages headers.
-  const auto place = [&] { return static_cast<std::ptrdiff_t>(rng.below(frames.size())); };
-  Frame& frame = frames[static_cast<std::size_t>(place())];
-  switch (rng.below(10)) {
-    case 0:
-      frames.erase(frames.begin() + place());
-      break;
-    case 1:
-      frames.insert(frames.begin() + place(), Frame(frame));
-      break;
-    case 2:
-      std::swap(frame, frames[static_cast<std::size_t>(place())]);
-      break;
-    case 3:
-    case 4:
-      change(frame.body);
-      break;
-    default:
-      if (!change_last_list(frame.body, change)) change(frame.body);
+  const std::string_view frame = pick_frame(input, rng);
+  if (frame.empty() || rng.one_in(50)) return change(input);  // Also damages headers.
+  const auto place_of = [&](std::string_view part) {
+    return part.empty() ? 0 : static_cast<std::size_t>(part.data() - input.data());
+  };
+  const std::size_t place = place_of(frame);
+  if (rng.one_in(5)) {  // Removes, moves or copies the frame.
+    const std::string copy(frame);
+    const bool removes = !rng.one_in(3) && frame.size() < input.size();
+    if (removes) input.erase(place, copy.size());
+    if (!removes || rng.one_in(2)) input.insert(place_of(pick_frame(input, rng)), copy);
+    return;
   }
-  input = join_frames(frames);
+  std::string body(frame.substr(test::frame_header_bytes));
+  if (rng.one_in(16)) {
+    change(body);
+  } else if (rng.one_in(4) || !change_last_list(body, change)) {
+    change_between_pointers(body, change);
+  }
+  input.replace(place, frame.size(), test::make_frame(static_cast<std::uint8_t>(frame[3]), body));
 }
 
 }  // namespace syncline::fuzz

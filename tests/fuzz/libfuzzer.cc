@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view option = "--target=";  // libFuzzer ignores options with two hyphens.
 constexpr std::size_t growth_max = 64;
-constexpr std::uint64_t seeds_one_in = 200;
+constexpr std::uint64_t seeds_one_in = 2'000;  // A seed takes as long as many runs.
 
 const Target* chosen = nullptr;
 

@@ -16,6 +16,7 @@ namespace syncline::fuzz {
 namespace {
 
 constexpr std::size_t messages = std::variant_size_v<Message>;
+constexpr std::uint64_t messages_max = 4;
 // Messages have the types 1, 2, 3..., in the order of Message.
 constexpr std::size_t checksum_at = 4;
 constexpr std::uint8_t any_type = 0;
@@ -32,16 +33,19 @@ bool decode(std::string_view stream, std::uint8_t type) {
   splitter.feed(stream);
   Decoder decoder;
   if (type != hello_type) decoder.accept_all();
-  while (true) {
+  // A few messages reach all that one message leaves for the next. `connection` tries longer streams.
+  for (std::uint64_t count = 0; type == any_type || count < messages_max;) {
     const auto frame = splitter.next();
     if (!frame || !*frame) return frame.has_value();
     if (type != any_type && (static_cast<std::uint8_t>((**frame)[3]) & 0x7f) != type) return false;
     const auto decoded = decoder.decode(**frame);
     if (!decoded) return false;
-    if (!*decoded) continue;                                      // The message goes on in the next frame.
-    const bool travels_again = (**frame)[checksum_at] % 32 == 0;  // Few do, because it is slow.
+    if (!*decoded) continue;                                       // The message goes on in the next frame.
+    const bool travels_again = (**frame)[checksum_at] % 128 == 0;  // Few do, because it is slow.
     EXPECT_EQ(travels_again ? test::flaw((*decoded)->message) : test::flaw_in_form((*decoded)->message), "");
+    ++count;
   }
+  return true;
 }
 
 std::string encode(std::uint8_t type, sim::Rng& rng) {
@@ -51,7 +55,7 @@ std::string encode(std::uint8_t type, sim::Rng& rng) {
   const bool compresses = random.one_in(4);
   if (compresses) encoder.compress_chunks();
   std::string stream;
-  for (std::uint64_t left = 1 + random.below(4); left > 0; --left) {
+  for (std::uint64_t left = 1 + random.below(messages_max); left > 0; --left) {
     const std::size_t index = type == any_type ? random.below(messages) : type - std::size_t{1};
     const std::size_t size = 1 + random.below(compresses ? 60 : 4);
     for (const std::string& frame : encoder.encode(test::random_message(random, box, index, size)))
