@@ -6,6 +6,7 @@
 //
 // Some payloads contain ids of actors. Their leaves go back to the earlier value, which the log has kept.
 #include <algorithm>
+#include <deque>
 #include <map>
 
 #include "absl/container/flat_hash_set.h"
@@ -96,12 +97,20 @@ void KeyspaceState::handle_received(const LocalVersion& peer) {
   if (own_work.handle_received(peer, version())) note_unrecorded();
 }
 
+// Only the newest fingerprints of each actor are kept, so older changes needn't be hashed.
 void KeyspaceState::add_own_prints() {
   if (own_work.all_sent()) return;
+  std::map<std::uint32_t, std::deque<std::uint64_t>> newest;  // Numbers in the log, by actor.
   for (std::uint64_t number = unsent_begin(); number < log.end(); ++number) {
     const LogEntry entry = log[number];
-    if (own_work.is_unsent(entry)) prints.add(entry.actor, print_of(entry), persisted_version()[entry.actor]);
+    if (!own_work.is_unsent(entry)) continue;
+    std::deque<std::uint64_t>& numbers = newest[entry.actor];
+    numbers.push_back(number);
+    if (numbers.size() > OfflinePrints::held_max) numbers.pop_front();
   }
+  for (const auto& [actor, numbers] : newest)
+    for (const std::uint64_t number : numbers)
+      prints.add(actor, print_of(log[number]), persisted_version()[actor]);
 }
 
 void KeyspaceState::take_prints(std::vector<Prints::Known> theirs) {
