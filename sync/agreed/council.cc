@@ -61,11 +61,15 @@ std::optional<Council::Order> Council::order_of(std::string_view name) const {
                             [&](const LiveDotView& live) { actors = actors_in(live.bytes); });
     return actors;
   };
-  order.voters = read(voters_leaf());
-  const std::vector<ActorId> maker = read(maker_leaf());
-  if (order.voters.empty() && outside(name)) return order;
-  if (order.voters.empty() || maker.empty()) return std::nullopt;
-  order.last_maker = maker.front();
+  if (!read_ || read_->state != keyspace->digests().state) {
+    std::vector<ActorId> voters = read(voters_leaf());
+    const std::vector<ActorId> maker = read(maker_leaf());
+    if (voters.empty() && outside(name)) return order;
+    if (voters.empty() || maker.empty()) return std::nullopt;
+    read_ = {keyspace->digests().state, std::move(voters), maker.front()};
+  }
+  order.voters = read_->voters;
+  order.last_maker = read_->last_maker;
   return order;
 }
 

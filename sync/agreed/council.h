@@ -141,6 +141,13 @@ class SYNCLINE_EXPORT Council {
     Vote heard;  // The last proposal of another voter.
   };
 
+  // What order_of() read last. A decision asks a dozen times.
+  struct ReadVoters {
+    Digest state;  // Of the keyspace. Equal digests mean equal leaves.
+    std::vector<ActorId> voters;
+    ActorId last_maker;
+  };
+
   Early& early_of(const std::string& keyspace);
   Result<void> choose_number(const Order& order, RequestId& id, Time now);
   std::optional<Order> order_of(std::string_view keyspace) const;
@@ -171,6 +178,7 @@ class SYNCLINE_EXPORT Council {
   std::set<std::string> asked_;                                  // Keyspaces that step() must look at.
   std::map<std::string, Early, std::less<>> early_;              // By agreed keyspace.
   std::vector<EarlyVote> proposals_;
+  mutable std::optional<ReadVoters> read_;
   std::uint64_t decisions_ = 0;
 };
 
