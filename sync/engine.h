@@ -160,7 +160,8 @@ class SYNCLINE_EXPORT Engine {
   // fresh actor. All sessions become invalid, see generation().
   Result<void> drop_keyspace(std::string_view name);
 
-  // Begins a change. Until it is committed or destroyed, call nothing else on the engine.
+  // Begins a change, and takes its timestamp from `now.wall`. Until it is committed or destroyed, call
+  // nothing else on the engine.
   Transaction begin(KeyspaceState& keyspace, Time now);
   // Applies the change, and returns a version that includes it. An empty change has no effect. On error
   // nothing was written.

@@ -23,6 +23,13 @@ std::uint64_t known_from(const LocalVersion& version, const IndexedDot& dot) {
   return version.contains(dot) ? version[dot.actor] - dot.counter + 1 : 0;
 }
 
+// Returns whether the version has a dot of this stored value.
+bool has_any(const LocalVersion& version, std::string_view value) {
+  bool has = false;
+  for_each_run_in(value, [&](const IndexedLive& run) { has = has || version.contains(run.dot); });
+  return has;
+}
+
 }  // namespace
 
 void MergedRuns::read(std::string_view my_value, const LocalVersion& my_version, std::string_view their_value,
@@ -106,6 +113,22 @@ Result<void> KeyspaceState::merge_leaf(Merging& merging, std::string_view leaf, 
   if (!found) return tl::unexpected(found.error());
   const std::string_view mine = found->value;
   if (mine == theirs) return {};
+  const bool is_all_new = mine.empty() && !has_any(version(), theirs);
+  const std::string_view merged =
+      is_all_new ? theirs : merge_values(merging, leaf, mine, theirs, theirs_version);
+  if (merged == mine) return {};
+  merging.changed = true;
+  if (in_memory()) {
+    write_merged(leaf, *found, merged);
+  } else {
+    merging.edits.push_back({std::string(leaf), std::string(mine), std::string(merged)});
+  }
+  return {};
+}
+
+// The result is valid until the next leaf is merged or changed.
+std::string_view KeyspaceState::merge_values(Merging& merging, std::string_view leaf, std::string_view mine,
+                                             std::string_view theirs, const LocalVersion& theirs_version) {
   Merged& outcome = merging.outcome;
   const bool repair = merging.pass.repair;
   MergedRuns& runs = merging.runs;
@@ -138,14 +161,7 @@ Result<void> KeyspaceState::merge_leaf(Merging& merging, std::string_view leaf, 
   merge_into(runs.merged, runs.mine, mine_covers, runs.theirs, theirs_covers);
   LeafValueWriter value(work_.value);
   for (const IndexedLive& run : runs.merged) value.add(run);
-  if (work_.value == mine) return {};
-  merging.changed = true;
-  if (in_memory()) {
-    write_merged(leaf, *found, work_.value);
-  } else {
-    merging.edits.push_back({std::string(leaf), std::string(mine), work_.value});
-  }
-  return {};
+  return work_.value;
 }
 
 // Merges the absence of leaves. A full pass has all leaves of the sender, so a leaf that is missing between

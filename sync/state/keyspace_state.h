@@ -275,6 +275,8 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<void> merge_leaves(Merging& merging);
   Result<void> merge_leaf(Merging& merging, std::string_view leaf, std::string_view theirs,
                           const LocalVersion& theirs_version);
+  std::string_view merge_values(Merging& merging, std::string_view leaf, std::string_view mine,
+                                std::string_view theirs, const LocalVersion& theirs_version);
   Result<void> merge_absent(Merging& merging);
   Result<void> merge_touched(Merging& merging);
   void load_leaves(StagedPass& pass);
@@ -300,7 +302,7 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<void> restore_own_work(const KeyspaceHead& head);
   KeyspaceRecords::Snapshot snapshot() const;
   void remember_pair();
-  void cut_oldest();
+  void cut_oldest(const LogEntry& oldest);
 
   KeyspaceWork& work_;
   KeyspaceVersion version_;

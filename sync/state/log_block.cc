@@ -59,14 +59,16 @@ void LogBlock::write(const LogEntry& entry) {
   add(0, entry.bytes.size());
   head[0] = static_cast<char>(flags);
 
-  if (entries_++ == 0) bytes_.reserve(size + entry.leaf.size() + entry.bytes.size());
-  bytes_.append(head, size);
+  ++entries_;
+  const std::size_t at = bytes_.size();
+  bytes_.resize(at + size + (is_other_leaf ? entry.leaf.size() : 0) + entry.bytes.size());
+  char* to = copy_bytes(bytes_.data() + at, {head, size});
   if (is_other_leaf) {
-    leaf_at_ = static_cast<std::uint32_t>(bytes_.size());
+    leaf_at_ = static_cast<std::uint32_t>(at + size);
     leaf_size_ = static_cast<std::uint32_t>(entry.leaf.size());
-    bytes_.append(entry.leaf);
+    to = copy_bytes(to, entry.leaf);
   }
-  bytes_.append(entry.bytes);
+  copy_bytes(to, entry.bytes);
   last_ = entry.last();
   hlc_ = entry.hlc;
 }

@@ -161,7 +161,7 @@ std::size_t KeyspaceState::cut_log(std::size_t bytes, std::size_t unsent_bytes,
     if (unsent && log.bytes() <= (undelivered ? undelivered_bytes : unsent_bytes)) break;
     if (unsent) own_work.forget(oldest);
     if (undelivered) deliveries.lose();
-    cut_oldest();
+    cut_oldest(oldest);
   }
   return cut;
 }
@@ -173,16 +173,16 @@ std::size_t KeyspaceState::cut_log_within(const LocalVersion& stable, std::size_
     const LogEntry oldest = log[log.begin()];
     if (!stable.contains({oldest.actor, oldest.last()})) break;
     if (own_work.is_unsent(oldest)) break;  // Stable and unsent: this store is the only member.
-    cut_oldest();
+    cut_oldest(oldest);
   }
   return cut;
 }
 
-void KeyspaceState::cut_oldest() {
+void KeyspaceState::cut_oldest(const LogEntry& oldest) {
   const bool recorded = log.begin() < records_.recorded().log_end;
-  const auto entry = log.pop_front();
+  log.pop_front(oldest);
   if (in_memory() || !recorded) return;
-  records_.cut_log(entry);
+  records_.cut_log({oldest.actor, oldest.first});
   note_unrecorded();
 }
 

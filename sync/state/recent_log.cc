@@ -43,7 +43,8 @@ void RecentLog::append(const LogEntry& entry) {
 void RecentLog::add_block(const LogEntry& entry) {
   forget_bookmark();
   if (entry.actor >= actors_.size()) actors_.resize(entry.actor + std::size_t{1});
-  if (actors_[entry.actor] == nullptr) actors_[entry.actor] = std::make_unique<PerActor>();
+  if (actors_[entry.actor] == nullptr)
+    actors_[entry.actor] = spare_ ? std::move(spare_) : std::make_unique<PerActor>();
   PerActor& actor = *actors_[entry.actor];
   SYNCLINE_ASSERT(actor.logged.last() < entry.first);
   actor.blocks.push_back(first_block_ + blocks_.size());
@@ -85,6 +86,7 @@ void RecentLog::prepend(std::span<const LogEntry> entries) {
 
 // Each block has at least one entry, which narrows the search at both ends.
 const LogBlock& RecentLog::block_with(std::uint64_t number) const {
+  if (number == begin_) return blocks_.front();
   const std::size_t size = blocks_.size();
   return blocks_[first_not_before(size - std::min<std::size_t>(size, end_ - number),
                                   std::min<std::size_t>(size - 1, number - begin_),
@@ -173,17 +175,15 @@ void RecentLog::forget(const LogEntry& entry) {
   bytes_ -= counted_bytes(entry);
 }
 
-std::pair<std::uint32_t, std::uint64_t> RecentLog::pop_front() {
-  const LogEntry entry = (*this)[begin_];
+void RecentLog::pop_front(const LogEntry& entry) {
   forget(entry);
   if (++begin_ == blocks_.front().end()) {
     forget_bookmark();
     blocks_.pop_front();
     ++first_block_;
     actors_[entry.actor]->blocks.pop_front();
-    if (actors_[entry.actor]->blocks.empty()) actors_[entry.actor].reset();
+    if (actors_[entry.actor]->blocks.empty()) spare_ = std::move(actors_[entry.actor]);
   }
-  return {entry.actor, entry.first};
 }
 
 // Removes whole blocks, and appends the entries again that should stay.

@@ -53,8 +53,8 @@ class RecentLog {
   std::uint64_t end() const { return end_; }
   LogEntry operator[](std::uint64_t number) const;
 
-  // Removes the oldest entry and returns its actor and first counter. There must be one.
-  std::pair<std::uint32_t, std::uint64_t> pop_front();
+  // Removes the oldest entry, which the caller has read.
+  void pop_front(const LogEntry& entry);
   // Removes the newest entries, down to number `end`.
   void truncate(std::uint64_t end);
 
@@ -91,7 +91,8 @@ class RecentLog {
   ShortQueue<LogBlock> blocks_;                    // The first one may still have entries before `begin_`.
   std::uint64_t first_block_ = 0;                  // Its number.
   std::vector<std::unique_ptr<PerActor>> actors_;  // Null for actors without entries, which are most.
-  mutable std::unique_ptr<Bookmark> bookmark_;     // Null while all blocks have one entry.
+  std::unique_ptr<PerActor> spare_;             // Was emptied last. A short log often needs it again at once.
+  mutable std::unique_ptr<Bookmark> bookmark_;  // Null while all blocks have one entry.
   std::uint64_t begin_ = 0;
   std::uint64_t end_ = 0;
   std::size_t bytes_ = 0;

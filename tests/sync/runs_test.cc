@@ -118,7 +118,9 @@ TEST(LogBlocks, ReadLikeAPlainListOfEntries) {
     ASSERT_EQ((*LogEntry::from_record(wanted, 2)).to_record(), plain[at]);
     if (random.chance(1, 200)) log.truncate(log.begin() + at), plain.resize(at);
     for (; !plain.empty() && random.chance(1, 3); plain.pop_front()) {
-      const auto [actor, first] = log.pop_front();
+      const LogEntry oldest = log[log.begin()];
+      const auto [actor, first] = std::pair(oldest.actor, oldest.first);
+      log.pop_front(oldest);
       ASSERT_EQ(first, plain.front().first);
       ASSERT_FALSE(log.find(actor, first));
       log.for_each_name(actor, first, first, [](const RowName&) { FAIL() << "a name that was cut"; });
