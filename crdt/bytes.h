@@ -47,6 +47,8 @@ inline char* copy_bytes(char* to, std::string_view bytes) {
     copy_both_ends(4);
   } else if (size <= 16) {
     copy_both_ends(8);
+  } else if (size <= 32) {
+    copy_both_ends(16);
   } else {
     std::memcpy(to, from, size);
   }

@@ -35,11 +35,17 @@ bounded::Own own_of(const ActorId& owner, std::span<const LiveDotView> live) {
 }  // namespace
 
 bool MovedTotals::concern(std::string_view leaf) {
-  if (!sequence::object_of_page(leaf).empty())
-    return false;  // This check is faster, and runs for each keystroke.
+  const auto has_totals = [](Type type) {
+    return is_resettable_counter(type) || type == Type::bounded_counter || type == Type::histogram;
+  };
+  // This runs for each row that is written offline. Usually the type behind the key decides.
+  const std::string_view rest = leaf.substr(std::min(leaf.find('\0'), leaf.size()));
+  if (rest.size() > 2 && rest[1] == '\1') {
+    const Type outer{static_cast<std::uint8_t>(rest[2])};
+    if (!has_totals(outer) && !is_map(outer) && outer != Type::list) return false;
+  }
   const auto object = object_leaf(leaf);
-  return object && (is_resettable_counter(object->type) || object->type == Type::bounded_counter ||
-                    object->type == Type::histogram);
+  return object && has_totals(object->type);
 }
 
 bool MovedTotals::see(std::string_view leaf, std::span<const LiveDotView> before,

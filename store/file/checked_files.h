@@ -32,7 +32,7 @@ class CheckedFiles {
   // Uses the files of the VFS with this name, or of SQLite's default VFS if it is empty. Must outlive the
   // connections that use it. If each commit ends with a sync, set `syncs_commits`: writes to the log then
   // wait for that sync.
-  CheckedFiles(const std::string& base, bool syncs_commits);
+  explicit CheckedFiles(const std::string& base, bool syncs_commits = false);
   ~CheckedFiles();
   CheckedFiles(const CheckedFiles&) = delete;
   CheckedFiles& operator=(const CheckedFiles&) = delete;

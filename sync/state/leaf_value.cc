@@ -23,11 +23,21 @@ class PayloadHead {
     add(live.payload.bytes.size());
   }
 
+  // Appends the numbers and a payload to `out`, at once if the payload is short.
+  void append_with(std::string_view payload, std::string& out) {
+    if (payload.size() > sizeof bytes_ - size_) {
+      out.append(view()).append(payload);
+    } else {
+      copy_bytes(bytes_ + size_, payload);
+      out.append(bytes_, size_ + payload.size());
+    }
+  }
+
   std::size_t size() const { return size_; }
   std::string_view view() const { return {bytes_, size_}; }
 
  private:
-  char bytes_[5 * varint_bytes_max];
+  char bytes_[6 * varint_bytes_max];
   std::size_t size_ = 0;
 };
 
@@ -127,7 +137,7 @@ void LeafValueWriter::add_single(const IndexedLive& live) {
   head.add_single(live);
   last_.in_group = false;
   last_.count = 0;
-  value_.append(head.view()).append(live.payload.bytes);
+  head.append_with(live.payload.bytes, value_);
 }
 
 void LeafValueWriter::add_units(const IndexedLive& run) {
@@ -149,7 +159,7 @@ void LeafValueWriter::add_units(const IndexedLive& run) {
   last_.payload_at = value_.size() + head.size();
   last_.dot = run.dot;
   last_.count = run.count;
-  value_.append(head.view()).append(run.payload.bytes);
+  head.append_with(run.payload.bytes, value_);
 }
 
 void LeafValueWriter::extend_last(const IndexedLive& run) {
