@@ -140,3 +140,4 @@ syncline_library(store UMBRELLA
     syncline_dep::sqlite
     # Header-only and used only inside, so users of the installed library don't need it.
     $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+syncline_compile_alone(syncline_store "^(keyspace|replica_state)[.]")

@@ -161,3 +161,4 @@ syncline_library(sync
   PRIVATE_LINKS
     syncline_dep::fmt
     syncline_dep::xxhash)
+syncline_compile_alone(syncline_sync "^(state/|pass/|engine(_commit)?[.]|transaction|run_edits)")
