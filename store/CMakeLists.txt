@@ -59,6 +59,7 @@ syncline_library(store UMBRELLA
     file/checked_files.h
     file/continuation.cc
     file/continuation.h
+    file/gathered_writes.h
     file/head_sum.h
     file/leaf_cache.cc
     file/leaf_cache.h
@@ -139,3 +140,4 @@ syncline_library(store UMBRELLA
     syncline_dep::sqlite
     # Header-only and used only inside, so users of the installed library don't need it.
     $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+syncline_compile_alone(syncline_store "^(keyspace|replica_state)[.]")
