@@ -138,11 +138,11 @@ std::vector<MovedTotals::Write> MovedTotals::writes(const ActorId& fresh) const 
     for (const auto& [owner, part] : parts) {
       const std::optional<Totals> floor = move(owner, part, counted);
       if (!floor) continue;
-      build_payload(payload, *floor);
+      payload.resize(build_payload(payload, *floor).size());
       write(counter::build_element(element, counter::floor_mark, owner));
     }
     if (counted == Totals()) continue;
-    build_payload(payload, counted);
+    payload.resize(build_payload(payload, counted).size());
     write(counter::build_element(element, counter::share_mark, fresh));
   }
   for (const auto& [at, group] : counted_) {
