@@ -91,11 +91,11 @@ bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const
   for (const OrderedOp& each : scratch.order) {
     const Op& op = scratch.ops[each.op];
     const bool put = op.write == TransactionScratch::Write::put;
-    scratch.rows.push_back({op.leaf,
-                            {scratch.removed.data() + at, each.removed},
-                            put,
-                            put ? op.stamp : 0,
-                            put ? op.payload : std::string_view()});
+    RowView& row = scratch.rows.emplace_back();
+    row.leaf = op.leaf;
+    row.removed = {scratch.removed.data() + at, each.removed};
+    row.has_payload = put;
+    if (put) row.stamp = op.stamp, row.payload = op.payload;
     at += each.removed;
     scratch.known.push_back(&op.known);
   }

@@ -180,6 +180,7 @@ Result<void> KeyspaceState::apply(const ChangeView& change, Origin origin,
   for_each_leaf_of(change, [&](std::span<const NumberedRow> rows) {
     const RowView& row = *rows.front().row;
     const auto number = static_cast<std::uint32_t>(&row - change.rows.data());
+    if (number + 1 < known.size()) known[number + 1]->position.prefetch();
     const FoundLeaf leaf = !known.empty() ? *known[number]
                            : in_memory()  ? *leaves.find_for_write(row.leaf)  // Reading memory can't fail.
                                           : FoundLeaf{*next_from_disk++, {}};

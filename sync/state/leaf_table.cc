@@ -92,6 +92,18 @@ LeafTable::Slot LeafTable::locate(const Node& node, std::string_view key) {
   return search(node, key);
 }
 
+// Like locate(), but first tries the index that the key had. Most writes in between went to other nodes.
+LeafTable::Slot LeafTable::locate_again(const Node& node, std::string_view key, std::size_t index) {
+  if (index > node.count || compare_prefix(node, key, head_of(key, 0)) != 0) return locate(node, key);
+  const std::uint64_t head = head_of(key, node.prefix_size);
+  if (index == node.count || head < node.heads[index]) {
+    if (index == 0 || node.heads[index - 1] < head) return {index, false};
+  } else if (head == node.heads[index] && node.blocks[index]->key() == key) {
+    return {index, true};
+  }
+  return search(node, key);
+}
+
 std::size_t LeafTable::child_index(const Inner& node, std::string_view key, std::uint64_t key_head) {
   const int order = compare_prefix(node, key, key_head);
   if (order != 0) return order < 0 ? 0 : node.count;
@@ -151,43 +163,6 @@ void LeafTable::remove_blocks(Node& node, std::size_t index, std::size_t count) 
   std::copy(node.blocks + index + count, node.blocks + node.count, node.blocks + index);
   node.count -= static_cast<std::uint32_t>(count);
   if (node.count == 0) node.prefix_size = 0;
-}
-
-// Moves blocks between two neighbouring nodes.
-void LeafTable::move_blocks(Node& from, std::size_t index, std::size_t count, Node& to,
-                            std::size_t to_index) {
-  if (count == 0) return;
-  SYNCLINE_ASSERT(to.count + count <= node_size);
-  if (to.count == 0) {
-    to.prefix_size = from.prefix_size;
-    to.prefix_head = from.prefix_head;
-    std::copy(from.prefix, from.prefix + prefix_kept, to.prefix);
-  } else {
-    shorten_prefix(to, from.blocks[index]->key());
-    shorten_prefix(to, from.blocks[index + count - 1]->key());
-  }
-  std::copy_backward(to.heads + to_index, to.heads + to.count, to.heads + to.count + count);
-  std::copy_backward(to.blocks + to_index, to.blocks + to.count, to.blocks + to.count + count);
-  std::copy(from.blocks + index, from.blocks + index + count, to.blocks + to_index);
-  if (to.prefix_size == from.prefix_size) {
-    std::copy(from.heads + index, from.heads + index + count, to.heads + to_index);
-  } else {
-    for (std::size_t i = to_index; i < to_index + count; ++i)
-      to.heads[i] = head_of(to.blocks[i]->key(), to.prefix_size);
-  }
-  to.count += static_cast<std::uint32_t>(count);
-  remove_blocks(from, index, count);
-}
-
-// Moves children at the end or start of one node to its neighbour. The separators must have been moved
-// before, so `count` of both nodes is already the new one.
-void LeafTable::move_children(Inner& from, std::size_t index, std::size_t count, Inner& to,
-                              std::size_t to_index) {
-  const std::size_t to_old = to.count + 1 - count;
-  const std::size_t from_old = from.count + 1 + count;
-  std::copy_backward(to.children + to_index, to.children + to_old, to.children + to_old + count);
-  std::copy(from.children + index, from.children + index + count, to.children + to_index);
-  std::copy(from.children + index + count, from.children + from_old, from.children + index);
 }
 
 // --- Memory ---
@@ -278,7 +253,8 @@ bool LeafTable::erase_at(const Position& position, std::string_view key) {
   EntryNode* leaf = position.leaf_;
   if (leaf == nullptr || position.freed_ != freed_ || position.bounds_ != leaf->bounds) return erase(key);
   const bool exact = position.moves_ == moves_;
-  const Slot slot = exact ? Slot{position.index_, position.block_ != nullptr} : locate(*leaf, key);
+  const Slot slot =
+      exact ? Slot{position.index_, position.block_ != nullptr} : locate_again(*leaf, key, position.index_);
   if (!slot.found) return false;
   // If the leaf might get too empty, erase() must rebalance it with its neighbours, which needs the path.
   if (height_ > 0 && leaf->count <= node_size_min) return erase(key);
@@ -415,12 +391,23 @@ bool LeafTable::put(std::string_view key, std::string_view value) {
   return write(leaf, &path, locate(*leaf, key), key, value);
 }
 
+void LeafTable::Position::prefetch() const {
+  if (leaf_ == nullptr) return;
+  constexpr std::size_t moved_typical = node_size / 4;  // An insert or an erase moves the entries behind it.
+  const std::size_t bytes = std::min(node_size - index_, moved_typical) * sizeof(std::uint64_t);
+  __builtin_prefetch(leaf_);
+  __builtin_prefetch(block_);
+  prefetch_lines(leaf_->heads + index_, bytes);
+  prefetch_lines(leaf_->blocks + index_, bytes);
+}
+
 bool LeafTable::put_at(const Position& position, std::string_view key, std::string_view value) {
   EntryNode* leaf = position.leaf_;
   if (leaf == nullptr || position.freed_ != freed_ || position.bounds_ != leaf->bounds)
     return put(key, value);
   const bool exact = position.moves_ == moves_;
-  const Slot slot = exact ? Slot{position.index_, position.block_ != nullptr} : locate(*leaf, key);
+  const Slot slot =
+      exact ? Slot{position.index_, position.block_ != nullptr} : locate_again(*leaf, key, position.index_);
   if (exact && slot.found) overwritten_ = position;
   return write(leaf, nullptr, slot, key, value);
 }

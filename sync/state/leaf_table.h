@@ -57,6 +57,8 @@ class LeafTable {
   class Position {
    public:
     Position() = default;
+    // Begins to fetch the memory that a write here will need. Harmless if the position is outdated.
+    void prefetch() const;
 
    private:
     friend class LeafTable;
@@ -159,12 +161,14 @@ class LeafTable {
   };
   struct Slot {
     std::size_t index;
-    bool found;
+    std::size_t
+        found;  // 0 or 1. With a bool, g++ returns the slot through memory, which stalls the processor.
   };
 
   static int compare_prefix(const Node& node, std::string_view key, std::uint64_t key_head);
   static Slot search(const Node& node, std::string_view key);
   static Slot locate(const Node& node, std::string_view key);
+  static Slot locate_again(const Node& node, std::string_view key, std::size_t index);
   static std::size_t child_index(const Inner& node, std::string_view key, std::uint64_t key_head);
   static void set_prefix(Node& node, std::size_t size);
   static void shorten_prefix(Node& node, std::string_view key);

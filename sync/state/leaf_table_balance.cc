@@ -3,9 +3,47 @@
 #include <utility>
 
 #include "crdt/error.h"
+#include "sync/state/key_head.h"
 #include "sync/state/leaf_table.h"
 
 namespace syncline {
+
+// Moves blocks between two neighbouring nodes.
+void LeafTable::move_blocks(Node& from, std::size_t index, std::size_t count, Node& to,
+                            std::size_t to_index) {
+  if (count == 0) return;
+  SYNCLINE_ASSERT(to.count + count <= node_size);
+  if (to.count == 0) {
+    to.prefix_size = from.prefix_size;
+    to.prefix_head = from.prefix_head;
+    std::copy(from.prefix, from.prefix + prefix_kept, to.prefix);
+  } else {
+    shorten_prefix(to, from.blocks[index]->key());
+    shorten_prefix(to, from.blocks[index + count - 1]->key());
+  }
+  std::copy_backward(to.heads + to_index, to.heads + to.count, to.heads + to.count + count);
+  std::copy_backward(to.blocks + to_index, to.blocks + to.count, to.blocks + to.count + count);
+  std::copy(from.blocks + index, from.blocks + index + count, to.blocks + to_index);
+  if (to.prefix_size == from.prefix_size) {
+    std::copy(from.heads + index, from.heads + index + count, to.heads + to_index);
+  } else {
+    for (std::size_t i = to_index; i < to_index + count; ++i)
+      to.heads[i] = head_of(to.blocks[i]->key(), to.prefix_size);
+  }
+  to.count += static_cast<std::uint32_t>(count);
+  remove_blocks(from, index, count);
+}
+
+// Moves children at the end or start of one node to its neighbour. The separators must have been moved
+// before, so `count` of both nodes is already the new one.
+void LeafTable::move_children(Inner& from, std::size_t index, std::size_t count, Inner& to,
+                              std::size_t to_index) {
+  const std::size_t to_old = to.count + 1 - count;
+  const std::size_t from_old = from.count + 1 + count;
+  std::copy_backward(to.children + to_index, to.children + to_old, to.children + to_old + count);
+  std::copy(from.children + index, from.children + index + count, to.children + to_index);
+  std::copy(from.children + index + count, from.children + from_old, from.children + index);
+}
 
 // Splits a full leaf. Returns the half to which `key` belongs.
 LeafTable::EntryNode* LeafTable::split_leaf(EntryNode* leaf, const Path& path, std::string_view key) {
