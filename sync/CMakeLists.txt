@@ -30,6 +30,7 @@ syncline_library(sync
     agreed/vote_book.cc
     agreed/vote_book.h
     agreed/voting.cc
+    arena.h
     change_order.h
     count_talk.cc
     engine.cc

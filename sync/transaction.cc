@@ -1,6 +1,7 @@
 #include "sync/transaction.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "crdt/leaf_key.h"
@@ -78,9 +79,9 @@ Transaction::Slot Transaction::open(std::string_view leaf) {
 
 // Adds a leaf whose key is in the arena.
 Transaction::Slot Transaction::add_op(std::string_view leaf) {
-  TransactionScratch::Op& op = scratch_->ops.emplace_back();
-  op.leaf = leaf;
-  if (const auto found = keyspace_->leaves.find_for_write(leaf); !found) {
+  const auto found = keyspace_->leaves.find_for_write(leaf);
+  Op& op = scratch_->ops.emplace_back(leaf);
+  if (!found) {
     fail(found.error());
   } else {
     op.known = *found;

@@ -4,10 +4,7 @@
 #pragma once
 
 #include <cstdint>
-#include <cstring>
 #include <map>
-#include <memory>
-#include <memory_resource>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,28 +13,11 @@
 #include "absl/container/flat_hash_map.h"
 #include "crdt/error.h"
 #include "sync/agreed/request.h"
+#include "sync/arena.h"
 #include "sync/run_edits.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
-
-// Memory that is freed all at once. Until then, views into it stay valid.
-class Arena {
- public:
-  std::string_view copy(std::string_view text) {
-    if (text.empty()) return {};
-    auto* const bytes = static_cast<char*>(memory_.allocate(text.size(), 1));
-    copy_bytes(bytes, text);
-    return {bytes, text.size()};
-  }
-  // Frees everything but keeps the first block for later.
-  void clear() { memory_.release(); }
-
- private:
-  static constexpr std::size_t block_bytes = 64 * 1024;
-  std::unique_ptr<char[]> first_ = std::make_unique_for_overwrite<char[]>(block_bytes);
-  std::pmr::monotonic_buffer_resource memory_{first_.get(), block_bytes};
-};
 
 // An operation of a transaction that writes. Operations are sorted by their leaves.
 struct OrderedOp {
@@ -51,6 +31,8 @@ struct TransactionScratch {
 
   // An open leaf, and what it held when it was opened.
   struct Op {
+    explicit Op(std::string_view key) : leaf(key) {}
+
     std::string_view leaf;
     FoundLeaf known;
     std::string_view payload;

@@ -27,7 +27,8 @@ Names sorted_by_leaf(const Names& names) {
   std::vector<std::pair<std::uint64_t, const typename Names::value_type*>> order;
   order.reserve(names.size());
   for (const auto& name : names) order.emplace_back(head_of(name.first, shared), &name);
-  std::sort(order.begin(), order.end(), [](const auto& a, const auto& b) {
+  // Each actor's names often ascend already. That suits a merge sort, and makes std::sort() slow.
+  std::stable_sort(order.begin(), order.end(), [](const auto& a, const auto& b) {
     return a.first != b.first ? a.first < b.first : *a.second < *b.second;
   });
   Names sorted;
@@ -176,7 +177,7 @@ Result<void> OutboundPass::read_named(Chunk& chunk, const Names& names, std::siz
       });
     }
     size += leaf.size() + value.size();
-    chunk.leaves.emplace_back(leaf, value);
+    chunk.leaves.emplace_back(chunk.bytes->copy(leaf), chunk.bytes->copy(value));
   }
   return {};
 }
@@ -192,7 +193,7 @@ Result<bool> OutboundPass::read_all(Chunk& chunk, std::size_t bytes) {
         more = size >= bytes;
         if (more) return false;
         size += leaf.size() + value.size();
-        chunk.leaves.emplace_back(leaf, value);
+        chunk.leaves.emplace_back(chunk.bytes->copy(leaf), chunk.bytes->copy(value));
         return true;
       });
   if (!scanned) return tl::unexpected(scanned.error());
@@ -205,14 +206,13 @@ Result<bool> OutboundPass::read_all(Chunk& chunk, std::size_t bytes) {
 Result<void> OutboundPass::try_to_close(Chunk& chunk, std::size_t bytes) {
   auto touched = names_between(start_, chunk.version);
   if (!touched) return tl::unexpected(touched.error());
-  Chunk rest;
+  Chunk rest{.bytes = chunk.bytes};
   std::size_t at = 0;
   if (const auto read = read_named(rest, *touched, at, bytes); !read) return read;
   if (at < touched->size()) return {};
   // Leaves of this chunk were read a moment ago, so a second copy is equal.
-  std::vector<std::pair<std::string, std::string>> leaves;
-  std::set_union(std::make_move_iterator(chunk.leaves.begin()), std::make_move_iterator(chunk.leaves.end()),
-                 std::make_move_iterator(rest.leaves.begin()), std::make_move_iterator(rest.leaves.end()),
+  std::vector<Chunk::Leaf> leaves;
+  std::set_union(chunk.leaves.begin(), chunk.leaves.end(), rest.leaves.begin(), rest.leaves.end(),
                  std::back_inserter(leaves));
   chunk.leaves = std::move(leaves);
   chunk.dead.insert(chunk.dead.end(), rest.dead.begin(), rest.dead.end());

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "crdt/error.h"
+#include "sync/arena.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/local_version.h"
 
@@ -25,14 +26,17 @@ class OutboundPass {
  public:
   // Leaves that were read from disk at one moment.
   struct Chunk {
+    using Leaf = std::pair<std::string_view, std::string_view>;
+
+    std::shared_ptr<Arena> bytes = std::make_shared<Arena>();  // Holds the keys and values of `leaves`.
     LocalVersion version;
     bool new_round = false;
     bool closing = false;
-    DigestPair digests;                                       // Set if `closing`.
-    std::vector<std::uint32_t> frontier;                      // Set if `closing`.
-    std::vector<std::pair<std::string, std::string>> leaves;  // Sorted; an empty value means "absent".
-    std::vector<std::pair<IndexedRange, std::string>> dead;   // Dots that aren't live any more, sorted.
-    std::vector<std::uint64_t> symbols;                       // See Chunk::symbols in wire/message.h.
+    DigestPair digests;                                      // Set if `closing`.
+    std::vector<std::uint32_t> frontier;                     // Set if `closing`.
+    std::vector<Leaf> leaves;                                // Sorted; an empty value means "absent".
+    std::vector<std::pair<IndexedRange, std::string>> dead;  // Dots that aren't live any more, sorted.
+    std::vector<std::uint64_t> symbols;                      // See Chunk::symbols in wire/message.h.
     // If above 0, this isn't a chunk: the sketch needs this many more cells first.
     std::uint64_t more_cells = 0;
   };
