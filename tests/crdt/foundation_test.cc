@@ -40,6 +40,34 @@ TEST(Varint, RefusesOverlongAndTooLargeNumbers) {
   EXPECT_EQ(ByteReader("\xff\xff\xff\xff\xff\xff\xff\xff\xff\x81\x01").varint(), std::nullopt);
 }
 
+TEST(ByteWriter, CopiesBytesOfEachLengthAndTouchesNoOthers) {
+  for (std::string bytes; bytes.size() < 70; bytes.push_back(static_cast<char>('0' + bytes.size()))) {
+    std::string buffer(bytes.size() + 2, '.');
+    ByteWriter out(buffer, 1 + bytes.size());
+    out.byte('<');
+    out.raw(bytes);
+    EXPECT_EQ(out.view(), '<' + bytes);
+    EXPECT_EQ(buffer.back(), '.');
+  }
+}
+
+TEST(ByteWriter, BuildsTheSameKeysAsStringsDo) {
+  const std::string texts[] = {
+      "", "a", {"a\0b", 3}, std::string(40, '\0'), std::string(54, 'k'), std::string(55, 'k')};
+  for (const std::string& key : texts) {
+    for (const std::string& element : texts) {
+      const OwnedPlace owned{Place(key)};
+      const OwnedPlace copy(owned.get());
+      for (const Place place : {Place(key), owned.get(), copy.get()}) {
+        std::string buffer;
+        const std::string_view built = build_leaf_key(buffer, place, Type::or_set, element);
+        EXPECT_EQ(built, leaf_key(key, Type::or_set, element));
+        EXPECT_LE(built.size(), buffer.size());
+      }
+    }
+  }
+}
+
 TEST(Zigzag, EveryDifferenceHasOneNumber) {
   EXPECT_EQ(zigzag(0), 0U);
   EXPECT_EQ(zigzag(std::uint64_t{0} - 1), 1U);
