@@ -13,6 +13,7 @@ namespace syncline {
 namespace {
 
 constexpr std::size_t record_bytes_max = 16'384;
+constexpr std::size_t record_overhead_bytes = 22;
 // Tells a peer without TLS that this side expects it. OpenSSL would close the link without a word.
 constexpr std::string_view protocol_alert("\x15\x03\x03\x00\x02\x02\x46", 7);
 
@@ -177,7 +178,11 @@ Result<std::string> TlsStream::encrypt(const std::vector<std::string>& frames) {
   SYNCLINE_ASSERT(state_ == State::open);
   // Small frames share records, because each record costs as much as thousands of bytes.
   std::string joined;
+  std::size_t bytes = 0;
+  for (const std::string& frame : frames) bytes += frame.size();
+  output_.reserve(output_.size() + bytes + (bytes / record_bytes_max + 1) * record_overhead_bytes);
   if (frames.size() > 1) {
+    joined.reserve(bytes);
     for (const std::string& frame : frames) joined += frame;
   }
   const std::string& all = frames.size() == 1 ? frames.front() : joined;
