@@ -37,6 +37,7 @@ syncline_library(net UMBRELLA
     peers/address_book.cc
     peers/address_book.h
     peers/expiry_watch.h
+    peers/failed_handshakes.h
     peers/link_peer.h
     peers/link_peers.cc
     peers/link_peers.h

@@ -63,6 +63,7 @@ Result<NodeOptions> checked(NodeOptions options) {
         "peers_max, devices_max, device_bytes_per_second, handshakes_max, dials_max and failures_max must "
         "be above zero");
   }
+  if (options.device_changes_per_second == 0) return bad("device_changes_per_second must be above zero");
   if (auto addresses = check_addresses(options); !addresses)
     return tl::unexpected(std::move(addresses.error()));
   if (options.seed == 0 && uv_random(nullptr, nullptr, &options.seed, sizeof options.seed, 0, nullptr) != 0) {

@@ -54,12 +54,14 @@ TcpLink& TcpLinks::add(Connected connected, const std::string& dialled) {
                                 LinkPeer{.link = number, .dialled = dialled, .remote = connected.remote});
   TcpLink& link = *open_.emplace(number, std::move(made)).first->second;
   peers_.add(link.peer());
+  ++shared_.links;
   link.start();
   return link;
 }
 
 void TcpLinks::handle_ended(const TcpLink& link) {
   peers_.remove(link.peer());
+  --shared_.links;
   ended_.push_back(std::move(open_.extract(link.peer().link).mapped()));
 }
 

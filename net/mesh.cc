@@ -205,6 +205,7 @@ void Mesh::handle_watch_timer() {
 }
 
 void Mesh::handle_roster_timer() {
+  if (topology_.is_device() && state_ == State::running) review_hubs();
   roster_talk_.tell_all();
   finish_event();
 }
@@ -231,6 +232,26 @@ void Mesh::choose_feeds() {
     link->take_role(topology_.role_of(link->peer(), links_.peers()));
     reporter_.handle_changed(*link);
     if (link->peer().role == PeerState::Role::hub) roster_talk_.handle_active_hub(*link);
+  }
+}
+
+void Mesh::review_hubs() {
+  if (links_.peers().hubs().size() != 2) return;
+  TcpLink* active = &links_.at(links_.peers().hubs().begin()->first);
+  TcpLink* reserve = &links_.at(links_.peers().hubs().rbegin()->first);
+  if (active->peer().role != PeerState::Role::hub) std::swap(active, reserve);
+  HubChoice& choice = topology_.hub_choice();
+  if (choice.handle_tick(active->replication().take_arrivals(), reserve->replication().take_arrivals(),
+                         now())) {
+    reporter_.log(LogLevel::info, "the reserve hub takes over from a late hub", reserve->peer().shown());
+    topology_.prefer(reserve->peer());
+    changed_ = true;
+  } else if (choice.is_review_due(now())) {
+    const bool is_refused = active->replication().is_refused() && reserve->replication().is_refused();
+    if (!choice.handle_review(is_refused, now())) return;
+    const std::string reason = "neither hub accepts all keyspaces and changes of this device";
+    reporter_.log(LogLevel::warning, reason, reserve->peer().shown());
+    if (topology_.put_last(reserve->peer(), reason, links_.peers(), now())) dismiss(*reserve, reason);
   }
 }
 
@@ -280,6 +301,7 @@ void Mesh::cancel_dials() {
 void Mesh::handle_connection(Connected connected) {
   if (state_ != State::running) return;
   if (!topology_.has_room_for(connected.remote, links_.peers(), links_.closing())) return;
+  if (topology_.must_wait(connected.remote, now())) return;
   reporter_.handle_changed(links_.add(std::move(connected), {}));
   finish_event();
 }
@@ -352,7 +374,8 @@ void Mesh::dismiss(TcpLink& link, const std::string& reason, Milliseconds linger
 
 void Mesh::handle_ended(TcpLink& link, const Error& reason) {
   links_.handle_ended(link);
-  roster_talk_.handle_ended(link.peer());
+  roster_talk_.handle_ended(link.peer(),
+                            reason.code == Errc::timeout ? options_.dead_after : Milliseconds(0));
   note_change(link.peer());
   if (state_ == State::draining) return reporter_.handle_closed(link, reason);
   reporter_.handle_failed(link, reason);

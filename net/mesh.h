@@ -102,6 +102,8 @@ class Mesh final : private TcpLink::Owner {
   void note_change(const LinkPeer& peer);
   // Tells the hubs of a device which of them sends it all changes.
   void choose_feeds();
+  // Swaps the roles of the hubs of a device, or replaces one, if HubChoice says so.
+  void review_hubs();
   void dial_due();
   void cancel_dial(const std::string& address);
   void cancel_dials();

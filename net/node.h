@@ -96,7 +96,7 @@ struct NodeEvent {
   enum class Kind {
     appeared,  // The node is connected to the cluster.
     moved,     // The device gets all changes from another hub than before.
-    left,      // The node said goodbye, or its last link ended five ticks ago.
+    left,      // The node said goodbye, or its last link closed four to five ticks ago, or timed out.
   };
   Kind kind{};
   NodeInfo node;
@@ -169,7 +169,7 @@ struct NodeOptions {
   std::chrono::milliseconds tick_interval{1'000};
   // Closes a link after so long without a byte from the peer, or without the peer reading. At least two
   // ticks.
-  std::chrono::milliseconds dead_after{15'000};
+  std::chrono::milliseconds dead_after{10'000};
   std::chrono::milliseconds handshake_timeout{5'000};  // For each of: resolving, connecting, greeting.
   std::chrono::milliseconds backoff_min{100};          // The pause after a first failure. It doubles...
   std::chrono::milliseconds backoff_max{15'000};       // ...up to this.
@@ -177,11 +177,13 @@ struct NodeOptions {
   // addresses in the replica.
   std::size_t failures_max = 100;
 
-  // Creates frames for a peer only while fewer bytes than this wait for it. At least 4 KiB.
+  // Creates frames for a peer only while fewer bytes than this wait for it. At least 4 KiB. With more than
+  // 256 links, each gets its share of 256 such queues, but at least a sixteenth of one.
   std::size_t write_queue_bytes_max = 1024 * 1024;
   std::size_t devices_max = 5'000;  // Limits the connected devices.
-  // Reads at most so much from all devices with one name, if a policy limits them. Beyond it, they wait.
+  // If all devices with one name send more than this and a policy limits them, the node reads more slowly.
   std::size_t device_bytes_per_second = 1024 * 1024;
+  std::size_t device_changes_per_second = 100;
   // Limits the connected hubs, and also the addresses in memory. Nodes that are away may take up three
   // quarters of the addresses. Beyond that, the node gives up the address that it met longest ago.
   std::size_t peers_max = 256;

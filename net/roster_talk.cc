@@ -7,8 +7,8 @@
 namespace syncline {
 namespace {
 
-// For so many ticks, a node counts as connected after its last link ended.
-constexpr int grace_ticks = 5;
+// For so many ticks, a node counts as connected after its last link died. The next tick removes it.
+constexpr int grace_ticks = 4;
 constexpr std::size_t left_max = 256;
 
 }  // namespace
@@ -62,7 +62,7 @@ void RosterTalk::handle_event(TcpLink& link, const Feed& feed) {
   if (feed.kind == Feed::Kind::all) {
     roster_->hear(topology_.node(), {.present = {entry_of(peer)}}, now());
   } else {
-    roster_->hear(topology_.node(), {.gone = {*peer.node}}, now());
+    roster_->doubt_device(*peer.node, now());  // Its other hub lists it soon, so it only moves.
   }
 }
 
@@ -92,10 +92,11 @@ void RosterTalk::forget(const NodeId& node) {
   if (left_.size() > left_max) left_.pop_front();
 }
 
-void RosterTalk::handle_ended(const LinkPeer& peer) {
+void RosterTalk::handle_ended(const LinkPeer& peer, std::chrono::milliseconds silence) {
   told_.erase(peer.link);
   if (!peer.admitted || links_.peers().lead_to(*peer.node)) return;
-  peer.is_device() ? roster_->doubt_device(*peer.node, now()) : roster_->doubt(*peer.node, now());
+  const auto since = now() - silence;
+  peer.is_device() ? roster_->doubt_device(*peer.node, since) : roster_->doubt(*peer.node, since);
   if (active_ == peer.link) roster_->doubt_device(topology_.node(), now());
 }
 

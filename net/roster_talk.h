@@ -39,7 +39,8 @@ class RosterTalk {
   void handle_event(TcpLink& link, const Feed& feed);
   void handle_event(TcpLink& link, const Presence& presence);
   void handle_event(TcpLink& link, const PeerLeft& left);
-  void handle_ended(const LinkPeer& peer);
+  // `silence` is how long the link was dead before it ended.
+  void handle_ended(const LinkPeer& peer, std::chrono::milliseconds silence = {});
 
   // Sends what changed to each peer that gets lists. Call it once a tick.
   void tell_all();

@@ -301,6 +301,9 @@ class SYNCLINE_EXPORT Replica::Link {
   Result<void> set_access(std::string_view keyspace, Access access);
   // Like Session::choose_feed(). Call send() afterwards.
   void choose_feed(Feed::Kind kind);
+  // Like Session::take_arrivals() and Session::is_refused().
+  Arrivals take_arrivals();
+  bool is_refused() const;
   // Sends the peer addresses at which other nodes can be dialled.
   void send_addresses(std::vector<std::string> addresses);
   // Like Session::send_presence() and Session::leave(). Call send() afterwards.

@@ -167,6 +167,15 @@ void Replica::Link::choose_feed(Feed::Kind kind) {
   if (impl_->link->session) impl_->link->session->choose_feed(kind);
 }
 
+Arrivals Replica::Link::take_arrivals() {
+  const auto lock = impl_->state->mutex.lock();
+  return impl_->link->session ? impl_->link->session->take_arrivals() : Arrivals();
+}
+
+bool Replica::Link::is_refused() const {
+  return impl_->ask(false, [](const Session& s) { return s.is_refused(); });
+}
+
 void Replica::Link::send_addresses(std::vector<std::string> addresses) {
   const auto lock = impl_->state->mutex.lock();
   if (impl_->link->session) impl_->link->session->send_addresses(std::move(addresses));

@@ -87,6 +87,7 @@ syncline_library(sync
     session/devices.cc
     session/digest_passes.cc
     session/feeds.cc
+    session/hub_choice.h
     session/keyspace_lists.h
     session/keyspaces.cc
     session/lag.cc

@@ -88,8 +88,9 @@ struct Notice {
     leaf_lost,            // A stored leaf can't be read. It waits for a peer's copy.
     leaf_mended,          // Lost leaves are whole again. The next record writes them.
     access_changed,       // Hubs let this replica do more or less than before; see Keyspace::access().
-    delivery_lost,  // Too many changes waited for a hub that refused them. The oldest can't be sent now.
-    name_limited,   // Peers of one name began too many actors or keyspaces (EngineOptions::begun_by_name).
+    delivery_lost,   // Too many changes waited for a hub that refused them. The oldest can't be sent now.
+    name_limited,    // Peers of one name began too many actors or keyspaces (EngineOptions::begun_by_name).
+    change_refused,  // A hub doesn't accept a change that no hub has. It waits here, with all later ones.
   };
   Kind kind;
   std::string keyspace;

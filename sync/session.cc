@@ -16,6 +16,7 @@ Session& Session::operator=(Session&&) noexcept = default;
 Result<void> Session::handle_frame(Time now, std::string_view frame) {
   Impl& impl = *impl_;
   if (impl.is_void()) return failure(Errc::closed, "the session is over");
+  impl.peer.arrivals.any = true;
   ++impl.metrics.frames_in;
   impl.metrics.bytes_in += frame.size();
   auto decoded = impl.decoder.decode(frame);
@@ -94,6 +95,10 @@ void Session::set_access(std::string_view keyspace, Access access, Time now) {
 void Session::choose_feed(Feed::Kind kind) {
   if (established()) impl_->choose_feed(kind);
 }
+
+Arrivals Session::take_arrivals() { return std::exchange(impl_->peer.arrivals, {}); }
+
+bool Session::is_refused() const { return established() && impl_->is_refused(); }
 
 void Session::send_addresses(std::vector<std::string> addresses) {
   if (impl_->is_void() || !impl_->is_open()) return;

@@ -97,6 +97,12 @@ struct PeerCopy {
   std::optional<Version> version;     // What the peer has on disk. Empty before the first comparison.
   std::optional<DigestPair> digests;  // Those of `version`. Empty if the peer hasn't sent them.
 };
+// What a peer has sent in some period.
+struct Arrivals {
+  bool any = false;           // A frame came.
+  std::uint64_t changes = 0;  // Changes in pushes.
+  bool stood_in = false;      // The peer is a reserve hub, and brought changes that the active hub didn't.
+};
 // A Feed says which changes the peer wants, and a Presence which nodes it sees.
 using SessionEvent = std::variant<PeerGreeted, PeersLearned, KeyspaceCompared, Feed, Presence, PeerLeft>;
 
@@ -136,6 +142,11 @@ class SYNCLINE_EXPORT Session {
   // Chooses which changes are pushed on this link from now on. Call it after the peer has greeted this
   // replica. Peers of older versions ignore it.
   void choose_feed(Feed::Kind kind);
+  // Returns what the peer has sent since the last call.
+  Arrivals take_arrivals();
+  // Returns whether this replica is a device with a name, and the peer is a hub that doesn't serve it. Either
+  // both share no keyspace, or the hub doesn't accept a change that no hub has. O(keyspaces + actors).
+  bool is_refused() const;
   // Sends the peer addresses of other nodes.
   void send_addresses(std::vector<std::string> addresses);
   // Sends the peer which nodes are connected. Does nothing if the peer's version doesn't know this message.

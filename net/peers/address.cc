@@ -112,6 +112,11 @@ std::string to_string(const sockaddr_storage& address) {
   return parts.host.empty() ? "?" : to_string(parts);
 }
 
+std::string host_of(const sockaddr_storage& address) {
+  const std::string text = to_string(address);
+  return text.substr(0, text.rfind(':'));
+}
+
 bool is_loopback(const sockaddr_storage& address) {
   if (address.ss_family == AF_INET) return ntohl(as_v4(address).sin_addr.s_addr) >> 24U == 127;
   if (address.ss_family != AF_INET6) return false;

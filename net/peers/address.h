@@ -32,6 +32,8 @@ std::string to_string(const Address& address);
 std::optional<sockaddr_storage> numeric(const Address& address);
 // Returns a system address as text, or "?" if it is neither IPv4 nor IPv6.
 std::string to_string(const sockaddr_storage& address);
+// Like to_string(), but without the port.
+std::string host_of(const sockaddr_storage& address);
 
 // Returns true for 127.0.0.0/8 and ::1, and for 127.0.0.0/8 written as IPv6.
 bool is_loopback(const sockaddr_storage& address);

@@ -5,11 +5,6 @@
 namespace syncline {
 namespace {
 
-std::string host_of(const sockaddr_storage& address) {
-  const std::string text = to_string(address);
-  return text.substr(0, text.rfind(':'));
-}
-
 void erase_one(std::multiset<std::string>& texts, const std::string& text) { texts.erase(texts.find(text)); }
 
 }  // namespace

@@ -17,17 +17,34 @@ class Quota {
   static constexpr Milliseconds saved_max{1'000};  // A quiet device may then send so much at once.
   static constexpr Milliseconds pause_max{500};    // Short enough for ticks, which show that a link is alive.
 
-  // Notes bytes that arrived. Returns how long to read nothing.
-  Milliseconds take(std::size_t bytes, std::size_t bytes_per_second, Milliseconds now) {
+  // Notes bytes or changes that arrived. Returns how long to read nothing.
+  Milliseconds take(std::size_t count, std::size_t per_second, Milliseconds now) {
     paid_until_ = std::max<Micros>(paid_until_, now - saved_max) +
-                  Micros(static_cast<Micros::rep>(bytes * 1'000'000 / bytes_per_second));
+                  Micros(static_cast<Micros::rep>(count * 1'000'000 / per_second));
     const auto ahead = std::chrono::duration_cast<Milliseconds>(paid_until_ - now);
     return std::clamp(ahead, Milliseconds(0), pause_max);
   }
+
+  // Forgets what would still cause pauses after this time.
+  void forgive_after(Milliseconds time) { paid_until_ = std::min<Micros>(paid_until_, time); }
 
  private:
   using Micros = std::chrono::microseconds;
   Micros paid_until_{Micros::min() / 2};
 };
+
+struct DeviceQuotas {
+  // One read can bring thousands of offline changes. They slow down later ones for at most this time.
+  static constexpr std::chrono::seconds owed_max{10};
+
+  Quota bytes;
+  Quota changes;
+};
+
+// Returns how many bytes may wait for one of so many links; see NodeOptions::write_queue_bytes_max.
+constexpr std::size_t write_queue_share(std::size_t bytes_max, std::size_t links) {
+  constexpr std::size_t full_queues = 256;
+  return links <= full_queues ? bytes_max : std::max(bytes_max / links * full_queues, bytes_max / 16);
+}
 
 }  // namespace syncline

@@ -1,6 +1,7 @@
 #include "net/peers/topology.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace syncline {
@@ -25,7 +26,8 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
              .backoff_max = options.backoff_max,
              .entries_max = options.peers_max,
              .failures_max = options.failures_max,
-             .seed = options.seed}) {}
+             .seed = options.seed}),
+      hub_choice_(options.tick_interval, options.dead_after) {}
 
 bool Topology::knows_hubs() const {
   const auto& known = book_.entries();
@@ -135,11 +137,22 @@ bool Topology::is_overfull(const LinkPeer& newcomer, const LinkPeers& links) con
 
 PeerState::Role Topology::role_of(const LinkPeer& peer, const LinkPeers& links) const {
   const auto& hubs = links.hubs();
+  const auto rank = [&](const LinkPeer& hub) {
+    return std::tuple(hub.link != preferred_, hub.greeted, hub.node);
+  };
   const bool is_second = std::any_of(hubs.begin(), hubs.end(), [&](const auto& one) {
     const LinkPeer& other = *one.second;
-    return other.admitted && std::pair(other.greeted, other.node) < std::pair(peer.greeted, peer.node);
+    return other.admitted && rank(other) < rank(peer);
   });
   return is_second ? PeerState::Role::reserve_hub : PeerState::Role::hub;
+}
+
+bool Topology::put_last(const LinkPeer& hub, const std::string& reason, const LinkPeers& links,
+                        Milliseconds now) {
+  if (unlinked(links).empty()) return false;
+  for (const std::string& address : {hub.dialled, hub.address})
+    if (auto* const entry = book_.find(address)) book_.handle_lost(*entry, reason, now);
+  return true;
 }
 
 std::vector<std::string> Topology::addresses_for(const LinkPeer& peer, const LinkPeers& links) const {
@@ -153,6 +166,7 @@ std::vector<std::string> Topology::addresses_for(const LinkPeer& peer, const Lin
 
 void Topology::handle_failure(const LinkPeer& peer, const Error& reason, const LinkPeers& links,
                               Milliseconds now) {
+  if (!peer.outbound() && !peer.node) failed_.add(host_of(peer.remote), now);
   if (reason.code == Errc::wrong_cluster) book_.handle_stranger(peer.dialled);
   if (peer.outbound()) note_failure(peer.dialled, peer, reason, links, now);
   if (!peer.address.empty() && peer.address != peer.dialled) {

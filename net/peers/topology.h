@@ -14,7 +14,9 @@
 
 #include "net/node.h"
 #include "net/peers/address_book.h"
+#include "net/peers/failed_handshakes.h"
 #include "net/peers/link_peers.h"
+#include "sync/session/hub_choice.h"
 
 namespace syncline {
 
@@ -57,6 +59,10 @@ class Topology {
   // Returns whether a connection from this address may start a handshake. `closing` counts the sockets of
   // ended links that aren't closed yet.
   bool has_room_for(const sockaddr_storage& remote, const LinkPeers& links, std::size_t closing) const;
+  // Returns whether so many handshakes have failed that this address must wait.
+  bool must_wait(const sockaddr_storage& remote, Milliseconds now) const {
+    return !failed_.allow(host_of(remote), now);
+  }
   // Records that the peer's greeting arrived. Returns why this node doesn't want the link, or nothing.
   std::optional<std::string> handle_greeted(const LinkPeer& peer, Milliseconds now);
   enum class Surplus { none, older, newer };
@@ -64,8 +70,13 @@ class Topology {
   Surplus surplus(const LinkPeer& older, const LinkPeer& newer) const;
   // Returns whether there are more peers of the newcomer's kind than allowed.
   bool is_overfull(const LinkPeer& newcomer, const LinkPeers& links) const;
-  // For a device: returns what a hub is to it. The one with the older link sends all changes.
+  // For a device: returns what a hub is to it. The one with the older link sends all changes, unless
+  // prefer() named the other.
   PeerState::Role role_of(const LinkPeer& peer, const LinkPeers& links) const;
+  void prefer(const LinkPeer& hub) { preferred_ = hub.link; }
+  HubChoice& hub_choice() { return hub_choice_; }
+  // For a device: makes all other hubs due before this one. Returns false if it knows none without a link.
+  bool put_last(const LinkPeer& hub, const std::string& reason, const LinkPeers& links, Milliseconds now);
   // Returns the addresses of other peers, to send to this one.
   std::vector<std::string> addresses_for(const LinkPeer& peer, const LinkPeers& links) const;
   // Records that a link ended because of its peer. `links` are those that are left.
@@ -91,6 +102,9 @@ class Topology {
   const NodeOptions& options_;
   AddressBook book_;
   std::set<std::string> blocked_;
+  FailedHandshakes failed_;
+  HubChoice hub_choice_;
+  std::optional<std::uint64_t> preferred_;  // The number of a link.
 };
 
 }  // namespace syncline

@@ -69,8 +69,12 @@ void TcpLink::handle_bytes(std::string_view bytes) {
 
 void TcpLink::slow_down(std::size_t bytes) {
   if (ended() || !peer_.node || !peer_.proof || !peer_.proof->rules.is_limited()) return;
+  DeviceQuotas& quotas = shared_.quotas[peer_.proof->name];
+  const std::uint64_t changes = peer_.is_device() ? link_->take_arrivals().changes : 0;
   const Milliseconds pause =
-      shared_.quotas[peer_.proof->name].take(bytes, shared_.options.device_bytes_per_second, now());
+      std::max(quotas.bytes.take(bytes, shared_.options.device_bytes_per_second, now()),
+               quotas.changes.take(changes, shared_.options.device_changes_per_second, now()));
+  quotas.changes.forgive_after(now() + DeviceQuotas::owed_max);
   if (pause.count() == 0) return;
   socket_->pause();
   paused_until_ = now() + pause;
@@ -87,7 +91,7 @@ bool TcpLink::receive_encrypted(std::string_view bytes) {
   while (!ended() && tls_->state() != TlsStream::State::shaking) {
     auto plain = tls_->decrypt(bytes, shared_.decrypted);
     // The peer may have asked for a new key, or must learn why the link ends.
-    if (!write({tls_->take_output()})) return false;
+    if (!write(tls_->take_output())) return false;
     if (!plain) {
       end(plain.error());
     } else if (plain->empty()) {
@@ -109,7 +113,7 @@ void TcpLink::receive_token(std::string_view& bytes) {
   if (begins_right && token_.size() < token_bytes) return;
   const std::chrono::system_clock::time_point wall(shared_.replica.now().wall);
   const auto taken = tls_->take_token(std::exchange(token_, {}), wall);
-  if (!write({tls_->take_output()})) return;
+  if (!write(tls_->take_output())) return;
   if (!taken) return end(taken.error());
   handle_proof();
 }
@@ -144,7 +148,7 @@ void TcpLink::shake_hands(std::string_view& bytes) {
   const auto shaken = tls_->shake_hands(step);
   greeting_bytes_ += size - step.size();
   bytes.remove_prefix(size - step.size());
-  if (!write({tls_->take_output()})) return;
+  if (!write(tls_->take_output())) return;
   if (!shaken) return end(shaken.error());
   if (tls_->state() != TlsStream::State::open) return;
   handle_proof();
@@ -240,8 +244,9 @@ bool TcpLink::send_what_fits() {
   std::vector<std::string> frames;
   std::size_t bytes = 0;
   const std::size_t queued = socket_->queue_bytes();
+  const std::size_t queued_max = write_queue_share(shared_.options.write_queue_bytes_max, shared_.links);
   bool full = true;
-  while (bytes < turn_bytes && queued + bytes < shared_.options.write_queue_bytes_max) {
+  while (bytes < turn_bytes && queued + bytes < queued_max) {
     auto frame = link_->send();
     if (!frame && answer_questions()) continue;
     if (!frame) {
@@ -258,9 +263,16 @@ bool TcpLink::send_what_fits() {
 
 bool TcpLink::send_encrypted(const std::vector<std::string>& frames) {
   auto encrypted = tls_->encrypt(frames);
-  if (encrypted) return write({std::move(*encrypted)});
+  if (encrypted) return write(std::move(*encrypted));
   end(encrypted.error());
   return false;
+}
+
+bool TcpLink::write(std::string bytes) {
+  if (bytes.empty()) return true;
+  std::vector<std::string> one;
+  one.push_back(std::move(bytes));  // A list in braces would copy them.
+  return write(std::move(one));
 }
 
 bool TcpLink::write(std::vector<std::string> bytes) {

@@ -61,10 +61,11 @@ class TcpLink final : private Socket::User {
     Replica& replica;
     const NodeOptions& options;
     uv_loop_t* loop;
-    std::shared_ptr<Mailbox> mailbox;                  // Rings when a link has frames to send.
-    std::shared_ptr<std::size_t> closing;              // Counts sockets that linger; see Socket::linger().
-    std::shared_ptr<const TlsContext> tls;             // For new links. Null if they aren't encrypted.
-    std::map<std::string, Quota, std::less<>> quotas;  // Of devices, by their names.
+    std::shared_ptr<Mailbox> mailbox;       // Rings when a link has frames to send.
+    std::shared_ptr<std::size_t> closing;   // Counts sockets that linger; see Socket::linger().
+    std::shared_ptr<const TlsContext> tls;  // For new links. Null if they aren't encrypted.
+    std::map<std::string, DeviceQuotas, std::less<>> quotas;  // Of devices, by their names.
+    std::size_t links = 0;                                    // How many are open.
     std::vector<char> read_buffer = std::vector<char>(std::size_t{64} * 1024);
     std::vector<char> decrypted = std::vector<char>(std::size_t{16} * 1024);
   };
@@ -130,6 +131,7 @@ class TcpLink final : private Socket::User {
   // Returns true if the socket is full, and false once the session has no more frames.
   bool send_what_fits();
   bool send_encrypted(const std::vector<std::string>& frames);
+  bool write(std::string bytes);
   bool write(std::vector<std::string> bytes);
   // Reads nothing for a moment if the device sends too fast.
   void slow_down(std::size_t bytes);

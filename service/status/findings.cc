@@ -135,6 +135,9 @@ Finding explain(const Notice& notice) {
     case delivery_lost:
       return finding(LogLevel::error, "The hubs have refused changes for too long",
                      "Check the policy of the hubs.");
+    case change_refused:
+      return finding(LogLevel::warning, "A hub has refused a change",
+                     "Check the policy and the log of the hub.");
     case name_limited:
       return finding(LogLevel::warning, "A device has begun too many writers or keyspaces",
                      "Repair that device, or take its access away.");

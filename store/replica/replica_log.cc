@@ -18,6 +18,7 @@ LogLevel level_of(Notice::Kind kind) {
     case Notice::Kind::leaf_lost:
     case Notice::Kind::delivery_lost:
     case Notice::Kind::name_limited:
+    case Notice::Kind::change_refused:
       return LogLevel::warning;
     case Notice::Kind::leaf_mended:
     case Notice::Kind::early_dropped:
@@ -53,6 +54,8 @@ const char* text_of(Notice::Kind kind) {
       return "too many changes waited for a hub that refuses them";
     case Notice::Kind::name_limited:
       return "a device exceeds EngineOptions::begun_by_name, so some of its changes wait";
+    case Notice::Kind::change_refused:
+      return "a hub doesn't accept a change, so it waits on this replica";
     case Notice::Kind::early_dropped:
       break;
   }

@@ -84,6 +84,8 @@ void Session::Impl::tend_deliveries(Shared& each, Time now) {
   const LocalVersion& hub = each.peer.version.known;
   const auto lacking = each.state->note_deliveries(peer.store, hub);
   if (!lacking) core().queue_events(*each.state);  // The log may drop them now.
+  if (lacking && access < Access::write)
+    report_refusal(each, *lacking, "the hub lets this replica only read");
   if (access != Access::write || each.own != OwnChanges::open) return;
   bool was_sent = false;
   bool is_coming = false;  // Another hub has it and passes it on.
@@ -102,6 +104,7 @@ void Session::Impl::tend_deliveries(Shared& each, Time now) {
       each.status.due = each.status.asks = true;
       break;
     case Redelivery::Step::send:
+      if (was_sent) report_refusal(each, *lacking, "the hub lacks an earlier change, or limits this name");
       for (const IndexedDot& sent : each.peer.sent.since(hub)) {
         each.peer.sent.forget(sent.actor);
         each.peer.sent.raise(sent.actor, hub[sent.actor]);
@@ -111,6 +114,31 @@ void Session::Impl::tend_deliveries(Shared& each, Time now) {
       break;
   }
   shared.agenda.call(each.number);
+}
+
+// Tells the application of the first change that waits, once for each link. Later changes wait behind it.
+void Session::Impl::report_refusal(Shared& each, std::uint64_t place, std::string_view reason) {
+  const KeyspaceState& state = *each.state;
+  const LogEntry entry = state.log[place];
+  if (state.deliveries.is_on_hub({entry.actor, entry.last()}) || !each.redelivery.note_refused(place)) return;
+  core().notice(
+      Notice::Kind::change_refused, state,
+      fmt::format("change {}: {}", to_string(Dot{state.actors[entry.actor], entry.last()}), reason));
+}
+
+bool Session::Impl::is_refused() const {
+  if (!options.attached || !core().work.writes_as || !ticks.begun) return false;
+  for (const auto& state : core().keyspaces.all()) {
+    if (!is_served(state->name)) continue;
+    if (shared.slots.empty()) return true;
+    if (const std::uint32_t number = lists.at_place(state->place); number != KeyspaceLists::none) {
+      const Slot& slot = shared.slots[number];
+      if (slot.terms.here >= Access::write && !(slot.open && slot.open->redelivery.is_stuck())) continue;
+    }
+    for (const IndexedDot& last : state->persisted_version().since({}))
+      if (state->is_mine(last.actor) && !state->deliveries.is_on_hub(last)) return true;
+  }
+  return false;
 }
 
 }  // namespace syncline

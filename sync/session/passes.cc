@@ -174,6 +174,7 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
     evaluate(each, now);
     return {};
   }
+  const Digest before = engine->digests(*each.state).context;
   const auto merged = core().merge_pass(*each.state, *pass, now);
   // Also after an error, because the pass may be merged nevertheless.
   take_prints(each);
@@ -182,6 +183,8 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
     missed_something(each, *pass, now);
     return {};
   }
+  if (peer.gives == Feed::Kind::none && engine->digests(*each.state).context != before)
+    peer.arrivals.stood_in = true;
   ++metrics.passes_in;
   if (pass->full) ++metrics.full_passes_in;
   if (pass->basis != nullptr) ++metrics.digest_passes_in;

@@ -263,6 +263,7 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, Time no
     if (const auto allowed = check_votes_stay(each, change); !allowed) return allowed;
     const std::uint64_t last = mapped->last();
     ++metrics.changes_in;
+    ++peer.arrivals.changes;
     // If the change can't be merged now, a pass brings it later, or a device sends it again.
     if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) &&
         may_begin(each, first, now)) {

@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 namespace syncline {
 
@@ -52,6 +53,11 @@ class Redelivery {
     if (state_ == State::asked) state_ = State::answered;
   }
 
+  // Notes that the hub doesn't accept the change at this place in the log. Returns whether this is news.
+  bool note_refused(std::uint64_t place) { return std::exchange(refused_, place) != place; }
+  // Returns whether the hub still lacks a change that it got and didn't accept.
+  bool is_stuck() const { return lacking_ && lacking_ == refused_; }
+
   // Pushes changes before this place in the log even if the hub chose another feed.
   void force_until(std::uint64_t end) { forced_end_ = end; }
   bool forces(std::uint64_t place) const { return place < forced_end_; }
@@ -61,6 +67,7 @@ class Redelivery {
 
   std::uint64_t forced_end_ = 0;
   std::optional<std::uint64_t> lacking_;
+  std::optional<std::uint64_t> refused_;
   State state_ = State::waiting;
   Millis since_{};  // When the change was first missing.
   Millis due_{};

@@ -188,6 +188,7 @@ struct Session::Impl {
     Feed::Kind gives = Feed::Kind::below;  // ...and the one that this side chose.
     AccessRules rules;                     // What it may do here.
     std::optional<EarlyVote> proposal;     // Its last one, until take_proposal().
+    Arrivals arrivals;                     // Until take_arrivals().
     // When a chunk last came late, which shows that answers queue up on this link.
     Millis late_chunk = Millis::min();
 
@@ -285,6 +286,8 @@ struct Session::Impl {
   bool take_offer(const std::string& name, Time now);
   void set_access(std::string_view keyspace, Access access, Time now);
   void tend_deliveries(Shared& each, Time now);
+  void report_refusal(Shared& each, std::uint64_t place, std::string_view reason);
+  bool is_refused() const;
   bool must_help(const Shared& each) const;
   // ---- what devices may see (devices.cc) ----
   // Returns whether the peer is another hub, so that its copy makes a change safe.

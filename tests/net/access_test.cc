@@ -131,6 +131,65 @@ TEST_F(DeviceAccess, AHubReadsSlowlyFromADeviceThatSendsMuch_R_SEC_3) {
   EXPECT_TRUE(a.shop.wait_for(last, patience));
 }
 
+// Each of the hub's pauses lasts half a second, so the fourth change can't arrive within one second.
+TEST_F(DeviceAccess, AHubReadsSlowlyFromADeviceThatChangesOften_R_SEC_3) {
+  NodeOptions options = hub("hub-1", "ada shop write");
+  options.device_changes_per_second = 1;
+  Peer a(options);
+  Peer ada(device("ada", {a.address()}));
+  const milliseconds begin = a.replica.now().monotonic;
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(a.shop.wait_for(ada.put("order", std::to_string(i)), patience));
+  EXPECT_GE(a.replica.now().monotonic - begin, milliseconds(900));
+}
+
+TEST_F(DeviceAccess, ADeviceThatBothHubsRefuseFindsAThird_R_SEC_3) {
+  Peer a(hub("hub-1", "ada shop read"));
+  Peer b(hub("hub-2", "ada menu read", {a.address()}));
+  Peer ada;
+  ada.put("order", "tea");
+  ada.start(device("ada", {a.address()}));
+  ASSERT_TRUE(eventually([&] { return ada.log.count(LogLevel::warning, "neither hub accepts") > 0; }));
+  EXPECT_EQ(ada.log.count(LogLevel::info, "peer connected"), 2U) << "it knows no other hub yet";
+  EXPECT_TRUE(
+      eventually([&] { return ada.log.count(LogLevel::warning, to_string(ada.shop.refused().at(0))) == 1; }));
+  Peer c(hub("hub-3", "ada shop write", {a.address()}));
+  EXPECT_TRUE(eventually([&] { return a.get("order").has_value(); }));
+}
+
+// The phone writes each day, and restarts now and then. OpenSSL reads the system's clock, so the test
+// replaces the certificate by one that has expired.
+TEST_F(DeviceAccess, APhoneEnrolsAgainAfter400DaysAndEachChangeArrivesOnce_R_SEC_3) {
+  const Folder phone;
+  Peer a(hub("hub-1", "ada shop write"));
+  std::atomic<int> days_ago = 400;
+  const auto clock = [&] {
+    Time now = a.replica.now();
+    now.wall -= std::chrono::days(days_ago);
+    return now;
+  };
+  const auto sell = [](Peer& peer) {
+    return *peer.shop.update([](Update& tx) { tx.counter("sold").add(1); });
+  };
+  const NodeOptions options = device("ada", {a.address()});
+  std::optional<Peer> ada(std::in_place, phone / "ada.db", clock);
+  ada->start(options);
+  ASSERT_TRUE(ada->shop.wait_for(sell(a), patience));
+  for (; days_ago > 0; --days_ago) {
+    if (days_ago % 100 == 0) ada.emplace(phone / "ada.db", clock);
+    sell(*ada);
+    sell(a);
+  }
+  files(authority, "ada", authority, std::chrono::seconds(-1), CertificateUse::device);
+  ada->start(options);
+  ASSERT_TRUE(eventually([&] { return a.error(State::refused).find("expired") != std::string::npos; }));
+
+  files(authority, "ada", authority, hour, CertificateUse::device);
+  ASSERT_TRUE(ada->node->reload());
+  ASSERT_TRUE(eventually([&] { return agree(a, *ada); }));
+  EXPECT_EQ(a.shop.counter("sold").total().value_or(0), 801);
+  EXPECT_EQ(a.node->metrics().engine.changes_remote, 400U);
+}
+
 TEST_F(DeviceAccess, TwoStoresWithOneNameKeepTheirLinks) {
   Peer a(hub("hub-1", "ada shop write"));
   const NodeOptions ada = device("ada", {a.address()});

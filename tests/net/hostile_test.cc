@@ -214,5 +214,15 @@ TEST(Hostile, ALoopThatStoodStillBlamesNobody_R_TIME_3) {
   EXPECT_EQ(a.connected(), 1U);
 }
 
+TEST(Hostile, AHostWhoseHandshakesFailMustWait_R_SEC_7) {
+  Peer hub(quick());
+  const auto is_greeted = [&](std::uint8_t host) {
+    return !RawPeer(hub.node->port(), 0, host).receive().empty();
+  };
+  EXPECT_TRUE(eventually([&] { return !is_greeted(2); }));
+  EXPECT_TRUE(is_greeted(3));
+  EXPECT_TRUE(eventually([&] { return is_greeted(2); }));
+}
+
 }  // namespace
 }  // namespace syncline

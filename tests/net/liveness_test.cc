@@ -89,5 +89,19 @@ TEST(Quota, PausesAfterWhatIsTooMuch) {
   EXPECT_EQ(quota.take(1, rate, milliseconds(200'000)), milliseconds(0));
 }
 
+TEST(Quota, ForgivesAFlood) {
+  Quota quota;
+  EXPECT_EQ(quota.take(100'000, 100, milliseconds(0)), Quota::pause_max);
+  quota.forgive_after(milliseconds(10'000));
+  EXPECT_EQ(quota.take(0, 100, milliseconds(9'900)), milliseconds(100));
+}
+
+TEST(WriteQueues, AreSharedAmongManyLinks) {
+  constexpr std::size_t mebibyte = 1 << 20;
+  EXPECT_EQ(write_queue_share(mebibyte, 256), mebibyte);
+  EXPECT_EQ(write_queue_share(mebibyte, 1'024), mebibyte / 4);
+  EXPECT_EQ(write_queue_share(mebibyte, 5'000), mebibyte / 16);
+}
+
 }  // namespace
 }  // namespace syncline

@@ -149,5 +149,26 @@ TEST(Nodes, ThatWereAwayHearOfGoodbyes) {
   EXPECT_TRUE(eventually([&] { return c.connected() == 1 && c.replica.addresses().size() == 1; }));
 }
 
+TEST(Nodes, ADeviceMovesToItsReserveHubIfTheActiveOneBringsNothing) {
+  // The hubs list a device for four of their ticks after it chose another one.
+  Events events;
+  NodeOptions options = quick();
+  options.tick_interval = milliseconds(400);
+  Peer reserve(options);
+  options.on_node = events.hook();
+  options.keyspaces = {"menu"};  // So it never brings the shop.
+  Peer active(options);
+  Peer x(attached({active.address()}));
+  ASSERT_TRUE(eventually([&] { return hub_of(x, active) == active.replica.member_id(); }));
+  ASSERT_TRUE(active.node->join(reserve.address()));
+  ASSERT_TRUE(eventually([&] { return x.connected() == 2; }));
+  ASSERT_TRUE(x.node->wait_until_synced(patience));
+
+  ASSERT_TRUE(x.shop.wait_for(reserve.put("tea", "2.50"), patience));
+  EXPECT_TRUE(eventually([&] { return hub_of(x, active) == reserve.replica.member_id(); }));
+  EXPECT_EQ(events.count(NodeEvent::Kind::left, x.replica.member_id()), 0);
+  EXPECT_EQ(x.node->metrics().links.lost, 0U);
+}
+
 }  // namespace
 }  // namespace syncline

@@ -275,5 +275,56 @@ TEST(Topology, EachOf256NodesThatAreAwayIsDialledOnceAMinute) {
   EXPECT_LE(longest, seconds(60));
 }
 
+TEST_F(TopologyTest, AHostMayFailTenHandshakesASecond_R_SEC_7) {
+  const auto failures_of = [&](const LinkPeer& peer, milliseconds now) {
+    int count = 0;
+    for (; count < 1'000 && !topology_.must_wait(peer.remote, now); ++count)
+      topology_.handle_failure(peer, {Errc::closed, "closed by the peer"}, links_, now);
+    return count;
+  };
+  EXPECT_EQ(failures_of({.remote = at("10.0.0.6:1")}, now_), 10);
+  EXPECT_EQ(failures_of({.remote = at("10.0.0.7:1")}, now_), 10);
+  EXPECT_EQ(failures_of({.remote = at("10.0.0.6:2")}, milliseconds(500)), 5);
+  EXPECT_EQ(failures_of({.remote = at("10.0.0.8:1"), .node = node(8)}, seconds(1)), 1'000)
+      << "it has greeted";
+  EXPECT_EQ(failures_of({.remote = at("127.0.0.1:1")}, seconds(9)), 300) << "it may be a proxy";
+}
+
+TEST(FailedHandshakes, OfManyHostsAreLimitedTogetherAndForgotten_R_SEC_7) {
+  FailedHandshakes failed;
+  for (int host = 0; host < 1'000; ++host)
+    if (failed.allow(std::to_string(host), seconds(0))) failed.add(std::to_string(host), seconds(0));
+  EXPECT_EQ(failed.hosts(), 300U);
+  failed.add("late", seconds(1));
+  EXPECT_EQ(failed.hosts(), 1U);
+}
+
+TEST(HubChoice, SwapsForAReserveHubThatStoodInButNotBackAtOnce) {
+  HubChoice choice(seconds(1), seconds(10));
+  const Arrivals tick{.any = true}, pass{.any = true, .stood_in = true};
+  EXPECT_FALSE(choice.handle_tick(tick, tick, seconds(1)));
+  EXPECT_TRUE(choice.handle_tick(tick, pass, seconds(2)));
+  EXPECT_FALSE(choice.handle_tick(tick, pass, seconds(31)));
+  EXPECT_TRUE(choice.handle_tick(tick, pass, seconds(32)));
+}
+
+TEST(HubChoice, SwapsIfOnlyTheActiveHubIsSilent) {
+  HubChoice choice(seconds(1), seconds(9));
+  const Arrivals tick{.any = true};
+  for (int now = 0; now < 5; ++now) EXPECT_FALSE(choice.handle_tick({}, {}, seconds(now)));
+  for (int now = 5; now < 10; ++now) EXPECT_FALSE(choice.handle_tick(tick, tick, seconds(now)));
+  for (int now = 10; now < 14; ++now) EXPECT_EQ(choice.handle_tick({}, tick, seconds(now)), now == 12);
+}
+
+TEST(HubChoice, ReplacesHubsAtGrowingIntervalsUpToAnHour) {
+  HubChoice choice(seconds(1), seconds(10));
+  std::vector<int> times;
+  for (int now = 0; now < 13'000; ++now)
+    if (choice.is_review_due(seconds(now)) && choice.handle_review(true, seconds(now))) times.push_back(now);
+  EXPECT_THAT(times, ElementsAre(5, 15, 35, 75, 155, 315, 635, 1'275, 2'555, 5'115, 8'715, 12'315));
+  EXPECT_FALSE(choice.handle_review(false, seconds(16'000)));
+  EXPECT_TRUE(choice.is_review_due(seconds(16'005)));
+}
+
 }  // namespace
 }  // namespace syncline

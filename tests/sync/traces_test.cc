@@ -250,5 +250,91 @@ TEST_F(Trace, AReserveHubBringsAChangeWithinATick) {
   EXPECT_EQ(x.live(k), std::vector{h1});
 }
 
+TEST_F(Trace, OnlyAReserveHubThatBringsChangesStandsIn) {
+  h.put(clock, {k});
+  Border hx(clock, h, x, may(Access::write));
+  keep_in_reserve(hx);
+  EXPECT_FALSE(hx.session(1).take_arrivals().stood_in);
+  h.put(clock, {m});
+  hx.run(a_while);
+  EXPECT_TRUE(hx.session(1).take_arrivals().stood_in);
+  EXPECT_FALSE(hx.session(1).take_arrivals().any);
+}
+
+// ---- refusals ----
+
+TEST_F(Trace, AWriterLearnsOnceOfARefusal_R_SEC_3) {
+  x.put(clock, {k});
+  Border gx(clock, g, x, may(Access::read));
+  gx.run(a_while);
+  EXPECT_EQ(x.notices(), (std::vector{Notice::Kind::access_changed, Notice::Kind::change_refused}));
+  EXPECT_TRUE(gx.session(1).is_refused());
+  EXPECT_FALSE(gx.session(1).in_sync());
+  attach(x, h, Access::write);
+  EXPECT_FALSE(gx.session(1).is_refused()) << "another hub has the change";
+}
+
+TEST_F(Trace, AWriterLearnsThatItsChangeWaitsForAMissingOne_R_SEC_3) {
+  g.put(clock, {k});
+  attach(x, g, Access::write);
+  x.put(clock, {k});
+  Border hx(clock, h, x, may(Access::write));
+  hx.settle();
+  EXPECT_FALSE(hx.session(1).is_refused());
+  hx.run(2 * a_while);
+  EXPECT_TRUE(contains(x.notices(), Notice::Kind::change_refused));
+  EXPECT_TRUE(hx.session(1).is_refused());
+  meet(g, h);
+  hx.run(a_while);
+  EXPECT_FALSE(hx.session(1).is_refused());
+}
+
+TEST_F(Trace, AHubThatSharesNoKeyspaceRefusesTheDevice) {
+  Border gx(clock, g, x, {{{"menu", Access::read}}, phone});
+  gx.run(a_while);
+  EXPECT_TRUE(gx.session(1).is_refused());
+}
+
+// ---- found by the simulator ----
+
+// X counts on G, where it may carry. No time passes in settle(), so only the new access wakes the link to H.
+TEST_F(Trace, ADemotedCarrierTurnsToItsReserveHubAtOnce) {
+  Border hx(clock, h, x, may(Access::write));
+  keep_in_reserve(hx);
+  attach(x, g, Access::carry);
+  const Dot x1 = x.put(clock, {k});
+  hx.run(milliseconds(500));
+  ASSERT_TRUE(h.live(k).empty());
+  x.disk_works = false;  // A commit would wake the link, too.
+  Border gx(clock, g, x, may(Access::read));
+  gx.settle();
+  hx.settle();
+  EXPECT_EQ(h.live(k), std::vector{x1});
+}
+
+// Each side has writers that the other lacks, and names only its latest one.
+TEST_F(Trace, ADeviceCatchesUpAlthoughItsHubCannotReadItsSumOfActors) {
+  for (int writers = 0; writers < 27; ++writers) {
+    Peer lost(10), hub(11), device(12);
+    ASSERT_TRUE(device.engine->write_as(phone, clock.now));
+    std::uint64_t seed = 20;
+    const auto write_at = [&](Peer& peer, int count) {
+      for (int i = 0; i < count; ++i) {
+        Peer writer(++seed);
+        writer.put(clock, {k});
+        Link(clock, writer, peer).settle();
+      }
+    };
+    write_at(lost, 1 + writers % 3);
+    attach(device, lost, Access::write);
+    write_at(hub, writers / 3 % 3);
+    Border link(clock, hub, device, may(Access::write), {.actors_named = 1, .relay = false});
+    link.run(a_while);
+    write_at(hub, writers / 9);
+    link.run(4 * a_while);
+    EXPECT_TRUE(device.version().includes(hub.version())) << writers;
+  }
+}
+
 }  // namespace
 }  // namespace syncline
