@@ -47,6 +47,8 @@ syncline_bench(huge_bench SOURCES data.h huge_bench.cc record.h LINKS syncline::
 
 syncline_bench(hub_bench SOURCES hub_bench.cc links.h record.h LINKS syncline::net syncline_dep::fmt syncline_dep::uv)
 
+syncline_bench(presence_bench SOURCES presence_bench.cc record.h LINKS syncline::net syncline_dep::fmt)
+
 syncline_bench(agree SOURCES agree.cc etcd_cluster.h record.h LINKS syncline::net syncline_dep::fmt)
 
 syncline_bench(cluster_bench SOURCES cluster_bench.cc record.h virtual_cluster.cc virtual_cluster.h

@@ -4,7 +4,7 @@
 //
 // The scenes: `calm`; `loss` (1 % of all frames are late); `dead` (a hub stops without a word); `minute` (the
 // cluster is cut in halves for a minute); `idle`; `policy` (like `calm`, but devices may only write). Without
-// a name, all of them run.
+// a name, all of them run. `day` is like `minute`, but runs only by name: choose a small cluster for it.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -146,13 +146,28 @@ void write_through_death(VirtualCluster& cluster, Spread& spread) {
   cluster.run_for(3 * second);
 }
 
-// Prints how long the halves need to become equal.
-void write_through_cut(VirtualCluster& cluster, Spread& spread) {
+bool are_equal(VirtualCluster& cluster) {
+  const DigestPair first = cluster.keyspace(0).digests();
+  for (std::uint32_t node = 1; node < cluster.size(); ++node)
+    if (cluster.keyspace(node).digests() != first) return false;
+  return true;
+}
+
+// Writes a change each second while the cluster is cut. Prints how long the halves need to become equal.
+template <int seconds>
+void write_through_cut(VirtualCluster& cluster, Spread&) {
   cluster.split();
-  spread.write_for(60 * second);
+  for (int passed = 0; passed < seconds; ++passed) {
+    const auto node = static_cast<std::uint32_t>(cluster.rng().below(cluster.size()));
+    cluster.write(node, fmt::format("{:08}", passed), std::string(100, 'x'));
+    cluster.run_for(second);
+  }
   cluster.join();
   const Micros joined = cluster.now();
-  while (spread.unfinished() != 0 && cluster.now() - joined < 60 * second) cluster.run_for(100 * millisecond);
+  while (!are_equal(cluster)) {
+    require(cluster.now() - joined < 300 * second, "the halves become equal");
+    cluster.run_for(100 * millisecond);
+  }
   fmt::print("equal {:.1f} s after the cut\n", to_ms(cluster.now() - joined) / 1'000);
 }
 
@@ -172,11 +187,12 @@ int run(int argc, char** argv) {
       {"policy", 0, write, true},
       {"loss", 100, write},
       {"dead", 0, write_through_death},
-      {"minute", 0, write_through_cut},
+      {"minute", 0, write_through_cut<60>},
+      {"day", 0, write_through_cut<86'400>},
       {"idle", 0, [](VirtualCluster& cluster, Spread&) { cluster.run_for(10 * second); }},
   };
   for (const Scene& scene : scenes)
-    if (chosen.empty() || chosen == scene.name) measure(options, scene);
+    if (chosen.empty() ? scene.name != "day" : chosen == scene.name) measure(options, scene);
   return 0;
 }
 

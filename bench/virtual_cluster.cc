@@ -44,6 +44,9 @@ VirtualCluster::VirtualCluster(const ClusterOptions& options)
   for (std::uint32_t device = options.hubs; device < size(); ++device) {
     const std::uint32_t first = first_hub(device);
     const auto step = static_cast<std::uint32_t>(rng_.between(1, options.hubs - 1));
+    const auto link = static_cast<std::uint32_t>(ends_.size() / 2);
+    schedule_.after(device * sim::second / size(), [this, link] { review_hubs(link); });
+    choices_.emplace_back(milliseconds(1'000), milliseconds(options_.dead_after / sim::millisecond));
     add_link(device, first, false);
     add_link(device, (first + step) % options.hubs, true);
   }
@@ -100,6 +103,25 @@ void VirtualCluster::close(std::uint32_t link) {
     end.flights.clear();
     end.timer = 0;
   }
+}
+
+void VirtualCluster::review_hubs(std::uint32_t link) {
+  HubChoice& choice = choices_[ends_[2 * link].node - options_.hubs];
+  std::uint32_t active = 2 * link;
+  std::uint32_t reserve = active + 2;
+  if (ends_[active].is_reserve) std::swap(active, reserve);
+  const auto arrivals = [this](std::uint32_t end) {
+    return ends_[end].link ? ends_[end].link->take_arrivals() : Arrivals();
+  };
+  if (choice.handle_tick(arrivals(active), arrivals(reserve), milliseconds(now() / sim::millisecond))) {
+    for (const std::uint32_t each : {active, reserve}) {
+      End& end = ends_[each];
+      end.is_reserve = !end.is_reserve;
+      if (end.link) end.link->choose_feed(end.is_reserve ? Feed::Kind::none : Feed::Kind::all);
+      send(each);
+    }
+  }
+  schedule_.after(sim::second, [this, link] { review_hubs(link); });
 }
 
 // ---- frames ----
@@ -198,7 +220,7 @@ void VirtualCluster::choose_other_hubs(std::uint32_t dead) {
     close(link);
     if (is_hub(device.node)) continue;
     // A device's two links have neighbouring numbers. The one that is left now brings all changes.
-    const std::uint32_t other = device.is_reserve ? link - 1 : link + 1;
+    const std::uint32_t other = ends_[2 * link - 2].node == device.node ? link - 1 : link + 1;
     End& left = ends_[2 * other];
     if (left.link && left.is_reserve) left.link->choose_feed(Feed::Kind::all);
     left.is_reserve = false;
@@ -218,8 +240,15 @@ void VirtualCluster::split() {
 
 void VirtualCluster::join() {
   split_ = false;
-  for (std::uint32_t link = 0; 2 * link < ends_.size(); ++link) open(link);
-  settle();
+  const auto next_dial = [this] {
+    return rng_.below(rng_.between(options_.backoff_max / 2, options_.backoff_max));
+  };
+  for (std::uint32_t link = 0; 2 * link < ends_.size(); ++link) {
+    sim::Micros wait = next_dial();
+    if (is_hub(ends_[2 * link].node)) wait = std::min(wait, next_dial());
+    // TCP and TLS each take a round trip.
+    schedule_.after(wait + 4 * ends_[2 * link].latency, [this, link] { open(link); });
+  }
 }
 
 // ---- counts ----

@@ -18,6 +18,7 @@
 #include "sim/rng.h"
 #include "sim/schedule.h"
 #include "store/store.h"
+#include "sync/session/hub_choice.h"
 
 namespace syncline::bench {
 
@@ -32,7 +33,8 @@ struct ClusterOptions {
   // for none.
   std::uint64_t lost_in = 0;
   sim::Micros resend = 200 * sim::millisecond;
-  sim::Micros dead_after = 15 * sim::second;  // A silent link ends after this time.
+  sim::Micros dead_after = 10 * sim::second;   // A silent link ends after this time.
+  sim::Micros backoff_max = 15 * sim::second;  // During a long cut, nodes pause up to so long between dials.
   // Devices may only write, as under a policy. Otherwise they may carry, as with a shared secret.
   bool limits_devices = false;
 };
@@ -63,6 +65,7 @@ class VirtualCluster {
   void stop_silently(std::uint32_t hub);
   // Ends all links between the two halves of the cluster, and keeps them apart until join().
   void split();
+  // Each link returns when one of its ends dials next.
   void join();
 
   // Returns what a node has sent, and how many changes all nodes have received in pushes.
@@ -98,6 +101,8 @@ class VirtualCluster {
   void open(std::uint32_t link);
   void close(std::uint32_t link);
   void choose_other_hubs(std::uint32_t dead);
+  // Runs at each tick of a device. Its links are `link` and the next one.
+  void review_hubs(std::uint32_t link);
 
   void settle();
   void send(std::uint32_t end);
@@ -111,6 +116,7 @@ class VirtualCluster {
   sim::Rng rng_;
   sim::Schedule schedule_;
   std::vector<Node> nodes_;
+  std::vector<HubChoice> choices_;  // One for each device.
   std::deque<End> ends_;
   std::vector<std::uint32_t> woken_;  // Ends that have something to send.
   std::function<void(std::uint32_t)> on_receive_;
