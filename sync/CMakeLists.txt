@@ -48,6 +48,8 @@ syncline_library(sync
     own/deliveries.h
     own/erasing.cc
     own/erasing.h
+    own/offered_changes.cc
+    own/offered_changes.h
     own/offline_prints.cc
     own/offline_prints.h
     own/own_work.cc
@@ -57,6 +59,7 @@ syncline_library(sync
     pass/digest_pass.cc
     pass/leaf_symbols.cc
     pass/leaf_symbols.h
+    pass/lost_copies.h
     pass/mending.cc
     pass/merging.cc
     pass/merging.h
@@ -159,3 +162,4 @@ syncline_library(sync
   PRIVATE_LINKS
     syncline_dep::fmt
     syncline_dep::xxhash)
+syncline_compile_alone(syncline_sync "^(state/|pass/|engine(_commit)?[.]|transaction|run_edits)")

@@ -79,6 +79,8 @@ class SYNCLINE_EXPORT Council {
   void cancel(std::string_view keyspace, Request& request);
   // Ends a request. If it is open, it may still take effect.
   void withdraw(std::string_view keyspace, const Request& request);
+  // Returns whether the voters seem to have no majority: a request was repeated in vain, here or elsewhere.
+  bool is_stalled(std::string_view keyspace) const;
 
   // ---- keyspaces whose order is kept outside (outside_order.cc) ----
   // How far such a keyspace has come on this replica.
@@ -139,6 +141,13 @@ class SYNCLINE_EXPORT Council {
     Vote heard;  // The last proposal of another voter.
   };
 
+  // What order_of() read last. A decision asks a dozen times.
+  struct ReadVoters {
+    Digest state;  // Of the keyspace. Equal digests mean equal leaves.
+    std::vector<ActorId> voters;
+    ActorId last_maker;
+  };
+
   Early& early_of(const std::string& keyspace);
   Result<void> choose_number(const Order& order, RequestId& id, Time now);
   std::optional<Order> order_of(std::string_view keyspace) const;
@@ -165,9 +174,11 @@ class SYNCLINE_EXPORT Council {
   std::map<std::string, Insisted, std::less<>> insisted_;
   std::map<std::string, OwnRequests, std::less<>> own_;
   std::map<std::string, std::uint64_t, std::less<>> positions_;  // Up to which decisions were counted.
+  std::map<std::string, std::uint64_t, std::less<>> given_up_;   // Where a repeated request ended undecided.
   std::set<std::string> asked_;                                  // Keyspaces that step() must look at.
   std::map<std::string, Early, std::less<>> early_;              // By agreed keyspace.
   std::vector<EarlyVote> proposals_;
+  mutable std::optional<ReadVoters> read_;
   std::uint64_t decisions_ = 0;
 };
 

@@ -21,6 +21,7 @@
 #include "sync/own/deliveries.h"
 #include "sync/own/offline_prints.h"
 #include "sync/own/own_work.h"
+#include "sync/pass/lost_copies.h"
 #include "sync/pass/staged_pass.h"
 #include "sync/stability/stability.h"
 #include "sync/state/actor_table.h"
@@ -50,6 +51,7 @@ enum class Applied { now, duplicate, reused, waits, dropped };
 struct IncomingPasses {
   std::unique_ptr<StagedPass> current;  // Some session is receiving it.
   std::unique_ptr<StagedPass> parked;   // It was interrupted, and may continue.
+  std::unique_ptr<LostCopies> copies;   // May be null.
   // Grows with each merged pass. Pushes can't pass on what a pass brought, because the log has no changes of
   // it.
   std::uint64_t merged = 0;
@@ -69,7 +71,7 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<void> restore_log(std::vector<LogRecord>& records);
 
   const LocalVersion& version() const { return version_.get(); }
-  DigestPair digests() const { return {version_.digest(), leaf_digests.sum()}; }
+  DigestPair digests() const { return {version_.digest(), leaf_digests.shown()}; }
   // Returns the actor under which this replica writes, or ActorTable::none before it wrote.
   std::uint32_t self() const { return own_work.actor(); }
   bool in_memory() const { return leaves.in_memory(); }
@@ -90,6 +92,8 @@ class KeyspaceState : public ChangeOrder::Item {
                                   Origin origin);
   // Applies the waiting changes whose turn has come. Returns how many.
   Result<std::size_t> drain_early();
+  // Returns whether the change is the next one of its actor, and all that it depends on is here.
+  bool is_due(const ChangeView& change) const;
   // Returns what a change depends on if it is made now.
   std::vector<IndexedDot> dependencies() const { return version_.dependencies(self()); }
   // Returns the fingerprint of a whole change. Copies of a store tell their changes apart by it.
@@ -152,6 +156,7 @@ class KeyspaceState : public ChangeOrder::Item {
   void end_sessions() {
     own_work.close_all_links();
     safe.clear();
+    passes.copies.reset();  // The version may have gone back.
   }
   // Remembers the fingerprints of our unsent changes. Peers receive them together with the changes.
   void add_own_prints();
@@ -257,7 +262,6 @@ class KeyspaceState : public ChangeOrder::Item {
   void note_unrecorded();
 
   // ---- changes from peers ----
-  bool is_due(const ChangeView& change) const;
   bool touches_lost(const ChangeView& change) const;
   bool removes_only_known(const ChangeView& change) const;
   Result<void> check_removed(const ChangeView& change) const;
@@ -271,6 +275,8 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<void> merge_leaves(Merging& merging);
   Result<void> merge_leaf(Merging& merging, std::string_view leaf, std::string_view theirs,
                           const LocalVersion& theirs_version);
+  std::string_view merge_values(Merging& merging, std::string_view leaf, std::string_view mine,
+                                std::string_view theirs, const LocalVersion& theirs_version);
   Result<void> merge_absent(Merging& merging);
   Result<void> merge_touched(Merging& merging);
   void load_leaves(StagedPass& pass);
@@ -296,7 +302,7 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<void> restore_own_work(const KeyspaceHead& head);
   KeyspaceRecords::Snapshot snapshot() const;
   void remember_pair();
-  void cut_oldest();
+  void cut_oldest(const LogEntry& oldest);
 
   KeyspaceWork& work_;
   KeyspaceVersion version_;

@@ -27,7 +27,7 @@
 #include "crdt/value.h"
 #include "sim/rng.h"
 #include "tests/sim/operations.h"
-#include "tests/sync/peers.h"
+#include "tests/sync/border.h"
 #include "tests/sync/search_worlds.h"
 
 namespace syncline {
@@ -109,12 +109,22 @@ bool meet(TestClock& clock, Peer& a, Peer& b, std::size_t frames_max = ~std::siz
   return false;
 }
 
+// X meets the hub in the middle of Y's meeting.
+struct Race {
+  Path before, meanwhile;
+  std::size_t frames;  // Y's link stands still after so many frames.
+  std::size_t first;   // Then the frames of this end arrive first: 0 is Y, and 1 is the hub.
+  bool breaks;         // Then the link breaks.
+  bool pushes;         // Y is a device and pushes its changes. Otherwise, a pass brings them.
+};
+
 class World {
  public:
   explicit World(const Scene& scene) : scene_(scene) {
     for (std::uint64_t i = 0; i < stores; ++i)
       peers_.push_back(std::make_unique<Peer>(i == hub ? 9 : 1, EngineOptions{}, true));
     peers_[y]->node[2] = 1;  // Without different ids, sessions would take the copies for one store.
+    for (const Who each : {x, y}) EXPECT_TRUE(peers_[each]->engine->write_as(phone, clock_.now));
     // Before the copy, all stores get one element and one count.
     image([](Transaction& tx) { set_insert(tx, Type::or_set, "set", element(0)), count_one(tx); }, 0);
     note({Act::add, x, 0}, 0), note({Act::count, x, 0}, 0);
@@ -154,6 +164,17 @@ class World {
         write(step);
     }
     histories_[step.who] = sim::mix(histories_[step.who] + 1, event);
+  }
+
+  void take(const Race& race) {
+    for (const Step& step : race.before) take(step);
+    Link link(clock_, *peers_[y], *peers_[hub], {.push_bytes = 1, .actors_named = 1});
+    if (race.pushes) link.session(1).limit_peer(may(Access::write));
+    link.may_end().settle(race.frames);
+    for (const Step& step : race.meanwhile) take(step);
+    link.collect(race.first);
+    while (link.deliver(race.first)) continue;
+    if (!race.breaks) link.run(milliseconds(300));
   }
 
   std::vector<Step> next_steps() const {
@@ -220,7 +241,10 @@ class World {
     bool undone = false;  // A store that had seen this write removed or reset it.
   };
 
-  void restart(std::uint8_t who) { peers_[who]->restart(who == x ? 1'000 : 5'000); }
+  void restart(std::uint8_t who) {
+    peers_[who]->restart(who == x ? 1'000 : 5'000);
+    EXPECT_TRUE(peers_[who]->engine->write_as(phone, clock_.now));
+  }
   static std::string element(std::uint8_t which) { return Value(std::int64_t{which}).to_bytes(); }
   static std::string number(unsigned write) { return Value(std::int64_t{write}).to_bytes(); }
   static void count_one(Transaction& tx) { counter_add(tx, Type::pn_counter, "counter", 1); }
@@ -332,6 +356,38 @@ INSTANTIATE_TEST_SUITE_P(
         Trace{"ACopyWithoutProof", {{Act::add, x, 1}, {Act::count, y}, {Act::lose_proof, y}}, killed},
         Trace{"ACopiedFile", {{Act::meet, x, hub}, {Act::cut, hub}, {Act::remove, x, 1}}, copied_file}),
     [](const auto& param) { return std::string(param.param.name); });
+
+std::vector<Race> all_races() {
+  const Path befores[] = {
+      {{Act::add, x, 1}, {Act::count, y}},
+      {{Act::count, x}, {Act::count, y}, {Act::count, y}},
+      {{Act::count, x}, {Act::add, x, 1}, {Act::remove, y, 0}},
+      {{Act::add_again, x}, {Act::add_again, y}, {Act::count, hub}, {Act::cut, hub}},
+      {{Act::add, x, 1}, {Act::count, y}, {Act::lose_proof, y}, {Act::count, y}},
+  };
+  constexpr Step meets{Act::meet, x, hub};
+  const Path meanwhiles[] = {
+      {meets}, {meets, {Act::cut, hub}}, {meets, {Act::remove, hub, 0}}, {meets, {Act::count, y}}};
+  std::vector<Race> races;
+  for (const Path& before : befores)
+    for (const Path& meanwhile : meanwhiles)
+      for (std::size_t frames = 5; frames < 22; ++frames)
+        for (unsigned bits = 0; bits < 8; ++bits)
+          races.push_back({before, meanwhile, frames, bits & 1, (bits & 2) != 0, (bits & 4) != 0});
+  return races;
+}
+
+TEST(OwnWorkSearch, CopiesThatSendAtTheSameMomentLoseNothing_R_ID_4) {
+  const std::vector<Race> races = all_races();
+  const Scene scene{.name = "a race"};
+  for (std::size_t i = 0; i < races.size(); i += depth(7, 1, 1)) {
+    const Race& race = races[i];
+    World world(scene);
+    world.take(race);
+    ASSERT_EQ(world.verdict(), "") << "race " << i << ": " << describe(race.before) << "; Y's link moves "
+                                   << race.frames << " frames; " << describe(race.meanwhile);
+  }
+}
 
 TEST(OwnWorkSearch, RunningCopiesLoseNothing_R_ID_4) { search({.name = "running copies"}, depth(2, 4, 5)); }
 TEST(OwnWorkSearch, CopiesThatAreKilledLoseNothing_R_ID_4) {
