@@ -124,6 +124,7 @@ std::optional<Totals> MovedTotals::move(const ActorId& owner, const Part& part, 
 std::vector<MovedTotals::Write> MovedTotals::writes(const ActorId& fresh) const {
   std::vector<Write> writes;
   std::string payload;
+  std::string buffer;
   char element[counter::element_bytes];
   for (const auto& [object, parts] : objects_) {
     const auto write = [&, &place = object.first, type = object.second](std::string_view at) {
@@ -138,11 +139,11 @@ std::vector<MovedTotals::Write> MovedTotals::writes(const ActorId& fresh) const 
     for (const auto& [owner, part] : parts) {
       const std::optional<Totals> floor = move(owner, part, counted);
       if (!floor) continue;
-      build_payload(payload, *floor);
+      payload = build_payload(buffer, *floor);
       write(counter::build_element(element, counter::floor_mark, owner));
     }
     if (counted == Totals()) continue;
-    build_payload(payload, counted);
+    payload = build_payload(buffer, counted);
     write(counter::build_element(element, counter::share_mark, fresh));
   }
   for (const auto& [at, group] : counted_) {
