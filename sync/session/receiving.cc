@@ -225,6 +225,12 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
     const ActorNames::Heard heard = each.names.hear(status, each.peer.version);
     if (heard.others) learn(each, {*heard.others, {}});
     each.status.due = each.status.due || heard.answer;
+    // A hub takes no pass from a device, so only more names can tell it the device's version.
+    if (!believes(each) && !heard.answer && !each.names.knows_peer() &&
+        status.rest->heard == each.names.size()) {
+      each.names.ask_for_more();
+      each.status.due = true;
+    }
   }
   if (status.answer != 0 && !shared.questions.handle_answer(each.number, status.answer))
     return failure(Errc::malformed, "an answer without a question");

@@ -312,6 +312,34 @@ TEST_F(Trace, ADemotedCarrierTurnsToItsReserveHubAtOnce) {
   EXPECT_EQ(h.live(k), std::vector{x1});
 }
 
+// G runs an earlier build, which asks a device for no more names. It can read the sum once it has met H.
+TEST_F(Trace, ADeviceRepeatsASumThatItsHubCouldNotRead) {
+  for (std::uint64_t seed = 20; seed < 23; ++seed) {
+    Peer writer(seed);
+    writer.put(clock, {k});
+    meet(writer, h);
+  }
+  attach(x, h, Access::write);
+  g.put(clock, {m});
+  Border gx(clock, g, x, may(Access::write), {.actors_named = 1, .relay = false});
+  gx.operate_on(0, [](Message& message) {
+    if (auto* const status = std::get_if<Status>(&message)) status->more = false;
+    return true;
+  });
+  int sums = 0;
+  gx.operate_on(1, [&](Message& message) {
+    if (const auto* const status = std::get_if<Status>(&message); status && status->rest) ++sums;
+    return true;
+  });
+  gx.run(a_while);
+  sums = 0;
+  gx.run(a_while);
+  EXPECT_GE(sums, 2);
+  meet(g, h);
+  gx.run(a_while);
+  expect_equal(g, x);
+}
+
 // Each side has writers that the other lacks, and names only its latest one.
 TEST_F(Trace, ADeviceCatchesUpAlthoughItsHubCannotReadItsSumOfActors) {
   for (int writers = 0; writers < 27; ++writers) {
