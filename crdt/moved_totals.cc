@@ -124,7 +124,6 @@ std::optional<Totals> MovedTotals::move(const ActorId& owner, const Part& part, 
 std::vector<MovedTotals::Write> MovedTotals::writes(const ActorId& fresh) const {
   std::vector<Write> writes;
   std::string payload;
-  std::string buffer;
   char element[counter::element_bytes];
   for (const auto& [object, parts] : objects_) {
     const auto write = [&, &place = object.first, type = object.second](std::string_view at) {
@@ -139,11 +138,11 @@ std::vector<MovedTotals::Write> MovedTotals::writes(const ActorId& fresh) const 
     for (const auto& [owner, part] : parts) {
       const std::optional<Totals> floor = move(owner, part, counted);
       if (!floor) continue;
-      payload = build_payload(buffer, *floor);
+      payload.resize(build_payload(payload, *floor).size());
       write(counter::build_element(element, counter::floor_mark, owner));
     }
     if (counted == Totals()) continue;
-    payload = build_payload(buffer, counted);
+    payload.resize(build_payload(payload, counted).size());
     write(counter::build_element(element, counter::share_mark, fresh));
   }
   for (const auto& [at, group] : counted_) {
