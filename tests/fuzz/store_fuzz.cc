@@ -107,6 +107,7 @@ bool restore(std::string_view input) {
   const auto logs = (*engine)->restore_logs(*replica.disk->load_logs());
   EXPECT_TRUE(logs || logs.error().code == Errc::damaged);
   replica.engine = std::move(*engine);
+  replica.persist();  // If the engine dropped an unfinished first load, the store must drop it, too.
   replica.shop = *replica.engine->open_keyspace("shop");
 
   // Whatever the replica has read, it can go on: it reads, writes, checks itself and talks to peers.
