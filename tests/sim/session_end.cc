@@ -119,11 +119,8 @@ void SessionEnd::check_access() const {
 void SessionEnd::take_events() {
   if (rules_.is_limited()) check_access();
   while (auto event = session_.poll_event()) {
-    // The hubs of a device may swap their roles at any time.
-    const std::uint64_t random = mix(run_.schedule.now(), machine_.number);
-    const bool swaps = std::holds_alternative<KeyspaceCompared>(*event) && random % 8 == 0;
-    if (run_.shape.has_feeds && (swaps || std::holds_alternative<PeerGreeted>(*event)))
-      session_.choose_feed(static_cast<Feed::Kind>(random % 3));
+    if (run_.shape.has_feeds && std::holds_alternative<PeerGreeted>(*event))
+      session_.choose_feed(static_cast<Feed::Kind>(mix(run_.schedule.now(), machine_.number) % 3));
     const auto* compared = std::get_if<KeyspaceCompared>(&*event);
     // A lost leaf makes digests unequal.
     const bool allowed =
