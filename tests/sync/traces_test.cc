@@ -297,19 +297,19 @@ TEST_F(Trace, AHubThatSharesNoKeyspaceRefusesTheDevice) {
 
 // ---- found by the simulator ----
 
-// X counts on G, where it may carry. No time passes in settle(), so only the new access wakes the link to H.
+// W counts on G, where it may carry. W has no disk, and no time passes in settle(). So only the new access
+// wakes the link to H.
 TEST_F(Trace, ADemotedCarrierTurnsToItsReserveHubAtOnce) {
-  Border hx(clock, h, x, may(Access::write));
-  keep_in_reserve(hx);
-  attach(x, g, Access::carry);
-  const Dot x1 = x.put(clock, {k});
-  hx.run(milliseconds(500));
+  Border hw(clock, h, w, may(Access::write, thief));
+  keep_in_reserve(hw);
+  attach(w, g, Access::carry);
+  const Dot w1 = w.put(clock, {k});
+  hw.run(milliseconds(500));
   ASSERT_TRUE(h.live(k).empty());
-  x.disk_works = false;  // A commit would wake the link, too.
-  Border gx(clock, g, x, may(Access::read));
-  gx.settle();
-  hx.settle();
-  EXPECT_EQ(h.live(k), std::vector{x1});
+  Border gw(clock, g, w, may(Access::read, thief));
+  gw.settle();
+  hw.settle();
+  EXPECT_EQ(h.live(k), std::vector{w1});
 }
 
 // G runs an earlier build, which asks a device for no more names. It can read the sum once it has met H.
