@@ -225,6 +225,12 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
     const ActorNames::Heard heard = each.names.hear(status, each.peer.version);
     if (heard.others) learn(each, {*heard.others, {}});
     each.status.due = each.status.due || heard.answer;
+    // A hub takes no pass from a device, so only more names can tell it the device's version.
+    if (!believes(each) && !heard.answer && !each.names.knows_peer() &&
+        status.rest->heard == each.names.size()) {
+      each.names.ask_for_more();
+      each.status.due = true;
+    }
   }
   if (status.answer != 0 && !shared.questions.handle_answer(each.number, status.answer))
     return failure(Errc::malformed, "an answer without a question");
@@ -268,6 +274,7 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
     if (const auto allowed = check_votes_stay(each, change); !allowed) return allowed;
     const std::uint64_t last = mapped->last();
     ++metrics.changes_in;
+    ++peer.arrivals.changes;
     for (const IndexedDot& dot : mapped->dependencies) is_surprising(each, dot);
     // If the change can't be merged now, a pass brings it later, or a device sends it again.
     if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) &&

@@ -250,5 +250,119 @@ TEST_F(Trace, AReserveHubBringsAChangeWithinATick) {
   EXPECT_EQ(x.live(k), std::vector{h1});
 }
 
+TEST_F(Trace, OnlyAReserveHubThatBringsChangesStandsIn) {
+  h.put(clock, {k});
+  Border hx(clock, h, x, may(Access::write));
+  keep_in_reserve(hx);
+  EXPECT_FALSE(hx.session(1).take_arrivals().stood_in);
+  h.put(clock, {m});
+  hx.run(a_while);
+  EXPECT_TRUE(hx.session(1).take_arrivals().stood_in);
+  EXPECT_FALSE(hx.session(1).take_arrivals().any);
+}
+
+// ---- refusals ----
+
+TEST_F(Trace, AWriterLearnsOnceOfARefusal_R_SEC_3) {
+  x.put(clock, {k});
+  Border gx(clock, g, x, may(Access::read));
+  gx.run(a_while);
+  EXPECT_EQ(x.notices(), (std::vector{Notice::Kind::access_changed, Notice::Kind::change_refused}));
+  EXPECT_TRUE(gx.session(1).is_refused());
+  EXPECT_FALSE(gx.session(1).in_sync());
+  attach(x, h, Access::write);
+  EXPECT_FALSE(gx.session(1).is_refused()) << "another hub has the change";
+}
+
+TEST_F(Trace, AWriterLearnsThatItsChangeWaitsForAMissingOne_R_SEC_3) {
+  g.put(clock, {k});
+  attach(x, g, Access::write);
+  x.put(clock, {k});
+  Border hx(clock, h, x, may(Access::write));
+  hx.settle();
+  EXPECT_FALSE(hx.session(1).is_refused());
+  hx.run(2 * a_while);
+  EXPECT_TRUE(contains(x.notices(), Notice::Kind::change_refused));
+  EXPECT_TRUE(hx.session(1).is_refused());
+  meet(g, h);
+  hx.run(a_while);
+  EXPECT_FALSE(hx.session(1).is_refused());
+}
+
+TEST_F(Trace, AHubThatSharesNoKeyspaceRefusesTheDevice) {
+  Border gx(clock, g, x, {{{"menu", Access::read}}, phone});
+  gx.run(a_while);
+  EXPECT_TRUE(gx.session(1).is_refused());
+}
+
+// ---- found by the simulator ----
+
+// W counts on G, where it may carry. W has no disk, and no time passes in settle(). So only the new access
+// wakes the link to H.
+TEST_F(Trace, ADemotedCarrierTurnsToItsReserveHubAtOnce) {
+  Border hw(clock, h, w, may(Access::write, thief));
+  keep_in_reserve(hw);
+  attach(w, g, Access::carry);
+  const Dot w1 = w.put(clock, {k});
+  hw.run(milliseconds(500));
+  ASSERT_TRUE(h.live(k).empty());
+  Border gw(clock, g, w, may(Access::read, thief));
+  gw.settle();
+  hw.settle();
+  EXPECT_EQ(h.live(k), std::vector{w1});
+}
+
+// G runs an earlier build, which asks a device for no more names. It can read the sum once it has met H.
+TEST_F(Trace, ADeviceRepeatsASumThatItsHubCouldNotRead) {
+  for (std::uint64_t seed = 20; seed < 23; ++seed) {
+    Peer writer(seed);
+    writer.put(clock, {k});
+    meet(writer, h);
+  }
+  attach(x, h, Access::write);
+  g.put(clock, {m});
+  Border gx(clock, g, x, may(Access::write), {.actors_named = 1, .relay = false});
+  gx.operate_on(0, [](Message& message) {
+    if (auto* const status = std::get_if<Status>(&message)) status->more = false;
+    return true;
+  });
+  int sums = 0;
+  gx.operate_on(1, [&](Message& message) {
+    if (const auto* const status = std::get_if<Status>(&message); status && status->rest) ++sums;
+    return true;
+  });
+  gx.run(a_while);
+  sums = 0;
+  gx.run(a_while);
+  EXPECT_GE(sums, 2);
+  meet(g, h);
+  gx.run(a_while);
+  expect_equal(g, x);
+}
+
+// Each side has writers that the other lacks, and names only its latest one.
+TEST_F(Trace, ADeviceCatchesUpAlthoughItsHubCannotReadItsSumOfActors) {
+  for (int writers = 0; writers < 27; ++writers) {
+    Peer lost(10), hub(11), device(12);
+    ASSERT_TRUE(device.engine->write_as(phone, clock.now));
+    std::uint64_t seed = 20;
+    const auto write_at = [&](Peer& peer, int count) {
+      for (int i = 0; i < count; ++i) {
+        Peer writer(++seed);
+        writer.put(clock, {k});
+        Link(clock, writer, peer).settle();
+      }
+    };
+    write_at(lost, 1 + writers % 3);
+    attach(device, lost, Access::write);
+    write_at(hub, writers / 3 % 3);
+    Border link(clock, hub, device, may(Access::write), {.actors_named = 1, .relay = false});
+    link.run(a_while);
+    write_at(hub, writers / 9);
+    link.run(4 * a_while);
+    EXPECT_TRUE(device.version().includes(hub.version())) << writers;
+  }
+}
+
 }  // namespace
 }  // namespace syncline
