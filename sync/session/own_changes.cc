@@ -94,8 +94,9 @@ bool Session::Impl::is_surprising(Shared& each, const IndexedDot& has) const {
     return last.actor == has.actor && has.counter <= last.counter;
   };
   if (std::any_of(each.peer.receipts.begin(), each.peer.receipts.end(), covers)) return false;
-  // An older peer gives no receipts.
-  if (!peer.reads(Hello::reads_offers) && each.peer.sent.contains(has)) return false;
+  // An older peer gives no receipts. Without its log, this store can't make the offers for them.
+  const bool gets_receipts = peer.reads(Hello::reads_offers) && !each.state->log.expects_older();
+  if (!gets_receipts && each.peer.sent.contains(has)) return false;
   each.peer.version.raise(has.actor, has.counter);
   each.own = OwnChanges::unknown;
   each.state->own_work.close_link();
@@ -178,7 +179,7 @@ void Session::Impl::handle_receipt(Shared& each, const Prints& receipt) {
 // can't give a receipt.
 std::vector<IndexedDot> Session::Impl::offers(const Shared& each) const {
   std::vector<IndexedDot> found;
-  if (!peer.reads(Hello::reads_offers) || !believes(each)) return found;
+  if (!peer.reads(Hello::reads_offers) || each.state->log.expects_older() || !believes(each)) return found;
   for (const OwnWork::Unsent& mine : each.state->own_work.unsent()) {
     const auto is_same = [&](const IndexedDot& earlier) { return earlier.actor == mine.actor; };
     if (found.size() < AskPrints::actors_max && std::none_of(found.begin(), found.end(), is_same))
