@@ -55,6 +55,7 @@ syncline_library(sync
     own/offline_prints.h
     own/own_work.cc
     own/own_work.h
+    own/sent_rounds.h
     own/taking_back.cc
     pass/actor_ids.h
     pass/digest_pass.cc

@@ -67,6 +67,8 @@ class OutboundPass {
   bool closed() const { return closed_; }
   // Returns whether the first round sends all leaves.
   bool full() const { return full_; }
+  // Returns the version at which the round of the last chunk began.
+  const LocalVersion& round_start() const { return start_; }
 
  private:
   // A leaf, and dots that touched it. The counter is 0 if no dot is known.

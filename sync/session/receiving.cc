@@ -324,8 +324,11 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
     refuse(each, Error{Errc::damaged, "this replica lost leaves and doesn't know which"});
     return {};
   }
-  // A version with strangers can't be one of ours, so the pass can't be resumed.
-  if (want.has_resume && start->strangers.size() == 0) {
+  // A version with strangers can't be one of ours, so the pass can't be resumed. A copy's pass would hide our
+  // unsent changes.
+  if (want.has_resume && start->strangers.size() == 0 &&
+      (each.state->own_work.all_sent() ||
+       core().sent_rounds.has(each.state->name, start->known, want.resume.cursor))) {
     auto resumed = OutboundPass::resume(*each.state, base->known, start->known, want.resume.from_nothing,
                                         want.resume.cursor);
     if (resumed) {

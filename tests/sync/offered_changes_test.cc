@@ -66,5 +66,28 @@ TEST_F(OfflineOffers, NeverWaitAmongEarlyChanges_R_ID_4) {
   expect_equal(y, hub);
 }
 
+// Each bit of `xs` and `ys` is a leaf that this copy writes. X's link breaks after `frames`, and then Y
+// comes.
+void interrupt_one_copy(unsigned xs, unsigned ys, std::size_t frames) {
+  SCOPED_TRACE(testing::Message() << xs << ", " << ys << ", " << frames);
+  TestClock clock;
+  Peer x(1), y(1), hub(9);
+  for (const std::string name : {"0", "1", "2"}) {
+    if ((xs >> std::stoi(name) & 1) != 0) x.put(clock, {leaf(name + "x")});
+    if ((ys >> std::stoi(name) & 1) != 0) y.put(clock, {leaf(name + "y")});
+  }
+  const std::size_t written = x.content().size() + y.content().size();
+  Link(clock, x, hub, {.chunk_bytes = 1}).settle(frames);
+  for (Peer* each : {&y, &y, &x, &x}) Link(clock, *each, hub).may_end().settle();
+  ASSERT_EQ(hub.content().size(), written);
+}
+
+TEST(OfflinePass, OfOneCopyIsNotContinuedByTheOther_R_ID_4) {
+  for (unsigned xs = 1; xs < 8; ++xs)
+    for (unsigned ys = 1; ys < 8; ++ys)
+      for (std::size_t frames = 6; frames < 18; ++frames)
+        ASSERT_NO_FATAL_FAILURE(interrupt_one_copy(xs, ys, frames));
+}
+
 }  // namespace
 }  // namespace syncline
