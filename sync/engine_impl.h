@@ -14,7 +14,6 @@
 #include "sync/keyspace_table.h"
 #include "sync/keyspace_work.h"
 #include "sync/name_quotas.h"
-#include "sync/own/sent_rounds.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/transaction_scratch.h"
 
@@ -117,7 +116,6 @@ struct Engine::Impl {
   TransactionScratch scratch;
   ListedMembers members;
   Admission admission;
-  SentRounds sent_rounds;
   EventQueue events;
   EngineMetrics metrics;
   bool read_only = false;

@@ -345,7 +345,7 @@ Result<bool> Engine::Impl::compare_own_work(KeyspaceState& keyspace, const std::
   const auto moved = keyspace.take_back(*conflict, fresh, clock.next(now.wall));
   if (!moved) return tl::unexpected(moved.error());
   metrics.changes_moved += *moved;
-  sent_rounds.clear();
+  work.sent_rounds.clear();
   notice(Notice::Kind::amnesia, keyspace,
          fmt::format("another store wrote under our actor, and a peer has its changes: moved {} changes that "
                      "no peer had to a fresh actor, {}",

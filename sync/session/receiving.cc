@@ -328,7 +328,7 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
   // unsent changes.
   if (want.has_resume && start->strangers.size() == 0 &&
       (each.state->own_work.all_sent() ||
-       core().sent_rounds.has(each.state->name, start->known, want.resume.cursor))) {
+       core().work.sent_rounds.has(each.state->name, start->known, want.resume.cursor))) {
     auto resumed = OutboundPass::resume(*each.state, base->known, start->known, want.resume.from_nothing,
                                         want.resume.cursor);
     if (resumed) {

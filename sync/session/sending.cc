@@ -350,8 +350,8 @@ bool Session::Impl::send_chunk(Shared& each, Time now) {
     each.peer.sent.merge(read->version);
     each.outbound.pass.reset();
   } else {
-    core().sent_rounds.note(each.state->name, each.outbound.pass->round_start(),
-                            chunk.leaves.empty() ? "" : chunk.leaves.back().leaf);
+    core().work.sent_rounds.note(each.state->name, each.outbound.pass->round_start(),
+                                 chunk.leaves.empty() ? "" : chunk.leaves.back().leaf);
   }
   send(chunk);
   return !chunk.closing || may_end_pass(each, frames_before, now);
