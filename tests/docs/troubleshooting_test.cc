@@ -214,7 +214,7 @@ TEST(Troubleshooting, APeerThatFallsSilent) {
   RawPeer silent(a.node->port());
   ASSERT_TRUE(silent.greet(*other, "corner-shop"));
   ASSERT_TRUE(eventually([&] { return told() != ""; }));
-  expect_shown(told(), {{"100 ms", "15000 ms"}});
+  expect_shown(told(), {{"100 ms", "10000 ms"}});
   a.node.reset();  // Stopping the node calls on_peer().
 }
 
