@@ -132,6 +132,9 @@ void Mesh::check_access() {
 
 void Mesh::set_tls(std::shared_ptr<const TlsContext> tls) {
   links_.set_tls(std::move(tls));
+  // A handshake that has begun would judge its peer by the old policy.
+  for (TcpLink* link : links_.open())
+    if (!link->peer().proof) dismiss(*link, "the node reloaded its keys and policy during the handshake");
   check_access();
   topology_.book().retry_all(now());
   changed_ = true;

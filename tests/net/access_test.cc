@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <future>
 #include <optional>
 #include <set>
 #include <string>
@@ -353,6 +354,19 @@ TEST_F(DeviceAccess, ADeviceThatSaysItIsAHubIsNone_R_SEC_3) {
   ASSERT_TRUE(ada.greet(replica, "test"));
   ASSERT_TRUE(eventually([&] { return a.connected() == 1; }));
   EXPECT_EQ(a.peers(State::connected).front().role, PeerState::Role::device);
+}
+
+TEST_F(DeviceAccess, AHandshakeDoesNotOutliveItsPolicy_R_SEC_3) {
+  Peer a(hub("hub-1", "ada shop write"));
+  Replica replica = *Replica::open();
+  TlsPeer ada(a.node->port(), *TlsContext::read(device("ada", {}).security, "test"));
+  ASSERT_TRUE(eventually([&] { return a.peers(State::handshaking).size() == 1; }));
+  file("policy", "ada * none");
+  ASSERT_TRUE(a.node->reload());
+  std::promise<void> reloaded;
+  a.node->post([&] { reloaded.set_value(); });
+  reloaded.get_future().wait();
+  EXPECT_FALSE(ada.greet(replica, "test"));
 }
 
 TEST(Policy, NamesTheLineThatDecides) {
