@@ -78,6 +78,11 @@ void interrupt_one_copy(unsigned xs, unsigned ys, std::size_t frames) {
   }
   const std::size_t written = x.content().size() + y.content().size();
   Link(clock, x, hub, {.chunk_bytes = 1}).settle(frames);
+  if (hub.content().empty()) {
+    Link(clock, y, hub).may_end().settle();
+    ASSERT_EQ(hub.engine->metrics().divergence_detected, 0U) << "the hub mixed the chunks of both";
+    expect_equal(y, hub);
+  }
   for (Peer* each : {&y, &y, &x, &x}) Link(clock, *each, hub).may_end().settle();
   ASSERT_EQ(hub.content().size(), written);
 }
