@@ -77,10 +77,13 @@ inline std::optional<Newest> newest_of(const StagedPass& pass) {
 template <class Fn>
 void for_each_staged(const StagedPass& pass, Fn&& fn) {
   const auto newest = newest_of(pass);
-  for (const StagedChunk& chunk : pass.chunks)
-    for (const auto& [leaf, value] : chunk.leaves)
-      if (!newest || newest->at(leaf) == &chunk)
-        if (!fn(chunk, leaf, value)) return;
+  for (const StagedChunk& chunk : pass.chunks) {
+    for (auto at = chunk.leaves.begin(); at != chunk.leaves.end();) {
+      const auto& [leaf, value] = *at++;
+      if (at != chunk.leaves.end()) __builtin_prefetch(at->first.data());  // Keys are scattered in memory.
+      if ((!newest || newest->at(leaf) == &chunk) && !fn(chunk, leaf, value)) return;
+    }
+  }
 }
 
 }  // namespace syncline

@@ -120,8 +120,13 @@ Result<void> OutboundPass::name_by_sketch(Chunk& chunk) {
 
 Result<OutboundPass::Names> OutboundPass::names_between(const LocalVersion& base,
                                                         const LocalVersion& end) const {
+  const std::vector<IndexedDot> missing = end.since(base);
+  std::uint64_t dots = 0;
+  for (const auto& [actor, last] : missing) dots += last - base[actor];
+  constexpr std::uint64_t reserved_max = 16'384;  // One name can stand for many dots.
   Names names;
-  for (const auto& [actor, last] : end.since(base)) {
+  names.reserve(static_cast<std::size_t>(std::min(dots, reserved_max)));
+  for (const auto& [actor, last] : missing) {
     if (!keyspace_->log.covers(actor, base[actor] + 1, last))
       return failure(Errc::version_too_old, "the log doesn't name all leaves");
     keyspace_->log.for_each_name(actor, base[actor] + 1, last, [&](const RowName& name) {
