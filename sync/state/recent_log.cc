@@ -183,6 +183,7 @@ void RecentLog::pop_front(const LogEntry& entry) {
     ++first_block_;
     actors_[entry.actor]->blocks.pop_front();
     if (actors_[entry.actor]->blocks.empty()) spare_ = std::move(actors_[entry.actor]);
+    if (spare_ && spare_->logged.intervals().capacity() > 1) spare_.reset();  // It would waste memory.
   }
 }
 
