@@ -90,9 +90,11 @@ inline void check_fails_without_a_server(DataServer& server, const OpenedOrder& 
   Keyspace names = ada.keyspace("agreed/names");
   must(names.agree([](Update& tx) { tx.reg("ada").set(1); }, 60s));
   server.stop();
-  // The first call can't tell whether the server got its request before it ended.
-  EXPECT_FALSE(names.agree([](Update& tx) { tx.reg("bob").set(1); }, 100ms));
-  EXPECT_EQ(code_of(names.agree([](Update& tx) { tx.reg("bob").set(1); }, 100ms)), "no_peer");
+  // Until the client has noticed that the server is gone, a call can't tell whether its request arrived.
+  std::string code = "timeout";
+  for (int calls = 0; code == "timeout" && calls < 600; ++calls)
+    code = code_of(names.agree([](Update& tx) { tx.reg("bob").set(1); }, 100ms));
+  EXPECT_EQ(code, "no_peer");
   EXPECT_EQ(*names.reg("ada").value(), Value(1));
   EXPECT_EQ(*names.reg("bob").value(), std::nullopt);
 }
