@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sync/state/lost_leaves.h"
 #include "tests/sim/session_end.h"
 
 namespace syncline::sim {
@@ -133,7 +134,7 @@ bool Calm::agree() {
   return in_sync;
 }
 
-// Names what some machine had on disk when the faults ended, and this one still lacks.
+// Names what some machine had on disk when the faults ended, and this one still lacks or has lost.
 std::string Calm::describe_lost(const Machine& machine, const std::string& name,
                                 const KeyspaceState& keyspace) const {
   if (!kept_) return {};
@@ -141,6 +142,8 @@ std::string Calm::describe_lost(const Machine& machine, const std::string& name,
   std::string lost;
   for (const auto& [actor, counter] : kept_->version(name).entries())
     if (has.counter(actor) < counter) lost += ", and lacks " + to_string(Dot{actor, counter});
+  for (const std::string& leaf : machine.engine->lost_leaves(keyspace))
+    lost += ", and has lost " + describe_leaf(leaf);
   return lost;
 }
 
