@@ -27,7 +27,7 @@ Daemon::Daemon(Replica& its_replica, ServiceOptions its_options)
       gate(replica, options.node.cluster, options.node.security, options.origins),
       quotas(options.node.device_bytes_per_second),
       journals(replica, options.folder.empty() ? "" : options.folder + "/cursors"),
-      census(replica),
+      census(replica, !options.node.attach.empty()),
       is_joining(begins_to_join(replica, options)) {}
 
 void Daemon::tick() {

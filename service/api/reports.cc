@@ -20,7 +20,7 @@ Json finding_to_json(const Finding& finding) {
 }
 
 Json standing_to_json(const Standing& standing, milliseconds now) {
-  constexpr const char* states[] = {"absent", "equal", "comparing", "behind", "away"};
+  constexpr const char* states[] = {"absent", "equal", "comparing", "behind", "refused", "away"};
   Json json = {{"state", states[static_cast<int>(standing.state)]}};
   if (standing.digest) json["digest"] = digest_text(*standing.digest);
   if (standing.lag) json["lacks"] = standing.lag->changes;

@@ -95,7 +95,7 @@ function digestChip(digest, known) {
 
 function standingWords({ state, lacks, since_ms: since }) {
   let words = state === 'absent' ? "doesn't hold it" : state;
-  if (lacks) words = `${state === 'away' ? 'away, may lack' : 'lacks'} ${count(lacks, 'change')}`;
+  if (lacks) words = `${{away: 'away, may lack', refused: 'refuses'}[state] ?? 'lacks'} ${count(lacks, 'change')}`;
   return element('span', { class: state }, since === undefined ? words : `${words} since ${duration(since)}`);
 }
 

@@ -9,6 +9,12 @@ namespace {
 
 bool is_connected(const PeerState& link) { return link.state == PeerState::State::connected; }
 
+// Returns whether this replica has changes that its hubs don't accept. A hub doesn't list a keyspace in which
+// the device has no access.
+bool is_refused(const Keyspace& keyspace, bool is_listed) {
+  return keyspace.pending() > 0 && (!is_listed || !keyspace.refused().empty());
+}
+
 // Returns what a peer lacks in all these keyspaces together.
 Standing sum_of(const std::vector<Standing>& standings, const PeerState& link) {
   Standing sum{is_connected(link) ? Standing::State::equal : Standing::State::away};
@@ -118,7 +124,7 @@ Survey::Peer Census::judge(PeerState link, const std::vector<std::string>& keysp
   if (asks_link && is_connected(link) && !link.in_sync) {
     peer.overall.state = std::max(peer.overall.state, Standing::State::comparing);
     if (link.lag.changes > peer.overall.lag.value_or(PeerLag()).changes)
-      peer.overall = {Standing::State::behind, link.lag};
+      peer.overall = {std::max(peer.overall.state, Standing::State::behind), link.lag};
   }
   peer.link = std::move(link);
   return peer;
@@ -128,16 +134,19 @@ Standing Census::standing_in(const std::string& name, const PeerState& link) {
   using enum Standing::State;
   const std::optional<Keyspace> keyspace = replica_.find_keyspace(name);
   const auto found = link.copies.find(name);
+  const bool may_refuse = keyspace && is_device_ && is_connected(link);
   if (!keyspace || found == link.copies.end()) {
     if (!is_connected(link)) return {away};
     const bool is_new = replica_.now().monotonic < keyspaces_[name].since + opening_time;
-    return {is_new && link.role != PeerState::Role::device ? comparing : absent};
+    if (is_new && link.role != PeerState::Role::device) return {comparing};
+    return {may_refuse && is_refused(*keyspace, false) ? refused : absent};
   }
   const PeerCopy& copy = found->second;
   Standing standing{copy.equal ? equal : comparing};
   if (copy.digests) standing.digest = copy.digests->state;
   if (copy.version) standing.lag = keyspace->lag_of(*copy.version);
   if (standing.lag && standing.lag->changes > 0) standing.state = behind;
+  if (standing.state != equal && may_refuse && is_refused(*keyspace, true)) standing.state = refused;
   if (!is_connected(link)) standing.state = away;
   return standing;
 }

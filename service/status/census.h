@@ -19,6 +19,7 @@ struct Standing {
     equal,      // Both have the same data.
     comparing,  // The peer isn't known to lack anything, but may have more.
     behind,     // The peer lacks changes.
+    refused,    // The peer is a hub that doesn't let this device write the changes that it lacks.
     away,       // There is no link.
   };
   State state{};
@@ -52,7 +53,7 @@ class Census {
   // it.
   static constexpr std::chrono::seconds opening_time{5};
 
-  explicit Census(Replica& replica) : replica_(replica) {}
+  Census(Replica& replica, bool is_device) : replica_(replica), is_device_(is_device) {}
 
   // Surveys the keyspaces that `shows` accepts, or all if it is empty.
   Survey take(const Node& node, const std::function<bool(std::string_view)>& shows, std::size_t devices);
@@ -78,6 +79,7 @@ class Census {
   void recall(PeerState& link) const;
 
   Replica& replica_;
+  const bool is_device_;
   std::size_t ticks_to_skip_ = 0;
   std::mutex mutex_;
   std::vector<std::pair<std::string, std::weak_ptr<Replica::Link>>> web_peers_;

@@ -16,6 +16,7 @@ constexpr std::chrono::days expiry_warning{30};
 std::uint64_t lacking(const Survey::Peer& peer) { return peer.overall.lag ? peer.overall.lag->changes : 0; }
 
 std::string peer_text(const Survey::Peer& peer, std::chrono::milliseconds now) {
+  if (peer.overall.state == Standing::State::refused) return peer.label + " refuses changes of this device";
   const bool is_away = peer.overall.state == Standing::State::away;
   if (lacking(peer) == 0) return peer.label + (is_away ? " is away" : " is being compared");
   const auto since = peer.overall.lag->since;
@@ -64,6 +65,9 @@ void diagnose_peers(const Survey& survey, std::chrono::milliseconds now, std::ve
     if (peer.overall.state == Standing::State::away) {
       findings.push_back({LogLevel::warning, peer_text(peer, now) + (error.empty() ? "" : " (" + error + ")"),
                           advice_for_link(error)});
+    } else if (peer.overall.state == Standing::State::refused) {
+      findings.push_back({LogLevel::error, peer_text(peer, now),
+                          "The changes wait here. Give this device write access in the hub's policy."});
     } else if (lacking(peer) > 0 && peer.overall.lag->since.value_or(0ms) < now - lag_max) {
       findings.push_back({LogLevel::warning, peer_text(peer, now),
                           "If the number doesn't fall, check the peer's disk and the link to it."});

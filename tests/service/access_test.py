@@ -231,6 +231,24 @@ class WithTokens(Case):
         self.assertEqual(device.keys(keyspace="payroll"), {})
         self.assertRegex(self.daemon.cli("status", "--wait-equal", "50s"), r"payroll .* writer +absent")
 
+    def test_a_device_shows_the_changes_that_its_hub_refuses(self):
+        offline = Daemon(self, "b", "--attach", "127.0.0.1:1", "--authority", "authority.pem", "--token-file", "writer.token")
+        for keyspace in ("shop", "menu", "payroll"):
+            offline.cli("put", keyspace, "offline", "1")
+        offline.stop()
+        device = Daemon(
+            self, "b", "--attach", self.daemon.address, "--authority", "authority.pem", "--token-file", "writer.token"
+        )
+
+        def states():
+            status = json.loads(syncline("--data", "b", "status", "--json").stdout)
+            names = [keyspace["name"] for keyspace in status["keyspaces"]]
+            return [dict(zip(names, (each["state"] for each in hub["keyspaces"]))) for hub in status["peers"]]
+
+        eventually(lambda: {"menu": "refused", "payroll": "refused", "shop": "equal"} in states())
+        self.assertIn("refuses changes of this device", device.cli("doctor", status=1))
+        device.cli("status", status=1)
+
     def test_a_web_peer_is_a_device(self):
         stranger = WebPeer(self.daemon, "syncline_" + "0" * 64, "writer", "shop")
         stranger.until(lambda: stranger.is_closed)
