@@ -107,6 +107,10 @@ sl_code sl_changes_since(sl_keyspace* keyspace, sl_text version, sl_bytes* json)
   });
 }
 
+sl_code sl_repairs(sl_keyspace* keyspace, uint64_t* count) {
+  return call([&] { required(count, "count") = unwrap(keyspace).repairs(); });
+}
+
 sl_code sl_wait(sl_keyspace* keyspace, sl_text version, sl_text goal, uint32_t timeout_ms) {
   return call([&] {
     Keyspace& data = unwrap(keyspace);

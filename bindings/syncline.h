@@ -165,6 +165,9 @@ sl_code sl_describe(sl_keyspace* keyspace, sl_text key, sl_bytes* json);
 sl_code sl_digest(sl_keyspace* keyspace, sl_bytes* version, sl_bytes* digest);
 // Returns a JSON array of the keys that changed since `version`. Fails with sl_version_too_old.
 sl_code sl_changes_since(sl_keyspace* keyspace, sl_text version, sl_bytes* json);
+// Returns how often this replica has repaired data. Versions don't show repairs. So store this number with a
+// version, and read everything again if it differs.
+sl_code sl_repairs(sl_keyspace* keyspace, uint64_t* count);
 
 // ---- waiting and watching ----
 

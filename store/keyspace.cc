@@ -295,6 +295,12 @@ Result<std::vector<std::string>> Keyspace::changes_since(const Version& version)
   return keys;
 }
 
+std::uint64_t Keyspace::repairs() const {
+  const auto lock = state_->mutex.lock();
+  const KeyspaceState* keyspace = state_->find(*slot_);
+  return keyspace == nullptr ? 0 : state_->engine->repairs(*keyspace);
+}
+
 Version Keyspace::version() const {
   const auto lock = state_->mutex.lock();
   const KeyspaceState* keyspace = state_->find(*slot_);

@@ -189,6 +189,11 @@ class SYNCLINE_EXPORT Keyspace {
   // Returns the keys that changed since `version`, sorted. This includes removed keys. Fails with
   // `version_too_old` if the log doesn't reach back so far; then read everything.
   Result<std::vector<std::string>> changes_since(const Version& version) const;
+  // Returns how often this replica has changed data in a way that versions don't show. It does so to repair
+  // damage, and after a copy of its store wrote under its id. Watchers get such changes, but
+  // changes_since() and a watch() from a version miss them. So store this number with your version, and read
+  // everything again if it differs. It survives a restart.
+  std::uint64_t repairs() const;
 
   // ---- what all members have; see "Members" in docs/guide.md ----
   // Returns the version that every member (Replica::add_member()) is known to have on disk, by the

@@ -383,6 +383,7 @@ KeyspaceRecord Engine::head_record(KeyspaceState& keyspace) const {
   record.digests = keyspace.persisted_digests();
   record.frontier = keyspace.persisted_frontier();
   record.leaf_count = keyspace.leaves.count();
+  if (keyspace.passes.repairs > 0) record.repairs = keyspace.passes.repairs;
   keyspace.add_own_prints();  // Without them, this store would take a copy for another writer's.
   record.prints = keyspace.prints.all();
   return record;
@@ -432,6 +433,7 @@ Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) cons
   return pair;
 }
 
+std::uint64_t Engine::repairs(const KeyspaceState& keyspace) const { return keyspace.passes.repairs; }
 std::size_t Engine::leaf_count(const KeyspaceState& keyspace) const { return keyspace.leaves.count(); }
 std::size_t Engine::leaf_memory_bytes(const KeyspaceState& keyspace) const {
   return keyspace.leaves.memory_bytes();

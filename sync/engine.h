@@ -212,6 +212,8 @@ class SYNCLINE_EXPORT Engine {
   // Returns the leaves touched by dots that `since` lacks, sorted. Fails as `version_too_old` if the log
   // doesn't reach back that far.
   Result<std::vector<std::string>> touched_since(const KeyspaceState& keyspace, const Version& since) const;
+  // Returns how often leaves changed in a way that versions and the log don't show; see Keyspace::repairs().
+  std::uint64_t repairs(const KeyspaceState& keyspace) const;
   // Computes the digests from all leaves. This is slow; it is meant for tests and checks.
   Result<DigestPair> recompute_digests(const KeyspaceState& keyspace) const;
   // The number of live leaves, and an estimate of their memory, and the size of the log as its limits count

@@ -57,6 +57,7 @@ void apply(const Record& record, Head& head) {
     stored.digests = keyspace.digests;
     stored.frontier = keyspace.frontier;
     stored.leaf_count = keyspace.leaf_count;
+    stored.repairs = keyspace.repairs.value_or(stored.repairs);
     for (const auto& cut : keyspace.log_cut)
       std::erase_if(stored.log, [&](const LogRecord& entry) {
         return entry.actor == cut.first && entry.first == cut.second;

@@ -42,6 +42,7 @@ struct KeyspaceRecord {
   std::string unsent;                                            // See KeyspaceHead::unsent.
   std::vector<std::pair<std::uint32_t, std::string>> prints;     // Replace an actor's prints; empty deletes.
   std::uint64_t leaf_count = 0;                                  // Number of live leaves.
+  std::optional<std::uint64_t> repairs;                          // Replaces KeyspaceHead::repairs, if set.
   std::vector<LogRecord> log;                                    // Append to the stored log.
   std::vector<std::pair<std::uint32_t, std::uint64_t>> log_cut;  // Delete entries, named by (actor, first).
   bool staged_cleared = false;                                   // Delete all staged chunks before appending.
@@ -95,6 +96,7 @@ struct KeyspaceHead {
   std::string unsent;
   std::vector<std::pair<std::uint32_t, std::string>> prints;
   std::uint64_t leaf_count = 0;
+  std::uint64_t repairs = 0;   // See Engine::repairs().
   std::vector<LogRecord> log;  // Oldest first.
   // If above 0, Engine::restore_logs() brings the log later, with at most this many entries. `log` is empty
   // then.

@@ -96,12 +96,20 @@ Result<std::optional<Version>> SavedVersion::load() const {
   return entries.empty() ? std::nullopt : std::optional(Version::of(std::move(entries)));
 }
 
-Result<void> SavedVersion::save(const Version& version) {
+Result<std::optional<Version>> SavedVersion::load(std::uint64_t repairs) const {
+  const auto saved = places_.map(key_).find(repairs_field());
+  if (!saved) return tl::unexpected(saved.error());
+  if (saved->value_or(0) != Value(repairs)) return std::nullopt;
+  return load();
+}
+
+Result<void> SavedVersion::save(const Version& version, std::uint64_t repairs) {
   const auto before = load();
   if (!before) return tl::unexpected(before.error());
   const Version old = before->value_or(Version());
   const auto written = places_.update([&](Update& tx) {
     auto counters = tx.map(key_);
+    if (counters.find(repairs_field()).value_or(0) != Value(repairs)) counters.set(repairs_field(), repairs);
     // This replica may lack changes that another one exported. They must be exported again once they are
     // here, because messages of this replica don't show them.
     for (const auto& [actor, counter] : old.entries())
@@ -121,9 +129,10 @@ TopicTable::TopicTable(Keyspace source, SavedVersion saved, KafkaExportOptions o
 
 Result<std::unique_ptr<TopicTable>> TopicTable::open(Replica& replica, const KafkaExportOptions& options,
                                                      Hooks hooks) {
-  std::unique_ptr<TopicTable> table(new TopicTable(
-      replica.keyspace(options.keyspace), SavedVersion(replica.keyspace(options.places), name_of(options)),
-      options, std::move(hooks)));
+  std::unique_ptr<TopicTable> table(
+      new TopicTable(replica.keyspace(options.keyspace),
+                     SavedVersion(replica.keyspace(options.places), name_of(options), replica.member_id()),
+                     options, std::move(hooks)));
   auto producer = Producer::open(
       {settings_of(options), options.topic, name_of(options), options.queue_bytes_max}, table->patience_);
   if (!producer) return tl::unexpected(producer.error());
@@ -133,19 +142,20 @@ Result<std::unique_ptr<TopicTable>> TopicTable::open(Replica& replica, const Kaf
 
 Result<Version> TopicTable::write_changes() {
   // The version comes first. So a change that is made meanwhile is sent again, and never left out.
+  const std::uint64_t repairs = source_.repairs();
   const Version now = source_.version();
-  const auto saved = saved_.load();
+  const auto saved = saved_.load(repairs);
   if (!saved) return tl::unexpected(saved.error());
   if (*saved == now) return now;
 
   auto keys = *saved ? source_.changes_since(**saved)
-                     : failure(Errc::version_too_old, "this keyspace was never exported to this topic");
+                     : failure(Errc::version_too_old, "no saved version tells what the topic lacks");
   if (!keys && keys.error().code != Errc::version_too_old) return tl::unexpected(keys.error());
   const Result<void> written = keys ? write(*keys, nullptr) : write_all();
   if (!written) return tl::unexpected(written.error());
 
   if (!hooks_.go_on(Step::save)) return stopped();
-  if (const auto done = saved_.save(now); !done) return tl::unexpected(done.error());
+  if (const auto done = saved_.save(now, repairs); !done) return tl::unexpected(done.error());
   hooks_.count(&KafkaExportMetrics::rounds);
   return now;
 }

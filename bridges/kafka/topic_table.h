@@ -24,15 +24,21 @@ namespace syncline::kafka {
 // only the counters that changed.
 class SavedVersion {
  public:
-  SavedVersion(Keyspace places, std::string key) : places_(std::move(places)), key_(std::move(key)) {}
+  // `store` names this replica, which counts its own repairs.
+  SavedVersion(Keyspace places, std::string key, std::string store)
+      : places_(std::move(places)), key_(std::move(key)), store_(std::move(store)) {}
 
-  // Returns nothing if nothing was saved.
-  Result<std::optional<Version>> load() const;
-  Result<void> save(const Version& version);
+  // `repairs` is Keyspace::repairs() of the source. Returns nothing if nothing was saved with this number.
+  Result<std::optional<Version>> load(std::uint64_t repairs) const;
+  Result<void> save(const Version& version, std::uint64_t repairs);
 
  private:
+  Result<std::optional<Version>> load() const;
+  std::string repairs_field() const { return "repairs of " + store_; }  // Longer than the id of an actor.
+
   Keyspace places_;
   std::string key_;
+  std::string store_;
 };
 
 // Writes changes in rounds. After an error, or after `go_on` returned false, it can only be destroyed; a new

@@ -41,10 +41,7 @@ void Daemon::tick() {
 }
 
 void Daemon::take_notices() {
-  for (Notice& notice : replica.notices()) {
-    journals.handle_notice(notice);
-    notices.add({replica.now().wall, std::move(notice)});
-  }
+  for (Notice& notice : replica.notices()) notices.add({replica.now().wall, std::move(notice)});
 }
 
 Result<void> Daemon::check_ready() {
@@ -69,7 +66,6 @@ Result<void> Daemon::reload() {
 void Daemon::stop() {
   server->stop();
   disk_workers.stop();
-  take_notices();
   journals.tick();
   waiting_workers.stop();
   key_workers.stop();

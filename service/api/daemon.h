@@ -17,7 +17,7 @@ struct Daemon {
 
   // Does the chores. Call it once a second.
   void tick();
-  // Passes the replica's new notices on.
+  // Moves the replica's new notices to `notices`.
   void take_notices();
   // Fails with the reason while the daemon has no data of its cluster yet, or its disk takes no writes.
   Result<void> check_ready();

@@ -107,7 +107,6 @@ Response get_data(Call& call) {
 
 Response get_events(Call& call) {
   Daemon& daemon = call.daemon;
-  daemon.take_notices();  // A repair may have made bookmarks useless.
   // When a browser connects again, it keeps the query and sends its newer cursor in the header.
   std::string cursor(call.request.header("last-event-id"));
   if (cursor.empty()) cursor = call.request.parameter("from").value_or("");

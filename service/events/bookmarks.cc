@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <fstream>
 #include <sstream>
+#include <utility>
 
 #include "crdt/bytes.h"
 
@@ -12,6 +13,7 @@ namespace syncline::service {
 namespace {
 
 constexpr std::size_t checksum_digits = 32;
+constexpr std::string_view format_mark{"\0002", 2};  // Older files begin with the size of a name, never 0.
 
 std::string checksum_of(std::string_view bytes) {
   const XXH128_hash_t hash = XXH3_128bits(bytes.data(), bytes.size());
@@ -35,7 +37,7 @@ void Bookmarks::end_runs(const std::filesystem::path& folder, Replica& replica) 
     const Version here = keyspace ? keyspace->version() : Version();
     std::erase_if(bookmarks.marks_, [&](const Mark& mark) {
       const auto version = Version::from_bytes(mark.version);
-      return !keyspace || !version || !here.includes(*version);
+      return !keyspace || keyspace->repairs() != bookmarks.repairs_ || !version || !here.includes(*version);
     });
     for (Mark& mark : bookmarks.marks_) mark.dots_kept = std::min(mark.dots_kept, here.size());
     bookmarks.save();
@@ -47,15 +49,16 @@ Bookmarks::Bookmarks(const std::filesystem::path& folder, std::string keyspace)
   keyspace_ = std::move(keyspace);
 }
 
-// The file has a checksum of its rest, the keyspace's name, and the marks.
+// The file has a checksum of its rest, its format, the keyspace's name and repairs, and the marks.
 Bookmarks::Bookmarks(std::filesystem::path file) : file_(std::move(file)) {
   std::ostringstream content;
   content << std::ifstream(file_, std::ios::binary).rdbuf();
   const std::string all = content.str();
   const std::string_view rest = std::string_view(all).substr(std::min(all.size(), checksum_digits));
-  if (!all.starts_with(checksum_of(rest))) return;
-  ByteReader in(rest);
+  if (!all.starts_with(checksum_of(rest)) || !rest.starts_with(format_mark)) return;
+  ByteReader in(rest.substr(format_mark.size()));
   keyspace_ = take_sized(in);
+  repairs_ = in.varint().value_or(0);
   while (const auto run = in.varint())
     marks_.push_back({*run, in.varint().value_or(0), in.varint().value_or(0), take_sized(in)});
 }
@@ -73,9 +76,11 @@ void Bookmarks::add(const Cursor& cursor, const Version& version) {
   save();
 }
 
-void Bookmarks::clear() {
+bool Bookmarks::follow_repairs(std::uint64_t repairs) {
+  if (std::exchange(repairs_, repairs) == repairs) return false;
   marks_.clear();
   save();
+  return true;
 }
 
 std::optional<Version> Bookmarks::find(const Cursor& cursor) const {
@@ -89,8 +94,9 @@ std::optional<Version> Bookmarks::find(const Cursor& cursor) const {
 
 void Bookmarks::save() const {
   if (file_.empty()) return;
-  std::string bytes;
+  std::string bytes(format_mark);
   put_sized(bytes, keyspace_);
+  put_varint(bytes, repairs_);
   for (const Mark& mark : marks_) {
     for (const std::uint64_t number : {mark.run, mark.number, mark.dots_kept}) put_varint(bytes, number);
     put_sized(bytes, mark.version);

@@ -27,9 +27,13 @@ class Bookmarks {
   // Loads the bookmarks of a keyspace. If `folder` is empty, they are only in memory.
   Bookmarks(const std::filesystem::path& folder, std::string keyspace);
 
+  // Returns Keyspace::repairs() at the time of all bookmarks. They are useless if that number has changed.
+  std::uint64_t repairs() const { return repairs_; }
+
   // These two also write the file.
   void add(const Cursor& cursor, const Version& version);
-  void clear();
+  // Drops all bookmarks if they have another number of repairs. Returns whether the number differed.
+  bool follow_repairs(std::uint64_t repairs);
   // Returns a version whose changes the reader with this cursor has all received. Returns nothing if there is
   // none, or if the reader has seen data that the store has lost.
   std::optional<Version> find(const Cursor& cursor) const;
@@ -46,6 +50,7 @@ class Bookmarks {
 
   std::filesystem::path file_;
   std::string keyspace_;
+  std::uint64_t repairs_ = 0;
   std::vector<Mark> marks_;  // The oldest first.
 };
 

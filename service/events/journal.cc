@@ -62,8 +62,10 @@ std::optional<Keyspace> Journal::attach() {
   const std::lock_guard attaching(attaching_);
   std::optional<Keyspace> keyspace = replica_.find_keyspace(name_);
   if (!keyspace || watch_) return keyspace;
+  const std::uint64_t repairs = keyspace->repairs();  // Read first, so that a repair in between is noticed.
   const auto begin = [&](Reader& reader) {
     const std::lock_guard lock(mutex_);
+    bookmarks_.follow_repairs(repairs);
     const Version version = reader.version();
     if (!version.empty()) append(nullptr);  // Readers that waited for the keyspace have missed this data.
     bookmarks_.add(head_.cursor, version);
@@ -77,7 +79,6 @@ std::optional<Keyspace> Journal::attach() {
 void Journal::handle_batch(const Keyspace& keyspace, const EventBatch& batch) {
   auto entry = entry_of(keyspace, batch);
   const std::lock_guard lock(mutex_);
-  if (head_.expects_repairs && !batch.origin) bookmarks_.clear();
   // Not Keyspace::version(), which may include changes whose batches are still to come.
   head_.unmarked = batch.version;
   append(std::move(entry));
@@ -126,23 +127,23 @@ std::optional<std::vector<std::string>> Journal::keys_after(const Cursor& cursor
   std::unique_lock lock(mutex_);
   if (cursor.run == head_.cursor.run && cursor.number > head_.cursor.number) return std::nullopt;
   const std::optional<Version> since = bookmarks_.find(cursor);
+  const std::uint64_t repairs = bookmarks_.repairs();
   lock.unlock();
   const std::optional<Keyspace> keyspace = replica_.find_keyspace(name_);
   if (!since || !keyspace || !keyspace->version().includes(*since)) return std::nullopt;
   auto keys = keyspace->changes_since(*since);
-  return keys ? std::optional(std::move(*keys)) : std::nullopt;
+  return keys && keyspace->repairs() == repairs ? std::optional(std::move(*keys)) : std::nullopt;
 }
 
 void Journal::bookmark() {
+  const std::optional<Keyspace> keyspace = replica_.find_keyspace(name_);
+  const std::uint64_t repairs = keyspace ? keyspace->repairs() : 0;
   const std::lock_guard lock(mutex_);
   trim(bytes_max_);  // The limit falls when more keyspaces have readers.
-  if (const auto version = std::exchange(head_.unmarked, {})) bookmarks_.add(head_.cursor, *version);
-}
-
-void Journal::expect_repairs() {
-  const std::lock_guard lock(mutex_);
-  head_.expects_repairs = true;
-  bookmarks_.clear();
+  const auto version = std::exchange(head_.unmarked, {});
+  // The repair's batch may be still to come. So only a reader with a snapshot is sure to have its data.
+  if (bookmarks_.follow_repairs(repairs)) return append(nullptr);
+  if (version) bookmarks_.add(head_.cursor, *version);
 }
 
 }  // namespace syncline::service

@@ -49,18 +49,15 @@ class Journal {
   // Returns at least the keys that changed after the cursor, sorted. Returns nothing if they aren't known.
   std::optional<std::vector<std::string>> keys_after(const Cursor& cursor);
 
-  // Makes a bookmark for the newest change, unless there is one.
+  // Makes a bookmark for the newest change, unless there is one. After a repair, drops all bookmarks instead,
+  // and all readers get a snapshot.
   void bookmark();
-  // Drops all bookmarks, now and whenever a peer sends state. A repair changes data but not the version, so
-  // the log doesn't name the repaired keys.
-  void expect_repairs();
 
  private:
   // Where the journal stands.
   struct Head {
     Cursor cursor;
     std::optional<Version> unmarked;  // The version of `cursor`, until it has a bookmark.
-    bool expects_repairs = false;
   };
 
   void handle_batch(const Keyspace& keyspace, const EventBatch& batch);

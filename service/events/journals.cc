@@ -14,10 +14,8 @@ Journals::Journals(Replica& replica, std::filesystem::path folder, std::size_t b
 std::shared_ptr<Journal> Journals::open(const std::string& keyspace) {
   const std::lock_guard lock(mutex_);
   auto& [journal, keep_until] = open_[keyspace];
-  if (!journal) {
+  if (!journal)
     journal = std::make_shared<Journal>(replica_, keyspace, Bookmarks(folder_, keyspace), share_bytes_);
-    if (repaired_.contains(keyspace)) journal->expect_repairs();
-  }
   if (journal->attach()) keep_until = replica_.now().monotonic + linger;
   return journal;
 }
@@ -25,18 +23,6 @@ std::shared_ptr<Journal> Journals::open(const std::string& keyspace) {
 void Journals::handle_created(const std::string& keyspace) {
   const std::lock_guard lock(mutex_);
   if (const auto found = open_.find(keyspace); found != open_.end()) found->second.journal->attach();
-}
-
-void Journals::handle_notice(const Notice& notice) {
-  using enum Notice::Kind;
-  constexpr std::array repairs = {divergence_detected, repair_kept, dot_reused, amnesia,
-                                  leaf_lost,           leaf_mended};
-  if (std::find(repairs.begin(), repairs.end(), notice.kind) == repairs.end()) return;
-  const std::lock_guard lock(mutex_);
-  repaired_.insert(notice.keyspace);
-  const auto found = open_.find(notice.keyspace);
-  found != open_.end() ? found->second.journal->expect_repairs()
-                       : Bookmarks(folder_, notice.keyspace).clear();
 }
 
 void Journals::tick() {

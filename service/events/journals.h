@@ -4,7 +4,6 @@
 #include <chrono>
 #include <filesystem>
 #include <map>
-#include <set>
 
 #include "service/events/journal.h"
 
@@ -24,7 +23,6 @@ class Journals {
   std::shared_ptr<Journal> open(const std::string& keyspace);
   // Tells waiting readers at once of a keyspace that was just created.
   void handle_created(const std::string& keyspace);
-  void handle_notice(const Notice& notice);
   // Makes bookmarks, finds keyspaces that peers brought, and ends unused journals. Call it once a second.
   void tick();
   // Returns the memory of all entries.
@@ -42,7 +40,6 @@ class Journals {
   std::atomic<std::size_t> share_bytes_;  // What each journal may take now.
 
   std::mutex mutex_;
-  std::set<std::string> repaired_;  // Keyspaces that needed a repair since the start.
   std::map<std::string, Open> open_;
 };
 

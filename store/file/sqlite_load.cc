@@ -113,6 +113,17 @@ Result<void> load_actors(SqliteDatabase& database, RowNumbers& numbers, Head& he
   });
 }
 
+Result<void> load_repairs(SqliteDatabase& database, const RowNumbers& numbers, Head& head) {
+  auto rows =
+      database.connection().prepare("SELECT substr(name, 9), value FROM meta WHERE name GLOB 'repairs *'");
+  if (!rows) return tl::unexpected(rows.error());
+  return rows->each([&]() -> Result<void> {
+    if (KeyspaceHead* const keyspace = head_of(numbers, head, rows->integer(0)))
+      keyspace->repairs = unsigned_of(rows->integer(1));
+    return {};
+  });
+}
+
 // Skips prints that fail their checksum. They only help to tell copies of a store apart.
 Result<void> load_prints(SqliteDatabase& database, const RowNumbers& numbers, Head& head) {
   auto rows = database.connection().prepare("SELECT keyspace, actor, prints, checksum FROM prints");
@@ -191,6 +202,7 @@ Result<void> load_tokens(SqliteDatabase& database, RowNumbers& numbers, Head& he
 Result<void> load_contents(SqliteDatabase& database, RowNumbers& numbers, Quarantine& quarantine,
                            Head& head) {
   auto done = load_actors(database, numbers, head);
+  if (done) done = load_repairs(database, numbers, head);
   if (done) done = load_prints(database, numbers, head);
   if (done) done = load_quarantine(database, numbers, quarantine, head);
   if (done) done = load_log_end(database, numbers, head);

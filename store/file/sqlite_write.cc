@@ -61,6 +61,12 @@ Result<void> write_actors(SqliteDatabase& database, const KnownKeyspace& known, 
   return {};
 }
 
+Result<void> write_repairs(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part) {
+  if (!part.repairs) return {};
+  const std::string name = fmt::format("repairs {}", id);
+  return database[Sql::put_meta].bind(SqlText{name}, signed_of(*part.repairs)).run();
+}
+
 Result<void> write_prints(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part) {
   for (const auto& [actor, prints] : part.prints) {
     const std::string_view bytes = prints;
@@ -134,7 +140,8 @@ Result<void> drop(SqliteDatabase& database, ProvenState& state, std::string_view
   auto forget = connection.prepare("DELETE FROM tokens WHERE keyspace = ?");
   if (!forget) return tl::unexpected(forget.error());
   if (auto done = forget->bind(SqlText{name}).run(); !done) return done;
-  return connection.execute(fmt::format("DELETE FROM keyspaces WHERE id = {}", id));
+  return connection.execute(
+      fmt::format("DELETE FROM meta WHERE name = 'repairs {0}'; DELETE FROM keyspaces WHERE id = {0}", id));
 }
 
 Result<void> write_facts(SqliteDatabase& database, const Record& record) {
@@ -166,6 +173,7 @@ Result<void> write_record(const Record& record, const RowNumbers& numbers, Sqlit
     const KnownKeyspace& known = stored != nullptr ? *stored : fresh;
     auto done = write_head(database, state, known.id, stored == nullptr, part, record.hlc);
     if (done) done = write_actors(database, known, part);
+    if (done) done = write_repairs(database, known.id, part);
     if (done) done = write_prints(database, known.id, part);
     if (done) done = leaves.write(known.id, part);
     if (done) done = write_log(database, known, part, log_number);

@@ -283,7 +283,8 @@ Result<KeyspaceState::Merged> KeyspaceState::merge_pass(StagedPass& pass) {
   if (restores) leaf_digests.handle_repaired(sum_before, pass.version().includes(before));
   if (!is_first) log_pass(pass, before);
   merge_version(pass.version(), pass.frontier);
-  if (pass.repair && merging.changed) ++passes.repairs;
+  const Merged& outcome = merging.outcome;
+  if (outcome.mended > 0 || (merging.changed && (pass.repair || outcome.reused > 0))) ++passes.repairs;
   ++passes.merged;
   note_unrecorded();
   handle_written();

@@ -37,6 +37,7 @@ class KeyspaceRecords {
     std::vector<std::uint32_t> frontier;
     std::size_t leaf_count = 0;
     OwnWork::Stretches unsent;
+    std::uint64_t repairs = 0;
   };
   // A record that the store hasn't confirmed yet.
   struct InFlight {

@@ -55,7 +55,7 @@ struct IncomingPasses {
   // Grows with each merged pass. Pushes can't pass on what a pass brought, because the log has no changes of
   // it.
   std::uint64_t merged = 0;
-  std::uint64_t repairs = 0;  // Grows if only the state changes. Outgoing passes then start again.
+  std::uint64_t repairs = 0;  // See Engine::repairs(). If it grows, outgoing passes start again.
 };
 
 class KeyspaceState : public ChangeOrder::Item {

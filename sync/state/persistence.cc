@@ -18,6 +18,7 @@ Result<void> KeyspaceState::restore(KeyspaceHead& head) {
   // with peers shows it.
   leaf_digests.set_sum(head.digests.state);
   leaves.set_count(static_cast<std::size_t>(head.leaf_count));
+  passes.repairs = head.repairs;
   if (const auto restored = restore_own_work(head); !restored) return restored;
   log.expect_older(std::max<std::uint64_t>(head.log_later_max, head.log.size()));
   if (head.log_later_max == 0)
@@ -66,8 +67,8 @@ Result<void> KeyspaceState::restore_log(std::vector<LogRecord>& records) {
 // ---- records ----
 
 KeyspaceRecords::Snapshot KeyspaceState::snapshot() const {
-  return {version(),     digests(),           log.end(),      passes.merged,
-          actors.size(), version_.frontier(), leaves.count(), own_work.unsent()};
+  return {version(),           digests(),      log.end(),         passes.merged, actors.size(),
+          version_.frontier(), leaves.count(), own_work.unsent(), passes.repairs};
 }
 
 std::optional<KeyspaceRecord> KeyspaceState::take_record(std::uint64_t sequence) {
@@ -89,6 +90,7 @@ std::optional<KeyspaceRecord> KeyspaceState::take_record(std::uint64_t sequence)
   if (self() != ActorTable::none) record.self = self();
   record.frontier = flight.snapshot.frontier;
   record.leaf_count = leaves.count();
+  if (passes.repairs != before.repairs) record.repairs = passes.repairs;
   for (std::uint64_t number = std::max(log.begin(), before.log_end); number < log.end(); ++number)
     record.log.push_back(log[number].to_record());
   records_.begin(record, std::move(flight));

@@ -89,6 +89,9 @@ TEST(CData, VersionAndDigestFollowChanges) {
   shop.merge(R"({"b":2})");
   EXPECT_NE(fetch(sl_digest, shop.keyspace, nullptr), digest);
   EXPECT_EQ(fetch(sl_changes_since, shop.keyspace, text(first)), R"(["b"])");
+  std::uint64_t repairs = 1;
+  EXPECT_EQ(sl_repairs(shop.keyspace, &repairs), sl_ok);
+  EXPECT_EQ(repairs, 0U);
 }
 
 TEST(CData, DescriptionNamesPlaceAndWriter) {

@@ -10,6 +10,7 @@
 
 #include "tests/bridges/kafka_mock.h"
 #include "tests/bridges/log_lines.h"
+#include "tests/store/copies.h"
 
 namespace syncline {
 namespace {
@@ -104,6 +105,22 @@ TEST_F(Kafka, AKeyThatWasRemovedDuringALongPauseLeavesTheTopic) {
   EXPECT_THAT(kafka.table().values, UnorderedElementsAre(Pair("apples", "3")));
   EXPECT_EQ(exporter->metrics().full_rounds, 1U);
   EXPECT_EQ(exporter->metrics().messages, 1U);  // The topic had the apples already.
+}
+
+TEST_F(Kafka, AKeyThatARepairBroughtReachesTheTopic) {
+  TestClock clock;
+  replica = open_replica(clock, 1);
+  shop = replica.keyspace("shop");
+  const auto export_all = [&] {
+    const auto exporter = start_export();
+    ASSERT_TRUE(exporter) << to_string(exporter.error());
+    must(exporter->wait_for(shop.version(), soon));
+  };
+  must(shop.update([](Update& tx) { tx.reg("apples").set(3); }));
+  export_all();
+  meet_copy_that_wrote(clock, replica, 1, "pears");
+  export_all();
+  EXPECT_THAT(kafka.table().values, UnorderedElementsAre(Pair("apples", "3"), Pair("pears", "0")));
 }
 
 TEST_F(Kafka, AnExportGoesOnAfterTheBrokersWereGone) {

@@ -9,7 +9,7 @@
 
 #include "service/data/key_form.h"
 #include "service/events/journals.h"
-#include "tests/store/harness.h"
+#include "tests/store/copies.h"
 
 namespace syncline::service {
 namespace {
@@ -73,9 +73,10 @@ class Reading : public testing::Test {
   }
 
   static constexpr std::size_t journal_bytes = 700;
+  static constexpr std::uint64_t seed = 1'000'000;
   TestClock clock;
   std::shared_ptr<MapStore> store = std::make_shared<MapStore>();
-  Replica replica = open_replica(clock, 1'000'000, {.store = store});
+  Replica replica = open_replica(clock, seed, {.store = store});
   const std::filesystem::path folder = scratch_folder();
   std::optional<Journals> journals{std::in_place, replica, folder, journal_bytes};
   std::optional<EventStream> stream;
@@ -152,17 +153,41 @@ TEST_F(Reading, ABookmarkLacksTheChangesWhoseEventsAreStillToCome) {
   EXPECT_EQ(seen, present());
 }
 
-TEST_F(Reading, GetsASnapshotAfterARepairOrIfBookmarksAreDamaged) {
+TEST_F(Reading, MissesNoRepairIfTheDaemonIsKilledRightAfterIt) {
   write("k0");
   receive_all();
-  journals->handle_notice({Notice::Kind::repair_kept, "shop"});
+  journals->tick();
+  meet_copy_that_wrote(clock, replica, seed, "k1");
   restart();
   receive_all();
+  EXPECT_TRUE(seen.contains("k1"));
+  EXPECT_EQ(seen, present());
+}
+
+TEST_F(Reading, GoesOnFromBookmarksThatAreNewerThanARepair) {
+  write("k0");
+  receive_all();
+  meet_copy_that_wrote(clock, replica, seed, "k1");
+  journals->tick();
+  receive_all();
   EXPECT_EQ(snapshots, 2U);
+  write("k2");
+  receive_all();
+  journals->tick();
+  restart();
+  write("k3");
+  receive_all();
+  EXPECT_EQ(seen, present());
+  EXPECT_EQ(snapshots, 2U);
+}
+
+TEST_F(Reading, GetsASnapshotIfBookmarksAreDamaged) {
+  write("k0");
+  receive_all();
   std::ofstream(std::filesystem::directory_iterator(folder)->path(), std::ios::app) << 'x';
   restart();
   receive_all();
-  EXPECT_EQ(snapshots, 3U);
+  EXPECT_EQ(snapshots, 2U);
 }
 
 TEST_F(Reading, AJournalEndsSomeTimeAfterItsLastReader) {

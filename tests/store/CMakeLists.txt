@@ -34,7 +34,7 @@ syncline_test(lease_test
   DEEP SOAK)
 syncline_test(link_test SOURCES harness.h link_test.cc LINKS syncline::store)
 syncline_test(outside_order_test SOURCES harness.h outside_order_test.cc weak_order.h LINKS syncline::store)
-syncline_test(own_work_test SOURCES harness.h own_work_test.cc LINKS syncline::store)
+syncline_test(own_work_test SOURCES copies.h harness.h own_work_test.cc LINKS syncline::store)
 syncline_test(confirm_test SOURCES confirm_test.cc device_waits_test.cc harness.h LINKS syncline::store)
 syncline_test(members_test SOURCES child.h harness.h members_test.cc LINKS syncline::store)
 syncline_test(record_store_test SOURCES harness.h record_store_test.cc LINKS syncline::store)

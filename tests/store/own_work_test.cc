@@ -4,7 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/store/harness.h"
+#include "tests/store/copies.h"
+#include "tests/store/file_fixture.h"
 
 namespace syncline {
 namespace {
@@ -59,6 +60,24 @@ TEST_F(OwnWork, IsThereThoughACloneWasFasterAndTheHubsLogIsCut_R_ID_4) {
   ASSERT_EQ(notices.size(), 1U);
   EXPECT_EQ(notices[0].kind, Notice::Kind::amnesia);
   EXPECT_THAT(notices[0].detail, testing::HasSubstr("moved 3 changes"));
+}
+
+TEST_F(OwnWork, CountsAsARepairAlsoAfterARestart_R_ID_4) {
+  const Folder folder;
+  const std::string path = folder / "shop.db";
+  std::optional<Replica> replica = open_replica(clock, 7, {.path = path});
+  const Version stored = must(replica->keyspace("shop").update([](Update& tx) { tx.reg("mine").set(1); }));
+  EXPECT_EQ(replica->keyspace("shop").repairs(), 0U);
+  meet_copy_that_wrote(clock, *replica, 7, "theirs");
+  replica.reset();
+  replica = open_replica(clock, 8, {.path = path});
+  EXPECT_THAT(must(replica->keyspace("shop").changes_since(stored)), testing::ElementsAre("mine"));
+  EXPECT_EQ(replica->keyspace("shop").repairs(), 1U) << "Only this number shows that \"theirs\" came.";
+
+  must(replica->drop_keyspace("shop"));
+  must(replica->keyspace("shop").update([](Update& tx) { tx.reg("new").set(1); }));
+  replica.reset();
+  EXPECT_EQ(open_replica(clock, 9, {.path = path}).keyspace("shop").repairs(), 0U);
 }
 
 // A program that forwards events continues from the version of the last one. If this version still had the
