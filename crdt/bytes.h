@@ -3,6 +3,7 @@
 // Bytes are held in std::string and read through std::string_view.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -32,27 +33,63 @@ inline void put_varint(std::string& out, std::uint64_t value) {
   out.append(buffer, write_varint(buffer, value));
 }
 
+// Like out.append(), but calls no function for a single byte, such as a keystroke.
+inline void append_bytes(std::string& out, std::string_view bytes) {
+  if (bytes.size() == 1) return out.push_back(bytes.front());
+  out.append(bytes);
+}
+
+namespace detail {
+
+// Copy or compare `width` to 2 * `width` bytes, as two pieces that may overlap.
+template <std::size_t width>
+void copy_both_ends(char* to, const char* from, std::size_t size) {
+  __builtin_memcpy(to, from, width);
+  __builtin_memcpy(to + size - width, from + size - width, width);
+}
+template <std::size_t width>
+bool both_ends_match(const char* a, const char* b, std::size_t size) {
+  return __builtin_memcmp(a, b, width) == 0 &&
+         __builtin_memcmp(a + size - width, b + size - width, width) == 0;
+}
+
+}  // namespace detail
+
 // Copies `bytes` to `to`, which must not overlap them. Returns the end of the copy. Most keys and payloads
 // are so short that calling memcpy() would cost more than the copying.
-inline char* copy_bytes(char* to, std::string_view bytes) {
+[[gnu::always_inline]] inline char* copy_bytes(char* to, std::string_view bytes) {
   const char* const from = bytes.data();
   const std::size_t size = bytes.size();
-  const auto copy_both_ends = [=](std::size_t width) {
-    std::memcpy(to, from, width);
-    std::memcpy(to + size - width, from + size - width, width);
-  };
   if (size < 4) {
     if (size > 0) to[0] = from[0], to[size / 2] = from[size / 2], to[size - 1] = from[size - 1];
   } else if (size < 8) {
-    copy_both_ends(4);
+    detail::copy_both_ends<4>(to, from, size);
   } else if (size <= 16) {
-    copy_both_ends(8);
+    detail::copy_both_ends<8>(to, from, size);
   } else if (size <= 32) {
-    copy_both_ends(16);
+    detail::copy_both_ends<16>(to, from, size);
   } else {
     std::memcpy(to, from, size);
   }
   return to + size;
+}
+
+// Returns a == b. Calls no function for the usual sizes of leaf keys.
+[[gnu::always_inline]] inline bool equal_bytes(std::string_view a, std::string_view b) {
+  const std::size_t size = a.size();
+  if (size != b.size()) return false;
+  if (size < 8 || size > 32) return a == b;
+  return size <= 16 ? detail::both_ends_match<8>(a.data(), b.data(), size)
+                    : detail::both_ends_match<16>(a.data(), b.data(), size);
+}
+
+// Returns the place of the first zero byte, or the size. Calls no function if it is among the first eight.
+inline std::size_t find_zero(std::string_view bytes) {
+  constexpr std::size_t looked_at_max = 8;
+  std::size_t at = 0;
+  for (; at < bytes.size() && at < looked_at_max; ++at)
+    if (bytes.data()[at] == 0) return at;
+  return at == bytes.size() ? at : std::min(bytes.find('\0', at), bytes.size());
 }
 
 // Builds bytes in a buffer that is used again and again. Makes room once, which is faster than many appends.
@@ -93,6 +130,11 @@ class ByteReader {
   // Reads a LEB128 number. Returns nothing if it is cut short, doesn't fit in 64 bits, or isn't in its
   // shortest form.
   std::optional<std::uint64_t> varint() {
+    if (!bytes_.empty() && static_cast<std::uint8_t>(bytes_.front()) < 0x80) {
+      const auto byte = static_cast<std::uint8_t>(bytes_.front());
+      bytes_.remove_prefix(1);
+      return byte;
+    }
     std::uint64_t value = 0;
     for (std::size_t i = 0; i < bytes_.size() && i < 10; ++i) {
       const auto byte = static_cast<std::uint8_t>(bytes_[i]);

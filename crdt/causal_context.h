@@ -32,6 +32,11 @@ class SYNCLINE_EXPORT IntervalSet {
   // Adds [first, last], or nothing if first > last. O(log intervals) at the end of the set, else
   // O(intervals).
   void insert(std::uint64_t first, std::uint64_t last);
+  // Like insert(), if `first` is above all counters in the set and not above `last`. O(1).
+  void append(std::uint64_t first, std::uint64_t last) {
+    if (intervals_.empty() || intervals_.back().last + 1 != first) return insert(first, last);
+    intervals_.back().last = last;
+  }
   // Removes [first, last].
   void erase(std::uint64_t first, std::uint64_t last);
   void merge(const IntervalSet& other);

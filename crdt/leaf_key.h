@@ -70,7 +70,7 @@ SYNCLINE_EXPORT void append_escaped_prefix(std::string& out, std::string_view te
 constexpr std::size_t escaped_bytes_max(std::size_t size) { return 2 * size + 2; }
 // Like append_escaped(), but writes to `out`.
 inline void write_escaped(ByteWriter& out, std::string_view text) {
-  for (std::size_t zero; (zero = text.find('\0')) != std::string_view::npos; text.remove_prefix(zero + 1)) {
+  for (std::size_t zero; (zero = find_zero(text)) < text.size(); text.remove_prefix(zero + 1)) {
     out.raw(text.substr(0, zero + 1));
     out.byte('\xff');
   }
@@ -102,25 +102,19 @@ class Place {
  public:
   Place() = default;  // The empty key, where types used alone are.
   template <class Text>
-  requires(std::convertible_to<const Text&, std::string_view>) Place(const Text& key)
-      : bytes_(key), is_path_(false) {}
+  requires(std::convertible_to<const Text&, std::string_view>) Place(const Text& key) : Place(key, false) {}
   Place(std::string&& key) = delete;
   // Returns the place whose path() is `path`.
-  static Place at(std::string_view path) {
-    Place place;
-    place.bytes_ = path;
-    place.is_path_ = true;
-    return place;
-  }
+  static Place at(std::string_view path) { return {path, true}; }
   template <std::same_as<std::string> Text>
   static Place at(Text&& path) = delete;
 
   // Appends what the keys of all leaves at this place start with.
   void append_to(std::string& out) const {
-    if (is_path_) {
-      out.append(bytes_);
+    if (is_path()) {
+      out.append(bytes());
     } else {
-      append_escaped(out, bytes_);
+      append_escaped(out, bytes());
     }
   }
   std::string path() const {
@@ -129,28 +123,34 @@ class Place {
     return out;
   }
   // Returns about how many bytes append_to() appends.
-  std::size_t size() const { return bytes_.size(); }
+  std::size_t size() const { return size_and_kind_ / 2; }
   // Like append_to(), but writes at most escaped_bytes_max(size()) bytes to `out`.
-  void write_to(ByteWriter& out) const { is_path_ ? out.raw(bytes_) : write_escaped(out, bytes_); }
+  void write_to(ByteWriter& out) const { is_path() ? out.raw(bytes()) : write_escaped(out, bytes()); }
 
  private:
   friend class OwnedPlace;
 
-  std::string_view bytes_{"\0\1", 2};
-  bool is_path_ = true;
+  Place(std::string_view bytes, bool is_path)
+      : data_(bytes.data()), size_and_kind_(2 * bytes.size() + (is_path ? 1 : 0)) {}
+  std::string_view bytes() const { return {data_, size()}; }
+  bool is_path() const { return size_and_kind_ % 2 == 1; }
+
+  // A place has only two words, so that calls pass it in registers.
+  const char* data_ = "\0\1";
+  std::size_t size_and_kind_ = 2 * 2 + 1;
 };
 
 // A place that owns its bytes. Allocates memory only for a long path, or for a key with a zero byte.
 class OwnedPlace {
  public:
   explicit OwnedPlace(Place place) {
-    const bool is_plain = place.is_path_ || place.bytes_.find('\0') == std::string_view::npos;
+    const bool is_plain = place.is_path() || find_zero(place.bytes()) == place.size();
     if (!is_plain || place.size() + path_end.size() > short_max) {
       take_long(place);
       return;
     }
-    path_end.copy(copy_bytes(short_.data(), place.bytes_), path_end.size());
-    size_ = place.size() + (place.is_path_ ? 0 : path_end.size());
+    path_end.copy(copy_bytes(short_.data(), place.bytes()), path_end.size());
+    size_ = place.size() + (place.is_path() ? 0 : path_end.size());
   }
 
   // The place lives as long as this object.

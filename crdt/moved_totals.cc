@@ -32,20 +32,25 @@ bounded::Own own_of(const ActorId& owner, std::span<const LiveDotView> live) {
   return bounded::own_from(newest.bytes).value_or(bounded::Own());
 }
 
+bool has_totals(Type type) {
+  return is_resettable_counter(type) || type == Type::bounded_counter || type == Type::histogram;
+}
+
+[[gnu::noinline]] bool is_in_object_with_totals(std::string_view leaf) {
+  const auto object = object_leaf(leaf);
+  return object && has_totals(object->type);
+}
+
 }  // namespace
 
 bool MovedTotals::concern(std::string_view leaf) {
-  const auto has_totals = [](Type type) {
-    return is_resettable_counter(type) || type == Type::bounded_counter || type == Type::histogram;
-  };
   // This runs for each row that is written offline. Usually the type behind the key decides.
-  const std::string_view rest = leaf.substr(std::min(leaf.find('\0'), leaf.size()));
-  if (rest.size() > 2 && rest[1] == '\1') {
-    const Type outer{static_cast<std::uint8_t>(rest[2])};
+  const std::size_t end = find_zero(leaf);
+  if (end + 2 < leaf.size() && leaf[end + 1] == '\1') {
+    const Type outer{static_cast<std::uint8_t>(leaf[end + 2])};
     if (!has_totals(outer) && !is_map(outer) && outer != Type::list) return false;
   }
-  const auto object = object_leaf(leaf);
-  return object && has_totals(object->type);
+  return is_in_object_with_totals(leaf);
 }
 
 bool MovedTotals::see(std::string_view leaf, std::span<const LiveDotView> before,

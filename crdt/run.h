@@ -6,6 +6,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <span>
@@ -30,9 +31,12 @@ inline std::size_t ascii_prefix(std::string_view bytes) {
   std::size_t at = 0;
   for (std::uint64_t word = 0; at + sizeof word <= bytes.size(); at += sizeof word) {
     std::memcpy(&word, bytes.data() + at, sizeof word);
-    if ((word & 0x8080'8080'8080'8080) != 0) break;
+    const std::uint64_t high_bits = word & 0x8080'8080'8080'8080;
+    if (high_bits == 0) continue;
+    if constexpr (std::endian::native != std::endian::little) break;
+    return at + static_cast<std::size_t>(std::countr_zero(high_bits)) / 8;
   }
-  while (at < bytes.size() && static_cast<std::uint8_t>(bytes[at]) < 0x80) ++at;
+  while (at < bytes.size() && static_cast<std::uint8_t>(bytes.data()[at]) < 0x80) ++at;
   return at;
 }
 
@@ -60,6 +64,12 @@ inline bool is_run(const PayloadView& payloads, std::uint64_t count) {
          (count > 1 && payloads.stamp == 0 && units_size(payloads.bytes, count) == payloads.bytes.size());
 }
 
+// Returns whether the payloads of a run of `count` dots can be part of a longer run.
+inline bool are_units(const PayloadView& payloads, std::uint64_t count) {
+  return count > 1 || (payloads.stamp == 0 && !payloads.bytes.empty() &&
+                       unit_size(payloads.bytes.front()) == payloads.bytes.size());
+}
+
 // A run that borrows its payloads. `D` has an `actor` and a `counter`.
 template <class D>
 struct BasicRun {
@@ -70,10 +80,7 @@ struct BasicRun {
   // Returns the counter after the last dot.
   std::uint64_t end() const { return dot.counter + count; }
   // Returns whether these dots can be part of a longer run.
-  bool has_units() const {
-    return count > 1 || (payload.stamp == 0 && !payload.bytes.empty() &&
-                         unit_size(payload.bytes.front()) == payload.bytes.size());
-  }
+  bool has_units() const { return are_units(payload, count); }
   // Cuts off at most `dots` dots at the front, and returns them.
   BasicRun take(std::uint64_t dots) {
     BasicRun front = *this;

@@ -27,18 +27,25 @@ Version Version::of(std::vector<Entry> entries) {
   return version;
 }
 
+std::vector<Version::Entry>& Version::spread() {
+  if (only_.second != 0) entries_.push_back(std::exchange(only_, {}));
+  return entries_;
+}
+
 std::uint64_t Version::counter(const ActorId& actor) const {
-  const auto it = std::lower_bound(entries_.begin(), entries_.end(), actor, before);
-  return it != entries_.end() && it->first == actor ? it->second : 0;
+  const std::span<const Entry> all = entries();
+  const auto it = std::lower_bound(all.begin(), all.end(), actor, before);
+  return it != all.end() && it->first == actor ? it->second : 0;
 }
 
 bool Version::includes(const Version& other) const {
-  return std::all_of(other.entries_.begin(), other.entries_.end(),
-                     [this](const Entry& entry) { return entry.second <= counter(entry.first); });
+  return std::ranges::all_of(other.entries(),
+                             [this](const Entry& entry) { return entry.second <= counter(entry.first); });
 }
 
 void Version::raise(const ActorId& actor, std::uint64_t counter) {
   if (counter == 0) return;
+  spread();
   const auto it = std::lower_bound(entries_.begin(), entries_.end(), actor, before);
   if (it != entries_.end() && it->first == actor) {
     it->second = std::max(it->second, counter);
@@ -48,14 +55,15 @@ void Version::raise(const ActorId& actor, std::uint64_t counter) {
 }
 
 void Version::merge(const Version& other) {
+  const std::span<const Entry> mine = spread(), theirs = other.entries();
   std::vector<Entry> merged;
-  merged.reserve(std::max(entries_.size(), other.entries_.size()));
-  auto a = entries_.begin();
-  auto b = other.entries_.begin();
-  while (a != entries_.end() || b != other.entries_.end()) {
-    if (b == other.entries_.end() || (a != entries_.end() && a->first < b->first)) {
+  merged.reserve(std::max(mine.size(), theirs.size()));
+  auto a = mine.begin();
+  auto b = theirs.begin();
+  while (a != mine.end() || b != theirs.end()) {
+    if (b == theirs.end() || (a != mine.end() && a->first < b->first)) {
       merged.push_back(*a++);
-    } else if (a == entries_.end() || b->first < a->first) {
+    } else if (a == mine.end() || b->first < a->first) {
       merged.push_back(*b++);
     } else {
       merged.emplace_back(a->first, std::max(a->second, b->second));
@@ -67,14 +75,14 @@ void Version::merge(const Version& other) {
 
 std::uint64_t Version::size() const {
   std::uint64_t total = 0;
-  for (const Entry& entry : entries_) total += entry.second;
+  for (const Entry& entry : entries()) total += entry.second;
   return total;
 }
 
 std::string Version::to_bytes() const {
   std::string out;
-  put_varint(out, entries_.size());
-  for (const auto& [actor, counter] : entries_) {
+  put_varint(out, entries().size());
+  for (const auto& [actor, counter] : entries()) {
     out.append(actor.view());
     put_varint(out, counter);
   }

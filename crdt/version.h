@@ -5,7 +5,9 @@
 // Parker et al., "Detection of Mutual Inconsistency in Distributed Systems" (1983).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,7 +27,7 @@ class SYNCLINE_EXPORT Version {
   // Makes the version that has this dot and all earlier ones of its actor.
   static Version up_to(const Dot& last) {
     Version version;
-    if (last.counter > 0) version.entries_ = std::vector<Entry>(1, {last.actor, last.counter});
+    version.only_ = {last.actor, last.counter};
     return version;
   }
 
@@ -46,9 +48,11 @@ class SYNCLINE_EXPORT Version {
   void merge(const Version& other);
 
   // Sorted by actor. All counters are above 0.
-  const std::vector<Entry>& entries() const& { return entries_; }
-  std::vector<Entry> entries() && { return std::move(entries_); }
-  bool empty() const { return entries_.empty(); }
+  std::span<const Entry> entries() const& {
+    return only_.second != 0 ? std::span(&only_, 1) : std::span<const Entry>(entries_);
+  }
+  std::vector<Entry> entries() && { return std::move(spread()); }
+  bool empty() const { return entries().empty(); }
   // Returns how many dots the version includes.
   std::uint64_t size() const;
 
@@ -57,9 +61,17 @@ class SYNCLINE_EXPORT Version {
   // Returns the version in `bytes`, or `malformed`. Its memory is at most a small multiple of `bytes`.
   [[nodiscard]] static Result<Version> from_bytes(std::string_view bytes);
 
-  friend bool operator==(const Version&, const Version&) = default;
+  friend bool operator==(const Version& a, const Version& b) {
+    return std::ranges::equal(a.entries(), b.entries());
+  }
 
  private:
+  // Moves `only_` into `entries_`, and returns these.
+  std::vector<Entry>& spread();
+
+  // Each update returns a version with one entry, and this field spares it an allocation. Unused if its
+  // counter is 0. Otherwise `entries_` is empty.
+  Entry only_;
   std::vector<Entry> entries_;  // Sorted by actor, without zero counters.
 };
 

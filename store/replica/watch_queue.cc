@@ -17,7 +17,7 @@ void grow(Version& version, const Version& by) {
 
 void lower(Version& version, const std::vector<Dot>& to) {
   if (to.empty()) return;
-  std::vector<Version::Entry> entries = version.entries();
+  std::vector<Version::Entry> entries = std::move(version).entries();
   for (const Dot& dot : to)
     for (auto& [actor, counter] : entries)
       if (actor == dot.actor) counter = std::min(counter, dot.counter);

@@ -21,6 +21,23 @@ namespace {
 using testing::ElementsAre;
 using namespace std::chrono_literals;
 
+TEST(ShortBytes, AreCopiedComparedAndSearchedAtEachSize) {
+  const std::string letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMN";
+  for (std::size_t size = 0; size <= letters.size(); ++size) {
+    const std::string bytes = letters.substr(0, size);
+    std::string copy(size, '?');
+    copy_bytes(copy.data(), bytes);
+    EXPECT_EQ(copy, bytes);
+    EXPECT_TRUE(equal_bytes(copy, bytes) && !equal_bytes(copy + "x", bytes));
+    EXPECT_EQ(find_zero(bytes), size);
+    for (std::size_t at = 0; at < size; copy = bytes, ++at) {
+      copy[at] = '\0';
+      EXPECT_FALSE(equal_bytes(copy, bytes)) << size << " " << at;
+      EXPECT_EQ(find_zero(copy), at);
+    }
+  }
+}
+
 TEST(Varint, ReadsWhatWasWritten) {
   for (const std::uint64_t number : {std::uint64_t{0}, std::uint64_t{127}, std::uint64_t{128},
                                      std::uint64_t{1} << 62, ~std::uint64_t{0}}) {
@@ -98,11 +115,24 @@ Version version(std::initializer_list<Version::Entry> entries) {
 
 TEST(Version, CoversUpToItsCounters) {
   const Version one = version({{actor(2), 5}, {actor(1), 3}, {actor(2), 4}, {actor(3), 0}});
-  EXPECT_THAT(one.entries(), ElementsAre(Version::Entry{actor(1), 3}, Version::Entry{actor(2), 5}));
+  EXPECT_THAT(Version(one).entries(), ElementsAre(Version::Entry{actor(1), 3}, Version::Entry{actor(2), 5}));
   EXPECT_EQ(one.size(), 8U);
   EXPECT_TRUE(one.contains(Dot{actor(2), 5}));
   EXPECT_FALSE(one.contains(Dot{actor(2), 6}));
   EXPECT_FALSE(one.contains(Dot{actor(3), 1}));
+}
+
+TEST(Version, UpToADotActsLikeAnyOtherWithOneEntry) {
+  const Version one = Version::up_to({actor(2), 5});
+  EXPECT_EQ(one, version({{actor(2), 5}}));
+  EXPECT_EQ(Version::from_bytes(one.to_bytes()).value(), one);
+  EXPECT_TRUE(one.contains({actor(2), 5}) && one.size() == 5);
+  EXPECT_TRUE(Version::up_to({actor(2), 0}).empty());
+  Version raised = one, merged = one;
+  raised.raise(actor(1), 3);
+  merged.merge(Version::up_to({actor(1), 3}));
+  EXPECT_EQ(raised, version({{actor(1), 3}, {actor(2), 5}}));
+  EXPECT_EQ(merged, raised);
 }
 
 TEST(Version, OfEntriesInAnyOrderEqualsRaisingEach) {
