@@ -39,7 +39,10 @@ Bunch Bunches::bunch_at(const Writer& writer, std::size_t place) {
 Bunch Bunches::of(Id id) const { return id == 0 ? Bunch() : bunch_at(writer_of(id), place_of(id)); }
 
 std::vector<Bunch> Bunches::all() const {
+  std::size_t count = 0;
+  for (const Writer& writer : writers_) count += writer.links.size();
   std::vector<Bunch> bunches;
+  bunches.reserve(count);
   for (const Writer& writer : writers_)
     for (std::size_t place = 0; place < writer.links.size(); ++place)
       bunches.push_back(bunch_at(writer, place));

@@ -27,14 +27,10 @@ class Editor {
 
   // Returns whether `count` characters or elements from `at` on exist. If not, fails the change.
   bool has(std::size_t at, std::size_t count) {
-    if (at <= index_.size() && count <= index_.size() - at) return true;
-    return refuse(Errc::invalid_argument,
-                  "position " + std::to_string(at) +
-                      (count > 1 ? " with a length of " + std::to_string(count) : "") +
-                      " is beyond its size, " + std::to_string(index_.size()));
+    return (at <= index_.size() && count <= index_.size() - at) || refuse_position(at, count);
   }
   // Fails the change, and returns false.
-  bool refuse(Errc code, std::string_view why) {
+  [[gnu::cold]] bool refuse(Errc code, std::string_view why) {
     const std::string_view object = index_.object;
     access_.fail(refused(code, "edit", type_of(object), place_of(object), why));
     return false;
@@ -43,7 +39,8 @@ class Editor {
   // ---- text ----
   // Inserts `count` characters of valid UTF-8, at least one.
   void insert(std::size_t at, std::string_view text, std::size_t count) {
-    if (make_room(at, text, count)) append(LeafKind::content, {0, text}, count);
+    if (index_.order.type_on(at, next(), text) || make_room(at, text, count))
+      append(LeafKind::content, {0, text}, count);
   }
   void erase(std::size_t at, std::size_t count) {
     while (count > 0) {
@@ -80,8 +77,15 @@ class Editor {
     return access.index(object.view());
   }
 
+  [[gnu::cold]] bool refuse_position(std::size_t at, std::size_t count) {
+    return refuse(Errc::invalid_argument,
+                  "position " + std::to_string(at) +
+                      (count > 1 ? " with a length of " + std::to_string(count) : "") +
+                      " is beyond its size, " + std::to_string(index_.size()));
+  }
+
   // Puts the characters into the order, and writes a header if they need one.
-  bool make_room(std::size_t at, std::string_view text, std::size_t count) {
+  [[gnu::noinline]] bool make_room(std::size_t at, std::string_view text, std::size_t count) {
     const Dot first = next();
     if (!index_.order.has_room(first, count)) return refuse(Errc::limit, "it has too many writers or writes");
     if (const auto header = index_.order.insert(at, first, text))
@@ -93,21 +97,30 @@ class Editor {
     append(LeafKind::content, {0, dot.to_payload()}, 1);
     index_.elements.add(std::move(dot));
   }
-  void append(LeafKind kind, PayloadView payloads, std::uint64_t count) {
-    for_each_page(kind, {next(), payloads, count},
-                  [&](const auto& page, const DotRun& run) { access_.append(page, run.payload, run.count); });
+  void append(LeafKind kind, const PayloadView& payloads, std::uint64_t count) {
+    const ActorId self = access_.self();
+    if (count > room(kind, access_.next_counter())) return append_to_pages(kind, {next(), payloads, count});
+    access_.append(page(kind, self, access_.next_counter()), payloads, count);
+  }
+  [[gnu::noinline]] void append_to_pages(LeafKind kind, DotRun run) {
+    while (run.count > 0) {
+      const DotRun piece = run.take(room(kind, run.dot.counter));
+      access_.append(page(kind, piece.dot.actor, piece.dot.counter), piece.payload, piece.count);
+    }
   }
   void remove(LeafKind kind, const DotRun& dots) {
-    for_each_page(kind, dots,
-                  [&](const auto& page, const DotRun& run) { access_.remove(page, run.dot, run.count); });
-  }
-  template <class Fn>
-  void for_each_page(LeafKind kind, DotRun run, const Fn& fn) {
-    const std::uint64_t dots = page_dots(type_of(index_.object), kind);  // A power of two.
-    while (run.count > 0) {
-      const DotRun piece = run.take(dots - (run.dot.counter & (dots - 1)));
-      fn(access_.open(page_key(access_.key_buffer(), index_.object, kind, piece.dot)), piece);
+    for (std::uint64_t counter = dots.dot.counter, count = 0; counter < dots.end(); counter += count) {
+      count = std::min(dots.end() - counter, room(kind, counter));
+      access_.remove(page(kind, dots.dot.actor, counter), {dots.dot.actor, counter}, count);
     }
+  }
+  // Returns for how many dots from this counter on its page has room.
+  std::uint64_t room(LeafKind kind, std::uint64_t counter) const {
+    const std::uint64_t dots = page_dots(type_of(index_.object), kind);  // A power of two.
+    return dots - (counter & (dots - 1));
+  }
+  auto page(LeafKind kind, const ActorId& actor, std::uint64_t counter) {
+    return access_.open(index_.last_page.key(index_.object, kind, actor, counter));
   }
 
   A& access_;

@@ -45,6 +45,7 @@ struct SYNCLINE_EXPORT Index {
   std::string object;  // Its leaf_prefix().
   Order order;
   Elements elements;  // Empty for a text.
+  LastPage last_page{};
 };
 
 // Returns whether this leaf shows that its text or list isn't empty.

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "crdt/bytes.h"
 #include "crdt/sequence/index.h"
 
 namespace syncline::sequence {
@@ -29,6 +30,10 @@ class IndexCache {
     if (is_last(owner, object)) return &last_->second.entry;
     const auto found = entries_.find(KeyView(owner, object));
     return found == entries_.end() ? nullptr : &found->second.entry;
+  }
+  // Like find(), but only looks at the entry that was used last.
+  Entry* find_last(const void* owner, std::string_view object) {
+    return is_last(owner, object) ? &last_->second.entry : nullptr;
   }
   // Returns the object's entry. To make room for a new one, drops the entry that was unused for longest.
   Entry& use(const void* owner, std::string_view object) {
@@ -60,7 +65,7 @@ class IndexCache {
   };
 
   bool is_last(const void* owner, std::string_view object) const {
-    return last_ != nullptr && last_->first.first == owner && last_->first.second == object;
+    return last_ != nullptr && last_->first.first == owner && equal_bytes(last_->first.second, object);
   }
   void make_last(const void* owner, std::string_view object) {
     auto found = entries_.find(KeyView(owner, object));

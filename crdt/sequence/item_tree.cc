@@ -1,8 +1,12 @@
 #include "crdt/sequence/item_tree.h"
 
 #include <algorithm>
+#include <cstring>
 #include <iterator>
 #include <utility>
+
+#include "crdt/bytes.h"
+#include "crdt/error.h"
 
 namespace syncline::sequence {
 namespace {
@@ -16,7 +20,7 @@ Item item_of(Id id, std::size_t characters, std::size_t bytes) {
 }
 
 // Extends the item if the characters continue it. Returns whether they do.
-bool extend(Item& item, Id id, const Length& added) {
+bool extend_item(Item& item, Id id, const Length& added) {
   const bool fits = !item.is_header() && added.characters > 0 && item.id + item.characters == id &&
                     item.bytes + added.utf8 <= ItemTree::item_bytes_max;
   if (fits) item = item_of(item.id, item.characters + added.characters, item.bytes + added.utf8);
@@ -182,7 +186,7 @@ ItemTree::Cursor ItemTree::insert(Cursor cursor, Id id, std::string_view text) {
   if (cursor.node != recent_.item.node || cursor.item <= recent_.item.item) recent_ = {};
   if (cursor.offset > 0) cut_item(cursor);
   Node* const node = cursor.node;
-  if (cursor.item == 0 || !extend(node->items[cursor.item - 1], id, added)) {
+  if (cursor.item == 0 || !extend_item(node->items[cursor.item - 1], id, added)) {
     add_item(cursor, item_of(id, added.characters, added.utf8));
     ++cursor.item;
   }
@@ -195,20 +199,19 @@ ItemTree::Cursor ItemTree::insert(Cursor cursor, Id id, std::string_view text) {
   return {right, cursor.item - node->items.size(), 0, cursor.item_at - node->text.size()};
 }
 
-void ItemTree::push_back(Id id, std::string_view text) {
-  const Length added = measure(text);
-  Node* node = root_.get();
-  while (!node->children.empty()) node = node->children.back().get();
-  if (node->items.size() >= items_max || node->text.size() + text.size() > node_bytes_max) {
-    node = split(node, node->items.size());
-    node->items.reserve(items_max);
-    node->text.reserve(node_bytes_max / 2);
-  }
-  if (node->items.empty() || !extend(node->items.back(), id, added))
-    add_item({node, node->items.size()}, item_of(id, added.characters, added.utf8));
-  if (text.empty()) return;
-  node->text.append(text);
-  for (; node != nullptr; node = node->parent) node->length += added;
+bool ItemTree::extend(Cursor& cursor, Id id, char character) {
+  constexpr Length added{1, 1, 1};
+  Node* const node = cursor.node;
+  if (cursor.offset > 0 || cursor.item == 0 || node->text.size() >= node_bytes_max ||
+      !extend_item(node->items[cursor.item - 1], id, added))
+    return false;
+  if (node != recent_.item.node || cursor.item <= recent_.item.item) recent_.item.node = nullptr;
+  node->text.push_back(character);
+  char* const at = node->text.data() + cursor.item_at++;
+  std::memmove(at + 1, at, node->text.size() - cursor.item_at);
+  *at = character;
+  for (Node* above = node; above != nullptr; above = above->parent) above->length += added;
+  return true;
 }
 
 Item ItemTree::erase(std::size_t position, std::size_t count) {
@@ -281,6 +284,50 @@ void ItemTree::remove(Node* node) {
   if (parent == nullptr) return;
   parent->children.erase(place_in_parent(node));
   if (parent->children.empty()) remove(parent);
+}
+
+// ---- building ----
+
+ItemTree::Builder::Builder() : text_(node_bytes_max, '\0') { items_.reserve(items_max); }
+
+void ItemTree::Builder::add(Id id, std::size_t characters, std::string_view text) {
+  SYNCLINE_ASSERT(text.size() <= item_bytes_max);
+  if (items_.size() == items_max || bytes_ + text.size() > node_bytes_max) end_leaf();
+  if (items_.empty() || !extend_item(items_.back(), id, {characters, text.size()})) {
+    Item& item = items_.emplace_back();
+    item.id = id;
+    item.characters = static_cast<std::uint16_t>(characters);
+    item.bytes = static_cast<std::uint16_t>(text.size());
+  }
+  copy_bytes(text_.data() + bytes_, text);
+  bytes_ += text.size();
+}
+
+void ItemTree::Builder::end_leaf() {
+  Node& leaf = *leaves_.emplace_back(std::make_unique<Node>());
+  leaf.items = items_;
+  leaf.text = std::string(text_, 0, std::exchange(bytes_, 0));
+  leaf.length = measure(leaf.text);
+  items_.clear();
+}
+
+ItemTree ItemTree::Builder::finish() && {
+  end_leaf();
+  std::vector<std::unique_ptr<Node>> level = std::move(leaves_);
+  while (level.size() > 1) {
+    std::vector<std::unique_ptr<Node>> parents;
+    for (std::unique_ptr<Node>& child : level) {
+      if (parents.empty() || parents.back()->children.size() == children_max)
+        parents.push_back(std::make_unique<Node>());
+      child->parent = parents.back().get();
+      parents.back()->length += child->length;
+      parents.back()->children.push_back(std::move(child));
+    }
+    level = std::move(parents);
+  }
+  ItemTree tree;
+  tree.root_ = std::move(level.front());
+  return tree;
 }
 
 }  // namespace syncline::sequence

@@ -49,6 +49,8 @@ class SYNCLINE_EXPORT ItemTree {
     Cursor behind;
   };
 
+  class Builder;
+
   const Length& length() const { return root_->length; }
 
   // Finds the character before this position, which must exist.
@@ -69,8 +71,9 @@ class SYNCLINE_EXPORT ItemTree {
 
   // Inserts valid UTF-8, or a header if `text` is empty. Returns the place behind it.
   Cursor insert(Cursor cursor, Id id, std::string_view text);
-  // Like insert() at the end, but leaves full nodes without spare memory.
-  void push_back(Id id, std::string_view text);
+  // Like insert() of an ASCII character, but only if it continues the item before the cursor and fits in.
+  // Returns whether it does, and then moves the cursor behind it.
+  bool extend(Cursor& cursor, Id id, char character);
   // Erases up to `count` characters from this position on, as long as they are in one item. Returns them.
   Item erase(std::size_t position, std::size_t count);
 
@@ -104,6 +107,25 @@ class SYNCLINE_EXPORT ItemTree {
     std::size_t before_item = 0;
   };
   mutable Recent recent_;
+};
+
+// Builds a tree from items in reading order, in O(items + bytes). Its nodes are full, without spare memory.
+class SYNCLINE_EXPORT ItemTree::Builder {
+ public:
+  Builder();
+
+  // Appends valid UTF-8 with this many characters, or a header if `text` is empty.
+  void add(Id id, std::size_t characters, std::string_view text);
+  ItemTree finish() &&;
+
+ private:
+  void end_leaf();
+
+  std::vector<std::unique_ptr<Node>> leaves_;
+  // The next leaf has these items, and the first `bytes_` of this text.
+  std::vector<Item> items_;
+  std::string text_;
+  std::size_t bytes_ = 0;
 };
 
 }  // namespace syncline::sequence

@@ -66,6 +66,17 @@ bool Order::continues(std::optional<Item> item, const Bunch& bunch, Slot from) c
   return parent >= from && bunch.has(id_at(parent));
 }
 
+namespace {
+
+// Returns whether the header stands between the cursor and the next character.
+bool has_header(ItemTree::Cursor cursor, Id header) {
+  for (auto item = ItemTree::next(cursor); item && item->is_header(); item = ItemTree::next(cursor))
+    if (item->id == header) return true;
+  return false;
+}
+
+}  // namespace
+
 // The letters are the cases in docs/internals/sequences.md. Nothing is ever hung on an empty bunch, so that
 // such a bunch can be garbage-collected.
 Order::Plan Order::plan(std::size_t position, Id next) const {
@@ -82,21 +93,45 @@ Order::Plan Order::plan(std::size_t position, Id next) const {
   if (!is_continued) return {right, cursor};                                   // c
   if (!item->is_header()) return {slot_beside(item->id, Side::left), cursor};  // e
 
-  std::vector<Id> between;  // The headers up to the next character.
-  for (; item && item->is_header(); item = ItemTree::next(behind)) {
-    between.push_back(Id{item->id});
-    cursor = behind;
-  }
-  if (!item) return {right, {}};                                                      // c
-  if (between.back() == newest.header && !newest.has(item->id)) return {{}, cursor};  // d
+  const Cursor gap = cursor;
+  Id last = 0;  // The last header before the next character.
+  for (; item && item->is_header(); item = ItemTree::next(behind)) last = item->id, cursor = behind;
+  if (!item) return {right, behind_right_siblings(gap, new_child(right, next))};  // c
+  if (last == newest.header && !newest.has(item->id)) return {{}, cursor};        // d
   const Bunch of_next = bunches_.of(item->id);
-  const bool begins_here = std::find(between.begin(), between.end(), of_next.header) != between.end();
-  if (begins_here || of_next.has(before)) return {slot_beside(item->id, Side::left), {}};  // e
-  return {right, {}};                                                                      // f
+  if (!of_next.has(before) && !has_header(gap, of_next.header))
+    return {right, behind_right_siblings(gap, new_child(right, next))};  // f
+  const Slot left = slot_beside(item->id, Side::left);
+  return {left, behind_left_siblings(gap, new_child(left, next))};  // e
 }
 
-Order::Cursor Order::insert_header(const Bunch& bunch, std::optional<Cursor> cursor) {
-  const Cursor behind = tree_.insert(cursor ? *cursor : locate(child_of(bunch)), bunch.header, {});
+// Returns where a right child of the character before `gap` belongs: behind its lesser siblings, and all that
+// hangs on them.
+Order::Cursor Order::behind_right_siblings(Cursor gap, const Child& child) const {
+  std::vector<Bunch> above;  // A lesser sibling, and the bunches below it down to the last header.
+  for (Cursor behind = gap;; gap = behind) {
+    const std::optional<Item> item = ItemTree::next(behind);
+    if (!item || !item->is_header()) return gap;
+    const Bunch bunch = bunches_.of(item->id);
+    while (!above.empty() && !above.back().has(id_at(bunch.parent))) above.pop_back();
+    if (above.empty() && (bunch.parent != child.slot || child < child_of(bunch))) return gap;
+    above.push_back(bunch);
+  }
+}
+
+// Returns where a left child of the next character belongs: before its first greater sibling, or else before
+// the character.
+Order::Cursor Order::behind_left_siblings(Cursor gap, const Child& child) const {
+  for (Cursor behind = gap;; gap = behind) {
+    const std::optional<Item> item = ItemTree::next(behind);
+    if (!item->is_header()) return gap;
+    const Bunch bunch = bunches_.of(item->id);
+    if (bunch.parent == child.slot && child < child_of(bunch)) return gap;
+  }
+}
+
+Order::Cursor Order::insert_header(const Bunch& bunch, const Cursor& cursor) {
+  const Cursor behind = tree_.insert(cursor, bunch.header, {});
   if (children_) children_->insert(child_of(bunch));
   bunches_.note_used(id_at(bunch.parent));
   return behind;
@@ -108,7 +143,7 @@ std::optional<Header> Order::begin_typing(std::size_t position, const Dot& next)
   is_outdated_ = is_outdated_ || !bunches_.is_unused(id);
   const auto [parent, cursor] = plan(position, id);
   if (!parent) {
-    typing_ = {id, position, *cursor};
+    typing_ = {id, position, cursor};
     return std::nullopt;
   }
   typing_ = {id + 1, position, insert_header({id, id + 1, *parent}, cursor)};
@@ -146,7 +181,8 @@ bool Order::insert_with_parents(Bunch bunch, std::size_t missing_max) {
     if (missing.size() == missing_max) return false;
     missing.push_back(bunch);
   }
-  std::for_each(missing.rbegin(), missing.rend(), [this](const Bunch& each) { insert_header(each, {}); });
+  std::for_each(missing.rbegin(), missing.rend(),
+                [this](const Bunch& each) { insert_header(each, locate(child_of(each))); });
   return true;
 }
 

@@ -42,6 +42,16 @@ class SYNCLINE_EXPORT Order {
   // Inserts valid UTF-8 at a position from 0 to size(), under the dots from `next` on. If the text needs a
   // header, the header takes the first dot and is returned.
   std::optional<Header> insert(std::size_t position, const Dot& next, std::string_view text);
+  // Like insert(), but only if the text is one byte that continues the last insert(). Returns whether it is.
+  bool type_on(std::size_t position, const Dot& next, std::string_view text) {
+    if (text.size() != 1 || position != typing_.position || is_outdated_ ||
+        bunches_.intern({next.actor, next.counter + 1}) != typing_.next + 1 ||
+        !tree_.extend(typing_.cursor, typing_.next, text.front()))
+      return false;
+    bunches_.note_used(typing_.next++);
+    ++typing_.position;
+    return true;
+  }
   // Erases the character at this position, and perhaps further ones, at most `count`. Returns their dots.
   DotRun erase(std::size_t position, std::size_t count);
   // Returns whether the order must be built again, because a peer had named a dot before insert() made it.
@@ -68,8 +78,8 @@ class SYNCLINE_EXPORT Order {
   };
   // How to insert.
   struct Plan {
-    std::optional<Slot> parent;    // Set if the text needs a header.
-    std::optional<Cursor> cursor;  // Empty if siblings decide the exact place.
+    std::optional<Slot> parent;  // Set if the text needs a header.
+    Cursor cursor;
   };
   // Where the last insert() ended. If the writer goes on there, no plan is needed.
   struct Typing {
@@ -84,10 +94,15 @@ class SYNCLINE_EXPORT Order {
   Child child_of(const Bunch& bunch) const {
     return {bunch.parent, bunches_.dot_of(bunch.header).actor, bunch.header};
   }
+  Child new_child(Slot slot, Id header) const { return child_of({header, header + 1, slot}); }
+  // Like locate(), but these look only at the headers from `gap` to the next character. So a writer needs
+  // neither `children_` nor a search by id.
+  Cursor behind_right_siblings(Cursor gap, const Child& child) const;
+  Cursor behind_left_siblings(Cursor gap, const Child& child) const;
   const std::set<Child>& children() const;
   Cursor locate(Child child) const;
   bool has(Id id) const { return tree_.floor(id).id == id; }
-  Cursor insert_header(const Bunch& bunch, std::optional<Cursor> cursor);
+  Cursor insert_header(const Bunch& bunch, const Cursor& cursor);
   bool insert_with_parents(Bunch bunch, std::size_t missing_max);
 
   Bunches bunches_;

@@ -12,10 +12,7 @@ class Order::Builder::Walk {
     const std::vector<Bunch> all = bunches.all();
     children_.reserve(all.size());
     for (const Bunch& bunch : all) children_.push_back({bunch.parent, children_.size() + 1});
-    std::stable_sort(children_.begin(), children_.end(), [&](const Hanging& a, const Hanging& b) {
-      if (a.slot != b.slot) return a.slot < b.slot;
-      return bunches.dot_of(all[a.bunch - 1].header) < bunches.dot_of(all[b.bunch - 1].header);
-    });
+    sort_children([&](const Hanging& child) { return bunches.dot_of(all[child.bunch - 1].header); });
     Rest rest;
     rests_.reserve(all.size() + 1);
     rests_.push_back(rest);
@@ -23,7 +20,8 @@ class Order::Builder::Walk {
       while (has_piece(rest)) ++rest.piece;
       while (has_child(rest)) ++rest.child;
       rest.bunch = bunch;
-      rests_.push_back(rest);
+      Rest& added = rests_.emplace_back();
+      added.bunch = bunch, added.piece = rest.piece, added.child = rest.child;
     }
   }
 
@@ -41,10 +39,10 @@ class Order::Builder::Walk {
       read_until(rest, id_behind(child.slot));
       const Rest& below = *stack.emplace_back(&rests_[child.bunch]);
       if (below.bunch.is_stored() || has_piece(below) || has_child(below))
-        tree_.push_back(below.bunch.header, {});
+        tree_.add(below.bunch.header, 0, {});
       ++reached;
     }
-    return reached == children_.size() ? std::optional(std::move(tree_)) : std::nullopt;
+    return reached == children_.size() ? std::optional(std::move(tree_).finish()) : std::nullopt;
   }
 
  private:
@@ -59,6 +57,17 @@ class Order::Builder::Walk {
     std::size_t child = 0;
   };
 
+  // Sorts by slot first, because few children have siblings.
+  template <class DotOf>
+  void sort_children(const DotOf& dot_of) {
+    const auto by_slot = [](const Hanging& a, const Hanging& b) { return a.slot < b.slot; };
+    const auto by_dot = [&](const Hanging& a, const Hanging& b) { return dot_of(a) < dot_of(b); };
+    std::stable_sort(children_.begin(), children_.end(), by_slot);
+    for (auto first = children_.begin(), end = first; first != children_.end(); first = end) {
+      while (end != children_.end() && end->slot == first->slot) ++end;
+      if (end - first > 1) std::sort(first, end, by_dot);
+    }
+  }
   bool has_piece(const Rest& rest) const {
     return rest.piece < pieces_.size() && rest.bunch.has(pieces_[rest.piece].id);
   }
@@ -71,12 +80,13 @@ class Order::Builder::Walk {
       const std::string_view text = text_.substr(piece.at, piece.bytes);
       if (end - piece.id < piece.count) {
         const auto count = static_cast<std::uint32_t>(end - piece.id);
-        const auto bytes = static_cast<std::uint32_t>(units_size(text, count));
-        tree_.push_back(piece.id, text.substr(0, bytes));
+        const auto bytes =
+            piece.bytes == piece.count ? count : static_cast<std::uint32_t>(units_size(text, count));
+        tree_.add(piece.id, count, text.substr(0, bytes));
         piece = {end, piece.at + bytes, piece.count - count, piece.bytes - bytes};
         return;
       }
-      tree_.push_back(piece.id, text);
+      tree_.add(piece.id, piece.count, text);
     }
   }
 
@@ -84,7 +94,7 @@ class Order::Builder::Walk {
   std::vector<Piece> pieces_;
   std::vector<Hanging> children_;  // In the order of slots and dots.
   std::vector<Rest> rests_;        // The start, and then all bunches.
-  ItemTree tree_;
+  ItemTree::Builder tree_;
 };
 
 void Order::Builder::add(const Header& header) {
@@ -101,8 +111,11 @@ void Order::Builder::add(const DotRun& characters) {
   const auto id = order_.bunches_.intern(characters.dot);
   if (!id) return;
   order_.bunches_.note_used(*id + characters.count - 1);
-  pieces_.push_back({*id, text_.size(), static_cast<std::uint32_t>(characters.count),
-                     static_cast<std::uint32_t>(characters.payload.bytes.size())});
+  Piece& piece = pieces_.emplace_back();
+  piece.id = *id;
+  piece.at = text_.size();
+  piece.count = static_cast<std::uint32_t>(characters.count);
+  piece.bytes = static_cast<std::uint32_t>(characters.payload.bytes.size());
   text_.append(characters.payload.bytes);
 }
 

@@ -38,6 +38,15 @@ std::string_view page_key(std::string& buffer, std::string_view object, LeafKind
   return key.view();
 }
 
+void LastPage::turn_to(std::string_view object, LeafKind kind, const Dot& dot) {
+  const std::uint64_t dots = page_dots(type_of(object), kind);
+  key_.resize(page_key(key_, object, kind, dot).size());
+  actor_ = dot.actor;
+  begin_ = dot.counter - dot.counter % dots;
+  end_ = begin_ + dots;
+  kind_ = kind;
+}
+
 void keep_own_dots(std::string_view leaf, LeafKind kind, std::span<const DotRun> runs,
                    std::vector<DotRun>& kept) {
   kept.clear();
@@ -74,15 +83,18 @@ std::string to_payload(const Header& header) {
 
 std::optional<Header> header_from(const DotRun& dot) {
   const std::string_view bytes = dot.payload.bytes;
-  if (!dot.has_units() || !continues_character(bytes.front())) return std::nullopt;
-  Header header{dot.dot, {}};
+  std::optional<Header> header;  // Filled in its place, because a copy would take as long as the rest.
+  if (!dot.has_units() || !continues_character(bytes.front())) return header;
+  header.emplace();
+  header->dot.actor = dot.dot.actor, header->dot.counter = dot.dot.counter;
   ByteReader in(bytes.substr(1));
   if (in.left() == 0) return header;
-  if ((static_cast<std::uint8_t>(bytes.front()) & right_bit) == 0) header.side = Side::left;
-  const auto other = in.take(ActorId::size_bytes);
+  if ((static_cast<std::uint8_t>(bytes.front()) & right_bit) == 0) header->side = Side::left;
+  const bool is_own = in.left() < ActorId::size_bytes;
+  header->parent.actor = is_own ? dot.dot.actor : *ActorId::from(*in.take(ActorId::size_bytes));
   const std::uint64_t number = in.varint().value_or(0);
-  if (in.left() != 0 || number == 0 || number >= (other ? counter_end : dot.dot.counter)) return std::nullopt;
-  header.parent = other ? Dot{*ActorId::from(*other), number} : Dot{dot.dot.actor, dot.dot.counter - number};
+  header->parent.counter = is_own ? dot.dot.counter - number : number;
+  if (in.left() != 0 || number == 0 || number >= (is_own ? dot.dot.counter : counter_end)) header.reset();
   return header;
 }
 

@@ -46,6 +46,26 @@ constexpr std::uint64_t page_dots(Type type, LeafKind kind) {
 SYNCLINE_EXPORT std::string_view page_key(std::string& buffer, std::string_view object, LeafKind kind,
                                           const Dot& dot);
 
+// The key of the page that an object's writer used last. People type many characters onto one page.
+class SYNCLINE_EXPORT LastPage {
+ public:
+  // Returns page_key(), which is valid until the next call. `object` must be the same in all calls.
+  std::string_view key(std::string_view object, LeafKind kind, const ActorId& actor, std::uint64_t counter) {
+    if (counter < begin_ || counter >= end_ || kind != kind_ || actor != actor_)
+      turn_to(object, kind, {actor, counter});
+    return key_;
+  }
+
+ private:
+  void turn_to(std::string_view object, LeafKind kind, const Dot& dot);
+
+  std::string key_;
+  ActorId actor_;
+  std::uint64_t begin_ = 0;  // The page has the counters in [begin, end).
+  std::uint64_t end_ = 0;
+  LeafKind kind_{};
+};
+
 // What follows the object in a page's key: the kind, 4 bytes of the actor, the page's number, and the end.
 inline constexpr std::size_t page_name_bytes = 1 + 4 + 5 + 2;
 // Returns the object if the leaf is a page of this kind, and else an empty view. O(1).
@@ -78,17 +98,17 @@ SYNCLINE_EXPORT std::optional<Header> header_from(const DotRun& dot);
 // Splits a run of a content page. Calls header(const Header&) for each header, and content(const DotRun&) for
 // each stretch of characters, or for each other dot of a list.
 template <class OnHeader, class OnContent>
-void for_each_part(Type type, DotRun run, const OnHeader& header, const OnContent& content) {
+void for_each_part(Type type, const DotRun& run, const OnHeader& header, const OnContent& content) {
   if (!run.has_units()) {
     if (type == Type::list) content(run);
     return;
   }
-  while (run.count > 0) {
-    const std::string_view bytes = run.payload.bytes;
-    const Length text = measure(bytes);
-    const std::size_t size = text.utf8 > 0 ? text.utf8 : unit_size(bytes.front());
-    const DotRun part{run.dot, {0, bytes.substr(0, size)}, std::max<std::uint64_t>(text.characters, 1)};
-    run = {{run.dot.actor, part.end()}, {0, bytes.substr(size)}, run.count - part.count};
+  std::string_view rest = run.payload.bytes;
+  for (DotRun part{run.dot, {}, 0}; !rest.empty(); rest.remove_prefix(part.payload.bytes.size())) {
+    const Length text = continues_character(rest.front()) ? Length() : measure(rest);
+    part.dot.counter += part.count;
+    part.count = std::max<std::uint64_t>(text.characters, 1);
+    part.payload.bytes = rest.substr(0, text.utf8 > 0 ? text.utf8 : unit_size(rest.front()));
     if (text.utf8 == 0) {
       if (const auto found = header_from(part)) header(*found);
     } else if (type == Type::text) {

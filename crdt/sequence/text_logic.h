@@ -9,13 +9,17 @@
 
 namespace syncline::sequence {
 
+template <LeafAccess A>
+[[gnu::cold]] void refuse_byte(Editor<A>& editor, std::size_t at) {
+  editor.refuse(Errc::invalid_argument, "byte " + std::to_string(at) + " of the new text isn't UTF-8");
+}
+
 // Returns the number of characters. Fails the change and returns nothing unless `text` is UTF-8.
 template <LeafAccess A>
 std::optional<std::size_t> checked_length(Editor<A>& editor, std::string_view text) {
   const Length valid = measure(text);
   if (valid.utf8 == text.size()) return valid.characters;
-  editor.refuse(Errc::invalid_argument,
-                "byte " + std::to_string(valid.utf8) + " of the new text isn't UTF-8");
+  refuse_byte(editor, valid.utf8);
   return std::nullopt;
 }
 

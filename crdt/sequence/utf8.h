@@ -36,18 +36,21 @@ inline bool begins_with_wide(std::string_view bytes) {
 }
 
 // Like measure(), but has no shortcut.
-inline Length measure_any(std::string_view bytes) {
+[[gnu::noinline]] inline Length measure_any(std::string_view bytes) {
   for (Length length;;) {
-    const std::size_t ascii = ascii_prefix(bytes.substr(length.utf8));
+    const std::size_t ascii = ascii_prefix(bytes);
     length += {ascii, ascii, ascii};
-    if (!begins_with_wide(bytes.substr(length.utf8))) return length;
-    const std::size_t size = unit_size(bytes[length.utf8]);
+    bytes.remove_prefix(ascii);
+    if (bytes.empty() || continues_character(bytes.front()) || !begins_with_wide(bytes)) return length;
+    const std::size_t size = unit_size(bytes.front());
     length += {1, size, size == 4 ? 2U : 1U};
+    bytes.remove_prefix(size);
   }
 }
 
 // Returns the length of the valid UTF-8 at the front of `bytes`.
 inline Length measure(std::string_view bytes) {
+  if (bytes.empty()) return {};
   const bool is_one_key = bytes.size() == 1 && static_cast<std::uint8_t>(bytes.front()) < 0x80;
   return is_one_key ? Length{1, 1, 1} : measure_any(bytes);
 }
