@@ -64,44 +64,66 @@ Result<Version> Keyspace::update(std::string_view token, absl::FunctionRef<void(
 
 namespace {
 
-// Runs `write`, and commits what it wrote.
-Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::string_view* token,
-                         absl::FunctionRef<void(Update&)> write) {
+// Runs `write`, and applies what it wrote.
+[[gnu::always_inline]] inline Result<Version> run_update(ReplicaState& state, KeyspaceState& keyspace,
+                                                         absl::FunctionRef<void(Update&)> write) {
+  Transaction transaction = state.engine->begin(keyspace, {.wall = state.keeper.wall_time()});
+  {
+    const Inside inside(state.mutex);
+    Update update(transaction);
+    write(update);
+  }
+  state.links.wake_later();
+  return state.engine->commit(std::move(transaction));
+}
+
+// Like run_update(), for a replica without a file. It has nothing to commit.
+Result<Version> write_in_memory(ReplicaState& state, KeyspaceState& keyspace,
+                                absl::FunctionRef<void(Update&)> write) {
+  Result<Version> written = run_update(state, keyspace, write);
+  if (state.engine->has_events()) static_cast<void>(state.drain_engine());  // Only a file can fail.
+  return written;
+}
+
+// Like run_update(), but also remembers the token, if there is one, and commits.
+[[gnu::noinline]] Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot,
+                                           const std::string_view* token,
+                                           absl::FunctionRef<void(Update&)> write) {
   KeyspaceState* const keyspace = state.find(slot);
   if (keyspace == nullptr) return tl::unexpected(slot.problem);
   UpdateTokens& tokens = state.writer.tokens();
   if (token != nullptr && tokens.knows(slot.life, *token)) return state.engine->version(*keyspace);
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
 
-  Transaction transaction = state.engine->begin(*keyspace, {.wall = state.keeper.wall_time()});
-  {
-    const Inside inside(state.mutex);
-    Update update(transaction);
-    write(update);
-  }
   const std::size_t before = state.engine->leaf_memory_bytes(*keyspace);
-  Result<Version> written = state.engine->commit(std::move(transaction));
+  Result<Version> written = run_update(state, *keyspace, write);
   if (written && token != nullptr) {
     tokens.remember(slot.life, *token);
     if (state.writer.store() != nullptr) tokens.store_later(slot.life, slot.name, std::string(*token));
   }
   state.writer.window().add(std::max(state.engine->leaf_memory_bytes(*keyspace), before) - before);
   const Result<void> stored = state.drain_engine();
-  state.links.wake_later();
   if (written && !stored) return tl::unexpected(stored.error());
   return written;
+}
+
+[[gnu::cold]] Result<Version> refuse_write(const ReplicaState& state, const KeyspaceSlot& slot) {
+  if (state.mutex.is_inside()) return tl::unexpected(inside_error());
+  if (slot.name == members_keyspace) return tl::unexpected(system_error());
+  return failure(Errc::invalid_argument, "only Keyspace::agree() writes to the votes of an agreed keyspace");
 }
 
 }  // namespace
 
 Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef<void(Update&)> write) {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  if (slot_->name == members_keyspace) return tl::unexpected(system_error());
-  if (has_votes(slot_->name))
-    return failure(Errc::invalid_argument,
-                   "only Keyspace::agree() writes to the votes of an agreed keyspace");
+  if (state_->mutex.is_inside() || slot_->name == members_keyspace || has_votes(slot_->name))
+    return refuse_write(*state_, *slot_);
   Turn turn(state_);
-  return turn.finish(write_to(*turn, *slot_, token, write));
+  const bool is_plain = token == nullptr && turn->writer.store() == nullptr && slot_->keyspace != nullptr;
+  Result<Version> written =
+      is_plain ? write_in_memory(*turn, *slot_->keyspace, write) : write_to(*turn, *slot_, token, write);
+  turn.finish();
+  return written;
 }
 
 // ---- reads ----

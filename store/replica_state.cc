@@ -232,7 +232,7 @@ void Turn::finish() {
   state_->mutex.notify_change();
   state_->agreed.notify();
   if (state_->log.has_lines()) state_->log.write(lock_);
-  state_->links.wake(lock_, caller_, state_->log);
+  if (state_->links.must_wake()) state_->links.wake(lock_, caller_, state_->log);
   if (state_->watch_queue.has_waiting()) {
     for (std::string& thrown : state_->watch_queue.deliver(lock_))
       state_->log.add(LogLevel::error, "a watcher threw", {{"what", std::move(thrown)}});

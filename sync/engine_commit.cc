@@ -12,7 +12,8 @@
 namespace syncline {
 
 Transaction Engine::begin(KeyspaceState& keyspace, Time now) {
-  return begin_as(keyspace, keyspace.actors[impl_->writer(keyspace)], impl_->clock.next(now.wall));
+  const std::uint32_t self = keyspace.self() != ActorTable::none ? keyspace.self() : impl_->writer(keyspace);
+  return begin_as(keyspace, keyspace.actors[self], impl_->clock.next(now.wall));
 }
 
 Transaction Engine::begin_as(KeyspaceState& keyspace, const ActorId& writer, std::uint64_t hlc) {
@@ -62,6 +63,45 @@ void order_by_leaf(TransactionScratch& scratch) {
   });
 }
 
+// Appends the dots that an operation replaces or removes to `scratch.removed`. Returns how many ranges.
+std::uint32_t add_removed(TransactionScratch& scratch, const KeyspaceState& keyspace, const Op& op) {
+  const std::size_t before = scratch.removed.size();
+  const bool spares = scratch.removes_of && op.write == TransactionScratch::Write::remove;
+  for_each_run_in(op.known.value, [&](const IndexedLive& live) {
+    if (spares && !scratch.removes_of->begins(keyspace.actors[live.dot.actor])) return;
+    IndexedRange& range = scratch.removed.emplace_back();
+    range.actor = live.dot.actor, range.counter = live.dot.counter, range.count = live.count;
+  });
+  return static_cast<std::uint32_t>(scratch.removed.size() - before);
+}
+
+// Makes the row of an operation that replaces or removes a whole leaf.
+void make_row(const Op& op, std::span<const IndexedRange> removed, RowView& row) {
+  row.leaf = op.leaf;
+  row.removed = removed;
+  row.has_payload = op.write == TransactionScratch::Write::put;
+  if (row.has_payload) row.stamp = op.stamp, row.payload = op.payload;
+}
+
+// Fills in `row` and returns true if the transaction opened one leaf, and a single row says what it wrote.
+// Most changes are like that, and they need neither sorting nor lists.
+bool make_only_row(TransactionScratch& scratch, const KeyspaceState& keyspace, RowView& row) {
+  if (scratch.ops.size() != 1 || scratch.ops.front().write == TransactionScratch::Write::none) return false;
+  const Op& op = scratch.ops.front();
+  row.leaf = op.leaf;
+  if (op.write == TransactionScratch::Write::edit) return scratch.edits.make_only_row(row);
+  scratch.removed.clear();
+  add_removed(scratch, keyspace, op);
+  make_row(op, scratch.removed, row);
+  return true;
+}
+
+bool has_range(std::span<const IndexedRange> removed) {
+  for (const IndexedRange& range : removed)
+    if (range.count > 1) return true;
+  return false;
+}
+
 // Fills `scratch.rows` and `scratch.known` for a change that begins with this dot. Returns
 // ChangeView::has_runs.
 bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const IndexedDot& first) {
@@ -76,30 +116,15 @@ bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const
   }
   if (scratch.edits.size() == scratch.ops.size()) return need_runs(scratch.rows);
   order_by_leaf(scratch);
-  bool has_ranges = false;
-  for (OrderedOp& each : scratch.order) {
-    const Op& op = scratch.ops[each.op];
-    const bool spares = scratch.removes_of && op.write == TransactionScratch::Write::remove;
-    for_each_run_in(op.known.value, [&](const IndexedLive& live) {
-      if (spares && !scratch.removes_of->begins(keyspace.actors[live.dot.actor])) return;
-      scratch.removed.push_back({live.dot.actor, live.dot.counter, live.count});
-      has_ranges = has_ranges || live.count > 1;
-      ++each.removed;
-    });
-  }
+  for (OrderedOp& each : scratch.order) each.removed = add_removed(scratch, keyspace, scratch.ops[each.op]);
   std::size_t at = 0;
   for (const OrderedOp& each : scratch.order) {
     const Op& op = scratch.ops[each.op];
-    const bool put = op.write == TransactionScratch::Write::put;
-    RowView& row = scratch.rows.emplace_back();
-    row.leaf = op.leaf;
-    row.removed = {scratch.removed.data() + at, each.removed};
-    row.has_payload = put;
-    if (put) row.stamp = op.stamp, row.payload = op.payload;
+    make_row(op, {scratch.removed.data() + at, each.removed}, scratch.rows.emplace_back());
     at += each.removed;
     scratch.known.push_back(&op.known);
   }
-  return has_ranges || (!scratch.edits.empty() && need_runs(scratch.rows));
+  return has_range(scratch.removed) || (!scratch.edits.empty() && need_runs(scratch.rows));
 }
 
 Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& options) {
@@ -120,6 +145,22 @@ Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& op
                                "replica before it writes more",
                                log.bytes() >> 20, keyspace.name));
   return {};
+}
+
+// Returns true only if check_access() would find nothing, and the transaction hasn't failed.
+bool is_plain(const KeyspaceState& keyspace, const TransactionScratch& scratch,
+              const EngineOptions& options) {
+  return !scratch.error && !is_agreed(keyspace.name) && keyspace.deliveries.access() >= Access::write &&
+         keyspace.log.bytes() <= options.log_unsent_bytes_max;
+}
+
+// Returns true only if check_limits() would find nothing in a change with this row.
+bool is_small(const RowView& row, const EngineOptions& options) {
+  // A run can count as two rows, and each row counts with some bytes besides its leaf.
+  constexpr std::size_t overhead_max = 32;
+  return row.leaf.size() <= options.key_bytes_max && row.payload.size() <= options.value_bytes_max &&
+         options.path_depth_max + 1 >= leaf_depth_max && options.change_rows_max >= 2 &&
+         2 * (row.leaf.size() + overhead_max) + row.payload.size() <= options.change_bytes_max;
 }
 
 }  // namespace
@@ -146,8 +187,33 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
   return {};
 }
 
-Result<Version> Engine::commit(Transaction&& transaction) {
-  const Transaction open = std::move(transaction);  // Its destructor clears the scratch.
+// `flatten` inlines all that a change of one row needs. Calls took a twentieth of its time.
+[[gnu::flatten]] Result<Version> Engine::commit(Transaction&& transaction) {
+  const KeyspaceState& keyspace = *transaction.keyspace_;
+  RowView row;
+  const bool is_one_row = is_plain(keyspace, impl_->scratch, impl_->options) &&
+                          make_only_row(impl_->scratch, keyspace, row) && is_small(row, impl_->options);
+  Result<Version> committed = is_one_row ? commit_row(transaction, row) : commit_rows(transaction);
+  transaction.end();
+  return committed;
+}
+
+// Gives the same change as commit_rows().
+Result<Version> Engine::commit_row(const Transaction& open, const RowView& row) {
+  KeyspaceState& keyspace = *open.keyspace_;
+  const std::uint32_t self = keyspace.self();
+  const std::vector<IndexedDot> dependencies = keyspace.dependencies();
+  const std::uint64_t first = keyspace.version()[self] + 1;
+  const bool has_runs = row.count > 1 || has_range(row.removed);
+  keyspace.apply_one_row({self, first, open.hlc_, dependencies, {&row, 1}, has_runs}, Origin::here,
+                         impl_->scratch.ops.front().known);
+  ++impl_->metrics.changes_local;
+  impl_->queue_events(keyspace);
+  impl_->work.indexes.end_change(true);
+  return Version::up_to({open.self_, first + row.count - 1});
+}
+
+[[gnu::noinline]] Result<Version> Engine::commit_rows(const Transaction& open) {
   const KeyspaceState& keyspace = *open.keyspace_;
   if (const auto allowed = check_access(keyspace, impl_->options); !allowed)
     return tl::unexpected(allowed.error());

@@ -13,6 +13,7 @@
 #include "sync/access_rules.h"
 #include "sync/change_order.h"
 #include "sync/own/sent_rounds.h"
+#include "sync/state/leaf_value.h"
 #include "sync/state/open_indexes.h"
 #include "sync/state/recent_log.h"
 
@@ -40,10 +41,17 @@ struct KeyspaceWork {
   // Buffers for the keyspace that is working now. They are reused, so that rows need no allocation.
   static constexpr std::size_t buffer_bytes_max = 256 * 1024;  // A larger `entry` is freed after use.
   std::string value;
+  LeafValueWriter editor{value};
+  std::string befores;
   std::string entry;
   std::vector<IndexedRange> removed;
   ChangeReader reader;
 
+  // Frees the memory that a large change needed.
+  [[gnu::noinline]] void free_buffers() {
+    std::string().swap(entry);
+    std::string().swap(befores);
+  }
   // Removes a keyspace that is about to be destroyed.
   void forget(const KeyspaceState& keyspace, const LeafStore& leaves) {
     std::erase(unrecorded, &keyspace);

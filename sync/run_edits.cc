@@ -4,25 +4,22 @@
 
 namespace syncline {
 
-std::uint32_t RunEdits::begin(std::uint32_t slot) {
-  Leaf& leaf = used_ < leaves_.size() ? leaves_[used_] : leaves_.emplace_back();
-  leaf.slot = slot;
-  leaf.added.clear();
-  leaf.payloads.clear();
-  leaf.removed.clear();
-  return used_++;
-}
-
-void RunEdits::append(std::uint32_t leaf, const IndexedLive& run) {
+void RunEdits::append(std::uint32_t leaf, IndexedDot first, const PayloadView& payloads,
+                      std::uint64_t count) {
   Leaf& to = leaves_[leaf];
-  const bool continues = !to.added.empty() && to.added.back().dots.end() == run.dot.counter &&
-                         run.has_units() && to.run_of(to.added.back()).has_units();
-  if (!continues)
-    to.added.push_back({{run.dot.actor, run.dot.counter, 0}, run.payload.stamp, to.payloads.size()});
-  to.added.back().dots.count += run.count;
-  to.added.back().size += run.payload.bytes.size();
-  to.payloads.append(run.payload.bytes);
-  dots_ += run.count;
+  const bool continues = !to.added.empty() && to.added.back().dots.end() == first.counter &&
+                         are_units(payloads, count) && to.run_of(to.added.back()).has_units();
+  if (continues) {
+    to.added.back().dots.count += count;
+    to.added.back().size += payloads.bytes.size();
+  } else {
+    Added& added = to.added.emplace_back();
+    added.dots.actor = first.actor, added.dots.counter = first.counter, added.dots.count = count;
+    added.stamp = payloads.stamp;
+    added.at = to.payloads.size();
+    added.size = payloads.bytes.size();
+  }
+  append_bytes(to.payloads, payloads.bytes);
 }
 
 // People delete one character after the other, forwards or backwards.
@@ -93,12 +90,6 @@ std::span<const RunEdits::SlotRow> RunEdits::finish(const IndexedDot& first) {
   return rows_;
 }
 
-void RunEdits::clear() {
-  constexpr std::size_t leaves_kept_max = 16;
-  if (leaves_.size() > leaves_kept_max) *this = RunEdits();
-  used_ = 0;
-  dots_ = 0;
-  rows_.clear();
-}
+void RunEdits::free_memory() { *this = RunEdits(); }
 
 }  // namespace syncline

@@ -28,24 +28,50 @@ class RunEdits {
 
   std::size_t size() const { return used_; }  // How many leaves are edited.
   bool empty() const { return used_ == 0; }
-  // Returns how many counters the new dots took.
-  std::uint64_t dots() const { return dots_; }
 
   // Begins the edits of a leaf. Returns the number by which the other calls name it.
-  std::uint32_t begin(std::uint32_t slot);
+  std::uint32_t begin(std::uint32_t slot) {
+    if (used_ == leaves_.size()) leaves_.emplace_back();
+    Leaf& leaf = leaves_[used_];
+    leaf.slot = slot;
+    leaf.added.clear();
+    leaf.payloads.clear();
+    leaf.removed.clear();
+    return used_++;
+  }
   // Adds the transaction's next dots.
-  void append(std::uint32_t leaf, const IndexedLive& run);
+  void append(std::uint32_t leaf, IndexedDot first, const PayloadView& payloads, std::uint64_t count);
   // Removes old or new dots.
   void remove(std::uint32_t leaf, const IndexedRange& range);
 
   // Returns the value that the leaf has now. It had `before` when the transaction began.
   std::string value(std::uint32_t leaf, std::string_view before);
   Cost cost(std::uint32_t leaf) const;
+  // Fills in `row`, except for its leaf, if the edits only add one run or only remove one range. Returns
+  // whether they do.
+  bool make_only_row(RowView& row) const {
+    if (used_ != 1) return false;
+    const Leaf& leaf = leaves_.front();
+    if (leaf.added.size() + leaf.removed.size() != 1) return false;
+    row.removed = leaf.removed;
+    if (leaf.added.empty()) return true;
+    row.has_payload = true;
+    row.stamp = leaf.added.front().stamp;
+    row.payload = leaf.payloads;
+    row.count = leaf.added.front().dots.count;
+    return row.count <= RowView::count_max;
+  }
   // Returns all rows in order. `first` is the change's first dot. After this, only clear() may be called.
   std::span<const SlotRow> finish(const IndexedDot& first);
-  void clear();
+  void clear() {
+    if (leaves_.size() > leaves_kept_max) free_memory();
+    used_ = 0;
+    rows_.clear();
+  }
 
  private:
+  static constexpr std::size_t leaves_kept_max = 16;
+
   // New dots, and the place of their payloads in Leaf::payloads.
   struct Added {
     IndexedRange dots;
@@ -64,11 +90,11 @@ class RunEdits {
     }
   };
 
+  void free_memory();
   void add_rows(Leaf& leaf, const IndexedDot& first);
 
   std::vector<Leaf> leaves_;  // Those from `used_` on only keep their memory.
   std::uint32_t used_ = 0;
-  std::uint64_t dots_ = 0;
   std::vector<SlotRow> rows_;
 };
 

@@ -30,38 +30,39 @@ void each_in_order(std::string_view value, const ActorTable& actors,
 
 }  // namespace
 
-Transaction::Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, ActorId self,
+Transaction::Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, const ActorId& self,
                          std::uint64_t hlc)
-    : keyspace_(&keyspace), scratch_(&scratch), self_(self), hlc_(hlc) {
+    : keyspace_(&keyspace),
+      scratch_(&scratch),
+      key_buffer_(&scratch.key_buffer),
+      self_(self),
+      hlc_(hlc),
+      next_counter_(keyspace.version()[keyspace.self()] + 1) {
   SYNCLINE_ASSERT(!scratch.open);
   scratch.open = true;
 }
 
-Transaction::Transaction(Transaction&& other) noexcept
-    : keyspace_(other.keyspace_),
-      scratch_(std::exchange(other.scratch_, nullptr)),
-      self_(other.self_),
-      hlc_(other.hlc_) {}
-
-Transaction::~Transaction() {
-  if (scratch_ == nullptr) return;
-  scratch_->clear();
+[[gnu::flatten]] void Transaction::end() {
+  std::exchange(scratch_, nullptr)->clear();
   keyspace_->indexes().end_change(false);
 }
 
-ActorId Transaction::self() const { return self_; }
-std::uint64_t Transaction::hlc() const { return hlc_; }
-std::string& Transaction::key_buffer() { return scratch_->key_buffer; }
 bool Transaction::failed() const { return scratch_->error.has_value(); }
 void Transaction::fail(Error error) {
   if (!scratch_->error) scratch_->error = std::move(error);
 }
 
-Transaction::Slot Transaction::open(std::string_view leaf) {
+[[gnu::flatten]] Transaction::Slot Transaction::open(std::string_view leaf) {
+  const auto& ops = scratch_->ops;
+  if (ops.empty()) return add_op(scratch_->arena.copy(leaf));
+  return equal_bytes(ops.back().leaf, leaf) ? Slot{static_cast<std::uint32_t>(ops.size() - 1)}
+                                            : open_further(leaf);
+}
+
+[[gnu::noinline]] Transaction::Slot Transaction::open_further(std::string_view leaf) {
   auto& ops = scratch_->ops;
   auto& places = scratch_->index;
   const auto next = static_cast<std::uint32_t>(ops.size());
-  if (!ops.empty() && ops.back().leaf == leaf) return {next - 1};
   if (ops.size() < unindexed_max) {
     for (std::uint32_t i = 0; i < next; ++i)
       if (ops[i].leaf == leaf) return {i};
@@ -79,16 +80,20 @@ Transaction::Slot Transaction::open(std::string_view leaf) {
 
 // Adds a leaf whose key is in the arena.
 Transaction::Slot Transaction::add_op(std::string_view leaf) {
-  const auto found = keyspace_->leaves.find_for_write(leaf);
+  const LeafStore& leaves = keyspace_->leaves;
   Op& op = scratch_->ops.emplace_back(leaf);
-  if (!found) {
-    fail(found.error());
+  if (leaves.in_memory() && leaves.lost().empty()) {
+    leaves.find_in_memory(leaf, op.known);
   } else {
-    op.known = *found;
-    // In memory, the table doesn't change while the transaction is open. A view from disk may become invalid.
-    if (!keyspace_->in_memory()) op.known.value = scratch_->arena.copy(found->value);
+    read_from_store(leaf, op.known);
   }
   return {static_cast<std::uint32_t>(scratch_->ops.size() - 1)};
+}
+
+[[gnu::noinline]] void Transaction::read_from_store(std::string_view leaf, FoundLeaf& found) {
+  const auto read = keyspace_->leaves.find_for_write(leaf);
+  if (!read) return fail(read.error());
+  found = {scratch_->arena.copy(read->value), read->position};  // The next read may end a view from disk.
 }
 
 void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
@@ -125,37 +130,36 @@ void Transaction::remove_only_of(const ActorPrefix& writers) { scratch_->removes
 
 // ---- runs ----
 
-std::uint64_t Transaction::next_counter() const {
-  return keyspace_->version()[keyspace_->self()] + 1 + scratch_->edits.dots();
+// Fails the transaction, and returns false.
+[[gnu::cold]] bool Transaction::refuse_edit() {
+  if (scratch_->reads) {
+    fail({Errc::unsupported, "an agreed keyspace can't hold texts or lists: use a register or a map"});
+  } else {
+    fail({Errc::invalid_argument, "a run or a range that doesn't fit its leaf"});
+  }
+  return false;
 }
 
 // Returns false, and fails the transaction, if the leaf can't be edited.
-bool Transaction::begin_edit(Slot slot, bool is_valid) {
+inline bool Transaction::begin_edit(Slot slot, bool is_valid) {
   Op& op = scratch_->ops[slot.index];
-  if (scratch_->reads) {
-    fail({Errc::unsupported, "an agreed keyspace can't hold texts or lists: use a register or a map"});
-    return false;
-  }
-  if (!is_valid || op.write == Write::put) {
-    fail({Errc::invalid_argument, "a run or a range that doesn't fit its leaf"});
-    return false;
-  }
+  if (scratch_->reads || !is_valid || op.write == Write::put) return refuse_edit();
   if (op.write == Write::edit) return true;
   op.edit = scratch_->edits.begin(slot.index);
   if (std::exchange(op.write, Write::edit) == Write::remove) remove_runs(slot, op.known.value);
   return true;
 }
 
-void Transaction::remove_runs(Slot slot, std::string_view value) {
+[[gnu::noinline]] void Transaction::remove_runs(Slot slot, std::string_view value) {
   for_each_run_in(value, [&](const IndexedLive& run) {
     scratch_->edits.remove(scratch_->ops[slot.index].edit, {run.dot.actor, run.dot.counter, run.count});
   });
 }
 
-void Transaction::append(Slot slot, PayloadView payloads, std::uint64_t count) {
+[[gnu::flatten]] void Transaction::append(Slot slot, const PayloadView& payloads, std::uint64_t count) {
   if (!begin_edit(slot, is_run(payloads, count))) return;
-  scratch_->edits.append(scratch_->ops[slot.index].edit,
-                         {{keyspace_->self(), next_counter()}, payloads, count});
+  scratch_->edits.append(scratch_->ops[slot.index].edit, {keyspace_->self(), next_counter_}, payloads, count);
+  next_counter_ += count;
 }
 
 void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
@@ -168,6 +172,11 @@ void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
 }
 
 sequence::Index& Transaction::index(std::string_view object) {
+  sequence::Index* const last = keyspace_->indexes().write_again(*keyspace_, object);
+  return last != nullptr ? *last : open_index(object);
+}
+
+[[gnu::noinline]] sequence::Index& Transaction::open_index(std::string_view object) {
   return keyspace_->indexes().write(
       *keyspace_, object, [this](std::string_view prefix, const sequence::PageVisit& visit) {
         std::vector<DotRun> runs;

@@ -15,6 +15,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -28,6 +29,7 @@ namespace syncline {
 
 class KeyspaceState;
 struct ActorPrefix;
+struct FoundLeaf;
 struct TransactionScratch;
 
 class SYNCLINE_EXPORT Transaction {
@@ -37,13 +39,15 @@ class SYNCLINE_EXPORT Transaction {
     std::uint32_t index;
   };
 
-  Transaction(Transaction&& other) noexcept;
+  Transaction(Transaction&& other) noexcept : Transaction(std::as_const(other)) { other.scratch_ = nullptr; }
   Transaction& operator=(Transaction&&) = delete;
-  ~Transaction();
+  ~Transaction() {
+    if (scratch_ != nullptr) end();
+  }
 
   // Return the actor that makes this change, and the change's timestamp.
-  ActorId self() const;
-  std::uint64_t hlc() const;
+  ActorId self() const { return self_; }
+  std::uint64_t hlc() const { return hlc_; }
 
   // Opens a leaf for writing. If the leaf can't be read, the transaction fails.
   Slot open(std::string_view leaf);
@@ -62,8 +66,8 @@ class SYNCLINE_EXPORT Transaction {
   void remove_only_of(const ActorPrefix& writers);
   // Work on some of a leaf's dots, as LeafAccess describes. In an agreed keyspace, they fail the transaction
   // as `unsupported`, because only the decision gives the dots their counters.
-  std::uint64_t next_counter() const;
-  void append(Slot slot, PayloadView payloads, std::uint64_t count);
+  std::uint64_t next_counter() const { return next_counter_; }
+  void append(Slot slot, const PayloadView& payloads, std::uint64_t count);
   void remove(Slot slot, const Dot& first, std::uint64_t count);
   sequence::Index& index(std::string_view object);
 
@@ -81,14 +85,20 @@ class SYNCLINE_EXPORT Transaction {
   void fail(Error error);
   bool failed() const;
   // Returns a buffer for building leaf keys. Clear it before use.
-  std::string& key_buffer();
+  std::string& key_buffer() { return *key_buffer_; }
 
  private:
   friend class Council;
   friend class Engine;
-  Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, ActorId self, std::uint64_t hlc);
+  Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, const ActorId& self, std::uint64_t hlc);
+  Transaction(const Transaction&) = default;
 
+  void end();
+  Slot open_further(std::string_view leaf);
   Slot add_op(std::string_view leaf);
+  void read_from_store(std::string_view leaf, FoundLeaf& found);
+  sequence::Index& open_index(std::string_view object);
+  bool refuse_edit();
   bool begin_edit(Slot slot, bool is_valid);
   void remove_runs(Slot slot, std::string_view value);
   void scan_values(std::string_view prefix, std::string_view from,
@@ -98,9 +108,11 @@ class SYNCLINE_EXPORT Transaction {
   void each_live(std::string_view leaf, absl::FunctionRef<void(const LiveDotView&)> fn) const;
 
   KeyspaceState* keyspace_;
-  TransactionScratch* scratch_;  // Owned by the engine, which reuses it. Null after a move.
+  TransactionScratch* scratch_;  // Owned by the engine, which reuses it. Null after a move or the end.
+  std::string* key_buffer_;      // In the scratch.
   ActorId self_;
   std::uint64_t hlc_;
+  std::uint64_t next_counter_;
 };
 
 template <class Fn>

@@ -44,7 +44,8 @@ class Links {
   DeviceWaits& device_waits() { return device_waits_; }
 
   // Notes that all links must hear of new work. wake() tells them.
-  void wake_later() { must_wake_ = true; }
+  void wake_later() { must_wake_ = !all_.empty(); }
+  bool must_wake() const { return must_wake_; }
   // If wake_later() was called, calls `wake` of all links but `caller`, which looks for work itself. Releases
   // the lock meanwhile. Returns whether it did.
   bool wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log);

@@ -35,6 +35,7 @@ class OfflinePrints {
   // Adds fingerprints from a peer. If the keyspace doesn't know the actor yet, they wait until
   // meet_strangers() finds that it does.
   void take(Prints::Known theirs, const ActorTable& actors, const LocalVersion& persisted);
+  bool has_strangers() const { return !strangers_.empty(); }
   // Adds the waiting fingerprints of actors that the keyspace has learnt.
   void meet_strangers(const ActorTable& actors, const LocalVersion& persisted);
   // Forgets the actor's changes above `counter`, because they were taken back or never reached the disk.

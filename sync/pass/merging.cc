@@ -78,7 +78,7 @@ bool KeyspaceState::was_removed_by_log(Merging& merging, IndexedDot dot) const {
     }
     sort_and_join(*merging.removed_by_log);
   }
-  return look_up(*merging.removed_by_log, dot).is_inside;
+  return has_any_of(*merging.removed_by_log, dot);
 }
 
 bool KeyspaceState::is_named_elsewhere(std::string_view leaf, IndexedDot dot) const {
@@ -159,8 +159,8 @@ std::string_view KeyspaceState::merge_values(Merging& merging, std::string_view 
     return !repair && !reused;
   };
   merge_into(runs.merged, runs.mine, mine_covers, runs.theirs, theirs_covers);
-  LeafValueWriter value(work_.value);
-  for (const IndexedLive& run : runs.merged) value.add(run);
+  work_.editor.copy({});
+  for (const IndexedLive& run : runs.merged) work_.editor.add(run);
   return work_.value;
 }
 

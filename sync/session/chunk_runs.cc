@@ -14,6 +14,14 @@ namespace {
 // Leaving out fewer bytes doesn't pay for the asker's second read of the leaf.
 constexpr std::size_t left_out_bytes_min = 8;
 
+// Returns whether the runs have one actor and follow each other. Then no dot is there twice.
+bool ascend(std::span<const IndexedLiveDot> runs) {
+  const auto goes_back = [](const IndexedLiveDot& a, const IndexedLiveDot& b) {
+    return a.dot.actor != b.dot.actor || b.dot.counter < a.dot.counter + a.count;
+  };
+  return std::adjacent_find(runs.begin(), runs.end(), goes_back) == runs.end();
+}
+
 bool has_a_dot_twice(std::string_view value) {
   std::vector<IndexedLive> runs;
   parse_leaf(value, runs);
@@ -89,7 +97,7 @@ bool Session::Impl::stage_left_out(Shared& each, const LeafView& leaf, LeafValue
   });
   sort_and_join(found);
   return std::none_of(wanted.begin(), wanted.end(), [&](const IndexedRange& range) {
-    return !look_up(found, range.first()).is_inside && state.is_named_elsewhere(leaf.leaf, range.first());
+    return !has_any_of(found, range.first()) && state.is_named_elsewhere(leaf.leaf, range.first());
   });
 }
 
@@ -123,7 +131,7 @@ Result<StagedChunk> Session::Impl::stage_of(Shared& each, const Chunk& chunk) co
         return failure(Errc::malformed, "a live dot beyond the version");
       if (!live.is_left_out) value.add({*dot, {live.stamp, live.payload}, live.count});
     }
-    if (leaf.dots.size() > 1 && has_a_dot_twice(staged.leaves.back().second))
+    if (!ascend(leaf.dots) && has_a_dot_twice(staged.leaves.back().second))
       return failure(Errc::malformed, "a leaf has a dot twice");
   }
   staged.dead.reserve(chunk.dead.size());

@@ -24,29 +24,34 @@ inline void sort_and_join(std::vector<IndexedRange>& ranges) {
   ranges.erase(last + 1, ranges.end());
 }
 
-// Says whether a dot is in a set, and for how many dots from this one on the answer is the same.
-struct RangeLookup {
-  std::uint64_t count = ~std::uint64_t{0};
-  bool is_inside = false;
-};
+// Returns the first of the ranges that isn't wholly before the dot. They must be sorted and not overlap.
+[[gnu::always_inline]] inline auto first_from(std::span<const IndexedRange> ranges, const IndexedDot& dot) {
+  const auto is_before = [&](const IndexedRange& range) {
+    return range.actor != dot.actor ? range.actor < dot.actor : range.end() <= dot.counter;
+  };
+  return ranges.size() == 1 ? ranges.begin() + (is_before(ranges.front()) ? 1 : 0)
+                            : std::partition_point(ranges.begin(), ranges.end(), is_before);
+}
 
-// Looks for a dot in ranges that are sorted and don't overlap. O(log ranges).
-[[gnu::always_inline]] inline RangeLookup look_up(std::span<const IndexedRange> ranges,
-                                                  const IndexedDot& dot) {
-  const auto at = std::partition_point(ranges.begin(), ranges.end(),
-                                       [&](const IndexedRange& range) { return range.last() < dot; });
-  if (at == ranges.end() || at->actor != dot.actor) return {};
-  if (dot.counter < at->counter) return {at->counter - dot.counter, false};
-  return {at->end() - dot.counter, true};
+// Returns whether such ranges have any of the `count` dots from `first` on. O(log ranges).
+[[gnu::always_inline]] inline bool has_any_of(std::span<const IndexedRange> ranges, const IndexedDot& first,
+                                              std::uint64_t count = 1) {
+  const auto at = first_from(ranges, first);
+  return at != ranges.end() && at->actor == first.actor && at->counter < first.counter + count;
 }
 
 // Cuts a run or a range at the borders of such ranges, and calls fn(piece, is_inside) for each piece.
 template <class R, class Fn>
 void cut_at(std::span<const IndexedRange> ranges, const R& whole, Fn&& fn) {
-  RangeLookup found = look_up(ranges, whole.dot);
-  if (found.count >= whole.count) return fn(whole, found.is_inside);
-  for (R run = whole; run.count > 0; found = look_up(ranges, run.dot))
-    fn(run.take(found.count), found.is_inside);
+  if (whole.count == 1) return fn(whole, has_any_of(ranges, whole.dot));
+  for (R run = whole; run.count > 0;) {
+    const auto at = first_from(ranges, run.dot);
+    if (at == ranges.end() || at->actor != run.dot.actor) return fn(run, false);
+    const bool is_inside = at->counter <= run.dot.counter;
+    const std::uint64_t count = (is_inside ? at->end() : at->counter) - run.dot.counter;
+    if (count >= run.count) return fn(run, is_inside);
+    fn(run.take(count), is_inside);
+  }
 }
 
 }  // namespace syncline

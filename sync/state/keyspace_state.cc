@@ -39,6 +39,15 @@ void for_each_leaf_of(const ChangeView& change, const Fn& fn) {
   }
 }
 
+// Returns what the rows remove, sorted and joined.
+std::span<const IndexedRange> all_removed(std::span<const NumberedRow> rows, KeyspaceWork& work) {
+  work.removed.clear();
+  for (const auto& [row, counter] : rows)
+    work.removed.insert(work.removed.end(), row->removed.begin(), row->removed.end());
+  sort_and_join(work.removed);
+  return work.removed;
+}
+
 }  // namespace
 
 KeyspaceState::KeyspaceState(std::string name_, const EngineOptions& options, LeafSource* source,
@@ -66,7 +75,7 @@ void KeyspaceState::note_unrecorded() {
 
 void KeyspaceState::raise_version(std::uint32_t actor, std::uint64_t counter) {
   if (!version_.raise(actor, counter)) return;
-  feed.add_raised({actors[actor], counter});
+  if (feed.is_watched()) feed.add_raised({actors[actor], counter});
   note_unrecorded();
 }
 
@@ -101,38 +110,31 @@ void KeyspaceState::write_merged(std::string_view leaf, const FoundLeaf& found, 
 
 void KeyspaceState::apply_rows(std::uint32_t actor, std::span<const NumberedRow> rows,
                                const FoundLeaf& found) {
-  std::span<const IndexedRange> removed = rows.front().row->removed;
-  if (rows.size() > 1 || removed.size() > 1) {
-    work_.removed.clear();
-    for (const auto& [row, counter] : rows)
-      work_.removed.insert(work_.removed.end(), row->removed.begin(), row->removed.end());
-    sort_and_join(work_.removed);
-    removed = work_.removed;
-  }
-  const LeafHash leaf(rows.front().row->leaf);
+  const RowView& first = *rows.front().row;
+  const auto removed =
+      rows.size() == 1 && first.removed.size() < 2 ? first.removed : all_removed(rows, work_);
+  const LeafHash leaf(first.leaf);
   Digest change;
-  const bool only_adds = removed.empty() && !found.value.empty();
-  LeafValueWriter value =
-      only_adds ? LeafValueWriter(work_.value, found.value) : LeafValueWriter(work_.value);
-  for_each_run_in(only_adds ? std::string_view() : found.value, [&](const IndexedLive& run) {
-    cut_at(removed, run, [&](const IndexedLive& piece, bool is_removed) {
-      if (!is_removed) return value.add(piece);
-      change -= leaf_digests.hash_of(leaf, piece);
-    });
-  });
+  if (removed.empty()) {
+    work_.editor.copy(found.value);
+  } else {
+    work_.editor.copy_without(found.value, removed,
+                              [&](const IndexedLive& gone) { change -= leaf_digests.hash_of(leaf, gone); });
+  }
   for (const auto& [row, counter] : rows) {
     if (!row->has_payload) continue;
     const IndexedLive live{{actor, counter}, {row->stamp, row->payload}, row->count};
     change += leaf_digests.hash_of(leaf, live);
-    value.add(live);
+    work_.editor.add(live);
   }
   leaf_digests.count(leaf, change);
-  put_leaf(rows.front().row->leaf, found, work_.value);
+  put_leaf(first.leaf, found, work_.value);
 }
 
 void KeyspaceState::handle_written() {
   if (!in_memory()) return;
-  remember_pair();
+  records_.remember_pair(digests());
+  note_change();
   feed.handle_all_persisted();
 }
 
@@ -162,8 +164,6 @@ ChangePrint KeyspaceState::print_of(const LogEntry& entry) const {
 Result<void> KeyspaceState::apply(const ChangeView& change, Origin origin,
                                   std::span<const FoundLeaf* const> known) {
   SYNCLINE_ASSERT(known.empty() || known.size() == change.rows.size());
-  const bool own = origin == Origin::here;
-  SYNCLINE_ASSERT(own || own_work.all_sent() || own_work.has_link());
   std::vector<std::string> from_disk;  // One value for each leaf.
   if (known.empty() && !in_memory()) {
     Result<FoundLeaf> found;
@@ -173,29 +173,50 @@ Result<void> KeyspaceState::apply(const ChangeView& change, Origin origin,
     });
     if (!found) return tl::unexpected(found.error());
   }
-  feed.begin(name, actors[change.actor], change.hlc, own);
-  const bool may_move = own && own_work.may_move();
-  std::string befores;  // What take_back() would need.
+  const bool may_move = begin_change(change, origin);
   auto next_from_disk = from_disk.begin();
   for_each_leaf_of(change, [&](std::span<const NumberedRow> rows) {
     const RowView& row = *rows.front().row;
     const auto number = static_cast<std::uint32_t>(&row - change.rows.data());
     if (number + 1 < known.size()) known[number + 1]->position.prefetch();
     const FoundLeaf leaf = !known.empty() ? *known[number]
-                           : in_memory()  ? *leaves.find_for_write(row.leaf)  // Reading memory can't fail.
+                           : in_memory()  ? leaves.find_in_memory(row.leaf)
                                           : FoundLeaf{*next_from_disk++, {}};
-    if (may_move && MovedTotals::concern(row.leaf)) append_before(befores, number, leaf.value);
+    if (may_move && MovedTotals::concern(row.leaf)) append_before(work_.befores, number, leaf.value);
     apply_rows(change.actor, rows, leaf);
   });
-  const LogEntry entry = make_log_entry(change, origin, work_.entry, befores);
-  if (own) own_work.note_change(change.actor, entry.first, entry.last());
-  prints.meet_strangers(actors, persisted_version());
-  log.append(entry);
-  if (work_.entry.size() > KeyspaceWork::buffer_bytes_max) work_.entry.clear(), work_.entry.shrink_to_fit();
-  raise_version(change.actor, entry.last());
-  version_.follow(change, own);
-  handle_written();
+  end_change(change, origin);
   return {};
+}
+
+[[gnu::flatten]] void KeyspaceState::apply_one_row(const ChangeView& change, Origin origin,
+                                                   const FoundLeaf& leaf) {
+  const NumberedRow row{&change.rows.front(), change.first};
+  if (begin_change(change, origin) && MovedTotals::concern(row.row->leaf))
+    append_before(work_.befores, 0, leaf.value);
+  apply_rows(change.actor, {&row, 1}, leaf);
+  end_change(change, origin);
+}
+
+// Returns whether the change may have to move to a fresh actor. take_back() then needs `work_.befores`.
+inline bool KeyspaceState::begin_change(const ChangeView& change, Origin origin) {
+  const bool own = origin == Origin::here;
+  SYNCLINE_ASSERT(own || own_work.all_sent() || own_work.has_link());
+  if (feed.is_watched()) feed.begin(name, actors[change.actor], change.hlc, own);
+  work_.befores.clear();
+  return own && own_work.may_move();
+}
+
+// Logs a change whose rows were applied, and raises the version.
+void KeyspaceState::end_change(const ChangeView& change, Origin origin) {
+  const LogEntry entry = make_log_entry(change, origin, work_.entry, work_.befores);
+  if (entry.is_own()) own_work.note_change(change.actor, entry.first, entry.last());
+  if (prints.has_strangers()) prints.meet_strangers(actors, persisted_version());
+  log.append(entry);
+  if (work_.entry.size() > KeyspaceWork::buffer_bytes_max) work_.free_buffers();
+  raise_version(change.actor, entry.last());
+  version_.follow(change, entry.is_own());
+  handle_written();
 }
 
 bool KeyspaceState::is_due(const ChangeView& change) const {
@@ -230,6 +251,10 @@ bool KeyspaceState::removes_only_known(const ChangeView& change) const {
 Result<void> KeyspaceState::apply_from_peer(ChangeView change, const ActorId& actor, Origin origin) {
   const std::uint32_t known = actors.size();
   if (change.actor >= known) change.actor = actors.intern(actor);
+  if (change.rows.size() == 1 && in_memory()) {
+    apply_one_row(change, origin, leaves.find_in_memory(change.rows.front().leaf));
+    return {};
+  }
   auto applied = apply(change, origin);
   if (!applied) actors.truncate(known);
   return applied;

@@ -84,6 +84,8 @@ class KeyspaceState : public ChangeOrder::Item {
   // Applies a change whose turn it is. Reads all leaves before it writes any, so if the disk fails, the state
   // stays as it was. `known` has the leaf of each row, or is empty if the caller hasn't found them all.
   Result<void> apply(const ChangeView& change, Origin origin, std::span<const FoundLeaf* const> known = {});
+  // Like apply(), for the usual change: it has one row, and the caller has found its leaf.
+  void apply_one_row(const ChangeView& change, Origin origin, const FoundLeaf& leaf);
   // Takes a change from a peer. Applies it, keeps it until its turn comes, or finds that it is known. Actors
   // are this keyspace's indices. Indices from actors.size() on refer to `strangers`, which are actors that
   // the keyspace doesn't know. If the change's own actor is a stranger, it must be the first one. Fails as
@@ -95,7 +97,9 @@ class KeyspaceState : public ChangeOrder::Item {
   // Returns whether the change is the next one of its actor, and all that it depends on is here.
   bool is_due(const ChangeView& change) const;
   // Returns what a change depends on if it is made now.
-  std::vector<IndexedDot> dependencies() const { return version_.dependencies(self()); }
+  std::vector<IndexedDot> dependencies() const {
+    return version_.ends_with(self()) ? std::vector<IndexedDot>() : version_.dependencies(self());
+  }
   // Returns the fingerprint of a whole change. Copies of a store tell their changes apart by it.
   ChangePrint print_of(const LogEntry& entry) const;
   // Returns whether the log has this dot at another leaf. Then two changes used one dot (I5).
@@ -254,6 +258,8 @@ class KeyspaceState : public ChangeOrder::Item {
   void put_leaf(std::string_view leaf, const FoundLeaf& found, std::string_view value);
   // Like put_leaf(), but also updates the digests.
   void write_merged(std::string_view leaf, const FoundLeaf& found, std::string_view merged);
+  bool begin_change(const ChangeView& change, Origin origin);
+  void end_change(const ChangeView& change, Origin origin);
   // Applies all rows of a change that touch one leaf.
   void apply_rows(std::uint32_t actor, std::span<const NumberedRow> rows, const FoundLeaf& found);
   std::uint64_t content_hash(const ChangeView& change) const;

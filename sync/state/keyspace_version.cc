@@ -30,8 +30,11 @@ Result<void> KeyspaceVersion::restore_frontier(const std::vector<std::uint32_t>&
 bool KeyspaceVersion::raise(std::uint32_t actor, std::uint64_t counter) {
   const std::uint64_t old = version_[actor];
   if (counter <= old) return false;
-  if (old != 0) digest_ -= hash_entry(actors_[actor], old);
-  digest_ += hash_entry(actors_[actor], counter);
+  const ActorId& id = actors_[actor];
+  if (old != 0) digest_ -= newest_.actor == actor ? newest_.hash : hash_entry(id, old);
+  newest_.hash = hash_entry(id, counter);
+  newest_.actor = actor;
+  digest_ += newest_.hash;
   version_.raise(actor, counter);
   if (actor >= raised_.size()) raised_.resize(actor + std::size_t{1});
   raised_[actor] = ++raises_;
@@ -42,14 +45,14 @@ void KeyspaceVersion::lower(std::uint32_t actor, std::uint64_t counter) {
   SYNCLINE_ASSERT(counter < version_[actor]);
   digest_ -= hash_entry(actors_[actor], version_[actor]);
   version_.forget(actor);
+  newest_ = {};
   if (counter == 0) return;
   digest_ += hash_entry(actors_[actor], counter);
   version_.raise(actor, counter);
 }
 
 // An actor leaves the frontier if the change depends on the actor's last dot.
-void KeyspaceVersion::follow(const ChangeView& change, bool own) {
-  if (frontier_.size() == 1 && *frontier_.begin() == change.actor) return;
+void KeyspaceVersion::move_frontier(const ChangeView& change, bool own) {
   if (own) frontier_.clear();
   for (const IndexedDot& dot : change.dependencies)
     if (version_[dot.actor] <= dot.counter) frontier_.erase(dot.actor);
@@ -74,7 +77,6 @@ void KeyspaceVersion::merge_frontier(const LocalVersion& before, const LocalVers
 }
 
 std::vector<IndexedDot> KeyspaceVersion::dependencies(std::uint32_t self) const {
-  if (frontier_.size() == 1 && *frontier_.begin() == self) return {};  // Saves an allocation.
   std::vector<IndexedDot> dots;
   dots.reserve(frontier_.size());
   for (const std::uint32_t actor : frontier_)
@@ -107,6 +109,7 @@ std::vector<std::uint32_t> KeyspaceVersion::latest_actors(const LocalVersion& ve
 void KeyspaceVersion::undo(const LocalVersion& version, const Digest& digest,
                            const std::vector<std::uint32_t>& frontier) {
   version_ = version;
+  newest_ = {};
   digest_ = digest;
   static_cast<void>(restore_frontier(frontier));  // It was a frontier of this version.
 }

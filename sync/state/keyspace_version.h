@@ -17,8 +17,6 @@
 
 namespace syncline {
 
-struct ChangeView;
-
 class KeyspaceVersion {
  public:
   explicit KeyspaceVersion(const ActorTable& actors) : actors_(actors) {}
@@ -34,7 +32,12 @@ class KeyspaceVersion {
   // Sets the actor's counter back, perhaps to 0.
   void lower(std::uint32_t actor, std::uint64_t counter);
   // Notes how a change that was just applied follows others. This replica's own changes follow all.
-  void follow(const ChangeView& change, bool own);
+  void follow(const ChangeView& change, bool own) {
+    if (!ends_with(change.actor)) move_frontier(change, own);
+  }
+  // Returns whether this actor's last change depends on all others. Its next change then needs no
+  // dependencies.
+  bool ends_with(std::uint32_t actor) const { return frontier_.size() == 1 && *frontier_.begin() == actor; }
   // Takes the frontier of a peer whose version was merged. `before` is our version before that. Call it after
   // raise(). An empty frontier means that the peer didn't send one.
   void merge_frontier(const LocalVersion& before, const LocalVersion& theirs,
@@ -56,11 +59,19 @@ class KeyspaceVersion {
   void undo(const LocalVersion& version, const Digest& digest, const std::vector<std::uint32_t>& frontier);
 
  private:
+  // The actor whose counter grew last, and its part of the digest. Usually the same actor writes next.
+  struct Newest {
+    std::uint32_t actor = ActorTable::none;
+    Digest hash;
+  };
+
+  void move_frontier(const ChangeView& change, bool own);
   Result<void> restore_frontier(const std::vector<std::uint32_t>& stored);
 
   const ActorTable& actors_;
   LocalVersion version_;
   Digest digest_;
+  Newest newest_;
   absl::flat_hash_set<std::uint32_t> frontier_;  // It may have too many actors, but never too few.
   std::vector<std::uint64_t> raised_;            // By actor: the value of raises_ when its counter last grew.
   std::uint64_t raises_ = 0;

@@ -81,8 +81,7 @@ Result<std::optional<std::string_view>> LeafStore::find(std::string_view leaf) c
 Result<FoundLeaf> LeafStore::find_for_write(std::string_view leaf) const {
   if (in_memory()) {
     if (lost_.waits(leaf)) return lost_leaf(leaf);
-    const LeafTable::Position position = table_.find_position(leaf);
-    return FoundLeaf{table_.value(position).value_or(std::string_view()), position};
+    return find_in_memory(leaf);
   }
   const auto found = find(leaf);
   if (!found) return tl::unexpected(found.error());
@@ -138,15 +137,19 @@ void LeafStore::put(std::string_view leaf, const FoundLeaf& found, std::string_v
   const bool was_there = !found.value.empty();
   if (was_there != !value.empty()) was_there ? --count_ : ++count_;
   if (!in_memory()) {
-    std::string entry(reinterpret_cast<const char*>(&epoch_), epoch_bytes);  // See overlay_epoch().
-    entry.append(value);
-    table_.put(leaf, entry);
-    written_.emplace_back(leaf);
-  } else if (value.empty()) {
-    if (was_there) table_.erase_at(found.position, leaf);
-  } else {
+    put_for_record(leaf, value);
+  } else if (!value.empty()) {
     table_.put_at(found.position, leaf, value);
+  } else if (was_there) {
+    table_.erase_at(found.position, leaf);
   }
+}
+
+[[gnu::noinline]] void LeafStore::put_for_record(std::string_view leaf, std::string_view value) {
+  std::string entry(reinterpret_cast<const char*>(&epoch_), epoch_bytes);  // See overlay_epoch().
+  entry.append(value);
+  table_.put(leaf, entry);
+  written_.emplace_back(leaf);
 }
 
 // ---- lost leaves ----

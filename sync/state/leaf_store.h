@@ -50,6 +50,17 @@ class LeafStore {
   Result<std::optional<std::string_view>> find(std::string_view leaf) const;
   // Like find(), but for writing. If the leaf isn't in memory, its value is valid until the next call.
   Result<FoundLeaf> find_for_write(std::string_view leaf) const;
+  // Like find_for_write(), if all leaves are in memory and this one isn't lost.
+  FoundLeaf find_in_memory(std::string_view leaf) const {
+    FoundLeaf found;
+    find_in_memory(leaf, found);
+    return found;
+  }
+  // Like the above, but spares the copy of the result.
+  void find_in_memory(std::string_view leaf, FoundLeaf& found) const {
+    table_.find_position(leaf, found.position);
+    found.value = found.position.value();
+  }
   // Returns the place of a leaf that isn't here, or that is lost, for writing.
   FoundLeaf place_of_absent(std::string_view leaf) const {
     return {{}, in_memory() ? table_.find_position(leaf) : LeafTable::Position()};
@@ -108,6 +119,7 @@ class LeafStore {
   Result<void> scan_stored(std::string_view from, Lost lost, Visit visit) const;
   // Reads a leaf from the source. Fails as `damaged` if the value can't be a leaf of this keyspace.
   Result<std::optional<std::string_view>> find_stored(std::string_view leaf) const;
+  void put_for_record(std::string_view leaf, std::string_view value);
   bool note_lost(std::string_view leaf) const;
 
   const std::string& keyspace_;

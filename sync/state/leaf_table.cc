@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "crdt/bytes.h"
 #include "crdt/error.h"
 #include "sync/state/key_head.h"
 
@@ -348,28 +349,25 @@ LeafTable::Cursor LeafTable::lower_bound(std::string_view key) const {
 
 LeafTable::Cursor LeafTable::begin() const { return lower_bound({}); }
 
-LeafTable::Position LeafTable::find_position(std::string_view key) const {
-  Position position;
-  if (root_ == nullptr) return position;
-  if (overwritten_.moves_ == moves_ && overwritten_.leaf_ != nullptr) {
-    position = overwritten_;
-    position.block_ = position.leaf_->blocks[position.index_];
-    if (position.block_->key() == key) return position;
-    position.block_ = nullptr;
+void LeafTable::find_position(std::string_view key, Position& position) const {
+  if (root_ == nullptr) {
+    position = {};
+    return;
   }
-  position.leaf_ = descend(key);
-  position.bounds_ = position.leaf_->bounds;
   position.freed_ = freed_;
   position.moves_ = moves_;
-  const Slot slot = locate(*position.leaf_, key);
-  position.index_ = slot.index;
-  if (slot.found) position.block_ = position.leaf_->blocks[slot.index];
-  return position;
+  if (overwritten_.leaf != nullptr && overwritten_.moves == moves_ &&
+      equal_bytes(overwritten_.leaf->blocks[overwritten_.index]->key(), key))
+    return position.point_to(overwritten_.leaf, {overwritten_.index, true});
+  EntryNode* const leaf = descend(key);
+  position.point_to(leaf, locate(*leaf, key));
 }
 
-std::optional<std::string_view> LeafTable::value(const Position& position) const {
-  if (position.block_ == nullptr) return std::nullopt;
-  return position.block_->value();
+inline void LeafTable::Position::point_to(EntryNode* leaf, Slot slot) {
+  leaf_ = leaf;
+  bounds_ = leaf->bounds;
+  index_ = slot.index;
+  block_ = slot.found ? leaf->blocks[slot.index] : nullptr;
 }
 
 // --- Writing ---
@@ -408,7 +406,11 @@ bool LeafTable::put_at(const Position& position, std::string_view key, std::stri
   const bool exact = position.moves_ == moves_;
   const Slot slot =
       exact ? Slot{position.index_, position.block_ != nullptr} : locate_again(*leaf, key, position.index_);
-  if (exact && slot.found) overwritten_ = position;
+  if (exact && slot.found) {
+    overwritten_ = {leaf, slot.index, moves_};
+    overwrite(*leaf, slot.index, value);
+    return false;
+  }
   return write(leaf, nullptr, slot, key, value);
 }
 
@@ -436,7 +438,8 @@ bool LeafTable::write(EntryNode* leaf, const Path* path, Slot slot, std::string_
   return true;
 }
 
-void LeafTable::overwrite(EntryNode& leaf, std::size_t index, std::string_view value) {
+[[gnu::always_inline]] inline void LeafTable::overwrite(EntryNode& leaf, std::size_t index,
+                                                        std::string_view value) {
   Block* block = leaf.blocks[index];
   const std::size_t need = sizeof(Block) + block->key_size + value.size();
   // A value that shrank may waste this much of its block, or as much as it uses.

@@ -23,6 +23,7 @@ namespace syncline {
 class LeafTable {
   struct Block;
   struct EntryNode;
+  struct Slot;
 
  public:
   // Walks the entries in key order. Any write to the table invalidates the cursor and the views that it
@@ -59,9 +60,13 @@ class LeafTable {
     Position() = default;
     // Begins to fetch the memory that a write here will need. Harmless if the position is outdated.
     void prefetch() const;
+    // Returns the value, or an empty view if the key is absent. Valid until the next write.
+    std::string_view value() const { return block_ != nullptr ? block_->value() : std::string_view(); }
 
    private:
     friend class LeafTable;
+    void point_to(EntryNode* leaf, Slot slot);
+
     EntryNode* leaf_ = nullptr;
     const Block* block_ = nullptr;
     std::uint64_t freed_ = 0;
@@ -90,7 +95,12 @@ class LeafTable {
 
   // Do the work of find(), put() and erase() in two steps. Pass the key that the position was found for, in
   // this table. Writes in between do no harm. The view from value() lives until the next write.
-  Position find_position(std::string_view key) const;
+  void find_position(std::string_view key, Position& position) const;
+  Position find_position(std::string_view key) const {
+    Position position;
+    find_position(key, position);
+    return position;
+  }
   std::optional<std::string_view> value(const Position& position) const;
   bool put_at(const Position& position, std::string_view key, std::string_view value);
   bool erase_at(const Position& position, std::string_view key);
@@ -220,11 +230,22 @@ class LeafTable {
     bool in_run = false;
   };
   Hint hint_;
-  Position overwritten_;  // By the last put_at(). The next small change often goes there, too.
+  // The entry that put_at() overwrote last. The next small change often goes there, too.
+  struct Overwritten {
+    EntryNode* leaf = nullptr;
+    std::size_t index = 0;
+    std::uint64_t moves = 0;
+  };
+  Overwritten overwritten_;
 };
 
 inline std::string_view LeafTable::Cursor::key() const { return leaf_->blocks[index_]->key(); }
 inline std::string_view LeafTable::Cursor::value() const { return leaf_->blocks[index_]->value(); }
+
+inline std::optional<std::string_view> LeafTable::value(const Position& position) const {
+  if (position.block_ == nullptr) return std::nullopt;
+  return position.block_->value();
+}
 
 inline void LeafTable::Cursor::fetch(const EntryNode& leaf, std::size_t index) {
   const char* const block = reinterpret_cast<const char*>(leaf.blocks[index]);

@@ -62,24 +62,24 @@ bool is_group(ByteReader& in) {
 }  // namespace
 
 // Reads eight bytes at once where it can, because a timestamp has nine.
-std::uint64_t TrustedReader::long_varint() {
+TrustedReader::Varint TrustedReader::long_varint(const char* at, const char* end) {
   std::uint64_t value = 0;
   unsigned shift = 0;
-  if (std::endian::native == std::endian::little && end_ - at_ >= 8) {
-    std::memcpy(&value, at_, sizeof value);
+  if (std::endian::native == std::endian::little && end - at >= 8) {
+    std::memcpy(&value, at, sizeof value);
     const std::uint64_t ends = ~value & 0x8080'8080'8080'8080;
     value &= ends ^ (ends - 1);
     value = (value & 0x007f'007f'007f'007f) | (value & 0x7f00'7f00'7f00'7f00) >> 1;
     value = (value & 0x0000'3fff'0000'3fff) | (value & 0x3fff'0000'3fff'0000) >> 2;
     value = (value & 0x0fff'ffff) | (value & 0x0fff'ffff'0000'0000) >> 4;
-    at_ += ends != 0 ? std::countr_zero(ends) / 8 + 1 : 8;
-    if (ends != 0) return value;
+    if (ends != 0) return {value, at + std::countr_zero(ends) / 8 + 1};
+    at += 8;
     shift = 56;
   }
-  for (; at_ != end_ && shift < 64; shift += 7) {
-    const auto byte = static_cast<std::uint8_t>(*at_++);
+  for (; at != end && shift < 64; shift += 7) {
+    const auto byte = static_cast<std::uint8_t>(*at++);
     value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-    if (byte < 0x80) return value;
+    if (byte < 0x80) return {value, at};
   }
   SYNCLINE_ASSERT(false && "stored bytes are cut short");
 }
@@ -106,9 +106,14 @@ bool is_leaf_value(std::string_view value, std::uint32_t actors) {
   return true;
 }
 
-// Only the last run matters for what follows.
-LeafValueWriter::LeafValueWriter(std::string& value, std::string_view before) : value_(value) {
+void LeafValueWriter::copy_other(std::string_view before) {
   value_.assign(before);
+  locate_last();
+}
+
+void LeafValueWriter::locate_last() {
+  const std::string_view before = value_;
+  last_ = {.is_located = true};
   for (TrustedReader in(before); !in.done();) {
     last_.head_at = before.size() - in.rest().size();
     const std::uint64_t head = in.varint();
@@ -141,7 +146,7 @@ void LeafValueWriter::add_single(const IndexedLive& live) {
 }
 
 void LeafValueWriter::add_units(const IndexedLive& run) {
-  const std::uint64_t end = last_.dot.counter + last_.count;
+  const std::uint64_t end = last_.end();
   const bool follows = last_.count > 0 && run.dot.actor == last_.dot.actor && run.dot.counter >= end;
   if (follows && run.dot.counter == end) return extend_last(run);
 
@@ -157,13 +162,15 @@ void LeafValueWriter::add_units(const IndexedLive& run) {
   last_.head_at = value_.size() + head.size();
   last_.in_group ? head.add_run(run.count, last_.gap, run.payload.bytes.size()) : head.add_single(run);
   last_.payload_at = value_.size() + head.size();
+  last_.is_located = true;
   last_.dot = run.dot;
   last_.count = run.count;
   head.append_with(run.payload.bytes, value_);
 }
 
 void LeafValueWriter::extend_last(const IndexedLive& run) {
-  value_.append(run.payload.bytes);
+  if (!last_.is_located) locate_last();
+  append_bytes(value_, run.payload.bytes);
   last_.count += run.count;
   PayloadHead head;
   if (!last_.in_group) {
@@ -175,7 +182,7 @@ void LeafValueWriter::extend_last(const IndexedLive& run) {
   last_.head_at += head.size();
   head.add_run(last_.count, last_.gap, value_.size() - last_.payload_at);
   if (head.size() != last_.payload_at - at) value_.replace(at, last_.payload_at - at, head.size(), '\0');
-  head.view().copy(value_.data() + at, head.size());
+  copy_bytes(value_.data() + at, head.view());
   last_.payload_at = at + head.size();
 }
 

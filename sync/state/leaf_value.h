@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "crdt/error.h"
 #include "crdt/row.h"
 #include "crdt/run.h"
+#include "sync/state/dot_ranges.h"
 #include "wire/message.h"
 
 namespace syncline {
@@ -33,9 +35,11 @@ class TrustedReader {
 
   bool done() const { return at_ == end_; }
   std::string_view rest() const { return {at_, static_cast<std::size_t>(end_ - at_)}; }
-  std::uint64_t varint() {
-    const bool is_short = at_ != end_ && static_cast<std::uint8_t>(*at_) < 0x80;
-    return is_short ? static_cast<std::uint8_t>(*at_++) : long_varint();
+  [[gnu::always_inline]] std::uint64_t varint() {
+    if (at_ != end_ && byte(0) < 0x80) return static_cast<std::uint8_t>(*at_++);
+    const Varint read = long_varint(at_, end_);
+    at_ = read.end;
+    return read.value;
   }
   std::string_view take(std::uint64_t size) {
     SYNCLINE_ASSERT(size <= static_cast<std::uint64_t>(end_ - at_));
@@ -46,15 +50,21 @@ class TrustedReader {
   std::string_view text() { return take(varint()); }
 
  private:
-  std::uint64_t long_varint();
+  struct Varint {
+    std::uint64_t value;
+    const char* end;
+  };
+  // Static, so that a reader can stay in registers.
+  static Varint long_varint(const char* at, const char* end);
+  std::uint8_t byte(std::size_t at) const { return static_cast<std::uint8_t>(at_[at]); }
 
   const char* at_;
   const char* end_;
 };
 
-// Calls fn(const IndexedLive&) for each run and each single dot, in stored order.
+// Calls fn(const IndexedLive&, bool in_group) for each run and each single dot, in stored order.
 template <class Fn>
-void for_each_run_in(std::string_view value, Fn&& fn) {
+[[gnu::always_inline]] inline void for_each_stored_run(std::string_view value, Fn&& fn) {
   IndexedLive run;
   bool in_group = false;
   for (TrustedReader in(value); !in.done();) {
@@ -73,8 +83,14 @@ void for_each_run_in(std::string_view value, Fn&& fn) {
       if (in_group) continue;
       run.payload.bytes = in.text();
     }
-    fn(static_cast<const IndexedLive&>(run));
+    fn(static_cast<const IndexedLive&>(run), in_group);
   }
+}
+
+// Like for_each_stored_run(), but calls fn(const IndexedLive&).
+template <class Fn>
+void for_each_run_in(std::string_view value, Fn&& fn) {
+  for_each_stored_run(value, [&](const IndexedLive& run, bool) { fn(run); });
 }
 
 // Calls fn(const IndexedLive&) for each live dot by itself, in stored order.
@@ -95,11 +111,17 @@ bool is_leaf_value(std::string_view value, std::uint32_t actors);
 // Writes a value. Joins runs that follow each other. The value is complete after each call.
 class LeafValueWriter {
  public:
-  // Makes `value` empty.
+  // Makes `value` empty. Only this writer may change it from now on.
   explicit LeafValueWriter(std::string& value) : value_(value) { value_.clear(); }
-  // Makes `value` a copy of `before`, and continues it.
-  LeafValueWriter(std::string& value, std::string_view before);
 
+  // Makes the value a copy of `before`. If it is one already, as while a person types, this only compares.
+  void copy(std::string_view before) {
+    if (value_ != before) copy_other(before);
+  }
+  // Makes the value a copy of `before` without the dots in `removed`, which must be sorted and joined. Calls
+  // gone(const IndexedLive&) with the live dots among them.
+  template <class Gone>
+  void copy_without(std::string_view before, std::span<const IndexedRange> removed, const Gone& gone);
   // Appends a run. Its payloads must not point into the value.
   void add(const IndexedLive& run) { run.has_units() ? add_units(run) : add_single(run); }
 
@@ -108,12 +130,17 @@ class LeafValueWriter {
   struct Last {
     IndexedDot dot;
     std::uint64_t count = 0;  // 0 if no run can be joined to it.
+    bool in_group = false;
+    bool is_located = false;  // The next three are known.
     std::uint64_t gap = 0;    // In a group.
     std::size_t head_at = 0;
     std::size_t payload_at = 0;
-    bool in_group = false;
+
+    std::uint64_t end() const { return dot.counter + count; }
   };
 
+  void copy_other(std::string_view before);
+  void locate_last();
   void add_single(const IndexedLive& live);
   void add_units(const IndexedLive& run);
   void extend_last(const IndexedLive& run);
@@ -121,5 +148,33 @@ class LeafValueWriter {
   std::string& value_;
   Last last_;
 };
+
+// The bytes of a run depend only on the end of the run before it. While those ends are equal in both values,
+// untouched runs keep their bytes.
+template <class Gone>
+void LeafValueWriter::copy_without(std::string_view before, std::span<const IndexedRange> removed,
+                                   const Gone& gone) {
+  value_.clear();
+  last_ = {};
+  std::string_view kept(before.data(), 0);  // Bytes that are still to be appended.
+  bool is_in_step = true;
+  for_each_stored_run(before, [&](const IndexedLive& run, bool in_group) {
+    const char* const end = run.payload.bytes.data() + run.payload.bytes.size();
+    if (is_in_step && !has_any_of(removed, run.dot, run.count)) {
+      kept = {kept.data(), end};
+      last_.dot.actor = run.dot.actor, last_.dot.counter = run.dot.counter;
+      last_.count = in_group || run.has_units() ? run.count : 0;
+      last_.in_group = in_group;
+      last_.is_located = false;
+      return;
+    }
+    if (!kept.empty()) value_.append(kept);
+    kept = {end, 0};
+    cut_at(removed, run, [&](const IndexedLive& piece, bool is_gone) { is_gone ? gone(piece) : add(piece); });
+    is_in_step = last_.in_group == in_group &&
+                 (!in_group || (last_.dot.actor == run.dot.actor && last_.end() == run.end()));
+  });
+  if (!kept.empty()) value_.append(kept);
+}
 
 }  // namespace syncline

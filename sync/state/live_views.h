@@ -30,9 +30,13 @@ inline std::vector<LiveDotView> sorted_views(std::string_view value, const Actor
 inline void read_runs(std::string_view value, const ActorTable& actors, std::vector<DotRun>& runs) {
   runs.clear();
   for_each_run_in(value, [&](const IndexedLive& run) {
-    runs.push_back({{actors[run.dot.actor], run.dot.counter}, run.payload, run.count});
+    DotRun& read = runs.emplace_back();
+    read.dot.actor = actors[run.dot.actor], read.dot.counter = run.dot.counter;
+    read.payload.stamp = run.payload.stamp, read.payload.bytes = run.payload.bytes;
+    read.count = run.count;
   });
-  std::sort(runs.begin(), runs.end(), [](const DotRun& a, const DotRun& b) { return a.dot < b.dot; });
+  const auto by_dot = [](const DotRun& a, const DotRun& b) { return a.dot < b.dot; };
+  if (!std::is_sorted(runs.begin(), runs.end(), by_dot)) std::sort(runs.begin(), runs.end(), by_dot);
 }
 
 // Returns fn(std::span<const LiveDotView>) of the value's live dots. Allocates nothing for a single dot,

@@ -89,12 +89,15 @@ class LocalVersion {
   bool shares(std::uint32_t page, const LocalVersion& other) const {
     return page_at(page) == other.page_at(page);
   }
+  // Returns the actor's page, which no copy shares. Safe, because one thread uses a version at a time.
   Page& own_page(std::uint32_t actor) {
     const std::uint32_t page = actor / page_size;
+    return page < pages_.size() && pages_[page].use_count() == 1 ? *pages_[page] : make_own(page);
+  }
+  [[gnu::noinline]] Page& make_own(std::uint32_t page) {
     if (page >= pages_.size()) pages_.resize(page + std::size_t{1});
     std::shared_ptr<Page>& held = pages_[page];
-    if (held == nullptr) held = std::make_shared<Page>();
-    if (held.use_count() > 1) held = std::make_shared<Page>(*held);  // Safe: one thread uses it at a time.
+    held = held == nullptr ? std::make_shared<Page>() : std::make_shared<Page>(*held);
     return *held;
   }
   // Returns whether fn(actor, mine, theirs) is true for all actors. Skips pages that both share.

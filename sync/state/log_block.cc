@@ -34,14 +34,13 @@ LogBlock::LogBlock(std::uint64_t number, const LogEntry& entry, std::size_t byte
 }
 
 bool LogBlock::append(const LogEntry& entry) {
-  if (entry.actor != actor_ || entry.first != last_ + 1 || is_full() ||
-      bytes_.size() + entry.size() > bytes_max)
+  if (entry.actor != actor_ || entry.first != last_ + 1 || is_full() || size_ + entry.size() > bytes_max)
     return false;
   write(entry);
   return true;
 }
 
-void LogBlock::write(const LogEntry& entry) {
+[[gnu::always_inline]] inline void LogBlock::write(const LogEntry& entry) {
   char head[1 + 4 * varint_bytes_max];
   std::size_t size = 1;
   auto flags = static_cast<unsigned>(entry.origin);
@@ -49,7 +48,7 @@ void LogBlock::write(const LogEntry& entry) {
     flags |= flag;
     size += write_varint(head + size, number);
   };
-  const bool is_other_leaf = entry.leaf != std::string_view(bytes_.data() + leaf_at_, leaf_size_);
+  const bool is_other_leaf = !equal_bytes(entry.leaf, {bytes_.data() + leaf_at_, leaf_size_});
   if (entry.whole) flags |= is_whole_change;
   if (entry.has_runs) flags |= change_has_runs;
   if (entry.count != 1) add(has_several_dots, entry.count);
@@ -60,8 +59,9 @@ void LogBlock::write(const LogEntry& entry) {
   head[0] = static_cast<char>(flags);
 
   ++entries_;
-  const std::size_t at = bytes_.size();
-  bytes_.resize(at + size + (is_other_leaf ? entry.leaf.size() : 0) + entry.bytes.size());
+  const std::size_t at = size_;
+  size_ += size + (is_other_leaf ? entry.leaf.size() : 0) + entry.bytes.size();
+  if (size_ > bytes_.size()) grow();
   char* to = copy_bytes(bytes_.data() + at, {head, size});
   if (is_other_leaf) {
     leaf_at_ = static_cast<std::uint32_t>(at + size);
@@ -71,6 +71,11 @@ void LogBlock::write(const LogEntry& entry) {
   copy_bytes(to, entry.bytes);
   last_ = entry.last();
   hlc_ = entry.hlc;
+}
+
+[[gnu::noinline]] void LogBlock::grow() {
+  bytes_.resize(size_);
+  bytes_.resize(bytes_.capacity());
 }
 
 LogBlock::Cursor LogBlock::front() const {

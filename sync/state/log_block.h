@@ -26,7 +26,10 @@ class LogBlock {
   // Appends an entry. Returns false, and changes nothing, if the entry needs a new block.
   bool append(const LogEntry& entry);
   // Frees the memory that was reserved for further entries.
-  void shrink() { bytes_.shrink_to_fit(); }
+  void shrink() {
+    bytes_.resize(size_);
+    bytes_.shrink_to_fit();
+  }
 
   Cursor front() const;
   // Moves to the next entry, which must exist.
@@ -46,8 +49,9 @@ class LogBlock {
   static constexpr std::size_t bytes_max = 4'096;
 
   void write(const LogEntry& entry);
+  void grow();
 
-  std::string bytes_;
+  std::string bytes_;  // Only the first `size_` are used. Resizing for each entry would take long.
   std::uint64_t number_;
   std::uint64_t first_;
   std::uint64_t last_ = 0;
@@ -56,6 +60,7 @@ class LogBlock {
   std::uint32_t leaf_size_ = 0;
   std::uint32_t actor_;
   std::uint32_t entries_ = 0;
+  std::size_t size_ = 0;
 };
 
 }  // namespace syncline

@@ -256,8 +256,8 @@ Result<LogEntry> LogEntry::from_record(LogRecord& record, std::uint32_t actors) 
   return entry;
 }
 
-LogEntry make_log_entry(const ChangeView& change, Origin origin, std::string& buffer,
-                        std::string_view befores) {
+[[gnu::flatten]] LogEntry make_log_entry(const ChangeView& change, Origin origin, std::string& buffer,
+                                         std::string_view befores) {
   std::size_t size_max = (1 + change.dependencies.size()) * ChangeWriter::range_bytes_max + befores.size();
   for (const RowView& row : change.rows) {
     size_max += ChangeWriter::row_bytes_max + row.leaf.size() + row.payload.size() +

@@ -54,10 +54,11 @@ sequence::Index& OpenIndexes::read(const KeyspaceState& keyspace, std::string_vi
 
 sequence::Index& OpenIndexes::write(const KeyspaceState& keyspace, std::string_view object,
                                     const sequence::PageScan& scan) {
-  Entry& entry = current(keyspace, object, scan);
-  entry.change = change_;
-  is_change_open_ = true;
-  return *entry.index;
+  return begin_writing(current(keyspace, object, scan));
+}
+
+void OpenIndexes::drop_written() {
+  cache_.drop_if([this](const void*, const Entry& entry) { return entry.change == change_; });
 }
 
 // ---- engine ----

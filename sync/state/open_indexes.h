@@ -24,17 +24,23 @@ class OpenIndexes {
   // Like read(), for the open transaction. `scan` includes its writes.
   sequence::Index& write(const KeyspaceState& keyspace, std::string_view object,
                          const sequence::PageScan& scan);
+  // Like write(), if the object was used last and its index is up to date. Otherwise returns null.
+  sequence::Index* write_again(const KeyspaceState& keyspace, std::string_view object) {
+    Entry* const entry = cache_.find_last(&keyspace, object);
+    if (entry == nullptr || !entry->index || !entry->before.empty() || entry->index->order.is_outdated())
+      return nullptr;
+    return &begin_writing(*entry);
+  }
   // Ends the open transaction. Unless its writes were applied, drops the indexes that it used.
   void end_change(bool is_applied) {
     if (!std::exchange(is_change_open_, false)) return;
-    if (!is_applied)
-      cache_.drop_if([this](const void*, const Entry& entry) { return entry.change == change_; });
+    if (!is_applied) drop_written();
     ++change_;
   }
 
   // Notes that a leaf of the keyspace is about to change.
   void note_write(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before) {
-    if (cache_.size() > 0) remember(keyspace, leaf, before);
+    if (cache_.size() > 0 && !is_in_step(keyspace, leaf)) remember(keyspace, leaf, before);
   }
   // Drops the index that has this page, if the leaf is a page.
   void forget_page(const KeyspaceState& keyspace, std::string_view leaf) {
@@ -49,6 +55,19 @@ class OpenIndexes {
     std::uint64_t change = 0;                                // The last transaction that used it.
   };
 
+  // Returns whether the leaf has the size of a page of the object that the open transaction wrote last.
+  bool is_in_step(const KeyspaceState& keyspace, std::string_view leaf) {
+    if (!is_change_open_ || leaf.size() < sequence::page_name_bytes) return false;
+    const Entry* const entry =
+        cache_.find_last(&keyspace, {leaf.data(), leaf.size() - sequence::page_name_bytes});
+    return entry != nullptr && entry->change == change_;
+  }
+  sequence::Index& begin_writing(Entry& entry) {
+    entry.change = change_;
+    is_change_open_ = true;
+    return *entry.index;
+  }
+  void drop_written();
   Entry* entry_of_page(const KeyspaceState& keyspace, std::string_view leaf);
   void remember(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before);
   Entry& current(const KeyspaceState& keyspace, std::string_view object, const sequence::PageScan& scan);

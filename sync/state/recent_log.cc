@@ -5,9 +5,10 @@
 namespace syncline {
 namespace {
 
-constexpr std::size_t block_overhead = 24;  // Its number, and what malloc() adds.
+constexpr std::size_t block_overhead = 24;   // Its number, and what malloc() adds.
+constexpr std::size_t entry_overhead = 104;  // What an entry takes besides its bytes if it has its own block.
 
-std::size_t counted_bytes(const LogEntry& entry) { return sizeof(LogBlock) + block_overhead + entry.size(); }
+std::size_t counted_bytes(const LogEntry& entry) { return entry_overhead + entry.size(); }
 
 // Returns the first place in [begin, end) that `is_before` rejects.
 template <class IsBefore>
@@ -35,7 +36,7 @@ void RecentLog::append(const LogEntry& entry) {
   } else if (last->memory_bytes() != memory) {
     forget_bookmark();
   }
-  actors_[entry.actor]->logged.insert(entry.first, entry.last());
+  actors_[entry.actor]->logged.append(entry.first, entry.last());
   bytes_ += counted_bytes(entry);
   ++end_;
 }

@@ -15,12 +15,9 @@ class RecentPairs {
  public:
   // Adds a pair. Forgets the oldest if there are more than 64.
   void add(const DigestPair& pair) {
-    if (pairs_.size() < pairs_max) {
-      pairs_.push_back(pair);
-    } else {
-      pairs_[oldest_] = pair;
-      oldest_ = (oldest_ + 1) % pairs_max;
-    }
+    if (pairs_.size() < pairs_max) return pairs_.push_back(pair);
+    pairs_[oldest_] = pair;
+    oldest_ = (oldest_ + 1) % pairs_max;
   }
   // Returns the newest pair with this context digest. O(pairs).
   std::optional<DigestPair> find(const Digest& context) const {

@@ -29,11 +29,19 @@ LiveDots random_leaf(Random& random, const LocalVersion& version) {
 
 IndexedDot indexed(const Dot& dot) { return {dot.actor.bytes[0], dot.counter}; }
 
+std::string continued(std::string_view before, const IndexedLive& added) {
+  std::string value;
+  LeafValueWriter writer(value);
+  writer.copy(before);
+  writer.add(added);
+  return value;
+}
+
 // Appends each dot with a new writer, as one change after the other does.
 std::string value_of(const LiveDots& dots) {
   std::string value;
   for (const auto& [dot, payload] : dots)
-    LeafValueWriter(value, std::string(value)).add({indexed(dot), {payload.stamp, payload.bytes}});
+    value = continued(value, {indexed(dot), {payload.stamp, payload.bytes}});
   return value;
 }
 
@@ -69,6 +77,76 @@ TEST(Runs, MergeLikeSingleDots_R_CRDT_1) {
   }
 }
 
+// One writer makes all values, as in the engine. So it must not rely on what it wrote before.
+TEST(Runs, AreRemovedAndContinuedLikeSingleDots) {
+  Random random(1);
+  LocalVersion version;
+  version.raise(0, 12), version.raise(1, 12);
+  std::string value;
+  LeafValueWriter writer(value);
+  for (std::size_t run = 0; run < scaled(100'000); ++run) {
+    LiveDots dots = random_leaf(random, version);
+    std::vector<IndexedRange> removed;
+    for (std::uint64_t left = 1 + random.below(3); left > 0; --left)
+      removed.push_back(
+          {static_cast<std::uint32_t>(random.below(2)), 1 + random.below(12), 1 + random.below(4)});
+    sort_and_join(removed);
+    std::uint64_t gone = 0;
+    writer.copy_without(value_of(dots), removed, [&](const IndexedLive& piece) { gone += piece.count; });
+    ASSERT_EQ(gone, std::erase_if(
+                        dots, [&](const LiveDot& live) { return has_any_of(removed, indexed(live.dot)); }));
+    if (random.chance(1, 2)) writer.copy(std::string(value));
+    writer.add({{1, 13}, {0, "z"}});
+    dots.push_back({{actor(1), 13}, {0, "z"}});
+    ASSERT_TRUE(is_leaf_value(value, 2)) << run;
+    ASSERT_EQ(dots_in(value), dots) << run;
+  }
+}
+
+// Writes something small, as `seed` decides. If the transaction also opens a second leaf, the engine doesn't
+// take its short way for one row.
+Result<Version> write_small(Peer& peer, const TestClock& clock, std::uint64_t seed, bool opens_another) {
+  Random random(seed);
+  Transaction tx = peer.engine->begin(*peer.shop, clock.now);
+  const std::string key = leaf(std::string(1 + random.below(3) * 20, 'k')), text(random.below(4) * 20, 'x');
+  const std::size_t size = tx.index(leaf_prefix("note", Type::text)).size(), at = random.below(size + 1);
+  switch (random.below(5)) {
+    case 0:
+      tx.put(tx.open(key), random.below(2), text);
+      break;
+    case 1:
+      tx.remove(tx.open(key));
+      break;
+    case 2:
+      sequence::text_splice(tx, "note", at, std::min<std::size_t>(size - at, 1 + random.below(3)), "");
+      break;
+    default:
+      sequence::text_splice(tx, "note", random.chance(1, 2) ? size : at, 0, random.chance(1, 2) ? "a" : "öl");
+  }
+  if (opens_another) tx.open(leaf("unwritten"));
+  return peer.engine->commit(std::move(tx));
+}
+
+TEST(OneRow, GivesTheChangeAndTheErrorsOfTheGeneralWay) {
+  EngineOptions tight;
+  tight.key_bytes_max = 40, tight.value_bytes_max = 50;
+  for (const EngineOptions& options : {EngineOptions(), tight}) {
+    TestClock clock;
+    Peer short_way(1, options), general_way(1, options);
+    for (std::uint64_t seed = 0; seed < scaled(20'000); ++seed) {
+      ASSERT_EQ(write_small(short_way, clock, seed, false), write_small(general_way, clock, seed, true))
+          << seed;
+      ASSERT_EQ(short_way.shop->digests(), general_way.shop->digests()) << seed;
+    }
+    const RecentLog &log = short_way.shop->log, &general_log = general_way.shop->log;
+    ASSERT_TRUE(log.end() > 0 && log.end() == general_log.end());
+    for (std::uint64_t number = 0; number < log.end(); ++number) {
+      ASSERT_EQ(log[number].to_record(), general_log[number].to_record()) << number;
+      ASSERT_EQ(log[number].has_runs, general_log[number].has_runs) << number;
+    }
+  }
+}
+
 TEST(Runs, TakeOneByteForEachLetter) {
   LiveDots dots;
   for (std::uint64_t counter = 1; counter <= 200; ++counter) dots.push_back({{actor(0), counter}, {0, "x"}});
@@ -86,8 +164,7 @@ TEST(Runs, ADamagedValueIsRefusedOrCanBeReadAndContinued) {
     const auto byte = static_cast<char>(random.below(random.chance(1, 2) ? 4 : 256));
     value[random.below(value.size())] = byte;
     if (!is_leaf_value(value, 2) && ++refused > 0) continue;
-    std::string longer;
-    LeafValueWriter(longer, value).add({{1, 10}, {0, "z"}});
+    const std::string longer = continued(value, {{1, 10}, {0, "z"}});
     ASSERT_TRUE(is_leaf_value(longer, 2));
     ASSERT_EQ(dots_in(longer).size(), dots_in(value).size() + 1);
   }
