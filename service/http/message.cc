@@ -14,6 +14,8 @@ std::string_view take_until(std::string_view& text, char mark) {
 }
 
 std::optional<std::string> unescaped(std::string_view text) {
+  const auto is_plain = [](char c) { return c != '%' && c != '+'; };
+  if (std::all_of(text.begin(), text.end(), is_plain)) return std::string(text);
   std::string bytes;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] != '%') {

@@ -69,14 +69,15 @@ Result<void> StoredLeaves::scan(
     const auto row = rows->step();
     if (!row) return tl::unexpected(row.error());
     if (auto checked = check_pages(); !checked || !*row) return checked;
-    if (rows->integer(2) != leaf_checksum(keyspace.id, rows->bytes(0), rows->bytes(1))) {
-      StoredPlace place(keyspace.id, rows->bytes(0));
+    const std::string_view leaf = rows->bytes(0), value = rows->bytes(1);
+    if (rows->integer(2) != leaf_checksum(keyspace.id, leaf, value)) {
+      StoredPlace place(keyspace.id, leaf);
       if (quarantine_.is_reported(place)) continue;  // The engine knows of it.
       Error error = damaged_leaf(keyspace.name, place.second);
       if (auto done = add_damaged(std::move(place), std::nullopt); !done) return done;
       return tl::unexpected(std::move(error));
     }
-    if (!visit(rows->bytes(0), rows->bytes(1))) return {};
+    if (!visit(leaf, value)) return {};
   }
 }
 
