@@ -111,7 +111,12 @@ void put_symbols(std::string& out, const std::vector<std::uint64_t>& symbols) {
   gaps.reserve(symbols.size());
   std::uint64_t last = 0;
   for (const std::uint64_t symbol : symbols) gaps.push_back(symbol - std::exchange(last, symbol));
-  put_column(out, gaps);  // Symbols are nearly random, so each takes at least one byte.
+  const std::size_t begin = out.size();
+  put_column(out, gaps);
+  if (out.size() - begin >= gaps.size()) return;
+  // Regular gaps can take less than one byte each, which take_symbols() refuses.
+  out.resize(begin);
+  put_column(out, gaps, ColumnForm::literal);
 }
 
 Result<void> take_symbols(ByteReader& in, std::vector<std::uint64_t>& symbols, const WireLimits& limits) {

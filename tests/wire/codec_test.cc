@@ -146,6 +146,18 @@ TEST(Codec, OneMessageMayNameAHundredThousandWriters) {
   EXPECT_EQ(std::get<Status>(decoded->message).version, status.version);
 }
 
+// A decoder wants a byte for each symbol, but a column needs less for equal gaps. Found by `make fuzz`.
+TEST(Codec, SymbolsWithEqualGapsAreDecoded) {
+  Chunk chunk{.by_digests = true};
+  for (std::uint64_t symbol = 48; chunk.symbols.size() < 100; symbol += 48) {
+    chunk.symbols.push_back(symbol);
+    Decoder decoder = open_decoder();
+    const auto decoded = decode_all(decoder, Encoder().encode(chunk));
+    ASSERT_TRUE(decoded) << chunk.symbols.size() << " symbols: " << to_string(decoded.error());
+    EXPECT_EQ(std::get<Chunk>(decoded->message).symbols, chunk.symbols);
+  }
+}
+
 // The cost of acknowledging while one of up to eight members writes.
 TEST(Codec, ACutOfOneBusyWriterIsSmall) {
   Encoder encoder;
