@@ -90,11 +90,10 @@ inline void check_fails_without_a_server(DataServer& server, const OpenedOrder& 
   Keyspace names = ada.keyspace("agreed/names");
   must(names.agree([](Update& tx) { tx.reg("ada").set(1); }, 60s));
   server.stop();
-  // Until the client has noticed that the server is gone, a call can't tell whether its request arrived.
-  std::string code = "timeout";
-  for (int calls = 0; code == "timeout" && calls < 600; ++calls)
-    code = code_of(names.agree([](Update& tx) { tx.reg("bob").set(1); }, 100ms));
-  EXPECT_EQ(code, "no_peer");
+  // A read lets the client notice that its connection is gone. A write over that connection would stay in
+  // doubt, and all later ones would fail with `timeout` until the server is back.
+  EXPECT_FALSE((*opened)->read("a/0", 1s));
+  EXPECT_EQ(code_of(names.agree([](Update& tx) { tx.reg("bob").set(1); }, 1s)), "no_peer");
   EXPECT_EQ(*names.reg("ada").value(), Value(1));
   EXPECT_EQ(*names.reg("bob").value(), std::nullopt);
 }
