@@ -5,10 +5,13 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "net/keys.h"
+#include "net/tls/certified_name.h"
 #include "tests/fuzz/target.h"
 
 namespace syncline::fuzz {
@@ -86,6 +89,32 @@ bool inspect(std::string_view text) {
   return true;
 }
 
+// Reads the alternative names of a peer's certificate, as a link does. Leaves out the rest of the
+// certificate, because OpenSSL needs 50 times as long for that.
+bool read_names(std::string_view names) {
+  static const Certificate holder(X509_new());
+  const std::unique_ptr<ASN1_OCTET_STRING, FreeWith<ASN1_OCTET_STRING_free>> value(ASN1_OCTET_STRING_new());
+  const std::string bytes = sequence(std::string(names));
+  ASN1_OCTET_STRING_set(value.get(), reinterpret_cast<const unsigned char*>(bytes.data()),
+                        static_cast<int>(bytes.size()));
+  if (X509_get_ext_count(holder.get()) == 0) {
+    const std::unique_ptr<X509_EXTENSION, FreeWith<X509_EXTENSION_free>> extension(
+        X509_EXTENSION_create_by_NID(nullptr, NID_subject_alt_name, 0, value.get()));
+    X509_add_ext(holder.get(), extension.get(), -1);
+  }
+  X509_EXTENSION_set_data(X509_get_ext(holder.get(), 0), value.get());
+
+  const std::vector<CertifiedName> found = certified_names(holder.get());
+  ERR_clear_error();
+  EXPECT_LE(found.size(), 1 + former_names_max);
+  for (const CertifiedName& each : found) {
+    EXPECT_TRUE(is_name(each.cluster) && is_name(each.name)) << uri_of(each);
+    EXPECT_EQ(each.cluster, found.front().cluster);
+    EXPECT_NE(names.find(uri_of(each)), std::string_view::npos);
+  }
+  return !found.empty();
+}
+
 std::string some_name(sim::Rng& rng) {
   static constexpr std::array uris = {"syncline://shop/till-1", "syncline://shop/edge/2", "syncline://shop",
                                       "https://shop.example/"};
@@ -95,6 +124,8 @@ std::string some_name(sim::Rng& rng) {
 }
 
 std::string some_names(sim::Rng& rng) { return some_name(rng) + some_name(rng); }
+
+std::string names_of_a_node(sim::Rng& rng) { return der(0x86, "syncline://shop/ada") + some_name(rng); }
 
 std::string some_file(sim::Rng& rng) {
   std::string text = "# A comment.\n";
@@ -124,6 +155,7 @@ std::string some_tokens(sim::Rng& rng) {
 }
 
 const AddTargets added({{.name = "tokens", .run = inspect, .seed = some_tokens},
+                        {.name = "names", .run = read_names, .seed = names_of_a_node, .bytes_max = 512},
                         {.name = "certificate",
                          .run =
                              [](std::string_view names) {

@@ -33,6 +33,10 @@ void change_bytes(std::string& bytes) {
 // Makes runs faster. To see where memory was allocated, set ASAN_OPTIONS=malloc_context_size=30.
 extern "C" const char* __asan_default_options() { return "malloc_context_size=2:quarantine_size_mb=16"; }
 
+// Cap'n Proto records the stack for each broken message, which takes longer than the rest of the run. The
+// decoder never reads that record, and the sanitizers walk the stack by themselves.
+extern "C" int backtrace(void** /*frames*/, int /*frames_max*/) { return 0; }
+
 extern "C" int LLVMFuzzerInitialize(const int* argc, char*** argv) {
   GTEST_FLAG_SET(throw_on_failure, true);  // So that a failed expectation ends the process.
   for (const std::string_view argument : std::vector<std::string_view>(*argv, *argv + *argc)) {

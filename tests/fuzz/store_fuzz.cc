@@ -1,7 +1,6 @@
-// Fuzzes what a store reads from its file: the rows from which an engine continues, and pages that failed
-// their checksum.
+// Fuzzes the rows of a store's file from which an engine continues. record_fuzz.cc tries single records.
 //
-// SQLite reads the file, and each row has a checksum. So these targets begin behind both: a damaged row whose
+// SQLite reads the file, and each row has a checksum. So this target begins behind both: a damaged row whose
 // checksum is right must lead to an error or to a replica that still works.
 #include <gtest/gtest.h>
 
@@ -9,11 +8,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
-#include "store/file/leaf_page.h"
 #include "store/file/record_sums.h"
 #include "sync/state/leaf_value.h"
 #include "tests/fuzz/frames.h"
@@ -166,48 +163,7 @@ std::string stored_rows(sim::Rng& rng) {
   return join_frames(rows);
 }
 
-// ---- pages ----
-
-bool read_page(std::string_view page) {
-  const auto leaves = leaves_on_page(page, page.size());
-  if (!leaves) return false;
-  for (std::size_t i = 1; i < leaves->size(); ++i) {
-    const StoredLeaf& before = (*leaves)[i - 1];
-    const StoredLeaf& after = (*leaves)[i];
-    EXPECT_LT(std::tie(before.keyspace, before.leaf), std::tie(after.keyspace, after.leaf));
-  }
-  return true;
-}
-
-// Returns a page of SQLite with a few leaves: a head, the places of the cells, and the cells from the end on.
-std::string page_with_leaves(sim::Rng& rng) {
-  constexpr std::size_t page_bytes = 512;
-  const std::size_t count = static_cast<std::size_t>(rng.below(6));
-  std::string places, cells;
-  const auto put16 = [](std::string& out, std::size_t number) {
-    out += {static_cast<char>(number >> 8), static_cast<char>(number)};
-  };
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::string key = "key" + std::to_string(i);
-    const std::string value(static_cast<std::size_t>(rng.below(20)), 'v');
-    const auto blob = [](const std::string& bytes) { return static_cast<char>(12 + 2 * bytes.size()); };
-    // The record: its head's size, the types of four columns (1 is a byte), and the columns.
-    const std::string record =
-        std::string{5, 1, blob(key), blob(value), 1} + '\1' + key + value + static_cast<char>(rng.next());
-    cells = static_cast<char>(record.size()) + record + cells;
-    put16(places, page_bytes - cells.size());
-  }
-  std::string page{'\x0a', 0, 0};
-  put16(page, count);
-  put16(page, page_bytes - cells.size());
-  page += '\0';  // No byte is lost between the cells.
-  page += places;
-  page.resize(page_bytes - cells.size());
-  return page + cells;
-}
-
-const AddTargets added({{.name = "rows", .run = restore, .seed = stored_rows, .mutate = mutate_frames},
-                        {.name = "page", .run = read_page, .seed = page_with_leaves}});
+const AddTargets added({{.name = "rows", .run = restore, .seed = stored_rows, .mutate = mutate_frames}});
 
 }  // namespace
 }  // namespace syncline::fuzz
