@@ -153,6 +153,8 @@ syncline_library(sync
     state/recent_log.cc
     state/recent_log.h
     state/recent_pairs.h
+    state/replayed_leaves.cc
+    state/replayed_leaves.h
     state/safe_changes.cc
     state/safe_changes.h
     state/short_queue.h

@@ -5,6 +5,9 @@
 // their leaves. What the changes removed stays removed, because the new change removes it again.
 //
 // Some payloads contain ids of actors. Their leaves go back to the earlier value, which the log has kept.
+//
+// A leaf whose stored record is lost stays lost. The log says what the changes did to it. Later, a peer's
+// copy and the new change repair it (sync/pass/mending.cc).
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -16,6 +19,7 @@
 #include "sync/engine_impl.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/live_views.h"
+#include "sync/state/replayed_leaves.h"
 
 namespace syncline {
 
@@ -41,6 +45,7 @@ struct KeyspaceState::TakingBack {
   // The new dots of texts and lists, whose rows come first, and what their pages hold before.
   std::vector<sequence::MovedSequences::Write> inserted;
   std::map<std::string, std::string, std::less<>> pages;
+  LeafValues lost;  // What the log knows of the leaves whose stored records are lost.
   std::size_t changes = 0;
 
   bool has(const IndexedDot& dot) const {
@@ -176,15 +181,50 @@ void KeyspaceState::read_unsent(TakingBack& taking, std::uint64_t from) const {
   }
 }
 
+// Finds out which of the leaves are lost, and rebuilds from the log as much of them as it has.
+Result<void> KeyspaceState::replay_lost(TakingBack& taking) const {
+  std::set<std::string_view> objects;
+  for (const auto& [key, leaf] : taking.leaves) {
+    if (const auto found = leaves.find_for_write(key); !found && !leaves.lost().waits(key))
+      return tl::unexpected(found.error());
+    objects.insert(sequence::object_of_any_page(key));
+  }
+  objects.erase(std::string_view());
+  for (const std::string_view object : objects) {
+    const auto is_inside = [&](std::string_view leaf, std::string_view) { return leaf.starts_with(object); };
+    if (const auto scanned = leaves.scan_sound(object, is_inside); !scanned) return scanned;
+  }
+  for (const std::string& key : leaves.lost().list()) taking.lost[key];
+  ChangeReader reader;
+  for (std::uint64_t number = log.begin(); number < log.end() && !taking.lost.empty(); ++number) {
+    const LogEntry entry = log[number];
+    if (!entry.whole) continue;
+    const ChangeView change = reader.read(entry);
+    entry.for_each_before([&](std::uint32_t row, std::string_view value) {
+      if (const auto leaf = taking.lost.find(change.rows[row].leaf); leaf != taking.lost.end())
+        leaf->second = value;
+    });
+    replay(entry, taking.lost);
+  }
+  return {};
+}
+
+Result<std::string> KeyspaceState::read_leaf(const TakingBack& taking, std::string_view key) const {
+  if (const auto lost = taking.lost.find(key); lost != taking.lost.end()) return lost->second;
+  const auto found = leaves.find_for_write(key);
+  if (!found) return tl::unexpected(found.error());
+  return std::string(found->value);
+}
+
 // Reads everything that is needed. Computes the net effect of the changes as rows of the fresh actor.
 Result<void> KeyspaceState::read_leaves(TakingBack& taking, const ActorId& fresh) const {
   std::map<ActorId, std::uint64_t> former;
   for (const auto& [actor, sent] : taking.sent) former.emplace(actors[actor], sent);
   MovedTotals totals(std::move(former));
   for (auto& [key, leaf] : taking.leaves) {
-    const auto found = leaves.find_for_write(key);
+    auto found = read_leaf(taking, key);
     if (!found) return tl::unexpected(found.error());
-    leaf.now = std::string(found->value);
+    leaf.now = std::move(*found);
     TakingBack::NewRow row{.removed = leaf.removed};
     const bool is_page = !sequence::object_of_any_page(key).empty();
     LeafValueWriter undone(leaf.undone);
@@ -210,9 +250,9 @@ Result<void> KeyspaceState::read_leaves(TakingBack& taking, const ActorId& fresh
     if (const auto touched = taking.leaves.find(write.leaf); touched != taking.leaves.end()) {
       row.known = touched->second.undone;
     } else {
-      const auto found = leaves.find_for_write(write.leaf);
+      auto found = read_leaf(taking, write.leaf);
       if (!found) return tl::unexpected(found.error());
-      row.known = std::string(found->value);
+      row.known = std::move(*found);
     }
     for_each_live_in(row.known, [&](const IndexedLive& live) {
       row.removed.push_back({live.dot.actor, live.dot.counter});
@@ -230,7 +270,7 @@ Result<void> KeyspaceState::read_sequences(TakingBack& taking, const ActorId& fr
   objects.erase(std::string_view());
   sequence::MovedSequences moved;
   for (const std::string_view object : objects) {
-    const auto scanned = leaves.scan(object, [&](std::string_view leaf, std::string_view value) {
+    const auto see = [&](std::string_view leaf, std::string_view value) {
       if (sequence::object_of_any_page(leaf) != object) return leaf.starts_with(object);
       const auto touched = taking.leaves.find(leaf);
       taking.pages.emplace(leaf, touched != taking.leaves.end() ? touched->second.undone : value);
@@ -240,8 +280,9 @@ Result<void> KeyspaceState::read_sequences(TakingBack& taking, const ActorId& fr
           moved.see(leaf, view_of(live, actors), is_taken);
       });
       return true;
-    });
-    if (!scanned) return scanned;
+    };
+    if (const auto scanned = leaves.scan_sound(object, see); !scanned) return scanned;
+    for (const auto& [leaf, value] : taking.lost) see(leaf, value);
   }
   taking.inserted = std::move(moved).writes(fresh);
   return {};
@@ -252,9 +293,13 @@ void KeyspaceState::undo_unsent(TakingBack& taking, std::uint64_t from) {
   end_inbound();
   if (passes.parked != nullptr) stage_for_record({}, true);
   early.clear();
+  passes.copies.reset();
   for (const auto& [key, leaf] : taking.leaves) {
-    if (leaf.undone == leaf.now) continue;
-    write_merged(key, in_memory() ? *leaves.find_for_write(key) : FoundLeaf{leaf.now, {}}, leaf.undone);
+    if (taking.lost.contains(key)) {
+      forget_what_was_lost();
+    } else if (leaf.undone != leaf.now) {
+      write_merged(key, in_memory() ? *leaves.find_for_write(key) : FoundLeaf{leaf.now, {}}, leaf.undone);
+    }
   }
   for (const auto& [actor, sent] : taking.sent) {
     lower_version(actor, sent);
@@ -284,6 +329,7 @@ void KeyspaceState::cut_taken_back(const TakingBack& taking, std::uint64_t from)
 Result<std::size_t> KeyspaceState::take_back(std::uint64_t from, const ActorId& fresh, std::uint64_t hlc) {
   TakingBack taking;
   read_unsent(taking, from);
+  if (const auto read = replay_lost(taking); !read) return tl::unexpected(read.error());
   if (const auto read = read_leaves(taking, fresh); !read) return tl::unexpected(read.error());
   if (const auto read = read_sequences(taking, fresh); !read) return tl::unexpected(read.error());
   const std::size_t first_event = feed.size();

@@ -4,12 +4,12 @@
 // they do. Internal to sync/.
 #pragma once
 
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "sync/state/local_version.h"
+#include "sync/state/replayed_leaves.h"
 
 namespace syncline {
 
@@ -19,8 +19,8 @@ struct LostCopies {
     for (const std::string& leaf : leaves) values[leaf];
   }
 
-  std::map<std::string, std::string> values;  // By leaf. Empty for a leaf without live dots.
-  LocalVersion version;                       // A replica with this version has exactly these values.
+  LeafValues values;
+  LocalVersion version;  // A replica with this version has exactly these values.
   // The keyspace's version at the beginning. Its later rows of these leaves are in `version`.
   LocalVersion needed;
 };

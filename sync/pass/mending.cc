@@ -3,8 +3,8 @@
 // Of a lost leaf only the key is known. The state digest minus all readable leaves also gives the sum of the
 // lost leaves' hashes. The peer's copies of the lost leaves are taken unchanged if they add up to this sum.
 // They are also taken if the peer's version includes ours, because the peer then has the effect of every row
-// that we had. Otherwise they are merged with those of earlier passes, until no row is missing
-// (lost_copies.h). All other leaves of the pass are merged as usual.
+// that we had. Otherwise they are merged with those of earlier passes, until the log has each row that
+// they lack (lost_copies.h). All other leaves of the pass are merged as usual.
 //
 // The digest describes the lost leaves only while our version covers nothing newer there. If a pass brings
 // newer rows of lost leaves and can't repair them, forget_what_was_lost() spoils the digest. Otherwise an
@@ -46,17 +46,33 @@ LostCopies merge_copies(const KeyspaceState& keyspace,
   return copies;
 }
 
-// Returns whether the log shows that all dots which the copies don't know belong to other leaves.
-bool are_complete(const LostCopies& copies, const KeyspaceState& keyspace) {
-  bool complete = true;
-  for (const IndexedDot& last : copies.needed.since(copies.version)) {
-    const std::uint64_t first = copies.version[last.actor] + 1;
-    if (!keyspace.log.covers(last.actor, first, last.counter)) return false;
-    keyspace.log.for_each_name(last.actor, first, last.counter, [&](const RowName& row) {
-      if (keyspace.leaves.lost().waits(row.leaf)) complete = false;
+// Applies the rows that the copies lack from the log. Returns false, and changes nothing, if the log doesn't
+// have all of them.
+bool complete_from_log(LostCopies& copies, const KeyspaceState& keyspace) {
+  const RecentLog& log = keyspace.log;
+  for (const IndexedDot& last : copies.needed.since(copies.version))
+    if (!log.covers(last.actor, copies.version[last.actor] + 1, last.counter)) return false;
+  LeafValues values = copies.values;
+  for (std::uint64_t number = log.begin(); number < log.end(); ++number) {
+    const LogEntry entry = log[number];
+    const auto is_missing = [&](std::uint64_t counter) {
+      return copies.version[entry.actor] < counter && counter <= copies.needed[entry.actor];
+    };
+    if (entry.whole) {
+      if (is_missing(entry.first)) replay(entry, values);
+      continue;
+    }
+    // A pass brought these rows, so the log has only their leaves.
+    bool lacks_row = false;
+    entry.for_each_name([&](const RowName& row) {
+      const std::uint64_t first = std::max(row.dot.counter, copies.version[entry.actor] + 1);
+      if (first < row.dot.counter + row.count && is_missing(first) && values.contains(row.leaf))
+        lacks_row = true;
     });
+    if (lacks_row) return false;
   }
-  return complete;
+  copies.values = std::move(values);
+  return true;
 }
 
 }  // namespace
@@ -94,7 +110,7 @@ Result<void> KeyspaceState::prepare_mending(Merging& merging) const {
   whole += merging.without_lost;
   if (whole != leaf_digests.sum() && !pass.version().includes(version())) {
     merging.copies = std::make_unique<LostCopies>(merge_copies(*this, told, pass.version()));
-    if (!are_complete(*merging.copies, *this)) return {};
+    if (!complete_from_log(*merging.copies, *this)) return {};
     for (const auto& [leaf, value] : merging.copies->values) told[leaf] = value;
   }
   merging.state_before = leaf_digests.sum();

@@ -183,7 +183,8 @@ Result<void> KeyspaceState::apply(const ChangeView& change, Origin origin,
                            : in_memory()  ? leaves.find_in_memory(row.leaf)
                                           : FoundLeaf{*next_from_disk++, {}};
     if (may_move && MovedTotals::concern(row.leaf)) append_before(work_.befores, number, leaf.value);
-    apply_rows(change.actor, rows, leaf);
+    // Only take_back() gets here with a lost leaf. The repair of the leaf takes the rows from the log.
+    leaves.lost().waits(row.leaf) ? forget_what_was_lost() : apply_rows(change.actor, rows, leaf);
   });
   end_change(change, origin);
   return {};

@@ -299,6 +299,8 @@ class KeyspaceState : public ChangeOrder::Item {
   // ---- the parts of take_back() ----
   std::uint64_t unsent_begin() const;
   void read_unsent(TakingBack& taking, std::uint64_t from) const;
+  Result<void> replay_lost(TakingBack& taking) const;
+  Result<std::string> read_leaf(const TakingBack& taking, std::string_view key) const;
   Result<void> read_leaves(TakingBack& taking, const ActorId& fresh) const;
   Result<void> read_sequences(TakingBack& taking, const ActorId& fresh) const;
   void undo_unsent(TakingBack& taking, std::uint64_t from);

@@ -291,9 +291,20 @@ TEST_P(DamagedLeaf, IsMendedByAPeerThatAScrubMadeUsAsk_R_DUR_6) {
   EXPECT_EQ(again.keyspace("shop").digests(), peer.keyspace("shop").digests());
 }
 
-// A known limit, see docs/guarantees.md. Offline changes must move to a fresh id if a copy of the machine
-// used theirs. They can't move while one of their leaves is damaged. This test shows the way out.
-TEST_P(DamagedLeaf, StopsTheLinksOfACopiedMachineUntilItsKeyspaceIsDropped_R_DUR_6_R_ID_4) {
+// No peer has the leaf, but the log has the change that wrote it.
+TEST_P(DamagedLeaf, ComesBackFromTheLogIfNoPeerHasItYet_R_DUR_6) {
+  fill(200);
+  damage(70, rot());
+  Replica replica = open(), hub = open_replica(clock, 1'000);
+  static_cast<void>(hub.keyspace("shop"));
+  ASSERT_TRUE(Wire(clock, replica, hub).sync());
+  for (Replica* each : {&replica, &hub})
+    EXPECT_EQ(must(each->keyspace("shop").reg(key(70)).value()), Value(text(70)));
+  EXPECT_EQ(replica.keyspace("shop").digests(), hub.keyspace("shop").digests());
+}
+
+// Offline changes must move to a fresh id if a copy of the machine used theirs.
+TEST_P(DamagedLeaf, MovesWithTheOtherWorkOfACopiedMachine_R_DUR_6_R_ID_4) {
   fill(200);
   Replica copy = open_replica(clock, seed), hub = open_replica(clock, 1'000);
   must(copy.keyspace("shop").update([](auto& tx) { tx.reg("theirs").set(1); }));
@@ -301,20 +312,16 @@ TEST_P(DamagedLeaf, StopsTheLinksOfACopiedMachineUntilItsKeyspaceIsDropped_R_DUR
   ASSERT_TRUE(Wire(clock, copy, hub).sync());
   damage(70, rot());
   Replica replica = open();
-  for (int links = 0; links < 3; ++links) {
-    Wire wire(clock, replica, hub);
-    ASSERT_FALSE(wire.sync());
-    ASSERT_TRUE(wire.a().error());
-    EXPECT_EQ(wire.a().error()->code, Errc::damaged);
-  }
-
-  const auto saved = must(replica.keyspace("shop").reg(key(69)).value());
-  ASSERT_EQ(saved, Value(text(69)));
-  must(replica.drop_keyspace("shop"));
-  must(replica.keyspace("shop").update([&](auto& tx) { tx.reg(key(69)).set(*saved); }));
+  ASSERT_FALSE(Wire(clock, replica, hub).sync()) << "a move ends all links";
   ASSERT_TRUE(Wire(clock, replica, hub).sync());
-  EXPECT_EQ(must(hub.keyspace("shop").to_json()), R"({"item-1069":"the text of item 69.","theirs":1})");
+
+  for (Replica* each : {&replica, &hub}) {
+    Keyspace shop = each->keyspace("shop");
+    EXPECT_EQ(must(shop.reg("theirs").value()), Value(1));
+    for (int i = 0; i < 200; ++i) EXPECT_EQ(must(shop.reg(key(i)).value()), Value(text(i)));
+  }
   EXPECT_EQ(replica.keyspace("shop").digests(), hub.keyspace("shop").digests());
+  EXPECT_THAT(replica.health().quarantined, IsEmpty());
 }
 
 // Peers have nothing under the damaged key. The digests then show that another leaf is missing.

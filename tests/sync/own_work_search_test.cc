@@ -4,7 +4,8 @@
 // - a write;
 // - a meeting of two stores until they agree, or one that ends after some frames;
 // - a cut of the hub's log;
-// - the end of a process.
+// - the end of a process;
+// - damage to all leaves of Y's set or counter.
 //
 // Engines can't be copied, so each path is played from the start. Two paths lead to the same state if each
 // store had the same events in the same order.
@@ -36,15 +37,29 @@ namespace {
 using std::chrono::milliseconds;
 
 enum Who : std::uint8_t { x, y, hub, stores };
-enum class Act : std::uint8_t { add, add_again, remove, count, reset, meet, part, cut, crash, lose_proof };
+enum class Act : std::uint8_t {
+  add,
+  add_again,
+  remove,
+  count,
+  reset,
+  meet,
+  part,
+  cut,
+  crash,
+  lose_proof,
+  rot
+};
 
 struct Step {
   Act act;
   std::uint8_t who;    // The store that acts.
-  std::uint8_t other;  // The store that it meets, or an element.
+  std::uint8_t other;  // The store that it meets, an element, or an object.
   std::uint8_t frames = 0;
 };
 using Path = std::vector<Step>;
+
+constexpr const char* objects[] = {"set", "counter"};
 
 std::string describe(const Path& path) {
   static constexpr const char* stores_named[] = {"X", "Y", "G"};
@@ -52,13 +67,15 @@ std::string describe(const Path& path) {
                                          " removes e",       " counts 1",
                                          " resets",          " meets ",
                                          " begins to meet ", " cuts its log",
-                                         " is killed",       " is killed and can't prove what it continues"};
+                                         " is killed",       " is killed and can't prove what it continues",
+                                         " loses its "};
   std::string text;
   for (const Step& step : path) {
     if (!text.empty()) text += "; ";
     text += std::string(stores_named[step.who]) + acts[static_cast<std::size_t>(step.act)];
     if (step.act == Act::add || step.act == Act::remove) text += std::to_string(step.other);
     if (step.act == Act::meet || step.act == Act::part) text += stores_named[step.other];
+    if (step.act == Act::rot) text += objects[step.other];
     if (step.act == Act::part) text += ", " + std::to_string(step.frames) + " frames";
   }
   return text;
@@ -74,6 +91,7 @@ struct Scene {
   bool reopened = false;            // Both copies are opened from the image. Otherwise, they continue to run.
   bool crashes = false;
   bool direct = false;  // The copies also meet each other, not only the hub.
+  bool rots = false;
 };
 
 // Links two stores until they agree, and links them again if a link ends. Returns false if they don't agree
@@ -160,6 +178,9 @@ class World {
         restart(step.who);
         ++crashes_;
         break;
+      case Act::rot:
+        rot(peer, objects[step.other]);
+        break;
       default:
         write(step);
     }
@@ -183,7 +204,9 @@ class World {
       steps.push_back({act, who, other, frames});
     };
     for (std::uint8_t who = 0; who < stores; ++who) {
-      if (writes_ < scene_.writes) {
+      if (who == y && scene_.rots && !has_rotted_) add(Act::rot, who, 0), add(Act::rot, who, 1);
+      // A write to a damaged leaf would fail.
+      if (writes_ < scene_.writes && !(who == y && has_rotted_)) {
         if (who != hub) add(Act::add, who, elements_);
         add(Act::add_again, who), add(Act::count, who);
         if (total(who) != 0) add(Act::reset, who);
@@ -211,9 +234,11 @@ class World {
 
   // Lets all stores meet until they agree. Returns what is wrong then, or nothing.
   std::string verdict() {
-    for (int round = 0; round < 3; ++round)
+    for (int round = 0; round < 3; ++round) {
       for (const Who each : {x, y})
         if (!meet(clock_, *peers_[each], *peers_[hub])) return "they never agree";
+      if (has_rotted_) static_cast<void>(peers_[y]->engine->scrub(*peers_[y]->shop, 100));
+    }
     for (const Who each : {x, y})
       if (peers_[each]->content() != peers_[hub]->content()) return "equal versions, unequal data";
     std::int64_t counted = 0;
@@ -244,6 +269,11 @@ class World {
   void restart(std::uint8_t who) {
     peers_[who]->restart(who == x ? 1'000 : 5'000);
     EXPECT_TRUE(peers_[who]->engine->write_as(phone, clock_.now));
+  }
+  void rot(Peer& peer, std::string_view object) {
+    for (const auto& [leaf, dots] : peer.content())
+      if (leaf.starts_with(object)) peer.disk->rot("shop", leaf);
+    has_rotted_ = true;
   }
   static std::string element(std::uint8_t which) { return Value(std::int64_t{which}).to_bytes(); }
   static std::string number(unsigned write) { return Value(std::int64_t{write}).to_bytes(); }
@@ -307,6 +337,7 @@ class World {
   std::uint8_t elements_ = 0;
   unsigned writes_ = 0;
   unsigned crashes_ = 0;
+  bool has_rotted_ = false;
 };
 
 void search(const Scene& scene, unsigned depth) {
@@ -354,6 +385,10 @@ INSTANTIATE_TEST_SUITE_P(
         Trace{"TheLinkBreaksLate", {{Act::count, x}, {Act::count, y}, {Act::part, y, hub, 12}}},
         Trace{"AKilledCopy", {{Act::add, x, 1}, {Act::count, y}, {Act::crash, y}, {Act::count, y}}, killed},
         Trace{"ACopyWithoutProof", {{Act::add, x, 1}, {Act::count, y}, {Act::lose_proof, y}}, killed},
+        // In an earlier version, a change stayed on its replica for ever if its leaf was damaged.
+        Trace{"AnUnsentLeafIsLost", {{Act::add, y, 1}, {Act::rot, y, 0}}},
+        Trace{"AMovingLeafIsLost", {{Act::add, x, 1}, {Act::add, y, 2}, {Act::rot, y, 0}}},
+        Trace{"AMovingShareIsLost", {{Act::count, x}, {Act::count, y}, {Act::rot, y, 1}}},
         Trace{"ACopiedFile", {{Act::meet, x, hub}, {Act::cut, hub}, {Act::remove, x, 1}}, copied_file}),
     [](const auto& param) { return std::string(param.param.name); });
 
@@ -398,6 +433,9 @@ TEST(OwnWorkSearch, ACopiedFileCountsNothingTwice_R_ID_4) {
 }
 TEST(OwnWorkSearch, ACopiedMachineCountsNothingTwice_R_ID_4) {
   search({.name = "a copied machine", .copied_with_unsent = true}, depth(2, 3, 5));
+}
+TEST(OwnWorkSearch, ACopyWithDamagedLeavesLosesNothing_R_ID_4_R_DUR_6) {
+  search({.name = "a damaged copy", .rots = true}, depth(2, 3, 5));
 }
 TEST(OwnWorkSearch, CopiesThatMeetLoseNothing_R_ID_4) {
   search({.name = "copies that meet", .direct = true}, depth(2, 3, 5));
