@@ -36,6 +36,8 @@ syncline_library(net UMBRELLA
     peers/address.h
     peers/address_book.cc
     peers/address_book.h
+    peers/adoptions.cc
+    peers/adoptions.h
     peers/expiry_watch.h
     peers/failed_handshakes.h
     peers/link_peer.h

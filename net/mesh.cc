@@ -140,6 +140,21 @@ void Mesh::set_tls(std::shared_ptr<const TlsContext> tls) {
   changed_ = true;
 }
 
+void Mesh::adopt(std::string names, std::string keyspace, Milliseconds duration) {
+  reporter_.log(LogLevel::warning, "devices named " + names + " may each bring all they have of " + keyspace);
+  topology_.adoptions().add(std::move(names), std::move(keyspace), now() + duration);
+  for (TcpLink* link : links_.open()) {
+    if (!link->peer().admitted) continue;
+    start_adoptions(*link);
+    link->send_frames();
+  }
+}
+
+void Mesh::start_adoptions(TcpLink& link) {
+  for (const std::string& keyspace : topology_.adoptions().keyspaces_of(link.peer(), now()))
+    link.replication().adopt(keyspace);
+}
+
 void Mesh::pause() {
   if (state_ == State::running) state_ = State::paused;
   cancel_dials();
@@ -319,6 +334,7 @@ void Mesh::handle_greeted(TcpLink& link) {
     return handle_ended(link, Error{Errc::limit, "too many peers"});
   }
   link.admit();
+  start_adoptions(link);
   const auto others = topology_.addresses_for(link.peer(), links_.peers());
   if (!others.empty()) link.replication().send_addresses(others);
   if (!link.peer().address.empty()) tell_devices(link.peer().address);
@@ -356,6 +372,11 @@ void Mesh::handle_event(TcpLink& link, const SessionEvent& event) {
     roster_talk_.handle_event(link, *feed);
   } else if (const auto* const presence = std::get_if<Presence>(&event)) {
     roster_talk_.handle_event(link, *presence);
+  } else if (const auto* const adopted = std::get_if<PeerAdopted>(&event)) {
+    topology_.adoptions().handle_adopted(link.peer(), adopted->keyspace);
+    const char* const what =
+        adopted->took_pass ? "adopted what a device had of " : "a device had nothing new of ";
+    reporter_.log(LogLevel::info, what + adopted->keyspace, link.peer().proof->name);
   } else if (const auto* const left = std::get_if<PeerLeft>(&event)) {
     roster_talk_.handle_event(link, *left);
     if (!link.peer().is_device()) stored_.shared.remove(link.peer().address);

@@ -49,6 +49,7 @@ class Mesh final : private TcpLink::Owner {
   void set_tls(std::shared_ptr<const TlsContext> tls);
   // Ends links whose peers may do more or less than before.
   void check_access();
+  void adopt(std::string names, std::string keyspace, std::chrono::milliseconds duration);
   void pause();
   void resume();
   void block(std::set<std::string> addresses);
@@ -95,6 +96,8 @@ class Mesh final : private TcpLink::Owner {
   void dismiss(TcpLink& link, const std::string& reason, Milliseconds linger = TcpLink::linger_max);
   // Sends the address of a hub to the devices of this node.
   void tell_devices(const std::string& hub);
+  // Asks a device for the passes that calls of Node::adopt() allow.
+  void start_adoptions(TcpLink& link);
   // Keeps only one of two links to the same node. Returns false if it closed `link`.
   bool settle_duplicates(TcpLink& link);
 

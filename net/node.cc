@@ -12,6 +12,7 @@
 #include "net/loop_thread.h"
 #include "net/mesh.h"
 #include "net/tls/identity.h"
+#include "sync/agreed/names.h"
 
 namespace syncline {
 namespace {
@@ -31,6 +32,12 @@ Result<void> bind_replica(Replica& replica, const std::string& cluster, const Me
   return identity.writer ? replica.write_as(*identity.writer, std::move(identity.former)) : Result<void>();
 }
 
+Result<void> check_is_here(const Replica& replica, std::string_view keyspace) {
+  const auto names = replica.keyspaces();
+  if (std::binary_search(names.begin(), names.end(), keyspace)) return {};
+  return failure(Errc::invalid_argument, "there is no keyspace \"" + std::string(keyspace) + "\" here");
+}
+
 }  // namespace
 
 struct Node::Impl {
@@ -43,6 +50,7 @@ struct Node::Impl {
   Security security;
   std::string name;  // The name that the node proved when it started.
   bool may_leave_machine = false;
+  bool is_device = false;
   std::thread::id loop_thread;
   Mesh* mesh = nullptr;  // Only posted work may use it, because that runs only while the mesh exists.
   std::shared_ptr<Mailbox> mailbox;
@@ -94,6 +102,7 @@ Result<Node> Node::start(Replica& replica, NodeOptions options) {
   impl->cluster = cluster;
   impl->security = good->security;
   impl->may_leave_machine = may_leave_machine(*good);
+  impl->is_device = !good->attach.empty();
 
   // A node that can't start must not bind the replica to its cluster. So the node first opens its address...
   if (uv_loop_t* loop = good->loop) {
@@ -164,11 +173,25 @@ void Node::check_access() {
 }
 
 Result<std::size_t> Node::erase_by(std::string_view name, std::string_view keyspace) {
-  const auto names = impl_->replica->keyspaces();
-  if (!std::binary_search(names.begin(), names.end(), keyspace))
-    return failure(Errc::invalid_argument, "there is no keyspace \"" + std::string(keyspace) + "\" here");
+  if (const auto here = check_is_here(*impl_->replica, keyspace); !here) return tl::unexpected(here.error());
   const ActorPrefix writers = actors_of(impl_->cluster, std::string(name));
   return impl_->replica->keyspace(keyspace).erase_by(writers);
+}
+
+Result<void> Node::adopt(std::string names, std::string keyspace, std::chrono::milliseconds duration) {
+  const auto wrong = [](std::string why) { return failure(Errc::invalid_argument, std::move(why)); };
+  if (impl_->is_device) return wrong("this node is a device: adopt on one of its hubs");
+  if (!impl_->security.enabled())
+    return wrong("this hub has no security, so it takes everything from its devices already");
+  if (names.empty() || names.find('*') < names.size() - 1)
+    return wrong("'" + names + "' isn't a name: a star may only stand at the end");
+  if (is_agreed(keyspace) || has_votes(keyspace))
+    return wrong("only voters can decide what is in \"" + keyspace + "\": see docs/agreed.md");
+  if (const auto here = check_is_here(*impl_->replica, keyspace); !here) return here;
+  const bool posted =
+      impl_->mailbox->post([=, mesh = impl_->mesh] { mesh->adopt(names, keyspace, duration); });
+  if (!posted) return failure(Errc::closed, "the node was stopped");
+  return {};
 }
 
 std::vector<PeerState> Node::peers(const std::vector<std::string>& keyspaces, std::size_t devices) const {

@@ -255,6 +255,16 @@ class SYNCLINE_EXPORT Node {
   // What the name removed or overwrote doesn't come back. Rights of a BoundedCounter stay. Fails like
   // Keyspace::update(); then some values may be removed already. O(leaves of the keyspace).
   Result<std::size_t> erase_by(std::string_view name, std::string_view keyspace);
+  // Lets this hub take back changes of others from devices that may only write. Use it after hubs have lost
+  // changes that devices had seen; see docs/lost-hubs.md. `names` is a name, or the beginning of names
+  // followed by '*'. Each such device may once bring all that it has in the keyspace, if it is connected at
+  // some time within `duration`. It could forge any data then, so name only devices that you trust.
+  //
+  // Returns at once. The node logs a line for each device, and forgets the call when it stops. Fails with
+  // `invalid_argument` on a device, on a hub without `security`, and for a keyspace that isn't here or isn't
+  // an ordinary one. Fails with `closed` after stop().
+  Result<void> adopt(std::string names, std::string keyspace,
+                     std::chrono::milliseconds duration = std::chrono::hours(1));
   // Returns all links, and all addresses without a link. Fills PeerState::copies for `keyspaces`, for all
   // hubs and the first `devices` devices. O(peers + copies).
   std::vector<PeerState> peers(const std::vector<std::string>& keyspaces = {}, std::size_t devices = 0) const;

@@ -118,6 +118,8 @@ syncline_library(store UMBRELLA
     replica/log_budget.h
     replica/members.cc
     replica/members.h
+    replica/only_here.cc
+    replica/only_here.h
     replica/record_writer.cc
     replica/record_writer.h
     replica/replica_log.cc

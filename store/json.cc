@@ -110,14 +110,33 @@ std::string to_json(Reader& reader, std::string_view prefix, JsonTypes types) {
   return all.dump();
 }
 
-std::optional<std::string> key_to_json(Reader& reader, std::string_view key, JsonTypes types) {
-  std::vector<LeafGroup> of_key;
+namespace {
+
+// Returns the objects under exactly this key.
+std::vector<LeafGroup> groups_of(Reader& reader, std::string_view key) {
+  std::vector<LeafGroup> groups;
   for_each_group(reader, key, [&](const LeafGroup& group) {
     if (group.key != key) return false;
-    if (object_exists(reader, group.key, group.type)) of_key.push_back(group);
+    if (object_exists(reader, group.key, group.type)) groups.push_back(group);
     return true;
   });
-  return of_key.empty() ? std::nullopt : std::optional(groups_to_json(reader, of_key, types).dump());
+  return groups;
+}
+
+}  // namespace
+
+std::optional<std::string> key_to_json(Reader& reader, std::string_view key, JsonTypes types) {
+  const std::vector<LeafGroup> groups = groups_of(reader, key);
+  return groups.empty() ? std::nullopt : std::optional(groups_to_json(reader, groups, types).dump());
+}
+
+std::string keys_to_json(Reader& reader, const std::set<std::string>& keys) {
+  Json all = Json::object();
+  for (const std::string& key : keys) {
+    const std::vector<LeafGroup> groups = groups_of(reader, key);
+    all[member_name(key)] = groups.empty() ? Json() : groups_to_json(reader, groups, JsonTypes::where_needed);
+  }
+  return all.dump();
 }
 
 }  // namespace syncline

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -27,6 +28,9 @@ std::optional<Value> value_from(const Json& json);
 
 // Returns what readers see of one object. `types` applies to the children of a map.
 Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types);
+
+// Returns the text of an object with these keys. A key that doesn't exist has the value null.
+std::string keys_to_json(Reader& reader, const std::set<std::string>& keys);
 
 // Adds what readers see of one leaf to the JSON of its object, which has elements or fields.
 void add_shown(Json& object, Shape shape, std::string_view element, const Value& value);

@@ -8,7 +8,9 @@
 
 #include "store/file/sqlite_backup.h"
 #include "store/record_backup.h"
+#include "store/replica/only_here.h"
 #include "store/replica_state.h"
+#include "sync/agreed/names.h"
 
 namespace syncline {
 namespace {
@@ -134,6 +136,13 @@ Result<void> create(ReplicaState& state, const KeyspaceSlot& slot) {
   return {};
 }
 
+// If this fails, slot.problem and each later call on the keyspace report why.
+void open_slot(ReplicaState& state, KeyspaceSlot& slot) {
+  if (auto created = create(state, slot); !created) slot.problem = std::move(created.error());
+  state.find(slot);
+  static_cast<void>(state.drain_engine());
+}
+
 Result<void> drop(ReplicaState& state, std::string_view name) {
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
   const Error why{Errc::closed, "the keyspace was dropped"};
@@ -159,12 +168,7 @@ Result<void> drop(ReplicaState& state, std::string_view name) {
 Keyspace Replica::keyspace(std::string_view name) {
   Turn turn(state_);
   KeyspaceSlot& slot = turn->slot(name);
-  if (turn->find(slot) == nullptr) {
-    if (auto created = create(*turn, slot); !created) slot.problem = std::move(created.error());
-    turn->find(slot);
-    // If the store has failed, slot.problem and each later call report it.
-    static_cast<void>(turn->drain_engine());
-  }
+  if (turn->find(slot) == nullptr) open_slot(*turn, slot);
   return turn.finish(Keyspace(state_, slot));
 }
 
@@ -187,6 +191,23 @@ Result<void> Replica::drop_keyspace(std::string_view name) {
   if (name == members_keyspace) return tl::unexpected(system_error());
   Turn turn(state_);
   return turn.finish(drop(*turn, name));
+}
+
+Result<std::string> Replica::only_here(std::string_view name) {
+  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  Turn turn(state_);
+  return turn.finish(read_only_here(*turn, name));
+}
+
+Result<std::string> Replica::start_over(std::string_view name) {
+  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  if (name == members_keyspace || has_votes(name)) return tl::unexpected(system_error());
+  Turn turn(state_);
+  auto given_up = read_only_here(*turn, name);
+  if (!given_up) return turn.fail(given_up.error());
+  if (const auto dropped = drop(*turn, name); !dropped) return turn.fail(dropped.error());
+  open_slot(*turn, turn->slot(name));
+  return turn.finish(std::move(given_up));
 }
 
 // ---- chores, the log, and the file ----

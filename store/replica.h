@@ -125,6 +125,20 @@ class SYNCLINE_EXPORT Replica {
   // `invalid_argument` if there is no such keyspace. ReplicaOptions::hold doesn't bring it back while this
   // replica is open.
   Result<void> drop_keyspace(std::string_view name);
+  // Returns what this device has in a keyspace and its active hub lacks, as a JSON object. It has the whole
+  // value of each key that differs so, or null if the key was removed here. Removals are found only as far as
+  // the recent log reaches back.
+  //
+  // Fails with `no_peer` unless this replica is a device and has compared the keyspace with its active hub,
+  // and like a read. O(leaves of the keyspace).
+  Result<std::string> only_here(std::string_view name);
+  // Empties a keyspace on this device, so that it gets the state of its hubs again. Returns only_here() of
+  // the moment before, and keeps no copy of that. Use it if the hubs can't accept the device's changes; see
+  // docs/lost-hubs.md.
+  //
+  // All links end, and the device connects again. Handles on the keyspace stay valid. Fails like only_here(),
+  // and nothing changes then. Also fails like drop_keyspace().
+  Result<std::string> start_over(std::string_view name);
 
   // Returns the names of keyspaces that connected peers have and this replica doesn't, sorted. To get the
   // data of one, open it with keyspace(). Empty without links. O(names that peers offer).
@@ -299,6 +313,8 @@ class SYNCLINE_EXPORT Replica::Link {
   // Like Session's functions. Take the questions after each receive(), and before send().
   std::vector<std::string> take_questions();
   Result<void> set_access(std::string_view keyspace, Access access);
+  // Like Session::adopt(). Call send() afterwards.
+  void adopt(std::string_view keyspace);
   // Like Session::choose_feed(). Call send() afterwards.
   void choose_feed(Feed::Kind kind);
   // Like Session::take_arrivals() and Session::is_refused().

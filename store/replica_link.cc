@@ -162,6 +162,15 @@ Result<void> Replica::Link::set_access(std::string_view keyspace, Access access)
   return turn.finish(stored);
 }
 
+void Replica::Link::adopt(std::string_view keyspace) {
+  Turn turn(impl_->state, impl_->link.get());
+  if (!turn->closed() && impl_->link->session) {
+    impl_->link->session->adopt(keyspace, turn->now());
+    static_cast<void>(turn->drain_engine());  // If the store fails, the link's next call reports it.
+  }
+  turn.finish();
+}
+
 void Replica::Link::choose_feed(Feed::Kind kind) {
   const auto lock = impl_->state->mutex.lock();
   if (impl_->link->session) impl_->link->session->choose_feed(kind);

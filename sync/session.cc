@@ -92,6 +92,10 @@ void Session::set_access(std::string_view keyspace, Access access, Time now) {
   if (established()) impl_->set_access(keyspace, access, now);
 }
 
+void Session::adopt(std::string_view keyspace, Time now) {
+  if (established()) impl_->adopt(keyspace, now);
+}
+
 void Session::choose_feed(Feed::Kind kind) {
   if (established()) impl_->choose_feed(kind);
 }

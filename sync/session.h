@@ -80,6 +80,11 @@ struct KeyspaceCompared {
   std::string keyspace;
   bool equal;
 };
+// This replica has all that the peer had in a keyspace. Answers Session::adopt().
+struct PeerAdopted {
+  std::string keyspace;
+  bool took_pass;  // If false, the peer had nothing new.
+};
 // The peer's node leaves the cluster for good. The conversation ends.
 struct PeerLeft {};
 // Changes on this replica's disk that the peer isn't known to have.
@@ -104,7 +109,8 @@ struct Arrivals {
   bool stood_in = false;      // The peer is a reserve hub, and brought changes that the active hub didn't.
 };
 // A Feed says which changes the peer wants, and a Presence which nodes it sees.
-using SessionEvent = std::variant<PeerGreeted, PeersLearned, KeyspaceCompared, Feed, Presence, PeerLeft>;
+using SessionEvent =
+    std::variant<PeerGreeted, PeersLearned, KeyspaceCompared, PeerAdopted, Feed, Presence, PeerLeft>;
 
 class SYNCLINE_EXPORT Session {
  public:
@@ -139,6 +145,9 @@ class SYNCLINE_EXPORT Session {
   // Until set_access(), the peer doesn't learn of them. A name may come twice.
   std::vector<std::string> take_questions();
   void set_access(std::string_view keyspace, Access access, Time now);
+  // Takes one pass from a peer that may only write in this keyspace, with all that others wrote there. A
+  // PeerAdopted event reports the end. Does nothing if the peer has another access, or hasn't greeted yet.
+  void adopt(std::string_view keyspace, Time now);
   // Chooses which changes are pushed on this link from now on. Call it after the peer has greeted this
   // replica. Peers of older versions ignore it.
   void choose_feed(Feed::Kind kind);

@@ -14,6 +14,7 @@
 
 #include "net/node.h"
 #include "net/peers/address_book.h"
+#include "net/peers/adoptions.h"
 #include "net/peers/failed_handshakes.h"
 #include "net/peers/link_peers.h"
 #include "sync/session/hub_choice.h"
@@ -87,6 +88,7 @@ class Topology {
   // Returns why the last dial or link to this address ended. Empty if none did.
   std::string last_error(const std::string& address) const;
 
+  Adoptions& adoptions() { return adoptions_; }
   AddressBook& book() { return book_; }
   const AddressBook& book() const { return book_; }
 
@@ -104,6 +106,7 @@ class Topology {
   std::set<std::string> blocked_;
   FailedHandshakes failed_;
   HubChoice hub_choice_;
+  Adoptions adoptions_;
   std::optional<std::uint64_t> preferred_;  // The number of a link.
 };
 

@@ -77,6 +77,7 @@ Response get_members(Call& call);
 Response post_members(Call& call);
 Response post_voters(Call& call);
 Response change_address(Call& call);
+Response post_adopt(Call& call);
 Response post_reload(Call& call);
 Response post_scrub(Call& call);
 Response post_backup(Call& call);

@@ -78,6 +78,11 @@ Response change_address(Call& call) {
   return json_response(Json::object());
 }
 
+Response post_adopt(Call& call) {
+  or_refuse(call.daemon.node->adopt(call.required("names"), call.required("keyspace")));
+  return json_response(Json::object());
+}
+
 Response post_reload(Call& call) {
   or_refuse(call.daemon.reload());
   return json_response(Json::object());

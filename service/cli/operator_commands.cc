@@ -111,6 +111,13 @@ int run_scrub(const CommandLine& line) {
   return is_sound ? done : answer_is_no;
 }
 
+int run_adopt(const CommandLine& line) {
+  const Json answer = Client(line).ask(
+      {Client::Method::post, "/v1/adopt", {{"names", line.argument(0)}, {"keyspace", line.argument(1)}}});
+  return show(line, answer,
+              "For an hour, each of these devices may once bring all it has. The daemon logs each one.\n");
+}
+
 int run_reload(const CommandLine& line) {
   return show(line, Client(line).ask({Client::Method::post, "/v1/reload"}));
 }

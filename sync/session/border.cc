@@ -7,6 +7,8 @@
 //
 // So a change is judged once, where it first reaches a hub. Hubs believe each other, and can't diverge
 // because their policies differ.
+//
+// If hubs have lost changes that only devices still have, an operator can make an exception: adopt().
 #include <algorithm>
 
 #include "fmt/core.h"
@@ -65,6 +67,7 @@ bool Session::Impl::may_begin(const Shared& each, const IndexedDot& dot, Time no
 void Session::Impl::set_access(std::string_view keyspace, Access access, Time now) {
   if (!peer.rules.needs_answer(keyspace)) return;
   peer.rules.answer(std::string(keyspace), access);
+  if (access != Access::write) peer.adopted.erase(std::string(keyspace));
   KeyspaceState* const here = engine->find_keyspace(keyspace);
   if (here != nullptr) {
     // Otherwise announce_keyspaces() comes to it.
@@ -73,6 +76,22 @@ void Session::Impl::set_access(std::string_view keyspace, Access access, Time no
     const std::string name(keyspace);
     if (!take_offer(name, now)) core().events.add(KeyspacesOffered{{name}});
   }
+}
+
+// Lets evaluate() ask for one pass. A keyspace that isn't shared yet begins with a status anyway.
+void Session::Impl::adopt(std::string_view keyspace, Time now) {
+  const bool may_write = peer.rules.of(keyspace) == Access::write || peer.rules.needs_answer(keyspace);
+  if (!may_write || has_votes(keyspace) || is_agreed(keyspace)) return;
+  peer.adopted.emplace(keyspace);
+  Shared* const each = find_shared(engine->find_keyspace(keyspace));
+  if (each == nullptr) return;
+  each->status.due = each->status.asks = true;
+  evaluate(*each, now);
+  if (!is_void()) look_at(*each);
+}
+
+void Session::Impl::end_adoption(const Shared& each, bool took_pass) {
+  if (peer.adopted.erase(each.state->name) != 0) emit(PeerAdopted{each.state->name, took_pass});
 }
 
 // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.

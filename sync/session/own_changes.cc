@@ -32,7 +32,7 @@ bool Session::Impl::may_merge(const Shared& each) const {
 void Session::Impl::open_own(Shared& each, Time now, bool is_equal) {
   if (each.own != OwnChanges::unknown) return;
   // A peer that may not speak for others can't know better than we what we wrote.
-  if (!believes(each)) return let_go(each);
+  if (!takes_passes(each)) return let_go(each);
   const bool knows_peer = is_equal || (each.peer.has_version && each.names.knows_peer());
   // The peer may have described our actors only by a hash. A pass would say more, but can't start before
   // this.
@@ -87,7 +87,7 @@ void Session::Impl::let_go(Shared& each) {
 // for it. Another store may have written it. Then nothing is merged until the peer was asked
 // again.
 bool Session::Impl::is_surprising(Shared& each, const IndexedDot& has) const {
-  if (each.own != OwnChanges::open || !believes(each)) return false;
+  if (each.own != OwnChanges::open || !takes_passes(each)) return false;
   const OwnWork::Unsent* const mine = each.state->own_work.find(has);
   if (mine == nullptr) return false;
   const auto covers = [&](const IndexedDot& last) {
@@ -147,7 +147,7 @@ Result<void> Session::Impl::on(Shared& each, const Prints& prints, Time now) {
   if (prints.kind == Prints::Kind::ahead) {
     if (each.prints.size() + prints.known.size() > entries_ahead_max) each.prints.clear();
     for (const Prints::Known& known : prints.known)
-      if (believes(each) || peer.rules.covers(known.actor)) each.prints.push_back(known);
+      if (takes_passes(each) || peer.rules.covers(known.actor)) each.prints.push_back(known);
     return {};
   }
   if (each.own != OwnChanges::asked) return {};

@@ -67,14 +67,15 @@ bool Session::Impl::can_mend(const Shared& each) const {
 void Session::Impl::evaluate(Shared& each, Time now) {
   open_own(each, now);
   if (is_void()) return;
-  if (core().read_only || !believes(each)) return each.needs.set_level();
+  if (core().read_only || !takes_passes(each)) return each.needs.set_level();
   PassNeeds& needs = each.needs;
   const LocalVersion& version = each.state->version();
-  if (each.state->leaf_digests.is_distrusted() && each.peer.has_version && !needs.wants_repair() &&
-      !owns_inbound(each))
+  if (each.state->leaf_digests.is_distrusted() && believes(each) && each.peer.has_version &&
+      !needs.wants_repair() && !owns_inbound(each))
     needs.want_repair(options.tick_interval);
   if (each.peer.version.is_within(version)) {
     needs.set_level();
+    if (each.peer.has_version && each.names.knows_peer() && !owns_inbound(each)) end_adoption(each, false);
   } else if (!needs.is_behind() || needs.has_caught_up(version)) {
     // On first contact, ask at once. Later, pushes may still bring the newest changes, so ask only for what
     // is missing after `pass_grace`.
@@ -187,6 +188,7 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
   }
   if (peer.gives == Feed::Kind::none && engine->digests(*each.state).context != before)
     peer.arrivals.stood_in = true;
+  end_adoption(each, true);
   ++metrics.passes_in;
   if (pass->full) ++metrics.full_passes_in;
   if (pass->basis != nullptr) ++metrics.digest_passes_in;

@@ -17,6 +17,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -186,12 +187,13 @@ struct Session::Impl {
     std::uint16_t features = 0;  // See Hello::reads.
     bool is_attached = false;    // It is a device, and this replica is one of its hubs.
     std::array<std::uint8_t, 16> node{};
-    std::uint64_t store = 0;               // The half of `node` that identifies the peer's store.
-    Feed::Kind wants = Feed::Kind::below;  // The feed that the peer chose...
-    Feed::Kind gives = Feed::Kind::below;  // ...and the one that this side chose.
-    AccessRules rules;                     // What it may do here.
-    std::optional<EarlyVote> proposal;     // Its last one, until take_proposal().
-    Arrivals arrivals;                     // Until take_arrivals().
+    std::uint64_t store = 0;                     // The half of `node` that identifies the peer's store.
+    Feed::Kind wants = Feed::Kind::below;        // The feed that the peer chose...
+    Feed::Kind gives = Feed::Kind::below;        // ...and the one that this side chose.
+    AccessRules rules;                           // What it may do here.
+    std::set<std::string, std::less<>> adopted;  // Keyspaces in which it may give one pass all the same.
+    std::optional<EarlyVote> proposal;           // Its last one, until take_proposal().
+    Arrivals arrivals;                           // Until take_arrivals().
     // When a chunk last came late, which shows that answers queue up on this link.
     Millis late_chunk = Millis::min();
 
@@ -283,6 +285,11 @@ struct Session::Impl {
   const Terms& terms_of(const Shared& each) const { return shared.slots[each.number].terms; }
   // Returns whether the peer may pass on what others wrote, and speak for this keyspace.
   bool believes(const Shared& each) const { return terms_of(each).peer == Access::carry; }
+  bool takes_passes(const Shared& each) const {
+    return believes(each) || peer.adopted.contains(each.state->name);
+  }
+  void adopt(std::string_view keyspace, Time now);
+  void end_adoption(const Shared& each, bool took_pass);
   Result<void> check_votes_stay(const Shared& each, const ChangeView& change) const;
   Result<void> check_pushed(const Shared& each, const IndexedDot& dot) const;
   bool may_begin(const Shared& each, const IndexedDot& dot, Time now) const;

@@ -1,4 +1,5 @@
 // Devices whose certificates and the policy of the hubs decide what they may do, on real sockets (R-SEC-3).
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -342,6 +343,54 @@ TEST_F(DeviceAccess, WhatAThiefWroteCanBeRemoved_R_SEC_3) {
   EXPECT_EQ(bob.shop.to_json().value_or("?"), R"({"m":{"order":"tea"}})");
   EXPECT_EQ(*node->erase_by("phone/ada", "shop"), 0U);
   EXPECT_FALSE(node->erase_by("phone/ada", "shpo"));
+}
+
+// docs/lost-hubs.md shows this.
+TEST_F(DeviceAccess, AHubAdoptsWhatTheNamedDevicesHadFromALostHub_R_AE_5) {
+  const std::string policy = "* shop write";
+  Peer ada, bob, eve;
+  for (const auto& [peer, name] : {std::pair(&ada, "till/ada"), {&bob, "till/bob"}, {&eve, "eve"}}) {
+    Peer lost(hub("hub-1", policy));
+    peer->start(device(name, {lost.address()}));
+    ASSERT_TRUE(peer->shop.wait_for(lost.put(name, "from the hub"), patience));
+    peer->node.reset();
+  }
+  Peer a(hub("hub-1", policy));
+  ada.start(device("till/ada", {a.address()}));
+  ASSERT_TRUE(eventually([&] { return ada.connected() == 1; }));
+  const Version order = ada.put("order", "tea");
+
+  std::optional<Node>& node = a.node;
+  const auto adopting = node->adopt("till/*", "shop");
+  ASSERT_TRUE(adopting);
+  ASSERT_TRUE(a.shop.wait_for(order, patience));
+  eve.start(device("eve", {a.address()}));
+  ASSERT_TRUE(eve.shop.wait_for(order, patience));
+  bob.start(device("till/bob", {a.address()}));  // It connects after the call.
+  ASSERT_TRUE(eventually([&] { return eve.get("till/bob").has_value(); }));
+  EXPECT_EQ(a.get("eve"), std::nullopt);
+  EXPECT_TRUE(
+      eventually([&] { return a.log.count(LogLevel::info, "adopted what a device had of shop") == 2; }));
+
+  // Eve wasn't adopted, so she gives up what only she has.
+  Replica* const replica = &eve.replica;
+  const auto given_up = replica->start_over("shop");
+  ASSERT_TRUE(given_up) << to_string(given_up.error());
+  EXPECT_THAT(*given_up, ::testing::HasSubstr(R"("eve":"from the hub")"));
+  EXPECT_TRUE(eventually([&] { return agree(a, eve); }));
+  EXPECT_TRUE(a.shop.wait_for(eve.put("next", "order"), patience));
+}
+
+TEST_F(DeviceAccess, AdoptSaysWhatIsWrongWithACall) {
+  Peer a(hub("hub-1", "* shop write")), plain(quick());
+  Peer ada(device("ada", {a.address()}));
+  const auto why = [](const Result<void>& result) { return result ? "" : result.error().detail; };
+  using ::testing::HasSubstr;
+  EXPECT_THAT(why(a.node->adopt("ada", "shpo")), HasSubstr("no keyspace \"shpo\""));
+  EXPECT_THAT(why(a.node->adopt("*/ada", "shop")), HasSubstr("a star may only stand at the end"));
+  EXPECT_THAT(why(a.node->adopt("ada", "votes/names")), HasSubstr("only voters"));
+  EXPECT_THAT(why(ada.node->adopt("ada", "shop")), HasSubstr("this node is a device"));
+  EXPECT_THAT(why(plain.node->adopt("ada", "shop")), HasSubstr("no security"));
 }
 
 // It greets like a hub, so that it could tell others who belongs to the cluster.

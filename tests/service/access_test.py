@@ -99,7 +99,7 @@ class WithoutTokens(Case):
 
     def test_only_the_local_socket_operates(self):
         daemon = Daemon(self, "a")
-        for call in ("members", "voters", "join", "reload", "scrub", "backup"):
+        for call in ("members", "voters", "join", "adopt", "reload", "scrub", "backup"):
             self.assertRefused(daemon.ask("POST", f"/v1/{call}"), 403, "denied")
         self.assertEqual(os.stat("a/socket").st_mode & 0o777, 0o660)
 
@@ -150,6 +150,7 @@ class WithTokens(Case):
             (operators, "POST", "/v1/voters", {"keyspace": "agreed/locks"}),
             (operators, "POST", "/v1/join", {"address": self.daemon.address}),
             (operators, "DELETE", "/v1/join", {"address": self.daemon.address}),
+            (operators, "POST", "/v1/adopt", {"names": "till/*", "keyspace": "shop"}),
             (operators, "POST", "/v1/reload /v1/scrub", {}),
             (no_one, "POST", "/v1/backup", {}),
         ]:

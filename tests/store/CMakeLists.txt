@@ -73,6 +73,7 @@ syncline_test(guide_test SOURCES guide_test.cc LINKS syncline::store)
 target_compile_definitions(guide_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 syncline_test(host_test SOURCES harness.h host_test.cc LINKS syncline::store)
 syncline_test(memory_backup_test SOURCES harness.h memory_backup_test.cc LINKS syncline::store)
+syncline_test(start_over_test SOURCES harness.h start_over_test.cc LINKS syncline::store)
 syncline_test(rights_test SOURCES harness.h rights_test.cc LINKS syncline::store)
 syncline_test(unknown_type_test SOURCES harness.h unknown_type_test.cc LINKS syncline::store)
 

@@ -46,6 +46,7 @@ syncline_test(engine_test
 syncline_test(traces_test SOURCES border.h example_leaves.h peers.h traces_test.cc LINKS syncline_sim)
 syncline_test(sync_names_test SOURCES example_leaves.h names_test.cc peers.h LINKS syncline_sim)
 syncline_test(engine_search_test SOURCES engine_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 600 DEEP)
+syncline_test(adoption_test SOURCES adoption_test.cc border.h peers.h search_worlds.h LINKS syncline_sim DEEP)
 syncline_test(own_work_search_test SOURCES border.h own_work_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 900 DEEP)
 syncline_test(order_search_test SOURCES order_search_test.cc order_world.h state_search.h LINKS syncline::sync TIMEOUT 600 DEEP)
 syncline_test(outside_order_search_test
