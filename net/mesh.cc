@@ -328,7 +328,9 @@ void Mesh::handle_greeted(TcpLink& link) {
   links_.handle_greeted(link);
   note_change(link.peer());
   if (const auto unwanted = topology_.handle_greeted(link.peer(), now())) return dismiss(link, *unwanted);
-  if (!settle_duplicates(link)) return;
+  for (const std::uint64_t duplicate : topology_.duplicates(link.peer(), links_.peers()))
+    dismiss(links_.at(duplicate), "a second link to the same peer");
+  if (link.ended()) return;
   if (topology_.is_overfull(link.peer(), links_.peers())) {
     link.close();
     return handle_ended(link, Error{Errc::limit, "too many peers"});
@@ -349,18 +351,6 @@ void Mesh::tell_devices(const std::string& hub) {
     link->replication().send_addresses({hub});
     link->send_frames();
   }
-}
-
-bool Mesh::settle_duplicates(TcpLink& link) {
-  for (const LinkPeer* other : links_.peers().of(*link.peer().node)) {
-    if (other == &link.peer()) continue;
-    const auto surplus = topology_.surplus(*other, link.peer());
-    if (surplus == Topology::Surplus::none) continue;
-    dismiss(surplus == Topology::Surplus::older ? links_.at(other->link) : link,
-            "a second link to the same peer");
-    if (link.ended()) return false;
-  }
-  return true;
 }
 
 void Mesh::handle_event(TcpLink& link, const SessionEvent& event) {

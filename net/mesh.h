@@ -98,8 +98,6 @@ class Mesh final : private TcpLink::Owner {
   void tell_devices(const std::string& hub);
   // Asks a device for the passes that calls of Node::adopt() allow.
   void start_adoptions(TcpLink& link);
-  // Keeps only one of two links to the same node. Returns false if it closed `link`.
-  bool settle_duplicates(TcpLink& link);
 
   // Sets `changed_` if the link may lead to an address. A device has none, and neither has a stranger.
   void note_change(const LinkPeer& peer);

@@ -130,6 +130,16 @@ Topology::Surplus Topology::surplus(const LinkPeer& older, const LinkPeer& newer
   return newer.outbound() == keep_outbound ? Surplus::older : Surplus::newer;
 }
 
+std::vector<std::uint64_t> Topology::duplicates(const LinkPeer& newcomer, const LinkPeers& links) const {
+  std::vector<std::uint64_t> closing;
+  for (const LinkPeer* other : links.of(*newcomer.node)) {
+    const Surplus one = other == &newcomer ? Surplus::none : surplus(*other, newcomer);
+    if (one != Surplus::none) closing.push_back(one == Surplus::older ? other->link : newcomer.link);
+    if (one == Surplus::newer) break;
+  }
+  return closing;
+}
+
 bool Topology::is_overfull(const LinkPeer& newcomer, const LinkPeers& links) const {
   return newcomer.is_device() ? links.devices() > options_.devices_max
                               : links.hubs().size() > options_.peers_max;

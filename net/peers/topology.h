@@ -69,6 +69,9 @@ class Topology {
   enum class Surplus { none, older, newer };
   // Returns which of two links is one too many, because both lead to the same node. `newer` was greeted last.
   Surplus surplus(const LinkPeer& older, const LinkPeer& newer) const;
+  // Returns the numbers of the links to close, because they lead to the node that has just greeted. The
+  // newcomer's own link may be the last of them.
+  std::vector<std::uint64_t> duplicates(const LinkPeer& newcomer, const LinkPeers& links) const;
   // Returns whether there are more peers of the newcomer's kind than allowed.
   bool is_overfull(const LinkPeer& newcomer, const LinkPeers& links) const;
   // For a device: returns what a hub is to it. The one with the older link sends all changes, unless

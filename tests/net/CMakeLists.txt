@@ -23,4 +23,5 @@ syncline_test(net_secret_test SOURCES secret_test.cc tls_peer.h LINKS syncline_t
 syncline_test(net_token_test SOURCES certificates.h tls_peer.h token_test.cc LINKS syncline_test_peers)
 syncline_test(net_tls_stream_test SOURCES tls_stream_test.cc LINKS syncline::net)
 syncline_test(net_roster_test SOURCES roster_test.cc LINKS syncline::net)
-syncline_test(net_topology_test SOURCES adoptions_test.cc liveness_test.cc topology_test.cc LINKS syncline::net)
+syncline_test(net_topology_test SOURCES adoptions_test.cc liveness_test.cc topology_sim_test.cc topology_test.cc
+  LINKS syncline::net syncline_sim)
