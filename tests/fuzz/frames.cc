@@ -110,7 +110,7 @@ void mutate_frames(std::string& input, const ChangeBytes& change, sim::Rng& rng)
     return;
   }
   std::string body(frame.substr(test::frame_header_bytes));
-  if (rng.one_in(16)) {
+  if (rng.one_in(64)) {
     change(body);
   } else if (rng.one_in(4) || !change_last_list(body, change)) {
     change_between_pointers(body, change);

@@ -5,6 +5,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <string_view>
 #include <variant>
 
 #include "tests/fuzz/frames.h"
@@ -18,7 +20,6 @@ namespace {
 constexpr std::size_t messages = std::variant_size_v<Message>;
 constexpr std::uint64_t messages_max = 4;
 // Messages have the types 1, 2, 3..., in the order of Message.
-constexpr std::size_t checksum_at = 4;
 constexpr std::uint8_t any_type = 0;
 constexpr std::uint8_t hello_type = 1;
 constexpr std::array<const char*, messages + 1> names = {
@@ -29,6 +30,9 @@ static_assert(names.back() != nullptr, "each message needs a name");
 
 // Decodes a stream up to the first error, because a connection ends there. Refuses other types of messages.
 bool decode(std::string_view stream, std::uint8_t type) {
+  // Few streams do, because it is slow. The choice depends on the whole stream. Otherwise, a frame that stays
+  // the same while others change would travel in each run.
+  const bool travels_again = std::hash<std::string_view>()(stream) % 128 == 0;
   FrameSplitter splitter;
   splitter.feed(stream);
   Decoder decoder;
@@ -40,8 +44,7 @@ bool decode(std::string_view stream, std::uint8_t type) {
     if (type != any_type && (static_cast<std::uint8_t>((**frame)[3]) & 0x7f) != type) return false;
     const auto decoded = decoder.decode(**frame);
     if (!decoded) return false;
-    if (!*decoded) continue;                                       // The message goes on in the next frame.
-    const bool travels_again = (**frame)[checksum_at] % 128 == 0;  // Few do, because it is slow.
+    if (!*decoded) continue;  // The message goes on in the next frame.
     EXPECT_EQ(travels_again ? test::flaw((*decoded)->message) : test::flaw_in_form((*decoded)->message), "");
     ++count;
   }
