@@ -6,9 +6,32 @@
 #include <vector>
 
 #include "sync/state/keyspace_state.h"
+#include "sync/state/replayed_leaves.h"
 #include "tests/sim/sequence_checks.h"
 
 namespace syncline::sim {
+namespace {
+
+// Returns the live dots that the first change of an actor wrote, by the recent log.
+std::vector<LeafChange> first_change_of(const ActorId& actor, const Engine& engine,
+                                        const KeyspaceState& keyspace) {
+  const auto entry = keyspace.log.find(keyspace.actors.find(actor), 1);
+  if (!entry) return {};
+  LeafValues values;
+  entry->for_each_name([&](const RowName& row) { values[std::string(row.leaf)]; });
+  replay(*entry, values);
+  std::vector<LeafChange> changes;
+  for (const auto& [leaf, value] : values) {
+    LeafChange& change = changes.emplace_back();
+    change.leaf = leaf;
+    engine.for_each_live(keyspace, value, [&](const LiveDotView& live) {
+      change.after.push_back({live.dot, {live.stamp, std::string(live.bytes)}});
+    });
+  }
+  return changes;
+}
+
+}  // namespace
 
 // ---- process ----
 
@@ -167,8 +190,12 @@ void Machine::check_moved() {
     Version before = std::exchange(keyspace.view.version, engine->version(*keyspace.state));
     const auto self = engine->own_actor(*keyspace.state);
     if (!self) continue;
-    run.oracles.find(name)->second.note_made(*self, 0, keyspace.view.version.counter(*self), changes);
-    if (!has_page_of(changes, *self)) continue;
+    // While a leaf is lost, the mirror can't read what the move wrote.
+    const bool is_damaged = !engine->lost_leaves(*keyspace.state).empty();
+    run.oracles.find(name)->second.note_made(
+        *self, 0, keyspace.view.version.counter(*self),
+        is_damaged ? first_change_of(*self, *engine, *keyspace.state) : changes);
+    if (is_damaged || !has_page_of(changes, *self)) continue;
     run.reach(Mark::sequence_moved);
     before.raise(*self, keyspace.view.version.counter(*self));
     const bool also_merged = !before.includes(keyspace.view.version);

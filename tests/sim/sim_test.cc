@@ -104,6 +104,16 @@ TEST(SimulationRun, DamagedLeavesAreRepaired_R_DUR_6) {
   EXPECT_GT(marks[Mark::leaf_mended], 0U);
 }
 
+// In both runs, a machine was set back to a snapshot. Then its changes had to move while a leaf was damaged.
+TEST(SimulationRun, ChangesMoveWhileALeafIsDamaged_R_DUR_6_R_ID_4) {
+  const SimOptions runs[] = {{.seed = 733, .events = 616, .with = {{Fault::rot, 100}}},
+                             {.seed = 9, .events = 616, .with = {{Fault::rot, 100}, {Fault::resume, 50}}}};
+  for (const SimOptions& options : runs) {
+    Sim sim(options);
+    EXPECT_TRUE(sim.run()) << describe(sim, options);
+  }
+}
+
 TEST(SimulationRun, EqualSeedsGiveEqualRuns) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     Sim once({.seed = seed, .events = 3'000});
