@@ -16,6 +16,8 @@ syncline_library(wire
     encoder.cc
     frame.cc
     frame.h
+    header_bytes.cc
+    header_bytes.h
     kj_comparisons.h
     presence_body.cc
     prints_body.cc

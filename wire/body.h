@@ -83,6 +83,7 @@ Result<KeyspaceStream*> stream_of(std::uint64_t keyspace, KeyspaceStreams& strea
 struct MessageStorage {
   std::vector<std::uint64_t> words;  // The joined frames after a segment table.
   std::string body;                  // The decompressed body, if it came compressed.
+  std::string payloads;              // The runs of a chunk whose headers came apart.
   std::string keys;
   std::string dead_keys;
   std::vector<IndexedDot> dots;
@@ -95,7 +96,8 @@ struct MessageStorage {
 struct BodyContent {
   std::size_t elements = 0;
   std::size_t key_bytes = 0;
-  bool has_text = false;  // Some of its payloads are runs.
+  // If some payloads are runs: the places in the body where another kind of content begins. Otherwise empty.
+  std::vector<std::size_t> text_parts;
 };
 
 // Counts down how many elements and key bytes a body may still expand to. If less is left than asked for, a
@@ -136,6 +138,8 @@ class Budget {
 
 // Begins the last part of a push or a chunk, which has the lengths of runs. A body without runs lacks it.
 inline constexpr std::string_view runs_mark = "R";
+// Stands for `runs_mark` in a chunk whose headers are apart (header_bytes.h).
+inline constexpr std::string_view headers_mark = "H";
 
 // With `may_pad`, fills a body with zeros if it has too many elements for its size.
 void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, const WireLimits& limits,
@@ -144,8 +148,9 @@ Result<void> take_push(std::string_view body, Push& push, MessageStorage& storag
                        const WireLimits& limits);
 
 // Writes a chunk without the fields of its Cap'n Proto struct: keyspace, pass, number, flags and coding.
+// With `may_split`, writes the headers of texts apart.
 BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& streams,
-                      const WireLimits& limits);
+                      const WireLimits& limits, bool may_split);
 // `budget` is that of the body as it was received, compressed or not.
 Result<void> take_chunk(std::string_view body, const Budget& budget, bool has_frontier, Chunk& chunk,
                         MessageStorage& storage, KeyspaceStreams& streams, const WireLimits& limits);

@@ -4,6 +4,7 @@
 
 #include "crdt/run.h"
 #include "wire/body.h"
+#include "wire/header_bytes.h"
 
 namespace syncline {
 namespace {
@@ -66,6 +67,19 @@ struct ChunkColumns {
   Column dead_counts{memory.get()};
 };
 
+// The payloads of a chunk whose headers are apart.
+struct SplitPayloads {
+  std::string payloads;
+  HeaderSplitter headers;
+};
+
+bool has_text(const Chunk& chunk) {
+  const auto is_text = [](const IndexedLiveDot& live) { return live.count > 1 && !live.is_left_out; };
+  return std::any_of(chunk.leaves.begin(), chunk.leaves.end(), [&](const LeafView& leaf) {
+    return std::any_of(leaf.dots.begin(), leaf.dots.end(), is_text);
+  });
+}
+
 // Returns 0 for a single dot, 2 * dots if the payloads are left out, and else 1 + 2 * (bytes - dots).
 std::uint64_t run_code(const IndexedLiveDot& live) {
   return live.is_left_out ? 2 * live.count : live.count == 1 ? 0 : 1 + 2 * (live.payload.size() - live.count);
@@ -99,6 +113,25 @@ void gather_dots(const Chunk& chunk, ChunkColumns& columns) {
   stamped.visit([&](std::size_t place) { columns.stamps.push_back(stamps[place]); });
 }
 
+// Corrects the lengths and the codes in `columns`. A single unit counts as a run here.
+SplitPayloads split_payloads(const Chunk& chunk, ChunkColumns& columns) {
+  SplitPayloads split;
+  std::size_t place = 0;
+  for (const LeafView& leaf : chunk.leaves) {
+    for (const IndexedLiveDot& live : leaf.dots) {
+      const std::size_t before = split.payloads.size();
+      if (!live.is_left_out && are_units({live.stamp, live.payload}, live.count)) {
+        split.headers.split(live.payload, split.payloads);
+        columns.run_codes[place] = 1 + 2 * (split.payloads.size() - before - live.count);
+      } else {
+        split.payloads.append(live.payload);
+      }
+      columns.payload_lengths[place++] = split.payloads.size() - before;
+    }
+  }
+  return split;
+}
+
 LeafWriter leaf_keys(const Chunk& chunk, ColumnForm form) {
   LeafWriter keys("", form);
   for (const LeafView& leaf : chunk.leaves) keys.add(leaf.leaf);
@@ -111,7 +144,7 @@ LeafWriter dead_keys(const Chunk& chunk, ColumnForm form) {
   return keys;
 }
 
-void put_columns(std::string& out, const Chunk& chunk, const ChunkColumns& columns, const LeafWriter& leaves,
+void put_columns(std::string& out, const ChunkColumns& columns, const LeafWriter& leaves,
                  const LeafWriter& dead, ColumnForm form) {
   leaves.put(out);
   put_column(out, columns.dot_counts, form);
@@ -123,16 +156,42 @@ void put_columns(std::string& out, const Chunk& chunk, const ChunkColumns& colum
   put_column(out, columns.dead_actors, form);
   put_sequence(out, columns.dead_counters, form);
   dead.put(out);
+}
+
+void put_run_columns(std::string& out, std::string_view mark, const ChunkColumns& columns, ColumnForm form) {
+  out.append(mark);
+  put_column(out, columns.run_codes, form);
+  put_column(out, columns.dead_counts, form);
+}
+
+// Writes what follows the columns. Returns BodyContent::text_parts, provided that the chunk has text.
+std::vector<std::size_t> put_payloads(std::string& out, const Chunk& chunk, const ChunkColumns& columns,
+                                      ColumnForm form) {
+  std::vector<std::size_t> parts{out.size()};
   for (const LeafView& leaf : chunk.leaves) {
     for (const IndexedLiveDot& live : leaf.dots) out.append(live.payload);
   }
+  parts.push_back(out.size());
   const auto all_are = [](const Column& values, std::uint64_t value) {
     return std::all_of(values.begin(), values.end(), [&](std::uint64_t each) { return each == value; });
   };
-  if (all_are(columns.run_codes, 0) && all_are(columns.dead_counts, 1)) return;
-  out.append(runs_mark);
-  put_column(out, columns.run_codes, form);
-  put_column(out, columns.dead_counts, form);
+  if (!all_are(columns.run_codes, 0) || !all_are(columns.dead_counts, 1))
+    put_run_columns(out, runs_mark, columns, form);
+  return parts;
+}
+
+// Like the above, with the headers apart.
+std::vector<std::size_t> put_payloads(std::string& out, const SplitPayloads& split,
+                                      const ChunkColumns& columns, ColumnForm form) {
+  std::vector<std::size_t> parts{out.size()};
+  out.append(split.payloads);
+  parts.push_back(out.size());
+  put_run_columns(out, headers_mark, columns, form);
+  put_varint(out, split.headers.second_bytes().size());
+  out.append(split.headers.second_bytes());
+  parts.push_back(out.size());
+  out.append(split.headers.later_bytes());
+  return parts;
 }
 
 // Reads a chunk's leaves and dead rows.
@@ -151,13 +210,14 @@ class ChunkReader {
     if (auto ok = read_leaf_keys(chunk, storage); !ok) return ok;
     if (auto ok = read_dots(chunk, storage); !ok) return ok;
     if (auto ok = read_dead(chunk, storage); !ok) return ok;
+    const std::size_t bytes_left = in_.left();
     for (std::size_t i = 0; i < storage.live.size(); ++i) {
       const auto payload = in_.take(columns_.payload_lengths[i]);
       if (!payload) return failure(Errc::malformed, "chunk: payload cut short");
       storage.live[i].payload = *payload;
     }
-    if (in_.rest().starts_with(runs_mark))
-      if (auto ok = read_runs(chunk, storage); !ok) return ok;
+    if (in_.rest().starts_with(runs_mark) || in_.rest().starts_with(headers_mark))
+      if (auto ok = read_runs(chunk, storage, bytes_left - in_.left()); !ok) return ok;
     if (in_.left() != 0) return failure(Errc::malformed, "chunk: bytes left over");
     return build_dots(chunk, storage);
   }
@@ -225,19 +285,39 @@ class ChunkReader {
                        [&](std::string_view leaf) { chunk.dead[next++].leaf = leaf; });
   }
 
-  Result<void> read_runs(Chunk& chunk, MessageStorage& storage) {
-    in_.take(runs_mark.size());
+  Result<void> read_runs(Chunk& chunk, MessageStorage& storage, std::size_t payload_bytes) {
+    const bool are_headers_apart = in_.take(runs_mark.size()) == headers_mark;
     if (!take(columns_.run_codes, storage.live.size()) || !take(columns_.dead_counts, chunk.dead.size()))
       return bad_column();
     for (std::size_t i = 0; i < chunk.dead.size(); ++i) chunk.dead[i].count = columns_.dead_counts[i];
+    if (!are_headers_apart) {
+      return count_runs(storage, [](std::string_view payload, std::uint64_t count) {
+        return is_run({0, payload}, count) ? std::optional(payload) : std::nullopt;
+      });
+    }
+    const auto headers = in_.varint();
+    const auto second_bytes = headers ? in_.take(*headers) : std::nullopt;
+    if (!second_bytes) return failure(Errc::malformed, "chunk: headers cut short");
+    HeaderJoiner joiner(*second_bytes, *in_.take(in_.left()), payload_bytes, storage.payloads);
+    auto counted = count_runs(
+        storage, [&](std::string_view split, std::uint64_t count) { return joiner.join(split, count); });
+    if (counted && !joiner.is_done()) return failure(Errc::malformed, "chunk: headers left over");
+    return counted;
+  }
+
+  // Applies the codes of runs. units_of(payload, count) returns a run's units, or nothing if it is malformed.
+  template <class UnitsOf>
+  Result<void> count_runs(MessageStorage& storage, const UnitsOf& units_of) {
     for (std::size_t i = 0; i < storage.live.size(); ++i) {
       IndexedLiveDot& live = storage.live[i];
       const std::uint64_t code = columns_.run_codes[i];
       if (code == 0) continue;
       live.is_left_out = code % 2 == 0;
       live.count = live.is_left_out ? code / 2 : live.payload.size() - code / 2;
-      const bool fits = live.is_left_out ? live.payload.empty() : is_run({0, live.payload}, live.count);
+      const auto units = live.is_left_out ? std::nullopt : units_of(live.payload, live.count);
+      const bool fits = live.is_left_out ? live.payload.empty() : units.has_value();
       if (!fits || columns_.have_stamps[i] != 0) return failure(Errc::malformed, "chunk: bad run");
+      if (units) live.payload = *units;
     }
     return {};
   }
@@ -293,7 +373,7 @@ Result<void> take_frontier(ByteReader& in, std::vector<std::uint32_t>& frontier,
 }  // namespace
 
 BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& streams,
-                      const WireLimits& limits) {
+                      const WireLimits& limits, bool may_split) {
   put_definitions(out, chunk.definitions, streams[chunk.keyspace]);
   put_version(out, chunk.version);
   if (chunk.closing) put_digests(out, chunk.digests);
@@ -310,19 +390,22 @@ BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& str
     columns.dead_counters.push_back(row.dot.counter);
     columns.dead_counts.push_back(row.count);
   }
-  const LeafWriter leaves = leaf_keys(chunk, ColumnForm::compact);
-  const LeafWriter dead = dead_keys(chunk, ColumnForm::compact);
-  put_columns(out, chunk, columns, leaves, dead, ColumnForm::compact);
-  const BodyContent content{.elements = chunk.leaves.size() + columns.actors.size() + chunk.dead.size(),
-                            .key_bytes = leaves.key_bytes() + dead.key_bytes(),
-                            .has_text = std::any_of(columns.run_codes.begin(), columns.run_codes.end(),
-                                                    [](std::uint64_t code) { return code % 2 == 1; })};
-  if (Budget(out.size(), limits).take(content)) return content;
-  // The columns are so regular that the receiver would take them for an attack. Writes them out in full.
-  out.resize(head_bytes);
-  put_columns(out, chunk, columns, leaf_keys(chunk, ColumnForm::literal),
-              dead_keys(chunk, ColumnForm::literal), ColumnForm::literal);
-  return content;
+  const bool is_text = has_text(chunk);
+  const auto split = is_text && may_split ? std::optional(split_payloads(chunk, columns)) : std::nullopt;
+  const auto put_as = [&](ColumnForm form) {
+    out.resize(head_bytes);
+    const LeafWriter leaves = leaf_keys(chunk, form);
+    const LeafWriter dead = dead_keys(chunk, form);
+    put_columns(out, columns, leaves, dead, form);
+    auto parts = split ? put_payloads(out, *split, columns, form) : put_payloads(out, chunk, columns, form);
+    if (!is_text) parts.clear();
+    return BodyContent{.elements = chunk.leaves.size() + columns.actors.size() + chunk.dead.size(),
+                       .key_bytes = leaves.key_bytes() + dead.key_bytes(),
+                       .text_parts = std::move(parts)};
+  };
+  BodyContent content = put_as(ColumnForm::compact);
+  // If the columns are so regular that the receiver would take them for an attack, writes them out in full.
+  return Budget(out.size(), limits).take(content) ? content : put_as(ColumnForm::literal);
 }
 
 Result<void> take_chunk(std::string_view body, const Budget& budget, bool has_frontier, Chunk& chunk,

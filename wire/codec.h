@@ -89,6 +89,9 @@ class SYNCLINE_EXPORT Encoder {
   // Compresses chunks from now on if that saves at least an eighth. Call it only if the peer's Hello has
   // `reads_zstd`.
   void compress_chunks();
+  // From now on, writes the headers of texts apart from the characters, so that chunks compress better. Call
+  // it only if the peer's Hello has `reads_headers_apart`.
+  void put_headers_apart();
   // From now on, pads very regular pushes to the size that WireLimits demands. Otherwise they are written out
   // in full, which is several times as long. Call it only if the peer's Hello has `reads_runs`.
   void pad_pushes();

@@ -50,25 +50,47 @@ std::string sample_of(std::string_view body) {
 }
 
 // Returns the compressed body, or nothing if it needs more than `bytes_max`.
-std::optional<std::string> compress_into(std::size_t bytes_max, std::string_view body,
-                                         int level = fast_level) {
+std::optional<std::string> compress_into(std::size_t bytes_max, std::string_view body) {
   std::string out(bytes_max, '\0');
   const std::size_t bytes =
-      ZSTD_compressCCtx(compressor(), out.data(), out.size(), body.data(), body.size(), level);
+      ZSTD_compressCCtx(compressor(), out.data(), out.size(), body.data(), body.size(), fast_level);
   if (ZSTD_isError(bytes) != 0) return std::nullopt;  // It didn't fit.
   out.resize(bytes);
   return out;
 }
 
+// Like compress_into(), but each part begins a block of the frame. A block has its own codes for bytes, so
+// that prose and numbers don't share one.
+std::optional<std::string> compress_text_into(std::size_t bytes_max, std::string_view body,
+                                              std::span<const std::size_t> parts) {
+  ZSTD_CCtx* const stream = compressor();
+  ZSTD_CCtx_reset(stream, ZSTD_reset_session_and_parameters);
+  ZSTD_CCtx_setParameter(stream, ZSTD_c_compressionLevel, text_level);
+  ZSTD_CCtx_setPledgedSrcSize(stream, body.size());
+  std::string out(bytes_max, '\0');
+  ZSTD_outBuffer to{out.data(), out.size(), 0};
+  ZSTD_inBuffer from{body.data(), 0, 0};
+  const auto add_until = [&](std::size_t end, ZSTD_EndDirective how) {
+    from.size = end;
+    return ZSTD_compressStream2(stream, &to, &from, how) == 0 && from.pos == end;  // Else it didn't fit.
+  };
+  for (const std::size_t part : parts)
+    if (part >= from.pos + body_bytes_min && !add_until(part, ZSTD_e_flush)) return std::nullopt;
+  if (!add_until(body.size(), ZSTD_e_end)) return std::nullopt;
+  out.resize(to.pos);
+  return out;
+}
+
 }  // namespace
 
-std::optional<std::string> compress(std::string_view body, bool has_text) {
+std::optional<std::string> compress(std::string_view body, std::span<const std::size_t> text_parts) {
   if (body.size() < body_bytes_min) return std::nullopt;
   // A sample has fewer repetitions than the whole body. If a sixteenth is saved there, the body probably
   // saves an eighth.
   constexpr std::size_t of_sample = sample_bytes - sample_bytes / 16;
   if (body.size() > 2 * sample_bytes && !compress_into(of_sample, sample_of(body))) return std::nullopt;
-  return compress_into(worth_it(body.size()), body, has_text ? text_level : fast_level);
+  return text_parts.empty() ? compress_into(worth_it(body.size()), body)
+                            : compress_text_into(worth_it(body.size()), body, text_parts);
 }
 
 Result<std::string> decompress(std::string_view compressed, const WireLimits& limits) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -15,8 +16,9 @@ namespace syncline {
 // How a body is coded in its message. The numbers are part of the protocol and never change.
 enum class BodyCoding : std::uint8_t { none = 0, zstd = 1 };
 
-// Returns the compressed body, or nothing if that saves less than an eighth. Tries harder for text.
-std::optional<std::string> compress(std::string_view body, bool has_text = false);
+// Returns the compressed body, or nothing if that saves less than an eighth. Tries harder if there are
+// `text_parts`, see BodyContent.
+std::optional<std::string> compress(std::string_view body, std::span<const std::size_t> text_parts = {});
 
 // Returns the decompressed body. Fails with `limit`, before it allocates memory, if the stated size exceeds
 // WireLimits::body_bytes_per_byte_max. Fails with `malformed` if the body doesn't have the stated size.

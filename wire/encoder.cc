@@ -192,7 +192,7 @@ struct Encoder::State {
   }
 
   std::vector<std::string> encode(const Chunk& chunk) {
-    const BodyContent content = put_chunk(body, chunk, streams, limits);
+    const BodyContent content = put_chunk(body, chunk, streams, limits, splits_headers);
     const bool compressed = compresses && compress_body(content);
     return build<schema::Chunk>(MessageType::chunk, words_for(body.size()), [&](schema::Chunk::Builder root) {
       root.setKeyspace(chunk.keyspace);
@@ -211,7 +211,7 @@ struct Encoder::State {
   // Compresses the body. Returns false and leaves the body unchanged if that saves too little, or if the
   // receiver would take the result for an attack.
   bool compress_body(const BodyContent& content) {
-    auto compressed = compress(body, content.has_text);
+    auto compressed = compress(body, content.text_parts);
     if (!compressed || body.size() > compressed->size() * limits.body_bytes_per_byte_max ||
         !Budget::of_compressed(compressed->size(), limits).take(content))
       return false;
@@ -324,6 +324,7 @@ struct Encoder::State {
 
   WireLimits limits;
   bool compresses = false;
+  bool splits_headers = false;
   bool pads = false;
   KeyspaceStreams streams;
 };
@@ -341,6 +342,8 @@ std::vector<std::string> Encoder::encode(const Message& message) {
 }
 
 void Encoder::compress_chunks() { state_->compresses = true; }
+
+void Encoder::put_headers_apart() { state_->splits_headers = true; }
 
 void Encoder::pad_pushes() { state_->pads = true; }
 

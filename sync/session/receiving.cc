@@ -52,6 +52,7 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
   decoder.accept_all();
   peer.features = hello.reads;
   if (options.compress && peer.reads(Hello::reads_zstd)) encoder.compress_chunks();
+  if (peer.reads(Hello::reads_runs) && peer.reads(Hello::reads_headers_apart)) encoder.put_headers_apart();
   if (peer.reads(Hello::reads_runs)) encoder.pad_pushes();
   peer.is_attached = hello.attached;
   emit(PeerGreeted{hello.node, hello.address, hello.attached});

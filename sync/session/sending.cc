@@ -37,7 +37,8 @@ Session::Impl::Impl(Engine& engine_, SessionOptions options_, Time now)
   hello.node = options.node;
   hello.address = options.address;
   hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
-                Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers;
+                Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
+                Hello::reads_headers_apart;
   hello.attached = options.attached;
   send(hello);
 }

@@ -320,6 +320,28 @@ TEST_F(RunsOnLinks, AnOlderPeerGetsSingleDotsWithAllPayloads_R_UPG_1) {
   EXPECT_FALSE(saw_runs);
 }
 
+TEST_F(RunsOnLinks, OnlyAPeerThatReadsThemGetsHeadersApart_R_UPG_1) {
+  splice(ada, 0, 0, "world"), splice(ada, 0, 0, "hello ");
+  for (const bool is_old : {true, false}) {
+    Peer asker(is_old ? 3 : 4);
+    Link link(clock, ada, asker);
+    link.operate_on(1, [&](Message& message) {
+      if (auto* hello = std::get_if<Hello>(&message); hello && is_old)
+        hello->reads ^= Hello::reads_headers_apart;
+      return true;
+    });
+    std::string sent;
+    for (int step = 0; step < 100; ++step, clock.pass(50ms)) {
+      for (const std::size_t end : {0U, 1U}) link.session(end).handle_timeout(clock.now);
+      link.collect(1), link.deliver(1), link.collect(0);
+      if (!link.frames(0).empty()) sent += link.frames(0).front();
+      link.deliver(0);
+    }
+    EXPECT_EQ(sent.find("world\x81hello H") == std::string::npos, is_old);
+    EXPECT_EQ(text(asker), "hello world");
+  }
+}
+
 TEST_F(RunsOnLinks, ErasingAWriterKeepsTheOrderOfWhatOthersWrote) {
   for (const char* letter : {"c", "b", "a"}) splice(ada, 0, 0, letter);
   payloads_of_pass();

@@ -11,6 +11,7 @@ syncline_test(wire_codec_test SOURCES codec_test.cc LINKS syncline_test_messages
 syncline_test(wire_bytes_test SOURCES bytes_test.cc LINKS syncline_test_messages OPTIMISED)
 syncline_test(wire_column_test SOURCES column_test.cc LINKS syncline_test_messages)
 syncline_test(wire_frame_test SOURCES frame_test.cc LINKS syncline_test_messages)
+syncline_test(wire_header_bytes_test SOURCES header_bytes_test.cc LINKS syncline_test_messages)
 syncline_test(wire_memory_test SOURCES memory_test.cc LINKS syncline::wire)
 syncline_test(wire_hostile_test SOURCES hostile_test.cc LINKS syncline_test_messages syncline_dep::zstd)
 syncline_test(wire_golden_test SOURCES golden_test.cc LINKS syncline_test_messages)

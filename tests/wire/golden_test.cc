@@ -183,6 +183,12 @@ std::vector<Golden> goldens(MessageBox& box) {
                                .lost = {leaf_key("cart", Type::or_set, "apples")}}},
       {"chunk", chunk(box)},
       {"chunk_compressed", compressed_chunk(box), true},
+      {"chunk_with_headers",
+       Chunk{.pass = 7,
+             .version = {{0, 20}},
+             .leaves = {{box.keep(leaf_key("note", Type::text, "p")),
+                         box.keep(std::vector<IndexedLiveDot>{{{0, 1}, 0, "\xa0Hi", 3},
+                                                              {{0, 9}, 0, "\x82\x81\x01ä!", 3}})}}}},
       {"chunk_with_frontier", Chunk{.keyspace = 1,
                                     .pass = 7,
                                     .version = {{0, 900}, {1, 12}},
@@ -261,6 +267,7 @@ TEST(Golden, TheSameMessagesMakeTheSameBytes) {
   for (const Golden& golden : goldens(box)) {
     if (golden.compressed) continue;
     Encoder encoder;
+    encoder.put_headers_apart();
     const auto frames = encoder.encode(golden.message);
     ASSERT_EQ(frames.size(), 1U);
     EXPECT_EQ(to_hex(frames.front()), file(golden_path(golden.name))) << golden.name;
