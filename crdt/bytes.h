@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -83,13 +84,29 @@ bool both_ends_match(const char* a, const char* b, std::size_t size) {
                     : detail::both_ends_match<16>(a.data(), b.data(), size);
 }
 
+// Returns the first eight bytes as a number, the first one lowest. Bytes behind the end are 0.
+[[gnu::always_inline]] inline std::uint64_t first_word(std::string_view bytes) {
+  const char* const from = bytes.data();
+  const std::size_t size = bytes.size();
+  const auto byte = [from](std::size_t at) {
+    return std::uint64_t{static_cast<std::uint8_t>(from[at])} << 8 * at;
+  };
+  const auto four = [from](std::size_t at) {
+    std::uint32_t half = 0;
+    __builtin_memcpy(&half, from + at, sizeof half);
+    return std::uint64_t{std::endian::native == std::endian::little ? half : __builtin_bswap32(half)}
+           << 8 * at;
+  };
+  if (size >= 4) return four(0) | four(std::min<std::size_t>(size - 4, 4));
+  return size > 0 ? byte(0) | byte(size / 2) | byte(size - 1) : 0;
+}
+
 // Returns the place of the first zero byte, or the size. Calls no function if it is among the first eight.
-inline std::size_t find_zero(std::string_view bytes) {
-  constexpr std::size_t looked_at_max = 8;
-  std::size_t at = 0;
-  for (; at < bytes.size() && at < looked_at_max; ++at)
-    if (bytes.data()[at] == 0) return at;
-  return at == bytes.size() ? at : std::min(bytes.find('\0', at), bytes.size());
+[[gnu::always_inline]] inline std::size_t find_zero(std::string_view bytes) {
+  const std::uint64_t word = first_word(bytes);
+  const std::uint64_t zeros = (word - 0x0101'0101'0101'0101) & ~word & 0x8080'8080'8080'8080;
+  if (zeros != 0) return static_cast<std::size_t>(std::countr_zero(zeros)) / 8;
+  return std::min(bytes.find('\0', 8), bytes.size());
 }
 
 // Builds bytes in a buffer that is used again and again. Makes room once, which is faster than many appends.
@@ -100,10 +117,12 @@ class ByteWriter {
     if (buffer.size() < size_max) buffer.resize(size_max);
     begin_ = at_ = buffer.data();
   }
+  // Writes to memory for which the caller has made room.
+  explicit ByteWriter(char* to) : begin_(to), at_(to) {}
 
   void byte(char value) { *at_++ = value; }
   void varint(std::uint64_t value) { at_ += write_varint(at_, value); }
-  void raw(std::string_view bytes) { at_ = copy_bytes(at_, bytes); }
+  [[gnu::always_inline]] void raw(std::string_view bytes) { at_ = copy_bytes(at_, bytes); }
   // Returns what was written. The buffer itself may be longer.
   std::string_view view() const { return {begin_, static_cast<std::size_t>(at_ - begin_)}; }
 

@@ -25,8 +25,12 @@ constexpr std::uint64_t canonical_nan = 0x7ff8'0000'0000'0000;
 
 int bytes_needed(std::uint64_t value) { return (static_cast<int>(std::bit_width(value)) + 7) / 8; }
 
-void append_big_endian(std::string& out, std::uint64_t value, int count) {
-  for (int shift = 8 * (count - 1); shift >= 0; shift -= 8) out.push_back(static_cast<char>(value >> shift));
+// Appends the tag, and the lowest `count` bytes of the number, the highest first.
+void append_number(std::string& out, int tag, std::uint64_t number, int count) {
+  char bytes[1 + integer_bytes_max];
+  bytes[0] = static_cast<char>(tag);
+  for (int at = count; at > 0; --at, number >>= 8) bytes[at] = static_cast<char>(number);
+  out.append(bytes, 1 + static_cast<std::size_t>(count));
 }
 
 std::uint64_t big_endian(std::string_view bytes) {
@@ -43,16 +47,15 @@ void append_integer(std::string& out, std::int64_t value) {
   const auto bits = static_cast<std::uint64_t>(value);
   const std::uint64_t magnitude = negative ? 0 - bits : bits;
   const int count = bytes_needed(magnitude);
-  out.push_back(static_cast<char>(negative ? tag_zero - count : tag_zero + count));
-  if (count > 0) append_big_endian(out, negative ? ones(count) - magnitude : magnitude, count);
+  const std::uint64_t coded = negative ? ones(count) - magnitude : magnitude;
+  append_number(out, negative ? tag_zero - count : tag_zero + count, coded, count);
 }
 
 void append_real(std::string& out, double value) {
   const std::uint64_t bits = std::isnan(value) ? canonical_nan : std::bit_cast<std::uint64_t>(value);
-  out.push_back(static_cast<char>(tag_real));
   // As bits, negative doubles have the reverse order, so they are inverted. The top bit puts positive ones
   // above.
-  append_big_endian(out, (bits & sign_bit) != 0 ? ~bits : bits | sign_bit, 8);
+  append_number(out, tag_real, (bits & sign_bit) != 0 ? ~bits : bits | sign_bit, 8);
 }
 
 tl::unexpected<Error> not_canonical(const char* what) {

@@ -118,6 +118,7 @@ syncline_library(sync
     state/actor_table.h
     state/change_feed.cc
     state/change_feed.h
+    state/change_writer.h
     state/digest.cc
     state/digest.h
     state/dot_ranges.h
@@ -130,6 +131,7 @@ syncline_library(sync
     state/keyspace_state.h
     state/keyspace_version.cc
     state/keyspace_version.h
+    state/last_leaf.h
     state/leaf_digests.cc
     state/leaf_digests.h
     state/leaf_store.cc

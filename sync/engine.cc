@@ -87,8 +87,10 @@ void Engine::Impl::queue_events(KeyspaceState& keyspace) {
       if (!touched.leaves.empty() || !touched.raised.empty() || !touched.lowered.empty())
         events.add(std::move(touched));
   }
+  // Cuts a little more than needed, so that a full log isn't cut again for each change.
+  const auto with_room = [](std::size_t bytes) { return bytes - bytes / 1'024; };
   if (keyspace.log.bytes() > options.log_bytes_max)
-    cut_log(keyspace, options.log_bytes_max, options.log_unsent_bytes_max);
+    cut_log(keyspace, with_room(options.log_bytes_max), with_room(options.log_unsent_bytes_max));
 }
 
 // commit() refuses changes long before those that wait for a hub reach their limit here. So only changes of

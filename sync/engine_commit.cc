@@ -67,11 +67,12 @@ void order_by_leaf(TransactionScratch& scratch) {
 std::uint32_t add_removed(TransactionScratch& scratch, const KeyspaceState& keyspace, const Op& op) {
   const std::size_t before = scratch.removed.size();
   const bool spares = scratch.removes_of && op.write == TransactionScratch::Write::remove;
-  for_each_run_in(op.known.value, [&](const IndexedLive& live) {
+  const auto add = [&](const IndexedLive& live) {
     if (spares && !scratch.removes_of->begins(keyspace.actors[live.dot.actor])) return;
     IndexedRange& range = scratch.removed.emplace_back();
     range.actor = live.dot.actor, range.counter = live.dot.counter, range.count = live.count;
-  });
+  };
+  op.known.only.count == 1 ? add(op.known.only) : for_each_run_in(op.known.value, add);
   return static_cast<std::uint32_t>(scratch.removed.size() - before);
 }
 
@@ -187,8 +188,9 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
   return {};
 }
 
-// `flatten` inlines all that a change of one row needs. Calls took a twentieth of its time.
-[[gnu::flatten]] Result<Version> Engine::commit(Transaction&& transaction) {
+// `flatten` inlines all that a change of one row needs. Calls took a twentieth of its time. Without `hot`,
+// g++ takes the code behind so many conditions for rare, and makes it small instead of fast.
+[[gnu::flatten, gnu::hot]] Result<Version> Engine::commit(Transaction&& transaction) {
   const KeyspaceState& keyspace = *transaction.keyspace_;
   RowView row;
   const bool is_one_row = is_plain(keyspace, impl_->scratch, impl_->options) &&

@@ -13,6 +13,7 @@
 #include "sync/access_rules.h"
 #include "sync/change_order.h"
 #include "sync/own/sent_rounds.h"
+#include "sync/state/last_leaf.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/open_indexes.h"
 #include "sync/state/recent_log.h"
@@ -37,6 +38,7 @@ struct KeyspaceWork {
 
   OpenIndexes indexes;
   SentRounds sent_rounds;
+  LastLeaf last_leaf;
 
   // Buffers for the keyspace that is working now. They are reused, so that rows need no allocation.
   static constexpr std::size_t buffer_bytes_max = 256 * 1024;  // A larger `entry` is freed after use.

@@ -87,6 +87,7 @@ Transaction::Slot Transaction::add_op(std::string_view leaf) {
   } else {
     read_from_store(leaf, op.known);
   }
+  read_only_dot(op.known.value, op.known.only);
   return {static_cast<std::uint32_t>(scratch_->ops.size() - 1)};
 }
 
@@ -195,7 +196,9 @@ void Transaction::each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&
   const Op& op = scratch_->ops[slot.index];
   if (op.write == Write::put) {
     fn({{self_, pending_counter}, op.stamp, op.payload});
-  } else if (op.write == Write::none) {
+  } else if (op.write == Write::none && op.known.only.count == 1) {
+    fn(view_of(op.known.only, keyspace_->actors));
+  } else if (op.write == Write::none && !op.known.value.empty()) {
     each_in_order(op.known.value, keyspace_->actors, fn);
   } else if (op.write == Write::edit) {
     each_in_order(scratch_->arena.copy(scratch_->edits.value(op.edit, op.known.value)), keyspace_->actors,

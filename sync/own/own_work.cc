@@ -42,7 +42,7 @@ bool OwnWork::handle_received(const LocalVersion& peer, const LocalVersion& own)
   return unsent_ != before;
 }
 
-void OwnWork::forget(const LogEntry& entry) { raise_sent(entry.actor, entry.last()); }
+void OwnWork::forget(const IndexedDot& last) { raise_sent(last.actor, last.counter); }
 
 std::string OwnWork::to_bytes(const Stretches& unsent) {
   std::string bytes;

@@ -82,9 +82,9 @@ class OwnWork {
   // Notes that a peer has the version `peer` on disk. `own` is this store's version. Returns whether fewer
   // changes are unsent now.
   bool handle_received(const LocalVersion& peer, const LocalVersion& own);
-  // Notes that the log drops its oldest unsent change for lack of space. That change can't be taken back any
-  // more.
-  void forget(const LogEntry& entry);
+  // Notes that the log drops an actor's changes up to this dot for lack of space. They can't be taken back
+  // any more.
+  void forget(const IndexedDot& last);
 
   // Returns the bytes for the store. Empty if everything was sent.
   static std::string to_bytes(const Stretches& unsent);

@@ -108,15 +108,17 @@ void KeyspaceState::write_merged(std::string_view leaf, const FoundLeaf& found, 
   put_leaf(leaf, found, merged);
 }
 
-void KeyspaceState::apply_rows(std::uint32_t actor, std::span<const NumberedRow> rows,
+void KeyspaceState::apply_rows(std::uint32_t actor, std::span<const NumberedRow> rows, const LeafHash& leaf,
                                const FoundLeaf& found) {
   const RowView& first = *rows.front().row;
   const auto removed =
       rows.size() == 1 && first.removed.size() < 2 ? first.removed : all_removed(rows, work_);
-  const LeafHash leaf(first.leaf);
   Digest change;
   if (removed.empty()) {
     work_.editor.copy(found.value);
+  } else if (found.only.count == 1 && has_any_of(removed, found.only.dot)) {
+    change -= leaf_digests.hash_of(leaf, found.only);
+    work_.editor.clear();
   } else {
     work_.editor.copy_without(found.value, removed,
                               [&](const IndexedLive& gone) { change -= leaf_digests.hash_of(leaf, gone); });
@@ -179,23 +181,27 @@ Result<void> KeyspaceState::apply(const ChangeView& change, Origin origin,
     const RowView& row = *rows.front().row;
     const auto number = static_cast<std::uint32_t>(&row - change.rows.data());
     if (number + 1 < known.size()) known[number + 1]->position.prefetch();
-    const FoundLeaf leaf = !known.empty() ? *known[number]
-                           : in_memory()  ? leaves.find_in_memory(row.leaf)
-                                          : FoundLeaf{*next_from_disk++, {}};
-    if (may_move && MovedTotals::concern(row.leaf)) append_before(work_.befores, number, leaf.value);
-    // Only take_back() gets here with a lost leaf. The repair of the leaf takes the rows from the log.
-    leaves.lost().waits(row.leaf) ? forget_what_was_lost() : apply_rows(change.actor, rows, leaf);
+    const auto apply_to = [&](const FoundLeaf& leaf) {
+      if (may_move && MovedTotals::concern(row.leaf)) append_before(work_.befores, number, leaf.value);
+      // Only take_back() gets here with a lost leaf. The repair of the leaf takes the rows from the log.
+      leaves.lost().waits(row.leaf) ? forget_what_was_lost() : apply_rows(change.actor, rows, row.leaf, leaf);
+    };
+    if (!known.empty()) return apply_to(*known[number]);
+    apply_to(in_memory() ? leaves.find_in_memory(row.leaf) : FoundLeaf{*next_from_disk++, {}});
   });
+  log_change(change, origin);
   end_change(change, origin);
   return {};
 }
 
-[[gnu::flatten]] void KeyspaceState::apply_one_row(const ChangeView& change, Origin origin,
-                                                   const FoundLeaf& leaf) {
+[[gnu::flatten, gnu::hot]] void KeyspaceState::apply_one_row(const ChangeView& change, Origin origin,
+                                                             const FoundLeaf& leaf) {
   const NumberedRow row{&change.rows.front(), change.first};
-  if (begin_change(change, origin) && MovedTotals::concern(row.row->leaf))
+  work_.last_leaf.turn_to(row.row->leaf);
+  if (begin_change(change, origin) && work_.last_leaf.has_totals())
     append_before(work_.befores, 0, leaf.value);
-  apply_rows(change.actor, {&row, 1}, leaf);
+  apply_rows(change.actor, {&row, 1}, work_.last_leaf.hash(), leaf);
+  if (!work_.befores.empty() || !log.append_usual(change, origin)) log_change(change, origin);
   end_change(change, origin);
 }
 
@@ -208,15 +214,19 @@ inline bool KeyspaceState::begin_change(const ChangeView& change, Origin origin)
   return own && own_work.may_move();
 }
 
-// Logs a change whose rows were applied, and raises the version.
-void KeyspaceState::end_change(const ChangeView& change, Origin origin) {
-  const LogEntry entry = make_log_entry(change, origin, work_.entry, work_.befores);
-  if (entry.is_own()) own_work.note_change(change.actor, entry.first, entry.last());
-  if (prints.has_strangers()) prints.meet_strangers(actors, persisted_version());
-  log.append(entry);
+[[gnu::noinline]] void KeyspaceState::log_change(const ChangeView& change, Origin origin) {
+  log.append(make_log_entry(change, origin, work_.entry, work_.befores));
   if (work_.entry.size() > KeyspaceWork::buffer_bytes_max) work_.free_buffers();
-  raise_version(change.actor, entry.last());
-  version_.follow(change, entry.is_own());
+}
+
+// Raises the version, after the rows of a change were applied and logged.
+void KeyspaceState::end_change(const ChangeView& change, Origin origin) {
+  const bool own = origin == Origin::here;
+  const std::uint64_t last = change.last();
+  if (own) own_work.note_change(change.actor, change.first, last);
+  if (prints.has_strangers()) prints.meet_strangers(actors, persisted_version());
+  raise_version(change.actor, last);
+  version_.follow(change, own);
   handle_written();
 }
 

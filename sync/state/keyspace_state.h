@@ -259,9 +259,11 @@ class KeyspaceState : public ChangeOrder::Item {
   // Like put_leaf(), but also updates the digests.
   void write_merged(std::string_view leaf, const FoundLeaf& found, std::string_view merged);
   bool begin_change(const ChangeView& change, Origin origin);
+  void log_change(const ChangeView& change, Origin origin);
   void end_change(const ChangeView& change, Origin origin);
   // Applies all rows of a change that touch one leaf.
-  void apply_rows(std::uint32_t actor, std::span<const NumberedRow> rows, const FoundLeaf& found);
+  void apply_rows(std::uint32_t actor, std::span<const NumberedRow> rows, const LeafHash& leaf,
+                  const FoundLeaf& found);
   std::uint64_t content_hash(const ChangeView& change) const;
   // In memory, notes that the newest change counts as persisted.
   void handle_written();

@@ -20,6 +20,7 @@
 #include "sync/leaf_source.h"
 #include "sync/state/actor_table.h"
 #include "sync/state/leaf_table.h"
+#include "sync/state/leaf_value.h"
 #include "sync/state/lost_leaves.h"
 
 namespace syncline {
@@ -29,6 +30,8 @@ namespace syncline {
 struct FoundLeaf {
   std::string_view value;
   LeafTable::Position position;
+  // The only dot of the value, if read_only_dot() was called and found one. Spares reading the value again.
+  IndexedLive only{{}, {}, 0};
 };
 
 class LeafStore {

@@ -19,7 +19,7 @@ class PayloadHead {
   void add_single(const IndexedLive& live) {
     add(std::uint64_t{live.dot.actor} << 1 | (live.payload.stamp != 0 ? 1 : 0));
     add(live.dot.counter);
-    if (live.payload.stamp != 0) add(live.payload.stamp);
+    if (live.payload.stamp != 0) add_stamp(live.payload.stamp);
     add(live.payload.bytes.size());
   }
 
@@ -37,6 +37,17 @@ class PayloadHead {
   std::string_view view() const { return {bytes_, size_}; }
 
  private:
+  // Like add(). A timestamp takes nine bytes, and this writes the first eight at once.
+  void add_stamp(std::uint64_t stamp) {
+    if (std::endian::native != std::endian::little || stamp >> 56 == 0) return add(stamp);
+    std::uint64_t word = (stamp & 0x0fff'ffff) | (stamp << 4 & 0x0fff'ffff'0000'0000);
+    word = (word & 0x0000'3fff'0000'3fff) | (word << 2 & 0x3fff'0000'3fff'0000);
+    word = (word & 0x007f'007f'007f'007f) | (word << 1 & 0x7f00'7f00'7f00'7f00) | 0x8080'8080'8080'8080;
+    std::memcpy(bytes_ + size_, &word, sizeof word);
+    size_ += sizeof word;
+    add(stamp >> 56);
+  }
+
   char bytes_[6 * varint_bytes_max];
   std::size_t size_ = 0;
 };
@@ -111,7 +122,7 @@ void LeafValueWriter::copy_other(std::string_view before) {
   locate_last();
 }
 
-void LeafValueWriter::locate_last() {
+[[gnu::noinline]] void LeafValueWriter::locate_last() {
   const std::string_view before = value_;
   last_ = {.is_located = true};
   for (TrustedReader in(before); !in.done();) {
@@ -136,7 +147,7 @@ void LeafValueWriter::locate_last() {
   }
 }
 
-void LeafValueWriter::add_single(const IndexedLive& live) {
+[[gnu::flatten]] void LeafValueWriter::add_single(const IndexedLive& live) {
   PayloadHead head;
   if (last_.in_group) head.add(0);
   head.add_single(live);
@@ -145,7 +156,7 @@ void LeafValueWriter::add_single(const IndexedLive& live) {
   head.append_with(live.payload.bytes, value_);
 }
 
-void LeafValueWriter::add_units(const IndexedLive& run) {
+[[gnu::flatten]] void LeafValueWriter::add_units(const IndexedLive& run) {
   const std::uint64_t end = last_.end();
   const bool follows = last_.count > 0 && run.dot.actor == last_.dot.actor && run.dot.counter >= end;
   if (follows && run.dot.counter == end) return extend_last(run);
@@ -168,7 +179,7 @@ void LeafValueWriter::add_units(const IndexedLive& run) {
   head.append_with(run.payload.bytes, value_);
 }
 
-void LeafValueWriter::extend_last(const IndexedLive& run) {
+inline void LeafValueWriter::extend_last(const IndexedLive& run) {
   if (!last_.is_located) locate_last();
   append_bytes(value_, run.payload.bytes);
   last_.count += run.count;

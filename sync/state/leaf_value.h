@@ -87,6 +87,20 @@ template <class Fn>
   }
 }
 
+// Reads the dot of a value that has a single one, as most have. Otherwise sets `dot.count` to 0.
+inline void read_only_dot(std::string_view value, IndexedLive& dot) {
+  dot.count = 0;
+  if (value.empty()) return;
+  TrustedReader in(value);
+  const std::uint64_t head = in.varint();
+  dot.dot.actor = static_cast<std::uint32_t>(head >> 1);
+  dot.dot.counter = in.varint();
+  if (dot.dot.counter == 0) return;  // A group.
+  dot.payload.stamp = (head & 1) != 0 ? in.varint() : 0;
+  dot.payload.bytes = in.text();
+  dot.count = in.done() ? 1 : 0;
+}
+
 // Like for_each_stored_run(), but calls fn(const IndexedLive&).
 template <class Fn>
 void for_each_run_in(std::string_view value, Fn&& fn) {
@@ -114,6 +128,11 @@ class LeafValueWriter {
   // Makes `value` empty. Only this writer may change it from now on.
   explicit LeafValueWriter(std::string& value) : value_(value) { value_.clear(); }
 
+  void clear() {
+    value_.clear();
+    last_.count = 0;
+    last_.in_group = false;
+  }
   // Makes the value a copy of `before`. If it is one already, as while a person types, this only compares.
   void copy(std::string_view before) {
     if (value_ != before) copy_other(before);

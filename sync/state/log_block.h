@@ -1,4 +1,5 @@
-// Entries of the recent log that follow each other, with consecutive dots of one actor.
+// Entries of the recent log that follow each other, with ascending dots of one actor. Only names may have
+// gaps before them, because a pass names no dots that were removed long ago.
 //
 // Each entry is stored as the difference to the one before, so a keystroke takes about 12 bytes. Internal to
 // sync/.
@@ -25,6 +26,10 @@ class LogBlock {
 
   // Appends an entry. Returns false, and changes nothing, if the entry needs a new block.
   bool append(const LogEntry& entry);
+  // Like append(make_log_entry(change, origin, ...)), but writes the usual change straight into the block: it
+  // has one short row at the leaf of the last entry, and no dependencies. Returns LogEntry::size(), or 0 if
+  // it appended nothing.
+  std::size_t append_usual(const ChangeView& change, Origin origin);
   // Frees the memory that was reserved for further entries.
   void shrink() {
     bytes_.resize(size_);
@@ -36,10 +41,13 @@ class LogBlock {
   void advance(Cursor& cursor) const;
 
   std::uint32_t actor() const { return actor_; }
+  std::uint64_t first_counter() const { return first_; }
   std::uint64_t last_counter() const { return last_; }
   // The block has the entries with the numbers in [begin, end).
   std::uint64_t begin() const { return number_; }
   std::uint64_t end() const { return number_ + entries_; }
+  // Returns the sum of LogEntry::size() over all entries.
+  std::size_t entry_bytes() const { return entry_bytes_; }
   bool is_full() const { return entries_ == entries_max; }
   std::size_t memory_bytes() const { return sizeof *this + bytes_.capacity(); }
 
@@ -54,13 +62,14 @@ class LogBlock {
   std::string bytes_;  // Only the first `size_` are used. Resizing for each entry would take long.
   std::uint64_t number_;
   std::uint64_t first_;
-  std::uint64_t last_ = 0;
+  std::uint64_t last_;
   std::uint64_t hlc_ = 0;  // Of the last entry, like the place of the leaf in `bytes_`.
   std::uint32_t leaf_at_ = 0;
   std::uint32_t leaf_size_ = 0;
   std::uint32_t actor_;
   std::uint32_t entries_ = 0;
   std::size_t size_ = 0;
+  std::size_t entry_bytes_ = 0;
 };
 
 }  // namespace syncline

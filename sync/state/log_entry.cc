@@ -2,9 +2,9 @@
 //
 //   change   dependencies as ranges, rows, kept values
 //   ranges   their number, and for each either actor, counter, or actor, 0, counter, count
-//   row      leaf as a text (not in the first row), removed ranges, flags, [count], [stamp], [payload as a
-//   text] name     [0, count], leaf as a text record   flags, count, 0, and then either names, or a timestamp
-//   and a change with all its leaves
+//   row      leaf as a text (not in the first row), removed ranges, flags, [count], [stamp], [payload text]
+//   name     [0, count], leaf as a text
+//   record   flags, count, 0, and then either names, or a timestamp and a change with all its leaves
 //
 // Up to format 4 of the store, a record had a hash instead of the 0.
 #include "sync/state/log_entry.h"
@@ -14,55 +14,16 @@
 
 #include "crdt/bytes.h"
 #include "crdt/leaf_key.h"
+#include "sync/state/change_writer.h"
 #include "sync/state/leaf_value.h"
 
 namespace syncline {
 namespace {
 
-constexpr std::uint8_t has_payload_bit = 1;
-constexpr std::uint8_t has_stamp_bit = 2;
-// The row has the timestamp of its change. That is usual, so it takes no bytes.
-constexpr std::uint8_t stamped_by_change_bit = 4;
-constexpr std::uint8_t has_count_bit = 8;
-
 void append_text(std::string& out, std::string_view text) {
   put_varint(out, text.size());
   out.append(text);
 }
-
-std::uint8_t flags_of(const RowView& row, std::uint64_t hlc) {
-  const std::uint8_t stamp = row.stamp == 0 ? 0 : row.stamp == hlc ? stamped_by_change_bit : has_stamp_bit;
-  return static_cast<std::uint8_t>(stamp | (row.has_payload ? has_payload_bit : 0) |
-                                   (row.count > 1 ? has_count_bit : 0));
-}
-
-class ChangeWriter : public ByteWriter {
- public:
-  static constexpr std::size_t range_bytes_max = 3 * varint_bytes_max;
-  static constexpr std::size_t row_bytes_max = 4 * varint_bytes_max;  // Without leaf, ranges and payload.
-
-  using ByteWriter::ByteWriter;
-
-  void text(std::string_view bytes) {
-    varint(bytes.size());
-    raw(bytes);
-  }
-  void range(const IndexedRange& dots) {
-    varint(dots.actor);
-    if (dots.count > 1) varint(0);
-    varint(dots.counter);
-    if (dots.count > 1) varint(dots.count);
-  }
-  void row_after_leaf(const RowView& row, std::uint64_t hlc) {
-    varint(row.removed.size());
-    for (const IndexedRange& each : row.removed) range(each);
-    const std::uint8_t flags = flags_of(row, hlc);
-    varint(flags);
-    if (row.count > 1) varint(row.count);
-    if ((flags & has_stamp_bit) != 0) varint(row.stamp);
-    if (row.has_payload) text(row.payload);
-  }
-};
 
 // Calls fn(const IndexedRange&) for each range. Returns their number.
 template <class Fn>

@@ -154,18 +154,24 @@ std::optional<DigestPair> KeyspaceState::persisted_pair_at(const Digest& context
 std::size_t KeyspaceState::cut_log(std::size_t bytes, std::size_t unsent_bytes,
                                    std::size_t undelivered_bytes) {
   if (log.expects_older()) return 0;  // The oldest entries aren't loaded yet.
-  std::size_t cut = 0;
-  for (; log.bytes() > bytes && log.begin() < log.end(); ++cut) {
+  // Above both limits, no entry may stay. Only a file or the hubs would then need to know each one.
+  const bool may_cut_unread = in_memory() && !deliveries.are_tracked();
+  const std::uint64_t begin = log.begin();
+  while (log.bytes() > bytes && log.begin() < log.end()) {
+    if (const auto last = may_cut_unread ? log.pop_block(std::max(bytes, unsent_bytes)) : std::nullopt) {
+      own_work.forget(*last);
+      continue;
+    }
     const LogEntry oldest = log[log.begin()];
     const bool undelivered = deliveries.is_open(oldest);
     const bool unsent = undelivered || own_work.is_unsent(oldest) || deliveries.is_on_one_hub(oldest) ||
                         deliveries.is_needed_without_carry(oldest) || safe.needs_oldest(log);
     if (unsent && log.bytes() <= (undelivered ? undelivered_bytes : unsent_bytes)) break;
-    if (unsent) own_work.forget(oldest);
+    if (unsent) own_work.forget({oldest.actor, oldest.last()});
     if (undelivered) deliveries.lose();
     cut_oldest(oldest);
   }
-  return cut;
+  return static_cast<std::size_t>(log.begin() - begin);
 }
 
 std::size_t KeyspaceState::cut_log_within(const LocalVersion& stable, std::size_t bytes) {

@@ -5,10 +5,7 @@
 namespace syncline {
 namespace {
 
-constexpr std::size_t block_overhead = 24;   // Its number, and what malloc() adds.
-constexpr std::size_t entry_overhead = 104;  // What an entry takes besides its bytes if it has its own block.
-
-std::size_t counted_bytes(const LogEntry& entry) { return entry_overhead + entry.size(); }
+constexpr std::size_t block_overhead = 24;  // Its number, and what malloc() adds.
 
 // Returns the first place in [begin, end) that `is_before` rejects.
 template <class IsBefore>
@@ -37,7 +34,7 @@ void RecentLog::append(const LogEntry& entry) {
     forget_bookmark();
   }
   actors_[entry.actor]->logged.append(entry.first, entry.last());
-  bytes_ += counted_bytes(entry);
+  bytes_ += entry_overhead + entry.size();
   ++end_;
 }
 
@@ -173,19 +170,34 @@ std::size_t RecentLog::memory_bytes() const {
 
 void RecentLog::forget(const LogEntry& entry) {
   actors_[entry.actor]->logged.erase(entry.first, entry.last());
-  bytes_ -= counted_bytes(entry);
+  bytes_ -= entry_overhead + entry.size();
 }
 
 void RecentLog::pop_front(const LogEntry& entry) {
   forget(entry);
-  if (++begin_ == blocks_.front().end()) {
-    forget_bookmark();
-    blocks_.pop_front();
-    ++first_block_;
-    actors_[entry.actor]->blocks.pop_front();
-    if (actors_[entry.actor]->blocks.empty()) spare_ = std::move(actors_[entry.actor]);
-    if (spare_ && spare_->logged.intervals().capacity() > 1) spare_.reset();  // It would waste memory.
-  }
+  if (++begin_ == blocks_.front().end()) drop_first_block();
+}
+
+std::optional<IndexedDot> RecentLog::pop_block(std::size_t bytes_min) {
+  const LogBlock& block = blocks_.front();
+  const std::size_t counted = block.entry_bytes() + (block.end() - block.begin()) * entry_overhead;
+  if (block.begin() != begin_ || bytes_ - counted < bytes_min) return std::nullopt;
+  const IndexedDot last{block.actor(), block.last_counter()};
+  actors_[last.actor]->logged.erase(block.first_counter(), last.counter);
+  bytes_ -= counted;
+  begin_ = block.end();
+  drop_first_block();
+  return last;
+}
+
+void RecentLog::drop_first_block() {
+  std::unique_ptr<PerActor>& actor = actors_[blocks_.front().actor()];
+  forget_bookmark();
+  blocks_.pop_front();
+  ++first_block_;
+  actor->blocks.pop_front();
+  if (actor->blocks.empty()) spare_ = std::move(actor);
+  if (spare_ && spare_->logged.intervals().capacity() > 1) spare_.reset();  // It would waste memory.
 }
 
 // Removes whole blocks, and appends the entries again that should stay.

@@ -34,6 +34,16 @@ class RecentLog {
   // Adds a copy of an entry that isn't from this log. Its counters must be above all earlier ones of its
   // actor.
   void append(const LogEntry& entry);
+  // Like append() of the change's entry, but faster. Returns false, and adds nothing, unless the change is
+  // like most: see LogBlock::append_usual().
+  bool append_usual(const ChangeView& change, Origin origin) {
+    const std::size_t size = blocks_.empty() ? 0 : blocks_.back().append_usual(change, origin);
+    if (size == 0) return false;
+    actors_[change.actor]->logged.append(change.first, change.first);
+    bytes_ += entry_overhead + size;
+    ++end_;
+    return true;
+  }
 
   // Returns whether the log has an entry for each of the actor's dots from `first` to `last`. True if first >
   // last.
@@ -55,6 +65,9 @@ class RecentLog {
 
   // Removes the oldest entry, which the caller has read.
   void pop_front(const LogEntry& entry);
+  // Removes the oldest block without reading its entries, if it has all of them and bytes() stays at least
+  // `bytes_min`. Returns its last dot, or nothing if it removed nothing.
+  std::optional<IndexedDot> pop_block(std::size_t bytes_min);
   // Removes the newest entries, down to number `end`.
   void truncate(std::uint64_t end);
 
@@ -64,6 +77,9 @@ class RecentLog {
   std::size_t memory_bytes() const;
 
  private:
+  static constexpr std::size_t entry_overhead =
+      104;  // What an entry takes besides its bytes if it has its own block.
+
   struct PerActor {
     ShortQueue<std::uint64_t> blocks;  // Numbers of its blocks, ascending.
     IntervalSet logged;
@@ -84,6 +100,7 @@ class RecentLog {
   const LogBlock& block_with(std::uint64_t number) const;
   void add_block(const LogEntry& entry);
   void forget(const LogEntry& entry);
+  void drop_first_block();
   void forget_bookmark() {
     if (bookmark_ != nullptr) bookmark_->block = nullptr;
   }

@@ -147,6 +147,38 @@ TEST(OneRow, GivesTheChangeAndTheErrorsOfTheGeneralWay) {
   }
 }
 
+TEST(OneRow, AFullLogStaysWithinItsLimitAndIsSeldomCut) {
+  constexpr std::size_t limit = 2 * 1024 * 1024;
+  TestClock clock;
+  Peer peer(1, {.log_bytes_max = limit, .log_unsent_bytes_max = limit});
+  std::size_t cuts = 0;
+  for (int change = 0; change < 20'000; ++change) {
+    const std::uint64_t begin = peer.shop->log.begin();
+    Transaction tx = peer.engine->begin(*peer.shop, clock.now);
+    tx.put(tx.open(leaf("k")), 0, "v");
+    ASSERT_TRUE(peer.engine->commit(std::move(tx)));
+    ASSERT_LE(peer.shop->log.bytes(), limit);
+    if (peer.shop->log.begin() != begin) ++cuts;
+  }
+  EXPECT_GT(peer.shop->log.bytes(), limit - 4'096);
+  EXPECT_LT(3 * cuts, peer.shop->log.begin());
+}
+
+TEST(LogBlocks, AreCutWholeButNeverBelowTheLimit) {
+  for (std::size_t kept = 0; kept < 30'000; kept += 997) {
+    TestClock clock;
+    Peer peer(1);
+    for (int change = 0; change < 300; ++change) peer.put(clock, {leaf("k")}, "v");
+    const RecentLog& log = peer.shop->log;
+    const std::size_t cut = peer.shop->cut_log(0, kept, kept);
+    EXPECT_EQ(cut, log.begin());
+    EXPECT_TRUE(log.bytes() <= kept && log.bytes() + 200 > kept) << kept;
+    // Only changes that the log still has can be taken back.
+    const auto& unsent = peer.shop->own_work.unsent();
+    EXPECT_EQ(unsent.empty() ? 300 : unsent.front().sent, cut) << kept;
+  }
+}
+
 TEST(Runs, TakeOneByteForEachLetter) {
   LiveDots dots;
   for (std::uint64_t counter = 1; counter <= 200; ++counter) dots.push_back({{actor(0), counter}, {0, "x"}});
@@ -171,22 +203,61 @@ TEST(Runs, ADamagedValueIsRefusedOrCanBeReadAndContinued) {
   EXPECT_GT(refused, 0U);
 }
 
+TEST(Runs, StampsOfEachSizeAreReadAsWritten) {
+  Random random(1);
+  for (unsigned shift = 0; shift < 64; ++shift) {
+    const LiveDots dots{{{actor(0), 1}, {(random.next() | std::uint64_t{1} << 63) >> shift, "x"}}};
+    ASSERT_TRUE(is_leaf_value(value_of(dots), 1)) << shift;
+    ASSERT_EQ(dots_in(value_of(dots)), dots) << shift;
+  }
+}
+
+// Appends a change or a name, whose first dot is `next` or a later one. Returns the entry's record.
+LogRecord append_any(Random& random, RecentLog& log, IndexedDot& next, std::uint64_t hlc) {
+  const std::string key = leaf(random.chance(1, 5) ? "b" : "a");
+  LogRecord record;
+  if (random.chance(1, 8)) {
+    next.counter += random.below(3) * 100;
+    const RowName name{next, key, 1 + random.below(2)};
+    make_name_entries({&name, 1},
+                      [&](const LogEntry& entry) { log.append(entry), record = entry.to_record(); });
+    next.counter += name.count;
+    return record;
+  }
+  const std::string text(1 + random.below(random.chance(1, 10) ? 140 : 3), 'x');
+  const IndexedRange removed{next.actor, 1 + (random.next() >> 1 >> random.below(64))};
+  const bool is_run = random.chance(1, 4);
+  const std::uint64_t stamp = is_run ? 0 : random.chance(1, 2) ? hlc : random.next();
+  const RowView row{key, {&removed, random.below(2)}, true, stamp, text, is_run ? text.size() : 1};
+  const ChangeView change{next.actor, next.counter, hlc, {}, {&row, 1}, row.count > 1};
+  std::string buffer;
+  const LogEntry entry = make_log_entry(change, Origin::here, buffer);
+  if (!log.append_usual(change, Origin::here)) log.append(entry);
+  next.counter += row.count;
+  return entry.to_record();
+}
+
+TEST(LogBlocks, NamesWithGapsShareBlocks) {
+  RecentLog log;
+  const std::string key = leaf("page");
+  std::vector<RowName> names;
+  for (std::uint64_t counter = 1; counter < 10'000; counter += 10) names.push_back({{0, counter}, key, 5});
+  make_name_entries(names, [&](const LogEntry& entry) { log.append(entry); });
+  EXPECT_TRUE(log.covers(0, 21, 25));
+  EXPECT_FALSE(log.covers(0, 21, 26));
+  EXPECT_LE(log.memory_bytes(), names.size() * (key.size() + 16));
+}
+
 TEST(LogBlocks, ReadLikeAPlainListOfEntries) {
   Random random(1);
   RecentLog log;
   std::deque<LogRecord> plain;
-  std::uint64_t next[] = {1, 1};
+  IndexedDot next[] = {{0, 1}, {1, 1}};
   std::uint32_t who = 0;
-  std::string buffer;
   for (std::uint64_t step = 0, hlc = 0; step < scaled(100'000); ++step) {
     if (random.chance(1, 50)) who = 1 - who;
     hlc += random.chance(1, 2) ? 1 : random.next() >> (step % 64);
-    const std::string key = leaf(random.chance(1, 5) ? "b" : "a"), text(1 + random.below(3), 'x');
-    const RowView row{key, {}, true, 0, text, text.size()};
-    const LogEntry entry =
-        make_log_entry({who, next[who], hlc, {}, {&row, 1}, row.count > 1}, Origin::here, buffer);
-    next[who] += row.count;
-    log.append(entry), plain.push_back(entry.to_record());
+    plain.push_back(append_any(random, log, next[who], hlc));
 
     const std::size_t at = random.below(plain.size());
     LogRecord wanted = plain[at];
@@ -194,6 +265,10 @@ TEST(LogBlocks, ReadLikeAPlainListOfEntries) {
     ASSERT_EQ(log.find_number(wanted.actor, wanted.first), log.begin() + at);
     ASSERT_EQ((*LogEntry::from_record(wanted, 2)).to_record(), plain[at]);
     if (random.chance(1, 200)) log.truncate(log.begin() + at), plain.resize(at);
+    if (const auto last = plain.empty() || step % 64 != 0 ? std::nullopt : log.pop_block(0)) {
+      plain.erase(plain.begin(), plain.end() - static_cast<std::ptrdiff_t>(log.end() - log.begin()));
+      ASSERT_FALSE(log.find(last->actor, last->counter));
+    }
     for (; !plain.empty() && random.chance(1, 3); plain.pop_front()) {
       const LogEntry oldest = log[log.begin()];
       const auto [actor, first] = std::pair(oldest.actor, oldest.first);
