@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <bit>
 #include <cstdint>
-#include <cstring>
 #include <span>
 #include <string_view>
 
+#include "crdt/bytes.h"
 #include "crdt/dot.h"
 
 namespace syncline {
@@ -28,25 +28,31 @@ constexpr bool continues_character(char byte) { return (static_cast<std::uint8_t
 
 // Returns how many bytes at the front are below 0x80.
 inline std::size_t ascii_prefix(std::string_view bytes) {
-  std::size_t at = 0;
-  for (std::uint64_t word = 0; at + sizeof word <= bytes.size(); at += sizeof word) {
-    std::memcpy(&word, bytes.data() + at, sizeof word);
-    const std::uint64_t high_bits = word & 0x8080'8080'8080'8080;
-    if (high_bits == 0) continue;
-    if constexpr (std::endian::native != std::endian::little) break;
-    return at + static_cast<std::size_t>(std::countr_zero(high_bits)) / 8;
-  }
-  while (at < bytes.size() && static_cast<std::uint8_t>(bytes.data()[at]) < 0x80) ++at;
-  return at;
+  constexpr std::uint64_t high_bits = 0x8080'8080'8080'8080;
+  constexpr std::size_t step = sizeof high_bits;
+  const auto place_in = [](std::uint64_t found) {
+    return static_cast<std::size_t>(std::countr_zero(found)) / 8;
+  };
+  const char* const from = bytes.data();
+  const std::size_t size = bytes.size();
+  if (size < step) return std::min(place_in(first_word(bytes) & high_bits), size);
+  for (std::size_t at = 0; at + step < size; at += step)
+    if (const std::uint64_t found = first_word({from + at, step}) & high_bits) return at + place_in(found);
+  return size - step + place_in(first_word({from + size - step, step}) & high_bits);
 }
 
 // Returns the size of the first `count` units. The result exceeds bytes.size() if there are fewer.
 inline std::size_t units_size(std::string_view bytes, std::uint64_t count) {
   std::size_t at = 0;
   while (count > 0 && at < bytes.size()) {
-    const std::size_t ascii = ascii_prefix(bytes.substr(at, count));
-    at += ascii > 0 ? ascii : unit_size(bytes[at]);
-    count -= ascii > 0 ? ascii : 1;
+    if (static_cast<std::uint8_t>(bytes[at]) >= 0x80) {
+      at += unit_size(bytes[at]);
+      --count;
+    } else {
+      const std::size_t ascii = ascii_prefix(bytes.substr(at, count));
+      at += ascii;
+      count -= ascii;
+    }
   }
   return count > 0 ? bytes.size() + 1 : at;
 }

@@ -30,39 +30,28 @@ std::size_t Bunches::place_of(Id id) const {
   return static_cast<std::size_t>(above - links.begin()) - 1;
 }
 
-Bunch Bunches::bunch_at(const Writer& writer, std::size_t place) {
-  const std::vector<Link>& links = writer.links;
-  const Id end = place + 1 < links.size() ? links[place + 1].header : links.front().header + counter_end;
-  return {links[place].header, end, links[place].parent};
-}
-
 Bunch Bunches::of(Id id) const { return id == 0 ? Bunch() : bunch_at(writer_of(id), place_of(id)); }
 
-std::vector<Bunch> Bunches::all() const {
+std::size_t Bunches::size() const {
   std::size_t count = 0;
   for (const Writer& writer : writers_) count += writer.links.size();
-  std::vector<Bunch> bunches;
-  bunches.reserve(count);
-  for (const Writer& writer : writers_)
-    for (std::size_t place = 0; place < writer.links.size(); ++place)
-      bunches.push_back(bunch_at(writer, place));
-  return bunches;
+  return count;
 }
 
 // Climbs from each bunch. A climb that meets its own trail has found a circle.
 void Bunches::break_circles() {
   const auto above = [this](Id header) { return of(id_at(of(header).parent)).header; };
   std::map<Id, Id> reached_from{{0, 0}};
-  for (const Bunch& bunch : all()) {
-    if (reached_from.contains(bunch.header)) continue;
+  for_each([&](const Bunch& bunch) {
+    if (reached_from.contains(bunch.header)) return;
     Id met = bunch.header;
     while (reached_from.emplace(met, bunch.header).second) met = above(met);
-    if (reached_from[met] != bunch.header) continue;
+    if (reached_from[met] != bunch.header) return;
     Id least = met;
     for (Id each = above(met); each != met; each = above(each))
       if (dot_of(each) < dot_of(least)) least = each;
     writer_of(least).links[place_of(least)].parent = start_slot;
-  }
+  });
 }
 
 void Bunches::shrink() {

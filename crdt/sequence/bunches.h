@@ -50,8 +50,14 @@ class SYNCLINE_EXPORT Bunches {
   Bunch of(Id id) const;
   // Returns the newest bunch of the id's actor.
   Bunch newest(Id id) const { return of(id | (counter_end - 1)); }
-  // Returns all bunches, sorted by header.
-  std::vector<Bunch> all() const;
+  // Returns the number of bunches. O(actors).
+  std::size_t size() const;
+  // Calls fn(const Bunch&) for all bunches, sorted by header.
+  template <class Fn>
+  void for_each(const Fn& fn) const {
+    for (const Writer& writer : writers_)
+      for (std::size_t place = 0; place < writer.links.size(); ++place) fn(bunch_at(writer, place));
+  }
 
   // Adds a bunch. Its header must be above all others of its actor.
   void add(Id header, Slot parent) { writer_of(header).links.push_back({header, parent}); }
@@ -83,7 +89,11 @@ class SYNCLINE_EXPORT Bunches {
   const Writer& writer_of(Id id) const { return writers_[(id >> counter_bits) - 1]; }
   Id intern(const ActorId& actor);
   std::size_t place_of(Id id) const;
-  static Bunch bunch_at(const Writer& writer, std::size_t place);
+  static Bunch bunch_at(const Writer& writer, std::size_t place) {
+    const std::vector<Link>& links = writer.links;
+    const Id end = place + 1 < links.size() ? links[place + 1].header : links.front().header + counter_end;
+    return {links[place].header, end, links[place].parent};
+  }
 
   std::vector<Writer> writers_;
   std::map<ActorId, Id> first_ids_;

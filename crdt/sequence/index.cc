@@ -16,9 +16,9 @@ struct PageDifference {
     std::vector<DotRun> after;
     const auto into = [](auto& all) { return [&all](const auto& one) { all.push_back(one); }; };
     for (const PageChange& page : pages) {
-      keep_own_dots(page.leaf, LeafKind::content, page.before, before);
-      keep_own_dots(page.leaf, LeafKind::content, page.after, after);
-      align_runs<DotRun>(before, after, [&](const DotRun* was, const DotRun* is) {
+      const auto old_dots = own_dots(page.leaf, LeafKind::content, page.before, before);
+      const auto new_dots = own_dots(page.leaf, LeafKind::content, page.after, after);
+      align_runs(old_dots, new_dots, [&](const DotRun* was, const DotRun* is) {
         if (was != nullptr && is != nullptr && was->payload == is->payload) return;
         if (was != nullptr) for_each_part(type, *was, into(removed_headers), into(removed));
         if (is != nullptr) for_each_part(type, *is, into(added_headers), into(added));
@@ -128,12 +128,12 @@ Index Index::build(std::string_view object, const PageScan& scan) {
   const Type type = type_of(object);
   Order::Builder builder;
   const auto add_header = [&](const Header& header) { builder.add(header); };
-  const auto add_content = [&](const DotRun& run) {
-    if (type == Type::text) return builder.add(run);
+  const auto add_element = [&](const DotRun& run) {
     if (auto dot = ElementDot::from(run)) index.elements.add(std::move(*dot));
   };
-  for_each_run(scan, object, LeafKind::content,
-               [&](const DotRun& run) { for_each_part(type, run, add_header, add_content); });
+  for_each_run(scan, object, LeafKind::content, [&](const DotRun& run) {
+    type == Type::text ? builder.add_parts(run) : for_each_part(type, run, add_header, add_element);
+  });
   for (const auto& [dot, element] : index.elements.all())
     if (index.elements.shown(element.id) == &element) builder.add(character_for(dot));
   index.order = std::move(builder).finish();
@@ -164,8 +164,7 @@ bool shows_content(std::string_view leaf, std::span<const LiveDotView> live) {
   bool shows = false;
   for (auto each = live.begin(); each != live.end() && !shows; ++each) {
     const DotRun dot{each->dot, {each->stamp, each->bytes}};
-    keep_own_dots(leaf, LeafKind::content, {&dot, 1}, kept);
-    if (kept.empty()) continue;
+    if (own_dots(leaf, LeafKind::content, {&dot, 1}, kept).empty()) continue;
     const Type type = type_of(object_of_page(leaf));
     const auto see = [&](const DotRun& content) {
       const auto element = ElementDot::from(content);

@@ -12,19 +12,9 @@ namespace syncline::sequence {
 namespace {
 
 constexpr std::size_t children_max = 16;
-constexpr std::size_t items_max = 48;
-constexpr std::size_t node_bytes_max = 2 * ItemTree::item_bytes_max;
 
 Item item_of(Id id, std::size_t characters, std::size_t bytes) {
   return {id, static_cast<std::uint16_t>(characters), static_cast<std::uint16_t>(bytes)};
-}
-
-// Extends the item if the characters continue it. Returns whether they do.
-bool extend_item(Item& item, Id id, const Length& added) {
-  const bool fits = !item.is_header() && added.characters > 0 && item.id + item.characters == id &&
-                    item.bytes + added.utf8 <= ItemTree::item_bytes_max;
-  if (fits) item = item_of(item.id, item.characters + added.characters, item.bytes + added.utf8);
-  return fits;
 }
 
 // Returns the size of `count` characters of the item, which begin at byte `at` of its node's text.
@@ -186,7 +176,7 @@ ItemTree::Cursor ItemTree::insert(Cursor cursor, Id id, std::string_view text) {
   if (cursor.node != recent_.item.node || cursor.item <= recent_.item.item) recent_ = {};
   if (cursor.offset > 0) cut_item(cursor);
   Node* const node = cursor.node;
-  if (cursor.item == 0 || !extend_item(node->items[cursor.item - 1], id, added)) {
+  if (cursor.item == 0 || !node->items[cursor.item - 1].extend(id, added)) {
     add_item(cursor, item_of(id, added.characters, added.utf8));
     ++cursor.item;
   }
@@ -203,7 +193,7 @@ bool ItemTree::extend(Cursor& cursor, Id id, char character) {
   constexpr Length added{1, 1, 1};
   Node* const node = cursor.node;
   if (cursor.offset > 0 || cursor.item == 0 || node->text.size() >= node_bytes_max ||
-      !extend_item(node->items[cursor.item - 1], id, added))
+      !node->items[cursor.item - 1].extend(id, added))
     return false;
   if (node != recent_.item.node || cursor.item <= recent_.item.item) recent_.item.node = nullptr;
   node->text.push_back(character);
@@ -288,27 +278,11 @@ void ItemTree::remove(Node* node) {
 
 // ---- building ----
 
-ItemTree::Builder::Builder() : text_(node_bytes_max, '\0') { items_.reserve(items_max); }
-
-void ItemTree::Builder::add(Id id, std::size_t characters, std::string_view text) {
-  SYNCLINE_ASSERT(text.size() <= item_bytes_max);
-  if (items_.size() == items_max || bytes_ + text.size() > node_bytes_max) end_leaf();
-  if (items_.empty() || !extend_item(items_.back(), id, {characters, text.size()})) {
-    Item& item = items_.emplace_back();
-    item.id = id;
-    item.characters = static_cast<std::uint16_t>(characters);
-    item.bytes = static_cast<std::uint16_t>(text.size());
-  }
-  copy_bytes(text_.data() + bytes_, text);
-  bytes_ += text.size();
-}
-
 void ItemTree::Builder::end_leaf() {
   Node& leaf = *leaves_.emplace_back(std::make_unique<Node>());
-  leaf.items = items_;
-  leaf.text = std::string(text_, 0, std::exchange(bytes_, 0));
+  leaf.items.assign(items_.data(), items_.data() + std::exchange(count_, 0));
+  leaf.text = std::string(text_.data(), std::exchange(bytes_, 0));
   leaf.length = measure(leaf.text);
-  items_.clear();
 }
 
 ItemTree ItemTree::Builder::finish() && {

@@ -4,6 +4,7 @@
 // they do; order.h decides that.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -12,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "crdt/error.h"
 #include "crdt/export.h"
 #include "crdt/sequence/utf8.h"
 
@@ -22,11 +24,21 @@ using Id = std::uint64_t;
 
 // Characters with consecutive ids, or a header if there are none.
 struct [[gnu::packed]] Item {
+  static constexpr std::size_t bytes_max = 1'024;
+
   Id id = 0;
   std::uint16_t characters = 0;
   std::uint16_t bytes = 0;
 
   bool is_header() const { return characters == 0; }
+  // Adds characters from `next` on, if they continue this item and fit in. Returns whether they do.
+  bool extend(Id next, const Length& added) {
+    if (id + characters != next || is_header() || added.characters == 0 || bytes + added.utf8 > bytes_max)
+      return false;
+    characters = static_cast<std::uint16_t>(characters + added.characters);
+    bytes = static_cast<std::uint16_t>(bytes + added.utf8);
+    return true;
+  }
 };
 
 class SYNCLINE_EXPORT ItemTree {
@@ -34,7 +46,7 @@ class SYNCLINE_EXPORT ItemTree {
 
  public:
   // The most UTF-8 that one call may insert.
-  static constexpr std::size_t item_bytes_max = 1'024;
+  static constexpr std::size_t item_bytes_max = Item::bytes_max;
 
   // A place between characters or headers. Each change of the tree makes older cursors invalid.
   struct Cursor {
@@ -81,6 +93,9 @@ class SYNCLINE_EXPORT ItemTree {
   std::size_t memory_bytes() const;
 
  private:
+  static constexpr std::size_t items_max = 48;
+  static constexpr std::size_t node_bytes_max = 2 * item_bytes_max;
+
   // A node has either children, or items with their text.
   struct Node {
     Node* parent = nullptr;
@@ -112,19 +127,26 @@ class SYNCLINE_EXPORT ItemTree {
 // Builds a tree from items in reading order, in O(items + bytes). Its nodes are full, without spare memory.
 class SYNCLINE_EXPORT ItemTree::Builder {
  public:
-  Builder();
-
   // Appends valid UTF-8 with this many characters, or a header if `text` is empty.
-  void add(Id id, std::size_t characters, std::string_view text);
+  void add(Id id, std::size_t characters, std::string_view text) {
+    SYNCLINE_ASSERT(text.size() <= item_bytes_max);
+    if (count_ == items_max || bytes_ + text.size() > node_bytes_max) end_leaf();
+    if (count_ == 0 || !items_[count_ - 1].extend(id, {characters, text.size()}))
+      items_[count_++] = {id, static_cast<std::uint16_t>(characters),
+                          static_cast<std::uint16_t>(text.size())};
+    copy_bytes(text_.data() + bytes_, text);
+    bytes_ += text.size();
+  }
   ItemTree finish() &&;
 
  private:
   void end_leaf();
 
   std::vector<std::unique_ptr<Node>> leaves_;
-  // The next leaf has these items, and the first `bytes_` of this text.
-  std::vector<Item> items_;
-  std::string text_;
+  // The next leaf has the first `count_` of these items, and the first `bytes_` of this text.
+  std::array<Item, items_max> items_;
+  std::array<char, node_bytes_max> text_{};
+  std::size_t count_ = 0;
   std::size_t bytes_ = 0;
 };
 

@@ -112,12 +112,14 @@ class SYNCLINE_EXPORT Order {
   bool is_outdated_ = false;
 };
 
-// Builds an order from all live dots at once, in O(bytes + runs + bunches log bunches).
+// Builds an order from all live dots at once, in O(bytes + runs + bunches) if there is one writer.
 class SYNCLINE_EXPORT Order::Builder {
  public:
   // Each actor's headers must ascend, and so must its characters.
   void add(const Header& header);
   void add(const DotRun& characters);
+  // Adds the headers and the characters in a run of a text's page.
+  void add_parts(const DotRun& run);
   Order finish() &&;
 
  private:
@@ -129,6 +131,8 @@ class SYNCLINE_EXPORT Order::Builder {
     std::uint32_t bytes;
   };
   class Walk;
+
+  void add_piece(Id id, std::size_t at, const DotRun& characters);
 
   Order order_;
   std::vector<Piece> pieces_;

@@ -1,103 +1,134 @@
 #include <algorithm>
+#include <array>
+#include <numeric>
 
 #include "crdt/sequence/order.h"
 
 namespace syncline::sequence {
+namespace {
+
+// A bunch where it hangs.
+struct Hanging {
+  Slot slot;
+  std::size_t bunch;  // Its place among all bunches.
+};
+
+// Sorts by one byte after the other, and skips the bytes in which all slots are equal. Slots come in no
+// order, so comparing them would take several times as long.
+void sort_by_slot(std::vector<Hanging>& children) {
+  Slot differing = 0;
+  for (const Hanging& child : children) differing |= child.slot ^ children.front().slot;
+  std::vector<Hanging> sorted;
+  sorted.reserve(children.capacity());
+  sorted.resize(children.size());
+  for (unsigned shift = 0; shift < 64; shift += 8) {
+    if ((differing >> shift & 0xff) == 0) continue;
+    std::array<std::size_t, 256> places{};
+    for (const Hanging& child : children) ++places[child.slot >> shift & 0xff];
+    std::exclusive_scan(places.begin(), places.end(), places.begin(), std::size_t{0});
+    for (const Hanging& child : children) sorted[places[child.slot >> shift & 0xff]++] = child;
+    children.swap(sorted);
+  }
+}
+
+// Sorts children with equal slots by their dots. header_of(child) returns the dot of a child's header.
+template <class HeaderOf>
+void sort_siblings(std::vector<Hanging>& children, const HeaderOf& header_of) {
+  const auto are_siblings = [](const Hanging& a, const Hanging& b) { return a.slot == b.slot; };
+  const auto by_dot = [&](const Hanging& a, const Hanging& b) { return header_of(a) < header_of(b); };
+  for (auto end = children.begin();;) {
+    const auto first = std::adjacent_find(end, children.end(), are_siblings);
+    if (first == children.end()) return;
+    end = std::find_if(first, children.end(), [&](const Hanging& each) { return each.slot != first->slot; });
+    std::sort(first, end, by_dot);
+  }
+}
+
+}  // namespace
 
 // Reads all bunches from the start. It has a stack of its own, because bunches can nest without limit.
 class Order::Builder::Walk {
  public:
-  explicit Walk(const Builder& builder) : text_(builder.text_), pieces_(builder.pieces_) {
+  explicit Walk(const Builder& builder) : text_(builder.text_.data()), no_piece_(&builder.pieces_.back()) {
     const Bunches& bunches = builder.order_.bunches_;
-    const std::vector<Bunch> all = bunches.all();
-    children_.reserve(all.size());
-    for (const Bunch& bunch : all) children_.push_back({bunch.parent, children_.size() + 1});
-    sort_children([&](const Hanging& child) { return bunches.dot_of(all[child.bunch - 1].header); });
-    Rest rest;
-    rests_.reserve(all.size() + 1);
-    rests_.push_back(rest);
-    for (const Bunch& bunch : all) {
-      while (has_piece(rest)) ++rest.piece;
-      while (has_child(rest)) ++rest.child;
-      rest.bunch = bunch;
-      Rest& added = rests_.emplace_back();
-      added.bunch = bunch, added.piece = rest.piece, added.child = rest.child;
+    rests_.reserve(bunches.size());
+    children_.reserve(bunches.size() + 1);
+    bunches.for_each([&](const Bunch& bunch) {
+      children_.push_back({bunch.parent, rests_.size()});
+      rests_.push_back({bunch.header, bunch.end});
+    });
+    sort_by_slot(children_);
+    sort_siblings(children_,
+                  [&](const Hanging& child) { return bunches.dot_of(rests_[child.bunch].header); });
+    children_.push_back({~Slot{0}, 0});  // No bunch has this child, so no loop has to look for the end.
+    const Piece* piece = builder.pieces_.data();
+    const Hanging* child = children_.data();
+    for (Rest& rest : rests_) {
+      while (piece->id < rest.header) ++piece;
+      while (id_at(child->slot) < rest.header) ++child;
+      rest.piece = piece, rest.child = child;
     }
   }
 
   // Returns nothing if some bunches hang in a circle.
-  std::optional<ItemTree> run() && {
+  [[gnu::flatten]] std::optional<ItemTree> run() && {
     std::size_t reached = 0;
-    for (std::vector<Rest*> stack{&rests_.front()}; !stack.empty();) {
-      Rest& rest = *stack.back();
-      if (!has_child(rest)) {
-        read_until(rest, rest.bunch.end);
-        stack.pop_back();
+    Rest start{0, 1, no_piece_, children_.data()};
+    for (Rest* rest = &start; rest != nullptr;) {
+      if (!rest->has_child()) {
+        read_until(*rest, rest->end);
+        rest = rest->above;
         continue;
       }
-      const Hanging child = children_[rest.child++];
-      read_until(rest, id_behind(child.slot));
-      const Rest& below = *stack.emplace_back(&rests_[child.bunch]);
-      if (below.bunch.is_stored() || has_piece(below) || has_child(below))
-        tree_.add(below.bunch.header, 0, {});
+      const Hanging& child = *rest->child++;
+      read_until(*rest, id_behind(child.slot));
+      Rest& below = rests_[child.bunch];
+      below.above = std::exchange(rest, &below);
+      const bool is_stored = Bunch{below.header}.is_stored();
+      if (is_stored || below.piece->id < below.end || below.has_child()) tree_.add(below.header, 0, {});
       ++reached;
     }
-    return reached == children_.size() ? std::optional(std::move(tree_).finish()) : std::nullopt;
+    return reached == rests_.size() ? std::optional(std::move(tree_).finish()) : std::nullopt;
   }
 
  private:
-  struct Hanging {
-    Slot slot;
-    std::size_t bunch;  // A place in `rests_`.
-  };
-  // What hasn't been read of a bunch: the places of its next piece and its next child.
+  // What hasn't been read of a bunch: its next piece and its next child.
   struct Rest {
-    Bunch bunch;
-    std::size_t piece = 0;
-    std::size_t child = 0;
+    Id header;
+    Id end;
+    const Piece* piece = nullptr;
+    const Hanging* child = nullptr;
+    Rest* above = nullptr;   // The next one on the stack.
+    std::uint32_t read = 0;  // So many characters of the piece were read, and so many bytes.
+    std::uint32_t read_bytes = 0;
+
+    bool has_child() const { return id_at(child->slot) < end; }
   };
 
-  // Sorts by slot first, because few children have siblings.
-  template <class DotOf>
-  void sort_children(const DotOf& dot_of) {
-    const auto by_slot = [](const Hanging& a, const Hanging& b) { return a.slot < b.slot; };
-    const auto by_dot = [&](const Hanging& a, const Hanging& b) { return dot_of(a) < dot_of(b); };
-    std::stable_sort(children_.begin(), children_.end(), by_slot);
-    for (auto first = children_.begin(), end = first; first != children_.end(); first = end) {
-      while (end != children_.end() && end->slot == first->slot) ++end;
-      if (end - first > 1) std::sort(first, end, by_dot);
-    }
-  }
-  bool has_piece(const Rest& rest) const {
-    return rest.piece < pieces_.size() && rest.bunch.has(pieces_[rest.piece].id);
-  }
-  bool has_child(const Rest& rest) const {
-    return rest.child < children_.size() && rest.bunch.has(id_at(children_[rest.child].slot));
-  }
   void read_until(Rest& rest, Id end) {
-    for (; has_piece(rest) && pieces_[rest.piece].id < end; ++rest.piece) {
-      Piece& piece = pieces_[rest.piece];
-      const std::string_view text = text_.substr(piece.at, piece.bytes);
-      if (end - piece.id < piece.count) {
-        const auto count = static_cast<std::uint32_t>(end - piece.id);
-        const auto bytes =
-            piece.bytes == piece.count ? count : static_cast<std::uint32_t>(units_size(text, count));
-        tree_.add(piece.id, count, text.substr(0, bytes));
-        piece = {end, piece.at + bytes, piece.count - count, piece.bytes - bytes};
-        return;
-      }
-      tree_.add(piece.id, piece.count, text);
+    for (; rest.piece->id + rest.read < end; ++rest.piece, rest.read = rest.read_bytes = 0) {
+      const Piece& piece = *rest.piece;
+      const Id first = piece.id + rest.read;
+      std::string_view text(text_ + piece.at + rest.read_bytes, piece.bytes - rest.read_bytes);
+      const bool is_cut = end < piece.id + piece.count;
+      const std::size_t count = is_cut ? end - first : piece.count - rest.read;
+      if (is_cut) text = {text.data(), piece.bytes == piece.count ? count : units_size(text, count)};
+      tree_.add(first, count, text);
+      if (!is_cut) continue;
+      rest.read += static_cast<std::uint32_t>(count);
+      rest.read_bytes += static_cast<std::uint32_t>(text.size());
+      return;
     }
   }
 
-  std::string_view text_;
-  std::vector<Piece> pieces_;
-  std::vector<Hanging> children_;  // In the order of slots and dots.
-  std::vector<Rest> rests_;        // The start, and then all bunches.
+  const char* text_;
+  const Piece* no_piece_;
+  std::vector<Hanging> children_;
+  std::vector<Rest> rests_;  // One for each bunch.
   ItemTree::Builder tree_;
 };
 
-void Order::Builder::add(const Header& header) {
+[[gnu::noinline]] void Order::Builder::add(const Header& header) {
   Bunches& bunches = order_.bunches_;
   const auto id = bunches.intern(header.dot);
   const auto parent = intern_parent(bunches, header);
@@ -111,18 +142,43 @@ void Order::Builder::add(const DotRun& characters) {
   const auto id = order_.bunches_.intern(characters.dot);
   if (!id) return;
   order_.bunches_.note_used(*id + characters.count - 1);
+  add_piece(*id, text_.size(), characters);
+  text_.append(characters.payload.bytes);
+}
+
+inline void Order::Builder::add_piece(Id id, std::size_t at, const DotRun& characters) {
   Piece& piece = pieces_.emplace_back();
-  piece.id = *id;
-  piece.at = text_.size();
+  piece.id = id;
+  piece.at = at;
   piece.count = static_cast<std::uint32_t>(characters.count);
   piece.bytes = static_cast<std::uint32_t>(characters.payload.bytes.size());
-  text_.append(characters.payload.bytes);
+}
+
+// Looks the actor up once, and copies all payloads at once.
+[[gnu::flatten]] void Order::Builder::add_parts(const DotRun& run) {
+  Bunches& bunches = order_.bunches_;
+  const auto first = run.has_units() ? bunches.intern(run.dot) : std::nullopt;
+  if (!first) return;
+  bunches.note_used(*first + run.count - 1);
+  const auto id_of = [&](const Dot& dot) { return *first - run.dot.counter + dot.counter; };
+  const auto add_header = [&](const Header& header) {
+    const bool is_own = header.parent.counter != 0 && header.parent.counter < header.dot.counter &&
+                        header.parent.actor == run.dot.actor;
+    is_own ? bunches.add(id_of(header.dot), slot_beside(id_of(header.parent), header.side)) : add(header);
+  };
+  const auto add_characters = [&](const DotRun& part) {
+    const auto offset = static_cast<std::size_t>(part.payload.bytes.data() - run.payload.bytes.data());
+    add_piece(id_of(part.dot), text_.size() + offset, part);
+  };
+  for_each_part(Type::text, run, add_header, add_characters);
+  text_.append(run.payload.bytes);
 }
 
 Order Order::Builder::finish() && {
   const auto by_id = [](const Piece& a, const Piece& b) { return a.id < b.id; };
   if (!std::is_sorted(pieces_.begin(), pieces_.end(), by_id))
     std::stable_sort(pieces_.begin(), pieces_.end(), by_id);
+  pieces_.push_back({~Id{0}, 0, 0, 0});  // No bunch has this piece, so no loop has to look for the end.
   std::optional<ItemTree> tree = Walk(*this).run();
   if (!tree) {
     order_.bunches_.break_circles();

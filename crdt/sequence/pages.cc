@@ -20,9 +20,14 @@ std::array<char, tag_bytes> tag_of(const ActorId& actor) {
   return tag;
 }
 
-// A header's first byte is 10sxxxxx: s is its side, and xxxxx bytes follow.
-constexpr unsigned header_bits = 0x80;
-constexpr unsigned right_bit = 0x20;
+// Returns whether the runs have one actor, don't overlap, and have only counters in [begin, end).
+bool follow_each_other(std::span<const DotRun> runs, std::uint64_t begin, std::uint64_t end) {
+  for (const DotRun& run : runs) {
+    if (run.dot.counter < begin || run.dot.actor != runs.front().dot.actor) return false;
+    begin = run.end();
+  }
+  return begin <= end;
+}
 
 }  // namespace
 
@@ -47,24 +52,29 @@ void LastPage::turn_to(std::string_view object, LeafKind kind, const Dot& dot) {
   kind_ = kind;
 }
 
-void keep_own_dots(std::string_view leaf, LeafKind kind, std::span<const DotRun> runs,
-                   std::vector<DotRun>& kept) {
-  kept.clear();
+std::span<const DotRun> own_dots(std::string_view leaf, LeafKind kind, std::span<const DotRun> runs,
+                                 std::vector<DotRun>& kept) {
   const std::string_view object = object_of_page(leaf, kind);
-  if (object.empty()) return;
+  if (object.empty() || runs.empty()) return {};
   const std::string_view tag = leaf.substr(object.size() + 1, tag_bytes);
   std::uint64_t number = 0;
   for (const char digit : leaf.substr(object.size() + 1 + tag_bytes, number_digits))
     number = number * number_base + static_cast<std::uint8_t>(digit) - 1;
   const std::uint64_t dots = page_dots(type_of(object), kind);
   const std::uint64_t end = std::min((number + 1) * dots, counter_end);
+  const auto has_tag = [tag](const ActorId& actor) {
+    return std::equal(tag.begin(), tag.end(), tag_of(actor).begin());
+  };
+  if (has_tag(runs.front().dot.actor) && follow_each_other(runs, number * dots, end)) return runs;
+  kept.clear();
   for (DotRun run : runs) {
     const bool follows = !kept.empty() && kept.back().dot.actor == run.dot.actor;
-    if (!follows && !std::equal(tag.begin(), tag.end(), tag_of(run.dot.actor).begin())) continue;
+    if (!follows && !has_tag(run.dot.actor)) continue;
     const std::uint64_t first = follows ? kept.back().end() : number * dots;
     if (run.dot.counter < first) run.take(first - run.dot.counter);
     if (run.count > 0 && run.dot.counter < end) kept.push_back(run.take(end - run.dot.counter));
   }
+  return kept;
 }
 
 // The parent follows the first byte: nothing for the start, the distance for an earlier dot of the same
@@ -76,26 +86,9 @@ std::string to_payload(const Header& header) {
     if (!is_own) bytes.append(header.parent.actor.view());
     put_varint(bytes, is_own ? header.dot.counter - header.parent.counter : header.parent.counter);
   }
-  bytes[0] =
-      static_cast<char>(header_bits | (header.side == Side::right ? right_bit : 0) | (bytes.size() - 1));
+  bytes[0] = static_cast<char>(Header::mark | (header.side == Side::right ? Header::right_bit : 0) |
+                               (bytes.size() - 1));
   return bytes;
-}
-
-std::optional<Header> header_from(const DotRun& dot) {
-  const std::string_view bytes = dot.payload.bytes;
-  std::optional<Header> header;  // Filled in its place, because a copy would take as long as the rest.
-  if (!dot.has_units() || !continues_character(bytes.front())) return header;
-  header.emplace();
-  header->dot.actor = dot.dot.actor, header->dot.counter = dot.dot.counter;
-  ByteReader in(bytes.substr(1));
-  if (in.left() == 0) return header;
-  if ((static_cast<std::uint8_t>(bytes.front()) & right_bit) == 0) header->side = Side::left;
-  const bool is_own = in.left() < ActorId::size_bytes;
-  header->parent.actor = is_own ? dot.dot.actor : *ActorId::from(*in.take(ActorId::size_bytes));
-  const std::uint64_t number = in.varint().value_or(0);
-  header->parent.counter = is_own ? dot.dot.counter - number : number;
-  if (in.left() != 0 || number == 0 || number >= (is_own ? dot.dot.counter : counter_end)) header.reset();
-  return header;
 }
 
 }  // namespace syncline::sequence

@@ -81,19 +81,39 @@ inline std::string_view object_of_any_page(std::string_view leaf) {
   const std::string_view object = object_of_page(leaf);
   return object.empty() ? object_of_page(leaf, LeafKind::spans) : object;
 }
-// Copies the dots that belong on this page to `kept`, each once. `runs` must be sorted by dot.
-SYNCLINE_EXPORT void keep_own_dots(std::string_view leaf, LeafKind kind, std::span<const DotRun> runs,
-                                   std::vector<DotRun>& kept);
+// Returns the dots that belong on this page, each once. `runs` must be sorted by dot. The result is `runs`
+// itself, or a copy in `kept`.
+SYNCLINE_EXPORT std::span<const DotRun> own_dots(std::string_view leaf, LeafKind kind,
+                                                 std::span<const DotRun> runs, std::vector<DotRun>& kept);
 
 // The dot that begins a bunch: what one actor typed in one stretch.
 struct Header {
+  // The first byte of its payload is 10sxxxxx: s is the side, and xxxxx bytes follow.
+  static constexpr unsigned mark = 0x80;
+  static constexpr unsigned right_bit = 0x20;
+
   Dot dot;
   Dot parent;               // The character on which the bunch hangs. Counter 0 means the start.
   Side side = Side::right;  // The bunch stands on this side of its parent.
 };
 SYNCLINE_EXPORT std::string to_payload(const Header& header);
 // Returns nothing if this single dot isn't a header.
-SYNCLINE_EXPORT std::optional<Header> header_from(const DotRun& dot);
+inline std::optional<Header> header_from(const DotRun& dot) {
+  const std::string_view bytes = dot.payload.bytes;
+  std::optional<Header> header;  // Filled in its place, because a copy would take as long as the rest.
+  if (!dot.has_units() || !continues_character(bytes.front())) return header;
+  header.emplace();
+  header->dot.actor = dot.dot.actor, header->dot.counter = dot.dot.counter;
+  ByteReader in(bytes.substr(1));
+  if (in.left() == 0) return header;
+  if ((static_cast<std::uint8_t>(bytes.front()) & Header::right_bit) == 0) header->side = Side::left;
+  const bool is_own = in.left() < ActorId::size_bytes;
+  header->parent.actor = is_own ? dot.dot.actor : *ActorId::from(*in.take(ActorId::size_bytes));
+  const std::uint64_t number = in.varint().value_or(0);
+  header->parent.counter = is_own ? dot.dot.counter - number : number;
+  if (in.left() != 0 || number == 0 || number >= (is_own ? dot.dot.counter : counter_end)) header.reset();
+  return header;
+}
 
 // Splits a run of a content page. Calls header(const Header&) for each header, and content(const DotRun&) for
 // each stretch of characters, or for each other dot of a list.
@@ -141,8 +161,7 @@ void for_each_run(const PageScan& scan, std::string_view object, LeafKind kind, 
   std::vector<DotRun> kept;
   scan(leaves_of(object, kind), [&](std::string_view leaf, std::span<const DotRun> runs) {
     if (object_of_page(leaf, kind).size() != object.size()) return;
-    keep_own_dots(leaf, kind, runs, kept);
-    for (const DotRun& run : kept) fn(run);
+    for (const DotRun& run : own_dots(leaf, kind, runs, kept)) fn(run);
   });
 }
 

@@ -16,7 +16,8 @@ template <LeafAccess A>
 
 // Returns the number of characters. Fails the change and returns nothing unless `text` is UTF-8.
 template <LeafAccess A>
-std::optional<std::size_t> checked_length(Editor<A>& editor, std::string_view text) {
+[[gnu::always_inline]] inline std::optional<std::size_t> checked_length(Editor<A>& editor,
+                                                                        std::string_view text) {
   const Length valid = measure(text);
   if (valid.utf8 == text.size()) return valid.characters;
   refuse_byte(editor, valid.utf8);

@@ -35,7 +35,7 @@ inline bool begins_with_wide(std::string_view bytes) {
          std::all_of(bytes.begin() + 1, bytes.begin() + unit_size(bytes[0]), continues_character);
 }
 
-// Like measure(), but has no shortcut.
+// Like measure(), but has no shortcut for ASCII.
 [[gnu::noinline]] inline Length measure_any(std::string_view bytes) {
   for (Length length;;) {
     const std::size_t ascii = ascii_prefix(bytes);
@@ -48,11 +48,18 @@ inline bool begins_with_wide(std::string_view bytes) {
   }
 }
 
+// Like measure(), but has no shortcut for a single key.
+inline Length measure_longer(std::string_view bytes) {
+  const std::size_t ascii = ascii_prefix(bytes);
+  const bool is_all = ascii == bytes.size() || continues_character(bytes[ascii]);
+  return is_all ? Length{ascii, ascii, ascii} : measure_any(bytes);
+}
+
 // Returns the length of the valid UTF-8 at the front of `bytes`.
-inline Length measure(std::string_view bytes) {
+[[gnu::always_inline]] inline Length measure(std::string_view bytes) {
   if (bytes.empty()) return {};
   const bool is_one_key = bytes.size() == 1 && static_cast<std::uint8_t>(bytes.front()) < 0x80;
-  return is_one_key ? Length{1, 1, 1} : measure_any(bytes);
+  return is_one_key ? Length{1, 1, 1} : measure_longer(bytes);
 }
 
 }  // namespace syncline::sequence

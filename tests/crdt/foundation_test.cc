@@ -11,6 +11,7 @@
 #include "crdt/leaf.h"
 #include "crdt/leaf_access.h"
 #include "crdt/leaf_key.h"
+#include "crdt/run.h"
 #include "crdt/version.h"
 #include "tests/support/actor.h"
 #include "tests/support/random.h"
@@ -34,6 +35,24 @@ TEST(ShortBytes, AreCopiedComparedAndSearchedAtEachSize) {
       copy[at] = '\0';
       EXPECT_FALSE(equal_bytes(copy, bytes)) << size << " " << at;
       EXPECT_EQ(find_zero(copy), at);
+    }
+  }
+}
+
+// These functions read several bytes at once, so each size and each place is a case of its own.
+TEST(ShortBytes, SearchesFindTheFirstSuchByteAtEachPlace) {
+  for (std::size_t size = 0; size <= 26; ++size) {
+    for (std::size_t place = 0; place <= size; ++place) {
+      SCOPED_TRACE(testing::Message() << place << " of " << size);
+      const auto with = [&](char usual, char wanted) {
+        std::vector<char> bytes(size, usual);  // Without spare bytes, so that a sanitizer sees a wrong read.
+        for (std::size_t at = place; at < size; at += 2) bytes[at] = wanted;
+        return bytes;
+      };
+      for (const char usual : {'\x01', '\x80', '\xff'})
+        EXPECT_EQ(find_zero({with(usual, 0).data(), size}), place);
+      for (const char usual : {'\0', '\x7f'})
+        EXPECT_EQ(ascii_prefix({with(usual, '\x80').data(), size}), place);
     }
   }
 }
