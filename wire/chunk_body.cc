@@ -212,9 +212,10 @@ class ChunkReader {
     if (auto ok = read_dead(chunk, storage); !ok) return ok;
     const std::size_t bytes_left = in_.left();
     for (std::size_t i = 0; i < storage.live.size(); ++i) {
-      const auto payload = in_.take(columns_.payload_lengths[i]);
-      if (!payload) return failure(Errc::malformed, "chunk: payload cut short");
-      storage.live[i].payload = *payload;
+      const std::uint64_t length = columns_.payload_lengths[i];
+      if (length > in_.left()) return failure(Errc::malformed, "chunk: payload cut short");
+      storage.live[i].payload = {in_.rest().data(), static_cast<std::size_t>(length)};
+      in_.take(length);
     }
     if (in_.rest().starts_with(runs_mark) || in_.rest().starts_with(headers_mark))
       if (auto ok = read_runs(chunk, storage, bytes_left - in_.left()); !ok) return ok;
@@ -292,7 +293,7 @@ class ChunkReader {
     for (std::size_t i = 0; i < chunk.dead.size(); ++i) chunk.dead[i].count = columns_.dead_counts[i];
     if (!are_headers_apart) {
       return count_runs(storage, [](std::string_view payload, std::uint64_t count) {
-        return is_run({0, payload}, count) ? std::optional(payload) : std::nullopt;
+        return is_run({0, payload}, count) ? payload : std::string_view();
       });
     }
     const auto headers = in_.varint();
@@ -305,7 +306,8 @@ class ChunkReader {
     return counted;
   }
 
-  // Applies the codes of runs. units_of(payload, count) returns a run's units, or nothing if it is malformed.
+  // Applies the codes of runs. units_of(payload, count) returns a run's units, or an empty view if it is
+  // malformed.
   template <class UnitsOf>
   Result<void> count_runs(MessageStorage& storage, const UnitsOf& units_of) {
     for (std::size_t i = 0; i < storage.live.size(); ++i) {
@@ -314,23 +316,24 @@ class ChunkReader {
       if (code == 0) continue;
       live.is_left_out = code % 2 == 0;
       live.count = live.is_left_out ? code / 2 : live.payload.size() - code / 2;
-      const auto units = live.is_left_out ? std::nullopt : units_of(live.payload, live.count);
-      const bool fits = live.is_left_out ? live.payload.empty() : units.has_value();
-      if (!fits || columns_.have_stamps[i] != 0) return failure(Errc::malformed, "chunk: bad run");
-      if (units) live.payload = *units;
+      if (!live.is_left_out) live.payload = units_of(live.payload, live.count);
+      if (live.payload.empty() != live.is_left_out || columns_.have_stamps[i] != 0)
+        return failure(Errc::malformed, "chunk: bad run");
     }
     return {};
   }
 
   // Computes counters and stamps, which depend on the lengths of the runs.
   Result<void> build_dots(Chunk& chunk, MessageStorage& storage) {
+    std::uint64_t greatest_actor = 0;
+    for (const std::uint64_t actor : columns_.actors) greatest_actor = std::max(greatest_actor, actor);
+    if (const auto fits = to_index(greatest_actor, "chunk"); !fits) return tl::unexpected(fits.error());
     StampOrder stamped(columns_.stamps.size(), columns_.memory.get());
     std::uint64_t further = 0;
     for (std::size_t i = 0; i < storage.live.size(); ++i) {
       IndexedLiveDot& live = storage.live[i];
-      const auto actor = to_index(columns_.actors[i], "chunk");
-      if (!actor) return tl::unexpected(actor.error());
-      live.dot = {*actor, columns_.counters[i] + further};
+      live.dot.actor = static_cast<std::uint32_t>(columns_.actors[i]);
+      live.dot.counter = columns_.counters[i] + further;
       further += live.count - 1;
       if (!are_counters(live.dot.counter, live.count)) return out_of_range();
       if (columns_.have_stamps[i] > 1) return bad_column();

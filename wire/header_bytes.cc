@@ -26,25 +26,24 @@ HeaderJoiner::HeaderJoiner(std::string_view second_bytes, std::string_view later
   at_ = out.data();
 }
 
-std::optional<std::string_view> HeaderJoiner::join(std::string_view split, std::uint64_t count) {
+[[gnu::flatten]] std::string_view HeaderJoiner::join(std::string_view split, std::uint64_t count) {
   const char* const begin = at_;
   std::uint64_t units = 0;
   while (!split.empty()) {
     if (continues_character(split.front())) {
-      if (!add_header(split.front())) return std::nullopt;
+      if (!add_header(split.front())) return {};
       split.remove_prefix(1);
       ++units;
       continue;
     }
     const std::size_t ascii = ascii_prefix(split);
     const std::size_t size = ascii > 0 ? ascii : unit_size(split.front());
-    if (size > split.size()) return std::nullopt;
+    if (size > split.size()) return {};
     at_ = copy_bytes(at_, {split.data(), size});
     split.remove_prefix(size);
     units += ascii > 0 ? ascii : 1;
   }
-  if (units == 0 || units != count) return std::nullopt;
-  return std::string_view(begin, at_);
+  return units == count ? std::string_view(begin, at_) : std::string_view();
 }
 
 inline bool HeaderJoiner::add_header(char first) {

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -34,9 +33,9 @@ class HeaderJoiner {
   HeaderJoiner(std::string_view second_bytes, std::string_view later_bytes, std::size_t split_bytes,
                std::string& out);
 
-  // Returns the units from which split() made these bytes, as a view into `out`. Returns nothing if they
-  // aren't `count` whole units, or if bytes of a header are missing.
-  std::optional<std::string_view> join(std::string_view split, std::uint64_t count);
+  // Returns the units from which split() made these bytes, as a view into `out`. Returns an empty view if
+  // they aren't `count` whole units, or if bytes of a header are missing.
+  std::string_view join(std::string_view split, std::uint64_t count);
   // Returns whether join() has used all bytes of headers.
   bool is_done() const { return second_.empty() && later_.empty(); }
 

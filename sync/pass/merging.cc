@@ -242,10 +242,10 @@ void KeyspaceState::load_leaves(StagedPass& pass) {
   // check_digests() has shown what the leaves add up to. Only the digests of ranges need them hashed again.
   const bool needs_hashes = !in_memory() || leaf_digests.ranges() != nullptr;
   if (Digest sum = leaf_digests.sum(); !needs_hashes) leaf_digests.set_sum(sum += pass.digests.state);
+  const FoundLeaf absent;  // Without a position, the table appends ascending keys and needn't search.
   for (StagedChunk& chunk : pass.chunks) {
     for (const auto& [leaf, value] : chunk.leaves) {
       if (value.empty() || (newest && newest->at(leaf) != &chunk)) continue;
-      const FoundLeaf absent = leaves.place_of_absent(leaf);
       needs_hashes ? write_merged(leaf, absent, value) : put_leaf(leaf, absent, value);
     }
     if (!newest) chunk.leaves = {};  // Otherwise `newest` refers to them.
@@ -307,7 +307,7 @@ void KeyspaceState::log_pass(const StagedPass& pass, const LocalVersion& before)
     for (const auto& [range, leaf] : chunk.dead) add({range.first(), leaf, range.count});
     if (pass.full && names.size() > names_of_full_max) return;
   }
-  std::sort(names.begin(), names.end(), by_dot);
+  if (!std::is_sorted(names.begin(), names.end(), by_dot)) std::sort(names.begin(), names.end(), by_dot);
   make_name_entries(names, [this](const LogEntry& entry) { log.append(entry); });
 }
 

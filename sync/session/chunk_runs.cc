@@ -14,6 +14,13 @@ namespace {
 // Leaving out fewer bytes doesn't pay for the asker's second read of the leaf.
 constexpr std::size_t left_out_bytes_min = 8;
 
+// The actor of a chunk's last dot. The next dot usually has it, too.
+struct StagedActor {
+  std::uint32_t told;     // Its index in the chunk.
+  std::uint32_t staged;   // Its number in the pass.
+  std::uint64_t counter;  // In the chunk's version.
+};
+
 // Returns whether the runs have one actor and follow each other. Then no dot is there twice.
 bool ascend(std::span<const IndexedLiveDot> runs) {
   const auto goes_back = [](const IndexedLiveDot& a, const IndexedLiveDot& b) {
@@ -121,18 +128,25 @@ Result<StagedChunk> Session::Impl::stage_of(Shared& each, const Chunk& chunk) co
   staged.version = each.inbound.version;
   staged.new_round = chunk.new_round;
   staged.leaves.reserve(chunk.leaves.size());
+  std::optional<StagedActor> last;
+  std::string bytes;
   for (const LeafView& leaf : chunk.leaves) {
-    LeafValueWriter value(staged.leaves.emplace_back(leaf.leaf, std::string()).second);
+    LeafValueWriter value(bytes);
     if (!stage_left_out(each, leaf, value)) return failure(Errc::damaged, "a payload was left out");
     for (const IndexedLiveDot& live : leaf.dots) {
-      const auto dot = staged_dot(each, live.dot);
-      if (!dot) return tl::unexpected(dot.error());
-      if (!staged.version.contains({dot->actor, dot->counter + live.count - 1}))
+      if (!last || last->told != live.dot.actor) {
+        const auto dot = staged_dot(each, live.dot);
+        if (!dot) return tl::unexpected(dot.error());
+        last = {live.dot.actor, dot->actor, staged.version[dot->actor]};
+      }
+      if (live.dot.counter + live.count - 1 > last->counter)
         return failure(Errc::malformed, "a live dot beyond the version");
-      if (!live.is_left_out) value.add({*dot, {live.stamp, live.payload}, live.count});
+      if (!live.is_left_out)
+        value.add({{last->staged, live.dot.counter}, {live.stamp, live.payload}, live.count});
     }
-    if (!ascend(leaf.dots) && has_a_dot_twice(staged.leaves.back().second))
+    if (!ascend(leaf.dots) && has_a_dot_twice(bytes))
       return failure(Errc::malformed, "a leaf has a dot twice");
+    staged.leaves.emplace_back(leaf.leaf, bytes);
   }
   staged.dead.reserve(chunk.dead.size());
   for (const RowName& row : chunk.dead) {
