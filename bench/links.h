@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "bench/record.h"
 #include "store/store.h"
@@ -47,6 +48,7 @@ struct Traffic {
   std::array<std::uint64_t, 128> bytes_of_type{};  // By the frame types of docs/protocol.md.
   Elapsed sending;
   Elapsed receiving;
+  std::vector<std::string>* kept = nullptr;  // If set, gets a copy of each frame.
 };
 
 // Moves the next frame from one link to the other. Returns false if there was none.
@@ -55,6 +57,7 @@ inline bool pass_frame(Replica::Link& from, Replica::Link& to, Traffic& traffic)
   const std::optional<std::string> frame = from.send();
   traffic.sending += sending.elapsed();
   if (!frame) return false;
+  if (traffic.kept != nullptr) traffic.kept->push_back(*frame);
   ++traffic.frames;
   traffic.bytes += frame->size();
   traffic.bytes_of_type[static_cast<unsigned char>((*frame)[3]) % traffic.bytes_of_type.size()] +=
@@ -98,6 +101,7 @@ class LinkPair {
     }
   }
 
+  void keep_frames_to_b(std::vector<std::string>& frames) { to_b_.kept = &frames; }
   const Traffic& to_b() const { return to_b_; }
   // Adds up both directions.
   std::uint64_t bytes_of_type(std::size_t type) const {

@@ -253,6 +253,7 @@ void print_text(const Records& records, Table& table) {
   at_most("a change of one register, ns", "small_changes", nanoseconds, 200);
   at_most("state on the wire, bytes", "state", of("bytes"), 55'000);
   at_most("from the wire to the first read, ms", "state_to_first_read", of("cpu_ms"), 1);
+  at_most("of that, decoding and reading, ms", "decode_and_read", of("cpu_ms"), 1);
   at_most("from a closed file to the first read, ms", "file_to_first_read", of("cpu_ms"), 2);
   at_most("push of one keystroke, bytes", "push_alone", of("bytes_op"), 12);
   at_most("push of ten, bytes each", "push_in_tens", of("bytes_op"), 4.5);

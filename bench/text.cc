@@ -8,6 +8,7 @@
 #include "bench/data.h"
 #include "bench/links.h"
 #include "bench/workloads.h"
+#include "wire/codec.h"
 
 namespace syncline::bench {
 namespace {
@@ -101,15 +102,7 @@ class TextBench {
     logged.type(all());
     record("log").ops(all().size()).bytes(allocated_bytes() - empty - 2 * unlogged).print();
 
-    std::uint64_t bytes = 0;
-    best("state_to_first_read", [&] {
-      Typist bob(clock_);
-      LinkPair link(logged.replica, bob.replica, clock_);
-      link.sync();
-      bytes = link.to_b().bytes;
-      return link.to_b().receiving + checked(bob.pad, Stopwatch());
-    });
-    record("state").bytes(static_cast<double>(bytes)).print();
+    first_read(logged);
 
     Typist bob(clock_, without_log());
     const double before = allocated_bytes();
@@ -224,6 +217,37 @@ class TextBench {
   Elapsed checked(const Keyspace& pad, const Stopwatch& watch) const {
     require(pad.text("paper").str() == recording_.text, "the text is the recorded one");
     return watch.elapsed();
+  }
+  // A new peer decodes the state, checks its digest, stores it, and builds the index to read the text.
+  // `decode_and_read` leaves the two middle steps out.
+  void first_read(Typist& giver) {
+    std::vector<std::string> frames;
+    best("state_to_first_read", [&] {
+      Typist bob(clock_);
+      const Elapsed receiving = send_state(giver, bob, frames);
+      return receiving + checked(bob.pad, Stopwatch());
+    });
+    best("decode_and_read", [&] {
+      Typist bob(clock_);
+      send_state(giver, bob, frames);
+      const Stopwatch watch;
+      Decoder decoder;
+      decoder.accept_all();
+      for (const std::string& frame : frames)
+        require(decoder.decode(frame).has_value(), "a frame is decoded");
+      return checked(bob.pad, watch);
+    });
+    std::size_t bytes = 0;
+    for (const std::string& frame : frames) bytes += frame.size();
+    record("state").bytes(static_cast<double>(bytes)).print();
+  }
+  // Returns how long the asker took to handle `frames`.
+  Elapsed send_state(Typist& giver, Typist& asker, std::vector<std::string>& frames) {
+    LinkPair link(giver.replica, asker.replica, clock_);
+    frames.clear();
+    link.keep_frames_to_b(frames);
+    link.sync();
+    return link.to_b().receiving;
   }
   void from_file(Replica& replica) const {
     std::string folder = std::filesystem::temp_directory_path() / "syncline-XXXXXX";
