@@ -127,6 +127,26 @@ class HistorySearch {
   absl::flat_hash_map<std::size_t, std::uint8_t> seen_;  // With how many steps were left.
 };
 
+TEST(TextPage, ReadersSeeOnlyTheDotsThatBelongOnIt) {
+  std::string buffer;
+  const std::string_view page =
+      page_key(buffer, leaf_prefix("note", Type::text), LeafKind::content, {actor(1), 256});
+  const auto text_of = [&](const std::vector<DotRun>& runs) {
+    std::string text;
+    std::vector<DotRun> kept;
+    for (const DotRun& run : own_dots(page, LeafKind::content, runs, kept)) text += run.payload.bytes;
+    return text;
+  };
+  ActorId stranger = actor(1);
+  stranger.bytes.back() = 99;
+  EXPECT_EQ(text_of({{{actor(1), 256}, {0, "ab"}, 2}, {{actor(1), 510}, {0, "cd"}, 2}}), "abcd");
+  EXPECT_EQ(text_of({{{actor(1), 255}, {0, "-a"}, 2}}), "a");
+  EXPECT_EQ(text_of({{{actor(1), 511}, {0, "a-"}, 2}}), "a");
+  EXPECT_EQ(text_of({{{actor(1), 300}, {0, "ab"}, 2}, {{actor(1), 301}, {0, "-c"}, 2}}), "abc");
+  EXPECT_EQ(text_of({{{actor(1), 300}, {0, "a"}}, {{stranger, 301}, {0, "-"}}}), "a");
+  EXPECT_EQ(text_of({{{stranger, 300}, {0, "-"}}}), "");
+}
+
 TEST(TextOrder, HoldsInAllShortHistories) {
   for (const auto& [replicas, steps] : {std::pair(2U, depth(4, 6, 8)), std::pair(3U, depth(3, 5, 6))}) {
     HistorySearch search(replicas, InsertRule::ours);
