@@ -318,7 +318,7 @@ class SYNCLINE_EXPORT Engine {
   // Begins a change by this actor, without a limit for its size. End it with apply().
   Transaction begin_as(KeyspaceState& keyspace, const ActorId& writer, std::uint64_t hlc);
   // Applies the change. Returns a version that includes it. On error nothing was written.
-  Result<Version> commit_row(const Transaction& open, const RowView& row);
+  Result<Version> commit_row(const Transaction& open, const RowView& row, const FoundLeaf& leaf);
   Result<Version> commit_rows(const Transaction& open);
   Result<Version> apply(const Transaction& transaction, Origin origin);
 

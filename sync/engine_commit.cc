@@ -84,11 +84,20 @@ void make_row(const Op& op, std::span<const IndexedRange> removed, RowView& row)
   if (row.has_payload) row.stamp = op.stamp, row.payload = op.payload;
 }
 
-// Fills in `row` and returns true if the transaction opened one leaf, and a single row says what it wrote.
-// Most changes are like that, and they need neither sorting nor lists.
-bool make_only_row(TransactionScratch& scratch, const KeyspaceState& keyspace, RowView& row) {
-  if (scratch.ops.size() != 1 || scratch.ops.front().write == TransactionScratch::Write::none) return false;
-  const Op& op = scratch.ops.front();
+// Returns the only operation that writes, or null. Looks only at transactions that opened at most two leaves,
+// as an increment of a counter does.
+const Op* only_write(const std::vector<Op>& ops) {
+  if (ops.empty() || ops.size() > 2) return nullptr;
+  const Op& first = ops.front();
+  const Op& last = ops.back();
+  if (first.write == TransactionScratch::Write::none)
+    return last.write == TransactionScratch::Write::none ? nullptr : &last;
+  return &first == &last || last.write == TransactionScratch::Write::none ? &first : nullptr;
+}
+
+// Fills in `row` and returns true if a single row says what the only operation wrote. Most changes are like
+// that, and they need neither sorting nor lists.
+bool make_only_row(TransactionScratch& scratch, const KeyspaceState& keyspace, const Op& op, RowView& row) {
   row.leaf = op.leaf;
   if (op.write == TransactionScratch::Write::edit) return scratch.edits.make_only_row(row);
   scratch.removed.clear();
@@ -193,22 +202,24 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
 [[gnu::flatten, gnu::hot]] Result<Version> Engine::commit(Transaction&& transaction) {
   const KeyspaceState& keyspace = *transaction.keyspace_;
   RowView row;
-  const bool is_one_row = is_plain(keyspace, impl_->scratch, impl_->options) &&
-                          make_only_row(impl_->scratch, keyspace, row) && is_small(row, impl_->options);
-  Result<Version> committed = is_one_row ? commit_row(transaction, row) : commit_rows(transaction);
+  const Op* const only = only_write(impl_->scratch.ops);
+  const bool is_one_row = only != nullptr && is_plain(keyspace, impl_->scratch, impl_->options) &&
+                          make_only_row(impl_->scratch, keyspace, *only, row) &&
+                          is_small(row, impl_->options);
+  Result<Version> committed =
+      is_one_row ? commit_row(transaction, row, only->known) : commit_rows(transaction);
   transaction.end();
   return committed;
 }
 
 // Gives the same change as commit_rows().
-Result<Version> Engine::commit_row(const Transaction& open, const RowView& row) {
+Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, const FoundLeaf& leaf) {
   KeyspaceState& keyspace = *open.keyspace_;
   const std::uint32_t self = keyspace.self();
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();
   const std::uint64_t first = keyspace.version()[self] + 1;
   const bool has_runs = row.count > 1 || has_range(row.removed);
-  keyspace.apply_one_row({self, first, open.hlc_, dependencies, {&row, 1}, has_runs}, Origin::here,
-                         impl_->scratch.ops.front().known);
+  keyspace.apply_one_row({self, first, open.hlc_, dependencies, {&row, 1}, has_runs}, Origin::here, leaf);
   ++impl_->metrics.changes_local;
   impl_->queue_events(keyspace);
   impl_->work.indexes.end_change(true);

@@ -1,6 +1,7 @@
 // Runs of dots in leaves, in the merge, in the log and on links.
 #include <gtest/gtest.h>
 
+#include "crdt/counter.h"
 #include "crdt/text.h"
 #include "sync/own/erasing.h"
 #include "sync/pass/merging.h"
@@ -103,14 +104,14 @@ TEST(Runs, AreRemovedAndContinuedLikeSingleDots) {
   }
 }
 
-// Writes something small, as `seed` decides. If the transaction also opens a second leaf, the engine doesn't
-// take its short way for one row.
-Result<Version> write_small(Peer& peer, const TestClock& clock, std::uint64_t seed, bool opens_another) {
+// Writes something small, as `seed` decides. If the transaction also opens two other leaves, the engine
+// doesn't take its short way for one row.
+Result<Version> write_small(Peer& peer, const TestClock& clock, std::uint64_t seed, bool opens_others) {
   Random random(seed);
   Transaction tx = peer.engine->begin(*peer.shop, clock.now);
   const std::string key = leaf(std::string(1 + random.below(3) * 20, 'k')), text(random.below(4) * 20, 'x');
   const std::size_t size = tx.index(leaf_prefix("note", Type::text)).size(), at = random.below(size + 1);
-  switch (random.below(5)) {
+  switch (random.below(6)) {
     case 0:
       tx.put(tx.open(key), random.below(2), text);
       break;
@@ -120,10 +121,13 @@ Result<Version> write_small(Peer& peer, const TestClock& clock, std::uint64_t se
     case 2:
       sequence::text_splice(tx, "note", at, std::min<std::size_t>(size - at, 1 + random.below(3)), "");
       break;
+    case 3:
+      PnCounter::Writer<Transaction>(WriteHome<Transaction>(tx, "count")).add(1);
+      break;
     default:
       sequence::text_splice(tx, "note", random.chance(1, 2) ? size : at, 0, random.chance(1, 2) ? "a" : "öl");
   }
-  if (opens_another) tx.open(leaf("unwritten"));
+  if (opens_others) tx.open(leaf("unwritten")), tx.open(leaf("also unwritten"));
   return peer.engine->commit(std::move(tx));
 }
 
