@@ -197,10 +197,11 @@ Result<LogEntry> LogEntry::from_record(LogRecord& record, std::uint32_t actors) 
   entry.count = *count;
   entry.first = record.first;
   entry.whole = (*flags & 1) != 0;
-  entry.origin = (*flags & 2) != 0 ? Origin::here : Origin::elsewhere;
   entry.bytes = head.rest();
   if (!entry.whole) return entry;
 
+  // Only a whole change can be our own. Code that handles unsent changes reads their rows.
+  entry.origin = (*flags & 2) != 0 ? Origin::here : Origin::elsewhere;
   entry.has_runs = stored.has_runs();
   TrustedReader in(head.rest());
   entry.hlc = in.varint();

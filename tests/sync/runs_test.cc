@@ -241,6 +241,17 @@ LogRecord append_any(Random& random, RecentLog& log, IndexedDot& next, std::uint
   return entry.to_record();
 }
 
+TEST(LogRecords, NamesNeverCountAsAnOwnChangeEvenIfTheirRecordSaysSo) {
+  const std::string key = leaf("k");
+  const RowName name{{0, 1}, key};
+  LogRecord record;
+  make_name_entries({&name, 1}, [&](const LogEntry& entry) { record = entry.to_record(); });
+  record.bytes.front() = 2;  // The flag of own changes.
+  const auto entry = LogEntry::from_record(record, 1);
+  ASSERT_TRUE(entry);
+  EXPECT_FALSE(entry->is_own());
+}
+
 TEST(LogBlocks, NamesWithGapsShareBlocks) {
   RecentLog log;
   const std::string key = leaf("page");
