@@ -155,7 +155,7 @@ TEST(Docs, PromisedRequirementsAreThoseInTheNamesOfTests) {
 
 constexpr const char* sample =
     "# A `page`, of sorts\n"
-    "See [here](other.md#part), run `ctest --preset release -R some_test`.\n"
+    "See [here](other.md#part), run `ctest --preset release -R 'some_test|other_test'`.\n"
     "```cpp\n"
     "if (a) {\n"
     "  b();  // [no](link.md)\n"
@@ -171,7 +171,7 @@ TEST(Document, PartsAreFound) {
   ASSERT_EQ(links_of(sample).size(), 1U);
   EXPECT_EQ(links_of(sample)[0].target, "other.md#part");
   EXPECT_THAT(anchors_of(sample), ElementsAre("a-page-of-sorts"));
-  EXPECT_THAT(ctest_names_of(sample), ElementsAre("some_test"));
+  EXPECT_THAT(ctest_names_of(sample), ElementsAre("some_test", "other_test"));
   EXPECT_THAT(cases_of(sample), ElementsAre("Suite.CaseOne"));
   EXPECT_THAT(blocks_of("no block"), IsEmpty());
 }

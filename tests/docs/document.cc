@@ -103,7 +103,10 @@ std::vector<std::string> anchors_of(std::string_view markdown) {
 }
 
 std::vector<std::string> ctest_names_of(std::string_view markdown) {
-  return matches(markdown, R"(ctest [^`\n]*-R '?\^?([A-Za-z0-9_.]+))");
+  std::vector<std::string> names;
+  for (const std::string& choice : matches(markdown, R"(ctest [^`\n]*-R '?\^?([A-Za-z0-9_.|]+))"))
+    for (std::string& name : matches(choice, "([^|]+)")) names.push_back(std::move(name));
+  return names;
 }
 
 std::vector<std::string> cases_of(std::string_view markdown) {
@@ -128,8 +131,9 @@ std::set<std::string> requirements_tested_by(std::string_view source) {
 
 bool contains_lines(std::string_view source, std::string_view text) {
   const auto wanted = outdented(lines_of(text));
+  const auto is_in_source = [&](std::string_view line) { return source.find(line) != source.npos; };
+  if (wanted.empty() || !std::all_of(wanted.begin(), wanted.end(), is_in_source)) return false;
   const auto lines = lines_of(source);
-  if (wanted.empty() || wanted.size() > lines.size()) return false;
   for (std::size_t at = 0; at + wanted.size() <= lines.size(); ++at) {
     const auto from = lines.begin() + static_cast<std::ptrdiff_t>(at);
     const auto to = from + static_cast<std::ptrdiff_t>(wanted.size());
