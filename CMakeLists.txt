@@ -17,10 +17,11 @@ cmake_dependent_option(SYNCLINE_BINDINGS "Build the C interface" ${PROJECT_IS_TO
 cmake_dependent_option(SYNCLINE_SERVICE "Build the daemon and its command line" ${PROJECT_IS_TOP_LEVEL}
   "NOT BUILD_SHARED_LIBS" OFF)
 option(SYNCLINE_DEMOS "Build the demos" ${PROJECT_IS_TOP_LEVEL})
-option(SYNCLINE_BENCH "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
+option(SYNCLINE_BENCH "Offer the target `benchmarks`" ${PROJECT_IS_TOP_LEVEL})
 option(SYNCLINE_INSTALL "Make the install target" ${PROJECT_IS_TOP_LEVEL})
 option(SYNCLINE_HARDENING "Harden our own code (stack, control flow, checked standard library)" ON)
 set(SYNCLINE_TEST_OPTIONS "" CACHE STRING "Further compiler options of tests that don't search")
+set(SYNCLINE_OUTER_OPTIONS "" CACHE STRING "Further compiler options of the programs and the C interface")
 option(SYNCLINE_PRECOMPILE "Build faster: compile common headers once, and several sources together" ${PROJECT_IS_TOP_LEVEL})
 option(SYNCLINE_WERROR "Warnings are errors; for CI, not for shipped builds" OFF)
 
@@ -83,7 +84,7 @@ if(SYNCLINE_DEMOS)
 endif()
 # Measures inner parts, which a shared build hides.
 if(SYNCLINE_BENCH AND NOT BUILD_SHARED_LIBS)
-  add_subdirectory(bench)
+  add_subdirectory(bench EXCLUDE_FROM_ALL)
 endif()
 if(SYNCLINE_TESTS)
   enable_testing()

@@ -84,7 +84,7 @@ picture: deps build/release/build.ninja
 	@mv build/demo.svg docs/demo.svg
 
 bench: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS)
+	@cmake --build --preset release -j $(JOBS) --target benchmarks
 	@bench/run $(ARGS)
 
 deep: deps build/release/build.ninja

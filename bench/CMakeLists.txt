@@ -1,4 +1,4 @@
-# Benchmarks. docs/performance.md shows their results.
+# Benchmarks, which only the target `benchmarks` builds. docs/performance.md shows their results.
 find_package(benchmark QUIET CONFIG)
 if(NOT benchmark_FOUND)
   message(FATAL_ERROR "the benchmarks need Google Benchmark (Debian: apt-get install libbenchmark-dev); or set SYNCLINE_BENCH=OFF")
@@ -8,6 +8,8 @@ if(NOT nlohmann_json_FOUND)
   message(FATAL_ERROR "the benchmarks need nlohmann-json (Debian: apt-get install nlohmann-json3-dev); or set SYNCLINE_BENCH=OFF")
 endif()
 
+add_custom_target(benchmarks)
+
 # syncline_bench(<name> SOURCES <sources...> [LINKS <targets...>])
 function(syncline_bench name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS")
@@ -15,6 +17,7 @@ function(syncline_bench name)
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_link_libraries(${name} PRIVATE ${arg_LINKS})
   syncline_private_flags(${name})
+  add_dependencies(benchmarks ${name})
 endfunction()
 
 syncline_bench(leaf_table_bench SOURCES leaf_table_bench.cc

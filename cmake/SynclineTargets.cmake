@@ -159,12 +159,14 @@ endfunction()
 #   LABELS <labels...>    slow: not run under sanitizers
 #   TIMEOUT <seconds>     300 unless told; a timeout is a failure. The longest begin first
 #   SHARDS <n>            so many tests <name>, <name>.2, <name>.3..., which share its cases and may run at once
-#   OPTIMISED             for a test that computes much; DEEP includes this
+#   OPTIMISED             for a test whose own code computes much
 #   DEEP, SOAK)           also runs under `make deep`, `make soak`
 #
-# Makes one GoogleTest program and one test of it. Tests whose number of runs
-# can be chosen read SYNCLINE_TEST_SCALE: small, full (also when unset), deep,
-# soak.
+# Makes one GoogleTest program and one test of it. Tests whose number of runs can be chosen read
+# SYNCLINE_TEST_SCALE: small, full (also when unset), deep, soak.
+#
+# Add a new source to an existing program where one fits. Eight sources compile four times faster together
+# than as eight programs.
 function(syncline_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "OPTIMISED;DEEP;SOAK" "TIMEOUT;SHARDS" "SOURCES;LINKS;LABELS")
   if(arg_UNPARSED_ARGUMENTS)
@@ -181,7 +183,7 @@ function(syncline_test name)
   target_link_options(${name} PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
   # Optimising what a test runs once costs more than it saves, and most under sanitizers.
   set(options)
-  if(NOT arg_DEEP AND NOT arg_OPTIMISED)
+  if(NOT arg_OPTIMISED)
     set(options ${SYNCLINE_TEST_OPTIONS})
   endif()
   target_compile_options(${name} PRIVATE ${options})

@@ -14,26 +14,26 @@ syncline_test(crdt_exhaustive_test
     set_subjects.h
     summary_subjects.h
   LINKS syncline::crdt syncline_dep::absl
-  DEEP)
+  OPTIMISED DEEP)
 syncline_test(crdt_laws_test
   SOURCES encode_state.h flawed_types.h law_subjects.h laws.h laws_test.cc
   LINKS syncline::crdt
   TIMEOUT 1800
-  DEEP)
+  OPTIMISED DEEP)
 syncline_test(crdt_types_test
   SOURCES
     catalogue_test.cc
     encode_state.h
     lifetime_test.cc
+    sequences_test.cc
     state_bytes_test.cc
     summaries_test.cc
     type_pages_test.cc
     types_test.cc
     writers.h
   LINKS syncline::crdt)
-syncline_test(crdt_sequences_test SOURCES sequences_test.cc LINKS syncline::crdt)
 syncline_test(sequence_search_test
   SOURCES order_search_test.cc plain_order.h plain_sequences.h sequence_traces_test.cc
   LINKS syncline::crdt syncline_dep::absl
   TIMEOUT 900
-  DEEP)
+  OPTIMISED DEEP)

@@ -109,7 +109,7 @@ TEST(AddressBook, RefusesAddressesThatCannotBeDialled) {
 // ---- nodes of the cluster ----
 
 // Returns the id of a run on a store. `store` and `run` are numbers that the test chooses.
-NodeId node(std::uint8_t store, std::uint8_t run = 1) {
+NodeId run_of(std::uint8_t store, std::uint8_t run = 1) {
   NodeId id{};
   id[0] = store;
   id[15] = run;
@@ -128,8 +128,8 @@ void fail(AddressBook& book, const std::string& address, int times) {
 
 TEST(AddressBook, KeepsTheAddressOfANodeThatWasMetHoweverLongItIsAway) {
   AddressBook book(book_options());
-  book.meet("10.0.0.1:7946", node(1), true, milliseconds(0));
-  book.meet("10.0.0.2:7946", node(2), false, milliseconds(0));
+  book.meet("10.0.0.1:7946", run_of(1), true, milliseconds(0));
+  book.meet("10.0.0.2:7946", run_of(2), false, milliseconds(0));
   book.add("10.0.0.3:7946", false, milliseconds(0));
   for (const char* address : {"10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.3:7946"}) fail(book, address, 10'000);
   ASSERT_THAT(kept(book), ElementsAre("10.0.0.1:7946", "10.0.0.2:7946"));
@@ -140,7 +140,7 @@ TEST(AddressBook, KeepsTheAddressOfANodeThatWasMetHoweverLongItIsAway) {
 
 TEST(AddressBook, ForgetRemovesANode) {
   AddressBook book(book_options());
-  book.meet("10.0.0.1:7946", node(1), true, milliseconds(0));
+  book.meet("10.0.0.1:7946", run_of(1), true, milliseconds(0));
   EXPECT_TRUE(book.forget("10.0.0.1:7946"));
   EXPECT_FALSE(book.forget("10.0.0.1:7946"));
   EXPECT_THAT(book.kept(), IsEmpty());
@@ -148,8 +148,8 @@ TEST(AddressBook, ForgetRemovesANode) {
 
 TEST(AddressBook, RestoresKeptAddressesInTheNextRun) {
   AddressBook before(book_options());
-  before.meet("10.0.0.2:7946", node(2), true, milliseconds(0));
-  before.meet("10.0.0.1:7946", node(1), false, milliseconds(0));
+  before.meet("10.0.0.2:7946", run_of(2), true, milliseconds(0));
+  before.meet("10.0.0.1:7946", run_of(1), false, milliseconds(0));
   AddressBook after(book_options());
   after.restore(before.kept(), milliseconds(0));
   EXPECT_EQ(after.kept(), before.kept());
@@ -168,7 +168,7 @@ TEST(AddressBook, APortThatChangesAtEachStartIsKeptOnce) {
   AddressBook book(options);
   for (std::uint8_t run = 1; run <= 50; ++run) {
     const std::string address = "10.0.0.1:" + std::to_string(50'000 + run);
-    book.meet(address, node(1, run), true, milliseconds(0));
+    book.meet(address, run_of(1, run), true, milliseconds(0));
     EXPECT_THAT(kept(book), ElementsAre(address));
     fail(book, address, 1);
   }
@@ -180,7 +180,7 @@ TEST(AddressBook, KeepsTheLastAddressesOfALaptopThatMoves) {
   AddressBook book(options);
   for (std::uint8_t run = 1; run <= 20; ++run) {
     const std::string address = "10.0.0." + std::to_string(run) + ":7946";
-    book.meet(address, node(1, run), true, milliseconds(0));
+    book.meet(address, run_of(1, run), true, milliseconds(0));
     fail(book, address, 1);
   }
   EXPECT_THAT(kept(book),
@@ -193,13 +193,13 @@ TEST(AddressBook, KeepsAllConnectedCopiesOfOneStore) {
   options.entries_max = 100;
   AddressBook book(options);
   for (std::uint8_t copy = 1; copy <= 20; ++copy)
-    book.meet("10.0.0.1:" + std::to_string(7'000 + copy), node(1, copy), true, milliseconds(0));
+    book.meet("10.0.0.1:" + std::to_string(7'000 + copy), run_of(1, copy), true, milliseconds(0));
   EXPECT_THAT(book.kept(), SizeIs(20));
 }
 
 TEST(AddressBook, DoesNotKeepAnAddressWhereAnotherClusterAnswered) {
   AddressBook book(book_options());
-  book.meet("10.0.0.1:7946", node(1), true, milliseconds(0));
+  book.meet("10.0.0.1:7946", run_of(1), true, milliseconds(0));
   book.handle_stranger("10.0.0.1:7946");
   EXPECT_THAT(book.kept(), IsEmpty());
   fail(book, "10.0.0.1:7946", 5);
@@ -213,7 +213,7 @@ AddressBook book_with_absent_nodes(std::uint8_t count) {
   AddressBook book(options);
   for (std::uint8_t i = 1; i <= count; ++i) {
     const std::string address = "10.0.0." + std::to_string(i) + ":7946";
-    book.meet(address, node(i), true, milliseconds(0));
+    book.meet(address, run_of(i), true, milliseconds(0));
     fail(book, address, 1);
   }
   return book;
@@ -225,11 +225,11 @@ TEST(AddressBook, InventedAddressesDoNotPushOutNodesThatAnswered_R_SEC_4) {
   // A stranger greets again and again, each time as a new node, and also invents addresses of others.
   for (int i = 1; i <= 1'000; ++i) {
     const std::string address = "192.0.2.1:" + std::to_string(i);
-    book.meet(address, node(static_cast<std::uint8_t>(100 + i % 100)), false, milliseconds(0));
+    book.meet(address, run_of(static_cast<std::uint8_t>(100 + i % 100)), false, milliseconds(0));
     fail(book, address, 1);
     book.add("192.0.2.2:" + std::to_string(i), false, milliseconds(0));
     // It also claims an address at which another node answered.
-    book.meet(honest[0], node(99), false, milliseconds(0));
+    book.meet(honest[0], run_of(99), false, milliseconds(0));
   }
   for (const std::string& address : honest) {
     const auto* entry = book.find(address);
@@ -244,9 +244,9 @@ TEST(AddressBook, AClaimDoesNotReplaceALostNodeThatAnswered_R_SEC_4) {
   AddressBook::Options options = book_options();
   options.entries_max = 1;
   AddressBook book(options);
-  book.meet("10.0.0.1:1", node(1), true, milliseconds(0));
+  book.meet("10.0.0.1:1", run_of(1), true, milliseconds(0));
   book.handle_failure("10.0.0.1:1", "refused", false, milliseconds(0));
-  EXPECT_EQ(book.meet("10.0.0.2:1", node(2), false, milliseconds(0)), nullptr);
+  EXPECT_EQ(book.meet("10.0.0.2:1", run_of(2), false, milliseconds(0)), nullptr);
   EXPECT_NE(book.find("10.0.0.1:1"), nullptr);
 }
 
@@ -260,7 +260,7 @@ TEST(AddressBook, TheEarliestDueIsDialledFirst) {
 TEST(AddressBook, JoinedAddressesLeaveRoomForOthers) {
   AddressBook book(book_options());
   for (int port = 1; port <= 3; ++port) book.add("10.0.0.1:" + std::to_string(port), true, milliseconds(0));
-  EXPECT_NE(book.meet("10.0.0.2:7946", node(1), true, milliseconds(0)), nullptr);
+  EXPECT_NE(book.meet("10.0.0.2:7946", run_of(1), true, milliseconds(0)), nullptr);
   EXPECT_NE(book.add("10.0.0.3:7946", false, milliseconds(0)), nullptr);
 }
 
@@ -275,8 +275,8 @@ TEST(AddressBook, NodesThatAreAwayLeaveRoomForNewOnes) {
 TEST(AddressBook, NeverDropsAConnectedNode) {
   AddressBook book(book_options());
   for (std::uint8_t i = 1; i <= 3; ++i)
-    book.meet("10.0.0." + std::to_string(i) + ":7946", node(i), false, milliseconds(0));
-  EXPECT_EQ(book.meet("10.0.0.4:7946", node(4), true, milliseconds(0)), nullptr);
+    book.meet("10.0.0." + std::to_string(i) + ":7946", run_of(i), false, milliseconds(0));
+  EXPECT_EQ(book.meet("10.0.0.4:7946", run_of(4), true, milliseconds(0)), nullptr);
   EXPECT_THAT(book.kept(), SizeIs(3));
 }
 

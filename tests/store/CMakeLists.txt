@@ -1,18 +1,30 @@
 # Tests of store/.
-syncline_test(addresses_test SOURCES addresses_test.cc harness.h LINKS syncline::store)
-syncline_test(agreed_test SOURCES agreed_test.cc file_fixture.h harness.h vote_seal_test.cc LINKS syncline::store)
-syncline_test(absence_test SOURCES absence_test.cc harness.h LINKS syncline::store)
-syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
+syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store OPTIMISED DEEP)
+# The data types and versions of one replica.
 syncline_test(keyspace_test
-  SOURCES harness.h keyspace_fixture.h keyspace_test.cc keyspace_types_test.cc keyspace_versions_test.cc
+  SOURCES
+    catalogue_test.cc
+    guide_test.cc
+    harness.h
+    json_test.cc
+    keyspace_fixture.h
+    keyspace_test.cc
+    keyspace_types_test.cc
+    keyspace_versions_test.cc
+    rights_test.cc
+    sequence_pages_test.cc
+    sequences_test.cc
+    summaries_test.cc
+    unknown_type_test.cc
   LINKS syncline::store)
-syncline_test(catalogue_test SOURCES catalogue_test.cc harness.h LINKS syncline::store)
-syncline_test(json_test SOURCES harness.h json_test.cc LINKS syncline::store)
-syncline_test(summaries_test SOURCES harness.h summaries_test.cc LINKS syncline::store)
-syncline_test(sequences_test SOURCES harness.h sequence_pages_test.cc sequences_test.cc LINKS syncline::store)
+target_compile_definitions(keyspace_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+# Events and waits, also from several threads.
 syncline_test(watch_test
   SOURCES
+    confirm_test.cc
+    device_waits_test.cc
     harness.h
+    threads_test.cc
     watch_delivery_test.cc
     watch_fixture.h
     watch_history_test.cc
@@ -31,35 +43,55 @@ syncline_test(lease_test
     lease_test.cc
     lease_world.h
   LINKS syncline::store syncline_dep::absl
-  DEEP SOAK)
-syncline_test(link_test SOURCES harness.h link_test.cc LINKS syncline::store)
-syncline_test(outside_order_test SOURCES harness.h outside_order_test.cc weak_order.h LINKS syncline::store)
-syncline_test(own_work_test SOURCES copies.h harness.h own_work_test.cc LINKS syncline::store)
-syncline_test(confirm_test SOURCES confirm_test.cc device_waits_test.cc harness.h LINKS syncline::store)
-syncline_test(members_test SOURCES child.h harness.h members_test.cc LINKS syncline::store)
-syncline_test(record_store_test SOURCES harness.h record_store_test.cc LINKS syncline::store)
-syncline_test(threads_test SOURCES harness.h threads_test.cc LINKS syncline::store)
+  OPTIMISED DEEP SOAK)
+# Replicas that are linked.
+syncline_test(link_test
+  SOURCES
+    absence_test.cc
+    addresses_test.cc
+    agreed_test.cc
+    child.h
+    copies.h
+    file_fixture.h
+    harness.h
+    link_test.cc
+    members_test.cc
+    offers_test.cc
+    outside_order_test.cc
+    own_work_test.cc
+    start_over_test.cc
+    vote_seal_test.cc
+    weak_order.h
+  LINKS syncline::store)
+# Replicas in files.
 syncline_test(file_test
   SOURCES
+    child.h
+    commit_window_test.cc
+    damage_test.cc
     file_commits_test.cc
     file_fixture.h
     file_identity_test.cc
+    file_systems.h
     file_test.cc
     harness.h
+    host_test.cc
+    killed_store_test.cc
+    long_life_test.cc
+    memory_backup_test.cc
+    record_store_test.cc
     sample_store.h
     scan_cost_test.cc
   LINKS syncline::store syncline_dep::sqlite)
 target_compile_definitions(file_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 syncline_test(disk_faults_test SOURCES faulty_disk.cc faulty_disk.h harness.h disk_faults_test.cc
   LINKS syncline::store syncline_dep::sqlite DEEP)
-syncline_test(damage_test SOURCES damage_test.cc harness.h LINKS syncline::store syncline_dep::sqlite)
-syncline_test(offers_test SOURCES harness.h offers_test.cc LINKS syncline::store)
-syncline_test(commit_window_test SOURCES commit_window_test.cc harness.h LINKS syncline::store)
-syncline_test(leaf_cache_test SOURCES leaf_cache_test.cc LINKS syncline::store syncline_dep::absl)
+# Inner types, each by itself.
 syncline_test(store_parts_test
   SOURCES
     gathered_writes_test.cc
     harness.h
+    leaf_cache_test.cc
     quarantine_test.cc
     replica_parts_test.cc
     row_numbers_test.cc
@@ -67,15 +99,6 @@ syncline_test(store_parts_test
     waker_test.cc
   LINKS syncline::store syncline_dep::absl)
 syncline_test(kill_test SOURCES child.h harness.h kill_test.cc LINKS syncline::store DEEP SOAK)
-syncline_test(killed_store_test SOURCES child.h file_systems.h harness.h killed_store_test.cc LINKS syncline::store)
-syncline_test(long_life_test SOURCES harness.h long_life_test.cc LINKS syncline::store syncline_dep::sqlite)
-syncline_test(guide_test SOURCES guide_test.cc LINKS syncline::store)
-target_compile_definitions(guide_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-syncline_test(host_test SOURCES harness.h host_test.cc LINKS syncline::store)
-syncline_test(memory_backup_test SOURCES harness.h memory_backup_test.cc LINKS syncline::store)
-syncline_test(start_over_test SOURCES harness.h start_over_test.cc LINKS syncline::store)
-syncline_test(rights_test SOURCES harness.h rights_test.cc LINKS syncline::store)
-syncline_test(unknown_type_test SOURCES harness.h unknown_type_test.cc LINKS syncline::store)
 
 # Makes the sample store and checks it: see tests/earlier_commit.
 add_executable(sample_store sample_store.cc sample_store.h)

@@ -12,8 +12,6 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr const char* registry = "agreed/registry";
-
 void count_up(Update& tx) {
   const auto last = tx.reg("count").value();
   tx.reg("count").set(last ? *last->integer() + 1 : 1);

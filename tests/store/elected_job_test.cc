@@ -8,8 +8,6 @@
 namespace syncline {
 namespace {
 
-constexpr const char* registry = "agreed/registry";
-
 // Counts the jobs that run.
 class Job {
  public:

@@ -22,6 +22,9 @@ namespace syncline {
 
 using namespace std::chrono_literals;
 
+// The name of an agreed keyspace.
+inline constexpr const char* registry = "agreed/registry";
+
 // A clock that moves only when the test says so. One thread may move it, and any thread may read it.
 class TestClock {
  public:

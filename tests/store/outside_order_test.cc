@@ -11,8 +11,6 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr const char* registry = "agreed/registry";
-
 void count_at(Update& tx, const char* key) {
   const auto last = tx.reg(key).value();
   tx.reg(key).set(last ? *last->integer() + 1 : 1);

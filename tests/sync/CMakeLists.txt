@@ -1,28 +1,37 @@
 # Tests of sync/.
-syncline_test(session_metrics_test SOURCES session_metrics_test.cc LINKS syncline::sync)
-syncline_test(sync_parts_test SOURCES engine_parts_test.cc keyspace_parts_test.cc safe_changes_test.cc session_parts_test.cc LINKS syncline::sync)
-syncline_test(sketch_test SOURCES sketch_test.cc LINKS syncline::sync syncline_dep::absl)
+# Inner types, each by itself.
+syncline_test(sync_parts_test
+  SOURCES
+    engine_parts_test.cc
+    keyspace_parts_test.cc
+    safe_changes_test.cc
+    session_metrics_test.cc
+    session_parts_test.cc
+    sketch_test.cc
+  LINKS syncline::sync syncline_dep::absl)
 syncline_test(leaf_table_test SOURCES leaf_table_test.cc LINKS syncline::sync OPTIMISED)
 # The model of passes. Its search and some regression tests use it.
 add_library(syncline_pass_model STATIC EXCLUDE_FROM_ALL
   pass_model.cc pass_model.h pass_rules.cc pass_rules.h pass_state.cc pass_state.h state_search.h)
 target_include_directories(syncline_pass_model PUBLIC "${PROJECT_SOURCE_DIR}")
 syncline_private_flags(syncline_pass_model)
-syncline_test(model_search_test SOURCES model_checks.h model_search_test.cc LINKS syncline_pass_model TIMEOUT 600 DEEP)
+syncline_test(model_search_test SOURCES model_checks.h model_search_test.cc LINKS syncline_pass_model TIMEOUT 600 OPTIMISED DEEP)
 syncline_test(stability_search_test
   SOURCES model_checks.h stability_model.cc stability_model.h stability_search_test.cc state_search.h
-  TIMEOUT 600 DEEP)
+  TIMEOUT 600 OPTIMISED DEEP)
 syncline_test(waits_search_test
   SOURCES model_checks.h state_search.h waits_model.cc waits_model.h waits_search_test.cc
-  DEEP)
+  OPTIMISED DEEP)
 syncline_test(safe_search_test
   SOURCES model_checks.h safe_model.cc safe_model.h safe_search_test.cc state_search.h
-  DEEP)
+  OPTIMISED DEEP)
+# Engines that talk through sessions.
 syncline_test(engine_test
   SOURCES
     access_test.cc
     asking_test.cc
     border.h
+    council_test.cc
     devices_test.cc
     early_changes_test.cc
     engine_restore_test.cc
@@ -33,28 +42,31 @@ syncline_test(engine_test
     hostile_runs_test.cc
     hostile_session_test.cc
     many_keyspaces_test.cc
-    peers.h
+    names_test.cc
     offered_changes_test.cc
     offline_prints_test.cc
+    peers.h
     promptness_test.cc
-    session_names_test.cc
     session_test.cc
     stability_test.cc
     strangers_test.cc
     talk.h
-  LINKS syncline_sim)
-syncline_test(traces_test SOURCES border.h example_leaves.h peers.h traces_test.cc LINKS syncline_sim)
-syncline_test(sync_names_test SOURCES example_leaves.h names_test.cc peers.h LINKS syncline_sim)
-syncline_test(engine_search_test SOURCES engine_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 600 DEEP)
-syncline_test(adoption_test SOURCES adoption_test.cc border.h peers.h search_worlds.h LINKS syncline_sim DEEP)
-syncline_test(own_work_search_test SOURCES border.h own_work_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 900 DEEP)
-syncline_test(order_search_test SOURCES order_search_test.cc order_world.h state_search.h LINKS syncline::sync TIMEOUT 600 DEEP)
+    traces_test.cc
+  LINKS syncline_sim syncline::store
+  TIMEOUT 600)
+syncline_test(engine_search_test
+  SOURCES engine_search_test.cc peers.h search_worlds.h session_names_test.cc
+  LINKS syncline_sim
+  TIMEOUT 600
+  OPTIMISED DEEP)
+syncline_test(adoption_test SOURCES adoption_test.cc border.h peers.h search_worlds.h LINKS syncline_sim OPTIMISED DEEP)
+syncline_test(own_work_search_test SOURCES border.h own_work_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 900 OPTIMISED DEEP)
+syncline_test(order_search_test SOURCES order_search_test.cc order_world.h state_search.h LINKS syncline::sync TIMEOUT 600 OPTIMISED DEEP)
 syncline_test(outside_order_search_test
   SOURCES outside_order_search_test.cc outside_order_world.h state_search.h
   LINKS syncline::sync
   TIMEOUT 600
-  DEEP)
-syncline_test(council_test SOURCES council_test.cc peers.h LINKS syncline_sim syncline::store)
-syncline_test(order_sim_test SOURCES order_sim_test.cc peers.h LINKS syncline_sim syncline::store TIMEOUT 600 DEEP)
+  OPTIMISED DEEP)
+syncline_test(order_sim_test SOURCES order_sim_test.cc peers.h LINKS syncline_sim syncline::store TIMEOUT 600 OPTIMISED DEEP)
 syncline_test(big_collection_test SOURCES big_collection_test.cc peers.h LINKS syncline_sim TIMEOUT 600 DEEP)
 syncline_test(runs_test SOURCES frame_surgery.h peers.h runs_test.cc LINKS syncline::sim syncline_dep::absl OPTIMISED)

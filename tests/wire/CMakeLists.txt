@@ -7,12 +7,15 @@ target_include_directories(syncline_test_messages PUBLIC "${PROJECT_SOURCE_DIR}"
 target_link_libraries(syncline_test_messages PUBLIC syncline::wire PRIVATE syncline_dep::xxhash)
 syncline_private_flags(syncline_test_messages)
 
-syncline_test(wire_codec_test SOURCES codec_test.cc LINKS syncline_test_messages)
+syncline_test(wire_test
+  SOURCES
+    codec_test.cc
+    column_test.cc
+    frame_test.cc
+    golden_test.cc
+    header_bytes_test.cc
+    hostile_test.cc
+  LINKS syncline_test_messages syncline_dep::zstd)
+target_compile_definitions(wire_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 syncline_test(wire_bytes_test SOURCES bytes_test.cc LINKS syncline_test_messages OPTIMISED)
-syncline_test(wire_column_test SOURCES column_test.cc LINKS syncline_test_messages)
-syncline_test(wire_frame_test SOURCES frame_test.cc LINKS syncline_test_messages)
-syncline_test(wire_header_bytes_test SOURCES header_bytes_test.cc LINKS syncline_test_messages)
 syncline_test(wire_memory_test SOURCES memory_test.cc LINKS syncline::wire)
-syncline_test(wire_hostile_test SOURCES hostile_test.cc LINKS syncline_test_messages syncline_dep::zstd)
-syncline_test(wire_golden_test SOURCES golden_test.cc LINKS syncline_test_messages)
-target_compile_definitions(wire_golden_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

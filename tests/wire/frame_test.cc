@@ -128,8 +128,8 @@ TEST(Frame, DefaultLimitCarriesAValueOf64KiBInOneFrame) {
   EXPECT_EQ(encoder.encode(Push{.changes = {{.first = 1, .rows = {&row, 1}}}}).size(), 1U);
 }
 
-struct Cut : ::testing::Test {
-  Cut() {
+struct CutMessage : ::testing::Test {
+  CutMessage() {
     decoder.accept_all();
     frames = encoder.encode(Bye{1, std::string(200, 'r')});
   }
@@ -139,14 +139,14 @@ struct Cut : ::testing::Test {
   std::vector<std::string> frames;
 };
 
-TEST_F(Cut, AnotherMessageInBetweenIsMalformed) {
+TEST_F(CutMessage, AnotherMessageInBetweenIsMalformed) {
   ASSERT_TRUE(decoder.decode(frames[0]));
   const auto other = decoder.decode(encoder.encode(Tick{{1, 2}}).front());
   ASSERT_FALSE(other);
   EXPECT_EQ(other.error().code, Errc::malformed);
 }
 
-TEST_F(Cut, AMissingFrameIsAnError) {
+TEST_F(CutMessage, AMissingFrameIsAnError) {
   ASSERT_TRUE(decoder.decode(frames[0]));
   ASSERT_GT(frames.size(), 3U);
   ASSERT_TRUE(decoder.decode(frames[2]));
@@ -155,7 +155,7 @@ TEST_F(Cut, AMissingFrameIsAnError) {
   EXPECT_TRUE(failed);
 }
 
-TEST_F(Cut, AMessageWithoutEndIsRefused_R_RES_4) {
+TEST_F(CutMessage, AMessageWithoutEndIsRefused_R_RES_4) {
   for (std::size_t bytes = 0;; bytes += frames[0].size() - frame_header_bytes) {
     ASSERT_LE(bytes, limits.message_bytes_max);
     const auto decoded = decoder.decode(frames[0]);
@@ -165,7 +165,7 @@ TEST_F(Cut, AMessageWithoutEndIsRefused_R_RES_4) {
   }
 }
 
-TEST_F(Cut, EmptyFramesAreMalformed) {
+TEST_F(CutMessage, EmptyFramesAreMalformed) {
   const auto decoded = decoder.decode(make_frame(10, "", true));
   ASSERT_FALSE(decoded);
   EXPECT_EQ(decoded.error().code, Errc::malformed);
