@@ -1,7 +1,5 @@
 # Tests of net/. They only use loopback and ports that the kernel chooses, and wait for conditions.
-# The peers are an object library, because the linker would leave the sanitizer's settings in an
-# archive.
-add_library(syncline_test_peers OBJECT fixture.h raw_peer.cc raw_peer.h thread_sanitizer.cc)
+add_library(syncline_test_peers STATIC fixture.h raw_peer.cc raw_peer.h)
 target_include_directories(syncline_test_peers PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(syncline_test_peers PUBLIC syncline::net GTest::gtest)
 syncline_private_flags(syncline_test_peers)
