@@ -52,35 +52,36 @@ void LeafMap::note_places(Leaves::iterator place) {
   for (const LiveDot& live : place->second) places_.emplace(live.dot, place);
 }
 
-void LeafMap::merge(const LeafMap& other) {
-  if (this == &other) return;
-  // Only leaves of `other` can change, and own leaves with a live dot that it covers. Each key is visited
-  // only once, because it dangles after its leaf was erased.
-  std::vector<std::string_view> touched;
-  for (const auto& [key, leaf] : other.leaves_) touched.push_back(key);
+// Returns the keys of the leaves that `other` lacks, although it has seen one of their live dots.
+std::set<std::string_view> LeafMap::removed_in(const LeafMap& other) const {
+  std::set<std::string_view> keys;
   for (const auto& [actor, counters] : other.context_.actors()) {
     for (const auto& [first, last] : counters.intervals()) {
       const auto end = places_.upper_bound(Dot{actor, last});
       for (auto it = places_.lower_bound(Dot{actor, first}); it != end; ++it)
-        touched.push_back(it->second->first);
+        if (!other.leaves_.contains(it->second->first)) keys.insert(it->second->first);
     }
   }
-  std::sort(touched.begin(), touched.end());
-  touched.erase(std::unique(touched.begin(), touched.end()), touched.end());
+  return keys;
+}
+
+void LeafMap::merge(const LeafMap& other) {
+  if (this == &other) return;
   static const LiveDots absent;
   Leaves indexed;
-  for (const std::string_view key : touched) {
-    const auto mine = leaves_.find(key);
-    const auto theirs = other.leaves_.find(key);
-    if (mine != leaves_.end() && theirs != other.leaves_.end() && mine->second == theirs->second) continue;
-    if (indexes_.contains(sequence::object_of_page(key)))
-      indexed.emplace(key, mine == leaves_.end() ? absent : mine->second);
-    replace(key,
-            syncline::merge(
-                mine == leaves_.end() ? absent : mine->second, [this](const Dot& dot) { return covers(dot); },
-                theirs == other.leaves_.end() ? absent : theirs->second,
-                [&other](const Dot& dot) { return other.covers(dot); }));
-  }
+  const auto merge_leaf = [&](std::string_view key, const LiveDots& theirs) {
+    const auto found = leaves_.find(key);
+    const LiveDots& mine = found == leaves_.end() ? absent : found->second;
+    if (mine == theirs) return;
+    if (indexes_.contains(sequence::object_of_page(key))) indexed.emplace(key, mine);
+    replace(key, syncline::merge(
+                     mine, [this](const Dot& dot) { return covers(dot); }, theirs,
+                     [&other](const Dot& dot) { return other.covers(dot); }));
+  };
+  // No other leaves can change. A key dangles after its leaf was erased, but each is visited only once.
+  const std::set<std::string_view> removed = removed_in(other);
+  for (const std::string_view key : removed) merge_leaf(key, absent);
+  for (const auto& [key, theirs] : other.leaves_) merge_leaf(key, theirs);
   context_.merge(other.context_);  // Comes last, because the leaves had to be merged by the old contexts.
   follow(indexed);
 }

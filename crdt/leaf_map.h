@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -95,6 +96,7 @@ class SYNCLINE_EXPORT LeafMap {
   // Returns whether the dot was removed here. Only call it for a dot that isn't live at the leaf in question.
   // False if the dot was reused and is live at another leaf, because that says nothing about this one.
   bool covers(const Dot& dot) const { return context_.contains(dot) && !places_.contains(dot); }
+  std::set<std::string_view> removed_in(const LeafMap& other) const;
   void replace(std::string_view key, LiveDots merged);
   void note_places(Leaves::iterator place);
   // Like apply(), but leaves indexes as they are.
