@@ -8,6 +8,7 @@
 #include "bench/data.h"
 #include "bench/links.h"
 #include "bench/workloads.h"
+#include "sync/state/digest.h"
 #include "wire/codec.h"
 
 namespace syncline::bench {
@@ -219,7 +220,8 @@ class TextBench {
     return watch.elapsed();
   }
   // A new peer decodes the state, checks its digest, stores it, and builds the index to read the text.
-  // `decode_and_read` leaves the two middle steps out.
+  // `decode_and_read` leaves the two middle steps out. `hash_characters` is the least that the check can
+  // cost.
   void first_read(Typist& giver) {
     std::vector<std::string> frames;
     best("state_to_first_read", [&] {
@@ -236,6 +238,11 @@ class TextBench {
       for (const std::string& frame : frames)
         require(decoder.decode(frame).has_value(), "a frame is decoded");
       return checked(bob.pad, watch);
+    });
+    best("hash_characters", [&] {
+      const Stopwatch watch;
+      require(hash_units(LeafHash("paper"), {}, 1, recording_.text) != Digest(), "the text has a digest");
+      return watch.elapsed();
     });
     std::size_t bytes = 0;
     for (const std::string& frame : frames) bytes += frame.size();
