@@ -31,6 +31,8 @@ syncline_bench(workloads
   SOURCES data.h home.h links.h record.h text.cc w1.cc w2.cc w2_maps.h w2_wire.cc w3.cc w4.cc w5.cc w6.cc w7.cc workloads.cc workloads.h
   LINKS syncline::store syncline_dep::absl syncline_dep::fmt nlohmann_json::nlohmann_json)
 
+set_target_properties(workloads PROPERTIES UNITY_BUILD OFF)  # Its sources have constants with equal names.
+
 syncline_bench(report SOURCES report.cc LINKS syncline_dep::fmt nlohmann_json::nlohmann_json)
 
 syncline_bench(net_bench SOURCES net_bench.cc record.h LINKS syncline::net syncline_dep::fmt syncline_dep::uv)

@@ -159,7 +159,7 @@ endfunction()
 #   LABELS <labels...>    slow: not run under sanitizers
 #   TIMEOUT <seconds>     300 unless told; a timeout is a failure. The longest begin first
 #   SHARDS <n>            so many tests <name>, <name>.2, <name>.3..., which share its cases and may run at once
-#   OPTIMISED             for a test whose own code computes much
+#   OPTIMISED             for a test that computes much; DEEP includes this
 #   DEEP, SOAK)           also runs under `make deep`, `make soak`
 #
 # Makes one GoogleTest program and one test of it. Tests whose number of runs can be chosen read
@@ -183,28 +183,33 @@ function(syncline_test name)
   target_link_options(${name} PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
   # Optimising what a test runs once costs more than it saves, and most under sanitizers.
   set(options)
-  if(NOT arg_OPTIMISED)
+  if(NOT arg_DEEP AND NOT arg_OPTIMISED)
     set(options ${SYNCLINE_TEST_OPTIONS})
   endif()
   target_compile_options(${name} PRIVATE ${options})
   syncline_precompile_headers(${name} "${options}")
-  if(arg_SHARDS)
-    foreach(shard RANGE 1 ${arg_SHARDS})
-      math(EXPR index "${shard} - 1")
-      set(test ${name}.${shard})
-      if(shard EQUAL 1)
-        set(test ${name})
-      endif()
-      add_test(NAME ${test} COMMAND ${name})
-      set_tests_properties(${test} PROPERTIES
-        TIMEOUT ${arg_TIMEOUT} COST ${arg_TIMEOUT} LABELS "${arg_LABELS}"
-        ENVIRONMENT "GTEST_TOTAL_SHARDS=${arg_SHARDS};GTEST_SHARD_INDEX=${index}")
-    endforeach()
-  else()
-    add_test(NAME ${name} COMMAND ${name})
-    set_tests_properties(${name} PROPERTIES
-      TIMEOUT ${arg_TIMEOUT} COST ${arg_TIMEOUT} LABELS "${arg_LABELS}")
+  # Searches spend a fifth of their time in malloc(). With a larger cache of free blocks, glibc needs less.
+  set(environment)
+  if(arg_DEEP)
+    set(environment GLIBC_TUNABLES=glibc.malloc.tcache_count=4000)
   endif()
+  if(NOT arg_SHARDS)
+    set(arg_SHARDS 1)
+  endif()
+  foreach(shard RANGE 1 ${arg_SHARDS})
+    math(EXPR index "${shard} - 1")
+    set(test ${name}.${shard})
+    if(shard EQUAL 1)
+      set(test ${name})
+    endif()
+    add_test(NAME ${test} COMMAND ${name})
+    set_tests_properties(${test} PROPERTIES
+      TIMEOUT ${arg_TIMEOUT} COST ${arg_TIMEOUT} LABELS "${arg_LABELS}" ENVIRONMENT "${environment}")
+    if(arg_SHARDS GREATER 1)
+      set_property(TEST ${test} APPEND PROPERTY
+        ENVIRONMENT GTEST_TOTAL_SHARDS=${arg_SHARDS} GTEST_SHARD_INDEX=${index})
+    endif()
+  endforeach()
   foreach(scale IN ITEMS deep soak)
     string(TOUPPER ${scale} option)
     if(arg_${option})

@@ -14,12 +14,12 @@ syncline_test(crdt_exhaustive_test
     set_subjects.h
     summary_subjects.h
   LINKS syncline::crdt syncline_dep::absl
-  OPTIMISED DEEP)
+  DEEP)
 syncline_test(crdt_laws_test
   SOURCES encode_state.h flawed_types.h law_subjects.h laws.h laws_test.cc
   LINKS syncline::crdt
   TIMEOUT 1800
-  OPTIMISED DEEP)
+  DEEP)
 syncline_test(crdt_types_test
   SOURCES
     catalogue_test.cc
@@ -36,4 +36,4 @@ syncline_test(sequence_search_test
   SOURCES order_search_test.cc plain_order.h plain_sequences.h sequence_traces_test.cc
   LINKS syncline::crdt syncline_dep::absl
   TIMEOUT 900
-  OPTIMISED DEEP)
+  DEEP)

@@ -1,5 +1,5 @@
 # Tests of store/.
-syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store OPTIMISED DEEP)
+syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
 # The data types and versions of one replica.
 syncline_test(keyspace_test
   SOURCES
@@ -43,7 +43,7 @@ syncline_test(lease_test
     lease_test.cc
     lease_world.h
   LINKS syncline::store syncline_dep::absl
-  OPTIMISED DEEP SOAK)
+  DEEP SOAK)
 # Replicas that are linked.
 syncline_test(link_test
   SOURCES
