@@ -38,7 +38,7 @@
 namespace syncline {
 
 // Fails with `invalid_argument` unless a keyspace of this name is agreed.
-Result<void> check_agreed(std::string_view name);
+SYNCLINE_EXPORT Result<void> check_agreed(std::string_view name);
 
 class SYNCLINE_EXPORT Council {
  public:

@@ -89,7 +89,7 @@ struct Request {
 };
 
 // What the voters decide at one position.
-struct Decision {
+struct SYNCLINE_EXPORT Decision {
   ActorId maker;          // The voter that put it together.
   std::uint64_t hlc = 0;  // The timestamp of the change.
   std::vector<RequestId> requests;

@@ -37,6 +37,6 @@ Digest hash_live(const LeafHash& leaf, const ActorId& actor, std::uint64_t count
 Digest hash_units(const LeafHash& leaf, const ActorId& actor, std::uint64_t counter, std::string_view units);
 
 // Returns 64 bits that tell changes apart, or become an id.
-std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed);
+SYNCLINE_EXPORT std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed);
 
 }  // namespace syncline
