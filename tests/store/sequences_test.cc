@@ -252,6 +252,33 @@ TEST_F(Sequences, JsonComesBackTheSameAndKeepsUnchangedElements) {
   EXPECT_EQ(must(adas.list("todo").find(id)), 0U);
 }
 
+// The index remembers where the last insertion ended. The next two tests move the text under that position.
+TEST_F(Sequences, TypingFindsItsPlaceAgainAfterAnErase) {
+  must(adas.update([](Update& tx) {
+    tx.text("a").insert(0, "XY");
+    tx.text("a").insert(0, "abcd");
+    tx.text("a").erase(0, 1);
+    tx.text("a").insert(4, "!");
+  }));
+  run_for(1s);
+  EXPECT_EQ(must(adas.text("a").str()), "bcdX!Y");
+  EXPECT_EQ(must(bobs.text("a").str()), "bcdX!Y");
+}
+
+TEST_F(Sequences, TypingFindsItsPlaceAgainAfterAPeerTypedBeforeIt) {
+  const auto type = [&](Keyspace& pad, std::size_t at, std::string_view text) {
+    must(pad.update([&](Update& tx) { tx.text("a").insert(at, text); }));
+    run_for(1s);
+  };
+  type(adas, 0, "--");
+  type(bobs, 0, "x");
+  type(adas, 2, "a");
+  type(bobs, 1, "y");
+  type(adas, 3, "!");
+  EXPECT_EQ(must(adas.text("a").str()), "xy-!a-");
+  EXPECT_EQ(must(bobs.text("a").str()), "xy-!a-");
+}
+
 TEST_F(Sequences, HeadersGoOnlyWhenAllMembersHaveSeenTheDeletion) {
   must(ada.add_member(ada.member_id())), must(ada.add_member(bob.member_id()));
   for (int i = 0; i < 20; ++i) must(adas.update([](Update& tx) { tx.text("a").insert(0, "xx"); }));

@@ -288,7 +288,8 @@ TEST(Bytes, EstimatesCountRemovedDotsAndTimestamps) {
   std::vector<IndexedLiveDot> live;
   for (std::uint32_t i = 0; i < many; ++i) {
     removed.push_back({i, 1 + random.below(std::uint64_t{1} << 50)});
-    live.push_back({{0, i + 1}, 1 + random.below(std::uint64_t{1} << 60), {}});
+    live.push_back(
+        {{i, 1 + random.below(std::uint64_t{1} << 62)}, 1 + random.below(std::uint64_t{1} << 63), {}});
   }
   const ChangeView change{
       .first = 1, .rows = box.keep(std::vector<RowView>{{.leaf = key, .removed = box.keep(removed)}})};
