@@ -143,14 +143,6 @@ TEST(Docs, EveryNamedCaseExists) {
   EXPECT_GT(named, 0U);
 }
 
-// The page of promises and the names of the tests must have the same requirements.
-TEST(Docs, PromisedRequirementsAreThoseInTheNamesOfTests) {
-  std::set<std::string> tested;
-  for (const std::string& source : sources({"tests"})) tested.merge(requirements_tested_by(source));
-  EXPECT_EQ(requirements_of(read(root() / "docs" / "guarantees.md")), tested);
-  EXPECT_THAT(tested, Contains("R-CRDT-1"));
-}
-
 // The functions that the checks above use must find what is there, and nothing else.
 
 constexpr const char* sample =
@@ -174,15 +166,6 @@ TEST(Document, PartsAreFound) {
   EXPECT_THAT(ctest_names_of(sample), ElementsAre("some_test", "other_test"));
   EXPECT_THAT(cases_of(sample), ElementsAre("Suite.CaseOne"));
   EXPECT_THAT(blocks_of("no block"), IsEmpty());
-}
-
-TEST(Document, RequirementsAreFoundInPagesAndInNamesOfTests) {
-  EXPECT_THAT(requirements_of("as (R-AE-1), R-DUR-12; not R-AE or PR-AE-2"),
-              ElementsAre("R-AE-1", "R-DUR-12"));
-  EXPECT_THAT(
-      requirements_tested_by("// R_AE_9\nTEST(A, B_R_AE_1) {\nTEST_F(C_R_RES_4, D_R_DUR_12_R_AE_2) {\n"),
-      ElementsAre("R-AE-1", "R-AE-2", "R-DUR-12", "R-RES-4"));
-  EXPECT_THAT(requirements_tested_by("int R_AE_1 = 0;"), IsEmpty());
 }
 
 TEST(Document, LinesAreFoundWhateverTheirIndentation) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,10 +32,6 @@ std::vector<std::string> anchors_of(std::string_view markdown);
 std::vector<std::string> ctest_names_of(std::string_view markdown);
 // Returns the test cases that the page names as `Suite.Case` in backticks.
 std::vector<std::string> cases_of(std::string_view markdown);
-
-// These return requirements, such as R-DUR-5: those that a page names, and those in the names of test cases.
-std::set<std::string> requirements_of(std::string_view markdown);
-std::set<std::string> requirements_tested_by(std::string_view source);
 
 // Returns whether `source` has the lines of `text` one after the other. The text as a whole may be indented
 // differently.

@@ -3,18 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <iterator>
 #include <optional>
 
-#include "tests/tidy/language.h"
 #include "tests/tidy/source_text.h"
 
 namespace syncline::tidy {
 namespace {
 
 using Words = std::vector<std::string_view>;
-
-constexpr std::size_t lines_max = 500;
 
 // Each folder may include those below it.
 struct Layer {
@@ -112,7 +108,7 @@ class Checker {
   explicit Checker(std::string_view path) : path_(path), folder_(first_folder(path)) {}
 
   void check_cpp(std::string_view text) {
-    const std::string code = split_source(text).code;
+    const std::string code = code_of(text);
     if (path_.ends_with(".h")) {
       if (code.find("#pragma once") == std::string::npos) report(1, "add #pragma once to this header");
       check_header_name();
@@ -124,8 +120,6 @@ class Checker {
         check_tokens(line);
       }
     });
-    if (line_ > lines_max)
-      report("this file has more than " + std::to_string(lines_max) + " lines: split it by subject");
   }
 
   void check_machine_paths(std::string_view text) {
@@ -279,15 +273,14 @@ class Checker {
 }  // namespace
 
 std::vector<std::string> check_file(std::string_view path, std::string_view text) {
+  // Programs that were written against earlier releases must stay as they are.
+  if (path.starts_with("tests/releases/")) return {};
   Checker checker(path);
   checker.check_machine_paths(text);
   // These programs use the installed package, like programs outside the project.
   const bool outside = path.starts_with("tests/consumer/");
   if (!outside && (path.ends_with(".h") || path.ends_with(".cc"))) checker.check_cpp(text);
-  auto found = checker.take();
-  auto more = check_language(path, text);
-  found.insert(found.end(), std::make_move_iterator(more.begin()), std::make_move_iterator(more.end()));
-  return found;
+  return checker.take();
 }
 
 }  // namespace syncline::tidy

@@ -8,8 +8,7 @@
 namespace syncline::tidy {
 
 // Returns the violations in a file, each as "path:line: ...". `path` is relative to the root and decides
-// which rules apply. Files in other languages than C++ are searched only for paths of one machine and for
-// violations of the language rules (language.h).
+// which rules apply. Files in other languages than C++ are searched only for paths of one machine.
 std::vector<std::string> check_file(std::string_view path, std::string_view text);
 
 }  // namespace syncline::tidy

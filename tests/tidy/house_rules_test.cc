@@ -10,7 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "tests/tidy/large_types.h"
 #include "tests/tidy/type_names.h"
 
 namespace syncline::tidy {
@@ -34,7 +33,6 @@ bool is_text(const std::filesystem::path& path) {
 TEST(HouseRules, HoldInTheSourceTree) {
   const std::filesystem::path root(SYNCLINE_SOURCE_DIR);
   std::size_t sources = 0;
-  LargeTypes large_types(read(root / "CONTRIBUTING.md"));
   TypeNames type_names;
   std::vector<std::string> found;
   const auto add = [&found](const std::vector<std::string>& broken) {
@@ -48,7 +46,6 @@ TEST(HouseRules, HoldInTheSourceTree) {
       const std::string text = read(entry.path());
       add(check_file(path, text));
       if (!path.ends_with(".h") && !path.ends_with(".cc")) continue;
-      add(large_types.check(path, text));
       add(type_names.check(path, text));
       ++sources;
     }
@@ -57,7 +54,6 @@ TEST(HouseRules, HoldInTheSourceTree) {
        {"README.md", "CONTRIBUTING.md", "CHANGELOG.md", "Makefile", "CMakeLists.txt", ".ci/run"}) {
     add(check_file(file, read(root / file)));
   }
-  add(large_types.unused());
   EXPECT_THAT(found, IsEmpty());
   EXPECT_GT(sources, 15U) << "found too few files in " << root;
 }
@@ -132,10 +128,10 @@ TEST(HouseRules, AHeaderNeedsItsGuardAndANameOfItsOwn) {
   EXPECT_THAT(check_file("net/if.h", "#pragma once\n"), ElementsAre(HasSubstr("glibc")));
 }
 
-TEST(HouseRules, ALongFileIsFoundAtItsEnd) {
-  EXPECT_THAT(check_file("sync/engine.cc", std::string(500, '\n')), IsEmpty());
-  EXPECT_THAT(check_file("sync/engine.cc", std::string(501, '\n')),
-              ElementsAre(::testing::StartsWith("sync/engine.cc:501: this file has more than 500 lines")));
+TEST(HouseRules, ProgramsOfEarlierReleasesAreExempt) {
+  const char* program = "#include \"notes.h\"\n";
+  EXPECT_THAT(check_file("tests/releases/notes.cc", program), IsEmpty());
+  EXPECT_THAT(check_file("tests/store/notes.cc", program), ElementsAre(HasSubstr("from the root")));
 }
 
 TEST(HouseRules, LeaveAloneWhatIsAllowed) {

@@ -10,13 +10,11 @@ namespace {
 
 class Splitter {
  public:
-  explicit Splitter(std::string_view text) : text_(text), out_{std::string(text), std::string(text)} {
-    for (char& c : out_.comments) c = c == '\n' ? '\n' : ' ';
-  }
+  explicit Splitter(std::string_view text) : text_(text), code_(text) {}
 
-  SourceText run() {
+  std::string run() {
     for (std::size_t at = 0; at < text_.size();) at = skip(at);
-    return std::move(out_);
+    return std::move(code_);
   }
 
  private:
@@ -33,7 +31,6 @@ class Splitter {
   }
 
   std::size_t comment(std::size_t from, std::size_t to) {
-    text_.copy(out_.comments.data() + from, to - from, from);
     blank(from, to);
     return to;
   }
@@ -63,20 +60,20 @@ class Splitter {
     return at == std::string_view::npos ? text_.size() : at + mark.size();
   }
   void blank(std::size_t from, std::size_t to) {
-    for (std::size_t i = from; i < to && i < out_.code.size(); ++i) {
-      if (out_.code[i] != '\n') out_.code[i] = ' ';
+    for (std::size_t i = from; i < to && i < code_.size(); ++i) {
+      if (code_[i] != '\n') code_[i] = ' ';
     }
   }
 
   std::string_view text_;
-  SourceText out_;
+  std::string code_;
 };
 
 }  // namespace
 
 bool is_word(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
-SourceText split_source(std::string_view text) { return Splitter(text).run(); }
+std::string code_of(std::string_view text) { return Splitter(text).run(); }
 
 bool is_in_library(std::string_view path) {
   static constexpr std::array<std::string_view, 6> folders = {"crdt/",  "wire/", "sync/",

@@ -7,13 +7,9 @@
 
 namespace syncline::tidy {
 
-// Both texts are as long as the file and have the same line breaks. Spaces replace what was left out.
-struct SourceText {
-  std::string code;      // Without comments, and without the content of literals except in #include "...".
-  std::string comments;  // Only comments, with their slashes and stars.
-};
-
-SourceText split_source(std::string_view text);
+// Returns the file without comments, and without the content of literals except in #include "...". Spaces
+// replace what was left out, so the result is as long as the file and has the same line breaks.
+std::string code_of(std::string_view text);
 
 // Returns whether `c` can be part of a name.
 bool is_word(char c);

@@ -13,7 +13,7 @@ std::vector<std::string> TypeNames::check(std::string_view path, std::string_vie
   static const std::regex defined("^(?:class|struct|union) (?:[A-Z_]+ )?(\\w+)(?: final)?(?: :.*| \\{.*)");
   std::vector<std::string> found;
   if (!is_in_library(path) || !path.ends_with(".h")) return found;
-  const std::string code = split_source(text).code;
+  const std::string code = code_of(text);
   std::string space;
   std::size_t number = 0;
   for (std::size_t begin = 0; begin < code.size();) {
