@@ -6,7 +6,7 @@ JOBS ?= $(shell nproc)
 MINUTES ?= 60
 SEED ?= 1000000
 
-.PHONY: help demo syncline peer pad picture test asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace tidy format clean deps deps-test deps-clang deps-lint
+.PHONY: help demo syncline peer pad picture test asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace lint tidy format clean deps deps-test deps-clang deps-lint
 
 help:
 	@echo "make demo       peers gossip this repository's history to agreement (ARGS=--help)"
@@ -23,7 +23,8 @@ help:
 	@echo "make upgrade    this build works with the stores and peers of an earlier commit (COMMIT=HEAD^)"
 	@echo "make packages   Debian packages in build/packages;  make test-packages: try them in a clean root"
 	@echo "make same-trace   the simulator runs alike as g++ and as clang builds it"
-	@echo "make tidy|format|clean"
+	@echo "make lint       format, lint and types of the sources added after 8abbbd8 (FILES=...)"
+	@echo "make format|clean"
 
 deps:
 	@cmake/install-packages build bridges
@@ -127,10 +128,9 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
 	@cmake --build --preset release-clang -j $(JOBS) --target sim_run
 	@tests/sim/same_trace build/release/tests/sim/sim_run build/release-clang/tests/sim/sim_run
 
-SOURCES = $(shell git ls-files '*.h' '*.c' '*.cc')
-tidy: deps-lint build/release-clang/build.ninja
-	@cmake --build --preset release-clang -j $(JOBS)
-	@clang-tidy-14 -p build/release-clang --quiet $(filter %.cc,$(filter-out tests/consumer/%,$(SOURCES)))
+SOURCES = $(shell git ls-files '*.h' '*.c' '*.cc' ':!tests/releases/3e036c1' ':!tests/releases/8abbbd8')
+lint tidy: deps-lint
+	@.ci/lint --jobs $(JOBS) $(FILES)
 format: deps-lint
 	@clang-format-14 -i $(SOURCES)
 

@@ -88,6 +88,9 @@ function(syncline_schema room schema)
   set_source_files_properties("${source}" PROPERTIES COMPILE_OPTIONS "-w")
   target_sources(syncline_${room} PRIVATE "${source}" "${header}")
   target_include_directories(syncline_${room} SYSTEM PRIVATE "${generated}")
+  # For tools that read the sources and build nothing.
+  add_custom_target(syncline_generated DEPENDS "${header}")
+  add_dependencies(syncline_${room} syncline_generated)
 endfunction()
 
 # syncline_precompile_library_headers(<target>): the target's sources start with the standard headers and those
