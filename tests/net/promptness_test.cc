@@ -24,6 +24,18 @@ TEST(Promptness, EachChangeIsPushedAtOnce) {
   }
 }
 
+// No link begins or ends meanwhile, so only the link's verdict can wake the caller.
+TEST(Promptness, AWaitForSyncEndsWhenThePeerIsEqual) {
+  Peer a(without_ticks());
+  Peer b(without_ticks({a.address()}));
+  ASSERT_TRUE(eventually([&] { return a.connected() == 1 && b.connected() == 1; }));
+  for (int i = 0; i < 10; ++i) {
+    ASSERT_TRUE(b.shop.wait_for(a.put("k", std::to_string(i)), patience));
+    a.node->sync_now();
+    ASSERT_TRUE(b.node->wait_until_synced(patience));
+  }
+}
+
 TEST(Promptness, ALinkWithAFullQueueContinuesByItself) {
   Peer a;
   for (int i = 0; i < 200; ++i)

@@ -89,8 +89,9 @@ class Sequences : public TwoReplicas {
       if (Wire(clock, a, b).sync()) return;
     ADD_FAILURE() << "they don't agree";
   }
-  void run_for(std::chrono::seconds time) {
-    Wire wire(clock, ada, bob);
+  void run_for(std::chrono::seconds time) { run_for(time, ada, bob); }
+  void run_for(std::chrono::seconds time, Replica& a, Replica& b) {
+    Wire wire(clock, a, b);
     for (auto passed = 0ms; passed < time; passed += 100ms) {
       clock.advance(100ms), wire.a().run(), wire.b().run();
       ASSERT_TRUE(wire.drain());
@@ -293,6 +294,24 @@ TEST_F(Sequences, HeadersGoOnlyWhenAllMembersHaveSeenTheDeletion) {
   EXPECT_EQ(must(bobs.describe("a")).size(), 7 + 4U)
       << "two bunches have characters, and two hold them in place";
   EXPECT_EQ(must(bobs.text("a").find(anchor)), 1U) << "an anchor without its header keeps its first position";
+}
+
+// Cleo collects only on demand, so her first walk finds the garbage. Bob may still write into that place.
+TEST_F(Sequences, HeadersStayIfAWalkFindsThemBeforeTheDeletionIsStable) {
+  Replica cleo = open_replica(clock, 3, {.collect_leaves = 0});
+  Keyspace cleos = cleo.keyspace("shop");
+  must(cleo.add_member(cleo.member_id())), must(cleo.add_member(bob.member_id()));
+  for (int i = 0; i < 20; ++i) must(cleos.update([](Update& tx) { tx.text("a").insert(0, "xx"); }));
+  must(cleos.update([](Update& tx) { tx.text("a").insert(40, "end"); }));
+  run_for(5s, cleo, bob);
+  must(cleos.update([](Update& tx) { tx.text("a").erase(0, 40); }));
+  const Version deleted = cleos.version();
+  EXPECT_EQ(must(cleos.collect()).leaves, 0U);
+  EXPECT_EQ(cleos.version(), deleted) << "headers were removed before Bob saw the deletion";
+
+  must(bobs.update([](Update& tx) { tx.text("a").insert(21, "the "); }));
+  run_for(5s, cleo, bob);
+  EXPECT_EQ(must(cleos.text("a").str()), "the end");
 }
 
 }  // namespace

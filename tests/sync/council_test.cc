@@ -150,6 +150,19 @@ TEST_F(CouncilTest, NumbersOfRequestsGrowThoughTheClockWentBack_R_ORD_3) {
   EXPECT_EQ(fate(after), Fate::applied);
 }
 
+// After a restart, a request gets a second number anyway, which would hide a wrong first one.
+TEST_F(CouncilTest, NumbersOfRequestsGrowThoughTheClockWentBackInOneRun) {
+  std::uint64_t last = 0;
+  for (const char* user : {"ada", "bob", "cleo"}) {
+    const Request request = ask([user](Update& tx) { tx.reg("name").set(user); });
+    EXPECT_GT(request.id.number, last) << user;
+    settle();
+    EXPECT_EQ(fate(request), Fate::applied) << user;
+    last = request.id.number;
+    clock.now.wall -= std::chrono::minutes(1);
+  }
+}
+
 // A voter proposes its requests as part of its vote. Others need to hear of them only if they must propose.
 TEST_F(CouncilTest, ARequestOfTheNextProposerIsWrittenOnce) {
   const auto requests = [&] {

@@ -59,6 +59,7 @@ TEST(Session, EqualReplicasSayLittle) {
   link.run(milliseconds(10'000));
   const std::uint64_t ticks = link.session(0).metrics().ticks_equal - equal;
   EXPECT_GE(ticks, 9U);
+  EXPECT_LE(ticks, 11U) << "a peer sends one tick in each interval";
   EXPECT_LE(link.session(0).metrics().bytes_out - before, 48 * (ticks + 1));
 }
 
