@@ -4,6 +4,8 @@ if(NOT GTest_FOUND)
   message(FATAL_ERROR "the tests need GoogleTest (Debian: apt-get install libgtest-dev libgmock-dev); or set SYNCLINE_TESTS=OFF")
 endif()
 
+include(SynclineTests)
+
 add_subdirectory(tidy)
 if(SYNCLINE_BINDINGS)
   add_subdirectory(bindings)
