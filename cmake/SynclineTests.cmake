@@ -1,5 +1,13 @@
 # How tests are made.
 
+# A program that runs under this script counts as skipped only if it ended with status 0. CTest's own
+# SKIP_REGULAR_EXPRESSION ignores the status, so one skipped case would hide the failure of another.
+set(SYNCLINE_MAY_SKIP "${CMAKE_CURRENT_LIST_DIR}/may-skip")
+
+# The system's Python comes first, because only it finds the packages of the system.
+find_program(SYNCLINE_SYSTEM_PYTHON python3 HINTS /usr/bin)
+mark_as_advanced(SYNCLINE_SYSTEM_PYTHON)
+
 # syncline_precompile_headers(<test> <options>): the test's sources start with headers that are compiled
 # once for all tests with these compiler options. That saves a quarter of the time that tests take to build.
 function(syncline_precompile_headers name options)
@@ -25,6 +33,7 @@ endfunction()
 # syncline_test(<name>
 #   SOURCES <sources...>  LINKS <targets...>
 #   LABELS <labels...>    slow: not run under sanitizers
+#   MAY_SKIP              counts as skipped if a case was skipped, and none failed
 #   TIMEOUT <seconds>     300 unless told; a timeout is a failure. The longest begin first
 #   SHARDS <n>            so many tests <name>, <name>.2, <name>.3..., which share its cases and may run at once
 #   OPTIMISED             for a test that computes much; DEEP includes this
@@ -36,7 +45,7 @@ endfunction()
 # Add a new source to an existing program where one fits. Eight sources compile four times faster together
 # than as eight programs.
 function(syncline_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "OPTIMISED;DEEP;SOAK" "TIMEOUT;SHARDS" "SOURCES;LINKS;LABELS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "MAY_SKIP;OPTIMISED;DEEP;SOAK" "TIMEOUT;SHARDS" "SOURCES;LINKS;LABELS")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "syncline_test(${name}): unknown arguments ${arg_UNPARSED_ARGUMENTS}")
   endif()
@@ -61,6 +70,12 @@ function(syncline_test name)
   if(arg_DEEP)
     set(environment GLIBC_TUNABLES=glibc.malloc.tcache_count=4000)
   endif()
+  set(command ${name})
+  set(skipping)
+  if(arg_MAY_SKIP)
+    set(command "${SYNCLINE_MAY_SKIP}" $<TARGET_FILE:${name}>)
+    set(skipping SKIP_RETURN_CODE 77)
+  endif()
   if(NOT arg_SHARDS)
     set(arg_SHARDS 1)
   endif()
@@ -70,9 +85,9 @@ function(syncline_test name)
     if(shard EQUAL 1)
       set(test ${name})
     endif()
-    add_test(NAME ${test} COMMAND ${name})
+    add_test(NAME ${test} COMMAND ${command})
     set_tests_properties(${test} PROPERTIES
-      TIMEOUT ${arg_TIMEOUT} COST ${arg_TIMEOUT} LABELS "${arg_LABELS}" ENVIRONMENT "${environment}")
+      TIMEOUT ${arg_TIMEOUT} COST ${arg_TIMEOUT} LABELS "${arg_LABELS}" ENVIRONMENT "${environment}" ${skipping})
     if(arg_SHARDS GREATER 1)
       set_property(TEST ${test} APPEND PROPERTY
         ENVIRONMENT GTEST_TOTAL_SHARDS=${arg_SHARDS} GTEST_SHARD_INDEX=${index})
@@ -82,9 +97,22 @@ function(syncline_test name)
     string(TOUPPER ${scale} option)
     if(arg_${option})
       # Only `ctest -C <scale>` sees it; hours are in order here.
-      add_test(NAME ${name}.${scale} COMMAND ${name} CONFIGURATIONS ${scale})
+      add_test(NAME ${name}.${scale} COMMAND ${command} CONFIGURATIONS ${scale})
       set_tests_properties(${name}.${scale} PROPERTIES
-        LABELS ${scale} TIMEOUT 86400 ENVIRONMENT SYNCLINE_TEST_SCALE=${scale})
+        LABELS ${scale} TIMEOUT 86400 ENVIRONMENT SYNCLINE_TEST_SCALE=${scale} ${skipping})
     endif()
   endforeach()
+endfunction()
+
+# syncline_python_test(<name> <script> [labels...]): runs a script that uses unittest. SYNCLINE_BUILD tells it
+# where the programs are.
+function(syncline_python_test name script)
+  if(NOT SYNCLINE_SYSTEM_PYTHON)
+    return()
+  endif()
+  cmake_path(ABSOLUTE_PATH script)
+  set(labels ${ARGN})
+  add_test(NAME ${name} COMMAND "${SYNCLINE_MAY_SKIP}" "${SYNCLINE_SYSTEM_PYTHON}" -B "${script}" -v)
+  set_tests_properties(${name} PROPERTIES
+    TIMEOUT 600 LABELS "${labels}" SKIP_RETURN_CODE 77 ENVIRONMENT "SYNCLINE_BUILD=${PROJECT_BINARY_DIR}")
 endfunction()

@@ -6,6 +6,7 @@ endif()
 
 include(SynclineTests)
 
+add_subdirectory(ci)
 add_subdirectory(tidy)
 if(SYNCLINE_BINDINGS)
   add_subdirectory(bindings)

@@ -15,14 +15,16 @@ target_compile_options(c_example PRIVATE
   -Wall -Wextra -Wpedantic -Wstrict-prototypes $<$<BOOL:${SYNCLINE_WERROR}>:-Werror>)
 # It is linked like C++, because only the flags for C++ name the sanitizers.
 set_target_properties(c_example PROPERTIES C_STANDARD 99 C_EXTENSIONS OFF LINKER_LANGUAGE CXX)
-add_test(NAME c_example_test COMMAND c_example)
+# With PASS_REGULAR_EXPRESSION, CTest ignores the exit status. So a failure must show in the output.
+set(telling_status sh -c [["$0" "$@" || echo "it ended with status $?"]])
+add_test(NAME c_example_test COMMAND ${telling_status} $<TARGET_FILE:c_example>)
 set_tests_properties(c_example_test PROPERTIES
   TIMEOUT 60 PASS_REGULAR_EXPRESSION [[^{"cart":."apples".,"sold":2}.$]])
 
 find_package(Python3 3.10 COMPONENTS Interpreter)
 if(Python3_FOUND)
   add_test(NAME c_interface_test
-    COMMAND "${Python3_EXECUTABLE}" "${examples}/two_replicas.py" "$<TARGET_FILE:syncline_c>")
+    COMMAND ${telling_status} "${Python3_EXECUTABLE}" "${examples}/two_replicas.py" "$<TARGET_FILE:syncline_c>")
   # The label keeps it out of builds with a sanitizer, whose library Python can't load.
   set_tests_properties(c_interface_test PROPERTIES
     LABELS slow TIMEOUT 60 PASS_REGULAR_EXPRESSION [[^{"cart":."apples","bread".,"sold":3}.$]])

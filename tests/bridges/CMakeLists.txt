@@ -15,8 +15,8 @@ function(server_test name)
   syncline_test(${name}
     SOURCES ${arg_UNPARSED_ARGUMENTS} log_lines.h order_checks.h server.cc server.h servers.h
     LINKS ${arg_LINKS}
-    TIMEOUT 600)
-  set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "\\[  SKIPPED \\]")
+    TIMEOUT 600
+    MAY_SKIP)
 endfunction()
 
 if(etcd IN_LIST SYNCLINE_BRIDGES)

@@ -5,12 +5,10 @@ set(peer_sources
   "${PROJECT_SOURCE_DIR}/tests/demos/program.cc"
   "${PROJECT_SOURCE_DIR}/tests/demos/program.h")
 
-syncline_test(cluster_sites_test SOURCES hosts.cc hosts.h sites_test.cc ${peer_sources} LABELS slow DEEP)
+# It is skipped where the system allows no network namespaces.
+syncline_test(cluster_sites_test SOURCES hosts.cc hosts.h sites_test.cc ${peer_sources} LABELS slow MAY_SKIP DEEP)
 target_compile_definitions(cluster_sites_test PRIVATE SYNCLINE_CLUSTER_PEER="$<TARGET_FILE:cluster_peer>")
 add_dependencies(cluster_sites_test cluster_peer)
-# Where the system allows no network namespaces.
-set_tests_properties(cluster_sites_test cluster_sites_test.deep PROPERTIES
-  SKIP_REGULAR_EXPRESSION "\\[  SKIPPED \\]")
 
 syncline_test(cluster_upgrade_test SOURCES upgrade_test.cc ${peer_sources} LABELS slow)
 target_compile_definitions(cluster_upgrade_test PRIVATE SYNCLINE_CLUSTER_PEER="$<TARGET_FILE:cluster_peer>")

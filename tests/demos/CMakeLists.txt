@@ -48,10 +48,7 @@ add_dependencies(demo_programs_test analytics cart feed gossip make_trace notes 
 syncline_test(pad_parts_test SOURCES pad_keys_test.cc pad_layout_test.cc LINKS pad_parts)
 find_package(Python3 3.11 COMPONENTS Interpreter)
 if(Python3_FOUND)
-  add_test(NAME pad_program_test
-    COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/pad_program_test.py" -v)
-  set_tests_properties(pad_program_test PROPERTIES
-    TIMEOUT 600 SKIP_REGULAR_EXPRESSION "\nOK \\(skipped=" ENVIRONMENT "SYNCLINE_BUILD=${PROJECT_BINARY_DIR}")
+  syncline_python_test(pad_program_test pad_program_test.py)
 endif()
 
 # These programs check their own results and end with status 1 if something is wrong.

@@ -11,16 +11,13 @@ add_executable(piped_peer piped_peer.cc)
 target_link_libraries(piped_peer PRIVATE syncline::net)
 syncline_private_flags(piped_peer)
 
-# The system's Python comes first, because only it finds the packages of the system.
-find_program(SYNCLINE_SYSTEM_PYTHON python3 HINTS /usr/bin REQUIRED)
-mark_as_advanced(SYNCLINE_SYSTEM_PYTHON)
+if(NOT SYNCLINE_SYSTEM_PYTHON)
+  message(FATAL_ERROR "the tests of the daemon need Python (Debian: apt-get install python3)")
+endif()
 
 # program_test(<name> <script> [labels...])
 function(program_test name script)
-  add_test(NAME ${name} COMMAND "${SYNCLINE_SYSTEM_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}" -v)
-  set_tests_properties(${name} PROPERTIES
-    TIMEOUT 600 LABELS "${ARGN}" SKIP_REGULAR_EXPRESSION "\nOK \\(skipped="
-    ENVIRONMENT "SYNCLINE_BUILD=${PROJECT_BINARY_DIR}")
+  syncline_python_test(${name} ${script} ${ARGN})
 endfunction()
 
 foreach(subject IN ITEMS access cli events http json metrics sequences)
