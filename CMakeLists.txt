@@ -89,4 +89,7 @@ endif()
 if(SYNCLINE_TESTS)
   enable_testing()
   add_subdirectory(tests)
+  # What `make test` builds.
+  add_custom_target(syncline_small_tests)
+  syncline_depend_on_all_but_full(syncline_small_tests "${PROJECT_SOURCE_DIR}")
 endif()

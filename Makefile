@@ -6,14 +6,15 @@ JOBS ?= $(shell nproc)
 MINUTES ?= 60
 SEED ?= 1000000
 
-.PHONY: help demo syncline peer pad picture test asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace lint tidy format clean deps deps-test deps-clang deps-lint
+.PHONY: help demo syncline peer pad picture test test-full asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace lint tidy format clean deps deps-test deps-clang deps-lint
 
 help:
 	@echo "make demo       peers gossip this repository's history to agreement (ARGS=--help)"
 	@echo "make syncline   builds the daemon and its command line: build/release/service/syncline"
 	@echo "make peer       builds a peer to play with on several machines, and syncline-keys"
 	@echo "make pad        builds an editor for one text on several machines, and syncline-keys"
-	@echo "make test       build and test (release)"
+	@echo "make test       build and test (release), with few repetitions"
+	@echo "make test-full  what make test leaves out: all repetitions, the searches, the installed package"
 	@echo "make test-all   release and asan, with g++ and clang; shared libraries"
 	@echo "make asan|tsan|clang|asan-clang|shared   one of them"
 	@echo "make bench      benchmarks;  make deep, make soak (MINUTES=60): hours of searching"
@@ -45,11 +46,16 @@ build/%-clang/build.ninja: CMakePresets.json | deps-clang
 
 define preset-test
 	@cmake --build --preset $(1) -j $(JOBS)
-	@ctest --preset $(1) -j $(JOBS)
+	@ctest --preset $(1) -j $(JOBS) --no-tests=error
 endef
 
+# cmake/SynclineTests.cmake explains the labels. Both targets use one build, so nothing is compiled twice.
 test: deps-test build/release/build.ninja
-	$(call preset-test,release)
+	@cmake --build --preset release -j $(JOBS) --target syncline_small_tests
+	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-small} ctest --preset release -j $(JOBS) -LE '^full$$' --no-tests=error
+test-full: deps-test build/release/build.ninja
+	@cmake --build --preset release -j $(JOBS)
+	@SYNCLINE_TEST_SCALE=full ctest --preset release -j $(JOBS) -L '^(scaled|full)$$' --no-tests=error
 asan: deps build/asan/build.ninja
 	$(call preset-test,asan)
 tsan: deps build/tsan/build.ninja
@@ -62,6 +68,7 @@ asan-clang: deps-clang build/asan-clang/build.ninja
 	$(call preset-test,asan-clang)
 test-all:
 	@$(MAKE) --no-print-directory test
+	@$(MAKE) --no-print-directory test-full
 	@$(MAKE) --no-print-directory asan
 	@$(MAKE) --no-print-directory clang
 	@$(MAKE) --no-print-directory asan-clang

@@ -1,4 +1,10 @@
-# How tests are made.
+# How tests are made and labelled. The labels decide who runs a test:
+#
+#   scaled   `make test` runs it at the small scale, and `make test-full` again at the full one
+#   full     only `make test-full` builds and runs it
+#   slow     builds with sanitizers leave it out
+#
+# `make test` runs each test that isn't `full`.
 
 # A program that runs under this script counts as skipped only if it ended with status 0. CTest's own
 # SKIP_REGULAR_EXPRESSION ignores the status, so one skipped case would hide the failure of another.
@@ -7,6 +13,29 @@ set(SYNCLINE_MAY_SKIP "${CMAKE_CURRENT_LIST_DIR}/may-skip")
 # The system's Python comes first, because only it finds the packages of the system.
 find_program(SYNCLINE_SYSTEM_PYTHON python3 HINTS /usr/bin)
 mark_as_advanced(SYNCLINE_SYSTEM_PYTHON)
+
+# syncline_reads_scale(<out> <sources...>): finds out whether the sources include tests/support/scale.h,
+# also through other headers of tests. A label that is set by hand would be forgotten.
+function(syncline_reads_scale out)
+  set(unread ${ARGN})
+  set(seen)
+  while(unread)
+    list(POP_FRONT unread file)
+    cmake_path(ABSOLUTE_PATH file)
+    if(file IN_LIST seen OR NOT EXISTS "${file}")
+      continue()
+    endif()
+    list(APPEND seen "${file}")
+    file(STRINGS "${file}" lines REGEX "^#include \"tests/|SYNCLINE_TEST_SCALE")
+    if(lines MATCHES "SYNCLINE_TEST_SCALE")
+      set(${out} ON PARENT_SCOPE)
+      return()
+    endif()
+    list(TRANSFORM lines REPLACE "^#include \"([^\"]*)\".*" "${PROJECT_SOURCE_DIR}/\\1")
+    list(APPEND unread ${lines})
+  endwhile()
+  set(${out} OFF PARENT_SCOPE)
+endfunction()
 
 # syncline_precompile_headers(<test> <options>): the test's sources start with headers that are compiled
 # once for all tests with these compiler options. That saves a quarter of the time that tests take to build.
@@ -32,7 +61,7 @@ endfunction()
 
 # syncline_test(<name>
 #   SOURCES <sources...>  LINKS <targets...>
-#   LABELS <labels...>    slow: not run under sanitizers
+#   LABELS <labels...>    see above; `scaled` is added if a source reads the scale
 #   MAY_SKIP              counts as skipped if a case was skipped, and none failed
 #   TIMEOUT <seconds>     300 unless told; a timeout is a failure. The longest begin first
 #   SHARDS <n>            so many tests <name>, <name>.2, <name>.3..., which share its cases and may run at once
@@ -69,6 +98,13 @@ function(syncline_test name)
   set(environment)
   if(arg_DEEP)
     set(environment GLIBC_TUNABLES=glibc.malloc.tcache_count=4000)
+  endif()
+  syncline_reads_scale(reads_scale ${arg_SOURCES})
+  if(reads_scale)
+    list(APPEND arg_LABELS scaled)
+  endif()
+  if("full" IN_LIST arg_LABELS)
+    set_target_properties(${name} PROPERTIES SYNCLINE_ONLY_FULL ON)
   endif()
   set(command ${name})
   set(skipping)
@@ -112,7 +148,32 @@ function(syncline_python_test name script)
   endif()
   cmake_path(ABSOLUTE_PATH script)
   set(labels ${ARGN})
+  file(STRINGS "${script}" reads_scale REGEX "IS_SMALL|SYNCLINE_TEST_SCALE")
+  if(reads_scale)
+    list(APPEND labels scaled)
+  endif()
   add_test(NAME ${name} COMMAND "${SYNCLINE_MAY_SKIP}" "${SYNCLINE_SYSTEM_PYTHON}" -B "${script}" -v)
   set_tests_properties(${name} PROPERTIES
     TIMEOUT 600 LABELS "${labels}" SKIP_RETURN_CODE 77 ENVIRONMENT "SYNCLINE_BUILD=${PROJECT_BINARY_DIR}")
+endfunction()
+
+# syncline_depend_on_all_but_full(<target> <folder>): lets the target build what `all` builds in the folder and
+# below, except the programs of tests with the label `full`.
+function(syncline_depend_on_all_but_full target folder)
+  get_directory_property(is_excluded DIRECTORY "${folder}" EXCLUDE_FROM_ALL)
+  if(is_excluded)
+    return()
+  endif()
+  get_directory_property(candidates DIRECTORY "${folder}" BUILDSYSTEM_TARGETS)
+  foreach(candidate IN LISTS candidates)
+    get_target_property(is_excluded ${candidate} EXCLUDE_FROM_ALL)
+    get_target_property(is_only_full ${candidate} SYNCLINE_ONLY_FULL)
+    if(NOT is_excluded AND NOT is_only_full AND NOT candidate STREQUAL target)
+      add_dependencies(${target} ${candidate})
+    endif()
+  endforeach()
+  get_directory_property(subfolders DIRECTORY "${folder}" SUBDIRECTORIES)
+  foreach(subfolder IN LISTS subfolders)
+    syncline_depend_on_all_but_full(${target} "${subfolder}")
+  endforeach()
 endfunction()

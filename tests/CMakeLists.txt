@@ -47,5 +47,5 @@ endif()
 if(PROJECT_IS_TOP_LEVEL)
   add_test(NAME headers_alone
     COMMAND "${CMAKE_COMMAND}" --build "${PROJECT_BINARY_DIR}" --target all_verify_interface_header_sets)
-  set_tests_properties(headers_alone PROPERTIES LABELS slow TIMEOUT 900 RUN_SERIAL ON)
+  set_tests_properties(headers_alone PROPERTIES LABELS "slow;full" TIMEOUT 900 RUN_SERIAL ON)
 endif()

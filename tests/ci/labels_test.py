@@ -1,10 +1,13 @@
 """What CTest makes of the tests that cmake/SynclineTests.cmake defines: their verdicts and their labels."""
 
+import json
 import re
 import unittest
 
 from scratch import ROOT, ScratchCase
 
+# The variable's name stands in two parts, or this test would itself get the label `scaled`.
+SCALE = "SYNCLINE_TEST" + "_SCALE"
 PROJECT = f"""
 cmake_minimum_required(VERSION 3.25)
 project(scratch LANGUAGES CXX)
@@ -53,6 +56,12 @@ class Labels(ScratchCase):
         self.write("CMakeLists.txt", PROJECT + tests)
         self.must("cmake", "-G", "Ninja", "-B", "build")
 
+    def properties(self, build, name):
+        """Returns the values of one property, by the names of the tests that have it."""
+        tests = json.loads(self.must("ctest", "--test-dir", build, "--show-only=json-v1"))["tests"]
+        pairs = [(test["name"], each) for test in tests for each in test.get("properties", [])]
+        return {test: each["value"] for test, each in pairs if each["name"] == name}
+
     def test_a_skipped_case_hides_no_failure(self):
         self.write("cases.cc", CPP_CASES)
         self.write("cases.py", PYTHON_CASES)
@@ -65,6 +74,44 @@ class Labels(ScratchCase):
                 status, output = self.call("env", *choice, "ctest", "--test-dir", "build")
                 self.assertEqual(re.findall(r"Test +#\d+: \w+ \.+[ *]+(\w+)", output), [verdict, verdict])
                 self.assertEqual(status != 0, verdict == "Failed")
+
+    def test_a_test_that_reads_the_scale_is_labelled(self):
+        self.copy("tests/support/scale.h")
+        self.write("tests/world.h", '#include "tests/world.h"\n#include "tests/support/scale.h"  // Why.\n')
+        self.write("direct.cc", '#include "tests/support/scale.h"\n')
+        self.write("indirect.cc", '#include "tests/world.h"\n')
+        self.write("plain.cc", "#include <string>\n")
+        self.write("reads.py", f'os.environ["{SCALE}"]\n')
+        self.write("plain.py", "import os\n")
+        self.configure("""
+            syncline_test(direct SOURCES plain.cc direct.cc LABELS slow)
+            syncline_test(indirect SOURCES indirect.cc)
+            syncline_test(plain SOURCES plain.cc)
+            syncline_python_test(python_reads reads.py)
+            syncline_python_test(python_plain plain.py)""")
+        expected = {"direct": ["scaled", "slow"], "indirect": ["scaled"], "python_reads": ["scaled"]}
+        self.assertEqual(self.properties("build", "LABELS"), expected)
+
+    def test_the_small_build_leaves_out_only_the_programs_of_full_tests(self):
+        self.write("main.cc", "")
+        self.write("searches/CMakeLists.txt", """
+            syncline_test(search SOURCES ../main.cc LABELS full)
+            syncline_test(example SOURCES ../main.cc)
+            add_executable(helper ../main.cc)""")
+        self.write("bench/CMakeLists.txt", "add_executable(benchmark ../main.cc)")
+        self.configure("""
+            add_subdirectory(searches)
+            add_subdirectory(bench EXCLUDE_FROM_ALL)
+            add_custom_target(small)
+            syncline_depend_on_all_but_full(small "${PROJECT_SOURCE_DIR}")""")
+
+        def programs(target):
+            steps = self.must("ninja", "-C", "build", "-n", target)
+            linked = re.findall(r"Linking CXX executable \w+/(\w+)", steps)
+            return sorted(set(linked) - {"syncline_test_headers"})
+
+        self.assertEqual(programs("small"), ["example", "helper"])
+        self.assertEqual(programs("all"), ["example", "helper", "search"])
 
     def test_no_test_of_ours_is_skipped_by_its_output_alone(self):
         lists = [*ROOT.glob("tests/**/CMakeLists.txt"), *ROOT.glob("tests/**/*.cmake")]

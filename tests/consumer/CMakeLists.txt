@@ -27,7 +27,7 @@ add_test(NAME consumer
     -D "GENERATOR=${CMAKE_GENERATOR}"
     -P "${CMAKE_CURRENT_SOURCE_DIR}/check_package.cmake")
 # The test installs from the build tree, so no build may run at the same time.
-set_tests_properties(consumer PROPERTIES LABELS slow TIMEOUT 900 RUN_SERIAL ON)
+set_tests_properties(consumer PROPERTIES LABELS "slow;full" TIMEOUT 900 RUN_SERIAL ON)
 
 # Whether the installed files are hardened. Other systems have other formats.
 find_program(SYNCLINE_READELF readelf)

@@ -14,6 +14,7 @@ syncline_test(crdt_exhaustive_test
     set_subjects.h
     summary_subjects.h
   LINKS syncline::crdt syncline_dep::absl
+  LABELS full
   DEEP)
 syncline_test(crdt_laws_test
   SOURCES encode_state.h flawed_types.h law_subjects.h laws.h laws_test.cc
@@ -36,4 +37,5 @@ syncline_test(sequence_search_test
   SOURCES order_search_test.cc plain_order.h plain_sequences.h sequence_traces_test.cc
   LINKS syncline::crdt syncline_dep::absl
   TIMEOUT 900
+  LABELS full
   DEEP)

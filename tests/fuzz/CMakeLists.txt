@@ -29,7 +29,7 @@ add_custom_target(fuzz_programs)
 # syncline_fuzz(<name> SOURCES <sources...> LINKS <targets...>): the sources add fuzz targets (target.h).
 function(syncline_fuzz name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINKS")
-  syncline_test(${name}_fuzz_test SOURCES ${arg_SOURCES} LINKS syncline_fuzz_replay ${arg_LINKS})
+  syncline_test(${name}_fuzz_test SOURCES ${arg_SOURCES} LINKS syncline_fuzz_replay ${arg_LINKS} LABELS scaled)
   if(SYNCLINE_FUZZ)
     add_executable(${name}_fuzz ${arg_SOURCES})
     target_include_directories(${name}_fuzz PRIVATE "${PROJECT_SOURCE_DIR}")

@@ -25,7 +25,7 @@ std::string describe(const Sim& sim, const SimOptions& options) {
 
 class Simulation : public testing::TestWithParam<std::uint64_t> {
  public:
-  // Expects that each mark was reached, if enough seeds ran: two blocks of `make test`.
+  // Expects that each mark was reached, if enough seeds ran: two blocks of `make test-full`.
   static void TearDownTestSuite() {
     if (seeds_run < 250) return;
     for (std::size_t i = 0; i < mark_count; ++i) {

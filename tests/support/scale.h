@@ -1,5 +1,5 @@
-// How much work tests do. The environment variable SYNCLINE_TEST_SCALE is small (for sanitizers), full (the
-// default), deep or soak.
+// How much work tests do. The environment variable SYNCLINE_TEST_SCALE is small (for `make test` and
+// sanitizers), full (the default), deep or soak.
 #pragma once
 
 #include <cstddef>

@@ -15,15 +15,17 @@ add_library(syncline_pass_model STATIC EXCLUDE_FROM_ALL
   pass_model.cc pass_model.h pass_rules.cc pass_rules.h pass_state.cc pass_state.h state_search.h)
 target_include_directories(syncline_pass_model PUBLIC "${PROJECT_SOURCE_DIR}")
 syncline_private_flags(syncline_pass_model)
-syncline_test(model_search_test SOURCES model_checks.h model_search_test.cc LINKS syncline_pass_model TIMEOUT 600 DEEP)
+syncline_test(model_search_test SOURCES model_checks.h model_search_test.cc LINKS syncline_pass_model TIMEOUT 600 LABELS full DEEP)
 syncline_test(stability_search_test
   SOURCES model_checks.h stability_model.cc stability_model.h stability_search_test.cc state_search.h
-  TIMEOUT 600 DEEP)
+  TIMEOUT 600 LABELS full DEEP)
 syncline_test(waits_search_test
   SOURCES model_checks.h state_search.h waits_model.cc waits_model.h waits_search_test.cc
+  LABELS full
   DEEP)
 syncline_test(safe_search_test
   SOURCES model_checks.h safe_model.cc safe_model.h safe_search_test.cc state_search.h
+  LABELS full
   DEEP)
 # Engines that talk through sessions.
 syncline_test(engine_test
@@ -58,14 +60,16 @@ syncline_test(engine_search_test
   SOURCES engine_search_test.cc peers.h search_worlds.h session_names_test.cc
   LINKS syncline_sim
   TIMEOUT 600
+  LABELS full
   DEEP)
-syncline_test(adoption_test SOURCES adoption_test.cc border.h peers.h search_worlds.h LINKS syncline_sim DEEP)
-syncline_test(own_work_search_test SOURCES border.h own_work_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 900 DEEP)
-syncline_test(order_search_test SOURCES order_search_test.cc order_world.h state_search.h LINKS syncline::sync TIMEOUT 600 DEEP)
+syncline_test(adoption_test SOURCES adoption_test.cc border.h peers.h search_worlds.h LINKS syncline_sim LABELS full DEEP)
+syncline_test(own_work_search_test SOURCES border.h own_work_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 900 LABELS full DEEP)
+syncline_test(order_search_test SOURCES order_search_test.cc order_world.h state_search.h LINKS syncline::sync TIMEOUT 600 LABELS full DEEP)
 syncline_test(outside_order_search_test
   SOURCES outside_order_search_test.cc outside_order_world.h state_search.h
   LINKS syncline::sync
   TIMEOUT 600
+  LABELS full
   DEEP)
 syncline_test(order_sim_test SOURCES order_sim_test.cc peers.h LINKS syncline_sim syncline::store TIMEOUT 600 DEEP)
 syncline_test(big_collection_test SOURCES big_collection_test.cc peers.h LINKS syncline_sim TIMEOUT 600 DEEP)
