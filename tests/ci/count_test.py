@@ -1,0 +1,68 @@
+"""The last lines and the exit status of .ci/run. CTest is real, and scripts stand in for the builds."""
+
+import unittest
+
+from scratch import ScratchCase
+
+TESTS = {
+    "passes": "add_test(NAME true)",
+    "fails": "add_test(NAME false)",
+    "skips": 'add_test(NAME sh -c "exit 77")\nset_tests_properties(NAME PROPERTIES SKIP_RETURN_CODE 77)',
+    "is disabled": "add_test(NAME true)\nset_tests_properties(NAME PROPERTIES DISABLED ON)",
+    "is missing": "add_test(NAME /no/such/program)",
+}
+
+
+class Count(ScratchCase):
+    def setUp(self):
+        super().setUp()
+        self.copy(".ci/run")
+        for program in ("cmake/install-packages", "bin/cmake", "bin/ninja", "bin/micromamba", "steps/lint"):
+            self.write(program, "#!/bin/sh\n")
+        self.write("bin/make", '#!/bin/sh\nexec "steps/$1"\n')
+        for step in ("test", "test-full", "asan-clang"):
+            self.give_tests(step, "passes")
+
+    def give_tests(self, step, *kinds):
+        tests = [TESTS[kind].replace("NAME", f"t{number}") for number, kind in enumerate(kinds)]
+        self.write(f"suites/{step}/CTestTestfile.cmake", "\n".join(tests))
+        self.write(f"steps/{step}", f"#!/bin/sh\nexec ctest --test-dir suites/{step}\n")
+
+    def ending(self):
+        status, output = self.call(".ci/run")
+        return status, *output.splitlines()[-2:]
+
+    def test_adds_up_the_steps(self):
+        self.give_tests("test", "passes", "passes")
+        self.assertEqual(self.ending(), (0, "0 skipped", "4 passed, 0 failed"))
+
+    def test_a_skipped_test_has_not_passed(self):
+        self.give_tests("test", "passes", "skips", "skips")
+        self.give_tests("asan-clang", "passes", "is disabled")
+        self.assertEqual(self.ending(), (0, "3 skipped", "3 passed, 0 failed"))
+
+    def test_counts_each_failed_test_once_and_goes_on(self):
+        self.give_tests("test", "passes", "fails", "skips", "is missing")
+        self.assertEqual(self.ending(), (1, "1 skipped", "3 passed, 2 failed"))
+
+    def test_a_step_that_fails_without_a_test_is_a_failure(self):
+        passed_despite = {
+            "cmake/install-packages": 0,
+            "bin/cmake": 0,
+            "bin/ninja": 3,
+            "steps/test": 2,
+            "steps/test-full": 2,
+            "steps/asan-clang": 2,
+            "steps/lint": 3,
+        }
+        for program, passed in passed_despite.items():
+            with self.subTest(program):
+                sound = (self.root / program).read_text()
+                self.write(program, "#!/bin/sh\nexit 2\n")
+                ending = self.ending()
+                self.write(program, sound)
+                self.assertEqual(ending, (1, "0 skipped", f"{passed} passed, 1 failed"))
+
+
+if __name__ == "__main__":
+    unittest.main()

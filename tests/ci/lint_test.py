@@ -1,0 +1,74 @@
+"""Which files .ci/lint checks, and what it finds. The project has no history, like an export."""
+
+import shutil
+import unittest
+
+from scratch import ScratchCase
+
+TOOLS = ("clang++-14", "clang-format-14", "clang-tidy-14", "flake8", "mypy")
+PROJECT = """
+cmake_minimum_required(VERSION 3.25)
+project(scratch LANGUAGES C CXX)
+set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+add_library(old net/old.cc)
+add_custom_target(syncline_generated)
+"""
+UNTIDY = "typedef int Number;\n"
+UNFORMATTED = "int  number;\n"
+
+
+@unittest.skipUnless(all(map(shutil.which, TOOLS)), "a linter is missing: `make lint` installs them")
+class Lint(ScratchCase):
+    def setUp(self):
+        super().setUp()
+        self.copy(".ci/lint", ".clang-format", ".clang-tidy", ".flake8", "CMakePresets.json")
+        self.write("CMakeLists.txt", PROJECT)
+        self.write(".ci/older_sources.txt", ".ci/lint\nnet/old.cc\nnet/old.h\nold.py\n")
+        self.write("net/old.cc", UNTIDY + UNFORMATTED)
+        self.write("net/old.h", UNTIDY + UNFORMATTED)
+        self.write("old.py", "import os\n")
+
+    def test_leaves_out_older_files_and_fixtures(self):
+        self.write("net/new.cc", '#include "net/old.h"\n')
+        self.write("tests/releases/3e036c1/app.cc", UNTIDY)
+        self.write("tests/releases/8abbbd8/app.py", "import os\n")
+        self.write("build/release/generated.cc", UNTIDY)
+        self.assertEqual(self.must(".ci/lint"), "lint: 1 C++ and 0 Python files, clean\n")
+
+    def test_finds_each_kind_of_fault_in_new_files(self):
+        faults = {
+            "net/unformatted.cc": (UNFORMATTED, "clang-format"),
+            "tests/net/untidy_test.cc": (UNTIDY, "modernize-use-using"),
+            "net/peers/included.h": (UNTIDY, "modernize-use-using"),
+            "net/peers/alone.h": (UNTIDY, "modernize-use-using"),
+            "net/broken.cc": ("int number = unknown;\n", "clang-diagnostic-error"),
+            "tests/unused_test.py": ("import os\n", "F401"),
+            "tools/untyped": ("#!/usr/bin/env python3\ndef run(x):\n    return x\n", "no-untyped-def"),
+        }
+        for name, (text, _) in faults.items():
+            self.write(name, text)
+        self.write("net/includes.cc", '#include "net/peers/included.h"\n')
+        self.write("tests/untyped_test.py", "def run(x):\n    return x\n")
+        status, output = self.call(".ci/lint")
+        self.assertEqual(status, 1)
+        for name, (_, finding) in faults.items():
+            self.assertRegex(output, f"{name}:.*{finding}")
+        self.assertNotIn("untyped_test.py", output)
+
+    def test_checks_only_the_named_files(self):
+        self.write("good.py", "NUMBER = 1\n")
+        self.write("tests/bad.py", "import os\n")
+        self.assertEqual(self.must(".ci/lint", "--list", "good.py"), "good.py\n")
+        self.assertEqual(self.call(".ci/lint", "tests")[0], 1)
+        self.assertEqual(self.call(".ci/lint", "missing.cc"), (1, "lint: there is no missing.cc\n"))
+
+    def test_a_tool_that_fails_silently_is_a_failure(self):
+        self.write("net/new.cc", "int number;\n")
+        self.write("bin/clang-tidy-14", "#!/bin/sh\nexit 3\n")
+        status, output = self.call(".ci/lint")
+        self.assertEqual(status, 1)
+        self.assertIn("clang-tidy-14 ended with status 3", output)
+
+
+if __name__ == "__main__":
+    unittest.main()
