@@ -30,6 +30,10 @@ function(syncline_library room)
       SOVERSION ${PROJECT_VERSION_MAJOR}
       # Installed, a library finds the ones it builds upon beside it.
       INSTALL_RPATH "$ORIGIN")
+    # An app that contains Syncline builds only the libraries that it links. Installing needs them all.
+    if(NOT PROJECT_IS_TOP_LEVEL AND NOT SYNCLINE_INSTALL)
+      set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
+    endif()
     syncline_private_flags(${target})
     if(NOT room MATCHES "^(crdt|wire)$")
       syncline_precompile_library_headers(${target})

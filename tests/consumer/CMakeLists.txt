@@ -44,3 +44,8 @@ if(SYNCLINE_HARDENING AND SYNCLINE_TOOLS AND SYNCLINE_READELF AND CMAKE_SYSTEM_N
       -P "${CMAKE_CURRENT_SOURCE_DIR}/check_hardening.cmake")
   set_tests_properties(hardening PROPERTIES LABELS slow TIMEOUT 300 RUN_SERIAL ON)
 endif()
+
+# What an app builds if it contains Syncline's sources.
+if(PROJECT_IS_TOP_LEVEL)
+  syncline_python_test(embedding_test embedding_test.py slow)
+endif()

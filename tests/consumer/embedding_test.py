@@ -1,0 +1,67 @@
+"""An app that contains Syncline's sources builds only what it links. Ninja plans the build and runs none."""
+
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+APP = f"""
+cmake_minimum_required(VERSION 3.25)
+project(app LANGUAGES CXX)
+if(FETCH)
+  include(FetchContent)
+  FetchContent_Declare(syncline SOURCE_DIR "{ROOT}")
+  FetchContent_MakeAvailable(syncline)
+else()
+  add_subdirectory("{ROOT}" syncline)
+endif()
+add_executable(app "{ROOT}/tests/consumer/package/types.cc")
+target_link_libraries(app PRIVATE syncline::${{LIBRARY}})
+"""
+STORE = {"crdt", "wire", "sync", "store"}
+
+
+def output_of(*command):
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+class Embedding(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        # One folder for all cases, so that CMake probes the compiler only once.
+        cls.app = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        (cls.app / "CMakeLists.txt").write_text(APP)
+
+    def configure(self, library, fetch=True, install=False):
+        options = [f"-DLIBRARY={library}", f"-DFETCH={fetch}", f"-DSYNCLINE_INSTALL={install}"]
+        output_of("cmake", "-G", "Ninja", "-S", self.app, "-B", self.app / "build", *options)
+
+    def planned(self, target="all"):
+        """Returns the names of Syncline's targets for which the build would compile something."""
+        steps = output_of("ninja", "-C", self.app / "build", "-n", target)
+        return set(re.findall(r"CMakeFiles/(?:syncline_)?([\w-]+)\.dir/", steps)) - {"app"}
+
+    def test_an_app_that_fetches_syncline_builds_only_what_it_links(self):
+        self.configure("store")
+        self.assertEqual(self.planned(), STORE)
+
+    def test_an_app_with_syncline_in_a_folder_builds_only_what_it_links(self):
+        self.configure("crdt", fetch=False)
+        self.assertEqual(self.planned(), {"crdt"})
+
+    def test_the_other_targets_stay_available(self):
+        self.configure("crdt")
+        self.assertEqual(self.planned("syncline_sim"), STORE | {"sim"})
+        self.assertLessEqual(STORE | {"net", "sim"}, self.planned("libraries"))
+
+    def test_an_app_that_installs_syncline_builds_what_is_installed(self):
+        self.configure("crdt", install=True)
+        self.assertLessEqual(STORE | {"net", "sim"}, self.planned())
+
+
+if __name__ == "__main__":
+    unittest.main()
