@@ -49,3 +49,7 @@ endif()
 if(PROJECT_IS_TOP_LEVEL)
   syncline_python_test(embedding_test embedding_test.py slow)
 endif()
+
+if(SYNCLINE_DEMOS AND NOT BUILD_SHARED_LIBS AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
+  include(shared_libraries.cmake)
+endif()
