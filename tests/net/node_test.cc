@@ -141,6 +141,20 @@ TEST(Node, StoppingDeliversALargeLastChange) {
   EXPECT_TRUE(b.shop.wait_for(*written, patience));
 }
 
+// The node's thread writes while the caller stops it. So the link has no turn to send before the stop.
+TEST(Node, StoppingDeliversWhatTheNodesThreadWroteLast) {
+  Peer a(quick());
+  Peer b(quick({a.address()}));
+  ASSERT_TRUE(a.node->wait_until_synced(patience));
+  Version last;
+  a.node->post([&] {
+    for (int i = 0; i < 20; ++i) last = a.put(std::to_string(i), std::string(60'000, 'x'));
+  });
+  a.node->stop();
+  ASSERT_FALSE(last.empty());
+  EXPECT_TRUE(b.shop.wait_for(last, patience));
+}
+
 // The kernel takes a little at a time, so most of the data waits until the peer reads.
 TEST(Node, StoppingDeliversThroughASmallQueue) {
   auto options = quick();
