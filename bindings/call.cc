@@ -6,6 +6,8 @@
 #include <cstdio>
 #include <exception>
 
+#include "crdt/deprecated.h"
+
 namespace syncline::bindings {
 namespace {
 
@@ -14,6 +16,7 @@ thread_local std::array<char, 2'048> last_error{};
 thread_local bool inside_writer = false;
 
 // Errc starts at 0, and its numbers are on the wire. So C has numbers of its own.
+SYNCLINE_DEPRECATED_USE_BEGIN
 sl_code code_of(Errc code) {
   switch (code) {
     case Errc::invalid_argument:
@@ -56,9 +59,12 @@ sl_code code_of(Errc code) {
       return sl_no_peer;
     case Errc::denied:
       return sl_denied;
+    case Errc::joining:  // No call fails with it.
+      break;
   }
   return sl_internal;
 }
+SYNCLINE_DEPRECATED_USE_END
 
 }  // namespace
 

@@ -11,6 +11,7 @@ syncline_library(crdt UMBRELLA
     counter.h
     counter_logic.h
     crdt.h
+    deprecated.h
     distribution.h
     dot.h
     error.h
@@ -66,8 +67,10 @@ syncline_library(crdt UMBRELLA
     uniques_logic.h
     uniques_summary.h
     value.h
+    value_content.h
     value_traits.h
     version.h
+    version_entries.h
   SOURCES
     causal_context.cc
     distribution.cc

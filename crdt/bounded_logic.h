@@ -175,7 +175,7 @@ class OwnLeaf {
  public:
   OwnLeaf(A& access, Place place)
       : access_(access),
-        slot_(access.open(build_leaf_key(access.key_buffer(), place, Type::bounded_counter,
+        slot_(access.open(write_leaf_key(access.key_buffer(), place, Type::bounded_counter,
                                          element(own_mark, access.self())))) {
     Newest newest{access.self(), 0, {}};
     access.for_each_live(slot_, [&newest](const LiveDotView& dot) { newest.see(dot); });
@@ -205,7 +205,7 @@ class OwnLeaf {
 // Adds to the total in a leaf between two actors. Only the writing actor writes this leaf.
 template <LeafAccess A>
 bool raise_between(A& access, const char* operation, Place place, const std::string& at, std::uint64_t by) {
-  const auto slot = access.open(build_leaf_key(access.key_buffer(), place, Type::bounded_counter, at));
+  const auto slot = access.open(write_leaf_key(access.key_buffer(), place, Type::bounded_counter, at));
   Newest newest{access.self(), 0, {}};
   access.for_each_live(slot, [&newest](const LiveDotView& dot) { newest.see(dot); });
   std::uint64_t total = total_from(newest.bytes).value_or(0);

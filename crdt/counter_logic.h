@@ -169,12 +169,12 @@ bool counter_add(A& access, Type type, Place place, std::int64_t by, bool create
   const ActorId self = access.self();
   char element[element_bytes];
   const auto slot =
-      access.open(build_leaf_key(access.key_buffer(), place, type, build_element(element, share_mark, self)));
+      access.open(write_leaf_key(access.key_buffer(), place, type, build_element(element, share_mark, self)));
   Share share;
   access.for_each_live(slot, [&](const LiveDotView& dot) { share.see(self, dot); });
   if (share.live != pending_counter) {  // Otherwise an earlier write of this change has checked the floor.
     const auto floor_slot = access.open(
-        build_leaf_key(access.key_buffer(), place, type, build_element(element, floor_mark, self)));
+        write_leaf_key(access.key_buffer(), place, type, build_element(element, floor_mark, self)));
     Totals floor;
     bool has_floor = false;
     access.for_each_live(floor_slot,
@@ -206,7 +206,7 @@ bool counter_reset(A& access, Type type, Place place) {
   bool existed = false;
   char element[element_bytes];
   const auto open = [&](char mark, const ActorId& owner) {
-    return access.open(build_leaf_key(access.key_buffer(), place, type, build_element(element, mark, owner)));
+    return access.open(write_leaf_key(access.key_buffer(), place, type, build_element(element, mark, owner)));
   };
   for (const Part& part : scan_parts(access, type, place)) {
     const bool counts = part.share.live != 0 && !covers(part.floor, part.share);

@@ -34,6 +34,7 @@ enum class Errc {
   disk_full,         // The disk is full: the commit was undone. Reads still work; make room and try again.
   no_peer,           // No peer is connected that could be asked. Nothing changed; try again later.
   denied,            // The policy of the hubs forbids it. Nothing changed.
+  joining [[deprecated("no call fails with it: a keyspace is always usable"), maybe_unused]],
 };
 
 // Returns the code's name as it is written above.
@@ -63,7 +64,7 @@ concept Unexpected = std::same_as<std::remove_cvref_t<U>, tl::unexpected<Error>>
 //
 // It is a tl::expected that never returns a reference into a temporary. So this loop is safe:
 //   for (const Value& each : *shop.set("cart").elements())
-// `->` doesn't compile on a temporary: give the result a name first.
+// `->` on a temporary is the exception, and is deprecated: give the result a name first.
 template <class T>
 class Result : public tl::expected<T, Error> {
   using Base = tl::expected<T, Error>;
@@ -76,13 +77,23 @@ class Result : public tl::expected<T, Error> {
       : Base(tl::in_place, std::forward<U>(value)) {}
   Result(tl::unexpected<Error> why) : Base(std::move(why)) {}
   Result(Base other) : Base(std::move(other)) {}
+  template <class... Parts>
+  explicit Result(tl::unexpect_t tag, Parts&&... parts) : Base(tag, std::forward<Parts>(parts)...) {}
+  template <class... Parts>
+  explicit Result(tl::in_place_t tag, Parts&&... parts) : Base(tag, std::forward<Parts>(parts)...) {}
+  // Converts the value of another result, or takes its error.
+  template <class U>
+  requires(!std::same_as<U, T> && !detail::Outcome<T> && std::convertible_to<U, T>)
+      Result(tl::expected<U, Error> other)
+      : Base(other ? Base(tl::in_place, std::move(*other)) : Base(tl::unexpect, std::move(other.error()))) {}
 
   T& operator*() & { return Base::operator*(); }
   const T& operator*() const& { return Base::operator*(); }
   T operator*() && { return std::move(Base::operator*()); }
   T* operator->() & { return Base::operator->(); }
   const T* operator->() const& { return Base::operator->(); }
-  const T* operator->() const&& = delete;
+  [[deprecated("give the Result a name first")]] T* operator->() && { return Base::operator->(); }
+  [[deprecated("give the Result a name first")]] const T* operator->() const&& { return Base::operator->(); }
 
   T& value() & { return Base::value(); }
   const T& value() const& { return Base::value(); }
@@ -105,6 +116,8 @@ class Result<void> : public tl::expected<void, Error> {
   Result() = default;
   Result(tl::unexpected<Error> why) : Base(std::move(why)) {}
   Result(Base other) : Base(std::move(other)) {}
+  template <class... Parts>
+  explicit Result(tl::unexpect_t tag, Parts&&... parts) : Base(tag, std::forward<Parts>(parts)...) {}
 
   Error& error() & { return Base::error(); }
   const Error& error() const& { return Base::error(); }
@@ -121,6 +134,10 @@ inline tl::unexpected<Error> failure(Errc code, std::string detail) {
 [[noreturn]] SYNCLINE_EXPORT void assertion_failed(const char* what, const char* file, int line) noexcept;
 
 }  // namespace syncline
+
+// Lets the functions that are given to and_then() and or_else() return a Result.
+template <class T>
+struct tl::detail::is_expected_impl<syncline::Result<T>> : std::true_type {};
 
 #define SYNCLINE_ASSERT(condition) \
   ((condition) ? static_cast<void>(0) : ::syncline::assertion_failed(#condition, __FILE__, __LINE__))

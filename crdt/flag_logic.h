@@ -41,13 +41,13 @@ bool flag_enabled(R& reader, Type type, Place place) {
 // Enables the flag. Makes a row even if it is on, so that it survives a concurrent disable.
 template <LeafAccess A>
 void flag_enable(A& access, Type type, Place place) {
-  access.put(access.open(build_leaf_key(access.key_buffer(), place, type, {})), 0, on_mark);
+  access.put(access.open(write_leaf_key(access.key_buffer(), place, type, {})), 0, on_mark);
 }
 
 // Disables the flag. Removes the dots seen of an EwFlag; writes a dot that says off to a DwFlag.
 template <LeafAccess A>
 void flag_disable(A& access, Type type, Place place) {
-  const auto slot = access.open(build_leaf_key(access.key_buffer(), place, type, {}));
+  const auto slot = access.open(write_leaf_key(access.key_buffer(), place, type, {}));
   if (type == Type::dw_flag) {
     access.put(slot, 0, off_mark);
   } else {

@@ -70,7 +70,7 @@ template <LeafAccess A>
 void histogram_add(A& access, Place place, std::uint16_t number, const BucketGroup& group) {
   const ActorId self = access.self();
   const auto element = histogram::Element{self, number}.to_bytes();
-  const auto slot = access.open(build_leaf_key(access.key_buffer(), place, Type::histogram,
+  const auto slot = access.open(write_leaf_key(access.key_buffer(), place, Type::histogram,
                                                std::string_view(element.data(), element.size())));
   histogram::Newest own{self, 0, {}};
   access.for_each_live(slot, [&own](const LiveDotView& dot) { own.see(dot); });

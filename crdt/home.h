@@ -7,10 +7,12 @@
 //   below(type, name)  Returns the home of a child in a map of that type.
 #pragma once
 
+#include <concepts>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "crdt/deprecated.h"
 #include "crdt/leaf_access.h"
 #include "crdt/leaf_map.h"
 #include "crdt/operation.h"
@@ -32,7 +34,7 @@ class WriteHome {
   }
   // Returns the home of a child. Fails the change with `too_large` if maps nest deeper than `leaf_depth_max`.
   WriteHome below(Type map, std::string_view name) const {
-    const std::string_view path = build_leaf_key(access_.key_buffer(), place(), map, name);
+    const std::string_view path = write_leaf_key(access_.key_buffer(), place(), map, name);
     if (path_depth(path) >= leaf_depth_max)
       access_.fail(refused(Errc::too_large, "write below", map, place(),
                            "maps nest at most " + std::to_string(leaf_depth_max - 1) + " deep"));
@@ -42,12 +44,33 @@ class WriteHome {
   A& access() const { return access_; }
   // The place lives as long as this home.
   Place place() const& { return place_.get(); }
-  Place place() const&& = delete;
+  // The place of a temporary home lives as long as the change.
+  [[deprecated("give the home a name first")]] Place place() const&& {
+    SYNCLINE_DEPRECATED_USE_BEGIN
+    return Place::at(access_.keep(place_.get().path()));
+    SYNCLINE_DEPRECATED_USE_END
+  }
 
  private:
   A& access_;
   OwnedPlace place_;
 };
+
+// Makes the Writer of a data type from its home.
+template <class Writer, LeafAccess A>
+Writer make_writer(WriteHome<A>&& home) {
+  return Writer(std::move(home));
+}
+// Makes a Writer that takes an access and a place instead. The place lives as long as the change.
+template <class Writer, LeafAccess A>
+requires(!std::constructible_from<Writer, WriteHome<A>> && std::constructible_from<Writer, A&, Place>)
+    [[deprecated("construct the Writer of your type from a WriteHome, and keep that")]] Writer
+    make_writer(WriteHome<A>&& home) {
+  A& access = home.access();
+  SYNCLINE_DEPRECATED_USE_BEGIN
+  return Writer(access, std::move(home).place());
+  SYNCLINE_DEPRECATED_USE_END
+}
 
 // The home in leaves that are only read: those of a type that is used alone, or of a keyspace at one moment.
 // R is a LeafReader and must outlive the home.

@@ -62,14 +62,6 @@ concept LeafReader = requires(R& reader, std::string_view leaf, void (*see)(cons
 //                             no row and returns false.
 //   fail(error)               Makes the whole change fail. The first error counts.
 //
-// Lists and texts keep many dots at one leaf. Don't use put() for such a leaf, but:
-//
-//   next_counter()            Returns the counter that append() gives to its first dot.
-//   append(slot, payloads, n) Adds a run of n dots (crdt/run.h), and keeps the leaf's other dots.
-//   remove(slot, dot, n)      Removes n live dots with consecutive counters.
-//   index(leaf prefix)        Returns the object's index, which the caller must keep in step with these
-//   writes.
-//
 // Don't write during a scan: collect the leaves first.
 template <class A>
 concept LeafAccess = LeafReader<A> &&
@@ -81,21 +73,42 @@ concept LeafAccess = LeafReader<A> &&
   access.for_each_live(access.open(leaf), see);
   access.put(access.open(leaf), std::uint64_t{0}, bytes);
   { access.remove(access.open(leaf)) } -> std::same_as<bool>;
+  access.fail(std::move(error));
+};
+
+// Writes the leaves of lists and texts, too. All homes of the library can.
+//
+// Lists and texts keep many dots at one leaf. Don't use put() for such a leaf, but:
+//
+//   next_counter()            Returns the counter that append() gives to its first dot.
+//   append(slot, payloads, n) Adds a run of n dots (crdt/run.h), and keeps the leaf's other dots.
+//   remove(slot, dot, n)      Removes n live dots with consecutive counters.
+//   index(leaf prefix)        Returns the object's index, which the caller must keep in step with these
+//   writes.
+template <class A>
+concept SequenceAccess = LeafAccess<A> && requires(A& access, std::string_view leaf) {
   { access.next_counter() } -> std::same_as<std::uint64_t>;
   access.append(access.open(leaf), PayloadView(), 1);
   access.remove(access.open(leaf), Dot(), 1);
   { access.index(leaf) } -> std::same_as<sequence::Index&>;
-  access.fail(std::move(error));
 };
 
-// Returns leaf_key(place, type, element), built in `buffer` to reuse its memory.
-inline std::string_view build_leaf_key(std::string& buffer, Place place, Type type,
+// Returns leaf_key(place, type, element), built in `buffer` to reuse its memory. The buffer may keep
+// spare bytes after the key.
+inline std::string_view write_leaf_key(std::string& buffer, Place place, Type type,
                                        std::string_view element) {
   ByteWriter out(buffer, escaped_bytes_max(place.size()) + 1 + escaped_bytes_max(element.size()));
   place.write_to(out);
   out.byte(static_cast<char>(type));
   write_escaped(out, element);
   return out.view();
+}
+
+// Like write_leaf_key(), but `buffer` then holds exactly the key. That takes a little longer.
+inline std::string_view build_leaf_key(std::string& buffer, Place place, Type type,
+                                       std::string_view element) {
+  buffer.resize(write_leaf_key(buffer, place, type, element).size());
+  return buffer;
 }
 
 // Finds the path element of a leaf whose type isn't a map of objects: the bytes after the leaf_prefix(),

@@ -97,17 +97,19 @@ inline constexpr std::size_t leaf_depth_max = 33;
 
 // Where an object is: under a key, or under a name in a map. One place may hold objects of several types.
 //
-// It only borrows its bytes, so it can't be made from a temporary string. To store a place, use OwnedPlace.
+// It only borrows its bytes, so don't make it from a temporary string. To store a place, use OwnedPlace.
 class Place {
  public:
   Place() = default;  // The empty key, where types used alone are.
   template <class Text>
   requires(std::convertible_to<const Text&, std::string_view>) Place(const Text& key) : Place(key, false) {}
-  Place(std::string&& key) = delete;
+  [[deprecated("give the string a name first")]] Place(std::string&& key) : Place(key, false) {}
   // Returns the place whose path() is `path`.
   static Place at(std::string_view path) { return {path, true}; }
   template <std::same_as<std::string> Text>
-  static Place at(Text&& path) = delete;
+  [[deprecated("give the string a name first")]] static Place at(Text&& path) {
+    return {path, true};
+  }
 
   // Appends what the keys of all leaves at this place start with.
   void append_to(std::string& out) const {
@@ -190,7 +192,9 @@ struct ObjectLeaf {
 // `leaf`.
 SYNCLINE_EXPORT std::optional<ObjectLeaf> object_leaf(std::string_view leaf);
 template <std::same_as<std::string> Text>
-std::optional<ObjectLeaf> object_leaf(Text&& leaf) = delete;
+[[deprecated("give the string a name first")]] std::optional<ObjectLeaf> object_leaf(Text&& leaf) {
+  return object_leaf(std::string_view(leaf));
+}
 
 // Returns how many bytes of `leaf` name a map's child and the child's type, or 0 if it has none. The first
 // `map_prefix` bytes are the map's leaf_prefix().

@@ -7,6 +7,7 @@
 // Not thread-safe. A copy is independent.
 #pragma once
 
+#include <forward_list>
 #include <functional>
 #include <map>
 #include <memory>
@@ -129,6 +130,11 @@ class SYNCLINE_EXPORT LeafEdit {
   const ActorId& self() const { return self_; }
   std::uint64_t hlc() const { return hlc_; }
   std::string& key_buffer() { return key_buffer_; }
+  // Returns a copy that lives as long as this change.
+  [[deprecated("keep a WriteHome or an OwnedPlace, which own their bytes")]] std::string_view keep(
+      std::string_view bytes) {
+    return kept_.emplace_front(bytes);
+  }
   Slot open(std::string_view leaf) const { return Slot{std::string(leaf)}; }
   template <class See>
   void for_each_live(std::string_view leaf, See&& see) const {
@@ -182,10 +188,11 @@ class SYNCLINE_EXPORT LeafEdit {
   ActorId self_;
   std::uint64_t hlc_;
   std::string key_buffer_;
+  std::forward_list<std::string> kept_;
   std::vector<Written> written_;
   std::optional<Error> error_;
 };
 
-static_assert(LeafReader<const LeafMap> && LeafAccess<LeafEdit>);
+static_assert(LeafReader<const LeafMap> && SequenceAccess<LeafEdit>);
 
 }  // namespace syncline

@@ -89,14 +89,14 @@ std::optional<Value> lww_get(R& reader, std::string_view leaf) {
 template <LeafAccess A>
 bool register_set(A& access, Place place, const Value& value,
                   std::optional<std::uint64_t> timestamp = std::nullopt) {
-  return lww_put(access, build_leaf_key(access.key_buffer(), place, Type::lww_register, {}), value,
+  return lww_put(access, write_leaf_key(access.key_buffer(), place, Type::lww_register, {}), value,
                  timestamp);
 }
 
 // Removes the value. A concurrent write survives. Returns whether there was one.
 template <LeafAccess A>
 bool register_clear(A& access, Place place) {
-  return access.remove(access.open(build_leaf_key(access.key_buffer(), place, Type::lww_register, {})));
+  return access.remove(access.open(write_leaf_key(access.key_buffer(), place, Type::lww_register, {})));
 }
 
 template <LeafReader R>
@@ -110,13 +110,13 @@ std::optional<Value> register_get(R& reader, Place place) {
 template <LeafAccess A>
 bool map_set(A& access, Place place, std::string_view field, const Value& value,
              std::optional<std::uint64_t> timestamp = std::nullopt) {
-  return lww_put(access, build_leaf_key(access.key_buffer(), place, Type::lww_map, field), value, timestamp);
+  return lww_put(access, write_leaf_key(access.key_buffer(), place, Type::lww_map, field), value, timestamp);
 }
 
 // Removes a field. A concurrent write survives. Returns whether it existed.
 template <LeafAccess A>
 bool map_remove(A& access, Place place, std::string_view field) {
-  return access.remove(access.open(build_leaf_key(access.key_buffer(), place, Type::lww_map, field)));
+  return access.remove(access.open(write_leaf_key(access.key_buffer(), place, Type::lww_map, field)));
 }
 
 template <LeafReader R>

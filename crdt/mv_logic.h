@@ -86,7 +86,7 @@ std::vector<Value> mv_get(R& reader, Type type, Place place) {
 // greater, or less. Returns whether a row was made.
 template <LeafAccess A>
 bool mv_set(A& access, Type type, Place place, const Value& value) {
-  const auto slot = access.open(build_leaf_key(access.key_buffer(), place, type, {}));
+  const auto slot = access.open(write_leaf_key(access.key_buffer(), place, type, {}));
   std::string& bytes = access.key_buffer();
   bytes.clear();
   value.append_bytes(bytes);
@@ -107,7 +107,7 @@ bool mv_set(A& access, Type type, Place place, const Value& value) {
 // must be sorted, unique and not empty.
 template <LeafAccess A>
 void mv_set_several(A& access, Place place, const std::vector<Value>& values) {
-  const auto slot = access.open(build_leaf_key(access.key_buffer(), place, Type::mv_register, {}));
+  const auto slot = access.open(write_leaf_key(access.key_buffer(), place, Type::mv_register, {}));
   std::string& bytes = access.key_buffer();
   bytes.clear();
   append_mv_payload(bytes, values);
@@ -117,7 +117,7 @@ void mv_set_several(A& access, Place place, const std::vector<Value>& values) {
 // Removes all values. Concurrent writes survive. Returns whether there were any.
 template <LeafAccess A>
 bool mv_clear(A& access, Type type, Place place) {
-  return access.remove(access.open(build_leaf_key(access.key_buffer(), place, type, {})));
+  return access.remove(access.open(write_leaf_key(access.key_buffer(), place, type, {})));
 }
 
 }  // namespace syncline

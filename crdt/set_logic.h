@@ -45,7 +45,7 @@ bool set_contains(R& reader, Type type, Place place, std::string_view element) {
 // dot lets it survive a concurrent removal.
 template <LeafAccess A>
 void set_insert(A& access, Type type, Place place, std::string_view element) {
-  const auto slot = access.open(build_leaf_key(access.key_buffer(), place, type, element));
+  const auto slot = access.open(write_leaf_key(access.key_buffer(), place, type, element));
   bool present = false;
   if (type == Type::g_set) access.for_each_live(slot, [&present](const LiveDotView&) { present = true; });
   if (!present) access.put(slot, 0, {});
@@ -55,7 +55,7 @@ void set_insert(A& access, Type type, Place place, std::string_view element) {
 // marker, even if the element wasn't there.
 template <LeafAccess A>
 bool set_erase(A& access, Type type, Place place, std::string_view element) {
-  const auto slot = access.open(build_leaf_key(access.key_buffer(), place, type, element));
+  const auto slot = access.open(write_leaf_key(access.key_buffer(), place, type, element));
   if (type != Type::rw_set) return access.remove(slot);
   bool found = false;
   bool removed = false;

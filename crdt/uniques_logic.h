@@ -29,7 +29,7 @@ template <LeafAccess A>
 bool uniques_add(A& access, Place place, std::uint16_t number, const RegisterGroup& group) {
   const char element = static_cast<char>(number);
   const auto slot =
-      access.open(build_leaf_key(access.key_buffer(), place, Type::uniques, std::string_view(&element, 1)));
+      access.open(write_leaf_key(access.key_buffer(), place, Type::uniques, std::string_view(&element, 1)));
   RegisterGroup all;
   access.for_each_live(slot, [&all](const LiveDotView& dot) { all.merge(uniques_registers({&dot, 1})); });
   if (!all.merge(group)) return false;

@@ -17,6 +17,7 @@
 
 #include "crdt/error.h"
 #include "crdt/export.h"
+#include "crdt/value_content.h"
 
 namespace syncline {
 
@@ -50,17 +51,18 @@ class SYNCLINE_EXPORT Value {
   Kind kind() const { return static_cast<Kind>(data_.index()); }
   bool is_null() const { return kind() == Kind::null; }
 
-  // These return the content, or nothing if it has another kind. On a temporary they return a copy.
+  // These return the content, or nothing if it has another kind. On a temporary they return a copy, as
+  // a std::optional.
   const bool* boolean() const& { return std::get_if<bool>(&data_); }
   const std::int64_t* integer() const& { return std::get_if<std::int64_t>(&data_); }
   const double* real() const& { return std::get_if<double>(&data_); }
   const std::string* text() const& { return std::get_if<std::string>(&data_); }
   const Blob* blob() const& { return std::get_if<Blob>(&data_); }
-  std::optional<bool> boolean() && { return take<bool>(); }
-  std::optional<std::int64_t> integer() && { return take<std::int64_t>(); }
-  std::optional<double> real() && { return take<double>(); }
-  std::optional<std::string> text() && { return take<std::string>(); }
-  std::optional<Blob> blob() && { return take<Blob>(); }
+  std::optional<bool> boolean() && { return boolean() != nullptr ? std::optional(*boolean()) : std::nullopt; }
+  ValueContent<std::int64_t> integer() && { return ValueContent<std::int64_t>::of(integer()); }
+  ValueContent<double> real() && { return ValueContent<double>::of(real()); }
+  ValueContent<std::string> text() && { return ValueContent<std::string>::of(text()); }
+  ValueContent<Blob> blob() && { return ValueContent<Blob>::of(blob()); }
 
   // Returns canonical bytes: a tag, then the content. An integer takes the fewest bytes that keep the order.
   std::string to_bytes() const;
@@ -75,12 +77,6 @@ class SYNCLINE_EXPORT Value {
   }
 
  private:
-  template <class T>
-  std::optional<T> take() {
-    T* const held = std::get_if<T>(&data_);
-    return held == nullptr ? std::nullopt : std::optional<T>(std::move(*held));
-  }
-
   std::variant<std::monostate, bool, std::int64_t, double, std::string, Blob> data_;
 };
 

@@ -16,6 +16,7 @@
 #include "crdt/dot.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
+#include "crdt/version_entries.h"
 
 namespace syncline {
 
@@ -48,8 +49,8 @@ class SYNCLINE_EXPORT Version {
   void merge(const Version& other);
 
   // Sorted by actor. All counters are above 0.
-  std::span<const Entry> entries() const& {
-    return only_.second != 0 ? std::span(&only_, 1) : std::span<const Entry>(entries_);
+  VersionEntries entries() const& {
+    return VersionEntries(only_.second != 0 ? std::span(&only_, 1) : std::span<const Entry>(entries_));
   }
   std::vector<Entry> entries() && { return std::move(spread()); }
   bool empty() const { return entries().empty(); }

@@ -51,6 +51,9 @@ Result<NodeOptions> checked(NodeOptions options) {
   if (options.tick_interval <= none || options.handshake_timeout <= none || options.backoff_min <= none) {
     return bad("tick_interval, handshake_timeout and backoff_min must be above zero");
   }
+  // A program may tick slowly and rely on the former default.
+  if (options.dead_after == NodeOptions().dead_after && options.dead_after < 2 * options.tick_interval)
+    options.dead_after = std::chrono::seconds(15);
   if (options.dead_after < 2 * options.tick_interval) {
     return bad("dead_after must be at least two tick_intervals, or healthy peers would seem dead");
   }

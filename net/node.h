@@ -34,6 +34,7 @@
 #include <string_view>
 #include <vector>
 
+#include "crdt/deprecated.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
 #include "net/security.h"
@@ -143,6 +144,7 @@ struct NodeMetrics {
   FileHealth store;
 };
 
+SYNCLINE_DEPRECATED_USE_BEGIN
 struct NodeOptions {
   // The name of the cluster, in 1 to 255 bytes. Required. Peers compare it first in each handshake, and the
   // replica belongs to this cluster from then on.
@@ -164,11 +166,12 @@ struct NodeOptions {
   // Allows unencrypted connections with other machines. The node then logs a warning. `security` needs no
   // such switch.
   bool insecure_plaintext = false;
+  [[deprecated("has no effect: where nodes can't reach each other, set `attach`")]] bool relay = false;
 
   // The time between comparisons. Each link varies it by up to a fifth.
   std::chrono::milliseconds tick_interval{1'000};
   // Closes a link after so long without a byte from the peer, or without the peer reading. At least two
-  // ticks.
+  // ticks. If two ticks take longer than this default, the default is 15 s.
   std::chrono::milliseconds dead_after{10'000};
   std::chrono::milliseconds handshake_timeout{5'000};  // For each of: resolving, connecting, greeting.
   std::chrono::milliseconds backoff_min{100};          // The pause after a first failure. It doubles...
@@ -205,6 +208,7 @@ struct NodeOptions {
   // Runs the node on this loop, whose thread must call start(). Null gives the node its own thread.
   uv_loop_s* loop = nullptr;
 };
+SYNCLINE_DEPRECATED_USE_END
 
 class SYNCLINE_EXPORT Node {
  public:
@@ -289,6 +293,11 @@ class SYNCLINE_EXPORT Node {
 
   // Returns the metrics of the node and its replica. O(links), and O(changes) for what peers lack.
   NodeMetrics metrics() const;
+  [[deprecated("use metrics().traffic")]] SessionMetrics traffic() const { return metrics().traffic; }
+  [[deprecated("use metrics().addresses")]] AddressMetrics addresses() const { return metrics().addresses; }
+  [[deprecated("use metrics().links.refused")]] std::uint64_t refusals() const {
+    return metrics().links.refused;
+  }
 
  private:
   struct Impl;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <concepts>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -63,6 +64,12 @@ class Events {
   // `shown` must be a part of `all`.
   Events(std::shared_ptr<const std::vector<Event>> all, std::span<const Event> shown)
       : all_(std::move(all)), shown_(shown) {}
+  // Copies the events of a vector, an array or a span.
+  template <class Range>
+  requires(!std::same_as<Range, Events> && std::convertible_to<const Range&, std::span<const Event>>)
+      Events(const Range& events)
+      : all_(std::make_shared<const std::vector<Event>>(std::begin(events), std::end(events))),
+        shown_(*all_) {}
 
   const_iterator begin() const { return shown_.begin(); }
   const_iterator end() const { return shown_.end(); }
@@ -71,6 +78,16 @@ class Events {
   const Event& operator[](std::size_t at) const { return shown_[at]; }
   const Event& front() const { return shown_.front(); }
   const Event& back() const { return shown_.back(); }
+  const Event* data() const { return shown_.data(); }
+  std::size_t size_bytes() const { return shown_.size_bytes(); }
+  auto rbegin() const { return shown_.rbegin(); }
+  auto rend() const { return shown_.rend(); }
+  // These parts are valid as long as this object or a copy of it.
+  std::span<const Event> first(std::size_t count) const { return shown_.first(count); }
+  std::span<const Event> last(std::size_t count) const { return shown_.last(count); }
+  std::span<const Event> subspan(std::size_t offset, std::size_t count = std::dynamic_extent) const {
+    return shown_.subspan(offset, count);
+  }
 
  private:
   std::shared_ptr<const std::vector<Event>> all_;

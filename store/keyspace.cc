@@ -48,7 +48,7 @@ Subscription begin_watch(const std::shared_ptr<ReplicaState>& state, KeyspaceSlo
 Keyspace::Keyspace(std::shared_ptr<ReplicaState> state, KeyspaceSlot& slot)
     : state_(std::move(state)), slot_(&slot) {}
 
-std::string Keyspace::name() const { return slot_->name; }
+const std::string& Keyspace::name() const { return slot_->name; }
 
 // ---- writing ----
 

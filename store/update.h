@@ -51,7 +51,7 @@ class SYNCLINE_EXPORT Update {
   // is constructed from a WriteHome<Transaction> (crdt/home.h), keeps it, and writes through its LeafAccess.
   template <class T>
   typename T::template Writer<Transaction> at(std::string_view key) {
-    return typename T::template Writer<Transaction>(WriteHome<Transaction>(transaction_, key));
+    return make_writer<typename T::template Writer<Transaction>>(WriteHome<Transaction>(transaction_, key));
   }
 
   // Removes everything that is visible under the key, of every type and at every depth. Concurrent writes by

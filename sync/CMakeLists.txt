@@ -1,9 +1,11 @@
 # The engine and its sessions: they decide what to send and what to store, and do no I/O.
 syncline_library(sync
   HEADERS
+    changed.h
     engine.h
     events.h
     leaf_source.h
+    leaf_table.h
     member_list.h
     record.h
     access_rules.h

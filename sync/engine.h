@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "crdt/deprecated.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
 #include "crdt/row.h"
@@ -47,6 +48,7 @@ inline constexpr std::string_view members_keyspace = "syncline.members";
 // The system keyspace with the addresses of hubs. Only hubs share it.
 inline constexpr std::string_view hubs_keyspace = "syncline.hubs";
 
+SYNCLINE_DEPRECATED_USE_BEGIN
 struct EngineOptions {
   // Seeds the ids that this engine draws. Pass fresh random bits at every start.
   std::array<std::uint64_t, 4> entropy{};
@@ -63,6 +65,7 @@ struct EngineOptions {
   std::size_t log_unsent_bytes_max = 64 * 1024 * 1024;
   std::size_t early_bytes_max = 4 * 1024 * 1024;        // Changes of one keyspace that wait for earlier ones.
   std::size_t staged_bytes_max = std::size_t{1} << 30;  // An unfinished incoming pass of one keyspace.
+  [[deprecated("has no effect: a pass is staged, up to staged_bytes_max")]] bool join_in_place = false;
   std::size_t keyspaces_max = 1'048'576;  // WireLimits::keyspaces_max: a link can't refer to more.
   std::size_t events_max = 65'536;        // Notices that wait for poll_event(). Further ones are dropped.
   std::chrono::milliseconds drift_max = std::chrono::minutes(10);
@@ -72,6 +75,13 @@ struct EngineOptions {
   // How many keyspaces all peers of one name may create here, and under how many actors they may write in
   // each keyspace. Only counts peers with AccessRules. Beyond it, the changes of further actors wait.
   DailyQuota::Limits begun_by_name;
+};
+SYNCLINE_DEPRECATED_USE_END
+
+// What the deprecated joining() would return. It always returns nothing.
+struct JoinProgress {
+  std::uint64_t leaves = 0;
+  std::uint64_t bytes = 0;
 };
 
 // A problem or an event that the operator should know about. `detail` is for people.
@@ -91,6 +101,7 @@ struct Notice {
     delivery_lost,   // Too many changes waited for a hub that refused them. The oldest can't be sent now.
     name_limited,    // Peers of one name began too many actors or keyspaces (EngineOptions::begun_by_name).
     change_refused,  // A hub doesn't accept a change that no hub has. It waits here, with all later ones.
+    joined [[deprecated("never reported: watchers get the events of a pass"), maybe_unused]],
   };
   Kind kind;
   std::string keyspace;
@@ -188,6 +199,15 @@ class SYNCLINE_EXPORT Engine {
   Version persisted_version(const KeyspaceState& keyspace) const;
   DigestPair digests(const KeyspaceState& keyspace) const;
   DigestPair persisted_digests(const KeyspaceState& keyspace) const;
+  // A pass takes effect at once when it is complete, so no keyspace is ever joining.
+  [[deprecated("a keyspace is always usable; see version()")]] std::optional<JoinProgress> joining(
+      const KeyspaceState&) const {
+    return std::nullopt;
+  }
+  [[deprecated("a keyspace is always usable; see version()")]] Result<void> check_joined(
+      const KeyspaceState&) const {
+    return {};
+  }
   // Returns the actor under which this replica writes. Returns nothing before the first write.
   std::optional<ActorId> own_actor(const KeyspaceState& keyspace) const;
   // Draws the ids of new actors with this prefix, because hubs accept no others from this replica
@@ -221,6 +241,9 @@ class SYNCLINE_EXPORT Engine {
   std::size_t leaf_count(const KeyspaceState& keyspace) const;
   std::size_t leaf_memory_bytes(const KeyspaceState& keyspace) const;
   std::size_t log_bytes(const KeyspaceState& keyspace) const;
+  [[deprecated("use log_bytes()")]] std::size_t log_memory_bytes(const KeyspaceState& keyspace) const {
+    return log_bytes(keyspace);
+  }
   // Cuts the recent log to at most `bytes`. Peers that would have needed more of it get a larger pass. With
   // `keeps_unsent`, keeps own changes that no peer has, up to EngineOptions::log_unsent_bytes_max.
   void cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unsent = false);

@@ -20,6 +20,7 @@
 #include <variant>
 #include <vector>
 
+#include "crdt/deprecated.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
 #include "crdt/version.h"
@@ -32,6 +33,7 @@
 
 namespace syncline {
 
+SYNCLINE_DEPRECATED_USE_BEGIN
 struct SessionOptions {
   std::string cluster = "default";  // Peers of another cluster are refused.
   // Identifies this run of this replica. Copies of a store share the first 8 bytes; the others are random.
@@ -44,6 +46,7 @@ struct SessionOptions {
   std::chrono::milliseconds ack_delay{20};         // Acknowledgements are collected for this long.
   std::chrono::milliseconds pass_grace{200};       // How long to wait for pushes before asking for a pass.
   std::chrono::milliseconds pass_timeout{5'000};   // How long a pass from the peer may make no progress.
+  [[deprecated("has no effect; see pass_timeout")]] std::chrono::milliseconds join_patience{60'000};
   std::size_t chunk_bytes = 128 * 1024;  // Target size of a pass's chunk. Keep it below the frame limit.
   std::size_t push_bytes = 64 * 1024;    // Target size of a push.
   // How many recent writers of a keyspace a status names, unless the peer asks for more. One hash covers all
@@ -64,6 +67,7 @@ struct SessionOptions {
   bool compress = true;
   WireLimits limits;
 };
+SYNCLINE_DEPRECATED_USE_END
 
 // The peer has greeted this replica. Its id and address are the peer's own claim.
 struct PeerGreeted {

@@ -47,6 +47,8 @@ Transaction::Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, c
   keyspace_->indexes().end_change(false);
 }
 
+std::string_view Transaction::keep(std::string_view bytes) { return scratch_->arena.copy(bytes); }
+
 bool Transaction::failed() const { return scratch_->error.has_value(); }
 void Transaction::fail(Error error) {
   if (!scratch_->error) scratch_->error = std::move(error);

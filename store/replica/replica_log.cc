@@ -1,10 +1,12 @@
 #include "store/replica/replica_log.h"
 
+#include "crdt/deprecated.h"
 #include "store/guarded.h"
 
 namespace syncline {
 namespace {
 
+SYNCLINE_DEPRECATED_USE_BEGIN
 LogLevel level_of(Notice::Kind kind) {
   switch (kind) {
     case Notice::Kind::divergence_detected:
@@ -23,6 +25,7 @@ LogLevel level_of(Notice::Kind kind) {
     case Notice::Kind::leaf_mended:
     case Notice::Kind::early_dropped:
     case Notice::Kind::access_changed:
+    case Notice::Kind::joined:
       break;
   }
   return LogLevel::info;
@@ -56,11 +59,14 @@ const char* text_of(Notice::Kind kind) {
       return "a device exceeds EngineOptions::begun_by_name, so some of its changes wait";
     case Notice::Kind::change_refused:
       return "a hub doesn't accept a change, so it waits on this replica";
+    case Notice::Kind::joined:
+      return "the state of a peer has arrived";
     case Notice::Kind::early_dropped:
       break;
   }
   return "a change was dropped because an earlier one is missing; it will be fetched";
 }
+SYNCLINE_DEPRECATED_USE_END
 
 }  // namespace
 

@@ -64,7 +64,7 @@ bool Erasing::reset_share(Transaction& transaction, const std::string& leaf) {
   transaction.for_each_live(std::string_view(leaf), [&](const LiveDotView& dot) { share.see(owner, dot); });
   char floor_element[element_bytes];
   const auto slot =
-      transaction.open(build_leaf_key(transaction.key_buffer(), Place::at(object->place), object->type,
+      transaction.open(write_leaf_key(transaction.key_buffer(), Place::at(object->place), object->type,
                                       build_element(floor_element, floor_mark, owner)));
   Totals floor;
   transaction.for_each_live(slot, [&](const LiveDotView& dot) { see_floor(floor, dot); });

@@ -1,0 +1,9 @@
+// Lets the library's own code name what is deprecated, without a warning.
+//
+// A struct with a deprecated field needs this, too. Otherwise its implicit constructors would warn in
+// programs that never use the field.
+#pragma once
+
+#define SYNCLINE_DEPRECATED_USE_BEGIN \
+  _Pragma("GCC diagnostic push") _Pragma("GCC diagnostic ignored \"-Wdeprecated-declarations\"")
+#define SYNCLINE_DEPRECATED_USE_END _Pragma("GCC diagnostic pop")

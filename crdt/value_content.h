@@ -1,0 +1,113 @@
+// What a temporary Value returns for its content.
+#pragma once
+
+#include <compare>
+#include <concepts>
+#include <cstddef>
+#include <optional>
+#include <utility>
+
+namespace syncline {
+
+namespace detail {
+// A bool that the concepts of the standard library reject. To order two optionals, libstdc++ 12 asks whether
+// a derived class has an order, and so asks the same question again without end. It stops if `!=` isn't
+// boolean.
+struct Unequal {
+  bool value;
+  operator bool() const { return value; }
+  void operator!() const = delete;
+};
+}  // namespace detail
+
+// A std::optional with a copy of the content of a Value.
+//
+// A Value with a name returns a pointer instead. For programs that expect a pointer from a temporary, too,
+// this type compares with nullptr and converts to a pointer. Both are deprecated.
+template <class T>
+class ValueContent : public std::optional<T> {
+  using Base = std::optional<T>;
+
+ public:
+  ValueContent() = default;
+  ValueContent(std::nullopt_t) {}
+  template <class Other>
+  requires(!std::same_as<Other, ValueContent> && std::assignable_from<Base&, Other>) ValueContent& operator=(
+      Other other) {
+    Base::operator=(std::move(other));
+    return *this;
+  }
+  // Copies `*content`, unless the pointer is null.
+  static ValueContent of(const T* content) {
+    ValueContent copy;
+    if (content != nullptr) copy.emplace(*content);
+    copy.original_ = content;
+    return copy;
+  }
+
+  // The pointer is valid as long as the Value.
+  template <std::same_as<const T*> Pointer>
+  [[deprecated("use it as a std::optional, or give the Value a name first")]] operator Pointer() const {
+    return original_;
+  }
+  [[deprecated("use has_value()")]] friend bool operator==(const ValueContent& a, std::nullptr_t) {
+    return !a;
+  }
+  [[deprecated("use has_value()")]] friend bool operator!=(const ValueContent& a, std::nullptr_t) {
+    return a.has_value();
+  }
+  [[deprecated("use has_value()")]] friend bool operator==(std::nullptr_t, const ValueContent& a) {
+    return !a;
+  }
+  [[deprecated("use has_value()")]] friend bool operator!=(std::nullptr_t, const ValueContent& a) {
+    return a.has_value();
+  }
+
+  // The operators of std::optional would take a derived class for a plain value, and so find two empty
+  // objects unequal. These overloads are more specific, and compare two optionals.
+  // NOLINTBEGIN(bugprone-macro-parentheses): the argument is an operator.
+#define SYNCLINE_COMPARE_CONTENTS(op)                                         \
+  template <class U>                                                          \
+  friend auto operator op(const ValueContent& a, const std::optional<U>& b) { \
+    return a.base() op b;                                                     \
+  }                                                                           \
+  template <class U>                                                          \
+  friend auto operator op(const std::optional<U>& a, const ValueContent& b) { \
+    return a op b.base();                                                     \
+  }                                                                           \
+  template <class U>                                                          \
+  friend auto operator op(const ValueContent& a, const ValueContent<U>& b) {  \
+    return a.base() op static_cast<const std::optional<U>&>(b);               \
+  }
+  // NOLINTEND(bugprone-macro-parentheses)
+  SYNCLINE_COMPARE_CONTENTS(==)
+  SYNCLINE_COMPARE_CONTENTS(<)
+  SYNCLINE_COMPARE_CONTENTS(<=)
+  SYNCLINE_COMPARE_CONTENTS(>)
+  SYNCLINE_COMPARE_CONTENTS(>=)
+  SYNCLINE_COMPARE_CONTENTS(<=>)
+#undef SYNCLINE_COMPARE_CONTENTS
+  friend bool operator==(const ValueContent& a, std::nullopt_t) { return !a; }
+  friend bool operator!=(const ValueContent& a, std::nullopt_t) { return a.has_value(); }
+  friend bool operator==(std::nullopt_t, const ValueContent& a) { return !a; }
+  friend bool operator!=(std::nullopt_t, const ValueContent& a) { return a.has_value(); }
+  template <class U>
+  friend bool operator!=(const ValueContent& a, const std::optional<U>& b) {
+    return a.base() != b;
+  }
+  template <class U>
+  friend bool operator!=(const std::optional<U>& a, const ValueContent& b) {
+    return a != b.base();
+  }
+  template <class U>
+  friend detail::Unequal operator!=(const ValueContent& a, const ValueContent<U>& b) {
+    return {!(a == b)};
+  }
+
+ private:
+  const Base& base() const { return *this; }
+
+  const T* original_ = nullptr;
+};
+
+}  // namespace syncline
