@@ -1,3 +1,79 @@
 # Checks that what was written for earlier releases keeps working.
+#
+# The folders 3e036c1/ and 8abbbd8/ hold programs, examples of the manual and lists from those commits. Never
+# edit them: if one fails, repair the library.
 syncline_test(deprecated_test SOURCES deprecated_test.cc LINKS syncline::net syncline::sim)
 target_compile_options(deprecated_test PRIVATE -Wno-deprecated-declarations)
+
+# Sanitizer builds skip the tests with the label `slow`, so they don't need the programs.
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize" OR NOT (SYNCLINE_DEMOS AND SYNCLINE_SERVICE AND SYNCLINE_TOOLS AND SYNCLINE_BINDINGS))
+  return()
+endif()
+
+add_custom_target(release_programs)
+
+# Compiles like an application that knows nothing of our flags, and as fast as possible.
+function(release_flags target)
+  target_compile_options(${target} PRIVATE -O0 -g0)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
+endfunction()
+
+# All programs but `types` include this header anyway, so it is compiled once for them.
+file(CONFIGURE OUTPUT release_headers.cc CONTENT "// Built to get the precompiled header.\n")
+add_library(release_headers OBJECT "${CMAKE_CURRENT_BINARY_DIR}/release_headers.cc")
+target_link_libraries(release_headers PRIVATE syncline::store)
+target_precompile_headers(release_headers PRIVATE <syncline/store.h>)
+release_flags(release_headers)
+
+# release_program(<release> <name> <library> <sources...>): builds programs/<release>/<name>.
+function(release_program release name library)
+  set(target release_${release}_${name})
+  list(TRANSFORM ARGN PREPEND ${release}/ OUTPUT_VARIABLE sources)
+  add_executable(${target} ${sources})
+  target_include_directories(${target} BEFORE PRIVATE ${release})
+  target_link_libraries(${target} PRIVATE ${library})
+  target_link_options(${target} PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
+  release_flags(${target})
+  set_target_properties(${target} PROPERTIES OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY programs/${release})
+  if(release STREQUAL "3e036c1")
+    target_compile_options(${target} PRIVATE -Wno-deprecated-declarations)
+  else()
+    target_compile_options(${target} PRIVATE -Werror=deprecated-declarations)
+  endif()
+  if(NOT library MATCHES "^syncline::(c|crdt)$")
+    target_precompile_headers(${target} REUSE_FROM release_headers)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON)
+  endif()
+  add_dependencies(release_programs ${target})
+endfunction()
+
+foreach(release IN ITEMS 3e036c1 8abbbd8)
+  release_program(${release} types syncline::crdt tests/consumer/package/types.cc)
+  target_compile_options(release_${release}_types PRIVATE -fno-exceptions -fno-rtti)
+  release_program(${release} offline_app syncline::store tests/consumer/package/offline_app.cc)
+  release_program(${release} own_type syncline::store tests/consumer/package/own_type.cc)
+  release_program(${release} edge_service syncline::net tests/consumer/package/edge_service.cc)
+  release_program(${release} under_faults syncline::sim tests/consumer/package/under_faults.cc)
+  release_program(${release} transport_example syncline::store demos/transport_example.cc)
+  foreach(story IN ITEMS cart feed)
+    release_program(${release} ${story} syncline::store demos/stories/meeting.cc demos/stories/${story}.cc)
+  endforeach()
+endforeach()
+release_program(3e036c1 readme_example syncline::store demos/readme_example.cc)
+release_program(3e036c1 notes syncline::net demos/terminal/terminal.cc
+  demos/notes/main.cc demos/notes/notebook.cc demos/notes/shell.cc demos/notes/tour.cc)
+target_link_libraries(release_3e036c1_notes PRIVATE syncline_dep::fmt)
+release_program(8abbbd8 readme_example syncline::net demos/readme_example.cc)
+release_program(8abbbd8 analytics syncline::store demos/stories/meeting.cc demos/stories/analytics.cc)
+release_program(8abbbd8 shop syncline::c bindings/examples/shop.c)
+if(kafka IN_LIST SYNCLINE_BRIDGES)
+  release_program(8abbbd8 bridge syncline::kafka tests/consumer/package/bridge.cc)
+endif()
+
+if(SYNCLINE_SYSTEM_PYTHON)
+  foreach(subject IN ITEMS programs notes commands)
+    syncline_python_test(release_${subject}_test ${subject}_test.py slow)
+    set_property(TEST release_${subject}_test APPEND PROPERTY
+      ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/service")
+  endforeach()
+endif()

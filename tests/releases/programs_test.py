@@ -1,0 +1,62 @@
+"""Runs the programs of earlier releases, which were compiled against this tree."""
+
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from harness import BUILD, PATIENCE, Case
+
+FIXTURES = Path(__file__).resolve().parent
+PROGRAMS = BUILD / "tests/releases/programs"
+LIBRARY = BUILD / "bindings/libsyncline.so.0"
+
+
+class Programs(Case):
+    def output_of(self, *words):
+        done = subprocess.run(words, capture_output=True, text=True, timeout=4 * PATIENCE)
+        self.assertEqual(done.returncode, 0, done)
+        return done.stdout
+
+    def test_the_programs_of_both_releases_pass_their_own_checks(self):
+        for release in ("3e036c1", "8abbbd8"):
+            for name, printed in [
+                ("types", ""),
+                ("offline_app", "5 apples left"),
+                ("own_type", "ada gives 4 stars, bob 5"),
+                ("edge_service", "3 sold, known on both nodes"),
+                ("under_faults", ""),
+                ("readme_example", ""),
+                ("transport_example", ""),
+                ("cart", ""),
+                ("feed", ""),
+            ]:
+                with self.subTest(release=release, name=name):
+                    self.assertIn(printed, self.output_of(PROGRAMS / release / name))
+
+    def test_the_first_notebook_passes_its_tour(self):
+        self.assertIn("at once", self.output_of(PROGRAMS / "3e036c1/notes", "--tour"))
+
+    def test_the_story_about_analytics_links(self):
+        # Its whole story takes too long without optimisation.
+        self.assertIn("Eight shops", self.output_of(PROGRAMS / "8abbbd8/analytics", "--help"))
+
+    def test_the_program_with_a_bridge_runs(self):
+        if not (PROGRAMS / "8abbbd8/bridge").exists():
+            self.skipTest("the bridge to Kafka wasn't built")
+        self.assertEqual(self.output_of(PROGRAMS / "8abbbd8/bridge"), "")
+
+    def test_the_examples_of_the_c_interface_print_what_they_did(self):
+        self.assertEqual(self.output_of(PROGRAMS / "8abbbd8/shop"), '{"cart":["apples"],"sold":2}\n')
+        script = FIXTURES / "8abbbd8/bindings/examples/two_replicas.py"
+        printed = self.output_of(sys.executable, script, LIBRARY)
+        self.assertEqual(printed, '{"cart":["apples","bread"],"sold":3}\n')
+
+    def test_no_c_symbol_is_missing(self):
+        promised = set((FIXTURES / "8abbbd8/c_symbols.txt").read_text().split())
+        exported = self.output_of("nm", "--dynamic", "--defined-only", "--format=just-symbols", LIBRARY)
+        self.assertIn("sl_node_start", promised)
+        self.assertEqual(promised - {name.split("@")[0] for name in exported.split()}, set())
+
+
+unittest.main()
