@@ -91,7 +91,8 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   {
     Turn turn(state);  // If this store is a member, announces its current id.
     const auto done = turn.finish(turn->drain_engine(ReplicaState::Commit::now));
-    if (!done) return tl::unexpected(done.error());
+    // A full disk must not keep users from reading. The replica writes again when there is room.
+    if (!done && done.error().code != Errc::disk_full) return tl::unexpected(done.error());
   }
   state->file.schedule(state->keeper.chore_time());
   if (!options.host_runs && state->writer.store() != nullptr)

@@ -80,7 +80,8 @@ Result<void> ReplicaState::drain_engine(Commit when) {
   if (!links.follows(engine->generation()))
     links.follow(engine->generation(), Error{Errc::closed, "this replica undid changes: see its notices"});
   const bool answered = engine->has_events() && handle_events();
-  if (!answered && step == Council::Step::none) return outcome;
+  // After a failure, the council would write the same vote again at once. The next call tries that.
+  if (!answered && (step == Council::Step::none || !outcome)) return outcome;
   links.wake_later();
   agreed.looks_later = !answered && when == Commit::with_next_vote;
   if (agreed.looks_later) return outcome;

@@ -305,7 +305,7 @@ class SYNCLINE_EXPORT Engine {
   // Reports that a record is durable. From now on, sessions may send what it contains.
   void handle_persisted(std::uint64_t sequence);
   // Reports that a record couldn't be committed. Undoes this record and everything after it. Destroy all
-  // sessions. Each keyspace that lost something draws a fresh actor at its next write.
+  // sessions. Each keyspace that lost something draws a fresh actor at its next write. A voter keeps its id.
   void handle_failed(const Error& error);
   // While `on`, drops what peers send and asks them for nothing, but still sends them what is here. Use it
   // while the store can't write. Later passes bring what was dropped. The caller must refuse local changes

@@ -198,7 +198,7 @@ class KeyspaceState : public ChangeOrder::Item {
   std::optional<KeyspaceRecord> take_record(std::uint64_t sequence);
   // Notes that a record is on disk. Returns whether own changes moved to a fresh actor by it.
   bool handle_persisted(std::uint64_t sequence);
-  // Goes back to what is on disk. The next write draws a fresh actor.
+  // Goes back to what is on disk. The next write draws a fresh actor, unless the keyspace has votes.
   void undo();
   // Drops the oldest log entries until the log has at most `bytes`. Stops at an own change that no peer has
   // if the log has at most `unsent_bytes`, or `undelivered_bytes` if only this replica can bring the change

@@ -1,6 +1,7 @@
 // How a keyspace gets onto disk, and back.
 #include <algorithm>
 
+#include "sync/agreed/names.h"
 #include "sync/keyspace_work.h"
 #include "sync/state/keyspace_state.h"
 
@@ -119,7 +120,9 @@ void KeyspaceState::undo() {
   early.clear();
   passes.current.reset();
   passes.parked.reset();
-  own_work.write_as(ActorTable::none);
+  // Users may hold versions with the dots that were undone, so these dots must never return (I5). No user
+  // sees the dots of votes, and no peer got them (I4). So a voter keeps its actor, as it does after a crash.
+  if (!has_votes(name) || self() >= persisted.actor_count) own_work.write_as(ActorTable::none);
   end_sessions();
   own_work.set_unsent(persisted.unsent);
   prints.undo(version(), actors.size());

@@ -1,4 +1,5 @@
-// Agreed keyspaces under faults: machines crash and are restored, disks are slow, links break, voters change.
+// Agreed keyspaces under faults: machines crash and are restored, disks are slow or full, links break, and
+// voters change.
 //
 // Each transaction reads a list, and writes it back with its own number at the end. So the lists show which
 // transactions took effect, and in which order. Some transactions write nothing, like catch_up().
@@ -242,9 +243,13 @@ class Simulation {
   void make_trouble() {
     const std::size_t at = below(machines_.size());
     Machine& machine = *machines_[at];
-    switch (below(4)) {
+    switch (below(5)) {
       case 0:
         cut(at);
+        break;
+      case 4:
+        cut(at);
+        machine.peer.engine->handle_failed({Errc::disk_full, "no room"});
         break;
       case 1:
       case 2:
