@@ -97,6 +97,13 @@ class Agreeing {
   Result<Request> run(absl::FunctionRef<void(Update&)> write);
 
  private:
+  // stale -> current. A refusal counts only if the function ran on a current copy.
+  enum class Copy {
+    stale,    // It may lack decisions from before this call.
+    current,  // It has them all, because a request of this call took effect.
+  };
+
+  bool must_run_again(const Error& refusal) const;
   Result<Request> ask(Make make);
   Result<Request> publish(ReplicaState& state, Make make) const;
   Result<Council::Fate> wait(Request& request, steady_clock::time_point end);
@@ -106,6 +113,7 @@ class Agreeing {
   std::shared_ptr<ReplicaState> state_;
   KeyspaceSlot* slot_;
   std::string name_;
+  Copy copy_ = Copy::stale;
 };
 
 // If other callers wait for the lock, the last of them proposes the requests of all.
@@ -178,6 +186,14 @@ Result<Council::Fate> Agreeing::cancel(Request& request, steady_clock::time_poin
   return *fate == Council::Fate::refused ? Council::Fate::applied : Council::Fate::refused;
 }
 
+// Returns whether a refusal may come from an old copy. Call it under the lock.
+bool Agreeing::must_run_again(const Error& refusal) const {
+  if (copy_ == Copy::current || !may_depend_on_data(refusal)) return false;
+  const std::vector<ActorId> voters = state_->agreed.council->voters(name_);
+  const auto self = state_->engine->own_actor(*state_->engine->find_keyspace(votes_about(name_)));
+  return voters.size() > 1 || (!voters.empty() && voters.front() != self);  // A lone voter lacks nothing.
+}
+
 Result<void> Agreeing::decide(Make make, milliseconds timeout) {
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
   const auto end = steady_clock::now() + std::min(timeout, milliseconds(std::chrono::hours(24 * 365)));
@@ -186,7 +202,12 @@ Result<void> Agreeing::decide(Make make, milliseconds timeout) {
     bool is_probe = false;
     auto request = ask([&] {
       is_probe = is_first && state_->agreed.council->is_stalled(name_);
-      return is_probe ? run([](Update&) {}) : make();
+      if (!is_probe) {
+        auto made = make();
+        if (made || !must_run_again(made.error())) return made;
+        is_probe = true;  // Its decision comes after all earlier ones, and so brings them here.
+      }
+      return run([](Update&) {});
     });
     if (!request) return tl::unexpected(request.error());
     auto fate = wait(*request, end);
@@ -196,7 +217,9 @@ Result<void> Agreeing::decide(Make make, milliseconds timeout) {
     if (!turn->closed()) turn->agreed.council->withdraw(name_, *request);
     turn.finish();
     if (!fate) return is_probe ? unavailable(fate.error(), name_) : uncertain(fate.error());
-    if (*fate == Council::Fate::applied && !is_probe) return {};
+    if (*fate != Council::Fate::applied) continue;
+    if (!is_probe) return {};
+    copy_ = Copy::current;
   }
 }
 

@@ -101,7 +101,8 @@ class SYNCLINE_EXPORT Keyspace {
   // two replicas can't take the same name. Replica::found() creates such a keyspace.
   //
   // Runs `write` again if something that it read was changed meanwhile. Returns when this replica has the
-  // decided change on disk. Until then, no reader sees it.
+  // decided change on disk. Until then, no reader sees it. If `write` aborts or fails, catches up and runs it
+  // again, so that an old copy never causes a refusal.
   //
   // Instead of voters, a system such as etcd can decide; see Replica::use_order().
   //

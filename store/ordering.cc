@@ -157,9 +157,17 @@ Result<void> Ordering::found_here() {
 
 Result<void> Ordering::agree(absl::FunctionRef<void(Update&)> write) {
   if (const auto begun = begin(); !begun) return begun;
-  for (;;) {
+  for (bool is_current = false;;) {
     const auto number = run(write);
-    if (!number) return tl::unexpected(number.error());
+    if (!number) {
+      // A refusal counts only if the function ran on a copy with all decisions from before this call.
+      if (std::exchange(is_current, true) || !may_depend_on_data(number.error()))
+        return tl::unexpected(number.error());
+      const auto followed = follow(newest);
+      if (followed) continue;
+      const Error& why = followed.error();
+      return failure(why.code == Errc::timeout ? Errc::no_peer : why.code, why.detail);  // Nothing was sent.
+    }
     const auto took_effect = decide(*number);
     withdraw(*number);
     if (!took_effect) return tl::unexpected(took_effect.error());

@@ -43,6 +43,13 @@ struct OutsideOrder {
   Attempt attempt;            // Whether `proposal` still lacks an answer.
 };
 
+// Returns whether a function that failed with this error might succeed on newer data.
+inline bool may_depend_on_data(const Error& error) {
+  return error.code != Errc::storage && error.code != Errc::damaged && error.code != Errc::unsupported &&
+         error.code != Errc::too_large && error.code != Errc::no_peer && error.code != Errc::closed &&
+         error.code != Errc::disk_full;
+}
+
 // Returns the order that this replica uses for the keyspace, or null. Takes the lock.
 std::shared_ptr<OutsideOrder> find_outside(ReplicaState& state, std::string_view keyspace);
 
