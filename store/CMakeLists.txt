@@ -105,6 +105,7 @@ syncline_library(store UMBRELLA
     leases/holder.h
     leases/lease_table.cc
     leases/lease_table.h
+    leases/seen_leases.h
     leases/terms.h
     replica/agreements.h
     replica/collecting_schedule.h

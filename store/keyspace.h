@@ -113,7 +113,8 @@ class SYNCLINE_EXPORT Keyspace {
 
   // Waits until nobody holds `key` in this agreed keyspace, and then holds it: for a lock, an election, or a
   // service that registers itself. Other replicas read `value` from the register at `key`. If this process
-  // dies or is cut off, the key is free again soon after `ttl`. See store/lease.h.
+  // dies or is cut off, the key is free again soon after `ttl`. The wait for that counts across calls, so
+  // `timeout` may be shorter than the holder's ttl. See store/lease.h.
   //
   // Fails with `timeout` if the key isn't free in time or no majority of the voters answers, and with
   // `invalid_argument` unless `ttl` is between Lease::ttl_min and Lease::ttl_max. Otherwise like agree(), but

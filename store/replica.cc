@@ -160,6 +160,7 @@ Result<void> drop(ReplicaState& state, std::string_view name) {
     slot.life = state.writer.tokens().begin_life();
     state.writer.tokens().drop_unsaved(name);
     slot.collecting.reset();
+    slot.leases.reset();
   }
   return state.drain_engine(ReplicaState::Commit::now);
 }

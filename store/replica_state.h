@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "store/known_cluster.h"
+#include "store/leases/seen_leases.h"
 #include "store/replica.h"
 #include "store/replica/agreements.h"
 #include "store/replica/collecting_schedule.h"
@@ -47,6 +48,7 @@ struct KeyspaceSlot {
   // Why updates that had already returned were undone. flush() reports it.
   std::optional<Error> undone;
   std::unique_ptr<CollectingWalk> collecting;  // Null before the first walk.
+  std::unique_ptr<SeenLeases> leases;          // Null until a call of hold() has failed.
 };
 
 struct ReplicaState {

@@ -32,6 +32,10 @@ class LeaseContest {
   // Does what Keyspace::hold() says, and fails like it.
   Result<Lease> win(std::chrono::milliseconds timeout);
 
+  // Return and replace since when the lease wasn't renewed. A later contest for the key can go on from there.
+  const SeenTerm& seen() const { return seen_; }
+  void continue_from(const SeenTerm& seen) { seen_ = seen; }
+
   // ---- the two steps of win() ----
   // Waits until the key seems to be free. After a `timeout`, the next call goes on: it remembers since when
   // the lease wasn't renewed.
