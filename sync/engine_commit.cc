@@ -137,6 +137,15 @@ bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const
   return has_range(scratch.removed) || (!scratch.edits.empty() && need_runs(scratch.rows));
 }
 
+// Returns whether a change needs no dependencies, because it has only requests or votes of a limited device.
+// Voters don't rely on their order. With dependencies, no hub could ever apply the change if the device had
+// seen a vote that was lost with its hub.
+bool stands_alone(const KeyspaceState& keyspace, const TransactionScratch& scratch) {
+  return keyspace.deliveries.access() < Access::carry && has_votes(keyspace.name) &&
+         std::all_of(scratch.removed.begin(), scratch.removed.end(),
+                     [&](const IndexedRange& range) { return range.actor == keyspace.self(); });
+}
+
 Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& options) {
   if (is_agreed(keyspace.name))
     return failure(
@@ -244,8 +253,9 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
   const bool has_runs = make_rows(scratch, keyspace, first);
   if (!scratch.rows.empty()) {
     // In an agreed keyspace, there is one actor, and its changes follow each other.
+    const bool follows_all = origin == Origin::here && !stands_alone(keyspace, scratch);
     const std::vector<IndexedDot> dependencies =
-        origin == Origin::here ? keyspace.dependencies() : std::vector<IndexedDot>();
+        follows_all ? keyspace.dependencies() : std::vector<IndexedDot>();
     const ChangeView change{self, first.counter, open.hlc_, dependencies, scratch.rows, has_runs};
     if (const auto applied = keyspace.apply(change, origin, scratch.known); !applied)
       return tl::unexpected(applied.error());

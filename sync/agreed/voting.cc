@@ -154,7 +154,10 @@ bool Council::is_turn(const Order& order, const ActorId& self) {
       if (request.attempts % order.voters.size() != turn) continue;
       if (request.attempts == 0 && self == order.last_maker) continue;  // It has the lowest ballot anyway.
       std::uint64_t& next = insisted.attempts[{replica, number}];
-      if (request.attempts < next || !is_open(order, settled_of(order, replica), request)) continue;
+      if (request.attempts < next) continue;
+      // The replica has a decision that is missing here, and a device can't pass it on. A ballot finds it.
+      const bool is_ahead = request.attempts > 0 && request.base > order.position;
+      if (!is_ahead && !is_open(order, settled_of(order, replica), request)) continue;
       next = request.attempts + 1;
       is_new = true;
     }

@@ -226,7 +226,8 @@ void KeyspaceState::end_change(const ChangeView& change, Origin origin) {
   if (own) own_work.note_change(change.actor, change.first, last);
   if (prints.has_strangers()) prints.meet_strangers(actors, persisted_version());
   raise_version(change.actor, last);
-  version_.follow(change, own);
+  // Without dependencies, an own change may follow nothing else; see stands_alone() in engine_commit.cc.
+  version_.follow(change, own && !change.dependencies.empty());
   handle_written();
 }
 
