@@ -51,6 +51,7 @@ std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::fun
   } else {
     static_cast<void>(turn->need_logs());  // Without the logs, passes are larger, but nothing else is wrong.
     if (options.node == SessionOptions{}.node) options.node = turn->node;
+    turn->agreed.council->attend(options.node);
     link->session.emplace(*turn->engine, std::move(options), turn->now());
   }
   turn->links.add(link);

@@ -22,11 +22,14 @@ syncline_library(sync
     agreed/council.h
     agreed/names.h
     agreed/order_state.h
+    agreed/orphans.cc
+    agreed/orphans.h
     agreed/outside_order.cc
     agreed/own_requests.cc
     agreed/own_requests.h
     agreed/request.cc
     agreed/request.h
+    agreed/upkeep.cc
     agreed/vote.cc
     agreed/vote.h
     agreed/vote_book.cc

@@ -17,6 +17,7 @@
 // Does no I/O. Use it like the engine, and from one thread at a time.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -29,6 +30,7 @@
 #include "crdt/dot.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
+#include "sync/agreed/orphans.h"
 #include "sync/agreed/own_requests.h"
 #include "sync/agreed/request.h"
 #include "sync/agreed/vote_book.h"
@@ -81,6 +83,15 @@ class SYNCLINE_EXPORT Council {
   void withdraw(std::string_view keyspace, const Request& request);
   // Returns whether the voters seem to have no majority: a request was repeated in vain, here or elsewhere.
   bool is_stalled(std::string_view keyspace) const;
+
+  // ---- where the voters run (upkeep.cc) ----
+  using NodeId = std::array<std::uint8_t, 16>;  // See SessionOptions::node.
+  // Notes that this replica connects to peers as `node`. Where it votes, the next step says so to the others.
+  void attend(const NodeId& node);
+  // Returns as which node the voter last connected. Returns nothing if it never said so.
+  std::optional<NodeId> seat(std::string_view keyspace, const ActorId& voter) const;
+  // Returns the agreed keyspaces whose votes step() has seen, sorted.
+  std::vector<std::string> keyspaces() const;
 
   // ---- keyspaces whose order is kept outside (outside_order.cc) ----
   // How far such a keyspace has come on this replica.
@@ -138,7 +149,8 @@ class SYNCLINE_EXPORT Council {
     std::uint64_t generation =
         0;  // Of the engine. When it changes, votes may have been undone as by a crash.
     FirstBallot first;
-    Vote heard;  // The last proposal of another voter.
+    Vote heard;      // The last proposal of another voter.
+    ActorId seated;  // The voter whose seat this run has written.
   };
 
   // What order_of() read last. A decision asks a dozen times.
@@ -161,6 +173,8 @@ class SYNCLINE_EXPORT Council {
   bool is_turn(const Order& order, const ActorId& self);
   Step vote(const Order& order, KeyspaceState& votes, const ActorId& self, Time now);
   Step publish(const Order& order, KeyspaceState& votes, bool proposes, Time now);
+  Step take_seat(const Order& order, KeyspaceState& votes, const ActorId& self, Time now);
+  Step remove_orphans(const Order& order, KeyspaceState& votes, Time now);
   bool is_open(const Order& order, const Settled& settled, const Request& request) const;
   std::vector<const Request*> open_requests(const Order& order);
   bool apply(const Order& order, const Decision& decision, const ActorId& self, Time now);
@@ -177,6 +191,8 @@ class SYNCLINE_EXPORT Council {
   std::map<std::string, std::uint64_t, std::less<>> given_up_;   // Where a repeated request ended undecided.
   std::set<std::string> asked_;                                  // Keyspaces that step() must look at.
   std::map<std::string, Early, std::less<>> early_;              // By agreed keyspace.
+  std::map<std::string, Orphans, std::less<>> orphans_;          // By agreed keyspace.
+  std::optional<NodeId> node_;                                   // Empty before attend().
   std::vector<EarlyVote> proposals_;
   mutable std::optional<ReadVoters> read_;
   std::uint64_t decisions_ = 0;

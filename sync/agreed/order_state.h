@@ -23,6 +23,10 @@ inline std::string voters_leaf() { return order_leaf("voters"); }
 inline std::string maker_leaf() { return order_leaf("maker"); }  // Of the last decision.
 inline std::string settled_leaf(const ActorId& replica) { return order_leaf(replica.view()); }
 inline std::string vote_leaf(const ActorId& voter) { return leaf_key(Place(), vote_type, voter.view()); }
+// Says where the voter runs. Its payload is too short for a vote, so VoteBook ignores it.
+inline std::string seat_leaf(const ActorId& voter) {
+  return leaf_key(Place(), vote_type, std::string(voter.view()) + "seat");
+}
 inline std::string request_leaf(const RequestId& id) {
   std::string element(id.replica.view());
   put_varint(element, id.number);

@@ -26,6 +26,9 @@ class OwnRequests {
   // Forgets a request.
   void end(std::uint64_t number);
 
+  bool has(std::uint64_t number) const { return all_.contains(number); }
+  bool is_empty() const { return all_.empty(); }
+
   // Makes all held requests due.
   void release();
   // Something to write down: a request, or only its number if it ended.

@@ -1,5 +1,7 @@
 #include "sync/agreed/vote_book.h"
 
+#include <algorithm>
+
 #include "crdt/bytes.h"
 #include "sync/agreed/names.h"
 #include "sync/state/keyspace_state.h"
@@ -15,8 +17,13 @@ void VoteBook::follow(const Engine& engine, const KeyspaceState& votes) {
     // A pass brought the entry, or no voter wrote it.
     if (!entry.whole || entry.has_runs) return read_all(engine, votes);
     std::uint64_t counter = entry.first;
-    for (const RowView& row : reader_.read(entry).rows)
+    for (const RowView& row : reader_.read(entry).rows) {
+      const auto is_foreign = [&](const IndexedRange& removed) { return removed.actor != entry.actor; };
+      // A voter removed orphans. Only the leaves show whether their owners have written them again.
+      if (!row.has_payload && std::any_of(row.removed.begin(), row.removed.end(), is_foreign))
+        return read_all(engine, votes);
       take(row.leaf, {votes.actors[entry.actor], counter++}, row.has_payload ? &row.payload : nullptr);
+    }
   }
 }
 

@@ -46,12 +46,15 @@ Council::Step Council::step(const std::string& name, Time now) {
   if (std::exchange(positions_[name], order->position) != order->position) ++decisions_;
   const bool is_voter = self && std::binary_search(order->voters.begin(), order->voters.end(), *self);
   done = std::max(done, publish(*order, *votes, is_voter && order->last_maker == *self, now));
-  return is_voter ? std::max(done, vote(*order, *votes, *self, now)) : done;
+  done = std::max(done, remove_orphans(*order, *votes, now));
+  if (!is_voter) return done;
+  done = std::max(done, take_seat(*order, *votes, *self, now));
+  return std::max(done, vote(*order, *votes, *self, now));
 }
 
 Council::Early& Council::early_of(const std::string& name) {
   Early& early = early_[name];
-  if (early.generation != engine_.generation()) early = {engine_.generation(), {}, {}};
+  if (early.generation != engine_.generation()) early = {.generation = engine_.generation()};
   return early;
 }
 
@@ -107,6 +110,7 @@ Council::Step Council::publish(const Order& order, KeyspaceState& votes, bool pr
   if (!proposes) own->second.release();
   Step done = Step::none;
   for (const auto& [id, request] : own->second.take_news()) {
+    if (id.replica != engine_.own_actor(votes)) continue;  // Nobody would believe it under another actor.
     write_vote_leaf(votes, request_leaf(id), request ? std::optional(request->to_bytes()) : std::nullopt,
                     now);
     done = std::max(done, request ? Step::spoken : Step::noted);
