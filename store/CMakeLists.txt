@@ -132,6 +132,8 @@ syncline_library(store UMBRELLA
     replica/timekeeper.h
     replica/update_tokens.cc
     replica/update_tokens.h
+    replica/voter_facts.cc
+    replica/voter_facts.h
     replica/waker.cc
     replica/waker.h
     replica/watch_queue.cc

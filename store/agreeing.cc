@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "fmt/core.h"
-#include "store/file/sqlite_store.h"
 #include "store/keyspace.h"
 #include "store/ordering.h"
+#include "store/replica/voter_facts.h"
 #include "store/replica_state.h"
 #include "sync/agreed/names.h"
 
@@ -68,15 +68,10 @@ Result<void> check_voters(const ReplicaState& state, std::string_view name, cons
 
 // Returns the voter that this store is, or was before it lost its proof.
 Result<ActorId> own_voter(ReplicaState& state, std::string_view name) {
-  const std::vector<ActorId> voters = state.agreed.council->voters(name);
-  const KeyspaceState* const votes = state.engine->find_keyspace(votes_about(name));
-  const auto self = votes == nullptr ? std::nullopt : state.engine->own_actor(*votes);
-  if (std::find(voters.begin(), voters.end(), self) != voters.end()) return *self;
-  for (const ActorId& voter : voters) {
-    const auto was = state.file.store() ? state.file.store()->was_voter(voter) : Result<bool>(false);
-    if (!was) return tl::unexpected(was.error());
-    if (*was) return voter;
-  }
+  if (const auto present = present_voter(state, name)) return *present;
+  const auto former = former_voter(state, name);
+  if (!former) return tl::unexpected(former.error());
+  if (*former) return **former;
   return failure(Errc::denied,
                  fmt::format("this store wasn't a voter of \"{}\": call set_voters() on one", name));
 }
@@ -88,8 +83,14 @@ class Agreeing {
  public:
   using Make = absl::FunctionRef<Result<Request>()>;  // Makes a request, under the lock.
 
-  explicit Agreeing(const Keyspace& keyspace)
-      : state_(keyspace.state_), slot_(keyspace.slot_), name_(keyspace.name()) {}
+  // stale -> trusted. If `make` fails, that is final only on a trusted copy.
+  enum class Copy {
+    stale,    // It may lack decisions from before this call.
+    trusted,  // It has them all, because a request of this call took effect. Or the caller doesn't mind.
+  };
+
+  Agreeing(const Keyspace& keyspace, Copy copy)
+      : state_(keyspace.state_), slot_(keyspace.slot_), name_(keyspace.name()), copy_(copy) {}
 
   // Makes requests until one takes effect.
   Result<void> decide(Make make, milliseconds timeout);
@@ -97,12 +98,6 @@ class Agreeing {
   Result<Request> run(absl::FunctionRef<void(Update&)> write);
 
  private:
-  // stale -> current. A refusal counts only if the function ran on a current copy.
-  enum class Copy {
-    stale,    // It may lack decisions from before this call.
-    current,  // It has them all, because a request of this call took effect.
-  };
-
   bool must_run_again(const Error& refusal) const;
   Result<Request> ask(Make make);
   Result<Request> publish(ReplicaState& state, Make make) const;
@@ -113,7 +108,7 @@ class Agreeing {
   std::shared_ptr<ReplicaState> state_;
   KeyspaceSlot* slot_;
   std::string name_;
-  Copy copy_ = Copy::stale;
+  Copy copy_;
 };
 
 // If other callers wait for the lock, the last of them proposes the requests of all.
@@ -188,10 +183,9 @@ Result<Council::Fate> Agreeing::cancel(Request& request, steady_clock::time_poin
 
 // Returns whether a refusal may come from an old copy. Call it under the lock.
 bool Agreeing::must_run_again(const Error& refusal) const {
-  if (copy_ == Copy::current || !may_depend_on_data(refusal)) return false;
-  const std::vector<ActorId> voters = state_->agreed.council->voters(name_);
-  const auto self = state_->engine->own_actor(*state_->engine->find_keyspace(votes_about(name_)));
-  return voters.size() > 1 || (!voters.empty() && voters.front() != self);  // A lone voter lacks nothing.
+  if (copy_ == Copy::trusted || !may_depend_on_data(refusal)) return false;
+  // A lone voter lacks nothing.
+  return state_->agreed.council->voters(name_).size() > 1 || !present_voter(*state_, name_);
 }
 
 Result<void> Agreeing::decide(Make make, milliseconds timeout) {
@@ -219,7 +213,7 @@ Result<void> Agreeing::decide(Make make, milliseconds timeout) {
     if (!fate) return is_probe ? unavailable(fate.error(), name_) : uncertain(fate.error());
     if (*fate != Council::Fate::applied) continue;
     if (!is_probe) return {};
-    copy_ = Copy::current;
+    copy_ = Copy::trusted;
   }
 }
 
@@ -235,7 +229,7 @@ Result<Request> Agreeing::run(absl::FunctionRef<void(Update&)> write) {
 }
 
 Result<Version> Keyspace::agree(absl::FunctionRef<void(Update&)> write, milliseconds timeout) {
-  Agreeing agreeing(*this);
+  Agreeing agreeing(*this, Agreeing::Copy::stale);
   const auto outside = find_outside(*state_, slot_->name);
   const Result<void> decided = outside ? Ordering(state_, *slot_, outside, timeout).agree(write)
                                        : agreeing.decide([&] { return agreeing.run(write); }, timeout);
@@ -283,6 +277,12 @@ Result<void> Replica::set_voters(std::string_view name, const std::vector<ActorI
     const auto lock = state_->mutex.lock();
     if (!state_->closed())
       if (auto checked = check_has_voters(*state_, name); !checked) return checked;
+    // The votes of a replica with another order must never count here.
+    if (state_->links.has_rival_order(name))
+      return failure(Errc::invalid_argument,
+                     fmt::format("\"{}\" was founded twice: first call Replica::rejoin() or run `syncline "
+                                 "rejoin` where the wrong order is",
+                                 name));
   }
   // The first sign of a new voter may still be on its way.
   const auto why_not = [&](const KeyspaceState*) -> std::optional<Error> {
@@ -291,7 +291,7 @@ Result<void> Replica::set_voters(std::string_view name, const std::vector<ActorI
   };
   if (auto known = keyspace(votes_about(name)).wait(timeout, why_not); !known) return known;
   Keyspace agreed = keyspace(name);
-  auto replaced = Agreeing(agreed).decide(
+  auto replaced = Agreeing(agreed, Agreeing::Copy::trusted).decide(
       [&] { return state_->agreed.council->ask_for_voters(name, voters, state_->now()); }, timeout);
   if (!replaced) return replaced;
   // The new voters decide this one, and each stores all earlier changes with its vote.

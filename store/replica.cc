@@ -9,6 +9,7 @@
 #include "store/file/sqlite_backup.h"
 #include "store/record_backup.h"
 #include "store/replica/only_here.h"
+#include "store/replica/voter_facts.h"
 #include "store/replica_state.h"
 #include "sync/agreed/names.h"
 
@@ -151,6 +152,7 @@ Result<void> drop(ReplicaState& state, std::string_view name) {
   if (state.engine->find_keyspace(name) != nullptr) state.links.end_sessions(why);
   if (auto dropped = state.engine->drop_keyspace(name); !dropped) return dropped;
   state.links.follow(state.engine->generation(), why);
+  if (is_agreed(name)) state.agreed.forget(name);
   if (const auto found = state.slots.find(name); found != state.slots.end()) {
     KeyspaceSlot& slot = found->second;
     slot.keyspace = nullptr;
@@ -209,6 +211,24 @@ Result<std::string> Replica::start_over(std::string_view name) {
   if (!given_up) return turn.fail(given_up.error());
   if (const auto dropped = drop(*turn, name); !dropped) return turn.fail(dropped.error());
   open_slot(*turn, turn->slot(name));
+  return turn.finish(std::move(given_up));
+}
+
+Result<std::string> Replica::rejoin(std::string_view name) {
+  if (const auto checked = check_agreed(name); !checked) return tl::unexpected(checked.error());
+  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  Turn turn(state_);
+  if (const auto refused = turn->refusal()) return turn.fail(*refused);
+  auto given_up = read_to_rejoin(*turn, name);
+  if (!given_up) return turn.fail(given_up.error());
+  if (turn->links.has_rival_order(name)) turn->agreed.council->abandon(name);
+  // The votes go first, so that the replica never votes without the data.
+  const std::array names{votes_about(name), std::string(name)};
+  for (const std::string& each : names) {
+    if (turn->engine->find_keyspace(each) == nullptr) continue;
+    if (const auto dropped = drop(*turn, each); !dropped) return turn.fail(dropped.error());
+    open_slot(*turn, turn->slot(each));
+  }
   return turn.finish(std::move(given_up));
 }
 

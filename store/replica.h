@@ -189,6 +189,14 @@ class SYNCLINE_EXPORT Replica {
   // otherwise like Keyspace::agree().
   Result<void> set_voters(std::string_view keyspace, const std::vector<ActorId>& voters,
                           std::chrono::milliseconds timeout);
+  // Gives up this replica's copy of an agreed keyspace, and gets the keyspace from peers again. Use it on each
+  // replica with the wrong order after the keyspace was founded twice, and on a device whose requests no hub
+  // accepts. Returns the data that it gave up, like Keyspace::to_json() with all types.
+  //
+  // All links end, and their peers connect again. Handles stay valid. The replica gets a new voter_id(). Fails
+  // with `no_peer` unless a linked peer has the keyspace, and with `denied` on a voter unless a linked peer
+  // follows another order. Nothing changes then. Also fails like drop_keyspace().
+  Result<std::string> rejoin(std::string_view keyspace);
 
   // ---- agreed keyspaces whose order etcd, ZooKeeper or Consul keeps; see docs/bridges/order.md ----
   // Creates an agreed keyspace without voters. `order` (store/order.h) decides about its changes for good.

@@ -112,6 +112,7 @@ syncline_library(sync
     session/request_queue.cc
     session/request_queue.h
     session/requests.cc
+    session/rival_orders.cc
     session/sending.cc
     session/session_impl.h
     session/strangers.cc

@@ -102,6 +102,7 @@ struct Notice {
     name_limited,    // Peers of one name began too many actors or keyspaces (EngineOptions::begun_by_name).
     change_refused,  // A hub doesn't accept a change that no hub has. It waits here, with all later ones.
     joined [[deprecated("never reported: watchers get the events of a pass"), maybe_unused]],
+    founded_twice,   // A peer follows another order of an agreed keyspace; see Replica::rejoin().
   };
   Kind kind;
   std::string keyspace;

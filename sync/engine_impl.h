@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -29,6 +30,7 @@ struct ListedMembers {
 struct Admission {
   HeldKeyspaces holding;
   NameQuotas quotas;
+  std::set<ActorId> abandoned_orders;  // See Council::abandon().
 };
 
 // Records that the store hasn't confirmed yet.

@@ -160,6 +160,8 @@ class SYNCLINE_EXPORT Session {
   // Returns whether this replica is a device with a name, and the peer is a hub that doesn't serve it. Either
   // both share no keyspace, or the hub doesn't accept a change that no hub has. O(keyspaces + actors).
   bool is_refused() const;
+  // Returns whether the peer follows another order of this agreed keyspace, because it was founded twice.
+  bool has_rival_order(std::string_view keyspace) const;
   // Sends the peer addresses of other nodes.
   void send_addresses(std::vector<std::string> addresses);
   // Sends the peer which nodes are connected. Does nothing if the peer's version doesn't know this message.

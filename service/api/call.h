@@ -76,6 +76,7 @@ Response get_metrics(Call& call);
 Response get_members(Call& call);
 Response post_members(Call& call);
 Response post_voters(Call& call);
+Response post_rejoin(Call& call);
 Response change_address(Call& call);
 Response post_adopt(Call& call);
 Response post_reload(Call& call);

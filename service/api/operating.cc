@@ -71,6 +71,14 @@ Response post_voters(Call& call) {
   return json_response({{"self", to_string(self)}, {"voters", voters}});
 }
 
+Response post_rejoin(Call& call) {
+  const std::string name = call.required("keyspace");
+  // The answer has the data.
+  if (!call.caller.may(Access::write, name))
+    throw Refusal(Errc::denied, fmt::format("the policy doesn't let '{}' write \"{}\"", call.caller.proof.name, name));
+  return {.body = R"({"given_up":)" + or_refuse(call.daemon.replica.rejoin(name)) + "}\n"};
+}
+
 Response change_address(Call& call) {
   Node& node = *call.daemon.node;
   const std::string address = call.required("address");

@@ -58,6 +58,7 @@ constexpr Route routes[] = {
     {"GET", "/metrics", Needs::name, Waits::for_disk, get_metrics},
     {"POST", "/v1/members", Needs::operating, Waits::for_disk, post_members, "add label remove"},
     {"POST", "/v1/voters", Needs::operating, Waits::for_long, post_voters, "keyspace found set timeout"},
+    {"POST", "/v1/rejoin", Needs::operating, Waits::for_disk, post_rejoin, "keyspace"},
     {"POST", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
     {"DELETE", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
     {"POST", "/v1/adopt", Needs::operating, Waits::for_disk, post_adopt, "names keyspace"},

@@ -32,6 +32,7 @@ std::span<const Command> all_commands() {
       {"voters", "KEYSPACE [ID...]", "Show or set the voters of an agreed keyspace", "found timeout" + asks,
        run_voters},
       {"vouch", "KEYSPACE", "Let a moved store vote again, while its daemon is stopped", "data", run_vouch},
+      {"rejoin", "KEYSPACE", "Give up this copy of an agreed keyspace, and get it from peers", asks, run_rejoin},
       {"adopt", "NAMES KEYSPACE", "Take back from devices what the hubs have lost", asks, run_adopt},
       {"backup", "FILE", "Copy the store to a new file while it is in use", asks, run_backup},
       {"scrub", "", "Check the whole store for damage", asks, run_scrub},

@@ -83,6 +83,13 @@ int run_voters(const CommandLine& line) {
   return show(line, answer, text + "The voter id of this daemon is " + answer.value("self", "") + ".\n");
 }
 
+int run_rejoin(const CommandLine& line) {
+  const Json answer = Client(line).ask({Client::Method::post, "/v1/rejoin", {{"keyspace", line.argument(0)}}});
+  return show(line, answer,
+              "The daemon gets the keyspace from its peers now. It gave up this data, and keeps no copy:\n" +
+                  printable(json_text(answer.at("given_up"))) + "\n");
+}
+
 int run_backup(const CommandLine& line) {
   NewFile file(line.argument(0));
   std::size_t size = 0;

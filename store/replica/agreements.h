@@ -33,6 +33,9 @@ struct Agreements {
     return found == outside.end() ? nullptr : found->second;
   }
 
+  // Forgets what this run knows about a keyspace that was dropped.
+  void forget(std::string_view keyspace) { council->forget(keyspace); }
+
   // Votes of others and decisions wait for the next commit, which also wakes the links.
   bool commits_later = false;
   // This replica voted. It looks for a decision only after Link::send() has sent the vote, because the others

@@ -3,6 +3,7 @@
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -53,6 +54,13 @@ class Links {
   // Gives proposals to all links that can use them. Returns whether there was such a link.
   bool propose(const std::vector<EarlyVote>& proposals);
   bool holds_proposal() const;
+
+  // Returns whether a linked peer follows another order of this agreed keyspace.
+  bool has_rival_order(std::string_view keyspace) const {
+    return std::any_of(all_.begin(), all_.end(), [&](const auto& link) {
+      return link->session && link->session->has_rival_order(keyspace);
+    });
+  }
 
   // Ends all sessions for good.
   void end_sessions(const Error& why);

@@ -13,6 +13,7 @@ LogLevel level_of(Notice::Kind kind) {
     case Notice::Kind::dot_reused:
     case Notice::Kind::store_copied:
     case Notice::Kind::commit_failed:
+    case Notice::Kind::founded_twice:
       return LogLevel::error;
     case Notice::Kind::repair_kept:
     case Notice::Kind::amnesia:
@@ -61,6 +62,8 @@ const char* text_of(Notice::Kind kind) {
       return "a hub doesn't accept a change, so it waits on this replica";
     case Notice::Kind::joined:
       return "the state of a peer has arrived";
+    case Notice::Kind::founded_twice:
+      return "an agreed keyspace was founded twice";
     case Notice::Kind::early_dropped:
       break;
   }

@@ -119,6 +119,20 @@ Result<void> Council::vote_as(std::string_view name, const ActorId& id, Time now
   return {};
 }
 
+void Council::forget(std::string_view name) {
+  const std::string key(name);
+  own_.erase(key);
+  insisted_.erase(key);
+  given_up_.erase(key);
+  positions_.erase(key);
+  orphans_.erase(key);
+}
+
+void Council::abandon(std::string_view name) {
+  if (const auto order = order_of(name))
+    engine_.impl_->admission.abandoned_orders.insert(order->keyspace->actors[order->common]);
+}
+
 std::vector<ActorId> Council::voters(std::string_view name) const {
   const auto order = order_of(name);
   return order ? order->voters : std::vector<ActorId>();
@@ -226,6 +240,7 @@ Result<void> Council::choose_number(const Order& order, RequestId& id, Time now)
 Result<Request> Council::publish(KeyspaceState& agreed, Request request, Time now) {
   const Order order = *order_of(agreed.name);
   request.base = order.position;
+  request.touched.name_order(agreed.actors[order.common]);
   const auto self = voter(agreed.name, now);
   if (!self) return tl::unexpected(self.error());
   request.id.replica = *self;

@@ -61,6 +61,10 @@ class SYNCLINE_EXPORT Council {
   Result<ActorId> voter(std::string_view keyspace, Time now);
   // Votes under `voter` again, an earlier id of this store. Fails with `denied` if its vote isn't here.
   Result<void> vote_as(std::string_view keyspace, const ActorId& voter, Time now);
+  // Forgets what this run knows about a keyspace that was dropped.
+  void forget(std::string_view keyspace);
+  // Makes sessions refuse the present order of the keyspace from now on. Call it before that is dropped.
+  void abandon(std::string_view keyspace);
   // Returns the voters. Empty if this replica doesn't know the keyspace yet.
   std::vector<ActorId> voters(std::string_view keyspace) const;
   // Returns how many decisions this replica has applied. 0 if it doesn't know the keyspace yet.

@@ -5,12 +5,16 @@
 #include "crdt/bytes.h"
 #include "crdt/hlc.h"
 #include "crdt/leaf_key.h"
+#include "sync/agreed/names.h"
 #include "sync/state/digest.h"
 
 namespace syncline {
 namespace {
 
 std::uint64_t hash_of(std::string_view leaf) { return hash_bytes(leaf, 0); }
+
+constexpr std::string_view order_mark{"\0", 1};  // No leaf is below it.
+std::string_view drawn_part(const ActorId& order) { return order.view().substr(common_actor_mark.size()); }
 
 void put_text(std::string& out, std::string_view text) {
   put_varint(out, text.size());
@@ -108,6 +112,15 @@ bool ReadSet::contains(std::string_view leaf) const {
          std::any_of(ranges_.begin(), ranges_.end(), [&](const auto& range) {
            return leaf >= range.first && (range.second.empty() || leaf < range.second);
          });
+}
+
+// The order is a range that contains no leaf. So voters that don't know this mark ignore it.
+void ReadSet::name_order(const ActorId& order) { ranges_.emplace_back(drawn_part(order), order_mark); }
+
+bool ReadSet::fits_order(const ActorId& order) const {
+  return std::none_of(ranges_.begin(), ranges_.end(), [&](const auto& range) {
+    return range.second == order_mark && range.first != drawn_part(order);
+  });
 }
 
 void ReadSet::append_to(std::string& out) const {

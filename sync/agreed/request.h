@@ -25,6 +25,12 @@ class ReadSet {
   void add_range(std::string_view begin, std::string_view end);
   bool contains(std::string_view leaf) const;
 
+  // Notes from which order the leaves were read. Votes can reach a replica that follows another order, if
+  // their keyspace was founded twice.
+  void name_order(const ActorId& order);
+  // Returns false if the leaves were read from another order.
+  bool fits_order(const ActorId& order) const;
+
   void append_to(std::string& out) const;
 
  private:

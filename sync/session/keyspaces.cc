@@ -248,7 +248,7 @@ Session::Impl::Millis Session::Impl::due_of(const Shared& each) const {
     due = std::min(due, each.cuts == nullptr ? Millis{0} : each.cuts->due);
   if (receives || !each.names.peer_knows_all() || !may_merge(each)) return due;
   if (const auto at = each.needs.pass_at(options.pass_grace)) due = std::min(due, *at);
-  if (core().read_only) return due;
+  if (core().read_only || is_apart(each)) return due;
   if (each.needs.wants_repair()) due = std::min(due, each.needs.repair_at());
   if (can_mend(each)) due = std::min(due, each.needs.mend_at());
   return due;

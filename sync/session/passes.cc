@@ -67,6 +67,7 @@ bool Session::Impl::can_mend(const Shared& each) const {
 void Session::Impl::evaluate(Shared& each, Time now) {
   open_own(each, now);
   if (is_void()) return;
+  if (is_apart(each)) return report_rival(each);
   if (core().read_only || !takes_passes(each)) return each.needs.set_level();
   PassNeeds& needs = each.needs;
   const LocalVersion& version = each.state->version();

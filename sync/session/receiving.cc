@@ -81,7 +81,7 @@ Result<void> Session::Impl::on(const Counted& count, Time) {
 
 // A peer that may write only under its own name could pose as a voter here.
 Result<void> Session::Impl::on(Shared& each, const Proposal& proposal, Time) {
-  if (believes(each)) peer.proposal = EarlyVote{each.state->name, proposal.vote};
+  if (believes(each) && !is_apart(each)) peer.proposal = EarlyVote{each.state->name, proposal.vote};
   return {};
 }
 
@@ -278,8 +278,8 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
     ++peer.arrivals.changes;
     for (const IndexedDot& dot : mapped->dependencies) is_surprising(each, dot);
     // If the change can't be merged now, a pass brings it later, or a device sends it again.
-    if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) &&
-        offered.admit(*mapped, translator.strangers()) && may_begin(each, first, now)) {
+    if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) && !is_apart(each) &&
+        !is_rival(each, first.actor) && offered.admit(*mapped, translator.strangers()) && may_begin(each, first, now)) {
       const auto origin = peer.is_attached || !believes(each) ? Origin::below : Origin::elsewhere;
       const auto applied = core().receive_change(*each.state, *mapped, translator.strangers(), origin, now);
       if (!applied) return tl::unexpected(applied.error());
@@ -316,6 +316,10 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
   each.peer.has_version = true;
   open_own(each, now);
   if (is_void()) return {};
+  if (is_apart(each)) {
+    refuse(each, Error{Errc::invalid_argument, "the keyspace was founded twice, and has another order here"});
+    return {};
+  }
   each.outbound.asked = asked->known;
   each.outbound.needs_payloads = want.repair || want.has_resume || !want.lost.empty();
   each.outbound.chunks = 0;
@@ -368,6 +372,11 @@ Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
   if (was_given_up || now.monotonic - each.state->passes.current->progress > options.pass_timeout / 2)
     peer.late_chunk = now.monotonic;
   if (was_given_up) return {};
+  if (is_apart(each)) {
+    end_inbound(each, false);
+    report_rival(each);
+    return {};
+  }
   // If something was written here in the meantime, the peer may have other changes under the same dots.
   if (!may_merge(each)) {
     end_inbound(each, true);

@@ -189,7 +189,7 @@ bool Session::Impl::send_status(Shared& each, Time now) {
 // for a peer that is far behind.
 bool Session::Impl::send_push(Shared& each, Time now) {
   if (!each.peer.has_version || each.own != OwnChanges::open || each.outbound.held ||
-      (each.outbound.pass != nullptr && !each.outbound.pass->waits()))
+      (each.outbound.pass != nullptr && !each.outbound.pass->waits()) || is_apart(each))
     return false;
   const RecentLog& log = each.state->log;
   const std::uint64_t end = shown_log_end(each, now);

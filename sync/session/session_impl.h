@@ -9,6 +9,7 @@
 //   feeds.cc             decides which changes are pushed on this link
 //   border.cc            applies what each side may do
 //   devices.cc           shows devices only safe changes
+//   rival_orders.cc      keeps apart what was founded twice
 //   acknowledgements.cc  exchanges what members have on disk
 //   requests.cc          requests changes that only the peer can make
 //   lag.cc               computes how far the peer is behind
@@ -107,6 +108,7 @@ struct Session::Impl {
     std::uint32_t number = 0;  // Its index in SharedKeyspaces::slots.
     std::uint32_t mine = 0;    // Its index in the list that we sent.
     bool is_equal = false;     // Equal at the last comparison, and unchanged since.
+    bool is_rival_reported = false;
     ActorNames names;
     PeerData peer;
     StatusTalk status;
@@ -308,6 +310,12 @@ struct Session::Impl {
   std::uint64_t shown_log_end(const Shared& each, Time now) const;
   bool may_end_pass(Shared& each, std::size_t frames_before, Time now);
   bool send_held_end(Shared& each, Time now);
+  // ---- agreed keyspaces that were founded twice (rival_orders.cc) ----
+  bool is_rival(const Shared& each, std::uint32_t actor) const;
+  bool has_rival(const KeyspaceState* agreed) const;
+  // Returns whether the link carries no changes of this keyspace, because the peer follows a rival order.
+  bool is_apart(const Shared& each) const;
+  void report_rival(Shared& each);
   // ---- changes that no peer has (own_changes.cc) ----
   bool may_merge(const Shared& each) const;
   void handle_received(Shared& each);
