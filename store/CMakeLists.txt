@@ -95,6 +95,8 @@ syncline_library(store UMBRELLA
     file/stored_leaves.h
     file/vote_seal.cc
     file/vote_seal.h
+    file/vote_witness.cc
+    file/vote_witness.h
     leases/boot_clock.cc
     leases/boot_clock.h
     leases/contest.cc

@@ -79,6 +79,11 @@ class Continuation {
 
   // Returns whether the store, which is in this state, is the only continuation of its last run.
   bool is_proven(std::uint64_t state);
+  // Returns the newest state that the last run confirmed, if its note fits a store in `state`. Call it after
+  // is_proven() and before begin(). Without a proof, the note may be an old one.
+  std::optional<std::uint64_t> noted_state(std::uint64_t state) const {
+    return state == note_.state || state == note_.next ? std::optional(note_.state) : std::nullopt;
+  }
 
   // The functions below fail with `storage` if the side files can't be written at all. Then an older note may
   // prove something wrong, so nothing of the commit may leave the process.

@@ -12,6 +12,7 @@
 
 #include "store/file/continuation.h"
 #include "store/file/head_sum.h"
+#include "store/file/vote_witness.h"
 
 namespace syncline {
 
@@ -22,6 +23,8 @@ class ProvenState {
     proof_.emplace(std::move(files), start);
   }
 
+  void use(std::unique_ptr<VoteWitness> witness) { witness_ = std::move(witness); }
+
   // Sets the hash of a keyspace's head, or removes it, in the running transaction; see HeadSum::set().
   void set_head(std::int64_t keyspace, std::optional<std::uint64_t> hash) { heads_.set(keyspace, hash); }
 
@@ -31,10 +34,24 @@ class ProvenState {
     heads_.commit();
     return proof_ && proof_->is_proven(heads_.value());
   }
+  // Returns whether the witness shows that the store has all its votes. Call it after load().
+  bool is_witnessed() const {
+    const auto noted = proof_ && witness_ ? proof_->noted_state(heads_.value()) : std::nullopt;
+    // A process can be killed between its commit and the rename. That commit hadn't left it.
+    return noted && (witness_->shows(heads_.value()) || witness_->shows(*noted));
+  }
+  // Begins to keep a witness. Call it before the first vote of a run.
+  Result<void> begin_witness() { return witness_ ? witness_->begin(heads_.value()) : Result<void>(); }
+  // Call it when the database's own file has all commits on disk.
+  Result<void> close() { return witness_ ? witness_->close(heads_.value()) : Result<void>(); }
   // Begins to keep the proof for this run.
   Result<void> begin() { return proof_ ? proof_->begin(heads_.value()) : Result<void>(); }
   // Withdraws the proof for the rest of this run.
-  Result<void> give_up() { return proof_ ? proof_->give_up() : Result<void>(); }
+  Result<void> give_up() {
+    const Result<void> removed = witness_ ? witness_->give_up() : Result<void>();
+    const Result<void> withdrawn = proof_ ? proof_->give_up() : Result<void>();
+    return removed ? withdrawn : removed;
+  }
 
   // ---- for each transaction ----
   // Call it before the commit. On error, undo() it.
@@ -42,6 +59,8 @@ class ProvenState {
   // Call it after the commit. On error, nothing of the transaction may leave the process.
   Result<void> confirm() {
     heads_.commit();
+    if (witness_)
+      if (auto renamed = witness_->confirm(heads_.value()); !renamed) return renamed;
     return proof_ ? proof_->confirm(heads_.value()) : Result<void>();
   }
   void undo() { heads_.undo(); }
@@ -49,6 +68,7 @@ class ProvenState {
  private:
   HeadSum heads_;
   std::optional<Continuation> proof_;
+  std::unique_ptr<VoteWitness> witness_;
 };
 
 }  // namespace syncline

@@ -21,14 +21,16 @@ SqliteStore::SqliteStore(std::unique_ptr<SqliteDatabase> database)
 Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions options) {
   if (options.path == ":memory:") options.side_files = false;
   const auto found = SealedFiles::of(options.path);  // SQLite changes the files when it opens them.
+  const auto start = options.start ? options.start : machine_start();
+  auto witness = options.side_files && start ? std::make_unique<VoteWitness>(options.path, *start) : nullptr;
   auto database = SqliteDatabase::open(options);
   if (!database) return tl::unexpected(database.error());
   std::unique_ptr<SqliteStore> store(new SqliteStore(std::move(*database)));
   if (!options.side_files) return store;
   auto side_files = SideFilesOnDisk::open(options.path);
   if (!side_files) return tl::unexpected(side_files.error());
-  const auto start = options.start ? options.start : machine_start();
   if (*side_files) store->proven_.use(std::move(*side_files), start);
+  store->proven_.use(std::move(witness));
   store->seal_.use(found, start);
   return store;
 }
@@ -42,7 +44,9 @@ Result<void> SqliteStore::close() {
     if (auto done = (*database_)[Sql::put_meta].bind(SqlText{"scrubbed"}, scrub_.last()).run(); !done)
       return done;
   if (auto done = seal_.close(*database_); !done) return done;
-  return database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE);
+  const auto merged = database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE);
+  // A relaxed store never keeps its vote when the machine restarts.
+  return merged && !database_->options().relaxed ? proven_.close() : merged;
 }
 
 // ---- loading ----
@@ -67,16 +71,17 @@ Result<void> SqliteStore::load_head(Head& head) {
 
 // If the store is the only continuation of its last run, it writes under the ids in the heads again.
 // Otherwise, it forgets them for good: the next run could only prove that it continues this one, which didn't
-// use these ids. For the ids of voters, a seal that holds is enough.
+// use these ids. For the ids of voters, a seal or a witness that holds is enough.
 Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> written) {
   const auto sealed = seal_.load(*database_);
   if (!sealed) return tl::unexpected(sealed.error());
   const auto is_voter = [](const WrittenHead& each) { return each.has_votes; };
   const bool needs_seal = seal_.is_used() || std::any_of(written.begin(), written.end(), is_voter);
   if (!proven_.load()) {
+    const bool keeps_votes = *sealed || (needs_seal && proven_.is_witnessed());
     for (KeyspaceHead& keyspace : head.keyspaces)
-      if (!*sealed || !has_votes(keyspace.name)) keyspace.self.reset();
-    if (*sealed) std::erase_if(written, is_voter);
+      if (!keeps_votes || !has_votes(keyspace.name)) keyspace.self.reset();
+    if (keeps_votes) std::erase_if(written, is_voter);
     const auto forgotten = forget_writers(written);
     // A full disk must not keep a store from being opened. The ids stay in the file, so this run proves
     // nothing.
@@ -94,7 +99,8 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
 
 Result<void> SqliteStore::begin_seal() {
   if (seal_.has_begun()) return {};
-  const auto checked = leaves_.check_pages();
+  auto checked = leaves_.check_pages();
+  if (checked) checked = proven_.begin_witness();
   return checked ? seal_.begin(*database_) : checked;
 }
 
