@@ -53,6 +53,7 @@ add_library(syncline_service STATIC
   events/journal.cc events/journal.h
   events/journals.cc events/journals.h
   status/census.cc status/census.h
+  status/voters.cc status/voters.h
   status/findings.cc status/findings.h)
 target_link_libraries(syncline_service
   PUBLIC syncline_http syncline::net syncline_dep::absl syncline_dep::fmt nlohmann_json::nlohmann_json

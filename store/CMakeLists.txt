@@ -20,6 +20,7 @@ syncline_library(store UMBRELLA
     rights.h
     store.h
     update.h
+    voting.h
   SOURCES
     access.cc
     agreeing.cc
@@ -54,6 +55,7 @@ syncline_library(store UMBRELLA
     sequence_events.cc
     sequence_events.h
     update.cc
+    voting.cc
     watching.cc
     file/checked_files.cc
     file/checked_files.h

@@ -209,6 +209,8 @@ Result<void> Agreeing::decide(Make make, milliseconds timeout) {
     Turn turn(state_);
     // What others know of the request is removed together with the next change.
     if (!turn->closed()) turn->agreed.council->withdraw(name_, *request);
+    if (!turn->closed() && !fate && request->attempts > 0)
+      turn->agreed.note_undecided(name_, turn->now().monotonic);
     turn.finish();
     if (!fate) return is_probe ? unavailable(fate.error(), name_) : uncertain(fate.error());
     if (*fate != Council::Fate::applied) continue;
@@ -291,8 +293,10 @@ Result<void> Replica::set_voters(std::string_view name, const std::vector<ActorI
   };
   if (auto known = keyspace(votes_about(name)).wait(timeout, why_not); !known) return known;
   Keyspace agreed = keyspace(name);
-  auto replaced = Agreeing(agreed, Agreeing::Copy::trusted).decide(
-      [&] { return state_->agreed.council->ask_for_voters(name, voters, state_->now()); }, timeout);
+  auto replaced =
+      Agreeing(agreed, Agreeing::Copy::trusted)
+          .decide([&] { return state_->agreed.council->ask_for_voters(name, voters, state_->now()); },
+                  timeout);
   if (!replaced) return replaced;
   // The new voters decide this one, and each stores all earlier changes with its vote.
   const Result<void> stored = agreed.catch_up(timeout);

@@ -91,7 +91,9 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   state->agreed.council = std::make_unique<Council>(*state->engine);
   {
     Turn turn(state);  // If this store is a member, announces its current id.
-    const auto done = turn.finish(turn->drain_engine(ReplicaState::Commit::now));
+    const auto done = turn->drain_engine(ReplicaState::Commit::now);
+    report_lost_votes(*turn);
+    turn.finish();
     // A full disk must not keep users from reading. The replica writes again when there is room.
     if (!done && done.error().code != Errc::disk_full) return tl::unexpected(done.error());
   }

@@ -25,6 +25,7 @@
 #include "store/member.h"
 #include "store/record_store.h"
 #include "store/rights.h"
+#include "store/voting.h"
 #include "sync/engine.h"
 #include "sync/session.h"
 #include "sync/time.h"
@@ -183,19 +184,21 @@ class SYNCLINE_EXPORT Replica {
   Result<void> vouch(std::string_view keyspace);
   // Returns the ids of the voters. Empty if this replica doesn't know the keyspace.
   std::vector<ActorId> voters(std::string_view keyspace) const;
+  // Returns how the voters are, as far as this replica knows. Sends nothing. O(voters · links).
+  Voting voting(std::string_view keyspace) const;
   // Replaces the voters by these, which may be any others. Call it on a voter. Three voters go on while one
   // is away, and five while two are. Returns when a majority of the new voters has all changes. Fails with
   // `no_peer` if a new voter isn't connected in time, with `denied` on another replica than a voter, and
   // otherwise like Keyspace::agree().
   Result<void> set_voters(std::string_view keyspace, const std::vector<ActorId>& voters,
                           std::chrono::milliseconds timeout);
-  // Gives up this replica's copy of an agreed keyspace, and gets the keyspace from peers again. Use it on each
-  // replica with the wrong order after the keyspace was founded twice, and on a device whose requests no hub
-  // accepts. Returns the data that it gave up, like Keyspace::to_json() with all types.
+  // Gives up this replica's copy of an agreed keyspace, and gets the keyspace from peers again. Use it on
+  // each replica with the wrong order after the keyspace was founded twice, and on a device whose requests no
+  // hub accepts. Returns the data that it gave up, like Keyspace::to_json() with all types.
   //
-  // All links end, and their peers connect again. Handles stay valid. The replica gets a new voter_id(). Fails
-  // with `no_peer` unless a linked peer has the keyspace, and with `denied` on a voter unless a linked peer
-  // follows another order. Nothing changes then. Also fails like drop_keyspace().
+  // All links end, and their peers connect again. Handles stay valid. The replica gets a new voter_id().
+  // Fails with `no_peer` unless a linked peer has the keyspace, and with `denied` on a voter unless a linked
+  // peer follows another order. Nothing changes then. Also fails like drop_keyspace().
   Result<std::string> rejoin(std::string_view keyspace);
 
   // ---- agreed keyspaces whose order etcd, ZooKeeper or Consul keeps; see docs/bridges/order.md ----

@@ -5,6 +5,7 @@
 #include "service/data/duration.h"
 #include "service/data/key_form.h"
 #include "service/data/refusal.h"
+#include "service/status/voters.h"
 #include "sync/agreed/names.h"
 
 namespace syncline::service {
@@ -49,6 +50,8 @@ struct Call {
   }
   // Returns a survey of the keyspaces that the caller may read; see Census::take().
   Survey survey(std::size_t devices) const;
+  // Returns reports on the agreed keyspaces that the caller may read.
+  std::vector<VoterReport> voters() const;
 };
 
 inline Response json_response(const Json& json) { return {.body = json_text(json) + "\n"}; }

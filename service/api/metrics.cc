@@ -62,6 +62,22 @@ void expose_peers(Exposition& out, const Survey& survey, milliseconds now) {
   }
 }
 
+void expose_voters(Exposition& out, const std::vector<VoterReport>& reports) {
+  const auto gauge = [&](std::string_view name, std::string_view help, auto value_of) {
+    out.metric(name, help);
+    for (const VoterReport& each : reports)
+      out.is(std::uint64_t{value_of(each)}, {{"keyspace", each.keyspace()}});
+  };
+  gauge("voters", "Voters of the agreed keyspace.",
+        [](const VoterReport& each) { return each.reach().size(); });
+  gauge("voters_connected", "Voters that are known to run and to be connected.",
+        [](const VoterReport& each) { return each.count(VoterReport::Reach::connected); });
+  gauge("is_voter", "1 if this daemon votes.", [](const VoterReport& each) { return each.is_voter(); });
+  gauge("can_decide",
+        "0 if a majority of the voters is missing, or didn't decide a change in the last minute.",
+        [](const VoterReport& each) { return each.can_decide(); });
+}
+
 void expose_node(Exposition& out, const NodeMetrics& metrics) {
   const auto& [links, roster, addresses, traffic, engine, store] = metrics;
   out.metric("links", "Connected peers.")
@@ -113,6 +129,7 @@ Response get_metrics(Call& call) {
   out.metric("stability_age_seconds", "Age of the oldest data that a member hasn't acknowledged.");
   for (const std::string& name : survey.keyspaces)
     if (const auto age = daemon.replica.keyspace(name).stability().age) out.is(*age, {{"keyspace", name}});
+  expose_voters(out, call.voters());
   expose_node(out, daemon.node->metrics());
   expose_daemon(out, daemon);
   return {.body = out.take(), .type = "text/plain; version=0.0.4; charset=utf-8"};

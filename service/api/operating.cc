@@ -75,7 +75,8 @@ Response post_rejoin(Call& call) {
   const std::string name = call.required("keyspace");
   // The answer has the data.
   if (!call.caller.may(Access::write, name))
-    throw Refusal(Errc::denied, fmt::format("the policy doesn't let '{}' write \"{}\"", call.caller.proof.name, name));
+    throw Refusal(Errc::denied,
+                  fmt::format("the policy doesn't let '{}' write \"{}\"", call.caller.proof.name, name));
   return {.body = R"({"given_up":)" + or_refuse(call.daemon.replica.rejoin(name)) + "}\n"};
 }
 

@@ -70,6 +70,26 @@ Json keyspaces_to_json(Daemon& daemon, const Survey& survey) {
   return keyspaces;
 }
 
+Json agreed_to_json(const std::vector<VoterReport>& reports) {
+  constexpr const char* states[] = {"connected", "away", "silent", "unknown"};
+  Json agreed = Json::array();
+  for (const VoterReport& report : reports) {
+    Json voters = Json::array();
+    for (std::size_t i = 0; i < report.reach().size(); ++i) {
+      const Voter& voter = report.voting().voters[i];
+      voters.push_back({{"id", to_string(voter.id)},
+                        {"store", voter.store},
+                        {"state", states[static_cast<int>(report.reach()[i])]}});
+    }
+    agreed.push_back({{"keyspace", report.keyspace()},
+                      {"can_decide", report.can_decide()},
+                      {"is_voter", report.is_voter()},
+                      {"founded_twice", report.voting().is_founded_twice},
+                      {"voters", voters}});
+  }
+  return agreed;
+}
+
 std::optional<milliseconds> expiry_of(const Security& security) {
   std::ostringstream text;
   text << std::ifstream(security.token.empty() ? security.certificate : security.token).rdbuf();
@@ -110,9 +130,13 @@ std::deque<RecentNotices::Dated> notices_for(const Call& call) {
   return notices;
 }
 
-Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& symptoms) {
+Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& symptoms,
+                      const std::vector<VoterReport>& voters) {
+  std::vector<Finding> found = diagnose(survey, symptoms);
+  for (const VoterReport& report : voters) report.diagnose(found);
+  diagnose_stranded_votes(call.daemon.replica, *call.daemon.node, voters, found);
   Json findings = Json::array();
-  for (const Finding& finding : diagnose(survey, symptoms)) findings.push_back(finding_to_json(finding));
+  for (const Finding& finding : found) findings.push_back(finding_to_json(finding));
   if (call.daemon.is_joining)
     findings.push_back(
         finding_to_json({LogLevel::warning, "This new replica hasn't received its cluster's data yet",
@@ -153,6 +177,13 @@ Survey Call::survey(std::size_t devices) const {
   return survey;
 }
 
+std::vector<VoterReport> Call::voters() const {
+  const std::string prefix = request.parameter("prefix").value_or("");
+  return report_voters(daemon.replica, *daemon.node, [&](std::string_view name) {
+    return name.starts_with(prefix) && caller.may(Access::read, name);
+  });
+}
+
 Json health_to_json(const FileHealth& health) {
   return {{"bytes", health.pages * 4096},
           {"scrubs", health.scrubs},
@@ -166,6 +197,7 @@ Response get_status(Call& call) {
   const bool is_ready = daemon.check_ready().has_value();
   const Survey survey = call.survey(Census::devices_max);
   const Symptoms symptoms = symptoms_of(daemon);
+  const std::vector<VoterReport> voters = call.voters();
   const auto is_equal = [](const Survey::Peer& peer) { return peer.overall.state == Standing::State::equal; };
   Json store = health_to_json(symptoms.health);
   store["id"] = daemon.replica.member_id();
@@ -183,7 +215,8 @@ Response get_status(Call& call) {
        {"peers", peers_to_json(survey, daemon.replica.now())},
        {"peers_total", survey.peers.size()},
        {"store", store},
-       {"findings", findings_to_json(call, survey, symptoms)}});
+       {"agreed", agreed_to_json(voters)},
+       {"findings", findings_to_json(call, survey, symptoms, voters)}});
 }
 
 Response get_notices(Call& call) {

@@ -84,7 +84,8 @@ int run_voters(const CommandLine& line) {
 }
 
 int run_rejoin(const CommandLine& line) {
-  const Json answer = Client(line).ask({Client::Method::post, "/v1/rejoin", {{"keyspace", line.argument(0)}}});
+  const Json answer =
+      Client(line).ask({Client::Method::post, "/v1/rejoin", {{"keyspace", line.argument(0)}}});
   return show(line, answer,
               "The daemon gets the keyspace from its peers now. It gave up this data, and keeps no copy:\n" +
                   printable(json_text(answer.at("given_up"))) + "\n");

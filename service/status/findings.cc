@@ -145,7 +145,7 @@ Finding explain(const Notice& notice) {
     case name_limited:
       return finding(LogLevel::warning, "A device has begun too many writers or keyspaces",
                      "Repair that device, or take its access away.");
-    case founded_twice:  // While that lasts, diagnose_voters() reports an error.
+    case founded_twice:  // While that lasts, VoterReport reports an error.
       return finding(LogLevel::info, "An agreed keyspace was founded twice", "");
     case access_changed:
       return finding(LogLevel::info, "The hubs changed what this replica may do", "");

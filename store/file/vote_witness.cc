@@ -115,8 +115,9 @@ std::optional<VoteWitness::Identity> VoteWitness::identity_of(const std::string&
   if (::statx(folder_, name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO | STATX_BTIME, &file) != 0 ||
       (file.stx_mask & STATX_BTIME) == 0 || file.stx_btime.tv_nsec == 0 || ::fstatvfs(folder_, &system) != 0)
     return std::nullopt;
-  return Identity{hash_of_words({machine_hash(), system.f_fsid, file.stx_ino, nanoseconds_of(file.stx_btime)}),
-                  hash_of_words({file.stx_dev_major, file.stx_dev_minor})};
+  return Identity{
+      hash_of_words({machine_hash(), system.f_fsid, file.stx_ino, nanoseconds_of(file.stx_btime)}),
+      hash_of_words({file.stx_dev_major, file.stx_dev_minor})};
 }
 
 // `touch` changes this time, and chmod doesn't. So an operator can mark a store that came from a snapshot.

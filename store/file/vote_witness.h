@@ -1,14 +1,15 @@
 // Shows that a store has all its votes after another program changed the owner or the rights of its files.
 // Internal to store/.
 //
-// The proof of continuation.h and the seal of vote_seal.h rely on the change times of files. chmod and chgrp set
-// these times, too, and Kubernetes does that at each start of a pod with `fsGroup`.
+// The proof of continuation.h and the seal of vote_seal.h rely on the change times of files. chmod and chgrp
+// set these times, too, and Kubernetes does that at each start of a pod with `fsGroup`.
 //
-// So a store with votes also keeps an empty file, the witness, and renames it after each commit. Its name is a
-// hash of the store's state, and of the inode and the time of birth of the witness itself. A program that copies
-// old files back makes a new file under the old name, and no program can choose a time of birth.
+// So a store with votes also keeps an empty file, the witness, and renames it after each commit. Its name is
+// a hash of the store's state, and of the inode and the time of birth of the witness itself. A program that
+// copies old files back makes a new file under the old name, and no program can choose a time of birth.
 //
-// Renames aren't synced to disk. So after a restart of the machine, only the witness of a closed store counts.
+// Renames aren't synced to disk. So after a restart of the machine, only the witness of a closed store
+// counts.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +23,8 @@ namespace syncline {
 
 class VoteWitness {
  public:
-  // Looks at the database at `path` before SQLite opens it. `start` identifies the machine and its last start.
+  // Looks at the database at `path` before SQLite opens it. `start` identifies the machine and its last
+  // start.
   VoteWitness(const std::string& path, std::uint64_t start);
   ~VoteWitness();
   VoteWitness(const VoteWitness&) = delete;
@@ -31,8 +33,8 @@ class VoteWitness {
   // Returns whether the last run left its witness in this state. Then no later state has left that process.
   bool shows(std::uint64_t state) const;
 
-  // The functions below fail with `storage` if an outdated witness can't be removed. Then nothing of the commit
-  // may leave the process.
+  // The functions below fail with `storage` if an outdated witness can't be removed. Then nothing of the
+  // commit may leave the process.
 
   // Replaces all earlier witnesses. Call it before the first vote of a run; later calls do nothing.
   Result<void> begin(std::uint64_t state);

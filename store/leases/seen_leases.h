@@ -33,9 +33,9 @@ class SeenLeases {
     if (known == terms_.end()) {
       if (terms_.size() == keys_max) forget_oldest();
       terms_.emplace(key, term);
-    } else if (const SeenTerm& kept = known->second;
-               term.newest() == kept.newest() ? term.end() < kept.end()
-                                              : term.newest()->dot > kept.newest()->dot) {
+    } else if (const SeenTerm& kept = known->second; term.newest() == kept.newest()
+                                                         ? term.end() < kept.end()
+                                                         : term.newest()->dot > kept.newest()->dot) {
       known->second = term;
     }
   }

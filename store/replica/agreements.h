@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,7 +35,21 @@ struct Agreements {
   }
 
   // Forgets what this run knows about a keyspace that was dropped.
-  void forget(std::string_view keyspace) { council->forget(keyspace); }
+  void forget(std::string_view keyspace) {
+    council->forget(keyspace);
+    undecided_.erase(std::string(keyspace));
+  }
+  // Notes that a call has waited in vain for the voters.
+  void note_undecided(const std::string& keyspace, std::chrono::milliseconds now) {
+    undecided_[keyspace] = {council->position(keyspace), now};
+  }
+  // Returns when that last happened, unless something was decided since.
+  std::optional<std::chrono::milliseconds> undecided_at(std::string_view keyspace) const {
+    const auto found = undecided_.find(keyspace);
+    if (found == undecided_.end() || found->second.position != council->position(keyspace))
+      return std::nullopt;
+    return found->second.time;
+  }
 
   // Votes of others and decisions wait for the next commit, which also wakes the links.
   bool commits_later = false;
@@ -57,6 +72,12 @@ struct Agreements {
   }
 
  private:
+  struct Undecided {
+    std::uint64_t position = 0;
+    std::chrono::milliseconds time{0};
+  };
+
+  std::map<std::string, Undecided, std::less<>> undecided_;  // By keyspace.
   std::condition_variable decided_;
   std::uint64_t seen_ = 0;
 };

@@ -31,12 +31,13 @@ void report_lost_votes(ReplicaState& state) {
   for (const std::string& keyspace : state.agreed.council->keyspaces()) {
     const auto voter = former_voter(state, keyspace).value_or(std::nullopt);
     if (!voter) continue;
-    state.log.add(LogLevel::warning, "this store doesn't vote, because it can't prove that its files are the newest",
-                  {{"keyspace", keyspace},
-                   {"voter", to_string(*voter)},
-                   {"remedy",
-                    "name its new id on another voter (`syncline voters`, Replica::set_voters); if no majority "
-                    "is left and the files are the newest, use `syncline vouch` or Replica::vouch"}});
+    state.log.add(
+        LogLevel::warning, "this store doesn't vote, because it can't prove that its files are the newest",
+        {{"keyspace", keyspace},
+         {"voter", to_string(*voter)},
+         {"remedy",
+          "name its new id on another voter (`syncline voters`, Replica::set_voters); if no majority "
+          "is left and the files are the newest, use `syncline vouch` or Replica::vouch"}});
   }
 }
 
@@ -48,13 +49,15 @@ Result<std::string> read_to_rejoin(const ReplicaState& state, std::string_view n
     return link->session && link->session->peer_version(name) != Version();
   };
   if (std::none_of(state.links.all().begin(), state.links.all().end(), has_data))
-    return failure(Errc::no_peer,
-                   fmt::format("no linked peer has \"{}\", so this may be the last copy: connect one first", name));
+    return failure(
+        Errc::no_peer,
+        fmt::format("no linked peer has \"{}\", so this may be the last copy: connect one first", name));
   if (present_voter(state, name) && !state.links.has_rival_order(name))
-    return failure(Errc::denied,
-                   fmt::format("this replica votes in \"{}\", and no linked peer follows another order: remove "
-                               "it from the voters first",
-                               name));
+    return failure(
+        Errc::denied,
+        fmt::format("this replica votes in \"{}\", and no linked peer follows another order: remove "
+                    "it from the voters first",
+                    name));
   Reader reader(*state.engine, *keyspace);
   std::string json = to_json(reader, {}, JsonTypes::always);
   if (reader.error()) return tl::unexpected(*reader.error());

@@ -29,7 +29,8 @@ std::vector<std::string> Orphans::find(const Engine& engine, const KeyspaceState
   static_cast<void>(engine.scan(votes, prefix, [&](std::string_view leaf, std::string_view value) {
     if (!leaf.starts_with(prefix)) return false;
     bool found = false;
-    engine.for_each_live(votes, value, [&](const LiveDotView& live) { found = found || is_orphan(leaf, live); });
+    engine.for_each_live(votes, value,
+                         [&](const LiveDotView& live) { found = found || is_orphan(leaf, live); });
     if (found) orphans.emplace_back(leaf);
     return true;
   }));

@@ -1,7 +1,7 @@
 // Finds the requests that no caller waits for, because their process has died.
 //
-// To remove a request is always safe. Its fate is in the agreed keyspace, and a caller that still waits writes
-// it again about once a second.
+// To remove a request is always safe. Its fate is in the agreed keyspace, and a caller that still waits
+// writes it again about once a second.
 //
 // Internal to sync/agreed/.
 #pragma once

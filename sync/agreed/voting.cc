@@ -122,7 +122,9 @@ Council::Step Council::publish(const Order& order, KeyspaceState& votes, bool pr
 bool Council::is_open(const Order& order, const Settled& settled, const Request& request) const {
   const bool may_ask = !writes_order(request) ||
                        std::binary_search(order.voters.begin(), order.voters.end(), request.id.replica);
-  return may_ask && request.base <= order.position && request.touched.fits_order(order.keyspace->actors[order.common]) && fate(order, settled, request) == Fate::open;
+  return may_ask && request.base <= order.position &&
+         request.touched.fits_order(order.keyspace->actors[order.common]) &&
+         fate(order, settled, request) == Fate::open;
 }
 
 // Returns the requests that can take effect now.

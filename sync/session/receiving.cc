@@ -279,7 +279,8 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
     for (const IndexedDot& dot : mapped->dependencies) is_surprising(each, dot);
     // If the change can't be merged now, a pass brings it later, or a device sends it again.
     if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) && !is_apart(each) &&
-        !is_rival(each, first.actor) && offered.admit(*mapped, translator.strangers()) && may_begin(each, first, now)) {
+        !is_rival(each, first.actor) && offered.admit(*mapped, translator.strangers()) &&
+        may_begin(each, first, now)) {
       const auto origin = peer.is_attached || !believes(each) ? Origin::below : Origin::elsewhere;
       const auto applied = core().receive_change(*each.state, *mapped, translator.strangers(), origin, now);
       if (!applied) return tl::unexpected(applied.error());

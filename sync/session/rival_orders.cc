@@ -36,9 +36,10 @@ bool Session::Impl::is_apart(const Shared& each) const {
 void Session::Impl::report_rival(Shared& each) {
   each.needs.set_level();
   if (!is_agreed(each.state->name) || std::exchange(each.is_rival_reported, true)) return;
-  core().notice(Notice::Kind::founded_twice, *each.state,
-                "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "
-                "run `syncline rejoin` where the wrong order is");
+  core().notice(
+      Notice::Kind::founded_twice, *each.state,
+      "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "
+      "run `syncline rejoin` where the wrong order is");
 }
 
 bool Session::has_rival_order(std::string_view keyspace) const {
