@@ -224,6 +224,7 @@ Result<std::string> Replica::rejoin(std::string_view name) {
   auto given_up = read_to_rejoin(*turn, name);
   if (!given_up) return turn.fail(given_up.error());
   if (turn->links.has_rival_order(name)) turn->agreed.council->abandon(name);
+  const std::uint64_t repairs = turn->engine->repairs(*turn->engine->find_keyspace(name));
   // The votes go first, so that the replica never votes without the data.
   const std::array names{votes_about(name), std::string(name)};
   for (const std::string& each : names) {
@@ -231,6 +232,8 @@ Result<std::string> Replica::rejoin(std::string_view name) {
     if (const auto dropped = drop(*turn, each); !dropped) return turn.fail(dropped.error());
     open_slot(*turn, turn->slot(each));
   }
+  if (KeyspaceState* const empty = turn->engine->find_keyspace(name))
+    turn->engine->note_replaced(*empty, repairs);
   return turn.finish(std::move(given_up));
 }
 

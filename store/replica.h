@@ -196,7 +196,9 @@ class SYNCLINE_EXPORT Replica {
   // each replica with the wrong order after the keyspace was founded twice, and on a device whose requests no
   // hub accepts. Returns the data that it gave up, like Keyspace::to_json() with all types.
   //
-  // All links end, and their peers connect again. Handles stay valid. The replica gets a new voter_id().
+  // All links end, and their peers connect again. Handles stay valid. Watchers hear of no removals, but
+  // Keyspace::repairs() grows. The replica gets a new voter_id().
+  //
   // Fails with `no_peer` unless a linked peer has the keyspace, and with `denied` on a voter unless a linked
   // peer follows another order. Nothing changes then. Also fails like drop_keyspace().
   Result<std::string> rejoin(std::string_view keyspace);

@@ -436,6 +436,9 @@ Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) cons
 }
 
 std::uint64_t Engine::repairs(const KeyspaceState& keyspace) const { return keyspace.passes.repairs; }
+void Engine::note_replaced(KeyspaceState& keyspace, std::uint64_t repairs) {
+  keyspace.passes.repairs = repairs + 1;
+}
 std::size_t Engine::leaf_count(const KeyspaceState& keyspace) const { return keyspace.leaves.count(); }
 std::size_t Engine::leaf_memory_bytes(const KeyspaceState& keyspace) const {
   return keyspace.leaves.memory_bytes();

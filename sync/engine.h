@@ -235,6 +235,8 @@ class SYNCLINE_EXPORT Engine {
   Result<std::vector<std::string>> touched_since(const KeyspaceState& keyspace, const Version& since) const;
   // Returns how often leaves changed in a way that versions and the log don't show; see Keyspace::repairs().
   std::uint64_t repairs(const KeyspaceState& keyspace) const;
+  // Notes that an empty keyspace replaces one that had so many repairs. The replacement counts as one more.
+  void note_replaced(KeyspaceState& keyspace, std::uint64_t repairs);
   // Computes the digests from all leaves. This is slow; it is meant for tests and checks.
   Result<DigestPair> recompute_digests(const KeyspaceState& keyspace) const;
   // The number of live leaves, and an estimate of their memory, and the size of the log as its limits count

@@ -77,7 +77,9 @@ Response post_rejoin(Call& call) {
   if (!call.caller.may(Access::write, name))
     throw Refusal(Errc::denied,
                   fmt::format("the policy doesn't let '{}' write \"{}\"", call.caller.proof.name, name));
-  return {.body = R"({"given_up":)" + or_refuse(call.daemon.replica.rejoin(name)) + "}\n"};
+  const std::string given_up = or_refuse(call.daemon.replica.rejoin(name));
+  call.daemon.journals.tick();  // Readers of events get a snapshot.
+  return {.body = R"({"given_up":)" + given_up + "}\n"};
 }
 
 Response change_address(Call& call) {

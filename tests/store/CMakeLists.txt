@@ -61,6 +61,8 @@ syncline_test(link_test
     own_work_test.cc
     start_over_test.cc
     vote_seal_test.cc
+    vote_witness_test.cc
+    voters_test.cc
     weak_order.h
   LINKS syncline::store)
 # Replicas in files.

@@ -173,10 +173,11 @@ TEST(Agreed, TwoOrdersNeverMix_R_ORD_1) {
   ASSERT_TRUE(ada.found(registry));
   ASSERT_TRUE(bob.found(registry));
   Wire wire(clock, ada, bob);
+  const DigestPair adas = ada.keyspace(registry).digests(), bobs = bob.keyspace(registry).digests();
   EXPECT_FALSE(wire.sync());
-  const auto error = wire.a().error() ? wire.a().error() : wire.b().error();
-  ASSERT_TRUE(error);
-  EXPECT_THAT(error->detail, HasSubstr("founded twice"));
+  EXPECT_EQ(ada.keyspace(registry).digests(), adas);
+  EXPECT_EQ(bob.keyspace(registry).digests(), bobs);
+  EXPECT_TRUE(ada.voting(registry).is_founded_twice);
 }
 
 TEST(Agreed, TheLastCopyFoundsTheKeyspaceAgain_R_ORD_2) {

@@ -62,6 +62,7 @@ TEST_F(Restart, AFileThatChangedAfterItsSealDoesNotVote_R_ORD_1) {
     const std::string seal = VoteSeal{1, files.place, files.changed - 1h, true}.to_bytes();
     must((*database)[Sql::put_meta].bind(SqlText{"votes"}, std::string_view(seal)).run());
   }
+  std::filesystem::last_write_time(path, std::filesystem::last_write_time(path) - 1h);
   EXPECT_FALSE(decides(boot(path)));
 }
 

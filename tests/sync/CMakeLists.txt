@@ -71,7 +71,7 @@ syncline_test(outside_order_search_test
   TIMEOUT 600
   LABELS full
   DEEP)
-syncline_test(order_sim_test SOURCES order_sim_test.cc peers.h LINKS syncline_sim syncline::store TIMEOUT 600 DEEP)
+syncline_test(order_sim_test SOURCES border.h lost_askers_test.cc order_sim_test.cc peers.h LINKS syncline_sim syncline::store TIMEOUT 600 DEEP)
 syncline_test(big_collection_test SOURCES big_collection_test.cc peers.h LINKS syncline_sim TIMEOUT 600 DEEP)
 set_tests_properties(big_collection_test PROPERTIES ENVIRONMENT "")  # It would count cached blocks as used memory.
 syncline_test(runs_test SOURCES frame_surgery.h peers.h runs_test.cc LINKS syncline::sim syncline_dep::absl OPTIMISED)
