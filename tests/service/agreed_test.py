@@ -51,7 +51,8 @@ class Agreed(Case):
         """Returns connected hubs that are the voters."""
         hubs = []
         for name in "abc"[:count]:
-            hubs.append(Machine(self, name, *options_of(name), *(("--join", hubs[0].address) if hubs else ())))
+            join = ("--join", hubs[0].address) if hubs else ()
+            hubs.append(Machine(self, name, *options_of(name), *join))
         self.assertTrue(hubs[0].voters("--found"))
         ids = [eventually(hub.voters)["self"] for hub in hubs]
         eventually(lambda: hubs[0].voters(*ids))
@@ -195,7 +196,8 @@ class Agreed(Case):
         b.cli("status", "--wait-equal", "50s")
         self.assertNotIn("founded twice", a.doctor())
         self.assertIn("this replica votes", a.run("rejoin", PAY).stderr)
-        self.assertEqual(next(event for event in events if event["event"] == "snapshot")["keys"].get("wrong"), None)
+        snapshot = next(event for event in events if event["event"] == "snapshot")
+        self.assertNotIn("wrong", snapshot["keys"])
 
 
 unittest.main()
