@@ -42,7 +42,7 @@ Result<Policy> Policy::parse(std::string_view text) {
       return wrong("a star may only stand at the end");
     const auto access = access_from(parts[2]);
     if (!access) return wrong(fmt::format("'{}' isn't an access: use none, read, write or carry", parts[2]));
-    policy.lines_.push_back({lines.number(), std::string(parts[0]), {std::string(parts[1]), *access}});
+    policy.lines_.push_back({lines.number(), {std::string(parts[1]), *access, std::string(parts[0])}});
   }
   return policy;
 }
@@ -50,22 +50,22 @@ Result<Policy> Policy::parse(std::string_view text) {
 AccessRules Policy::rules_for(std::string_view name, bool is_hub, const ActorPrefix& writer) const {
   std::vector<AccessRules::Rule> rules;
   for (const Line& line : lines_)
-    if (matches(line.names, name)) rules.push_back(line.rule);
+    if (matches(line.rule.names, name)) rules.push_back(line.rule);
   if (is_hub && rules.empty()) return {};
   return {std::move(rules), writer, is_hub};
 }
 
 Policy::Verdict Policy::check(std::string_view name, bool is_hub, std::string_view keyspace) const {
-  Verdict verdict;
-  bool is_named = false;
+  std::vector<AccessRules::Rule> rules;
+  std::vector<std::size_t> numbers;
   for (const Line& line : lines_) {
-    if (!matches(line.names, name)) continue;
-    is_named = true;
-    if (!line.rule.matches(keyspace)) continue;
-    if (line.rule.access == Access::none) return {Access::none, line.number};
-    if (verdict.line == 0 || line.rule.access > verdict.access) verdict = {line.rule.access, line.number};
+    if (!matches(line.rule.names, name)) continue;
+    rules.push_back(line.rule);
+    numbers.push_back(line.number);
   }
-  return is_hub && !is_named ? Verdict{Access::carry, 0} : verdict;
+  if (is_hub && numbers.empty()) return {Access::carry, 0};
+  const AccessRules::Ruling ruling = AccessRules(std::move(rules), {}).ruling(keyspace);
+  return {ruling.access, ruling.rule ? numbers[*ruling.rule] : 0};
 }
 
 }  // namespace syncline

@@ -41,6 +41,10 @@ struct Security {
   //
   // The node asks when a device connects, when a new keyspace appears, after Node::reload(), and when you
   // call Node::check_access().
+  //
+  // The answer about "agreed/X" also holds for its votes, "votes/X". An answer about the votes can only raise
+  // the access to them, and only if the device may read "agreed/X". With `write` there, it may ask for
+  // changes.
   std::function<Access(std::string_view name, std::string_view keyspace)> access;
 
   // Called like `access` 30, 7 and 1 days before this node's certificate or token expires. The log says it,

@@ -59,6 +59,15 @@ Result<void> check_has_voters(const ReplicaState& state, std::string_view name) 
                              name));
 }
 
+Result<void> check_may_ask(const ReplicaState& state, std::string_view name) {
+  const KeyspaceState* const votes = state.engine->find_keyspace(votes_about(name));
+  if (votes == nullptr || state.engine->access(*votes) >= Access::write) return {};
+  return failure(Errc::denied,
+                 fmt::format("the hubs let this replica only read keyspace \"{}\": change their "
+                             "policy if it should ask the voters",
+                             name));
+}
+
 Result<void> check_voters(const ReplicaState& state, std::string_view name, const ActorId& self) {
   const std::vector<ActorId> voters = state.agreed.council->voters(name);
   if (!state.links.all().empty() || voters == std::vector<ActorId>{self}) return {};
@@ -125,6 +134,7 @@ Result<Request> Agreeing::ask(Make make) {
 Result<Request> Agreeing::publish(ReplicaState& state, Make make) const {
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
   if (const auto checked = check_has_voters(state, name_); !checked) return tl::unexpected(checked.error());
+  if (const auto checked = check_may_ask(state, name_); !checked) return tl::unexpected(checked.error());
   const auto self = state.agreed.council->voter(name_, state.now());
   if (!self) return tl::unexpected(self.error());
   if (const auto checked = check_voters(state, name_, *self); !checked)

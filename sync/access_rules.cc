@@ -1,9 +1,16 @@
 #include "sync/access_rules.h"
 
+#include "sync/agreed/names.h"
+
 namespace syncline {
 namespace {
 
 bool is_system(std::string_view keyspace) { return keyspace.starts_with("syncline."); }
+
+// Returns whether the pattern `wide` matches all that the pattern `narrow` matches.
+bool includes_pattern(const std::string& wide, std::string_view narrow) {
+  return AccessRules::Rule{.keyspaces = wide}.matches(narrow);
+}
 
 }  // namespace
 
@@ -14,15 +21,17 @@ bool AccessRules::Rule::matches(std::string_view keyspace) const {
 }
 
 bool AccessRules::allows_something() const {
-  // A rule grants nothing if a rule that says `none` covers all its keyspaces.
+  // A rule grants nothing if a rule that says `none` covers all its keyspaces. Votes alone grant nothing.
   const auto grants = [this](const Rule& rule) {
+    if (has_votes(rule.keyspaces)) return false;
     return std::none_of(rules_.begin(), rules_.end(), [&](const Rule& other) {
       return other.access == Access::none && other.matches(rule.keyspaces);
     });
   };
   return std::any_of(rules_.begin(), rules_.end(), grants) ||
-         std::any_of(answers_.begin(), answers_.end(),
-                     [](const auto& answer) { return answer.second > Access::none; });
+         std::any_of(answers_.begin(), answers_.end(), [](const auto& answer) {
+           return answer.second > Access::none && !has_votes(answer.first);
+         });
 }
 
 bool AccessRules::needs_answer(std::string_view keyspace) const {
@@ -32,14 +41,54 @@ bool AccessRules::needs_answer(std::string_view keyspace) const {
 Access AccessRules::of(std::string_view keyspace) const {
   if (!is_limited_) return Access::carry;
   if (is_system(keyspace)) return !allows_something() ? Access::none : is_hub_ ? Access::carry : Access::read;
-  if (const auto answer = answers_.find(keyspace); answer != answers_.end()) return answer->second;
-  Access greatest = Access::none;
-  for (const Rule& rule : rules_) {
-    if (!rule.matches(keyspace)) continue;
-    if (rule.access == Access::none) return Access::none;
-    greatest = std::max(greatest, rule.access);
+  if (!answers_.contains(keyspace)) return ruling(keyspace).access;
+  if (!has_votes(keyspace)) return answer_about(keyspace);
+  // Most applications say `none` about all names that they don't know, so that doesn't shut the votes.
+  const Access agreed = of(agreed_by(keyspace));
+  return agreed == Access::none ? agreed : std::max(agreed, answer_about(keyspace));
+}
+
+Access AccessRules::answer_about(std::string_view keyspace) const { return answers_.find(keyspace)->second; }
+
+AccessRules::Ruling AccessRules::ruling(std::string_view keyspace) const {
+  if (has_votes(keyspace)) return ruling_on_votes(keyspace);
+  Ruling greatest;
+  for (std::size_t place = 0; place < rules_.size(); ++place) {
+    const Rule& rule = rules_[place];
+    if (!rule.matches(keyspace) || is_overruled(rule, keyspace)) continue;
+    if (rule.access == Access::none) return {Access::none, place};
+    if (rule.access > greatest.access) greatest = {rule.access, place};
   }
   return greatest;
+}
+
+// A rule for all keyspaces gives the votes no more than the agreed keyspace has. Only a rule about the votes
+// can do that.
+AccessRules::Ruling AccessRules::ruling_on_votes(std::string_view votes) const {
+  const Ruling agreed = ruling(agreed_by(votes));
+  if (agreed.access == Access::none) return agreed;
+  Ruling greatest;
+  bool names_votes = false;
+  for (std::size_t place = 0; place < rules_.size(); ++place) {
+    const Rule& rule = rules_[place];
+    if (!rule.matches(votes)) continue;
+    const bool is_general = rule.keyspaces == "*";
+    const Access access = is_general ? std::min(rule.access, agreed.access) : rule.access;
+    if (access == Access::none) return {Access::none, place};
+    if (access > greatest.access) greatest = access == rule.access ? Ruling{access, place} : agreed;
+    names_votes = names_votes || !is_general;
+  }
+  return names_votes ? greatest : agreed;
+}
+
+// Returns whether the rule says `write`, and a narrower rule lets the peer only read this agreed keyspace.
+bool AccessRules::is_overruled(const Rule& rule, std::string_view keyspace) const {
+  if (rule.access != Access::write || !is_agreed(keyspace)) return false;
+  return std::any_of(rules_.begin(), rules_.end(), [&](const Rule& limit) {
+    return limit.access == Access::read && is_agreed(limit.keyspaces) && limit.matches(keyspace) &&
+           includes_pattern(rule.keyspaces, limit.keyspaces) && includes_pattern(rule.names, limit.names) &&
+           (limit.keyspaces != rule.keyspaces || limit.names != rule.names);
+  });
 }
 
 }  // namespace syncline

@@ -4,14 +4,19 @@
 // a phone, gets an Access for each keyspace. Where it may write, it writes under actors of its own only.
 // Their ids begin with a hash of its name, so that nobody else's changes come from it (R-SEC-3).
 //
+// The votes about an agreed keyspace contain its data, and a request among them changes it. So the access to
+// "votes/X" follows from the access to "agreed/X".
+//
 // docs/access.md explains them.
 #pragma once
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,9 +43,16 @@ class SYNCLINE_EXPORT AccessRules {
   struct Rule {
     std::string keyspaces;  // A name, or the beginning of names followed by '*'.
     Access access = Access::none;
+    std::string names = "*";  // The peers for which a policy has this rule, in the form of `keyspaces`.
 
     bool matches(std::string_view keyspace) const;
     friend bool operator==(const Rule&, const Rule&) = default;
+  };
+
+  // An access, and the place of the rule that decides it. Without a place, no rule matches.
+  struct Ruling {
+    Access access = Access::none;
+    std::optional<std::size_t> rule;
   };
 
   // Allows everything.
@@ -66,7 +78,12 @@ class SYNCLINE_EXPORT AccessRules {
 
   // Returns the greatest access of all rules that match. If one of them says `none`, it wins. Every peer that
   // can read anything can read system keyspaces.
+  //
+  // In an agreed keyspace, a `read` rule that begins with "agreed/" limits all wider `write` rules. Its votes
+  // have the same access, unless a rule or an answer is about them. They are shut if the keyspace is shut.
   Access of(std::string_view keyspace) const;
+  // Like of(), but looks only at the rules, and treats system keyspaces like all others.
+  Ruling ruling(std::string_view keyspace) const;
   bool is_limited() const { return is_limited_; }
   // Returns whether the peer may name the addresses of other nodes.
   bool may_introduce() const { return !is_limited_ || is_hub_; }
@@ -84,6 +101,9 @@ class SYNCLINE_EXPORT AccessRules {
 
  private:
   bool allows_something() const;
+  Access answer_about(std::string_view keyspace) const;
+  Ruling ruling_on_votes(std::string_view votes) const;
+  bool is_overruled(const Rule& rule, std::string_view keyspace) const;
 
   bool is_limited_ = false;
   bool is_hub_ = true;

@@ -1,8 +1,10 @@
 #include "sync/session.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "sync/agreed/names.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {
@@ -85,7 +87,14 @@ void Session::limit_peer(AccessRules rules) {
 }
 
 std::vector<std::string> Session::take_questions() {
-  return std::exchange(impl_->shared.access_questions, {});
+  std::vector<std::string> questions = std::exchange(impl_->shared.access_questions, {});
+  // The access to votes follows from their agreed keyspace, which neither side may have yet.
+  std::set<std::string> agreed;
+  for (const std::string& name : questions)
+    if (has_votes(name) && impl_->peer.rules.needs_answer(agreed_by(name))) agreed.insert(agreed_by(name));
+  for (const std::string& name : questions) agreed.erase(name);
+  questions.insert(questions.begin(), agreed.begin(), agreed.end());
+  return questions;
 }
 
 void Session::set_access(std::string_view keyspace, Access access, Time now) {

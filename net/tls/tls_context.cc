@@ -12,6 +12,7 @@
 #include "net/tls/certified_name.h"
 #include "net/tls/openssl.h"
 #include "net/tls/tls_stream.h"
+#include "sync/agreed/names.h"
 
 namespace syncline {
 namespace {
@@ -239,6 +240,7 @@ void TlsContext::set_rules(Proof& proof) const {
 }
 
 void TlsContext::answer(Proof& proof, const std::string& keyspace) const {
+  if (has_votes(keyspace)) answer(proof, agreed_by(keyspace));  // The access to votes follows from it.
   if (proof.rules.needs_answer(keyspace)) proof.rules.answer(keyspace, access_(proof.name, keyspace));
 }
 

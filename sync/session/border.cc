@@ -68,14 +68,18 @@ void Session::Impl::set_access(std::string_view keyspace, Access access, Time no
   if (!peer.rules.needs_answer(keyspace)) return;
   peer.rules.answer(std::string(keyspace), access);
   if (access != Access::write) peer.adopted.erase(std::string(keyspace));
-  KeyspaceState* const here = engine->find_keyspace(keyspace);
-  if (here != nullptr) {
-    // Otherwise announce_keyspaces() comes to it.
-    if (here->place < shared.keyspaces_seen && is_served(here->name)) announce({here});
-  } else if (lists.offers().contains(keyspace)) {
-    const std::string name(keyspace);
-    if (!take_offer(name, now)) core().events.add(KeyspacesOffered{{name}});
-  }
+  const auto let_in = [&](const std::string& name) {
+    KeyspaceState* const here = engine->find_keyspace(name);
+    if (here != nullptr) {
+      // Otherwise announce_keyspaces() comes to it.
+      if (here->place < shared.keyspaces_seen && is_served(here->name)) announce({here});
+    } else if (lists.offers().contains(name)) {
+      if (!take_offer(name, now)) core().events.add(KeyspacesOffered{{name}});
+    }
+  };
+  let_in(std::string(keyspace));
+  // The votes were shut until the answer about their keyspace came.
+  if (is_agreed(keyspace) && !peer.rules.needs_answer(votes_about(keyspace))) let_in(votes_about(keyspace));
 }
 
 // Lets evaluate() ask for one pass. A keyspace that isn't shared yet begins with a status anyway.

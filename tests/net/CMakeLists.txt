@@ -24,6 +24,7 @@ syncline_test(net_node_test
 syncline_test(net_security_test
   SOURCES
     access_test.cc
+    agreed_access_test.cc
     certificate_test.cc
     certificates.h
     roster_test.cc
