@@ -7,6 +7,7 @@
 #include "crdt/leaf_key.h"
 #include "sync/agreed/names.h"
 #include "sync/state/digest.h"
+#include "wire/codec.h"
 
 namespace syncline {
 namespace {
@@ -182,7 +183,10 @@ std::string Request::to_bytes() const {
   return out;
 }
 
+// A decision with a larger request or a longer leaf couldn't be sent, so nothing could be decided after it.
 std::optional<Request> Request::from_bytes(std::string_view bytes) {
+  constexpr std::size_t growth_max = 32;  // Some numbers grow after the replica has checked the size.
+  if (bytes.size() > Decision::bytes_max + growth_max) return std::nullopt;
   Fields in(bytes);
   Request request;
   request.id = in.id();
@@ -196,8 +200,9 @@ std::optional<Request> Request::from_bytes(std::string_view bytes) {
   request.rows = in.rows();
   const bool is_honest =
       in.is_complete() && request.id.number < Hlc::stamp_max && are_ordered(request.rows) &&
-      std::all_of(request.rows.begin(), request.rows.end(),
-                  [&](const WantedRow& row) { return request.touched.contains(row.leaf); });
+      std::all_of(request.rows.begin(), request.rows.end(), [&](const WantedRow& row) {
+        return row.leaf.size() <= WireLimits().leaf_key_bytes_max && request.touched.contains(row.leaf);
+      });
   return is_honest ? std::optional(std::move(request)) : std::nullopt;
 }
 

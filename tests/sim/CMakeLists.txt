@@ -34,6 +34,7 @@ syncline_compile_together(syncline_simulator)
 
 syncline_test(sim_test SOURCES sim_test.cc LINKS syncline_simulator TIMEOUT 900 SHARDS 4 DEEP)
 syncline_test(sim_devices_test SOURCES devices_test.cc LINKS syncline_simulator TIMEOUT 900 DEEP)
+syncline_test(sim_rights_test SOURCES agreed_rights_test.cc LINKS syncline::net syncline::sim TIMEOUT 900 DEEP)
 syncline_test(sim_parts_test
   SOURCES machine_test.cc obstacles_test.cc snapshots_test.cc
   LINKS syncline_simulator)
