@@ -23,6 +23,7 @@ struct HttpFiles {
   std::string certificate;  // The client's, if the server wants one.
   std::string key;          // The private key of `certificate`.
   std::string socket;       // A Unix socket to connect to, instead of the host in the address.
+  std::string authority_pem;  // The text of the authorities' certificates, instead of a file.
 };
 
 // Returns a path for an address: each byte that has a meaning there is written as %XX.
@@ -93,6 +94,10 @@ class Http {
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, Receiver::on_header);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, &receiver);
     if (!files_.authority.empty()) curl_easy_setopt(easy, CURLOPT_CAINFO, files_.authority.c_str());
+    if (!files_.authority_pem.empty()) {
+      curl_blob blob{files_.authority_pem.data(), files_.authority_pem.size(), CURL_BLOB_COPY};
+      curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &blob);
+    }
     if (!files_.certificate.empty()) curl_easy_setopt(easy, CURLOPT_SSLCERT, files_.certificate.c_str());
     if (!files_.socket.empty()) curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, files_.socket.c_str());
     if (!files_.key.empty()) curl_easy_setopt(easy, CURLOPT_SSLKEY, files_.key.c_str());

@@ -18,6 +18,7 @@ syncline_library(net UMBRELLA
     hub_list.h
     kept_addresses.cc
     kept_addresses.h
+    line_warnings.h
     links.cc
     links.h
     loop_thread.cc
@@ -26,12 +27,15 @@ syncline_library(net UMBRELLA
     mesh.h
     node.cc
     policy.cc
+    policy_warnings.cc
     refusals.cc
     refusals.h
     reporter.cc
     reporter.h
     roster_talk.cc
     roster_talk.h
+    saved_text.cc
+    saved_text.h
     peers/address.cc
     peers/address.h
     peers/address_book.cc
@@ -69,8 +73,12 @@ syncline_library(net UMBRELLA
     tls/certified_name.h
     tls/identity.cc
     tls/identity.h
+    tls/key_files.cc
+    tls/key_files.h
     tls/keys.cc
     tls/openssl.h
+    tls/pem_text.cc
+    tls/pem_text.h
     tls/secrets.cc
     tls/secrets.h
     tls/tls_context.cc

@@ -74,6 +74,7 @@ void Mesh::start() {
     reporter_.log(LogLevel::warning,
                   "plaintext: what is sent off this machine can be read and changed on the way", address());
   }
+  for (const std::string& warning : file_warnings()) reporter_.log(LogLevel::warning, warning);
   if (listener_) reporter_.log(LogLevel::info, "listening", address());
   stored_.own.load(topology_.book(), now());
   stored_.shared.tend(links_.peers(), now());
@@ -132,6 +133,7 @@ void Mesh::check_access() {
 
 void Mesh::set_tls(std::shared_ptr<const TlsContext> tls) {
   links_.set_tls(std::move(tls));
+  for (const std::string& warning : file_warnings()) reporter_.log(LogLevel::warning, warning);
   // A handshake that has begun would judge its peer by the old policy.
   for (TcpLink* link : links_.open())
     if (!link->peer().proof) dismiss(*link, "the node reloaded its keys and policy during the handshake");

@@ -37,6 +37,9 @@ class Mesh final : private TcpLink::Owner {
   // Returns what this node proves to its peers.
   Identity identity() const { return links_.tls() ? links_.tls()->identity() : Identity(); }
   const std::shared_ptr<Mailbox>& mailbox() const { return mailbox_; }
+  std::vector<std::string> file_warnings() const {
+    return links_.tls() ? links_.tls()->warnings() : std::vector<std::string>();
+  }
   const std::shared_ptr<Roster>& roster() const { return roster_talk_.roster(); }
 
   // Starts to dial.

@@ -57,6 +57,9 @@ struct Node::Impl {
   std::uint16_t port = 0;
   std::string address;
 
+  std::mutex reloading;  // Held while the node reads its files. Guards `file_warnings`.
+  std::vector<std::string> file_warnings;
+
   std::mutex stopping;  // Held while the node stops.
   // Until the node stops, it has one of these two.
   std::unique_ptr<LoopThread> own;
@@ -68,6 +71,7 @@ struct Node::Impl {
     mesh = &opened;
     mailbox = opened.mailbox();
     name = opened.identity().name;
+    file_warnings = opened.file_warnings();
     roster = opened.roster();
     port = opened.port();
     address = opened.address();
@@ -156,16 +160,22 @@ Result<void> Node::forget(std::string_view address) {
 Result<void> Node::reload() {
   if (!impl_->security.enabled())
     return failure(Errc::invalid_argument, "this node was started without security");
+  const std::lock_guard lock(impl_->reloading);
   auto tls = TlsContext::read(impl_->security, impl_->cluster);
   if (!tls) return tl::unexpected(std::move(tls.error()));
   if ((*tls)->identity().name != impl_->name) {
     return failure(Errc::invalid_argument, "this node is now named '" + (*tls)->identity().name + "', not '" +
                                                impl_->name + "': stop it, and start it again");
   }
-  const bool posted =
-      impl_->mailbox->post([mesh = impl_->mesh, tls = std::move(*tls)] { mesh->set_tls(tls); });
+  const bool posted = impl_->mailbox->post([mesh = impl_->mesh, tls = *tls] { mesh->set_tls(tls); });
   if (!posted) return failure(Errc::closed, "the node was stopped");
+  impl_->file_warnings = (*tls)->warnings();
   return {};
+}
+
+std::vector<std::string> Node::file_warnings() const {
+  const std::lock_guard lock(impl_->reloading);
+  return impl_->file_warnings;
 }
 
 void Node::check_access() {

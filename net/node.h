@@ -250,6 +250,9 @@ class SYNCLINE_EXPORT Node {
   // node has no `security` or can't use a file, and if the node would have another name; nothing changes
   // then. Fails with `closed` after stop().
   Result<void> reload();
+  // Returns what is suspicious about the files of `NodeOptions::security` that are in use, such as a line of
+  // the policy with quotes. Each sentence names its file. The log has them, too.
+  std::vector<std::string> file_warnings() const;
   // Asks Security::access again about all devices and keyspaces. Links of devices whose access changed end,
   // and begin again with the new access.
   void check_access();

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "net/saved_text.h"
 #include "net/words.h"
 
 namespace syncline {
@@ -26,18 +27,34 @@ bool matches(std::string_view pattern, std::string_view text) {
   return AccessRules::Rule{.keyspaces = std::string(pattern)}.matches(text);
 }
 
+// Returns the three words of a line. The name of a keyspace may contain blanks other than spaces and tabs, if
+// spaces or tabs stand on both of its sides.
+std::optional<std::array<std::string_view, 3>> columns_of(const std::vector<std::string_view>& parts) {
+  if (parts.size() < 3) return std::nullopt;
+  const std::string_view last = parts[parts.size() - 2];
+  const std::string_view keyspaces(parts[1].begin(), last.end());
+  const auto has_space = [](std::string_view text) { return text.find_first_of(" \t") != text.npos; };
+  const bool is_one_name = !has_space(keyspaces) && has_space({parts[0].end(), parts[1].begin()}) &&
+                           has_space({last.end(), parts.back().begin()});
+  if (parts.size() > 3 && !is_one_name) return std::nullopt;
+  return std::array{parts.front(), keyspaces, parts.back()};
+}
+
 }  // namespace
 
 std::string_view to_string(Access access) { return words[static_cast<std::size_t>(access)]; }
 
 Result<Policy> Policy::parse(std::string_view text) {
   Policy policy;
-  for (LineReader lines(text); lines.next();) {
-    const auto& parts = lines.words();
+  const auto decoded = decode_saved(text);
+  if (!decoded) return tl::unexpected(decoded.error());
+  for (LineReader lines(*decoded); lines.next();) {
     const auto wrong = [&](std::string why) {
       return failure(Errc::invalid_argument, fmt::format("line {}: {}", lines.number(), why));
     };
-    if (parts.size() != 3) return wrong("a line needs a name, keyspaces and an access, with spaces between");
+    const auto columns = columns_of(lines.words());
+    if (!columns) return wrong("a line needs a name, keyspaces and an access, with spaces between");
+    const auto& parts = *columns;
     if (has_star_inside(parts[0]) || has_star_inside(parts[1]))
       return wrong("a star may only stand at the end");
     const auto access = access_from(parts[2]);

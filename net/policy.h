@@ -29,8 +29,11 @@ class SYNCLINE_EXPORT Policy {
     std::size_t line = 0;
   };
 
-  // Fails with `invalid_argument`, which names the line.
+  // Takes UTF-8 and UTF-16, with any line ends. Fails with `invalid_argument`, which names the line.
   static Result<Policy> parse(std::string_view text);
+  // Returns a sentence about each line that was probably meant otherwise, such as one with quotes. Each
+  // begins with "line N: ". The lines count as they are written.
+  std::vector<std::string> warnings() const;
 
   // Returns what a node of this name may do. `writer` begins the ids of its actors.
   AccessRules rules_for(std::string_view name, bool is_hub, const ActorPrefix& writer) const;

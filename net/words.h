@@ -6,9 +6,15 @@
 #include <string_view>
 #include <vector>
 
+#include "net/saved_text.h"
+
 namespace syncline {
 
-// Goes through the lines that have words. What follows '#' is a comment. Borrows the text.
+// Returns a hexadecimal digit in lower case, and all other characters as they are.
+inline char lower_digit(char c) { return c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c; }
+
+// Goes through the lines that have words. What follows '#' is a comment. Borrows the text, which must come
+// from decode_saved(). Each character that blank_size() knows separates words.
 class LineReader {
  public:
   explicit LineReader(std::string_view text) : rest_(text) {}
@@ -30,13 +36,15 @@ class LineReader {
 
  private:
   void read(std::string_view line) {
-    constexpr std::string_view blanks = " \t\r";
     line = line.substr(0, line.find('#'));
-    for (std::size_t at = line.find_first_not_of(blanks); at != std::string_view::npos;) {
-      const std::size_t end = std::min(line.find_first_of(blanks, at), line.size());
-      words_.push_back(line.substr(at, end - at));
-      at = line.find_first_not_of(blanks, end);
+    std::size_t begin = 0;
+    for (std::size_t at = 0; at < line.size();) {
+      const std::size_t blank = blank_size(line.substr(at));
+      if (blank > 0 && at > begin) words_.push_back(line.substr(begin, at - begin));
+      at += std::max<std::size_t>(character_size(line.substr(at)), 1);
+      if (blank > 0) begin = at;
     }
+    if (begin < line.size()) words_.push_back(line.substr(begin));
   }
 
   std::string_view rest_;

@@ -15,7 +15,8 @@ add_library(syncline_http STATIC
   http/server.cc http/server.h
   http/streams.cc)
 target_include_directories(syncline_http SYSTEM PRIVATE "${SYNCLINE_BOOST_INCLUDE_DIR}")
-target_link_libraries(syncline_http PUBLIC syncline::crdt PRIVATE syncline_dep::absl syncline_dep::fmt syncline_dep::openssl)
+target_link_libraries(syncline_http PUBLIC syncline::crdt
+  PRIVATE syncline::net syncline_dep::absl syncline_dep::fmt syncline_dep::openssl)
 
 foreach(file IN ITEMS index.html dashboard.css dashboard.js)
   string(REGEX REPLACE ".*\\." "" kind ${file})
@@ -38,6 +39,7 @@ add_library(syncline_service STATIC
   api/workers.cc api/workers.h
   api/writes.cc
   service.cc service.h
+  access/file_findings.h
   access/gate.cc access/gate.h
   access/write_quotas.h
   dashboard/files.h "${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc"

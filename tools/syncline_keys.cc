@@ -11,7 +11,7 @@
 #include <charconv>
 #include <chrono>
 #include <cstring>
-#include <fstream>
+#include <filesystem>
 #include <iterator>
 #include <optional>
 #include <string>
@@ -20,6 +20,9 @@
 
 #include "net/keys.h"
 #include "net/policy.h"
+#include "net/saved_text.h"
+#include "net/tls/pem_text.h"
+#include "net/tls/tokens.h"
 
 namespace syncline {
 namespace {
@@ -48,10 +51,8 @@ constexpr std::chrono::hours day{24};
 constexpr int authority_days = 3650;
 constexpr int days_max = 36'500;
 
-Result<std::string> read(const std::string& file) {
-  std::ifstream stream(file, std::ios::binary);
-  if (!stream) return failure(Errc::invalid_argument, file + ": can't be read");
-  return std::string(std::istreambuf_iterator<char>(stream), {});
+void warn(const std::string& file, const std::vector<std::string>& warnings) {
+  for (const std::string& each : warnings) fmt::print(stderr, "syncline-keys: warning: {}, {}\n", file, each);
 }
 
 // Writes a new file that only its owner can read.
@@ -104,13 +105,16 @@ Result<void> make_token_file(const std::string& name, const NodeTerms& terms) {
 }
 
 Result<void> make_node_files(const std::string& name, const NodeTerms& terms, CertificateUse use) {
-  const auto certificate = read("authority.pem");
-  const auto key = read("authority.key");
-  if (!certificate || !key) {
+  std::error_code error;
+  if (!std::filesystem::exists("authority.pem", error) || !std::filesystem::exists("authority.key", error)) {
     return failure(Errc::invalid_argument,
                    "authority.pem and authority.key aren't in this folder; make them with: syncline-keys "
                    "authority CLUSTER");
   }
+  const auto certificate = read_pem("authority", "authority.pem");
+  if (!certificate) return tl::unexpected(certificate.error());
+  const auto key = read_pem("key", "authority.key");
+  if (!key) return tl::unexpected(key.error());
   const auto made = make_certificate({*certificate, *key}, name, terms.days * day, use, terms.former);
   return made ? write(file_of(name), *made) : tl::unexpected(made.error());
 }
@@ -136,19 +140,21 @@ std::string described(const KeyContent& content) {
 }
 
 Result<void> show(const std::string& file) {
-  const auto text = read(file);
+  const auto text = read_saved("the file", file);
   if (!text) return tl::unexpected(text.error());
   const auto contents = inspect_keys(*text);
   if (!contents) return failure(contents.error().code, file + ": " + contents.error().detail);
   for (const KeyContent& content : *contents) fmt::print("{}\n", described(content));
+  if (const auto tokens = TokenList::parse(*text)) warn(file, tokens->warnings());
   return {};
 }
 
 Result<void> check(const std::string& file, const std::string& name, const std::string& keyspace) {
-  const auto text = read(file);
+  const auto text = read_saved("the policy", file);
   if (!text) return tl::unexpected(text.error());
   const auto policy = Policy::parse(*text);
   if (!policy) return failure(policy.error().code, file + ", " + policy.error().detail);
+  warn(file, policy->warnings());
   const Policy::Verdict verdict = policy->check(name, false, keyspace);
   fmt::print("{} ({})\n", to_string(verdict.access),
              verdict.line == 0 ? "no line matches" : fmt::format("line {}", verdict.line));

@@ -10,10 +10,13 @@
 #include <cstdint>
 #include <utility>
 
+#include "net/saved_text.h"
 #include "net/tls/certified_name.h"
 #include "net/tls/openssl.h"
+#include "net/tls/pem_text.h"
 #include "net/tls/secrets.h"
 #include "net/tls/tokens.h"
+#include "net/words.h"
 
 namespace syncline {
 namespace {
@@ -108,9 +111,15 @@ Result<std::vector<KeyContent>> inspect_text(std::string_view text) {
     contents.push_back(
         {.kind = Kind::token, .name = token.name, .expires = token.expires, .former = token.former});
   };
-  if (const auto token = parse_token(text)) {
+  LineReader first(text);
+  const bool has_words = first.next();
+  if (has_words && first.words().front().starts_with(token_prefix)) {
+    const auto token = parse_token(text);
+    if (!token) return tl::unexpected(token.error());
     add(*token);
-  } else if (const auto tokens = TokenList::parse(text); tokens && !tokens->all().empty()) {
+  } else if (first.words().size() > 1) {
+    const auto tokens = TokenList::parse(text);
+    if (!tokens) return tl::unexpected(tokens.error());
     for (const Token& each : tokens->all()) add(each);
   } else {
     const auto secrets = parse_secrets(text);
@@ -169,15 +178,20 @@ Result<KeyPair> make_certificate(const KeyPair& authority, std::string_view name
                                  std::chrono::seconds lifetime, CertificateUse use,
                                  const std::vector<std::string>& former) {
   if (auto good = check_names(name, former); !good) return tl::unexpected(std::move(good.error()));
+  const auto issuer_pem = tidy_pem(authority.certificate);
+  if (!issuer_pem) return unusable("the authority can't be used: " + issuer_pem.error().detail);
+  const auto signer_pem = tidy_pem(authority.key);
+  if (!signer_pem) return unusable("the authority's key can't be used: " + signer_pem.error().detail);
   ERR_clear_error();
-  const Certificate issuer(
-      PEM_read_bio_X509(reader(authority.certificate).get(), nullptr, no_password, nullptr));
-  const PrivateKey signer(
-      PEM_read_bio_PrivateKey(reader(authority.key).get(), nullptr, no_password, nullptr));
+  const Certificate issuer(PEM_read_bio_X509(reader(*issuer_pem).get(), nullptr, no_password, nullptr));
+  const PrivateKey signer(PEM_read_bio_PrivateKey(reader(*signer_pem).get(), nullptr, no_password, nullptr));
   if (!issuer || !signer || X509_check_ca(issuer.get()) != 1 ||
       X509_check_private_key(issuer.get(), signer.get()) != 1) {
     ERR_clear_error();
-    return unusable("this isn't an authority and its key");
+    return unusable(std::string("this isn't an authority and its key: ") +
+                    (!issuer || X509_check_ca(issuer.get()) != 1 ? "the certificate is no authority's"
+                     : !signer ? "the key is missing, damaged or protected by a password"
+                               : "the key doesn't belong to the certificate"));
   }
   const std::string cluster = organisation_of(issuer.get());
   std::string names = "URI:" + uri_of({cluster, std::string(name)});
@@ -201,11 +215,14 @@ Result<KeyPair> make_certificate(const KeyPair& authority, std::string_view name
 
 Result<std::vector<KeyContent>> inspect_keys(std::string_view text) {
   using Kind = KeyContent::Kind;
-  if (text.find("-----BEGIN ") == std::string_view::npos) return inspect_text(text);
+  const auto decoded = decode_saved(text);
+  if (decoded && decoded->find("-----BEGIN") == std::string::npos) return inspect_text(*decoded);
+  const auto blocks = tidy_pem(text);
+  if (!blocks) return tl::unexpected(blocks.error());
   std::vector<KeyContent> contents;
   ERR_clear_error();
   const std::unique_ptr<STACK_OF(X509_INFO), FreeWith<free_infos>> found(
-      PEM_X509_INFO_read_bio(reader(text).get(), nullptr, no_password, nullptr));
+      PEM_X509_INFO_read_bio(reader(*blocks).get(), nullptr, no_password, nullptr));
   for (int i = 0; i < sk_X509_INFO_num(found.get()); ++i) {
     const X509_INFO* const info = sk_X509_INFO_value(found.get(), i);
     if (X509* const x = info->x509) {

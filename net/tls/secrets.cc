@@ -8,6 +8,9 @@
 #include <cstddef>
 #include <optional>
 
+#include "net/saved_text.h"
+#include "net/words.h"
+
 namespace syncline {
 namespace {
 
@@ -18,8 +21,8 @@ std::optional<std::string> bytes_of(std::string_view digits) {
   constexpr std::string_view known = "0123456789abcdef";
   std::string bytes;
   for (std::size_t i = 0; i < digits.size(); i += 2) {
-    const auto high = known.find(digits[i]);
-    const auto low = known.find(digits[i + 1]);
+    const auto high = known.find(lower_digit(digits[i]));
+    const auto low = known.find(lower_digit(digits[i + 1]));
     if (high == std::string_view::npos || low == std::string_view::npos) return std::nullopt;
     bytes.push_back(static_cast<char>(high << 4 | low));
   }
@@ -39,13 +42,12 @@ std::string label_of(const std::string& key) {
 
 Result<std::vector<Secret>> parse_secrets(std::string_view text) {
   std::vector<Secret> secrets;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (line.ends_with('\r')) line.remove_suffix(1);
-    if (line.empty() || line.starts_with('#')) continue;
-    auto key = line.size() == digits_of_secret ? bytes_of(line) : std::nullopt;
+  const auto decoded = decode_saved(text);
+  if (!decoded) return tl::unexpected(decoded.error());
+  for (LineReader lines(*decoded); lines.next();) {
+    const std::size_t number = lines.number();
+    const std::string_view word = lines.words().front();
+    auto key = lines.words().size() == 1 && word.size() == digits_of_secret ? bytes_of(word) : std::nullopt;
     if (!key) {
       return failure(
           Errc::invalid_argument,

@@ -15,7 +15,7 @@ struct Secret {
   std::string label;
 };
 
-// Parses a file with secrets. Skips empty lines, and comments that start with '#'. Fails with
+// Parses a file with secrets. Skips blanks, empty lines, and what stands behind '#'. Fails with
 // `invalid_argument` if a line is anything else than 64 hexadecimal digits, or if there is no secret. So a
 // password, which an eavesdropper could guess, isn't accepted.
 Result<std::vector<Secret>> parse_secrets(std::string_view text);

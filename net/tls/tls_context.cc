@@ -5,11 +5,11 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <fstream>
-#include <iterator>
 #include <utility>
 
+#include "net/saved_text.h"
 #include "net/tls/certified_name.h"
+#include "net/tls/key_files.h"
 #include "net/tls/openssl.h"
 #include "net/tls/tls_stream.h"
 #include "sync/agreed/names.h"
@@ -21,16 +21,6 @@ namespace {
 constexpr const char* suites = "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256";
 // How many bytes of certificates a peer may send.
 constexpr long certificates_bytes_max = 4096;
-
-tl::unexpected<Error> bad_file(const char* what, const std::string& file) {
-  return unusable(fmt::format("{} {} can't be used: {}", what, file, take_openssl_reason()));
-}
-
-std::optional<std::string> read_text(const std::string& file) {
-  std::ifstream stream(file, std::ios::binary);
-  if (!stream) return std::nullopt;
-  return std::string(std::istreambuf_iterator<char>(stream), {});
-}
 
 TlsStream& stream_of(const SSL* ssl) { return *static_cast<TlsStream*>(SSL_get_app_data(ssl)); }
 
@@ -131,8 +121,8 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::read(const Security& secur
 }
 
 Result<void> TlsContext::use_secrets(const std::string& file) {
-  const auto text = read_text(file);
-  if (!text) return unusable("the secret can't be read: " + file);
+  const auto text = read_saved("the secret", file);
+  if (!text) return tl::unexpected(text.error());
   auto secrets = parse_secrets(*text);
   if (!secrets) return unusable(file + ": " + secrets.error().detail);
   secrets_ = std::move(*secrets);
@@ -143,8 +133,7 @@ Result<void> TlsContext::use_secrets(const std::string& file) {
 
 Result<void> TlsContext::use_authority(const std::string& file) {
   if (file.empty()) return unusable("security needs an authority, together with a certificate or a token");
-  ERR_clear_error();
-  if (SSL_CTX_load_verify_file(handle_, file.c_str()) != 1) return bad_file("authority", file);
+  if (auto used = use_authority_file(handle_, file); !used) return used;
   SSL_CTX_set_verify(handle_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, check_certificate);
   return {};
 }
@@ -153,11 +142,11 @@ Result<void> TlsContext::use_certificate(const Security& security) {
   if (security.certificate.empty() || security.key.empty()) {
     return unusable("security needs all three of authority, certificate and key");
   }
-  if (SSL_CTX_use_certificate_chain_file(handle_, security.certificate.c_str()) != 1) {
-    return bad_file("certificate", security.certificate);
-  }
-  if (SSL_CTX_use_PrivateKey_file(handle_, security.key.c_str(), SSL_FILETYPE_PEM) != 1) {
-    return bad_file("key", security.key);
+  if (auto used = use_key_files(handle_, security.certificate, security.key); !used) return used;
+  // This is no error, because hubs and devices may have different authorities.
+  if (const auto doubt = doubt_about_issuer(handle_)) {
+    warnings_.push_back(fmt::format("peers with the authority {} refuse the certificate {}: {}",
+                                    security.authority, security.certificate, *doubt));
   }
   X509* const certificate = SSL_CTX_get0_certificate(handle_);
   const auto names = certified_names(certificate);
@@ -177,8 +166,8 @@ Result<void> TlsContext::use_certificate(const Security& security) {
 }
 
 Result<void> TlsContext::use_token(const std::string& file) {
-  const auto text = read_text(file);
-  if (!text) return unusable("the token can't be read: " + file);
+  const auto text = read_saved("the token", file);
+  if (!text) return tl::unexpected(text.error());
   auto token = parse_token(*text);
   if (!token) return unusable(file + ": " + token.error().detail);
   identity_ = {.name = token->name,
@@ -193,10 +182,11 @@ Result<void> TlsContext::use_token(const std::string& file) {
 Result<void> TlsContext::use_tokens(const std::string& file) {
   if (file.empty()) return {};
   if (identity_.is_device) return unusable("only a hub accepts tokens, and this is a device: clear `tokens`");
-  const auto text = read_text(file);
-  if (!text) return unusable("the list of tokens can't be read: " + file);
+  const auto text = read_saved("the list of tokens", file);
+  if (!text) return tl::unexpected(text.error());
   auto tokens = TokenList::parse(*text);
   if (!tokens) return unusable(file + ", " + tokens.error().detail);
+  for (const std::string& each : tokens->warnings()) warnings_.push_back(file + ", " + each);
   tokens_ = std::move(*tokens);
   // A peer without a certificate must send a token; see TlsStream::State::unproven.
   SSL_CTX_set_verify(handle_, SSL_VERIFY_PEER, check_certificate);
@@ -207,10 +197,11 @@ Result<void> TlsContext::use_policy(const Security& security) {
   access_ = security.access;
   if (security.policy.empty()) return {};
   if (access_) return unusable("security needs either a policy or the function `access`, not both");
-  auto text = read_text(security.policy);
-  if (!text) return unusable("the policy can't be read: " + security.policy);
+  auto text = read_saved("the policy", security.policy);
+  if (!text) return tl::unexpected(text.error());
   auto policy = Policy::parse(*text);
   if (!policy) return unusable(security.policy + ", " + policy.error().detail);
+  for (const std::string& each : policy->warnings()) warnings_.push_back(security.policy + ", " + each);
   policy_ = std::move(*policy);
   return {};
 }

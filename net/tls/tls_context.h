@@ -36,6 +36,8 @@ class TlsContext {
   const std::string& cluster() const { return cluster_; }
   const Identity& identity() const { return identity_; }
   const Policy& policy() const { return policy_; }
+  // Returns what is suspicious about the files. Each sentence names a file.
+  const std::vector<std::string>& warnings() const { return warnings_; }
   // Returns whether devices may prove themselves by a token.
   bool takes_tokens() const { return tokens_.has_value(); }
   // Returns what a peer proves by this token. Fails with `denied` if the token is unknown or has expired.
@@ -68,6 +70,7 @@ class TlsContext {
   std::vector<Secret> secrets_;
   std::optional<TokenList> tokens_;
   Policy policy_;
+  std::vector<std::string> warnings_;
   std::function<Access(std::string_view, std::string_view)> access_;  // Empty if the policy decides.
 };
 

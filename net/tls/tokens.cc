@@ -7,10 +7,13 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
+#include "net/line_warnings.h"
+#include "net/saved_text.h"
 #include "net/tls/certified_name.h"
 #include "net/words.h"
 
@@ -50,6 +53,10 @@ std::optional<std::chrono::system_clock::time_point> end_of_day(std::string_view
 Result<Token> parse_words(const std::vector<std::string_view>& words, const char* what) {
   const auto wrong = [](std::string why) { return failure(Errc::invalid_argument, std::move(why)); };
   if (words.size() < 3) return wrong(fmt::format("a line needs {}, a name and a day", what));
+  // The errors below show words.
+  if (std::any_of(words.begin() + 1, words.end(),
+                  [](std::string_view word) { return word.size() >= token_bytes; }))
+    return wrong("a word is too long for a name or a day: write each token on a line of its own");
   const auto expires = end_of_day(words[2]);
   if (!expires) return wrong(fmt::format("'{}' isn't a day such as 2027-12-23", words[2]));
   Token token{std::string(words[0]), std::string(words[1]), *expires, {words.begin() + 3, words.end()}};
@@ -73,12 +80,19 @@ std::string hash_of_token(std::string_view token) {
 
 Result<Token> parse_token(std::string_view text) {
   std::optional<Token> found;
-  for (LineReader lines(text); lines.next();) {
+  const auto decoded = decode_saved(text);
+  if (!decoded) return tl::unexpected(decoded.error());
+  for (LineReader lines(*decoded); lines.next();) {
+    const auto wrong = [&](std::string_view why) {
+      return failure(Errc::invalid_argument, fmt::format("line {}: {}", lines.number(), why));
+    };
     // An error must not show the token.
+    if (!found && are_digits(lines.words().front()))
+      return wrong("this is a secret or a line for hubs, not the token of a device");
     if (found || !is_token(lines.words().front()))
-      return failure(Errc::invalid_argument, "it isn't one token; make it with syncline-keys");
+      return wrong("it isn't one token; make it with syncline-keys");
     auto token = parse_words(lines.words(), "a token");
-    if (!token) return token;
+    if (!token) return wrong(token.error().detail);
     found = std::move(*token);
   }
   if (!found) return failure(Errc::invalid_argument, "it contains no token; make one with syncline-keys");
@@ -87,21 +101,46 @@ Result<Token> parse_token(std::string_view text) {
 
 Result<TokenList> TokenList::parse(std::string_view text) {
   TokenList list;
-  std::set<std::string_view> hashes;
-  for (LineReader lines(text); lines.next();) {
+  std::set<std::string> hashes;
+  const auto decoded = decode_saved(text);
+  if (!decoded) return tl::unexpected(decoded.error());
+  for (LineReader lines(*decoded); lines.next();) {
     const auto wrong = [&](std::string_view why) {
       return failure(Errc::invalid_argument, fmt::format("line {}: {}", lines.number(), why));
     };
-    const std::string_view hash = lines.words().front();
+    std::string hash(lines.words().front());
+    std::transform(hash.begin(), hash.end(), hash.begin(), lower_digit);
     if (is_token(hash)) return wrong("this is a token, not its hash: hubs must not know it");
     if (!are_digits(hash)) return wrong("it must begin with a hash of 64 digits (0-9, a-f)");
     if (!hashes.insert(hash).second) return wrong("this hash stands in an earlier line, too");
     if (list.tokens_.size() == tokens_max) return wrong(fmt::format("more than {} tokens", tokens_max));
     auto token = parse_words(lines.words(), "a hash");
     if (!token) return wrong(token.error().detail);
+    token->text = std::move(hash);
     list.tokens_.push_back(std::move(*token));
+    list.numbers_.push_back(lines.number());
   }
   return list;
+}
+
+// All words behind the day are former names, and the device may write under each of them.
+std::vector<std::string> TokenList::warnings() const {
+  std::map<std::string_view, std::size_t> lines;  // By name.
+  for (std::size_t i = 0; i < tokens_.size(); ++i) lines.emplace(tokens_[i].name, numbers_[i]);
+  LineWarnings found;
+  for (std::size_t i = 0; i < tokens_.size(); ++i) {
+    for (const std::string& former : tokens_[i].former) {
+      const auto other = lines.find(former);
+      if (end_of_day(former) || former.starts_with("//") || former.starts_with('-')) {
+        found.add(numbers_[i], former + " counts as a former name of the device: put # before a comment");
+      } else if (other != lines.end() && former != tokens_[i].name) {
+        found.add(numbers_[i], fmt::format("{} may write as {}, which has a token of its own in line {}: "
+                                           "remove that token or the former name",
+                                           tokens_[i].name, former, other->second));
+      }
+    }
+  }
+  return found.texts();
 }
 
 const Token* TokenList::find(std::string_view hash) const {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "crdt/error.h"
+#include "crdt/export.h"
 
 namespace syncline {
 
@@ -35,7 +36,7 @@ std::string hash_of_token(std::string_view token);
 Result<Token> parse_token(std::string_view text);
 
 // The tokens that a hub accepts.
-class TokenList {
+class SYNCLINE_EXPORT TokenList {
  public:
   static constexpr std::size_t tokens_max = 65'536;
 
@@ -47,9 +48,12 @@ class TokenList {
   // nobody can find one digit by digit.
   const Token* find(std::string_view hash) const;
   const std::vector<Token>& all() const { return tokens_; }
+  // Returns a sentence about each line that was probably meant otherwise. Each begins with "line N: ".
+  std::vector<std::string> warnings() const;
 
  private:
   std::vector<Token> tokens_;
+  std::vector<std::size_t> numbers_;  // Of the line of each token.
 };
 
 }  // namespace syncline

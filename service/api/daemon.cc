@@ -58,9 +58,11 @@ Result<void> Daemon::check_ready() {
 
 Result<void> Daemon::reload() {
   if (!options.node.security.enabled()) return {};
-  Result<void> reloaded = node->reload();
-  if (reloaded) reloaded = gate.reload();
-  return reloaded ? server->reload() : reloaded;
+  // The gate reads the node's files. So if one file is wrong, nothing has changed yet.
+  return server->reload([this] {
+    const Result<void> reloaded = node->reload();
+    return reloaded ? gate.reload() : reloaded;
+  });
 }
 
 void Daemon::stop() {

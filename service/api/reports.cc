@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "net/keys.h"
+#include "service/access/file_findings.h"
 #include "service/api/call.h"
 
 namespace syncline::service {
@@ -137,6 +138,8 @@ Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& sy
   diagnose_stranded_votes(call.daemon.replica, *call.daemon.node, voters, found);
   Json findings = Json::array();
   for (const Finding& finding : found) findings.push_back(finding_to_json(finding));
+  for (const Finding& finding : file_findings(*call.daemon.node, call.caller))
+    findings.push_back(finding_to_json(finding));
   if (call.daemon.is_joining)
     findings.push_back(
         finding_to_json({LogLevel::warning, "This new replica hasn't received its cluster's data yet",

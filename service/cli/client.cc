@@ -4,6 +4,10 @@
 
 #include <cstdlib>
 
+#include "net/tls/pem_text.h"
+#include "net/tls/tokens.h"
+#include "net/words.h"
+
 namespace syncline::service {
 namespace {
 
@@ -17,9 +21,22 @@ std::string socket_of(const CommandLine& line) {
 
 std::string authorization() {
   const char* const set = std::getenv("SYNCLINE_TOKEN");
-  const std::string token = set == nullptr ? "" : set;
-  // The variable may have the whole line of a token's file.
-  return token.empty() ? "" : "Authorization: Bearer " + token.substr(0, token.find_first_of(" \r\n"));
+  // The variable may have the whole of a token's file, without the zeros that a shell drops from UTF-16.
+  for (LineReader lines(set == nullptr ? "" : set); lines.next();) {
+    for (const std::string_view word : lines.words())
+      if (const std::size_t at = word.find(token_prefix); at != std::string_view::npos)
+        return "Authorization: Bearer " + std::string(word.substr(at, token_bytes));
+  }
+  // The daemon says what is wrong with any other token.
+  LineReader lines(set == nullptr ? "" : set);
+  return lines.next() ? "Authorization: Bearer " + std::string(lines.words().front()) : "";
+}
+
+// Returns the text of --authority. Only a URL with TLS needs it.
+std::string authority_of(const CommandLine& line) {
+  if (line.option("authority").empty() || !line.has("url") || line.option("url").starts_with("http:"))
+    return {};
+  return or_refuse(read_pem("authority", line.option("authority")));
 }
 
 Failure failure_of(long status, const std::string& body) {
@@ -37,7 +54,7 @@ Failure failure_of(long status, const std::string& body) {
 Client::Client(const CommandLine& line)
     : url_(line.option("url")),
       socket_(socket_of(line)),
-      http_({.authority = line.option("authority"), .socket = socket_},
+      http_({.socket = socket_, .authority_pem = authority_of(line)},
             [this] { return Clock::now() > give_up_; }) {}
 
 std::string Client::url_of(const Ask& ask) const {

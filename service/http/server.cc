@@ -7,6 +7,7 @@
 
 #include <thread>
 
+#include "net/tls/key_files.h"
 #include "service/http/connection.h"
 // After our headers, which include what Boost needs.
 #include <boost/asio/ip/tcp.hpp>
@@ -23,12 +24,9 @@ Result<std::shared_ptr<asio::ssl::context>> read_certificate(const ServerOptions
   using Context = asio::ssl::context;
   if (options.certificate.empty()) return nullptr;
   auto tls = std::make_shared<Context>(Context::tlsv13_server);
-  ErrorCode error;
-  tls->use_certificate_chain_file(options.certificate, error);
-  if (!error) tls->use_private_key_file(options.key, Context::pem, error);
-  if (!error) return tls;
-  return failure(Errc::invalid_argument, fmt::format("{} and {} aren't a certificate and its key: {}",
-                                                     options.certificate, options.key, error.message()));
+  const Result<void> used = use_key_files(tls->native_handle(), options.certificate, options.key);
+  if (!used) return tl::unexpected(used.error());
+  return tls;
 }
 
 struct Entrance {
@@ -137,9 +135,10 @@ void HttpServer::stop() {
   if (impl_->thread.joinable()) impl_->thread.join();
 }
 
-Result<void> HttpServer::reload() {
+Result<void> HttpServer::reload(const std::function<Result<void>()>& along) {
   auto tls = read_certificate(impl_->state.options);
   if (!tls) return tl::unexpected(tls.error());
+  if (auto others = along ? along() : Result<void>(); !others) return others;
   asio::post(impl_->loop, [this, fresh = std::move(*tls)] { impl_->tls = fresh; });
   return {};
 }

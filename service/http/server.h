@@ -54,8 +54,9 @@ class HttpServer {
   void start(HeaderHandler handler);
   // Ends the thread. Afterwards the server calls no handler and no stream, and ignores replies.
   void stop();
-  // Reads the certificate again, for new connections. On error, the old one stays.
-  Result<void> reload();
+  // Reads the certificate again, for new connections. If it is good, calls `along` to reload what must
+  // change together with it. If either fails, the old certificate stays.
+  Result<void> reload(const std::function<Result<void>()>& along = {});
 
   std::uint16_t port() const;
   const ServerMetrics& metrics() const;

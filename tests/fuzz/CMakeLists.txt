@@ -51,6 +51,7 @@ syncline_fuzz(store SOURCES store_fuzz.cc LINKS syncline_fuzz_frames syncline_si
 syncline_fuzz(record SOURCES record_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(keys SOURCES keys_fuzz.cc LINKS syncline::net syncline_dep::openssl)
 syncline_fuzz(policy SOURCES policy_fuzz.cc LINKS syncline::net)
+syncline_fuzz(saved SOURCES saved_fuzz.cc LINKS syncline::net)
 if(SYNCLINE_DEMOS)
   syncline_fuzz(trace SOURCES "${PROJECT_SOURCE_DIR}/tests/demos/trace_fuzz.cc" LINKS gossip_parts)
 endif()

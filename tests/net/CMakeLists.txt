@@ -28,6 +28,8 @@ syncline_test(net_security_test
     certificate_test.cc
     certificates.h
     roster_test.cc
+    saved_files_test.cc
+    saved_forms.h
     secret_test.cc
     tls_peer.h
     tls_stream_test.cc

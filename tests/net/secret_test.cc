@@ -192,7 +192,8 @@ TEST_F(SharedSecret, AMissingFileIsNamed) {
   options.security.secret = "nowhere.secret";
   const auto started = Node::start(a.replica, std::move(options));
   ASSERT_FALSE(started);
-  EXPECT_EQ(to_string(started.error()), "invalid_argument: the secret can't be read: nowhere.secret");
+  EXPECT_EQ(to_string(started.error()),
+            "invalid_argument: the secret can't be read: nowhere.secret (No such file or directory)");
 }
 
 }  // namespace

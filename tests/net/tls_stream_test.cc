@@ -100,7 +100,7 @@ TEST(Secrets, AreWholeLinesOfHexadecimalDigits) {
   EXPECT_EQ(two->front().key, std::string(32, '\x11'));
   EXPECT_NE(two->front().label, two->back().label);
   for (const std::string& text :
-       {std::string(), std::string("password"), std::string(63, '1'), std::string(64, 'g'), secret + " "}) {
+       {std::string(), std::string("password"), std::string(63, '1'), std::string(64, 'g'), secret + " 1"}) {
     EXPECT_FALSE(parse_secrets(text)) << text;
   }
 }

@@ -107,7 +107,7 @@ TEST_F(SynclineKeys, SaysWhatIsWrong) {
   }
   const auto missing = run({program, "show", "nowhere"});
   EXPECT_EQ(missing.status, 1);
-  EXPECT_THAT(missing.output, HasSubstr("nowhere: can't be read"));
+  EXPECT_THAT(missing.output, HasSubstr("can't be read: nowhere (No such file or directory)"));
 }
 
 }  // namespace

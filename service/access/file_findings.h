@@ -1,0 +1,23 @@
+// Tells operators what is suspicious about the policy, the tokens and the certificates in use.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "net/node.h"
+#include "service/access/gate.h"
+#include "service/status/findings.h"
+
+namespace syncline::service {
+
+// Returns nothing to a caller with an ordinary token, because the lines name other devices and keyspaces.
+inline std::vector<Finding> file_findings(const Node& node, const Caller& caller) {
+  std::vector<Finding> findings;
+  if (!caller.is_operator && caller.proof.rules.is_limited()) return findings;
+  for (std::string& warning : node.file_warnings())
+    findings.push_back({LogLevel::warning, std::move(warning), "Correct the file, and run syncline reload."});
+  return findings;
+}
+
+}  // namespace syncline::service
