@@ -14,6 +14,15 @@ bool is_this_machine(const std::string& host) {
   return number ? is_loopback(*number) : host == "localhost";
 }
 
+bool Caller::may_see(std::string_view message) const {
+  for (std::size_t open = message.find('"'); open != std::string_view::npos;) {
+    const std::size_t close = message.find('"', open + 1);
+    if (!may(Access::read, message.substr(open + 1, close - open - 1))) return false;
+    open = close == std::string_view::npos ? close : message.find('"', close + 1);
+  }
+  return true;
+}
+
 Gate::Gate(const Replica& replica, std::string cluster, Security security, std::vector<std::string> origins)
     : replica_(replica),
       cluster_(std::move(cluster)),

@@ -19,6 +19,14 @@ struct Caller {
   bool is_operator = false;  // May change members, voters and addresses.
 
   bool may(Access access, std::string_view keyspace) const { return proof.rules.of(keyspace) >= access; }
+  // Returns whether a line of the policy says `none`. Operators need no access to the data of a keyspace that
+  // they look after, but such a line stops them, too.
+  bool is_shut_out_of(std::string_view keyspace) const {
+    const AccessRules::Ruling ruling = proof.rules.ruling(keyspace);
+    return ruling.rule && ruling.access == Access::none;
+  }
+  // Returns false if the message quotes the name of a keyspace that the caller may not read.
+  bool may_see(std::string_view message) const;
 };
 
 class Gate {

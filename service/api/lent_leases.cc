@@ -12,20 +12,26 @@ std::size_t LentLeases::size() const {
   return lent_.size();
 }
 
-LentLeases::Grant LentLeases::add(Lease lease, Milliseconds ttl, Milliseconds now) {
+LentLeases::Grant LentLeases::add(std::string keyspace, Lease lease, Milliseconds ttl, Milliseconds now) {
   std::random_device random;
   const Grant grant{fmt::format("{:08x}{:08x}{:08x}", random(), random(), random()), lease.fence(),
                     lease.valid_for()};
   const std::lock_guard lock(mutex_);
-  lent_.emplace(grant.id, Lent{std::move(lease), ttl, now + ttl});
+  lent_.emplace(grant.id, Lent{std::move(lease), ttl, now + ttl, std::move(keyspace)});
   return grant;
+}
+
+std::optional<std::string> LentLeases::keyspace_of(const std::string& id) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = lent_.find(id);
+  return found == lent_.end() ? std::nullopt : std::optional(found->second.keyspace);
 }
 
 std::optional<LentLeases::Grant> LentLeases::renew(const std::string& id, Milliseconds now) {
   const std::lock_guard lock(mutex_);
   const auto found = lent_.find(id);
   if (found == lent_.end() || !found->second.lease.valid()) return std::nullopt;
-  auto& [lease, ttl, until] = found->second;
+  auto& [lease, ttl, until, keyspace] = found->second;
   until = now + ttl;
   return Grant{id, lease.fence(), lease.valid_for()};
 }

@@ -24,7 +24,9 @@ class LentLeases {
   };
 
   std::size_t size() const;
-  Grant add(Lease lease, Milliseconds ttl, Milliseconds now);
+  Grant add(std::string keyspace, Lease lease, Milliseconds ttl, Milliseconds now);
+  // Returns the keyspace of a lease, or nothing if the lease is unknown.
+  std::optional<std::string> keyspace_of(const std::string& id) const;
   // Keeps the lease for another `ttl`. Returns nothing if it is unknown or lost.
   std::optional<Grant> renew(const std::string& id, Milliseconds now);
   // These two return leases that the daemon no longer keeps. Destroying them waits for the voters.
@@ -39,6 +41,7 @@ class LentLeases {
   struct Lent {
     Lease lease;
     Milliseconds ttl, until;
+    std::string keyspace;
   };
 
   mutable std::mutex mutex_;

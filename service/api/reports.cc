@@ -172,6 +172,8 @@ Survey Call::survey(std::size_t devices) const {
   };
   Survey survey = daemon.census.take(*daemon.node, shows, devices);
   if (!caller.is_operator) survey.refused.clear();
+  for (Survey::Peer& peer : survey.peers)
+    if (!caller.may_see(peer.link.last_error)) peer.link.last_error = "an error in another keyspace";
   if (!survey.is_partial) return survey;
   // The devices of one customer must not learn the names of another customer's devices.
   std::erase_if(survey.peers, [](const Survey::Peer& peer) {

@@ -106,8 +106,11 @@ Caller authorise(const Gate& gate, const Request& request, Needs needs) {
   if (needs == Needs::operating && !caller.is_operator)
     throw Refusal(Errc::denied,
                   "this request needs the local socket, or a token with carry in syncline.members");
-  if (needs != Needs::read && needs != Needs::write) return caller;
   const std::string keyspace = request.parameter("keyspace").value_or("");
+  if (needs == Needs::operating && !keyspace.empty() && caller.is_shut_out_of(keyspace))
+    throw Refusal(Errc::denied,
+                  fmt::format("the policy shuts '{}' out of \"{}\"", caller.proof.name, keyspace));
+  if (needs != Needs::read && needs != Needs::write) return caller;
   if (keyspace.empty() || keyspace.size() > 255)
     throw invalid("the query needs the parameter keyspace, with 1 to 255 bytes");
   if (keyspace.starts_with("syncline.") || has_votes(keyspace))
@@ -156,6 +159,9 @@ Response answer(const Route& route, Call& call) {
   Response response;
   try {
     response = route.handle(call);
+    // A read can wait for minutes, and then has data from after a revocation.
+    if (call.has("fresh") && !call.daemon.gate.watch(call.caller)())
+      throw Refusal(Errc::denied, "the token or its access has changed meanwhile: try again");
   } catch (const Refusal& refusal) {
     response = response_to(refusal, call.request);
   } catch (const Json::exception& error) {

@@ -82,6 +82,14 @@ Response commit(const Call& call, const Operations& operations) {
 
 Refusal lost_lease() { return not_found("such lease: it was released or lost"); }
 
+// Returns the id of the lease that the request names. The router has judged only the keyspace in the query.
+std::string lease_of(const Call& call) {
+  std::string id = call.required("lease");
+  const auto keyspace = call.daemon.leases.keyspace_of(id);
+  if (keyspace && !call.caller.may(Access::write, *keyspace)) throw lost_lease();
+  return id;
+}
+
 }  // namespace
 
 Response write_key(Call& call) {
@@ -115,7 +123,7 @@ Response post_hold(Call& call) {
   milliseconds granted = asked;
   std::optional<LentLeases::Grant> grant;
   if (call.has("lease")) {
-    grant = leases.renew(call.required("lease"), asked);
+    grant = leases.renew(lease_of(call), asked);
   } else {
     if (!is_agreed(call.required("keyspace")))
       throw invalid("only keyspaces that begin with agreed/ have leases");
@@ -125,8 +133,10 @@ Response post_hold(Call& call) {
     const milliseconds ttl = parse_duration("ttl", call.request.parameter("ttl").value_or("10s"));
     const Value value = call.request.parameter("value").value_or(call.caller.proof.name);
     Lease lease = or_refuse(call.keyspace().hold(call.required("key"), value, ttl, call.wait_of("timeout")));
+    if (!call.daemon.gate.watch(call.caller)())
+      throw Refusal(Errc::denied, "the token or its access has changed during the wait: try again");
     granted = call.daemon.replica.now().monotonic;
-    grant = leases.add(std::move(lease), ttl, granted);
+    grant = leases.add(call.required("keyspace"), std::move(lease), ttl, granted);
   }
   if (!grant) throw lost_lease();
   // The caller counts from when it sent the request. Its clock may run 5 % slow, and ours 5 % fast.
@@ -135,7 +145,7 @@ Response post_hold(Call& call) {
 }
 
 Response delete_hold(Call& call) {
-  if (!call.daemon.leases.take(call.required("lease"))) throw lost_lease();
+  if (!call.daemon.leases.take(lease_of(call))) throw lost_lease();
   return json_response(Json::object());
 }
 

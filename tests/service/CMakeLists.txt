@@ -1,6 +1,6 @@
 # Tests of service/: first its parts, then the real program as its callers see it.
 syncline_test(service_parts_test
-  SOURCES event_stream_test.cc findings_test.cc limits_test.cc
+  SOURCES caller_test.cc event_stream_test.cc findings_test.cc limits_test.cc
   LINKS syncline_service)
 
 if(NOT SYNCLINE_TOOLS)
@@ -20,7 +20,7 @@ function(program_test name script)
   syncline_python_test(${name} ${script} ${ARGN})
 endfunction()
 
-foreach(subject IN ITEMS access cli events http json metrics sequences)
+foreach(subject IN ITEMS access cli events http json metrics rights sequences)
   program_test(service_${subject}_test ${subject}_test.py)
 endforeach()
 add_library(full_disk MODULE full_disk.cc)

@@ -1,0 +1,138 @@
+"""Rights on agreed keyspaces over HTTP, and a daemon whose files are saved oddly or are wrong."""
+
+import subprocess
+import unittest
+from pathlib import Path
+
+from harness import Case, Daemon, eventually, needs, syncline
+
+POLICY = "till * write\nadmin syncline.members carry\n"
+NODE = "--authority authority.pem --certificate localhost.pem --key localhost.key".split()
+TOKENS = "--tokens tokens.txt --policy policy.txt".split()
+
+
+def run(*words):
+    return subprocess.run(words, check=True, capture_output=True, text=True)
+
+
+class Secured(Case):
+    def setUp(self):
+        super().setUp()
+        self.daemon, self.tokens = self.secured_daemon(POLICY, ["till", "admin"])
+
+    def add_to_policy(self, lines):
+        Path("policy.txt").write_text(POLICY + lines)
+        self.daemon.cli("reload")
+
+    def ask(self, name, *request, **more):
+        return self.daemon.ask(*request, token=self.tokens[name], **more)
+
+    def write(self, keyspace="shop"):
+        return self.ask("till", "PUT", "/v1/data", {"value": 1}, keyspace=keyspace, key="k").status
+
+
+class AgreedKeyspaces(Secured):
+    def setUp(self):
+        super().setUp()
+        self.daemon.cli("voters", "agreed/pay", "--found")
+        self.assertEqual(self.write("agreed/pay"), 200)
+
+    def test_none_shuts_each_request_and_hides_the_name(self):
+        self.add_to_policy("* agreed/pay none\n")
+        self.assertEqual(self.write("agreed/pay"), 403)
+        for name, method, path, more in [
+            ("till", "GET", "/v1/data", {}),
+            ("till", "GET", "/v1/events", {}),
+            ("till", "POST", "/v1/hold", {"key": "lock"}),
+            ("admin", "POST", "/v1/voters", {}),
+            ("admin", "POST", "/v1/adopt", {"names": "till"}),
+        ]:
+            self.assertRefused(self.ask(name, method, path, keyspace="agreed/pay", **more), 403, "denied")
+        self.assertEqual(self.ask("till", "GET", "/v1/data", keyspace="votes/pay").status, 400)
+        for path in ("/v1/status", "/v1/notices", "/metrics"):
+            self.assertNotIn("/pay", str(self.ask("till", "GET", path).body))
+
+    def test_read_limits_a_general_write(self):
+        self.add_to_policy("till agreed/pay read\n")
+        self.assertEqual((self.write("agreed/pay"), self.write()), (403, 200))
+        self.assertEqual(self.ask("till", "GET", "/v1/data", keyspace="agreed/pay").status, 200)
+        checked = run("syncline-keys", "check", "policy.txt", "till", "votes/pay")
+        self.assertEqual((checked.stdout, checked.stderr), ("read (line 3)\n", ""))
+
+    def test_a_revoked_caller_cannot_keep_its_lease_through_another_keyspace(self):
+        held = self.ask("till", "POST", "/v1/hold", keyspace="agreed/pay", key="lock", ttl="1h")
+        self.add_to_policy("till agreed/pay none\n")
+        for method in ("POST", "DELETE"):
+            answer = self.ask("till", method, "/v1/hold", keyspace="shop", lease=held.body["lease"])
+            self.assertRefused(answer, 404, "not_found")
+
+    def test_a_caller_that_is_revoked_while_it_waits_gets_no_lease(self):
+        self.add_to_policy("admin agreed/pay write\n")
+        key = {"keyspace": "agreed/pay", "key": "lock"}
+        lease = self.ask("admin", "POST", "/v1/hold", ttl="1h", **key).body["lease"]
+        waiting = self.daemon.connect()
+        waiting.sendall(
+            b"POST /v1/hold?keyspace=agreed/pay&key=lock&timeout=1m HTTP/1.1\r\nHost: localhost\r\n"
+            + f"Authorization: Bearer {self.tokens['till']}\r\n\r\n".encode()
+        )
+        self.assertEqual(self.write("agreed/pay"), 200)
+        self.add_to_policy("admin agreed/pay write\ntill agreed/pay none\n")
+        self.assertEqual(self.ask("admin", "DELETE", "/v1/hold", lease=lease, **key).status, 200)
+        self.assertRegex(waiting.recv(100), rb"^HTTP/1.1 403")
+
+
+class Files(Secured):
+    def test_the_daemon_and_its_commands_take_files_from_windows(self):
+        for encoding in ("utf-8-sig", "utf-16", "utf-16-be"):
+            with self.subTest(encoding):
+                Path("policy.txt").write_text("till menu none\n" + POLICY)
+                for name in ("authority.pem", "localhost.pem", "localhost.key", "tokens.txt", "policy.txt"):
+                    Path(f"{encoding}-{name}").write_text(Path(name).read_text(), encoding, newline="\r\n")
+                options = [word if word.startswith("--") else f"{encoding}-{word}" for word in NODE + TOKENS]
+                self.daemon = Daemon(self, encoding, *options)
+                self.assertEqual((self.write("menu"), self.write()), (403, 200))
+                remote = ["--url", self.daemon.url, "--authority", f"{encoding}-authority.pem"]
+                token = "\ufeff \t" + Path("till.token").read_text()
+                self.assertEqual(syncline(*remote, "get", "shop", "k", SYNCLINE_TOKEN=token).stdout, "1\n")
+
+    def test_a_suspicious_line_is_named_to_operators_only(self):
+        self.add_to_policy('"till" * none\n')
+        warning = 'policy.txt, line 3: the name "till" has quotes'
+        self.assertIn(warning, self.daemon.cli("doctor", status=1))
+        self.assertIn(warning, run("syncline-keys", "check", "policy.txt", "till", "shop").stderr)
+        self.assertNotIn("policy.txt", str(self.ask("till", "GET", "/v1/status").body))
+        with open("log", "w") as log:
+            places = "--data b --listen 127.0.0.1:0 --http 127.0.0.1:0".split()
+            self.spawn("syncline", "serve", *places, *NODE, *TOKENS, stderr=log)
+        eventually(lambda: f"warning: {warning}" in Path("log").read_text())
+        self.add_to_policy("")
+        self.assertNotIn("policy.txt", syncline("--data", "a", "doctor").stdout)
+
+    @needs("openssl")
+    def test_a_wrong_key_is_named_and_leaves_all_old_files_in_use(self):
+        good = Path("localhost.key").read_text()
+        Path("http.key").write_text(good)
+        https = ["--http-certificate", "localhost.pem", "--http-key", "http.key"]
+        self.daemon = Daemon(self, "b", *NODE, *TOKENS, *https)
+        locked = ["-in", "localhost.key", "-aes128", "-passout", "pass:word"]
+        wrong_keys = [
+            (run("openssl", "genrsa", "2048"), "it is an RSA key, but the certificate localhost.pem is for"),
+            (run("openssl", "pkey", *locked), "it is protected by a password"),
+            (run("openssl", "ec", *locked), "it is protected by a password"),
+            (run("openssl", "pkey", "-in", "localhost.key", "-pubout"), "it contains a public key"),
+        ]
+        Path("policy.txt").write_text("till * none\n")
+        for file in ("localhost.key", "http.key"):
+            for made, cause in wrong_keys:
+                Path(file).write_text(made.stdout)
+                places = "--data c --listen 127.0.0.1:0 --http 127.0.0.1:0".split()
+                for words in (["--data", "b", "reload"], ["serve", *places, *NODE, *TOKENS, *https]):
+                    done = syncline(*words)
+                    self.assertEqual(done.returncode, 2, done)
+                    self.assertIn(f"key {file} can't be used: {cause}", done.stderr)
+                self.assertEqual(self.write(), 200)
+            Path(file).write_text(good)
+
+
+if __name__ == "__main__":
+    unittest.main()
