@@ -55,11 +55,13 @@ syncline_library(crdt UMBRELLA
     sequence/order.h
     sequence/pages.h
     sequence/parts.h
+    sequence/restamping.h
     sequence/spans.h
     sequence/text_logic.h
     sequence/utf8.h
     set_logic.h
     set_view.h
+    stamp_limit.h
     standalone.h
     text.h
     text_history.h
@@ -91,6 +93,7 @@ syncline_library(crdt UMBRELLA
     sequence/order_builder.cc
     sequence/pages.cc
     sequence/parts.cc
+    sequence/restamping.cc
     sequence/spans.cc
     uniques_summary.cc
     value.cc

@@ -179,6 +179,7 @@ class LwwRegister : public Standalone<LwwRegister<T>> {
   using Writer = BasicRegisterWriter<A, T>;
 
   // Writes a value with the timestamp max(now, greatest seen + 1), so it beats all that this copy has.
+  // It replaces a value that is more than ten minutes ahead of `now`, too, but doesn't inherit its timestamp.
   LwwRegister set(const ActorId& actor, std::uint64_t now, const T& value) {
     return this->mutate(actor, now,
                         [&](LeafEdit& edit) { register_set(edit, {}, ValueTraits<T>::to_value(value)); });

@@ -12,6 +12,7 @@
 #include "crdt/hlc.h"
 #include "crdt/leaf_access.h"
 #include "crdt/operation.h"
+#include "crdt/stamp_limit.h"
 #include "crdt/value.h"
 
 namespace syncline {
@@ -19,9 +20,11 @@ namespace syncline {
 // Writes `value` at the leaf. Returns whether a row was made.
 //
 // Without a timestamp, the write gets max(the change's timestamp, greatest seen + 1), so it beats all that it
-// saw. With a timestamp, it makes a row only if it beats all that it sees by (timestamp, actor, counter). So
-// the result is that of concurrent writes. It makes no row for a repetition of this actor's own write. Fails
-// with `invalid_argument` if the timestamp is 2^62 or more.
+// saw. Stamps above stamp_limit() don't count for that; the write removes their dots like all others.
+//
+// With a timestamp, it makes a row only if it beats all that it sees by (timestamp, actor, counter). So the
+// result is that of concurrent writes. It makes no row for a repetition of this actor's own write. Fails with
+// `invalid_argument` if the timestamp is 2^62 or more.
 template <LeafAccess A>
 bool lww_put(A& access, std::string_view leaf, const Value& value,
              std::optional<std::uint64_t> timestamp = std::nullopt) {
@@ -44,6 +47,7 @@ bool lww_put(A& access, std::string_view leaf, const Value& value,
       beats_all = beats_all && beats && !is_repeated;
       return;
     }
+    if (seen.stamp > stamp && seen.stamp > stamp_limit(access)) return;
     // An own pending write needs no greater stamp to be replaced, because only one of the two is committed. A
     // peer's stamp may be the greatest possible. The tie does no harm, because this write removes the peer's.
     const bool beatable = seen.dot.counter != pending_counter && seen.stamp != ~std::uint64_t{0};

@@ -79,6 +79,8 @@ syncline_library(sync
     pass/sketch.h
     pass/staged_pass.cc
     pass/staged_pass.h
+    pass/stamps_ahead.cc
+    pass/stamps_ahead.h
     record.cc
     access_rules.cc
     run_edits.cc

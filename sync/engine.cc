@@ -7,6 +7,7 @@
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
 #include "sync/engine_impl.h"
+#include "sync/pass/stamps_ahead.h"
 #include "sync/state/live_views.h"
 
 namespace syncline {
@@ -26,7 +27,9 @@ Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
       source(source_),
       clock(options.drift_max),
       ids(options.entropy),
-      events(options.events_max) {}
+      events(options.events_max) {
+  scratch.drift_max = options.drift_max;
+}
 
 std::uint32_t Engine::Impl::writer(KeyspaceState& keyspace) {
   if (keyspace.self() == ActorTable::none)
@@ -66,6 +69,13 @@ bool Engine::Impl::may_begin(const KeyspaceState& keyspace, const ActorId& actor
 
 void Engine::Impl::notice(Notice::Kind kind, const KeyspaceState& keyspace, std::string detail) {
   events.add(Notice{kind, keyspace.name, std::move(detail)});
+}
+
+void Engine::Impl::report_clock(const KeyspaceState& keyspace, std::string_view dot, std::uint64_t stamp,
+                                Time now) {
+  ++metrics.clock_drift;
+  notice(Notice::Kind::clock_drift, keyspace,
+         fmt::format("{} is {} ms ahead of this clock", dot, (Hlc::to_wall(stamp) - now.wall).count()));
 }
 
 void Engine::Impl::report_lost(const KeyspaceState& keyspace) {
@@ -146,12 +156,7 @@ Result<Applied> Engine::Impl::receive_change(KeyspaceState& keyspace, const Chan
     case Applied::now:
       break;
   }
-  if (!clock.observe(change.hlc, now.wall)) {
-    ++metrics.clock_drift;
-    notice(Notice::Kind::clock_drift, keyspace,
-           fmt::format("{} is {} ms ahead of this clock", first_dot(),
-                       (Hlc::to_wall(change.hlc) - now.wall).count()));
-  }
+  if (!clock.observe(change.hlc, now.wall)) report_clock(keyspace, first_dot(), change.hlc, now);
   if (*applied == Applied::waits) return applied;
   ++metrics.changes_remote;
   ++news;
@@ -174,6 +179,8 @@ Result<bool> Engine::Impl::merge_pass(KeyspaceState& keyspace, StagedPass& pass,
     }
   }
   check_amnesia(keyspace, pass.version());
+  const std::vector<StampedDot> ahead =
+      stamps_ahead(pass, keyspace.version(), Hlc::limit_after(Hlc::from_wall(now.wall), options.drift_max));
   auto merged = keyspace.merge_pass(pass);
   if (!merged || merged->disagrees)
     keyspace.actors.truncate(actors_before);  // Nothing of the pass was merged.
@@ -183,6 +190,8 @@ Result<bool> Engine::Impl::merge_pass(KeyspaceState& keyspace, StagedPass& pass,
     return false;
   }
   ++metrics.passes_merged;
+  for (const auto& [dot, stamp] : ahead)
+    report_clock(keyspace, to_string(Dot{keyspace.actors[dot.actor], dot.counter}), stamp, now);
   ++news;
   if (pass.basis != nullptr) ++metrics.digest_passes;
   metrics.repair_kept += merged->kept;
@@ -234,7 +243,7 @@ Result<void> Engine::Impl::remove_again(KeyspaceState& keyspace,
   const std::uint32_t self = writer(keyspace);
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();
   ++metrics.changes_local;
-  return keyspace.apply({self, keyspace.version()[self] + 1, clock.next(now.wall), dependencies, again},
+  return keyspace.apply({self, keyspace.version()[self] + 1, clock.next_present(now.wall), dependencies, again},
                         Origin::here);
 }
 

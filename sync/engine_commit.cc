@@ -13,7 +13,7 @@ namespace syncline {
 
 Transaction Engine::begin(KeyspaceState& keyspace, Time now) {
   const std::uint32_t self = keyspace.self() != ActorTable::none ? keyspace.self() : impl_->writer(keyspace);
-  return begin_as(keyspace, keyspace.actors[self], impl_->clock.next(now.wall));
+  return begin_as(keyspace, keyspace.actors[self], impl_->clock.next_present(now.wall));
 }
 
 Transaction Engine::begin_as(KeyspaceState& keyspace, const ActorId& writer, std::uint64_t hlc) {

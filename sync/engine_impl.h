@@ -100,6 +100,8 @@ struct Engine::Impl {
   // Returns whether this actor may begin to write. There is a limit for all actors of one name.
   bool may_begin(const KeyspaceState& keyspace, const ActorId& actor, Time now);
   void notice(Notice::Kind kind, const KeyspaceState& keyspace, std::string detail);
+  // Reports that the change or write with this dot has a timestamp that is too far ahead.
+  void report_clock(const KeyspaceState& keyspace, std::string_view dot, std::uint64_t stamp, Time now);
   // Reports leaves that turned out to be lost.
   void report_lost(const KeyspaceState& keyspace);
   // Queues the events of a keyspace, and cuts its log to the limit.

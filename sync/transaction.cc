@@ -42,6 +42,8 @@ Transaction::Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, c
   scratch.open = true;
 }
 
+std::chrono::milliseconds Transaction::drift_max() const { return scratch_->drift_max; }
+
 [[gnu::flatten]] void Transaction::end() {
   std::exchange(scratch_, nullptr)->clear();
   keyspace_->indexes().end_change(false);

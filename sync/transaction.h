@@ -9,6 +9,7 @@
 // Not thread-safe. It lives from Engine::begin() to Engine::commit().
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -48,6 +49,8 @@ class SYNCLINE_EXPORT Transaction {
   // Return the actor that makes this change, and the change's timestamp.
   ActorId self() const { return self_; }
   std::uint64_t hlc() const { return hlc_; }
+  // Returns EngineOptions::drift_max; see stamp_limit().
+  std::chrono::milliseconds drift_max() const;
 
   // Opens a leaf for writing. If the leaf can't be read, the transaction fails.
   Slot open(std::string_view leaf);

@@ -3,6 +3,7 @@
 // Internal to sync/.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -51,6 +52,7 @@ struct TransactionScratch {
   std::optional<ReadSet> reads;           // What was read without open(), if that is recorded.
   std::optional<ActorPrefix> removes_of;  // Set by Transaction::remove_only_of().
   std::string key_buffer;
+  std::chrono::milliseconds drift_max{0};  // The engine sets it once.
   bool open = false;
 
   // Buffers for Engine::commit().

@@ -1,8 +1,9 @@
 // The elements of a list, and which of their dots readers see.
 //
 // An element has a random id, and a dot for its *position*. A move removes the positions that it saw, and
-// writes a new one with a greater stamp. After concurrent moves there are several, and the greatest (stamp,
-// dot) counts. A position carries the element's value, so a move outlives a concurrent deletion.
+// writes a new one with a greater stamp, unless theirs is far ahead (crdt/stamp_limit.h). After concurrent
+// moves there are several, and the greatest (stamp, dot) counts. A position carries the element's value, so a
+// move outlives a concurrent deletion.
 //
 // A move can't carry an object, such as a map. So an object also has a dot for its *presence*, which only a
 // deletion removes. Without it, the element is hidden.

@@ -3,9 +3,12 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "crdt/sequence/difference.h"
 #include "crdt/sequence/editor.h"
+#include "crdt/sequence/restamping.h"
+#include "crdt/stamp_limit.h"
 
 namespace syncline::sequence {
 
@@ -58,10 +61,21 @@ void text_mark(A& access, Place place, TextRange range, std::string_view attribu
             .end = order.anchor(range.end, expands(Expand::after) ? Side::right : Side::left),
             .attribute = std::string(attribute),
             .value = value};
-  for (const Mark& seen : read_marks(editor.index().object, scan_of(access))) {
+  const std::uint64_t limit = stamp_limit(access);
+  std::vector<Mark> staying;
+  for (Mark& seen : read_marks(editor.index().object, scan_of(access))) {
     if (seen.attribute != attribute) continue;
-    mark.stamp = stamp_above(mark.stamp, seen.stamp);
-    if (mark.covers(seen, order)) editor.remove(seen);
+    if (seen.stamp <= limit) mark.stamp = stamp_above(mark.stamp, seen.stamp);
+    if (mark.covers(seen, order)) {
+      editor.remove(seen);
+    } else {
+      staying.push_back(std::move(seen));
+    }
+  }
+  for (const Mark& lowered : restamped(std::move(staying), range, limit, order)) {
+    editor.remove(lowered);
+    editor.add(lowered);
+    mark.stamp = stamp_above(mark.stamp, lowered.stamp);
   }
   editor.add(mark);
 }

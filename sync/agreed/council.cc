@@ -85,7 +85,7 @@ Result<void> Council::found(std::string_view name, Time now) {
   if (!self) return tl::unexpected(self.error());
   ActorId common = engine_.impl_->ids.draw();
   std::copy(common_actor_mark.begin(), common_actor_mark.end(), common.bytes.begin());
-  Transaction first = engine_.begin_as(**keyspace, common, engine_.impl_->clock.next(now.wall));
+  Transaction first = engine_.begin_as(**keyspace, common, engine_.impl_->clock.next_present(now.wall));
   first.put(first.open(voters_leaf()), 0, self->view());
   first.put(first.open(maker_leaf()), 0, self->view());
   const auto applied = engine_.apply(first, Origin::below);
@@ -153,7 +153,7 @@ Result<Transaction> Council::begin(std::string_view name, Time now) {
                                "create it with Replica::found()",
                                name));
   Transaction open = engine_.begin_as(*order->keyspace, order->keyspace->actors[order->common],
-                                      engine_.impl_->clock.next(now.wall));
+                                      engine_.impl_->clock.next_present(now.wall));
   open.scratch_->reads.emplace();
   return open;
 }
@@ -185,7 +185,7 @@ Result<Request> Council::take(Transaction&& transaction) const {
   std::sort(request.rows.begin(), request.rows.end(),
             [](const WantedRow& a, const WantedRow& b) { return a.leaf < b.leaf; });
   if (writes_order(request)) return failure(Errc::invalid_argument, "only set_voters() changes the voters");
-  request.id.number = open.hlc();
+  request.id.number = engine_.impl_->clock.last();  // Never goes back, unlike the time of the change.
   return request;
 }
 
@@ -267,6 +267,7 @@ std::string Council::propose(const std::vector<const Request*>& requests) {
   // Some systems take less than Decision::bytes_max.
   constexpr std::size_t bytes_max = std::size_t{256} << 10;
   Decision decision = Decision::of(requests, bytes_max);
+  decision.hlc = engine_.impl_->clock.not_far_ahead(decision.hlc);
   decision.maker = engine_.impl_->ids.draw();  // Names the decision, because no replica owns the order.
   return decision.to_bytes();
 }

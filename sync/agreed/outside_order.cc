@@ -40,7 +40,7 @@ std::optional<Council::Outside> Council::outside(std::string_view name) const {
 std::string Council::draw_founding(Time now) {
   ActorId common = engine_.impl_->ids.draw();
   std::copy(common_actor_mark.begin(), common_actor_mark.end(), common.bytes.begin());
-  return std::string(common.view()) + count_bytes(engine_.impl_->clock.next(now.wall));
+  return std::string(common.view()) + count_bytes(engine_.impl_->clock.next_present(now.wall));
 }
 
 Result<void> Council::found_outside(std::string_view name, std::string_view founding, Time now) {

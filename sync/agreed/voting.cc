@@ -178,6 +178,7 @@ Council::Step Council::vote(const Order& order, KeyspaceState& votes, const Acto
     const std::vector<const Request*> requests = open_requests(order);
     if (requests.empty()) return std::string();
     Decision decision = Decision::of(requests, Decision::bytes_max);
+    decision.hlc = engine_.impl_->clock.not_far_ahead(decision.hlc);
     decision.maker = self;
     leaves_early = std::all_of(decision.requests.begin(), decision.requests.end(), [&](const RequestId& id) {
       return id.replica != self || may_leave_early(id);

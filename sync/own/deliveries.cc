@@ -96,8 +96,8 @@ Result<void> Engine::write_as(const ActorPrefix& prefix, Time now, std::vector<A
       return !keyspace.is_mine_now(stretch.actor);
     });
     if (moves) {
-      const auto moved =
-          keyspace.take_back(keyspace.log.begin(), impl.ids.draw_writer(prefix), impl.clock.next(now.wall));
+      const auto moved = keyspace.take_back(keyspace.log.begin(), impl.ids.draw_writer(prefix),
+                                            impl.clock.next_present(now.wall));
       if (!moved) return tl::unexpected(moved.error());
       impl.metrics.changes_moved += *moved;
       if (!keyspace.in_memory()) ++impl.moves;
@@ -139,8 +139,8 @@ Result<void> Engine::Impl::write_again(KeyspaceState& keyspace, std::vector<Keys
   const std::uint32_t self = writer(keyspace);
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();
   ++metrics.changes_local;
-  return keyspace.apply({self, keyspace.version()[self] + 1, clock.next(now.wall), dependencies, rows},
-                        Origin::here);
+  return keyspace.apply(
+      {self, keyspace.version()[self] + 1, clock.next_present(now.wall), dependencies, rows}, Origin::here);
 }
 
 }  // namespace syncline

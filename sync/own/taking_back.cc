@@ -388,7 +388,7 @@ Result<bool> Engine::Impl::compare_own_work(KeyspaceState& keyspace, const std::
   // The other store may be a copy of our memory, and would draw the same ids.
   ids.diverge(keyspace.newest_own_print());
   const ActorId fresh = ids.draw_writer(work.writes_as);
-  const auto moved = keyspace.take_back(*conflict, fresh, clock.next(now.wall));
+  const auto moved = keyspace.take_back(*conflict, fresh, clock.next_present(now.wall));
   if (!moved) return tl::unexpected(moved.error());
   metrics.changes_moved += *moved;
   work.sent_rounds.clear();

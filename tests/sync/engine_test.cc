@@ -217,7 +217,7 @@ TEST(Engine, TheGreatestTimestampSurvivesARestart) {
   }
   a.persist();
   a.restart();
-  clock.now.wall -= std::chrono::hours(1);  // The clock was set back before the restart.
+  clock.now.wall -= std::chrono::minutes(9);  // The clock was set back, by less than `drift_max`.
   EXPECT_GT(a.engine->begin(*a.shop, clock.now).hlc(), before);
 }
 

@@ -1,0 +1,50 @@
+#include "sync/pass/stamps_ahead.h"
+
+#include <chrono>
+#include <map>
+#include <string_view>
+
+#include "crdt/hlc.h"
+#include "crdt/sequence/elements.h"
+#include "crdt/sequence/pages.h"
+#include "sync/state/leaf_value.h"
+
+namespace syncline {
+namespace {
+
+// The system's clock ends in the year 2262. So a later stamp is a number that a caller gave to set_at().
+bool could_be_a_time(std::uint64_t stamp) {
+  return Hlc::to_wall(stamp) <= std::chrono::floor<Hlc::Millis>(std::chrono::nanoseconds::max());
+}
+
+// A list keeps the stamp of a move inside the payload.
+std::uint64_t stamp_of_write(std::string_view leaf, const IndexedLive& live) {
+  if (live.payload.stamp != 0 || live.count != 1) return live.payload.stamp;
+  const std::string_view object = sequence::object_of_page(leaf);
+  if (object.empty() || sequence::type_of(object) != Type::list) return 0;
+  const auto position = sequence::ElementDot::from({{}, live.payload});
+  return position ? position->stamp : 0;
+}
+
+}  // namespace
+
+std::vector<StampedDot> stamps_ahead(const StagedPass& pass, const LocalVersion& known, std::uint64_t limit) {
+  std::map<std::uint32_t, StampedDot> by_actor;
+  for (const StagedChunk& chunk : pass.chunks) {
+    for (const auto& leaf : chunk.leaves) {
+      for_each_run_in(leaf.second, [&](const IndexedLive& live) {
+        if (live.dot.counter <= known[live.dot.actor]) return;
+        const std::uint64_t stamp = stamp_of_write(leaf.first, live);
+        if (stamp <= limit || !could_be_a_time(stamp)) return;
+        StampedDot& greatest = by_actor[live.dot.actor];
+        if (stamp > greatest.stamp) greatest = {live.dot, stamp};
+      });
+    }
+  }
+  std::vector<StampedDot> found;
+  found.reserve(by_actor.size());
+  for (const auto& entry : by_actor) found.push_back(entry.second);
+  return found;
+}
+
+}  // namespace syncline

@@ -1,0 +1,23 @@
+// Finds the writes of a wrong clock in a pass. A pass doesn't carry the times of changes, so only writes with
+// a stamp of their own can show such a clock.
+//
+// Internal to sync/.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "sync/pass/staged_pass.h"
+
+namespace syncline {
+
+struct StampedDot {
+  IndexedDot dot;
+  std::uint64_t stamp = 0;
+};
+
+// Returns for each actor its greatest stamp above `limit`, among the live dots that `known` lacks. The pass
+// must use the keyspace's indices. O(dots of the pass).
+std::vector<StampedDot> stamps_ahead(const StagedPass& pass, const LocalVersion& known, std::uint64_t limit);
+
+}  // namespace syncline
