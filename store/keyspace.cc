@@ -305,12 +305,17 @@ Result<void> Keyspace::wait_until(absl::FunctionRef<bool(Reader&)> enough,
 
 Result<std::vector<std::string>> Keyspace::changes_since(const Version& version) const {
   if (auto logs = need_logs(*state_); !logs) return tl::unexpected(logs.error());
-  auto answer = look([&](Reader&) { return state_->engine->touched_since(*slot_->keyspace, version); });
+  auto answer = look([&](Reader& reader) { return reader.changes_since(version); });
   if (!answer) return tl::unexpected(std::move(answer.error()));
-  if (!*answer) return tl::unexpected(std::move(answer->error()));
+  return std::move(*answer);
+}
+
+Result<std::vector<std::string>> Reader::changes_since(const Version& version) const {
+  auto leaves = engine_.touched_since(keyspace_, version);
+  if (!leaves) return leaves;
   std::vector<std::string> keys;
   LeafGroup group;
-  for (const std::string& leaf : **answer) {  // The leaves are sorted, and so are their keys.
+  for (const std::string& leaf : *leaves) {  // The leaves are sorted, and so are their keys.
     if (parse_group(leaf, group) != 0 && (keys.empty() || keys.back() != group.key))
       keys.push_back(group.key);
   }

@@ -50,7 +50,14 @@ std::string EventStream::part_of(Following&) {
       return events + next_part();
     }
     if (!next.entry) break;
+    // The reader may have a newer state than the entry, from a snapshot. It must not go back.
+    const bool is_stale = next.entry->dots < cursor_.dots;
+    if (is_stale && was_undone()) {
+      start_over();
+      return events + next_part();
+    }
     ++cursor_.number;
+    if (is_stale) continue;
     const std::string rest = edits_of(*next.entry) + next.entry->about;
     const std::string members = members_of(*next.entry);
     if (!members.empty()) events += event_text("change", id_line(), members, rest);
@@ -69,55 +76,94 @@ std::string EventStream::edits_of(const Journal::Entry& entry) const {
 }
 
 std::string EventStream::members_of(const Journal::Entry& entry) {
-  // The reader may have newer values than the entry, from a snapshot. They must not go back.
-  const bool is_stale = entry.dots < cursor_.dots;
-  cursor_.dots = std::max(cursor_.dots, entry.dots);
+  cursor_.dots = entry.dots;
   std::string members;
   auto key = std::lower_bound(entry.keys.begin(), entry.keys.end(), options_.prefix);
-  for (; key != entry.keys.end() && key->starts_with(options_.prefix); ++key) {
-    if (is_stale) {
-      read([&](Reader& reader) { append_item(members, key_member(reader, *key)); });
-    } else {
-      append_item(members, entry.members[static_cast<std::size_t>(key - entry.keys.begin())]);
-    }
-  }
+  for (; key != entry.keys.end() && key->starts_with(options_.prefix); ++key)
+    append_item(members, entry.members[static_cast<std::size_t>(key - entry.keys.begin())]);
   return members;
+}
+
+// Returns whether the keyspace has lost changes that the reader got.
+bool EventStream::was_undone() {
+  const std::optional<Keyspace> keyspace = journal_->attach();
+  const Version now = keyspace ? keyspace->version() : Version();
+  return now.size() < cursor_.dots || !now.includes(read_at_.version);
 }
 
 void EventStream::catch_up() {
   // Notes the newest change before it looks at any data. In the other order, a change between both is lost.
   const Cursor had = std::exchange(cursor_, journal_->end());
+  read([](Reader&) {});
   auto keys = journal_->keys_after(had);
   if (keys) std::erase_if(*keys, [&](const std::string& key) { return !key.starts_with(options_.prefix); });
-  if (keys && keys->size() <= missed_keys_max) {
-    state_ = Replaying{{keys->rbegin(), keys->rend()}};
-  } else {
-    state_ = Copying();
-  }
+  if (!keys || keys->size() > missed_keys_max) return start_over();
+  owed_ = {keys->begin(), keys->end()};
+  state_ = Replaying();
 }
 
-std::string EventStream::part_of(Replaying& replaying) {
+void EventStream::start_over() {
+  cursor_ = journal_->end();
+  owed_.clear();
+  state_ = Copying();
+}
+
+// Adds the keys that changed since the last read, unless they come after `last`. Returns false if they aren't
+// known, or too many.
+bool EventStream::add_changed(Reader& reader, const std::optional<std::string>& last, std::string& members) {
+  if (reader.repairs() != read_at_.repairs || !reader.version().includes(read_at_.version)) return false;
+  const auto keys = reader.changes_since(read_at_.version);
+  if (!keys) return false;
+  for (const std::string& key : *keys) {
+    if (!key.starts_with(options_.prefix) || (last && key > *last)) continue;
+    if (members.size() < options_.changed_bytes_max) {
+      append_item(members, key_member(reader, key));
+      owed_.erase(key);
+    } else {
+      owed_.insert(key);
+    }
+  }
+  return owed_.size() <= missed_keys_max;
+}
+
+std::string EventStream::part_of(Replaying&) {
   std::string members;
+  bool is_known = true;
   read([&](Reader& reader) {
-    for (; !replaying.keys.empty() && members.size() < options_.part_bytes; replaying.keys.pop_back())
-      append_item(members, key_member(reader, replaying.keys.back()));
+    is_known = add_changed(reader, std::nullopt, members);
+    const std::size_t bytes_max = members.size() + options_.part_bytes;
+    for (; is_known && !owed_.empty() && members.size() < bytes_max; owed_.erase(owed_.begin()))
+      append_item(members, key_member(reader, *owed_.begin()));
   });
-  if (!replaying.keys.empty()) return event_text("change", no_cursor, members, more_follows);
+  if (!is_known) {
+    start_over();
+    return next_part();
+  }
+  if (!owed_.empty()) return event_text("change", no_cursor, members, more_follows);
   state_ = Following();
   return event_text(members.empty() ? "heartbeat" : "change", id_line(), members, {});
 }
 
 std::string EventStream::part_of(Copying& copying) {
+  std::string members;
   KeyPage page;
+  bool is_known = true;
   read([&](Reader& reader) {
+    is_known = !copying.after || add_changed(reader, copying.after, members);
     page = read_page(reader,
                      {.prefix = options_.prefix, .after = copying.after, .bytes_max = options_.part_bytes});
   });
+  if (!is_known) {
+    start_over();
+    return next_part();
+  }
+  if (!page.members.empty()) append_item(members, page.members);
   const char* const kind = copying.after ? "change" : "snapshot";
   copying.after = page.next;
-  if (page.next) return event_text(kind, no_cursor, page.members, more_follows);
+  if (!page.next) state_ = Replaying();
+  if (page.next || !owed_.empty()) return event_text(kind, no_cursor, members, more_follows);
   state_ = Following();
-  return event_text(kind, id_line(), page.members, {});
+  return event_text(kind, id_line(), members, {});
 }
 
 // Reads present values, unless the keyspace doesn't exist yet.
@@ -125,8 +171,9 @@ void EventStream::read(absl::FunctionRef<void(Reader&)> look) {
   const std::optional<Keyspace> keyspace = journal_->attach();
   if (!keyspace) return;
   or_refuse(keyspace->read([&](Reader& reader) {
-    cursor_.dots = reader.version().size();
     look(reader);
+    read_at_ = {reader.version(), reader.repairs()};
+    cursor_.dots = read_at_.version.size();
   }));
 }
 

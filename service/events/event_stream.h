@@ -1,6 +1,10 @@
 // The server-sent events for one reader. Whatever its cursor is, the reader ends with the keyspace's data.
+//
+// After each event without "more", the reader holds a state that the keyspace had. The parts of a snapshot or
+// a replay are read at different moments. So each part also has the keys that changed since the part before.
 #pragma once
 
+#include <set>
 #include <variant>
 
 #include "service/events/journal.h"
@@ -18,6 +22,8 @@ class EventStream final : public Stream {
     std::string cursor;                  // Any text that the reader sent. "now" skips the present data.
     std::function<bool()> is_allowed;    // The stream ends when this returns false.
     std::size_t part_bytes = 64 * 1024;  // Snapshots come in parts of about this size.
+    // A part also has up to this much of what changed since the part before. Later parts bring the rest.
+    std::size_t changed_bytes_max = std::size_t{4} << 20;
   };
 
   EventStream(Replica& replica, std::shared_ptr<Journal> journal, Options options);
@@ -30,18 +36,24 @@ class EventStream final : public Stream {
  private:
   // Following -> Replaying or Copying, if the journal doesn't reach back to the cursor -> Following.
   struct Following {};
-  struct Replaying {
-    std::vector<std::string> keys;  // Those that the reader may have missed and hasn't got yet.
-  };
+  struct Replaying {};
   struct Copying {
     std::optional<std::string> after;  // The last key that was sent. Empty before the first part.
+  };
+  // The keyspace when this stream last read it.
+  struct Moment {
+    Version version;
+    std::uint64_t repairs = 0;
   };
 
   std::string next_part();
   std::string part_of(Following&);
-  std::string part_of(Replaying& replaying);
+  std::string part_of(Replaying&);
   std::string part_of(Copying& copying);
   void catch_up();
+  void start_over();
+  bool was_undone();
+  bool add_changed(Reader& reader, const std::optional<std::string>& last, std::string& members);
   std::string edits_of(const Journal::Entry& entry) const;
   std::string members_of(const Journal::Entry& entry);
   void read(absl::FunctionRef<void(Reader&)> look);
@@ -53,6 +65,8 @@ class EventStream final : public Stream {
   std::function<void()> wake_;
   Cursor cursor_;  // Where the reader is, or will be once it follows again.
   std::variant<Following, Replaying, Copying> state_;
+  Moment read_at_;
+  std::set<std::string> owed_;  // Keys that the reader has with an older value, or may have missed.
   milliseconds heartbeat_due_{0};
 };
 

@@ -1,4 +1,6 @@
 // The newest changes of one keyspace, numbered and encoded once for all readers. Any thread may call it.
+//
+// Each entry leads from one state that the keyspace had to a later one, or to the same.
 #pragma once
 
 #include <atomic>
@@ -74,6 +76,8 @@ class Journal {
   std::size_t bytes_ = 0;
   Bookmarks bookmarks_;
   std::set<const std::function<void()>*> waiting_;
+
+  Version shown_;  // The state that a reader has after the newest entry. The replica's lock guards it.
 
   std::mutex attaching_;               // Guards `watch_`.
   std::optional<Subscription> watch_;  // Ends first.
