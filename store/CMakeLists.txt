@@ -26,6 +26,7 @@ syncline_library(store UMBRELLA
     agreeing.cc
     asking.cc
     collecting.cc
+    catching_up.cc
     confirming.cc
     elected_job.cc
     erasing.cc
@@ -121,12 +122,16 @@ syncline_library(store UMBRELLA
     replica/links.h
     replica/log_budget.cc
     replica/log_budget.h
+    replica/majority_round.h
+    replica/member_watch.h
     replica/members.cc
     replica/members.h
     replica/only_here.cc
     replica/only_here.h
     replica/record_writer.cc
     replica/record_writer.h
+    replica/recovery.cc
+    replica/recovery.h
     replica/replica_log.cc
     replica/replica_log.h
     replica/replica_mutex.h

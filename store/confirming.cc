@@ -8,12 +8,12 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "fmt/core.h"
 #include "store/keyspace.h"
-#include "store/ordering.h"
+#include "store/replica/majority_round.h"
 #include "store/replica_state.h"
-#include "sync/agreed/names.h"
 
 namespace syncline {
 namespace {
@@ -26,6 +26,8 @@ class LinkQuestions {
 
   void ask(const std::shared_ptr<LinkState>& link) {
     if (asked_.contains(link)) return;
+    std::erase_if(asked_,
+                  [](const auto& each) { return !each.first->session; });  // A wait may last for days.
     if (const auto question = link->session->ask_version(keyspace_)) {
       asked_[link] = *question;
       state_.links.wake_later();
@@ -34,8 +36,15 @@ class LinkQuestions {
   // Returns what the peer had on disk after ask(), or nothing if it hasn't answered.
   std::optional<Version> answer(const std::shared_ptr<LinkState>& link) const {
     const auto question = asked_.find(link);
-    return question == asked_.end() ? std::nullopt : link->session->answer(keyspace_, question->second);
+    if (question == asked_.end()) return std::nullopt;
+    return link->session->answer_even_in_doubt(keyspace_, question->second);
   }
+  // Returns whether the peer has answered, and still has all that it ever acknowledged.
+  bool is_sure(const std::shared_ptr<LinkState>& link) const {
+    const auto question = asked_.find(link);
+    return question != asked_.end() && link->session->answer(keyspace_, question->second);
+  }
+  const std::string& keyspace() const { return keyspace_; }
 
  private:
   ReplicaState& state_;
@@ -67,27 +76,46 @@ class MemberAnswer {
  public:
   explicit MemberAnswer(Member member) : member_(std::move(member)) {}
 
-  // Takes the answer if it has come, and otherwise asks for it.
-  void look(const ReplicaState& state, LinkQuestions& questions) {
-    if (member_.self || version_) return;
-    const auto links = links_to(state, member_);
-    Version together;
-    for (const auto& link : links) {
-      questions.ask(link);
-      const auto version = questions.answer(link);
-      if (!version) return;
-      together.merge(*version);
+  // Takes the answer if it has come, and otherwise asks for it. With `of_list`, a member that answers about
+  // the list of members, and hasn't listed the keyspace before, has nothing.
+  void look(const ReplicaState& state, LinkQuestions& questions, LinkQuestions* of_list) {
+    if (member_.self) {
+      is_sure_ = !state.engine->doubts().cover(questions.keyspace());
+      return;
     }
-    if (!links.empty()) version_ = std::move(together);
+    // Callers go on to look at the keyspaces that these members list, and only a link in use knows them.
+    if (questions.keyspace() == members_keyspace) *this = MemberAnswer(member_);
+    if (is_sure_) return;
+    const auto links = links_to(state, member_);
+    // An answer in doubt ends with its link, because the member may have caught up since.
+    std::optional<Version> in_doubt = std::exchange(version_, std::nullopt);
+    Version together;
+    bool is_sure = true;
+    for (const auto& link : links) {
+      const bool has_nothing = of_list != nullptr && !link->session->peer_lists(questions.keyspace());
+      LinkQuestions& asked = has_nothing ? *of_list : questions;
+      asked.ask(link);
+      const auto version = asked.answer(link);
+      if (!version) return;
+      if (!has_nothing) together.merge(*version);
+      is_sure = is_sure && asked.is_sure(link);
+    }
+    if (links.empty()) return;
+    version_ = in_doubt && !is_sure ? std::move(*in_doubt) : std::move(together);
+    is_sure_ = is_sure;
   }
   bool has_come() const { return member_.self || version_; }
   bool is_within(const Version& version) const {
     return member_.self || (version_ && version.includes(*version_));
   }
+  // Returns false until the answer has come, and while the member is in doubt (sync/doubts.h).
+  bool is_sure() const { return is_sure_; }
+  const Member& member() const { return member_; }
 
  private:
   Member member_;
   std::optional<Version> version_;
+  bool is_sure_ = false;
 };
 
 // Counts members over this replica's own links, for one wait. Use it under the replica's lock.
@@ -123,10 +151,23 @@ class MemberCount {
     return found;
   }
 
-  // Asks all members once. Returns how many have answered, and had nothing that `version` lacks.
-  std::size_t included_in(const Version& version) {
-    for (MemberAnswer& answer : answers_) answer.look(state_, questions_);
-    return count([&](const MemberAnswer& answer) { return answer.is_within(version); });
+  void take_unlisted_for_empty() { of_list_.emplace(state_, std::string(members_keyspace)); }
+  // Asks all members once. Returns how many have answered, and had nothing that `version` lacks. Members in
+  // doubt only count if this makes `all`.
+  std::size_t included_in(const Version& version, std::size_t all) {
+    for (MemberAnswer& answer : answers_) answer.look(state_, questions_, of_list_ ? &*of_list_ : nullptr);
+    const std::size_t within = count([&](const MemberAnswer& answer) { return answer.is_within(version); });
+    return within == all ? all : sure_within(version);
+  }
+  std::size_t sure_within(const Version& version) const {
+    return count([&](const MemberAnswer& answer) { return answer.is_sure() && answer.is_within(version); });
+  }
+  std::string names_in_doubt() const {
+    std::string names;
+    for (const MemberAnswer& answer : answers_)
+      if (answer.has_come() && !answer.is_sure())
+        names += (names.empty() ? "" : ", ") + shown(answer.member());
+    return names;
   }
   std::size_t answered() const {
     return count([](const MemberAnswer& answer) { return answer.has_come(); });
@@ -141,6 +182,7 @@ class MemberCount {
   std::vector<Member> members_;
   std::vector<MemberAnswer> answers_;
   LinkQuestions questions_;
+  std::optional<LinkQuestions> of_list_;
   std::string keyspace_;
 };
 
@@ -200,15 +242,21 @@ class HubQuestion {
   void withdraw(const std::shared_ptr<ReplicaState>& state) {
     if (asked_.empty()) return;
     Turn turn(state);
-    for (const auto& [link, number] : asked_)
-      if (link->session) link->session->counts().withdraw(number);
-    turn->links.wake_later();
+    withdraw();
     turn.finish();
+  }
+  // Like withdraw(state), but under the lock.
+  void withdraw() {
+    for (const auto& [link, number] : std::exchange(asked_, {})) {
+      if (link->session) link->session->counts().withdraw(number);
+      state_.links.wake_later();
+    }
   }
 
  private:
   void ask(absl::FunctionRef<bool(const Session&)> is_ready) {
     if (question_.members.size() > AskCount::members_max) return;
+    std::erase_if(asked_, [](const auto& each) { return !each.first->session; });
     for (const auto& link : state_.links.all()) {
       if (!link->session || !link->session->is_to_active_hub() || asked_.contains(link) ||
           !is_ready(*link->session))
@@ -265,7 +313,7 @@ class DeviceWaits::Wait {
     const Version here = on_disk(state, open);
     const std::size_t counted =
         open.question.kind == AskCount::Kind::are_included
-            ? count_.included_in(here)
+            ? count_.included_in(here, open.question.members.size())
             : count_.members().size() -
                   count_.missing(version_, here.includes(version_), open.question.needed).size();
     if (counted < open.question.needed) return;
@@ -342,36 +390,47 @@ Result<Reached> Keyspace::confirm(const Version& version, Quorum quorum,
   return reached;
 }
 
+// ---- for fresh reads ----
+
+struct MajorityRound::Impl {
+  MemberCount count;
+  HubQuestion hub;
+  std::size_t needed = 0;
+};
+
+MajorityRound::MajorityRound(ReplicaState& state, const std::string& keyspace, std::vector<Member> members,
+                             Unlisted unlisted) {
+  const std::size_t needed = Quorum::majority().of(members.size());
+  // A device in doubt can't count itself, so its hub must find one more member, if there is one.
+  const bool is_member =
+      std::any_of(members.begin(), members.end(), [](const Member& each) { return each.self; });
+  const bool needs_more = is_member && state.engine->doubts().cover(keyspace) && needed < members.size();
+  HubQuestion hub(state, keyspace, members, needed + (needs_more ? 1 : 0));
+  impl_ = std::make_unique<Impl>(Impl{{state, keyspace, std::move(members)}, std::move(hub), needed});
+  if (unlisted == Unlisted::has_nothing) impl_->count.take_unlisted_for_empty();
+}
+
+MajorityRound::~MajorityRound() { impl_->hub.withdraw(); }
+
 // Two majorities have a member in common. So one of those that answer had each write that a majority
-// confirmed before.
-Result<void> Keyspace::catch_up(std::chrono::milliseconds timeout) const {
-  if (const auto outside = find_outside(*state_, slot_->name))
-    return Ordering(state_, *slot_, outside, timeout).catch_up();
-  if (is_agreed(slot_->name)) {
-    // Members may not know the last decision yet. The voters put a change that writes nothing after it.
-    const auto agreed = Keyspace(*this).agree([](Update&) {}, timeout);
-    return agreed ? Result<void>() : tl::unexpected(agreed.error());
-  }
-  const auto members = members_of(*state_, *slot_);
-  if (!members) return tl::unexpected(members.error());
-  if (members->empty())
-    return failure(Errc::invalid_argument,
-                   "there are no members to ask: add some with Replica::add_member()");
-  const std::size_t needed = Quorum::majority().of(members->size());
-  MemberCount count(*state_, slot_->name, *members);
-  HubQuestion hub(*state_, slot_->name, *members, needed);
-  Result<void> waited = wait(timeout, [&](const KeyspaceState* keyspace) -> std::optional<Error> {
-    const Version version = state_->engine->version(*keyspace);
-    const std::size_t level = count.included_in(version);
-    if (level >= needed || hub.is_level(version)) return std::nullopt;
-    return Error{
-        Errc::timeout,
-        fmt::format("{} of {} members answered, and this replica has all data of {}, but needs that of "
-                    "{}; reads still work, but may miss the newest writes{}",
-                    count.answered(), members->size(), level, needed, hub.remark())};
-  });
-  hub.withdraw(state_);
-  return waited;
+// confirmed before, and still has it unless it is in doubt.
+bool MajorityRound::is_within(const Version& version) {
+  MemberCount& count = impl_->count;
+  return count.included_in(version, count.members().size()) >= impl_->needed || impl_->hub.is_level(version);
+}
+
+std::string MajorityRound::shortfall(const Version& version) const {
+  const MemberCount& count = impl_->count;
+  const std::string in_doubt = count.names_in_doubt();
+  return fmt::format(
+      "{} of {} members answered, and this replica has all data of {}, but needs that of {}; reads still "
+      "work, "
+      "but may miss the newest writes{}{}",
+      count.answered(), count.members().size(), count.sure_within(version), impl_->needed,
+      impl_->hub.remark(),
+      in_doubt.empty() ? ""
+                       : "; not counted, because they may have lost writes and haven't caught up: " +
+                             in_doubt + "; connect the other members, or remove those that are gone");
 }
 
 }  // namespace syncline

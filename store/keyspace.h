@@ -245,6 +245,9 @@ class SYNCLINE_EXPORT Keyspace {
   // `timeout`, which says how many members answered. Reads still work then, but may miss the newest writes.
   // Fails with `invalid_argument` if there are no members; otherwise like wait_for().
   //
+  // A member whose store may be an older copy, or that dropped the keyspace, doesn't count until it has
+  // caught up with the others. If all members answer, that is always enough.
+  //
   // This doesn't make reads linearizable: they may also see writes that aren't confirmed yet, and a later
   // read on another replica may miss those.
   //

@@ -38,10 +38,13 @@ Result<void> restore(ReplicaState& state, const EngineOptions& options, std::sha
   state.cluster = {std::move(head.cluster), std::move(head.addresses)};
   for (const TokenRecord& one : head.tokens)
     state.writer.tokens().remember(state.slot(one.keyspace).life, one.token);
+  Doubts doubts = Recovery::doubts_of(head);
+  const std::string stored_doubts = std::move(head.doubts);
   auto engine = Engine::restore(options, *store, std::move(head));
   if (!engine) return tl::unexpected(engine.error());
   state.engine = std::move(*engine);
   state.writer.open(std::move(store));
+  state.recovery.begin(state, std::move(doubts), stored_doubts);
   state.file.report_damage(*state.engine, state.log);
   if (const KeyspaceState* list = state.engine->find_keyspace(members_keyspace))
     state.members.continue_as(state.engine->own_actor(*list));
@@ -149,6 +152,7 @@ void open_slot(ReplicaState& state, KeyspaceSlot& slot) {
 
 Result<void> drop(ReplicaState& state, std::string_view name) {
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
+  if (auto noted = state.recovery.doubt(state, name); !noted) return noted;
   const Error why{Errc::closed, "the keyspace was dropped"};
   // Sessions refer to the keyspace.
   if (state.engine->find_keyspace(name) != nullptr) state.links.end_sessions(why);

@@ -119,6 +119,10 @@ class SYNCLINE_EXPORT Replica {
   Keyspace keyspace(std::string_view name);
   // Like keyspace(), but creates nothing. Use it for names that come from outside.
   std::optional<Keyspace> find_keyspace(std::string_view name);
+  // Like find_keyspace() and then Keyspace::catch_up(), but also asks the members about a keyspace that isn't
+  // here. Returns nothing only if a majority of them doesn't have it. Creates nothing by itself: fails with
+  // `invalid_argument` if a member has the keyspace and ReplicaOptions::hold doesn't cover it.
+  Result<std::optional<Keyspace>> catch_up(std::string_view name, std::chrono::milliseconds timeout);
   // Returns all names, sorted.
   std::vector<std::string> keyspaces() const;
   // Removes the keyspace here; other replicas keep it. Handles on it fail with `closed` until keyspace()

@@ -89,6 +89,7 @@ Result<void> Replica::Link::receive(std::string_view bytes) {
       turn->drain_engine(is_asked ? ReplicaState::Commit::when_due : ReplicaState::Commit::with_next_vote);
   if (!turn->agreed.commits_later) wake_for_news(*turn, news_before);
   if (stored && !handled) link.error = handled.error();
+  turn->recovery.tend(*turn, &link);
   turn->links.device_waits().take_questions(*turn, impl_->link);
   turn->links.device_waits().tend(*turn, &link);
   return turn.finish(stored ? handled : stored);
@@ -123,6 +124,7 @@ void Replica::Link::run() {
     // On error, this session was ended like all others, and error() returns the reason.
     static_cast<void>(turn->drain_engine(ReplicaState::Commit::with_next_vote));
     wake_for_news(*turn, news_before);
+    turn->recovery.tend(*turn, &link);
     turn->links.device_waits().tend(*turn, &link);
   }
   turn.finish();

@@ -141,6 +141,7 @@ bool ReplicaState::handle_events() {
   std::vector<Asked> requests;
   while (auto event = engine->poll_event()) {
     if (auto* notice = std::get_if<Notice>(&*event)) {
+      if (notice->kind == Notice::Kind::amnesia) recovery.doubt_everything(*this);
       log.add(std::move(*notice));
     } else if (auto* asked = std::get_if<Asked>(&*event)) {
       requests.push_back(std::move(*asked));
@@ -203,6 +204,7 @@ void ReplicaState::scrub_soon() {
 void ReplicaState::close(ReplicaMutex::Lock& lock) {
   const Error why{Errc::closed, "the replica was closed"};
   links.end_sessions(why);
+  recovery.close(*this);
   close_store();
   keeper.stop();
   for (auto& [name, slot] : slots) {

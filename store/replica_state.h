@@ -28,6 +28,7 @@
 #include "store/replica/links.h"
 #include "store/replica/members.h"
 #include "store/replica/record_writer.h"
+#include "store/replica/recovery.h"
 #include "store/replica/replica_log.h"
 #include "store/replica/replica_mutex.h"
 #include "store/replica/scrubbed_file.h"
@@ -69,6 +70,7 @@ struct ReplicaState {
   KnownCluster cluster;
   const NodeId node;  // Identifies this replica to its peers. The first half is the id of its store.
   Members members;
+  Recovery recovery;
   CollectingSchedule collecting;
   WatchQueue watch_queue;
   WatchedIndexes watched_indexes;  // Their owners are slots.

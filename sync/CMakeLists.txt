@@ -10,6 +10,7 @@ syncline_library(sync
     record.h
     access_rules.h
     count_talk.h
+    doubts.h
     daily_quota.h
     session.h
     session_metrics.h
@@ -38,6 +39,7 @@ syncline_library(sync
     arena.h
     change_order.h
     count_talk.cc
+    doubts.cc
     engine.cc
     engine_commit.cc
     engine_impl.h

@@ -243,8 +243,8 @@ Result<void> Engine::Impl::remove_again(KeyspaceState& keyspace,
   const std::uint32_t self = writer(keyspace);
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();
   ++metrics.changes_local;
-  return keyspace.apply({self, keyspace.version()[self] + 1, clock.next_present(now.wall), dependencies, again},
-                        Origin::here);
+  return keyspace.apply(
+      {self, keyspace.version()[self] + 1, clock.next_present(now.wall), dependencies, again}, Origin::here);
 }
 
 void Engine::Impl::check_amnesia(KeyspaceState& keyspace, const LocalVersion& peer) {
@@ -428,6 +428,10 @@ Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keys
   leaves.erase(std::unique(leaves.begin(), leaves.end()), leaves.end());
   return leaves;
 }
+
+Doubts& Engine::doubts() { return impl_->doubts; }
+
+bool Engine::holds(std::string_view name) const { return impl_->admission.holding.covers(name); }
 
 Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) const {
   DigestPair pair;

@@ -31,6 +31,7 @@
 #include "crdt/version.h"
 #include "sync/access_rules.h"
 #include "sync/daily_quota.h"
+#include "sync/doubts.h"
 #include "sync/events.h"
 #include "sync/leaf_source.h"
 #include "sync/member_list.h"
@@ -272,6 +273,10 @@ class SYNCLINE_EXPORT Engine {
   // Returns the members that haven't acknowledged in the open epoch, as places in members().
   std::vector<std::size_t> unacknowledged(const KeyspaceState& keyspace) const;
 
+  // Returns where this store may lack what it once acknowledged. Sessions mark their answers there. The
+  // engine itself neither changes nor stores the doubts.
+  Doubts& doubts();
+
   // Sets whether changes of this keyspace raise LeavesChanged events.
   void watch(KeyspaceState& keyspace, bool on);
 
@@ -324,6 +329,8 @@ class SYNCLINE_EXPORT Engine {
   // From now on, opens each keyspace that a peer lists if its name begins with one of `prefixes`. Stops while
   // there are `keyspaces_max` keyspaces or more. A dropped keyspace stays closed until open_keyspace().
   void hold(std::vector<std::string> prefixes, std::size_t keyspaces_max);
+  // Returns whether hold() covers this name.
+  bool holds(std::string_view name) const;
 
   // Returns a number that grows when peers brought something that other peers may lack: a change, a pass, or
   // an acknowledgement. If it grew during a call, wake the other sessions.

@@ -119,6 +119,7 @@ struct Engine::Impl {
   PendingRecords records;
   TransactionScratch scratch;
   ListedMembers members;
+  Doubts doubts;
   Admission admission;
   EventQueue events;
   EngineMetrics metrics;

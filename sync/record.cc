@@ -39,6 +39,7 @@ void apply(const Record& record, Head& head) {
   head.hlc = std::max(head.hlc, record.hlc);
   if (record.cluster) head.cluster = record.cluster;
   if (record.addresses) head.addresses = *record.addresses;
+  if (record.doubts) head.doubts = *record.doubts;
   for (const KeyspaceRecord& keyspace : record.keyspaces) {
     const auto it = std::find_if(head.keyspaces.begin(), head.keyspaces.end(),
                                  [&](const KeyspaceHead& known) { return known.name == keyspace.name; });

@@ -77,6 +77,7 @@ struct Record {
   std::vector<KeyspaceRecord> keyspaces;
   std::vector<TokenRecord> tokens;  // Append. Delete a keyspace's tokens when it is dropped.
   std::optional<std::vector<NodeAddress>> addresses;  // Replaces the stored addresses, if set.
+  std::optional<std::string> doubts{};                // Replaces Head::doubts, if set.
 };
 
 // All that a store has of a keyspace except its leaves. It is the sum of the keyspace's records.
@@ -118,6 +119,10 @@ struct Head {
   std::vector<KeyspaceHead> keyspaces;
   std::vector<TokenRecord> tokens;     // Oldest first.
   std::vector<NodeAddress> addresses;  // From the last record that had addresses.
+  std::string doubts{};                // Where the store may lack what it acknowledged; see sync/doubts.h.
+  // The store adds to `doubts` by itself if it may be an older copy. Otherwise the replica takes it for one
+  // unless some keyspace has `self`.
+  bool notices_copies = false;
 };
 
 // Adds a record to a head. Leaves KeyspaceHead::self unchanged, because only a store can prove that it is

@@ -149,13 +149,35 @@ std::optional<std::uint64_t> Session::ask_version(std::string_view keyspace) {
 }
 
 std::optional<Version> Session::answer(std::string_view keyspace, std::uint64_t question) const {
+  const KeyspaceState* const state = established() ? impl_->engine->find_keyspace(keyspace) : nullptr;
+  if (state == nullptr || !impl_->shared.questions.is_answered(impl_->lists.at_place(state->place), question))
+    return std::nullopt;
+  return answer_even_in_doubt(keyspace, question);
+}
+
+std::optional<Version> Session::answer_even_in_doubt(std::string_view keyspace,
+                                                     std::uint64_t question) const {
   if (!established()) return std::nullopt;
   Impl::Shared* const each = impl_->find_shared(impl_->engine->find_keyspace(keyspace));
   if (each == nullptr) return std::nullopt;
   const bool is_known = impl_->believes(*each) && each->peer.has_version && each->names.knows_peer() &&
-                        impl_->shared.questions.is_answered(each->number, question);
+                        impl_->shared.questions.is_answered_at_all(each->number, question);
   impl_->rest(*each);
   return is_known ? std::optional(peer_version(keyspace)) : std::nullopt;
+}
+
+void Session::answer_again(std::string_view keyspace) {
+  const KeyspaceState* const state = established() ? impl_->engine->find_keyspace(keyspace) : nullptr;
+  if (state == nullptr) return;
+  const std::uint32_t number = impl_->lists.at_place(state->place);
+  if (impl_->shared.questions.owe_again(number)) impl_->shared.agenda.call(number);
+}
+
+bool Session::peer_lists(std::string_view keyspace) const {
+  if (!established()) return false;
+  const KeyspaceState* const state = impl_->engine->find_keyspace(keyspace);
+  return impl_->lists.offers().contains(keyspace) ||
+         (state != nullptr && impl_->lists.at_place(state->place) != KeyspaceLists::none);
 }
 
 bool Session::must_answer() const { return impl_->shared.questions.must_answer(); }

@@ -187,8 +187,14 @@ class SYNCLINE_EXPORT Session {
   // of older versions never answer.
   std::optional<std::uint64_t> ask_version(std::string_view keyspace);
   // Returns what the peer had on disk when it answered this question, or later. Returns nothing until then,
-  // and if the peer may not speak for the keyspace.
+  // if the peer may not speak for the keyspace, and while the peer is in doubt (sync/doubts.h).
   std::optional<Version> answer(std::string_view keyspace, std::uint64_t question) const;
+  // Like answer(), but also returns the version of a peer that may lack what it once acknowledged.
+  std::optional<Version> answer_even_in_doubt(std::string_view keyspace, std::uint64_t question) const;
+  // Answers the peer's last question again if the answer was in doubt. Call it when that doubt has ended.
+  void answer_again(std::string_view keyspace);
+  // Returns whether the peer has listed a keyspace of this name.
+  bool peer_lists(std::string_view keyspace) const;
   // Returns whether the peer has asked what this replica has on disk, and wasn't answered yet.
   bool must_answer() const;
   // Returns whether this replica is a device, and the peer is a hub to which it pushes its changes.

@@ -119,10 +119,11 @@ struct Decoder::State {
         return {};
       }
       case MessageType::status: {
-        const auto root = reader.getRoot<schema::StatusWithQuestion>();
+        const auto root = reader.getRoot<schema::StatusInDoubt>();
         Status& status = message.emplace<Status>();
         status.question = root.getQuestion();
         status.answer = root.getAnswer();
+        status.answer_in_doubt = root.getAnswerInDoubt();
         return take_status(view(root.getBody()), status, streams, limits);
       }
       case MessageType::push:

@@ -157,6 +157,15 @@ struct Encoder::State {
 
   std::vector<std::string> encode(const Status& status) {
     put_status(body, status, streams);
+    if (status.answer_in_doubt != 0) {
+      return build<schema::StatusInDoubt>(MessageType::status, words_for(body.size()),
+                                          [&](schema::StatusInDoubt::Builder root) {
+                                            root.setBody(as_data(body));
+                                            root.setQuestion(status.question);
+                                            root.setAnswer(status.answer);
+                                            root.setAnswerInDoubt(status.answer_in_doubt);
+                                          });
+    }
     if (status.question == 0 && status.answer == 0) return build_body<schema::Status>(MessageType::status);
     return build<schema::StatusWithQuestion>(MessageType::status, words_for(body.size()),
                                              [&](schema::StatusWithQuestion::Builder root) {

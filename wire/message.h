@@ -214,6 +214,9 @@ struct Status {
   // The sender answers this question of the receiver, and all earlier ones. Only sent together with digests.
   // 0 for none.
   std::uint64_t answer = 0;
+  // Like `answer`, but the sender may have lost changes that it once acknowledged (sync/doubts.h). It sends
+  // `answer` with this number once it has caught up.
+  std::uint64_t answer_in_doubt = 0;
 };
 
 // New changes, in an order in which they can be applied (layer L1).

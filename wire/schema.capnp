@@ -55,6 +55,14 @@ struct StatusWithQuestion {
   answer @2 :UInt64;
 }
 
+# Extends StatusWithQuestion. Only sent with an answer in doubt, which older peers ignore.
+struct StatusInDoubt {
+  body @0 :Data;
+  question @1 :UInt64;
+  answer @2 :UInt64;
+  answerInDoubt @3 :UInt64;
+}
+
 struct Push {
   body @0 :Data;
 }

@@ -92,15 +92,22 @@ Response get_keys(const Call& call, const Keyspace& keyspace) {
   });
 }
 
+// Returns the keyspace after catching up. Answers with 404 only after the members have said that there is
+// none.
+Keyspace fresh_keyspace(const Call& call) {
+  const std::string name = call.required("keyspace");
+  if (!is_agreed(name) && or_refuse(call.daemon.replica.members()).empty())
+    throw invalid("fresh needs members to ask: see syncline members");
+  auto found = or_refuse(call.daemon.replica.catch_up(name, call.wait_of("fresh")));
+  if (!found)
+    throw not_found("keyspace \"" + name + "\"" + (is_agreed(name) ? ": an operator must found it" : ""));
+  return std::move(*found);
+}
+
 }  // namespace
 
 Response get_data(Call& call) {
-  const Keyspace keyspace = call.keyspace();
-  if (call.has("fresh")) {
-    if (!is_agreed(keyspace.name()) && or_refuse(call.daemon.replica.members()).empty())
-      throw invalid("fresh needs members to ask: see syncline members");
-    or_refuse(keyspace.catch_up(call.wait_of("fresh")));
-  }
+  const Keyspace keyspace = call.has("fresh") ? fresh_keyspace(call) : call.keyspace();
   const auto key = call.request.parameter("key");
   return key ? get_key(call, keyspace, *key) : get_keys(call, keyspace);
 }

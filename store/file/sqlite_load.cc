@@ -21,6 +21,7 @@ Result<std::int64_t> load_facts(SqliteDatabase& database, Head& head) {
     if (name == "hlc") head.hlc = unsigned_of(rows->integer(1));
     if (name == "store") head.store_id = unsigned_of(rows->integer(1));
     if (name == "scrubbed") scrubbed = rows->integer(1);
+    if (name == "doubts") head.doubts = rows->bytes(1);
     if (name == "cluster") head.cluster = std::string(rows->bytes(1));
     if (name == "addresses") head.addresses = addresses_from(rows->bytes(1));
     return {};

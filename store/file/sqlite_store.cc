@@ -10,8 +10,19 @@
 #include "store/file/sqlite_write.h"
 #include "store/leaf_group.h"
 #include "sync/agreed/names.h"
+#include "sync/engine.h"
 
 namespace syncline {
+namespace {
+
+// Returns whether this is the list of members, and the store has written to it, as each member does. A member
+// keeps a seal like a voter, so that it still counts for fresh reads after a restart of its machine.
+template <class Part>
+bool is_own_list(const Part& keyspace) {
+  return keyspace.self && keyspace.name == members_keyspace;
+}
+
+}  // namespace
 
 // ---- opening and closing ----
 
@@ -59,12 +70,14 @@ Result<Head> SqliteStore::load() {
 }
 
 Result<void> SqliteStore::load_head(Head& head) {
+  const auto was_opened = has_id();
+  if (!was_opened) return tl::unexpected(was_opened.error());
   const auto scrubbed = load_facts(*database_, head);
   if (!scrubbed) return tl::unexpected(scrubbed.error());
   scrub_.continue_after(*scrubbed);
   const auto written = load_keyspaces(*database_, numbers_, proven_, head);
   if (!written) return tl::unexpected(written.error());
-  if (auto done = take_up_writers(head, *written); !done) return done;
+  if (auto done = take_up_writers(head, *written, *was_opened); !done) return done;
   if (auto done = load_contents(*database_, numbers_, leaves_.quarantine(), head); !done) return done;
   return leaves_.check_pages();
 }
@@ -72,13 +85,18 @@ Result<void> SqliteStore::load_head(Head& head) {
 // If the store is the only continuation of its last run, it writes under the ids in the heads again.
 // Otherwise, it forgets them for good: the next run could only prove that it continues this one, which didn't
 // use these ids. For the ids of voters, a seal or a witness that holds is enough.
-Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> written) {
+Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> written, bool was_opened) {
   const auto sealed = seal_.load(*database_);
   if (!sealed) return tl::unexpected(sealed.error());
   const auto is_voter = [](const WrittenHead& each) { return each.has_votes; };
-  const bool needs_seal = seal_.is_used() || std::any_of(written.begin(), written.end(), is_voter);
+  const bool needs_seal =
+      seal_.is_used() || std::any_of(written.begin(), written.end(), is_voter) ||
+      std::any_of(head.keyspaces.begin(), head.keyspaces.end(), is_own_list<KeyspaceHead>);
+  head.notices_copies = true;
   if (!proven_.load()) {
     const bool keeps_votes = *sealed || (needs_seal && proven_.is_witnessed());
+    if (!keeps_votes && (was_opened || !head.keyspaces.empty()))
+      if (auto done = doubt_everything(head); !done) return done;
     for (KeyspaceHead& keyspace : head.keyspaces)
       if (!keeps_votes || !has_votes(keyspace.name)) keyspace.self.reset();
     if (keeps_votes) std::erase_if(written, is_voter);
@@ -95,6 +113,25 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
   const auto done = begin_seal();
   return !done && done.error().code == Errc::disk_full ? Result<void>()
                                                        : done;  // The first vote tries again.
+}
+
+// The doubts must be on disk before this run can be proven, or the next one would take an old copy for
+// current.
+Result<void> SqliteStore::doubt_everything(Head& head) {
+  const std::string doubts = Doubts::about_everything().to_bytes();
+  if (std::exchange(head.doubts, doubts) == doubts) return {};
+  if (transact([&] {
+        return (*database_)[Sql::put_meta].bind(SqlText{"doubts"}, std::string_view(doubts)).run();
+      }))
+    return {};
+  seal_.give_up();
+  return proven_.give_up();
+}
+
+Result<bool> SqliteStore::has_id() {
+  auto row = database_->connection().prepare("SELECT 1 FROM meta WHERE name = 'store'");
+  if (!row) return tl::unexpected(row.error());
+  return row->step();
 }
 
 Result<void> SqliteStore::begin_seal() {
@@ -134,7 +171,7 @@ Result<void> SqliteStore::forget_identity() {
   Head heads;  // Without a proof, the store forgets the ids under which it wrote.
   const auto written = load_keyspaces(*database_, numbers_, proven_, heads);
   if (!written) return tl::unexpected(written.error());
-  if (auto done = take_up_writers(heads, *written); !done) return done;
+  if (auto done = take_up_writers(heads, *written, false); !done) return done;
   // Stores of earlier versions have a seal.
   auto done = transact([&] {
     return database_->connection().execute(
@@ -200,8 +237,10 @@ Result<void> SqliteStore::commit(const Record& record) {
   const bool votes =
       std::any_of(record.keyspaces.begin(), record.keyspaces.end(),
                   [](const KeyspaceRecord& part) { return part.self && has_votes(part.name); });
+  const bool lists =
+      std::any_of(record.keyspaces.begin(), record.keyspaces.end(), is_own_list<KeyspaceRecord>);
   const auto attempt = [&] {
-    const Result<void> sealed = votes ? begin_seal() : Result<void>();
+    const Result<void> sealed = votes || lists ? begin_seal() : Result<void>();
     return sealed ? transact(write) : sealed;
   };
   Result<void> done = attempt();

@@ -80,7 +80,9 @@ class SqliteStore final : public RecordStore {
   Result<void> begin_seal();
   void stop(const Error& error);
   Result<void> load_head(Head& head);
-  Result<void> take_up_writers(Head& head, std::vector<WrittenHead> written);
+  Result<void> take_up_writers(Head& head, std::vector<WrittenHead> written, bool was_opened);
+  Result<void> doubt_everything(Head& head);
+  Result<bool> has_id();
   Result<void> forget_writers(const std::vector<WrittenHead>& written);
   Result<void> forget_log(const std::vector<std::int64_t>& numbers);
   Result<void> scrub_page();

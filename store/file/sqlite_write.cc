@@ -148,6 +148,8 @@ Result<void> write_facts(SqliteDatabase& database, const Record& record) {
   Statement& put = database[Sql::put_meta];
   if (record.cluster)
     if (auto done = put.bind(SqlText{"cluster"}, SqlText{*record.cluster}).run(); !done) return done;
+  if (record.doubts)
+    if (auto done = put.bind(SqlText{"doubts"}, std::string_view(*record.doubts)).run(); !done) return done;
   if (!record.addresses) return {};
   const std::string lines = to_text(*record.addresses);
   return put.bind(SqlText{"addresses"}, SqlText{lines}).run();

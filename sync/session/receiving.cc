@@ -235,6 +235,9 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
   }
   if (status.answer != 0 && !shared.questions.handle_answer(each.number, status.answer))
     return failure(Errc::malformed, "an answer without a question");
+  if (status.answer_in_doubt != 0 &&
+      !shared.questions.handle_answer_in_doubt(each.number, status.answer_in_doubt))
+    return failure(Errc::malformed, "an answer without a question");
   if (status.question != 0) shared.questions.handle_question(each.number, status.question);
   if (believes(each)) core().check_amnesia(*each.state, each.peer.version.known);
   if (status.reply) {

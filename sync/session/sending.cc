@@ -149,8 +149,10 @@ bool Session::Impl::send_status(Shared& each, Time now) {
   each.acks.resume(is_here);
   Status status;
   status.keyspace = each.mine;
+  if (core().doubts.cover(each.state->name))
+    status.answer_in_doubt = shared.questions.take_answer_in_doubt(each.number);
   status.answer = shared.questions.take_answer(each.number);
-  each.status.due = each.status.due || status.answer != 0;
+  each.status.due = each.status.due || status.answer != 0 || status.answer_in_doubt != 0;
   if (!each.status.due && !each.acks.is_due(now.monotonic)) return false;
   if (each.status.due) {
     each.names.choose(each.peer.version);

@@ -4,7 +4,8 @@
 // an answer never belongs to a question of an earlier run. An answer also covers all earlier questions about
 // the keyspace. So each side keeps only the latest ones, however many are asked.
 //
-// due -> sent -> answered, and back to due with the next question.
+// due -> sent -> answered, and back to due with the next question. A peer in doubt (sync/doubts.h) answers
+// twice: at once with a mark, and without one when it has caught up.
 //
 // Internal to sync/.
 #pragma once
@@ -36,6 +37,18 @@ class VersionQuestions {
     talk->answered = std::max(talk->answered, number);
     return true;
   }
+  // Like handle_answer(), for an answer in doubt.
+  bool handle_answer_in_doubt(std::uint32_t keyspace, std::uint64_t number) {
+    Talk* const talk = find(keyspace);
+    if (talk == nullptr || number > talk->sent) return false;
+    talk->answered_in_doubt = std::max(talk->answered_in_doubt, number);
+    return true;
+  }
+  // Returns whether an answer of either kind has come.
+  bool is_answered_at_all(std::uint32_t keyspace, std::uint64_t number) const {
+    const auto talk = all_.find(keyspace);
+    return talk != all_.end() && std::max(talk->second.answered, talk->second.answered_in_doubt) >= number;
+  }
   bool is_answered(std::uint32_t keyspace, std::uint64_t number) const {
     const auto talk = all_.find(keyspace);
     return talk != all_.end() && talk->second.answered >= number;
@@ -47,6 +60,20 @@ class VersionQuestions {
   std::uint64_t take_answer(std::uint32_t keyspace) {
     Talk* const talk = find(keyspace);
     return talk == nullptr ? 0 : std::exchange(talk->owed, 0);
+  }
+
+  // Like take_answer(), and keeps the question for owe_again().
+  std::uint64_t take_answer_in_doubt(std::uint32_t keyspace) {
+    const std::uint64_t number = take_answer(keyspace);
+    if (number != 0) all_[keyspace].owed_again = number;
+    return number;
+  }
+  // Makes the answer due once more if it was given in doubt. Returns whether it was.
+  bool owe_again(std::uint32_t keyspace) {
+    Talk* const talk = find(keyspace);
+    if (talk == nullptr || talk->owed_again == 0) return false;
+    talk->owed = std::max(talk->owed, std::exchange(talk->owed_again, 0));
+    return true;
   }
 
   // Returns whether the peer waits for an answer about any keyspace. O(keyspaces that were asked about).
@@ -62,10 +89,12 @@ class VersionQuestions {
 
  private:
   struct Talk {
-    std::uint64_t due = 0;       // Our question that must be sent. 0 for none, like the next three.
+    std::uint64_t due = 0;       // Our question that must be sent. 0 for none, like the others.
     std::uint64_t sent = 0;      // Our last question that was sent.
     std::uint64_t answered = 0;  // Our last question that the peer answered.
     std::uint64_t owed = 0;      // The peer's question that must be answered.
+    std::uint64_t answered_in_doubt = 0;  // Our last question that the peer answered in doubt.
+    std::uint64_t owed_again = 0;         // The peer's last question that we answered in doubt.
   };
 
   Talk* find(std::uint32_t keyspace) {

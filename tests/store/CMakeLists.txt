@@ -88,7 +88,7 @@ syncline_test(file_test
 target_compile_definitions(file_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Replicas that went back in time: by their store, or by their clock.
 syncline_test(set_back_test
-  SOURCES file_fixture.h harness.h wrong_clock_test.cc
+  SOURCES file_fixture.h harness.h restored_member_test.cc wrong_clock_test.cc
   LINKS syncline::store syncline_dep::sqlite)
 syncline_test(disk_faults_test SOURCES faulty_disk.cc faulty_disk.h harness.h disk_faults_test.cc
   LINKS syncline::store syncline_dep::sqlite DEEP)

@@ -155,6 +155,8 @@ std::vector<Golden> goldens(MessageBox& box) {
                                   .more = true}},
       {"status_with_question", Status{.keyspace = 1, .question = 300}},
       {"status_with_answer", Status{.keyspace = 1, .has_digests = true, .digests = digests, .answer = 300}},
+      {"status_in_doubt",
+       Status{.keyspace = 1, .has_digests = true, .digests = digests, .answer_in_doubt = 300}},
       {"status_of_many",
        Status{.keyspace = 1,
               .version = {{0, 1}, {1, 900}, {2, 3}, {3, 3}, {7, 3}, {300, 5}, {301, 1'000'000}, {302, 6}}}},

@@ -101,7 +101,8 @@ class Describer {
   }
   void operator()(const Tick& tick) { add("tick", tick.hash.low, tick.hash.high); }
   void operator()(const Status& status) {
-    add("status", status.keyspace, status.has_digests, status.reply, status.question, status.answer);
+    add("status", status.keyspace, status.has_digests, status.reply, status.question, status.answer,
+        status.answer_in_doubt);
     definitions(status.definitions);
     dots("version", status.version);
     digests(status.digests);

@@ -233,6 +233,7 @@ Status random_status(Random& random) {
   if (random.one_in(4)) status.question = random.next();
   if (!status.has_digests) return status;
   if (random.one_in(4)) status.answer = random.next();
+  if (status.answer % 3 == 1) status.answer_in_doubt = status.answer / 2;
   const auto statement = static_cast<std::uint32_t>(1 + random.below(300));
   if (random.one_in(2))
     status.rest = Rest{random_digests(random).context, statement, random.below(300) > 9 ? 4U : 0U};
