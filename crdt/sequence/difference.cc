@@ -1,6 +1,8 @@
 #include "crdt/sequence/difference.h"
 
 #include <algorithm>
+#include <optional>
+#include <unordered_map>
 
 #include "crdt/sequence/utf8.h"
 
@@ -69,9 +71,8 @@ std::string_view text_of(std::string_view text, Tokens words, TextRange range) {
   return text.substr(at(range.begin), at(range.end) - at(range.begin));
 }
 
-}  // namespace
-
-std::vector<Hunk> hunks_between(Tokens from, Tokens to) {
+// Returns nothing if more than 1,000 tokens differ.
+std::optional<std::vector<Hunk>> few_hunks_between(Tokens from, Tokens to) {
   constexpr std::size_t edits_max = 1'000;
   while (!from.empty() && !to.empty() && from.back() == to.back())
     from = from.first(from.size() - 1), to = to.first(to.size() - 1);
@@ -86,27 +87,158 @@ std::vector<Hunk> hunks_between(Tokens from, Tokens to) {
       reach.back().push_back(x);
       if (x == from.size() && y == to.size()) return trace_back(reach, deletions);
     }
-    if (reach[0][0] == std::min(from.size(), to.size())) break;
+    if (const std::size_t same = reach[0][0]; same == std::min(from.size(), to.size()))
+      return std::vector<Hunk>{{{same, from.size()}, {same, to.size()}}};
   }
-  return {{{reach[0][0], from.size()}, {reach[0][0], to.size()}}};
+  return std::nullopt;
+}
+
+// Returns one hunk from the first difference to the last.
+Hunk only_hunk_between(Tokens from, Tokens to) {
+  while (!from.empty() && !to.empty() && from.back() == to.back())
+    from = from.first(from.size() - 1), to = to.first(to.size() - 1);
+  const auto same = static_cast<std::size_t>(
+      std::mismatch(from.begin(), from.end(), to.begin(), to.end()).first - from.begin());
+  return {{same, from.size()}, {same, to.size()}};
+}
+
+// Returns the old and new places of tokens that occur once on each side and keep their order.
+std::vector<std::pair<std::size_t, std::size_t>> anchors_between(Tokens from, Tokens to) {
+  struct Seen {
+    std::size_t in_from = 0, in_to = 0, place = 0;
+  };
+  std::unordered_map<std::string_view, Seen> seen;
+  for (std::size_t i = 0; i < from.size(); ++i) {
+    Seen& token = seen[from[i]];
+    ++token.in_from, token.place = i;
+  }
+  for (const std::string_view token : to) ++seen[token].in_to;
+  std::vector<std::size_t> old_places, new_places;
+  for (std::size_t i = 0; i < to.size(); ++i) {
+    const Seen& token = seen[to[i]];
+    if (token.in_from == 1 && token.in_to == 1) old_places.push_back(token.place), new_places.push_back(i);
+  }
+  std::vector<std::pair<std::size_t, std::size_t>> anchors;
+  for (const std::size_t i : longest_rising(old_places)) anchors.emplace_back(old_places[i], new_places[i]);
+  return anchors;
+}
+
+// Each line has its line feed.
+std::vector<std::string_view> lines_of(std::string_view text) {
+  std::vector<std::string_view> lines;
+  for (; !text.empty(); text.remove_prefix(lines.back().size()))
+    lines.push_back(text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1));
+  return lines;
+}
+
+std::vector<std::string> without_blanks(Tokens lines) {
+  std::vector<std::string> bare(lines.begin(), lines.end());
+  for (std::string& line : bare)
+    std::erase_if(line, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
+  return bare;
+}
+
+// Collects the edits between two texts. It gets their stretches from left to right.
+class TextComparison {
+ public:
+  // How to split a stretch in which too many words differ. Each way leaves its own such stretches to the
+  // next.
+  enum class Split { by_lines, by_unique_words, line_by_line, never };
+
+  explicit TextComparison(std::string_view to) : counted_(to.data()) {}
+
+  void compare(std::string_view from, std::string_view to, Split split) {
+    trim_equal(from, to);
+    if (from.empty() || to.empty()) return replace(from, to);
+    const std::vector<std::string_view> old_words = words_of(from), new_words = words_of(to);
+    if (const auto hunks = few_hunks_between(old_words, new_words)) {
+      for (const Hunk& hunk : *hunks)
+        replace(text_of(from, old_words, hunk.from), text_of(to, new_words, hunk.to));
+    } else if (split == Split::by_lines) {
+      compare_lines(from, to);
+    } else if (split == Split::by_unique_words) {
+      for (const Hunk& hunk : hunks_between(old_words, new_words))
+        compare(text_of(from, old_words, hunk.from), text_of(to, new_words, hunk.to), Split::line_by_line);
+    } else if (split == Split::never || !compare_line_by_line(from, to)) {
+      replace(from, to);
+    }
+  }
+  void replace(std::string_view erased, std::string_view inserted) {
+    trim_equal(erased, inserted);
+    if (erased.empty() && inserted.empty()) return;
+    position_ += measure({counted_, static_cast<std::size_t>(inserted.data() - counted_)}).characters;
+    counted_ = inserted.data();
+    edits_.push_back({position_, measure(erased).characters, std::string(inserted)});
+  }
+  std::vector<TextEdit> take() { return std::move(edits_); }
+
+ private:
+  // Lines match whatever their blanks are, so that a new indentation keeps each line.
+  void compare_lines(std::string_view from, std::string_view to) {
+    const std::vector<std::string_view> old_lines = lines_of(from), new_lines = lines_of(to);
+    std::vector<Hunk> hunks = hunks_between(without_blanks(old_lines), without_blanks(new_lines));
+    hunks.push_back({{old_lines.size(), old_lines.size()}, {new_lines.size(), new_lines.size()}});
+    std::size_t x = 0, y = 0;
+    for (const Hunk& hunk : hunks) {
+      while (x < hunk.from.begin) compare(old_lines[x++], new_lines[y++], Split::by_unique_words);
+      compare(text_of(from, old_lines, hunk.from), text_of(to, new_lines, hunk.to), Split::by_unique_words);
+      x = hunk.from.end, y = hunk.to.end;
+    }
+  }
+  // Returns false unless both have equally many lines.
+  bool compare_line_by_line(std::string_view from, std::string_view to) {
+    const std::vector<std::string_view> old_lines = lines_of(from), new_lines = lines_of(to);
+    if (old_lines.size() != new_lines.size()) return false;
+    for (std::size_t i = 0; i < old_lines.size(); ++i) compare(old_lines[i], new_lines[i], Split::never);
+    return true;
+  }
+
+  const char* counted_;  // The new text has `position_` characters before this byte.
+  std::size_t position_ = 0;
+  std::vector<TextEdit> edits_;
+};
+
+}  // namespace
+
+std::vector<std::size_t> longest_rising(std::span<const std::size_t> numbers) {
+  std::vector<std::size_t> ends;  // For each length, the place of the least number that ends such a series.
+  std::vector<std::size_t> before(numbers.size());
+  for (std::size_t i = 0; i < numbers.size(); ++i) {
+    const auto end = std::partition_point(ends.begin(), ends.end(),
+                                          [&](std::size_t at) { return numbers[at] < numbers[i]; });
+    if (end != ends.begin()) before[i] = *std::prev(end);
+    end == ends.end() ? ends.push_back(i) : void(*end = i);
+  }
+  for (std::size_t length = ends.size(); length > 1; --length) ends[length - 2] = before[ends[length - 1]];
+  return ends;
+}
+
+std::vector<Hunk> hunks_between(Tokens from, Tokens to) {
+  if (auto hunks = few_hunks_between(from, to)) return std::move(*hunks);
+  auto anchors = anchors_between(from, to);
+  if (anchors.empty()) return {only_hunk_between(from, to)};
+  anchors.emplace_back(from.size(), to.size());
+  std::vector<Hunk> hunks;
+  std::size_t x = 0, y = 0;
+  for (const auto& [old_place, new_place] : anchors) {
+    const Tokens old_gap = from.subspan(x, old_place - x), new_gap = to.subspan(y, new_place - y);
+    auto inner = few_hunks_between(old_gap, new_gap);
+    if (!inner) inner.emplace().push_back(only_hunk_between(old_gap, new_gap));
+    for (const Hunk& hunk : *inner)
+      hunks.push_back({{x + hunk.from.begin, x + hunk.from.end}, {y + hunk.to.begin, y + hunk.to.end}});
+    x = old_place + 1, y = new_place + 1;
+  }
+  return hunks;
 }
 
 std::vector<TextEdit> edits_between(std::string_view from, std::string_view to) {
-  const char* counted = to.data();  // The new text has `position` characters before this byte.
-  std::size_t position = 0;
-  trim_equal(from, to);
-  const std::vector<std::string_view> old_words = words_of(from);
-  const std::vector<std::string_view> new_words = words_of(to);
-  std::vector<TextEdit> edits;
-  for (const Hunk& hunk : hunks_between(old_words, new_words)) {
-    std::string_view erased = text_of(from, old_words, hunk.from);
-    std::string_view inserted = text_of(to, new_words, hunk.to);
-    trim_equal(erased, inserted);
-    position += measure({counted, static_cast<std::size_t>(inserted.data() - counted)}).characters;
-    counted = inserted.data();
-    edits.push_back({position, measure(erased).characters, std::string(inserted)});
-  }
-  return edits;
+  constexpr std::size_t edits_max = 20'000;  // More might not fit into one change.
+  TextComparison fine(to);
+  fine.compare(from, to, TextComparison::Split::by_lines);
+  if (std::vector<TextEdit> edits = fine.take(); edits.size() <= edits_max) return edits;
+  TextComparison coarse(to);
+  coarse.replace(from, to);
+  return coarse.take();
 }
 
 }  // namespace syncline::sequence

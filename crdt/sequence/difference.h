@@ -15,9 +15,12 @@ struct Hunk {
   TextRange to;
 };
 
+// Returns the places of as many numbers as possible that rise from left to right. O(n log n).
+SYNCLINE_EXPORT std::vector<std::size_t> longest_rising(std::span<const std::size_t> numbers);
+
 // Returns the hunks in ascending order, by Myers, "An O(ND) Difference Algorithm" (1986). If more than 1,000
-// tokens differ, returns one hunk from the first difference to the last. So it takes O(1,000 · tokens) at
-// most.
+// tokens differ, first splits both sides at tokens that each has once. A part in which still so many differ
+// becomes one hunk. So it takes O(1,000 · tokens) at most.
 SYNCLINE_EXPORT std::vector<Hunk> hunks_between(std::span<const std::string_view> from,
                                                 std::span<const std::string_view> to);
 inline std::vector<Hunk> hunks_between(const std::vector<std::string>& from,
@@ -27,7 +30,8 @@ inline std::vector<Hunk> hunks_between(const std::vector<std::string>& from,
 }
 
 // Returns edits to apply in this order. Both texts must be valid UTF-8. Compares whole words first: a new
-// word that kept scattered letters of the old one would merge badly with concurrent edits.
+// word that kept scattered letters of the old one would merge badly with concurrent edits. If more than
+// 1,000 words differ, compares lines before words. Returns one edit if it would need more than 20,000.
 SYNCLINE_EXPORT std::vector<TextEdit> edits_between(std::string_view from, std::string_view to);
 
 }  // namespace syncline::sequence

@@ -27,6 +27,7 @@ syncline_test(crdt_types_test
     encode_state.h
     lifetime_test.cc
     sequences_test.cc
+    difference_test.cc
     state_bytes_test.cc
     summaries_test.cc
     type_pages_test.cc

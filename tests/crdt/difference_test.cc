@@ -1,0 +1,84 @@
+// Texts that differ in many places still get small edits.
+#include "crdt/sequence/difference.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <random>
+#include <string>
+#include <vector>
+
+namespace syncline::sequence {
+namespace {
+
+template <class Line>
+std::string text_of_lines(int count, Line line) {
+  std::string text;
+  for (int i = 0; i < count; ++i) text += line(std::to_string(i));
+  return text;
+}
+
+// Checks the edits between two ASCII texts, and returns how many characters they erase.
+std::size_t erased_between(std::string from, const std::string& to) {
+  std::size_t erased = 0;
+  for (const TextEdit& edit : edits_between(from, to)) {
+    from.replace(edit.at, edit.erased, edit.inserted);
+    erased += edit.erased;
+  }
+  EXPECT_EQ(from, to);
+  return erased;
+}
+
+TEST(LargeDifference, ANewIndentationErasesNothing) {
+  EXPECT_EQ(erased_between(text_of_lines(2'000, [](auto n) { return "  step " + n + ";\n"; }),
+                           text_of_lines(2'000, [](auto n) { return "    step " + n + ";\n"; })),
+            0U);
+}
+
+TEST(LargeDifference, NewLineEndingsEraseNothing) {
+  EXPECT_EQ(erased_between(text_of_lines(2'000, [](auto) { return "again\n"; }),
+                           text_of_lines(2'000, [](auto) { return "again\r\n"; })),
+            0U);
+}
+
+TEST(LargeDifference, ARenamedWordErasesOnlyThatWord) {
+  EXPECT_EQ(erased_between(text_of_lines(2'000, [](auto n) { return "x = " + n + ";\n"; }),
+                           "// New.\n" + text_of_lines(2'000, [](auto n) { return "y = " + n + ";\n"; })),
+            2'000U);
+  EXPECT_EQ(erased_between(text_of_lines(2'000, [](auto) { return "call x now\n"; }),
+                           text_of_lines(2'000, [](auto) { return "call y now\n"; })),
+            2'000U);
+}
+
+TEST(LargeDifference, NewLineBreaksEraseOnlySpaces) {
+  EXPECT_EQ(erased_between(text_of_lines(2'000, [](auto n) { return "word" + n + " "; }),
+                           text_of_lines(2'000, [](auto n) { return "word" + n + "\n"; })),
+            2'000U);
+}
+
+TEST(LargeDifference, TooManyEditsBecomeOne) {
+  const auto count = [](int lines) {
+    return edits_between(text_of_lines(lines, [](auto n) { return n + "\n"; }),
+                         text_of_lines(lines, [](auto n) { return " " + n + "\n"; }))
+        .size();
+  };
+  EXPECT_EQ(count(20'000), 20'000U);
+  EXPECT_EQ(count(20'001), 1U);
+}
+
+TEST(LargeDifference, EditsTurnAnyTextIntoAnyOther) {
+  std::mt19937 rng(1);
+  for (const unsigned words : {3U, 40U, 3'000U, 100'000U}) {
+    const auto draw = [&](auto) { return std::to_string(rng() % words) + " \n\t;"[rng() % 4]; };
+    const std::string from = text_of_lines(2'000, draw), to = text_of_lines(1'500, draw);
+    EXPECT_GT(erased_between(from, to), 0U);
+  }
+}
+
+TEST(LongestRising, LeavesOutAsFewNumbersAsPossible) {
+  EXPECT_THAT(longest_rising(std::vector<std::size_t>{7, 1, 2, 9, 3, 0}), testing::ElementsAre(1, 2, 4));
+  EXPECT_THAT(longest_rising({}), testing::IsEmpty());
+}
+
+}  // namespace
+}  // namespace syncline::sequence
