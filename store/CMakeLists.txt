@@ -41,6 +41,8 @@ syncline_library(store UMBRELLA
     leaf_group.cc
     leaf_group.h
     lease.cc
+    list_matching.cc
+    list_matching.h
     membership.cc
     memory_order.cc
     offers.cc

@@ -9,18 +9,23 @@
 namespace syncline {
 namespace {
 
+template <LeafReader R>
+Json json_of_object(R& reader, Place place, Type type, JsonTypes types);
+
 // Puts the JSON of an object at `json`. Adds its type if the caller wants that, or if several types share the
 // name. JSON with a type can restore the object, so a summary then has all its data instead of a number.
-void add_object(Json& json, bool alone, JsonTypes types, Reader& reader, Place place, Type type) {
+template <LeafReader R>
+void add_object(Json& json, bool alone, JsonTypes types, R& reader, Place place, Type type) {
   if (alone && is_known(type) && types == JsonTypes::where_needed) {
-    json = object_to_json(reader, place, type, types);
+    json = json_of_object(reader, place, type, types);
   } else {
     json["$types"][type_name(type)] = is_summary(type) ? value_to_json(summary_reading(reader, place, type))
-                                                       : object_to_json(reader, place, type, types);
+                                                       : json_of_object(reader, place, type, types);
   }
 }
 
-Json children_to_json(Reader& reader, Place map, Type map_type, JsonTypes types) {
+template <LeafReader R>
+Json children_to_json(R& reader, Place map, Type map_type, JsonTypes types) {
   std::vector<std::pair<std::string, Type>> children;
   for_each_child(reader, map, map_type, {}, [&children](std::string_view name, Type type) {
     children.emplace_back(name, type);
@@ -37,7 +42,8 @@ Json children_to_json(Reader& reader, Place map, Type map_type, JsonTypes types)
   return all;
 }
 
-Json items_to_json(Reader& reader, Place list, JsonTypes types) {
+template <LeafReader R>
+Json items_to_json(R& reader, Place list, JsonTypes types) {
   Json all = Json::array();
   for (const ListItem& item : sequence::list_items(reader, list)) {
     all.push_back(item.type ? Json() : value_to_json(item.value));
@@ -50,21 +56,8 @@ Json items_to_json(Reader& reader, Place list, JsonTypes types) {
   return all;
 }
 
-// Converts everything under one key. `of_key` has the types that it has there.
-Json groups_to_json(Reader& reader, const std::vector<LeafGroup>& of_key, JsonTypes types) {
-  Json place;
-  for (const LeafGroup& group : of_key)
-    add_object(place, of_key.size() == 1, types, reader, group.key, group.type);
-  return place;
-}
-
-}  // namespace
-
-void add_shown(Json& object, Shape shape, std::string_view element, const Value& value) {
-  (shape == Shape::fields ? object[member_name(element)] : object.emplace_back()) = value_to_json(value);
-}
-
-Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types) {
+template <LeafReader R>
+Json json_of_object(R& reader, Place place, Type type, JsonTypes types) {
   switch (const Shape shape = shape_of(type)) {
     case Shape::scalar: {
       const auto value = scalar_reading(reader, place, type);
@@ -92,6 +85,28 @@ Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types) {
     return true;
   });
   return {{"$leaves", leaves}};
+}
+
+// Converts everything under one key. `of_key` has the types that it has there.
+Json groups_to_json(Reader& reader, const std::vector<LeafGroup>& of_key, JsonTypes types) {
+  Json place;
+  for (const LeafGroup& group : of_key)
+    add_object(place, of_key.size() == 1, types, reader, group.key, group.type);
+  return place;
+}
+
+}  // namespace
+
+void add_shown(Json& object, Shape shape, std::string_view element, const Value& value) {
+  (shape == Shape::fields ? object[member_name(element)] : object.emplace_back()) = value_to_json(value);
+}
+
+Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types) {
+  return json_of_object(reader, place, type, types);
+}
+
+Json object_to_json(Transaction& transaction, Place place, Type type, JsonTypes types) {
+  return json_of_object(transaction, place, type, types);
 }
 
 std::string to_json(Reader& reader, std::string_view prefix, JsonTypes types) {

@@ -28,6 +28,7 @@ std::optional<Value> value_from(const Json& json);
 
 // Returns what readers see of one object. `types` applies to the children of a map.
 Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types);
+Json object_to_json(Transaction& transaction, Place place, Type type, JsonTypes types);
 
 // Returns the text of an object with these keys. A key that doesn't exist has the value null.
 std::string keys_to_json(Reader& reader, const std::set<std::string>& keys);

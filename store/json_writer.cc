@@ -5,6 +5,7 @@
 #include "crdt/key_logic.h"
 #include "store/json.h"
 #include "store/leaf_group.h"
+#include "store/list_matching.h"
 
 namespace syncline {
 namespace {
@@ -114,29 +115,64 @@ class JsonWriter {
     return type ? std::optional(ListItem{{}, {}, type}) : std::nullopt;
   }
 
-  // Keeps the elements that the list has already. JSON has no ids, so objects of one type match by their
-  // order.
+  // Keeps the elements that the list has already, so that concurrent edits stay with them.
   void write_items(Place place, const Json& json) {
-    const auto token_of = [](const ListItem& item) {
-      return item.type ? "o" + type_name(*item.type) : "v" + item.value.to_bytes();
-    };
-    std::vector<std::pair<ListItem, const Json*>> wanted;
-    std::vector<std::string> from, to;
+    std::vector<ListItem> wanted;
+    std::vector<const Json*> contents;
+    std::vector<ElementOutline> from, to;
     for (const Json& element : json) {
       const Json* content = &element;
       const auto item = item_from(content);
       if (!item) return fail(place, "an element of a list must have one known type");
-      wanted.emplace_back(*item, content);
-      to.push_back(token_of(*item));
+      wanted.push_back(*item);
+      contents.push_back(content);
     }
-    for (const ListItem& item : sequence::list_items(transaction_, place)) from.push_back(token_of(item));
-    for (const auto& [erased, inserted] : sequence::hunks_between(from, to)) {
-      sequence::list_erase(transaction_, place, inserted.begin, erased.end - erased.begin);
-      for (std::size_t at = inserted.begin; at < inserted.end; ++at)
-        sequence::list_insert(transaction_, place, at, wanted[at].first.value, wanted[at].first.type);
+    const std::vector<ListItem> present = sequence::list_items(transaction_, place);
+    for (const ListItem& item : present) from.emplace_back(item.type, content_of(place, item));
+    for (std::size_t at = 0; at < wanted.size() && !present.empty(); ++at)
+      to.emplace_back(wanted[at].type, *contents[at]);
+    const ElementMatches matches = present.empty() ? ElementMatches(wanted.size()) : match_elements(from, to);
+    arrange_items(place, present, wanted, matches);
+    for (std::size_t at = 0; at < wanted.size() && !transaction_.failed(); ++at) {
+      if (wanted[at].type) {
+        write_item(place, at, *wanted[at].type, *contents[at]);
+      } else if (matches[at] && present[*matches[at]].value != wanted[at].value) {
+        sequence::list_set(transaction_, place, at, wanted[at].value);
+      }
     }
-    for (std::size_t at = 0; at < wanted.size() && !transaction_.failed(); ++at)
-      if (const auto type = wanted[at].first.type) write_item(place, at, *type, *wanted[at].second);
+  }
+
+  Json content_of(Place list, const ListItem& item) {
+    if (!item.type) return value_to_json(item.value);
+    const std::string path = child_path(list, Type::list, item.id);
+    return object_to_json(transaction_, Place::at(path), *item.type, JsonTypes::where_needed);
+  }
+
+  // Erases, moves and inserts elements. Each one that doesn't stay goes right behind its predecessor.
+  void arrange_items(Place place, const std::vector<ListItem>& present, const std::vector<ListItem>& wanted,
+                     const ElementMatches& matches) {
+    std::vector<bool> is_kept(present.size()), stays(wanted.size());
+    for (const auto& old : matches)
+      if (old) is_kept[*old] = true;
+    for (const std::size_t at : staying_elements(matches)) stays[at] = true;
+    for (std::size_t old = 0, at = 0; old < present.size(); ++old)
+      is_kept[old] ? void(++at) : sequence::list_erase(transaction_, place, at, 1);
+    std::size_t next = 0;  // The position behind the predecessor.
+    for (std::size_t at = 0; at < wanted.size() && !transaction_.failed(); ++at, ++next) {
+      if (!matches[at]) {
+        sequence::list_insert(transaction_, place, next, wanted[at].value, wanted[at].type);
+        continue;
+      }
+      const auto id = sequence::element_named(present[*matches[at]].id);
+      const std::size_t now =
+          sequence::Editor(transaction_, place, Type::list).index().position_of(*id).value_or(0);
+      if (stays[at]) {
+        next = now;
+      } else {
+        if (now < next) --next;
+        sequence::list_move(transaction_, place, now, next);
+      }
+    }
   }
 
   void write_item(Place list, std::size_t at, Type type, const Json& json) {

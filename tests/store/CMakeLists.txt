@@ -11,6 +11,7 @@ syncline_test(keyspace_test
     keyspace_test.cc
     keyspace_types_test.cc
     keyspace_versions_test.cc
+    list_put_test.cc
     rights_test.cc
     sequence_pages_test.cc
     sequences_test.cc
