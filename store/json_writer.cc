@@ -13,8 +13,7 @@ namespace {
 // Writes JSON into a transaction. Makes the transaction fail if something can't be written.
 class JsonWriter {
  public:
-  JsonWriter(Transaction& transaction, JsonWrite mode)
-      : transaction_(transaction), replaces_(mode == JsonWrite::replace) {}
+  JsonWriter(Transaction& transaction, JsonWrite mode) : transaction_(transaction), mode_(mode) {}
 
   // Writes each member of an object to its own place. `path_of(name)` returns the path of that place.
   template <class PathOf>
@@ -42,14 +41,23 @@ class JsonWriter {
       }
     } else if (const auto type = type_for(place, json)) {
       objects.emplace_back(*type, &json);
+      if (mode_ == JsonWrite::patch) remove_other_shapes(place, *type, json);
     } else {
       return fail(place, "a number of more than 64 bits");
     }
-    for (const Type there : replaces_ ? types_at(transaction_, place) : std::vector<Type>()) {
+    for (const Type there : replaces() ? types_at(transaction_, place) : std::vector<Type>()) {
       const auto is_there = [&](const auto& object) { return object.first == there; };
       if (std::none_of(objects.begin(), objects.end(), is_there)) erase_object(transaction_, place, there);
     }
     for (const auto& [type, inner] : objects) write_object(place, type, *inner);
+  }
+
+  // Removes what would otherwise stay beside a new object. An empty array or object adds nothing.
+  void remove_other_shapes(Place place, Type type, const Json& json) {
+    if (json.is_structured() && json.empty()) return;
+    const std::vector<Type> there = types_at(transaction_, place);
+    if (std::find(there.begin(), there.end(), type) != there.end()) return;
+    for (const Type other : there) erase_object(transaction_, place, other);
   }
 
   std::optional<Type> type_for(Place place, const Json& json) {
@@ -70,12 +78,12 @@ class JsonWriter {
         return write_elements(place, type, json);
       case Shape::fields:
         if (!json.is_object()) break;
-        if (replaces_) remove_other_fields(place, json);
+        if (replaces()) remove_other_fields(place, json);
         for (const auto& [member, inner] : json.items()) write_field(place, member, inner);
         return;
       case Shape::children:
         if (!json.is_object()) break;
-        if (replaces_) remove_other_children(place, type, json);
+        if (replaces()) remove_other_children(place, type, json);
         return write_members(json, [&](const std::string& name) { return child_path(place, type, name); });
       case Shape::items:
         if (!json.is_array()) break;
@@ -88,7 +96,7 @@ class JsonWriter {
 
   void write_scalar(Place place, Type type, const Value& value) {
     assign_scalar(transaction_, place, type, value);
-    if (!replaces_ || type == Type::text) return;
+    if (!replaces() || type == Type::text) return;
     // A flag that is off reads as nothing.
     if (scalar_reading(transaction_, place, type).value_or(false) == value) return;
     if (!is_summary(type) || summary_reading(transaction_, place, type) != value) cannot_go_back(place, type);
@@ -99,7 +107,7 @@ class JsonWriter {
     for (const Json& element : json)
       with_value(place, element, [&](const Value& value) { values.push_back(value); });
     if (values.size() != json.size()) return;
-    if (replaces_) remove_other_elements(place, type, values);
+    if (replaces()) remove_other_elements(place, type, values);
     assign_elements(transaction_, place, type, std::move(values));
   }
 
@@ -251,8 +259,10 @@ class JsonWriter {
     transaction_.fail(Error{code, "write_json" + (where.empty() ? "" : " to " + where) + ": " + why});
   }
 
+  bool replaces() const { return mode_ == JsonWrite::replace; }
+
   Transaction& transaction_;
-  const bool replaces_;
+  const JsonWrite mode_;
 };
 
 }  // namespace

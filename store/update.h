@@ -28,10 +28,11 @@ using RegisterWriter = LwwRegister<Value>::Writer<Transaction>;
 using TextWriter = Text::Writer<Transaction>;
 using ListWriter = List::Writer<Transaction>;
 
-// What Update::write_json() does with existing data. Both ways write only what differs.
+// What Update::write_json() does with existing data. All ways write only what differs.
 enum class JsonWrite {
   add,      // Keeps elements and fields that the JSON doesn't name.
   replace,  // Makes each key of the JSON read exactly as given.
+  patch,    // Like `add`, but a value replaces an object or array at its place, and the other way round.
 };
 
 // One atomic change that is being written. Keys are bytes. A key may hold objects of several types, which

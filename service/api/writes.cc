@@ -107,7 +107,7 @@ Response write_key(Call& call) {
     operations.erase(key);
   } else {
     operations.write(key, parse_json(request.body, body_values_max),
-                     request.method == "PUT" ? JsonWrite::replace : JsonWrite::add);
+                     request.method == "PUT" ? JsonWrite::replace : JsonWrite::patch);
   }
   return commit(call, operations);
 }

@@ -179,7 +179,7 @@ void Operations::add(const Json& operation) {
   if (has_members(operation, {"put", "value"}, {"type"}))
     return write(name_in(operation["put"]), operation, JsonWrite::replace);
   if (has_members(operation, {"patch", "value"}, {"type"}))
-    return write(name_in(operation["patch"]), operation, JsonWrite::add);
+    return write(name_in(operation["patch"]), operation, JsonWrite::patch);
   if (has_members(operation, {"erase"})) return erase(name_in(operation["erase"]));
   std::string known = "expect + tag, put + value, patch + value, erase";
   for (const Verb& verb : verbs())
