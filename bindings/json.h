@@ -11,6 +11,7 @@ namespace syncline::bindings {
 inline Json parse(sl_text text) {
   Json json = Json::parse(view(text), nullptr, false);
   if (json.is_discarded()) refuse_text(text, "JSON, with quotes around each string");
+  take(check_integers(view(text)));
   return json;
 }
 

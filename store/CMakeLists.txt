@@ -33,6 +33,7 @@ syncline_library(store UMBRELLA
     guarded.h
     json.cc
     json.h
+    json_numbers.cc
     json_values.cc
     json_writer.cc
     keyspace.cc

@@ -25,6 +25,8 @@ std::optional<std::string> name_of(const std::string& member);
 Json value_to_json(const Value& value);
 // Returns the value that `json` stands for, or nothing if it isn't one.
 std::optional<Value> value_from(const Json& json);
+// Fails with `invalid_argument` if the text has an integer that parsing would round.
+Result<void> check_integers(std::string_view json);
 
 // Returns what readers see of one object. `types` applies to the children of a map.
 Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types);

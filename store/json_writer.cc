@@ -131,6 +131,7 @@ class JsonWriter {
     for (const Json& element : json) {
       const Json* content = &element;
       const auto item = item_from(content);
+      if (element.is_number() && !value_from(element)) return fail(place, "a number of more than 64 bits");
       if (!item) return fail(place, "an element of a list must have one known type");
       wanted.push_back(*item);
       contents.push_back(content);
@@ -272,6 +273,8 @@ void Update::write_json(std::string_view json, JsonWrite mode) {
   if (!all.is_object()) {
     return fail(Error{Errc::invalid_argument, "write_json: no JSON object"});
   }
+  if (const auto checked = check_integers(json); !checked)
+    return fail({checked.error().code, "write_json: " + checked.error().detail});
   JsonWriter(transaction_, mode).write_members(all, [](const std::string& key) { return Place(key).path(); });
 }
 

@@ -80,6 +80,16 @@ Response commit(const Call& call, const Operations& operations) {
   return json_response({{"repeated", is_repeated}, {"held_by", reached->held_by}, {"of", reached->of}});
 }
 
+// Refuses a misspelt member. Accepts those that a GET returns, so that a caller can write back what it read.
+void check_members(const Json& form) {
+  constexpr std::string_view known[] = {"value", "type", "spans", "items", "writes", "writes_total"};
+  if (!form.contains("value")) return;  // Operations::write() has advice for that.
+  for (const auto& member : form.items())
+    if (std::find(std::begin(known), std::end(known), member.key()) == std::end(known))
+      throw invalid(fmt::format(R"(there is no member {:.100}: the JSON takes "value" and "type")",
+                                json_text(member.key())));
+}
+
 Refusal lost_lease() { return not_found("such lease: it was released or lost"); }
 
 // Returns the id of the lease that the request names. The router has judged only the keyspace in the query.
@@ -106,8 +116,9 @@ Response write_key(Call& call) {
     call.keyspace();  // A removal creates no keyspace.
     operations.erase(key);
   } else {
-    operations.write(key, parse_json(request.body, body_values_max),
-                     request.method == "PUT" ? JsonWrite::replace : JsonWrite::patch);
+    const Json form = parse_json(request.body, body_values_max);
+    check_members(form);
+    operations.write(key, form, request.method == "PUT" ? JsonWrite::replace : JsonWrite::patch);
   }
   return commit(call, operations);
 }

@@ -95,6 +95,7 @@ Json form_of(Reader& reader, std::string_view key, std::map<Type, KeySurvey::Obj
 
 Json parse_json(std::string_view text, std::size_t values_max) {
   check_extent(text, values_max);
+  or_refuse(check_integers(text));
   try {
     return Json::parse(text);
   } catch (const Json::exception& error) {

@@ -23,5 +23,30 @@ class ExactWrites(Case):
         self.daemon.update({"patch": "k", "value": 7})
         self.assertEqual(self.daemon.value("k"), 7)
 
+    def test_a_long_integer_is_never_rounded(self):
+        for number in (123456789012345678901234567890, -(2**63) - 1, 2**64 - 1, 2**64 + 1):
+            for body in ({"value": number}, {"value": {"a": [number]}}, {"type": "list", "value": [number]}):
+                answer = self.write(body)
+                self.assertEqual(answer.status, 400, body)
+            self.assertEqual(self.daemon.ask("POST", "/v1/update", [{"reg": "k", "set": number}]).status, 400)
+        self.assertIn("would be rounded", syncline("--data", "a", "put", "shop", "k", "1" * 30).stderr)
+        self.assertEqual(self.daemon.keys(), {})
+
+    def test_a_real_number_may_be_written_with_all_its_digits(self):
+        for digits in ("100000000000000000000", "123456789012345680000", str(2**70), "0." + "1" * 30):
+            self.assertEqual(self.write('{"value":%s}' % digits).status, 200, digits)
+        self.assertEqual(self.write({"value": "1" * 30}).status, 200)
+
+    def test_a_misspelt_member_is_refused(self):
+        answer = self.write({"tpye": "list", "value": [3, 1, 1]})
+        self.assertRefused(answer, 400, "invalid_argument")
+        self.assertIn("tpye", answer.body["detail"])
+
+    def test_what_a_get_returns_can_be_put_back(self):
+        for kind, value, more in (("text", "tea", "spans"), ("list", [1], "items")):
+            self.write({"type": kind, "value": value})
+            form = self.daemon.ask("GET", "/v1/data", key="k", writes="", **{more: ""}).body
+            self.assertEqual(self.write(form).status, 200, form)
+
 
 unittest.main()
