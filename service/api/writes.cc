@@ -64,9 +64,11 @@ Response commit(const Call& call, const Operations& operations) {
   const milliseconds timeout = call.wait_of("timeout");
   Keyspace keyspace = keyspace_to_write(call, operations);
   bool is_repeated = true;
+  Json differing;
   const auto write = [&](Update& update) {
     is_repeated = false;
     operations.apply(update);
+    if (!update.failed()) differing = operations.differing_keys(update);
   };
   const Result<Version> written = is_agreed(keyspace.name()) ? keyspace.agree(write, timeout)
                                   : token                    ? keyspace.update(*token, write)
@@ -74,10 +76,13 @@ Response commit(const Call& call, const Operations& operations) {
   if (!written && written.error().code == Errc::aborted)
     throw Refusal(412, "changed", written.error().detail);
   const Version version = or_refuse(written);
-  if (!quorum) return json_response({{"repeated", is_repeated}});
+  Json answer = {{"repeated", is_repeated}};
+  if (!differing.empty()) answer["reads_as"] = call.has("key") ? differing.front() : differing;
+  if (!quorum) return json_response(answer);
   const auto reached = keyspace.confirm(version, *quorum, timeout);
   if (!reached) throw Refusal(Errc::timeout, reached.error().detail);  // Whatever failed, the write stays.
-  return json_response({{"repeated", is_repeated}, {"held_by", reached->held_by}, {"of", reached->of}});
+  answer.update({{"held_by", reached->held_by}, {"of", reached->of}});
+  return json_response(answer);
 }
 
 // Refuses a misspelt member. Accepts those that a GET returns, so that a caller can write back what it read.

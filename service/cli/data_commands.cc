@@ -35,6 +35,12 @@ Json send_update(Client& client, const CommandLine& line, std::string operations
 }
 
 int show_write(const CommandLine& line, const Json& answer) {
+  const Json differing = answer.value("reads_as", Json::object());
+  for (const auto& key : differing.items())
+    fmt::print(stderr,
+               "syncline: warning: {} reads as {:.200}. Without a type, an array becomes a sorted set, and "
+               "empty arrays and objects vanish. The type list keeps the order.\n",
+               printable(json_text(key.key())), printable(json_text(key.value())));
   std::string text = answer.at("repeated") ? "This write was made before.\n" : "";
   if (answer.contains("held_by"))
     text += fmt::format("{} of {} members have it on disk.\n", answer["held_by"].dump(), answer["of"].dump());

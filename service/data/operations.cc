@@ -158,6 +158,23 @@ std::function<void(Update&)> step_of(const Verb& verb, const Json& operation) {
   };
 }
 
+// Returns whether the JSON has an array or an empty object, and names no type.
+bool may_read_differently(const Json& json) {
+  if (!json.is_structured() || json.contains("$types")) return false;
+  return json.is_array() || json.empty() || std::any_of(json.begin(), json.end(), may_read_differently);
+}
+
+// Returns whether a reader finds what was given. Values may be spelt in several ways.
+bool reads_as_given(const Json& given, const Json& read) {
+  if (const auto value = value_from(given)) return value == value_from(read);
+  if (given.contains("$types")) return true;  // The caller chose these types.
+  if (given.type() != read.type() || given.size() != read.size()) return false;
+  if (given.is_array()) return std::equal(given.begin(), given.end(), read.begin(), reads_as_given);
+  for (const auto& member : given.items())
+    if (!read.contains(member.key()) || !reads_as_given(member.value(), read[member.key()])) return false;
+  return true;
+}
+
 }  // namespace
 
 Operations Operations::parse(const Json& list) {
@@ -183,8 +200,10 @@ void Operations::add(const Json& operation) {
   if (has_members(operation, {"erase"})) return erase(name_in(operation["erase"]));
   std::string known = "expect + tag, put + value, patch + value, erase";
   for (const Verb& verb : verbs())
-    if (has_members(operation, {verb.object, verb.verb}, {"type", "path"}))
+    if (has_members(operation, {verb.object, verb.verb}, {"type", "path"})) {
+      untyped_.erase(name_in(operation[verb.object]));
       return steps_.push_back(step_of(verb, operation));
+    }
   for (const Verb& verb : verbs()) known += fmt::format(", {} + {}", verb.object, verb.verb);
   throw invalid("its members must be one of these: " + known);
 }
@@ -197,9 +216,13 @@ void Operations::expect(std::string key, std::string tag) {
 void Operations::write(std::string_view key, const Json& form, JsonWrite mode) {
   steps_.emplace_back(
       [json = writing_of(key, form), mode](Update& update) { update.write_json(json, mode); });
+  untyped_.erase(std::string(key));
+  if (mode == JsonWrite::replace && !form.contains("type") && may_read_differently(form["value"]))
+    untyped_.emplace(key, form["value"]);
 }
 
 void Operations::erase(std::string key) {
+  untyped_.erase(key);
   steps_.emplace_back([key = std::move(key)](Update& update) { update.erase(key); });
 }
 
@@ -218,6 +241,17 @@ void Operations::apply(Update& update) const {
   }
   for (const auto& step : steps_)
     if (!update.failed()) step(update);
+}
+
+Json Operations::differing_keys(Update& update) const {
+  Json differing = Json::object();
+  for (const auto& [key, given] : untyped_) {
+    const std::vector<Type> types = types_at(update.leaves(), key);
+    Json read =
+        types.empty() ? Json() : object_to_json(update.leaves(), key, types.front(), JsonTypes::where_needed);
+    if (!reads_as_given(given, read)) differing[member_name(key)] = for_javascript(std::move(read));
+  }
+  return differing;
 }
 
 }  // namespace syncline::service

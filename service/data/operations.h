@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,12 +24,16 @@ class Operations {
   bool expects_a_key() const;
   // Runs the operations. Fails the update with `aborted` if a condition doesn't hold.
   void apply(Update& update) const;
+  // Returns each key that was put without a type and that reads differently from what was given, with its
+  // value. An array becomes a sorted set, and empty containers vanish. Call it after apply().
+  Json differing_keys(Update& update) const;
 
  private:
   void add(const Json& operation);
 
   std::vector<std::pair<std::string, std::string>> tags_;  // With their keys.
   std::vector<std::function<void(Update&)>> steps_;
+  std::map<std::string, Json> untyped_;  // By key: values that may read differently.
 };
 
 }  // namespace syncline::service

@@ -48,5 +48,16 @@ class ExactWrites(Case):
             form = self.daemon.ask("GET", "/v1/data", key="k", writes="", **{more: ""}).body
             self.assertEqual(self.write(form).status, 200, form)
 
+    def test_the_answer_says_if_an_untyped_value_reads_differently(self):
+        self.assertEqual(self.write({"value": [151.2, -33.9]}).body["reads_as"], [-33.9, 151.2])
+        self.assertEqual(self.write({"value": {"name": "Ada", "tags": []}}).body["reads_as"], {"name": "Ada"})
+        self.assertEqual(self.write({"value": []}).body["reads_as"], None)
+        self.assertEqual(self.daemon.update({"put": "j", "value": [1, 1]})["reads_as"], {"j": [1]})
+        done = syncline("--data", "a", "put", "shop", "k", "[2,1]")
+        self.assertEqual((done.returncode, done.stdout), (0, ""))
+        self.assertIn('warning: "k" reads as [1,2]', done.stderr)
+        for body in ({"value": ["apples"]}, {"value": [2**60]}, {"type": "or_set", "value": [2, 1]}):
+            self.assertEqual(self.write(body).body, {"repeated": False})
+
 
 unittest.main()
