@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "store/update.h"
 #include "sync/agreed/council.h"
@@ -143,23 +144,31 @@ TEST(Orphans, TheProposerRemovesWhatNobodyRepeats_R_ORD_2) {
   EXPECT_EQ(shop.a.stored_requests(), 1U) << "only that of the second hub";
 }
 
+// Lets these voters accept a proposal of the first hub. Their votes reach that hub, and nothing comes back.
+void decide_unheard(Shop& shop, const std::vector<Asker*>& voters) {
+  shop.a.ask();
+  if (shop.a.step() != Council::Step::proposed) return shop.a.settle();
+  const EarlyVote proposal = shop.a.council().take_proposals().at(0);
+  shop.a.settle();
+  for (Asker* const voter : voters) {
+    voter->council().handle_proposal(proposal);
+    voter->settle();
+    Link link(shop.clock, shop.a.peer(), voter->peer());
+    link.operate_on(0, [](Message& message) {
+      return !std::holds_alternative<Push>(message) && !std::holds_alternative<Chunk>(message);
+    });
+    link.run(200ms);
+  }
+  shop.a.settle();
+}
+
 // Takes one step of a story before the first hub is lost.
 void take_step(Shop& shop, std::string_view step) {
   if (step == "A proposes") shop.a.ask(), shop.a.settle();
   if (step == "the till asks") shop.till.ask(), shop.till.settle();
   if (step == "A serves the till") shop.serve(shop.a);
   if (step == "A meets B") shop.meet(shop.a, shop.b);
-  if (step != "only A learns of a decision") return;
-  shop.a.ask();
-  if (shop.a.step() != Council::Step::proposed) return shop.a.settle();
-  shop.b.council().handle_proposal(shop.a.council().take_proposals().at(0));
-  shop.a.settle(), shop.b.settle();
-  Link link(shop.clock, shop.a.peer(), shop.b.peer());
-  link.operate_on(0, [](Message& message) {
-    return !std::holds_alternative<Push>(message) && !std::holds_alternative<Chunk>(message);
-  });
-  link.run(200ms);
-  shop.a.settle();
+  if (step == "only A learns of a decision") decide_unheard(shop, {&shop.b});
 }
 
 TEST(LostHub, ARequestDoesNotDependOnItsVotes_R_ORD_2) {
@@ -168,11 +177,37 @@ TEST(LostHub, ARequestDoesNotDependOnItsVotes_R_ORD_2) {
   EXPECT_TRUE(shop.goes_on_without_a());
 }
 
+// Two of five voters are lost. The others wait for a ballot of one of them, so only a new ballot helps.
 TEST(LostHub, VotersRecoverADecisionThatOnlyTheDeviceHas_R_ORD_2) {
   Shop shop;
-  for (const char* step : {"only A learns of a decision", "A serves the till"}) take_step(shop, step);
+  Asker d(shop.clock, 5), e(shop.clock, 6);
+  std::vector<ActorId> voters = shop.a.council().voters(pay);
+  for (Asker* const hub : {&d, &e}) {
+    voters.push_back(*hub->council().voter(pay, shop.clock.now));
+    shop.meet(shop.a, *hub);
+  }
+  ASSERT_TRUE(shop.a.council().ask_for_voters(pay, voters, shop.clock.now));
+  shop.a.ask();  // After this decision, the first hub may propose early again.
+  for (int i = 0; i < 3; ++i)
+    for (Asker* const hub : {&shop.b, &shop.c, &d, &e}) shop.meet(shop.a, *hub);
+  ASSERT_EQ(e.council().voters(pay).size(), 5U);
+
+  Request request = e.ask();
+  for (int i = 0; i < 5; ++i) e.council().urge(pay, request), e.settle();
+  e.council().withdraw(pay, request);
+  shop.meet(d, e);
+  decide_unheard(shop, {&shop.b, &shop.c});
+  shop.serve(shop.a);
+  for (Asker* const hub : {&shop.b, &shop.c}) shop.meet(d, *hub);
   ASSERT_GT(shop.till.council().position(pay), shop.b.council().position(pay));
-  EXPECT_TRUE(shop.goes_on_without_a());
+
+  request = shop.till.ask();
+  for (int i = 0; i < 12 && !shop.till.is_applied(request); ++i) {
+    shop.till.council().urge(pay, request);
+    shop.serve(shop.b);
+    for (Asker* const hub : {&shop.c, &d, &shop.c, &d}) shop.meet(shop.b, *hub);
+  }
+  EXPECT_TRUE(shop.till.is_applied(request));
 }
 
 TEST(LostHub, TheDeviceGoesOnAfterEveryShortStory_R_ORD_2) {
