@@ -59,7 +59,7 @@ Result<Policy> Policy::parse(std::string_view text) {
       return wrong("a star may only stand at the end");
     const auto access = access_from(parts[2]);
     if (!access) return wrong(fmt::format("'{}' isn't an access: use none, read, write or carry", parts[2]));
-    policy.lines_.push_back({lines.number(), {std::string(parts[1]), *access, std::string(parts[0])}});
+    policy.lines_.push_back({lines.number(), std::string(parts[0]), {std::string(parts[1]), *access}});
   }
   return policy;
 }
@@ -67,7 +67,7 @@ Result<Policy> Policy::parse(std::string_view text) {
 AccessRules Policy::rules_for(std::string_view name, bool is_hub, const ActorPrefix& writer) const {
   std::vector<AccessRules::Rule> rules;
   for (const Line& line : lines_)
-    if (matches(line.rule.names, name)) rules.push_back(line.rule);
+    if (matches(line.names, name)) rules.push_back(line.rule);
   if (is_hub && rules.empty()) return {};
   return {std::move(rules), writer, is_hub};
 }
@@ -76,7 +76,7 @@ Policy::Verdict Policy::check(std::string_view name, bool is_hub, std::string_vi
   std::vector<AccessRules::Rule> rules;
   std::vector<std::size_t> numbers;
   for (const Line& line : lines_) {
-    if (!matches(line.rule.names, name)) continue;
+    if (!matches(line.names, name)) continue;
     rules.push_back(line.rule);
     numbers.push_back(line.number);
   }

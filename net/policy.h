@@ -6,8 +6,8 @@
 //   phone/ada     *            none
 //
 // A star stands only at the end, for any rest. If several lines match, `none` wins, and otherwise the
-// greatest access. A hub may do everything, unless a line matches its name. Agreed keyspaces have two
-// more rules; see AccessRules::of(). docs/access.md explains the words.
+// greatest access. A hub may do everything, unless a line matches its name. Votes follow their agreed
+// keyspace; see AccessRules::of(). docs/access.md explains the words.
 #pragma once
 
 #include <cstddef>
@@ -42,6 +42,7 @@ class SYNCLINE_EXPORT Policy {
  private:
   struct Line {
     std::size_t number = 0;
+    std::string names;  // A name, or the beginning of names and a star.
     AccessRules::Rule rule;
   };
 

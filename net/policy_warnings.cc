@@ -70,13 +70,13 @@ std::vector<std::string> Policy::warnings() const {
   // The line with the greatest access, by names and by keyspaces.
   std::map<std::string, std::map<std::string, const Line*>> greatest;
   for (const Line& line : lines_) {
-    const Line*& known = greatest[line.rule.names][line.rule.keyspaces];
+    const Line*& known = greatest[line.names][line.rule.keyspaces];
     if (known == nullptr || line.rule.access > known->rule.access) known = &line;
   }
   // Returns a line that gives more wherever this one matches.
   const auto stronger_than = [&](const Line& line) {
     const Line* stronger = nullptr;
-    for_each_including(greatest, line.rule.names, [&](const auto& by_keyspaces) {
+    for_each_including(greatest, line.names, [&](const auto& by_keyspaces) {
       for_each_including(by_keyspaces, line.rule.keyspaces, [&](const Line* other) {
         if (other->rule.access <= line.rule.access) return;
         if (AccessRules({line.rule, other->rule}, {}).ruling(line.rule.keyspaces).access > line.rule.access)
@@ -88,8 +88,8 @@ std::vector<std::string> Policy::warnings() const {
   LineWarnings found;
   for (const Line& line : lines_) {
     const AccessRules::Rule& rule = line.rule;
-    if (const auto of_names = doubt_about_names(rule.names)) {
-      found.add(line.number, fmt::format("the name {} {}", rule.names, *of_names));
+    if (const auto of_names = doubt_about_names(line.names)) {
+      found.add(line.number, fmt::format("the name {} {}", line.names, *of_names));
     } else if (const auto of_keyspaces = doubt_about_word(rule.keyspaces)) {
       found.add(line.number, fmt::format("the keyspace {} {}", rule.keyspaces, *of_keyspaces));
     } else if (const Line* const other = rule.access == Access::none ? nullptr : stronger_than(line)) {

@@ -7,11 +7,6 @@ namespace {
 
 bool is_system(std::string_view keyspace) { return keyspace.starts_with("syncline."); }
 
-// Returns whether the pattern `wide` matches all that the pattern `narrow` matches.
-bool includes_pattern(const std::string& wide, std::string_view narrow) {
-  return AccessRules::Rule{.keyspaces = wide}.matches(narrow);
-}
-
 }  // namespace
 
 bool AccessRules::Rule::matches(std::string_view keyspace) const {
@@ -55,7 +50,7 @@ AccessRules::Ruling AccessRules::ruling(std::string_view keyspace) const {
   Ruling greatest;
   for (std::size_t place = 0; place < rules_.size(); ++place) {
     const Rule& rule = rules_[place];
-    if (!rule.matches(keyspace) || is_overruled(rule, keyspace)) continue;
+    if (!rule.matches(keyspace)) continue;
     if (rule.access == Access::none) return {Access::none, place};
     if (rule.access > greatest.access) greatest = {rule.access, place};
   }
@@ -79,16 +74,6 @@ AccessRules::Ruling AccessRules::ruling_on_votes(std::string_view votes) const {
     names_votes = names_votes || !is_general;
   }
   return names_votes ? greatest : agreed;
-}
-
-// Returns whether the rule says `write`, and a narrower rule lets the peer only read this agreed keyspace.
-bool AccessRules::is_overruled(const Rule& rule, std::string_view keyspace) const {
-  if (rule.access != Access::write || !is_agreed(keyspace)) return false;
-  return std::any_of(rules_.begin(), rules_.end(), [&](const Rule& limit) {
-    return limit.access == Access::read && is_agreed(limit.keyspaces) && limit.matches(keyspace) &&
-           includes_pattern(rule.keyspaces, limit.keyspaces) && includes_pattern(rule.names, limit.names) &&
-           (limit.keyspaces != rule.keyspaces || limit.names != rule.names);
-  });
 }
 
 }  // namespace syncline

@@ -43,7 +43,6 @@ class SYNCLINE_EXPORT AccessRules {
   struct Rule {
     std::string keyspaces;  // A name, or the beginning of names followed by '*'.
     Access access = Access::none;
-    std::string names = "*";  // The peers for which a policy has this rule, in the form of `keyspaces`.
 
     bool matches(std::string_view keyspace) const;
     friend bool operator==(const Rule&, const Rule&) = default;
@@ -79,8 +78,8 @@ class SYNCLINE_EXPORT AccessRules {
   // Returns the greatest access of all rules that match. If one of them says `none`, it wins. Every peer that
   // can read anything can read system keyspaces.
   //
-  // In an agreed keyspace, a `read` rule that begins with "agreed/" limits all wider `write` rules. Its votes
-  // have the same access, unless a rule or an answer is about them. They are shut if the keyspace is shut.
+  // The votes about an agreed keyspace have its access, unless a rule or an answer is about them. They are
+  // shut if the keyspace is shut.
   Access of(std::string_view keyspace) const;
   // Like of(), but looks only at the rules, and treats system keyspaces like all others.
   Ruling ruling(std::string_view keyspace) const;
@@ -103,7 +102,6 @@ class SYNCLINE_EXPORT AccessRules {
   bool allows_something() const;
   Access answer_about(std::string_view keyspace) const;
   Ruling ruling_on_votes(std::string_view votes) const;
-  bool is_overruled(const Rule& rule, std::string_view keyspace) const;
 
   bool is_limited_ = false;
   bool is_hub_ = true;

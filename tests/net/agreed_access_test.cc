@@ -19,26 +19,23 @@ TEST(AgreedPolicy, GivesVotesTheAccessOfTheirKeyspace_R_SEC_3) {
     std::size_t line;  // Decides about the votes.
   };
   using enum Access;
-  const std::vector<Case> cases = {
-      {"till agreed/k write", write, write, 1},
-      {"till agreed/k read", read, read, 1},
-      {"till agreed/* carry", carry, carry, 1},
-      {"till * read\ntill agreed/k write", write, write, 2},
-      {"till votes/k write\ntill agreed/k read", read, write, 1},
-      {"till votes/k write", none, none, 0},
-      {"till * write\ntill agreed/k none", none, none, 2},
-      {"till votes/k carry\ntill agreed/* none", none, none, 2},
-      {"till * write\ntill votes/k none", write, none, 2},
-      {"till agreed/k write\ntill votes/* read", write, read, 2},
-      {"till * write\ntill agreed/k read", read, read, 2},
-      {"* agreed/* write\ntill agreed/k read", read, read, 2},
-      {"till * write\ntill agreed/k read\ntill votes/other write", read, read, 2},
-      {"till * write\ntill agreed/k read\ntill votes/k read", read, read, 2},
-      {"till * write\ntill agreed/k read\ntill votes/k write", read, write, 3},
-      {"till * write\ntill agreed/other read", write, write, 1},
-      {"till agreed/* read\ntill agreed/k write", write, write, 2},
-      {"* agreed/* read\ntill * write", write, write, 2},
-      {"till * carry\ntill agreed/k read", carry, carry, 1}};
+  const std::vector<Case> cases = {{"till agreed/k write", write, write, 1},
+                                   {"till agreed/k read", read, read, 1},
+                                   {"till agreed/* carry", carry, carry, 1},
+                                   {"till * read\ntill agreed/k write", write, write, 2},
+                                   {"till votes/k write\ntill agreed/k read", read, write, 1},
+                                   {"till votes/k write", none, none, 0},
+                                   {"till * write\ntill agreed/k none", none, none, 2},
+                                   {"till votes/k carry\ntill agreed/* none", none, none, 2},
+                                   {"till * write\ntill votes/k none", write, none, 2},
+                                   {"till agreed/k write\ntill votes/* read", write, read, 2},
+                                   {"till * write\ntill agreed/k read", write, write, 1},
+                                   {"till * read\ntill votes/other write", read, read, 1},
+                                   {"till * read\ntill votes/k write", read, write, 2},
+                                   {"till * write\ntill agreed/other read", write, write, 1},
+                                   {"till agreed/* read\ntill agreed/k write", write, write, 2},
+                                   {"* agreed/* read\ntill * write", write, write, 2},
+                                   {"till * carry\ntill agreed/k read", carry, carry, 1}};
   for (const Case& each : cases) {
     const Policy policy = *Policy::parse(each.policy);
     const AccessRules rules = policy.rules_for("till", false, {});

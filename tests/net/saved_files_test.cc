@@ -88,7 +88,7 @@ TEST(PolicyWarnings, NameTheLineThatWasProbablyMeantOtherwise) {
 
 TEST(PolicyWarnings, LeaveOrdinaryPoliciesAlone) {
   EXPECT_THAT(warnings_about("phone/* * read\nphone/* orders write\nphone/ada * none\nphone/ada menu write\n"
-                             "till * write\ntill agreed/pay read\nhub-1 * carry\nbob bob's-caf\u00e9 read\n"),
+                             "till * write\ntill agreed/pay none\nhub-1 * carry\nbob bob's-caf\u00e9 read\n"),
               IsEmpty());
 }
 

@@ -52,12 +52,18 @@ class AgreedKeyspaces(Secured):
         for path in ("/v1/status", "/v1/notices", "/metrics"):
             self.assertNotIn("/pay", str(self.ask("till", "GET", path).body))
 
-    def test_read_limits_a_general_write(self):
-        self.add_to_policy("till agreed/pay read\n")
+    def test_a_reader_cannot_ask(self):
+        Path("policy.txt").write_text("till shop write\ntill * read\n")
+        self.daemon.cli("reload")
         self.assertEqual((self.write("agreed/pay"), self.write()), (403, 200))
         self.assertEqual(self.ask("till", "GET", "/v1/data", keyspace="agreed/pay").status, 200)
         checked = run("syncline-keys", "check", "policy.txt", "till", "votes/pay")
-        self.assertEqual((checked.stdout, checked.stderr), ("read (line 3)\n", ""))
+        self.assertEqual((checked.stdout, checked.stderr), ("read (line 2)\n", ""))
+
+    def test_read_under_a_general_write_gets_a_warning(self):
+        self.add_to_policy("till agreed/pay read\n")
+        self.assertEqual(self.write("agreed/pay"), 200)
+        self.assertIn("line 3: it has no effect", self.daemon.cli("doctor", status=1))
 
     def test_a_revoked_caller_cannot_keep_its_lease_through_another_keyspace(self):
         held = self.ask("till", "POST", "/v1/hold", keyspace="agreed/pay", key="lock", ttl="1h")
