@@ -60,6 +60,7 @@ Result<void> check_has_voters(const ReplicaState& state, std::string_view name) 
 }
 
 Result<void> check_may_ask(const ReplicaState& state, std::string_view name) {
+  if (const auto checked = check_agreed(name); !checked) return checked;
   const KeyspaceState* const votes = state.engine->find_keyspace(votes_about(name));
   if (votes == nullptr || state.engine->access(*votes) >= Access::write) return {};
   return failure(Errc::denied,
