@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "store/keyspace.h"
+#include "store/replica/voter_facts.h"
 #include "store/replica_state.h"
 
 namespace syncline {
@@ -11,7 +12,7 @@ Result<void> Replica::write_as(const ActorPrefix& prefix, std::vector<ActorPrefi
   Turn turn(state_);
   if (turn->closed()) return turn.fail({Errc::closed, "the replica was closed"});
   if (auto logs = turn->need_logs(); !logs) return turn.fail(logs.error());
-  const auto moved = turn->engine->write_as(prefix, turn->now(), std::move(former));
+  const auto moved = turn->engine->write_as(prefix, turn->now(), std::move(former), votes_to_keep(*turn));
   const auto stored = turn->drain_engine(ReplicaState::Commit::now);
   return turn.finish(moved ? stored : moved);
 }

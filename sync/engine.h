@@ -216,7 +216,10 @@ class SYNCLINE_EXPORT Engine {
   // (sync/access_rules.h). Moves changes that no peer has to such an actor. All sessions become invalid if
   // there were any. `former` are prefixes of former names, which hubs accept from this replica, too. Fails as
   // `storage` or `damaged` if the disk does.
-  Result<void> write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former = {});
+  //
+  // The keyspaces in `kept`, which is sorted, keep the actors that they have.
+  Result<void> write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former = {},
+                        const std::vector<std::string>& kept = {});
   // Returns what hubs let this replica do in the keyspace. `carry` if none said anything yet.
   Access access(const KeyspaceState& keyspace) const;
   // Returns the last dots of own changes that hubs refuse, because this replica may only read.

@@ -27,6 +27,17 @@ Result<std::optional<ActorId>> former_voter(const ReplicaState& state, std::stri
   return std::nullopt;
 }
 
+// Hubs that limit this replica accept only ids of its name. Then the old id would be of no use.
+std::vector<std::string> votes_to_keep(const ReplicaState& state) {
+  std::vector<std::string> kept;
+  for (const std::string& keyspace : state.agreed.council->keyspaces()) {
+    if (!present_voter(state, keyspace)) continue;
+    const KeyspaceState& votes = *state.engine->find_keyspace(votes_about(keyspace));
+    if (state.engine->access(votes) == Access::carry) kept.push_back(votes_about(keyspace));
+  }
+  return kept;
+}
+
 void report_lost_votes(ReplicaState& state) {
   for (const std::string& keyspace : state.agreed.council->keyspaces()) {
     const auto voter = former_voter(state, keyspace).value_or(std::nullopt);

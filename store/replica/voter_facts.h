@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "crdt/dot.h"
 #include "crdt/error.h"
@@ -17,6 +18,9 @@ namespace syncline {
 std::optional<ActorId> present_voter(const ReplicaState& state, std::string_view keyspace);
 // Returns the voter that this store was before it lost its proof, or nothing. Fails if the disk does.
 Result<std::optional<ActorId>> former_voter(const ReplicaState& state, std::string_view keyspace);
+// Returns the keyspaces of votes whose actor must outlive a new name of this replica, because it is a voter's
+// id. They are sorted.
+std::vector<std::string> votes_to_keep(const ReplicaState& state);
 // Writes a line to the log for each keyspace in which this store has lost its vote.
 void report_lost_votes(ReplicaState& state);
 // Returns the data that Replica::rejoin() would give up, or the reason why it must not.

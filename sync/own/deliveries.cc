@@ -84,13 +84,15 @@ void Engine::Impl::note_access(KeyspaceState& keyspace, Access access) {
     notice(Notice::Kind::access_changed, keyspace, fmt::format("this replica may now {}", name_of(access)));
 }
 
-Result<void> Engine::write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former) {
+Result<void> Engine::write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former,
+                              const std::vector<std::string>& kept) {
   Impl& impl = *impl_;
   impl.work.wrote_as = std::move(former);
   if (impl.work.writes_as == prefix) return {};
   impl.work.writes_as = prefix;
   for (const auto& each : impl.keyspaces.all()) {
     KeyspaceState& keyspace = *each;
+    if (std::binary_search(kept.begin(), kept.end(), keyspace.name)) continue;
     const auto& unsent = keyspace.own_work.unsent();
     const bool moves = std::any_of(unsent.begin(), unsent.end(), [&](const OwnWork::Unsent& stretch) {
       return !keyspace.is_mine_now(stretch.actor);

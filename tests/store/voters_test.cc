@@ -42,6 +42,18 @@ TEST_F(Voters, AnOldCopyCausesNoRefusal_R_ORD_3) {
   EXPECT_EQ(code_of(while_linked(wire, [&] { return bobs.agree(take_name, 60s); })), "aborted");
 }
 
+// A node calls write_as() when it starts with a certificate.
+TEST_F(Voters, KeepTheirVotesUnderANewName_R_ORD_2) {
+  const ActorId voter = must(ada.voter_id(registry)), asker = must(bob.voter_id(registry));
+  must(adas.agree(free_name, 10s));  // No peer has this vote.
+  must(ada.write_as({{1, 2, 3}}));
+  must(bob.write_as({{4, 5, 6}}));
+  EXPECT_EQ(must(ada.voter_id(registry)), voter);
+  EXPECT_NE(must(bob.voter_id(registry)), asker);
+  Wire wire(clock, ada, bob);
+  must(while_linked(wire, [&] { return bobs.agree(take_name, 60s); }));
+}
+
 TEST_F(Voters, AreLinkedOrNot) {
   const auto state_of_ada = [&] { return bob.voting(registry).voters.at(0).state; };
   EXPECT_EQ(state_of_ada(), Voter::State::unlinked);
