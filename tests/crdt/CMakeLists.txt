@@ -40,4 +40,4 @@ syncline_test(sequence_search_test
   TIMEOUT 900
   LABELS full
   DEEP)
-syncline_test(wrong_clock_search_test SOURCES wrong_clock_search_test.cc LINKS syncline::crdt DEEP)
+syncline_test(wrong_clock_search_test SOURCES wrong_clock_search_test.cc LINKS syncline::crdt LABELS full DEEP)

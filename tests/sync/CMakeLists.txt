@@ -23,7 +23,7 @@ syncline_test(waits_search_test
   SOURCES model_checks.h state_search.h waits_model.cc waits_model.h waits_search_test.cc
   LABELS full
   DEEP)
-syncline_test(doubts_search_test SOURCES doubts_search_test.cc model_checks.h state_search.h DEEP)
+syncline_test(doubts_search_test SOURCES doubts_search_test.cc model_checks.h state_search.h LABELS full DEEP)
 syncline_test(safe_search_test
   SOURCES model_checks.h safe_model.cc safe_model.h safe_search_test.cc state_search.h
   LABELS full
