@@ -191,7 +191,7 @@ sl_code sl_watch(sl_keyspace* keyspace, sl_text prefix, sl_text since, sl_watche
 // Ends the watch. If the watcher is running on another thread, waits for it.
 void sl_unwatch(sl_subscription* subscription);
 
-// ---- agreed keyspaces and leases; see docs/agreed.md and docs/leases.md ----
+// ---- agreed keyspaces and leases; see docs/agreed.md ----
 
 // Creates a keyspace whose name begins with "agreed/", with this replica as its only voter. Call it once, on
 // one replica.

@@ -2,11 +2,11 @@
 //
 // A node is a hub or a device. Each hub connects to every other hub that it learns of (a full mesh), and
 // passes on their addresses. So joining one is enough to meet all. A device only connects to two hubs; set
-// `NodeOptions::attach` for that. docs/hubs.md says which to choose.
+// `NodeOptions::attach` for that. docs/operations.md says which to choose.
 //
 // Each link compares data once per tick and fetches what pushes missed. Ticks also show that a link is alive.
 //
-// Links are encrypted if `NodeOptions::security` is set; docs/encryption.md explains it. On loopback, nothing
+// Links are encrypted if `NodeOptions::security` is set; docs/security.md explains it. On loopback, nothing
 // needs to be set. Any other address needs `security` or `insecure_plaintext`.
 //
 // Threads: A node runs on its own thread, or on the caller's libuv loop. With its own thread, any thread may
@@ -263,7 +263,7 @@ class SYNCLINE_EXPORT Node {
   // Keyspace::update(); then some values may be removed already. O(leaves of the keyspace).
   Result<std::size_t> erase_by(std::string_view name, std::string_view keyspace);
   // Lets this hub take back changes of others from devices that may only write. Use it after hubs have lost
-  // changes that devices had seen; see docs/lost-hubs.md. `names` is a name, or the beginning of names
+  // changes that devices had seen; see docs/operations.md. `names` is a name, or the beginning of names
   // followed by '*'. Each such device may once bring all that it has in the keyspace, if it is connected at
   // some time within `duration`. It could forge any data then, so name only devices that you trust.
   //

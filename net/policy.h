@@ -7,7 +7,7 @@
 //
 // A star stands only at the end, for any rest. If several lines match, `none` wins, and otherwise the
 // greatest access. A hub may do everything, unless a line matches its name. Votes follow their agreed
-// keyspace; see AccessRules::of(). docs/access.md explains the words.
+// keyspace; see AccessRules::of(). docs/security.md explains the words.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What a node needs for encrypted links. docs/encryption.md explains the ways, and docs/access.md the policy.
+// What a node needs for encrypted links. docs/security.md explains the ways and the policy.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 # The program `syncline`: a daemon with an HTTP API and a dashboard, and the commands that talk to it.
-# docs/internals/service.md explains the folders.
+# docs/architecture.md explains the daemon.
 find_package(nlohmann_json 3.11 REQUIRED CONFIG)
 find_path(SYNCLINE_BOOST_INCLUDE_DIR boost/beast/websocket.hpp)
 mark_as_advanced(SYNCLINE_BOOST_INCLUDE_DIR)

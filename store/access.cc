@@ -1,4 +1,4 @@
-// What hubs let this replica do; see docs/access.md.
+// What hubs let this replica do; see docs/security.md.
 #include <utility>
 
 #include "store/keyspace.h"

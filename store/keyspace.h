@@ -223,7 +223,7 @@ class SYNCLINE_EXPORT Keyspace {
   // replica with links does this by itself; see ReplicaOptions::collect_leaves.
   Result<Collected> collect(std::size_t leaves_max = 1'024);
 
-  // ---- confirmed writes and fresh reads; see docs/consistency.md ----
+  // ---- confirmed writes and fresh reads; see docs/guarantees.md ----
   // Waits until enough members (Replica::add_member()) have all of `version` on disk, and returns how many
   // have it. This replica counts, too, if it is a member. For example, after `confirm(version,
   // Quorum::majority(), 1s)`, the change survives the loss of any minority of the members. Takes one round
@@ -255,7 +255,7 @@ class SYNCLINE_EXPORT Keyspace {
   // Then reads see every change that was decided before the call, and they are linearizable.
   Result<void> catch_up(std::chrono::milliseconds timeout) const;
 
-  // ---- access; see docs/access.md ----
+  // ---- access; see docs/security.md ----
   // Returns what the hubs let this replica do here, as the one said that was connected last. `carry` before
   // the first connection. Below `write`, update() fails with `denied`.
   Access access() const;

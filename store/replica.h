@@ -139,7 +139,7 @@ class SYNCLINE_EXPORT Replica {
   Result<std::string> only_here(std::string_view name);
   // Empties a keyspace on this device, so that it gets the state of its hubs again. Returns only_here() of
   // the moment before, and keeps no copy of that. Use it if the hubs can't accept the device's changes; see
-  // docs/lost-hubs.md.
+  // docs/operations.md.
   //
   // All links end, and the device connects again. Handles on the keyspace stay valid. Fails like only_here(),
   // and nothing changes then. Also fails like drop_keyspace().

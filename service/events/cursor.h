@@ -1,4 +1,4 @@
-// The place up to which a reader has received events. docs/internals/service.md explains its parts.
+// The place up to which a reader has received events. docs/architecture.md explains its parts.
 #pragma once
 
 #include <fmt/core.h>

@@ -2,7 +2,7 @@
 // disk, too.
 //
 // A device builds on what it sees. If it saw a change that only one hub has, and that hub were lost for good,
-// no other hub could ever take what the device wrote since. docs/internals/safe-changes.md has the rules.
+// no other hub could ever take what the device wrote since. docs/internals/hubs.md has the rules.
 //
 // Changes become safe in the order of the log. While a device waits for some of them, there is a deadline:
 //
@@ -57,7 +57,7 @@ class SafeChanges {
   // Returns when patience ends, if a device waits.
   const std::optional<Millis>& due() const { return due_; }
   // Returns whether devices may have seen changes that no other hub is known to have. If this hub is lost for
-  // good now, their work may need an operator (docs/access.md).
+  // good now, their work may need an operator (docs/operations.md).
   bool has_shown_unsafe(const RecentLog& log);
 
   // Forgets everything but that devices and other hubs exist. Call it when all sessions end, because the log

@@ -67,7 +67,7 @@ TEST_F(Consul, CopiesWhatChangesAndContinuesAfterARestart) {
   wait_for("app/limit", "20");
 }
 
-// The code of docs/bridges/consul.md.
+// The code of docs/bridges/README.md.
 TEST(ConsulExample, DoesWhatThePageSays) {
   if (!ConsulServer::is_installed()) GTEST_SKIP() << "consul isn't installed";
   ConsulServer server;

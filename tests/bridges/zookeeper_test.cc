@@ -97,7 +97,7 @@ TEST_F(ZooKeeper, CopiesNodesThatComeChangeAndGo) {
   EXPECT_EQ(*config.reg("/other").value(), std::nullopt);
 }
 
-// The code of docs/bridges/zookeeper.md.
+// The code of docs/bridges/README.md.
 TEST(ZooKeeperExample, DoesWhatThePageSays) {
   if (!ZooKeeperServer::is_installed()) GTEST_SKIP() << "ZooKeeper isn't installed";
   ZooKeeperServer server;

@@ -133,7 +133,7 @@ TEST(RwSet, MarkersAreCollectedOnceStableByAnOrdinaryDelta) {
   EXPECT_EQ(ada, bob);
 }
 
-// docs/types/rw_set.md describes this for copies that appear late.
+// docs/types/README.md describes this for copies that appear late.
 TEST(RwSet, ALatecomersInsertFromBeforeACollectedErasureCounts) {
   RwSet<std::string> ada, late;
   const auto insert = late.insert(c, "carl");  // No other replica hears of this...

@@ -101,6 +101,36 @@ TEST(Docs, EveryLinkLeadsSomewhere) {
   }
 }
 
+// Returns the files that may name pages. Programs of earlier releases stay as they were written.
+std::vector<std::filesystem::path> files_beside_the_docs() {
+  std::vector<std::filesystem::path> files = {"CMakeLists.txt", "CMakePresets.json", "Makefile"};
+  for (const char* folder : {".ci", "bench", "bindings", "bridges", "cmake", "crdt", "demos", "net",
+                             "packaging", "service", "sim", "store", "sync", "tests", "tools", "wire"}) {
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(root() / folder)) {
+      const auto path = entry.path().lexically_relative(root());
+      const bool exempt = path.generic_string().starts_with("tests/releases/") || path.extension() == ".pyc";
+      if (entry.is_regular_file() && !exempt) files.push_back(path);
+    }
+  }
+  return files;
+}
+
+TEST(Docs, EveryPageThatASourceNamesExists) {
+  constexpr const char* in_paths = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-/";
+  std::size_t named = 0;
+  for (const auto& file : files_beside_the_docs()) {
+    const std::string text = read(root() / file);
+    for (auto at = text.find("docs/"); at != std::string::npos; at = text.find("docs/", at + 1)) {
+      const auto end = std::min(text.find_first_not_of(in_paths, at), text.size());
+      if (text.compare(end, 3, ".md") != 0) continue;
+      ++named;
+      const std::string page = text.substr(at, end - at) + ".md";
+      EXPECT_TRUE(std::filesystem::exists(root() / page)) << file << " names " << page;
+    }
+  }
+  EXPECT_GT(named, 0U);
+}
+
 // Returns the output of `ctest -N`.
 std::string list_of_tests() {
   std::string out;

@@ -1,4 +1,4 @@
-// The examples of docs/types/text.md and docs/types/list.md.
+// The examples of docs/types/text.md.
 #include <gtest/gtest.h>
 
 #include "tests/store/harness.h"

@@ -1,5 +1,5 @@
 // Replays the shortest sequences of steps that broke other rules for hubs and devices.
-// docs/testing/traces.md lists them, each with the planted defect that its test catches.
+// tests/mutants/ has a planted defect for each, which its test catches.
 #include <gtest/gtest.h>
 
 #include <variant>
