@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "crdt/deprecated.h"
 #include "service/data/duration.h"
 
 namespace syncline::service {
@@ -115,6 +116,7 @@ std::vector<Finding> diagnose(const Survey& survey, const Symptoms& symptoms) {
   return findings;
 }
 
+SYNCLINE_DEPRECATED_USE_BEGIN
 Finding explain(const Notice& notice) {
   const auto finding = [&](LogLevel level, const char* what, const char* advice) {
     return Finding{level, fmt::format("{} ({})", what, notice.detail), advice};
@@ -151,10 +153,13 @@ Finding explain(const Notice& notice) {
       return finding(LogLevel::info, "The hubs changed what this replica may do", "");
     case leaf_mended:
       return finding(LogLevel::info, "A peer restored damaged values", "");
+    case joined:
+      return finding(LogLevel::info, "The state of a peer has arrived", "");
     case early_dropped:
       break;
   }
   return finding(LogLevel::info, "A change came too early and will be fetched again", "");
 }
+SYNCLINE_DEPRECATED_USE_END
 
 }  // namespace syncline::service
