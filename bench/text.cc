@@ -279,8 +279,7 @@ class TextBench {
 
 void run_text(std::size_t runs, TextParts parts) {
   auto recording = read_recording();
-  if (!recording)
-    return fmt::print(stderr, "skipped: set SYNCLINE_TEXT_TRACE, see docs/performance.md\n");
+  if (!recording) return fmt::print(stderr, "skipped: set SYNCLINE_TEXT_TRACE, see docs/performance.md\n");
   TextBench bench(std::move(*recording), runs);
   if (parts != TextParts::state) bench.replay(), bench.small_changes();
   if (parts != TextParts::replay) bench.state();

@@ -68,19 +68,24 @@ class Asker {
   int asked_ = 0;
 };
 
-// Three hubs are the voters, and the first one made the last decision. The till may only ask.
+// Three or five hubs are the voters, and the first one made the last decision. The till may only ask.
 class Shop {
  public:
-  Shop() {
+  explicit Shop(std::size_t hub_count = 3) {
+    std::vector<Asker*> others{&b, &c, &d, &e};
+    others.resize(hub_count - 1);
     EXPECT_TRUE(till.peer().engine->write_as(phone, clock.now));
     EXPECT_TRUE(a.council().found(pay, clock.now));
-    std::vector<ActorId> voters;
-    for (Asker* hub : {&a, &b, &c}) voters.push_back(*hub->council().voter(pay, clock.now));
-    meet(a, b), meet(a, c);
+    std::vector<ActorId> voters{*a.council().voter(pay, clock.now)};
+    for (Asker* const hub : others) {
+      voters.push_back(*hub->council().voter(pay, clock.now));
+      meet(a, *hub);
+    }
     const Request named = a.council().ask_for_voters(pay, voters, clock.now).value();
     a.settle();
     a.council().withdraw(pay, named);
-    meet(a, b), meet(a, c), serve(a);
+    for (Asker* const hub : others) meet(a, *hub);
+    serve(a);
   }
 
   void meet(Asker& one, Asker& other) {
@@ -103,7 +108,7 @@ class Shop {
   }
 
   TestClock clock;
-  Asker a{clock, 1}, b{clock, 2}, c{clock, 3}, till{clock, 4};
+  Asker a{clock, 1}, b{clock, 2}, c{clock, 3}, d{clock, 4}, e{clock, 5}, till{clock, 6};
 
  private:
   void talk(Link& link, Asker& one, Asker& other, std::chrono::milliseconds pause) {
@@ -179,19 +184,8 @@ TEST(LostHub, ARequestDoesNotDependOnItsVotes_R_ORD_2) {
 
 // Two of five voters are lost. The others wait for a ballot of one of them, so only a new ballot helps.
 TEST(LostHub, VotersRecoverADecisionThatOnlyTheDeviceHas_R_ORD_2) {
-  Shop shop;
-  Asker d(shop.clock, 5), e(shop.clock, 6);
-  std::vector<ActorId> voters = shop.a.council().voters(pay);
-  for (Asker* const hub : {&d, &e}) {
-    voters.push_back(*hub->council().voter(pay, shop.clock.now));
-    shop.meet(shop.a, *hub);
-  }
-  ASSERT_TRUE(shop.a.council().ask_for_voters(pay, voters, shop.clock.now));
-  shop.a.ask();  // After this decision, the first hub may propose early again.
-  for (int i = 0; i < 3; ++i)
-    for (Asker* const hub : {&shop.b, &shop.c, &d, &e}) shop.meet(shop.a, *hub);
-  ASSERT_EQ(e.council().voters(pay).size(), 5U);
-
+  Shop shop(5);
+  Asker &d = shop.d, &e = shop.e;
   Request request = e.ask();
   for (int i = 0; i < 5; ++i) e.council().urge(pay, request), e.settle();
   e.council().withdraw(pay, request);
