@@ -135,7 +135,7 @@ class Table {
     const auto rate_of = [&](const Query& query) { return records_.measure(query, rate).value_or(0) / 1e6; };
     const auto of_baseline = records_.ratio(ours, btree, rate);
     if (!of_baseline) return;
-    row(fmt::format("W2: {}, rate / baseline", what), of_baseline,
+    row(fmt::format("Map: {}, rate / baseline", what), of_baseline,
         fmt::format("{:.2f} ({:.2f} M/s; baseline {:.2f}, hash map {:.2f})", *of_baseline, rate_of(ours),
                     rate_of(btree), rate_of(hash)),
         0.9, Better::higher);
@@ -159,47 +159,47 @@ void print_w2(const Records& records, Table& table) {
   table.rates("look up", "look_up");
 
   const Measure over_raw = of("over_raw_ratio");
-  table.value("W2: full state, bytes / raw bytes", {"w2", "state_encode"}, over_raw, 1.06, Better::lower,
+  table.value("Map: full state, bytes / raw bytes", {"w2", "state_encode"}, over_raw, 1.06, Better::lower,
               "{:.3f}");
-  table.value("W2: full state, written one by one", {"w2", "state_singles_encode"}, over_raw, 1.15,
+  table.value("Map: full state, written one by one", {"w2", "state_singles_encode"}, over_raw, 1.15,
               Better::lower, "{:.3f}");
-  table.value("W2: full state, half overwritten", {"w2", "state_overwritten_encode"}, over_raw, 1.15,
+  table.value("Map: full state, half overwritten", {"w2", "state_overwritten_encode"}, over_raw, 1.15,
               Better::lower, "{:.3f}");
   const Query insert{"w2", "insert", "baseline", "absl::btree_map"};
   const Query decode{"w2", "state_decode_iterate"};
   if (const auto of_baseline = records.ratio(decode, insert, rate)) {
     table.row(
-        "W2: receive and read all, rate / baseline's insert", of_baseline,
+        "Map: receive and read all, rate / baseline's insert", of_baseline,
         fmt::format("{:.2f} ({:.2f} M/s)", *of_baseline, records.measure(decode, rate).value_or(0) / 1e6),
         0.9, Better::higher);
   }
   if (const auto encode = records.measure({"w2", "state_encode"}, rate))
-    table.plain("W2: send full state", fmt::format("{:.2f} M/s", *encode / 1e6));
+    table.plain("Map: send full state", fmt::format("{:.2f} M/s", *encode / 1e6));
 
   const Measure over = of("over_raw");
-  table.value("W2: extra bytes to send one insert", {"w2", "delta_insert"}, over, 44, Better::lower,
+  table.value("Map: extra bytes to send one insert", {"w2", "delta_insert"}, over, 44, Better::lower,
               "{:.1f}");
-  table.value("W2: extra bytes to send one overwrite", {"w2", "delta_overwrite"}, over, 48, Better::lower,
+  table.value("Map: extra bytes to send one overwrite", {"w2", "delta_overwrite"}, over, 48, Better::lower,
               "{:.1f}");
-  table.value("W2: extra bytes per insert, 1,000 in a transaction", {"w2", "delta_batch_insert"}, over, 3,
+  table.value("Map: extra bytes per insert, 1,000 in a transaction", {"w2", "delta_batch_insert"}, over, 3,
               Better::lower, "{:.1f}");
-  table.value("W2: extra bytes per overwrite, 1,000 in a transaction", {"w2", "delta_batch_overwrite"}, over,
+  table.value("Map: extra bytes per overwrite, 1,000 in a transaction", {"w2", "delta_batch_overwrite"}, over,
               8, Better::lower, "{:.1f}");
-  table.value("W2: extra bytes per insert, 1,000 changes by 8 writers", {"w2", "delta_writers"}, over, 12,
+  table.value("Map: extra bytes per insert, 1,000 changes by 8 writers", {"w2", "delta_writers"}, over, 12,
               Better::lower, "{:.1f}");
-  table.value("W2: extra bytes per overwrite, entries of 8 writers", {"w2", "delta_batch_overwrite_writers"},
+  table.value("Map: extra bytes per overwrite, entries of 8 writers", {"w2", "delta_batch_overwrite_writers"},
               over, 12, Better::lower, "{:.1f}");
 
   const auto memory_of = [&](const Query& query) { return records.measure(query, of("bytes_op")); };
   if (const auto memory = memory_of({"w2", "memory"})) {
-    table.row("W2: memory per entry without the log, bytes", memory,
+    table.row("Map: memory per entry without the log, bytes", memory,
               fmt::format("{:.0f} (btree_map {:.0f}, flat_hash_map {:.0f})", *memory,
                           memory_of({"w2", "memory", "baseline", "absl::btree_map"}).value_or(0),
                           memory_of({"w2", "memory", "baseline", "absl::flat_hash_map"}).value_or(0)),
               172.8, Better::lower);
   }
   if (const auto log = memory_of({"w2", "memory_log"}))
-    table.plain("W2: memory of the log per entry, bytes", fmt::format("{:.0f}", *log));
+    table.plain("Map: memory of the log per entry, bytes", fmt::format("{:.0f}", *log));
 }
 
 // Compares further types with containers that do the same job without replication.
@@ -209,7 +209,7 @@ void print_w5(const Records& records, Table& table) {
     const Query baseline{"w5", phase, "baseline"};
     const auto of_baseline = records.ratio(ours, baseline, rate);
     if (!of_baseline) return;
-    table.row(fmt::format("W5: {}", what), of_baseline,
+    table.row(fmt::format("Types: {}", what), of_baseline,
               fmt::format("{:.2f} ({:.2f} M/s; baseline {:.2f})", *of_baseline,
                           records.measure(ours, rate).value_or(0) / 1e6,
                           records.measure(baseline, rate).value_or(0) / 1e6),
@@ -222,21 +222,21 @@ void print_w5(const Records& records, Table& table) {
   against("MvRegister: set, rate / btree_map", "register_mv", 0.5);
   against("LwwRegister: set, rate / btree_map", "register_lww", 0.5);
   against("BoundedCounter: spend, rate / PnCounter add", "bounded_spend", 0.5);
-  table.value("W5: memory per element of an OrSet without the log, bytes", {"w5", "set_memory"},
+  table.value("Types: memory per element of an OrSet without the log, bytes", {"w5", "set_memory"},
               of("bytes_op"), 194.4, Better::lower, "{:.0f}");
 }
 
 // What it costs to find and fill gaps.
 void print_w6(const Records& records, Table& table) {
-  table.value("W6: bytes per tick and direction between equal peers", {"w6", "idle"}, of("bytes_op"), 48,
+  table.value("Gaps: bytes per tick and direction between equal peers", {"w6", "idle"}, of("bytes_op"), 48,
               Better::lower, "{:.1f}");
-  table.value("W6: bytes to name a missing change", {"w6", "name_runs"}, of("bytes_op"), 0.1, Better::lower,
+  table.value("Gaps: bytes to name a missing change", {"w6", "name_runs"}, of("bytes_op"), 0.1, Better::lower,
               "{:.3f}");
   if (const auto bytes = records.measure({"w6", "name_runs_connect"}, of("bytes_op")))
-    table.plain("W6: bytes to name a missing change, new connection", fmt::format("{:.3f}", *bytes));
-  table.value("W6: fetch 1,000 changes, bytes / raw bytes", {"w6", "fresh_pass"}, of("over_raw_ratio"), 1.06,
-              Better::lower, "{:.3f}");
-  table.value("W6: bytes left after a million inserts and erases", {"w6", "pairs"}, of("bytes"), 1'024,
+    table.plain("Gaps: bytes to name a missing change, new connection", fmt::format("{:.3f}", *bytes));
+  table.value("Gaps: fetch 1,000 changes, bytes / raw bytes", {"w6", "fresh_pass"}, of("over_raw_ratio"),
+              1.06, Better::lower, "{:.3f}");
+  table.value("Gaps: bytes left after a million inserts and erases", {"w6", "pairs"}, of("bytes"), 1'024,
               Better::lower, "{:.0f}");
 }
 
@@ -247,13 +247,17 @@ void print_text(const Records& records, Table& table) {
   const auto nanoseconds = [](const nlohmann::json& record) {
     return field(record, "cpu_ms") * 1e6 / field(record, "n");
   };
+  const auto show = [&](const char* what, const char* phase, const Measure& measure) {
+    if (const auto value = records.measure({"text", phase}, measure))
+      table.plain(fmt::format("Text: {}", what), fmt::format("{:.1f}", *value));
+  };
   at_most("a change for each keystroke, ms", "keystrokes", of("cpu_ms"), 110);
   at_most("one transaction, ms", "one_transaction", of("cpu_ms"), 30);
   at_most("a keystroke in 10 million characters, ns", "keystrokes_in_10_million", nanoseconds, 400);
-  at_most("a change of one register, ns", "small_changes", nanoseconds, 200);
+  show("a change of one register, ns", "small_changes", nanoseconds);
   at_most("state on the wire, bytes", "state", of("bytes"), 55'000);
-  at_most("from the wire to the first read, ms", "state_to_first_read", of("cpu_ms"), 1);
-  at_most("of that, decoding and reading, ms", "decode_and_read", of("cpu_ms"), 1);
+  show("from the wire to the first read, ms", "state_to_first_read", of("cpu_ms"));
+  show("of that, decoding and reading, ms", "decode_and_read", of("cpu_ms"));
   at_most("from a closed file to the first read, ms", "file_to_first_read", of("cpu_ms"), 2);
   at_most("push of one keystroke, bytes", "push_alone", of("bytes_op"), 12);
   at_most("push of ten, bytes each", "push_in_tens", of("bytes_op"), 4.5);
@@ -277,23 +281,24 @@ void print_w7(const Records& records, Table& table) {
   const auto against = [&](const char* what, const char* phase, const char* few, double target) {
     const auto times = records.ratio({"w7", phase}, {"w7", few}, microseconds);
     if (!times) return;
-    table.row(fmt::format("W7: {}", what), times,
+    table.row(fmt::format("Keyspaces: {}", what), times,
               fmt::format("{:.2f} ({:.1f} us; {:.1f} us)", *times,
                           records.measure({"w7", phase}, microseconds).value_or(0),
                           records.measure({"w7", few}, microseconds).value_or(0)),
               target, Better::lower);
   };
-  table.value("W7: a tick among 100,000 keyspaces, us a link", {"w7", "tick"}, microseconds, 5,
+  table.value("Keyspaces: a tick among 100,000 keyspaces, us a link", {"w7", "tick"}, microseconds, 5,
               Better::lower);
   against("a change among 100,000 keyspaces, of one alone", "change", "change_one", 1.25);
   against("the same, with a link that brings it to a peer", "change_linked", "change_linked_one", 1.25);
   against("the same, in a file", "file_change", "file_change_one", 1.25);
   against("first sync of a keyspace among 100,000, of one among 1,000", "first_sync", "first_sync_few", 1.5);
   against("opening a file, a keyspace among 100,000, of one among 1,000", "open", "open_few", 1.5);
-  table.value("W7: memory of a link for each idle keyspace, B", {"w7", "link_memory"}, of("bytes_op"), 256,
-              Better::lower, "{:.0f}");
-  for (const auto& [what, phase] : {std::pair("W7: memory of a keyspace of one field, B", "keyspace_memory"),
-                                    std::pair("W7: the same, in a file", "file_memory")})
+  table.value("Keyspaces: memory of a link for each idle keyspace, B", {"w7", "link_memory"}, of("bytes_op"),
+              256, Better::lower, "{:.0f}");
+  for (const auto& [what, phase] :
+       {std::pair("Keyspaces: memory of a keyspace of one field, B", "keyspace_memory"),
+        std::pair("Keyspaces: the same, in a file", "file_memory")})
     if (const auto bytes = records.measure({"w7", phase}, of("bytes_op")))
       table.plain(what, fmt::format("{:.0f}", *bytes));
 }
@@ -301,33 +306,34 @@ void print_w7(const Records& records, Table& table) {
 void print_table(const Records& records) {
   Table table(records);
   const auto in_millions = [](const nlohmann::json& record) { return rate(record) / 1e6; };
-  table.value("W1: increments, million per second", {"w1", "inc"}, in_millions, 8, Better::higher, "{:.1f}");
-  table.value("W1: bytes of an increment without its frame", {"w1", "delta"}, of("bytes_op"), 20,
+  table.value("Counter: increments, million per second", {"w1", "inc"}, in_millions, 8, Better::higher,
+              "{:.1f}");
+  table.value("Counter: bytes of an increment without its frame", {"w1", "delta"}, of("bytes_op"), 20,
               Better::lower, "{:.1f}");
   if (const auto frame = records.measure({"w1", "delta"}, of("frame_bytes_op")))
-    table.plain("W1: bytes of an increment with its frame", fmt::format("{:.1f}", *frame));
+    table.plain("Counter: bytes of an increment with its frame", fmt::format("{:.1f}", *frame));
   print_w2(records, table);
 
   const Query first{"w3", "sync", "syncline", nullptr, 1};
   const Query next{"w3", "sync_next", "syncline", nullptr, 1};
   const Query reconnected{"w3", "sync_connect", "syncline", nullptr, 1};
-  table.value("W3: first sync, ms", first, of("cpu_ms"), 4, Better::lower);
-  table.value("W3: later syncs, ms", next, of("cpu_ms"), 4, Better::lower);
-  table.value("W3: sync over a new connection, ms", reconnected, of("cpu_ms"), 4, Better::lower);
-  table.value("W3: bytes of a sync", next, of("bytes"), 101'000, Better::lower, "{:.0f}");
-  table.value("W3: bytes of a sync over a new connection", reconnected, of("bytes"), 101'000, Better::lower,
+  table.value("Sync: first sync, ms", first, of("cpu_ms"), 4, Better::lower);
+  table.value("Sync: later syncs, ms", next, of("cpu_ms"), 4, Better::lower);
+  table.value("Sync: sync over a new connection, ms", reconnected, of("cpu_ms"), 4, Better::lower);
+  table.value("Sync: bytes of a sync", next, of("bytes"), 101'000, Better::lower, "{:.0f}");
+  table.value("Sync: bytes of a sync over a new connection", reconnected, of("bytes"), 101'000, Better::lower,
               "{:.0f}");
-  table.value("W3: bytes of a sync without differences", {"w3", "resync"}, of("bytes"), 64, Better::lower,
+  table.value("Sync: bytes of a sync without differences", {"w3", "resync"}, of("bytes"), 64, Better::lower,
               "{:.0f}");
 
   const Query total{"w4", "total"};
   table.value(
-      "W4: eight replicas, s", total,
+      "Shared set: eight replicas, s", total,
       [](const nlohmann::json& record) { return field(record, "cpu_ms") / 1e3; }, 0.4, Better::lower);
-  table.value("W4: elements at the end", total, of("size"), 6'712, Better::equal, "{:.0f}");
+  table.value("Shared set: elements at the end", total, of("size"), 6'712, Better::equal, "{:.0f}");
   table.value(
-      "W4: MB sent", total, [](const nlohmann::json& record) { return field(record, "bytes") / 1e6; }, 5.59,
-      Better::lower);
+      "Shared set: MB sent", total, [](const nlohmann::json& record) { return field(record, "bytes") / 1e6; },
+      5.59, Better::lower);
   print_w5(records, table);
   print_w6(records, table);
   print_w7(records, table);

@@ -4,7 +4,9 @@
 #include <charconv>
 #include <cstring>
 #include <iterator>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "bench/data.h"
 #include "bench/record.h"
@@ -55,16 +57,28 @@ constexpr Command commands[] = {
     {"text-state", 5, [](std::size_t n) { run_text(n, TextParts::state); }},
 };
 
+// Each workload has a name that says what it does. Its number, which the records have, works as well.
+constexpr std::pair<std::string_view, std::string_view> names[] = {
+    {"w1", "counter"}, {"w2", "map"},  {"w3", "sync"},     {"w4", "shared-set"},
+    {"w5", "types"},   {"w6", "gaps"}, {"w7", "keyspaces"}};
+
+std::string name_of(std::string_view command) {
+  for (const auto& [number, name] : names)
+    if (command.starts_with(number)) return std::string(name).append(command.substr(number.size()));
+  return std::string(command);
+}
+
 int usage() {
   fmt::print(stderr, "usage: workloads COMMAND [N], with one of these commands:\n");
-  for (const Command& command : commands) fmt::print(stderr, "  {} (N is {})\n", command.name, command.n);
+  for (const Command& command : commands)
+    fmt::print(stderr, "  {} (N is {})\n", name_of(command.name), command.n);
   return 2;
 }
 
 int run(int argc, char** argv) {
   if (argc < 2 || argc > 3) return usage();
   for (const Command& command : commands) {
-    if (std::string_view(argv[1]) != command.name) continue;
+    if (name_of(argv[1]) != name_of(command.name)) continue;
     std::size_t n = command.n;
     if (argc == 3) {
       const char* const end = argv[2] + std::strlen(argv[2]);
