@@ -101,10 +101,13 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
       if (!keeps_votes || !has_votes(keyspace.name)) keyspace.self.reset();
     if (keeps_votes) std::erase_if(written, is_voter);
     const auto forgotten = forget_writers(written);
-    // A full disk must not keep a store from being opened. The ids stay in the file, so this run proves
-    // nothing.
+    // A full disk must not keep a store from being opened.
     if (!forgotten && forgotten.error().code != Errc::disk_full) return forgotten;
-    if (!forgotten) {
+    if (!forgotten && keeps_votes) {  // The next run needs a proof, or the votes would be lost then.
+      unforgotten_ = std::move(written);
+      return {};
+    }
+    if (!forgotten) {  // The ids stay in the file, so this run proves nothing.
       seal_.give_up();
       if (auto done = proven_.give_up(); !done) return done;
     }
@@ -113,6 +116,15 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
   const auto done = begin_seal();
   return !done && done.error().code == Errc::disk_full ? Result<void>()
                                                        : done;  // The first vote tries again.
+}
+
+// Does what a full disk kept take_up_writers() from doing. Call it before the first record.
+Result<void> SqliteStore::finish_opening() {
+  if (unforgotten_.empty()) return {};
+  if (auto forgotten = forget_writers(unforgotten_); !forgotten) return forgotten;
+  unforgotten_.clear();
+  const auto begun = proven_.begin();
+  return begun ? begin_seal() : begun;
 }
 
 // The doubts must be on disk before this run can be proven, or the next one would take an old copy for
@@ -240,6 +252,7 @@ Result<void> SqliteStore::commit(const Record& record) {
   const bool lists =
       std::any_of(record.keyspaces.begin(), record.keyspaces.end(), is_own_list<KeyspaceRecord>);
   const auto attempt = [&] {
+    if (auto opened = finish_opening(); !opened) return opened;
     const Result<void> sealed = votes || lists ? begin_seal() : Result<void>();
     return sealed ? transact(write) : sealed;
   };

@@ -21,14 +21,13 @@
 #include "store/file/proven_state.h"
 #include "store/file/row_numbers.h"
 #include "store/file/sqlite_database.h"
+#include "store/file/sqlite_load.h"
 #include "store/file/stored_leaves.h"
 #include "store/file/vote_seal.h"
 #include "store/file_health.h"
 #include "store/record_store.h"
 
 namespace syncline {
-
-struct WrittenHead;
 
 class SqliteStore final : public RecordStore {
  public:
@@ -81,6 +80,7 @@ class SqliteStore final : public RecordStore {
   void stop(const Error& error);
   Result<void> load_head(Head& head);
   Result<void> take_up_writers(Head& head, std::vector<WrittenHead> written, bool was_opened);
+  Result<void> finish_opening();
   Result<void> doubt_everything(Head& head);
   Result<bool> has_id();
   Result<void> forget_writers(const std::vector<WrittenHead>& written);
@@ -96,6 +96,7 @@ class SqliteStore final : public RecordStore {
   StoredLeaves leaves_;
   PageScrub scrub_;
   VoteSealer seal_;
+  std::vector<WrittenHead> unforgotten_;  // Heads whose writers must leave the file before the next record.
   State state_ = State::writing;
   Error failure_{Errc::storage, {}};  // Why the store stopped.
   std::int64_t tries_ = 0;            // How often ready() has tried to write to a full disk.

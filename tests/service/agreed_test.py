@@ -145,6 +145,19 @@ class Agreed(Case):
         hub.full.unlink()
         eventually(lambda: hub.put("kept"))
 
+    def test_a_vote_outlives_a_start_without_proof_on_a_full_disk(self):
+        [hub] = self.hubs(1)
+        hub.update({"put": "tea", "value": 3})  # Its writer's id must be forgotten, and that takes room.
+        hub.stop()
+        subprocess.run(["chmod", "-R", "u+r", hub.folder], check=True)
+        hub.full.touch()
+        hub.start()
+        hub.full.unlink()
+        eventually(lambda: hub.put("key"))
+        hub.kill()
+        hub.start()
+        self.assertTrue(hub.put("key"))
+
     def test_a_vote_outlives_chmod(self):
         [hub] = self.hubs(1)
         for end in (hub.stop, hub.kill):
