@@ -52,10 +52,14 @@ class TouchedVoter {
     for (const auto& file : std::vector<fs::path>(fs::directory_iterator(data_), {}))
       if (deletes && !fs::exists(copy_ / file.filename())) fs::remove(file);
     copy_in_place(copy_, data_);
+    break_seal();
   }
-  // Also breaks the seal, as if the files were touched long after the last commit.
   void reboot() {
     ++start_;
+    break_seal();
+  }
+  // Acts as if the files were touched long after the last commit. Then only the witness can prove something.
+  void break_seal() const {
     const auto modified = fs::last_write_time(data_ / "shop.db");
     must(must(SqliteDatabase::open({.path = data_ / "shop.db"}))
              ->connection()
