@@ -98,7 +98,8 @@ TEST(Nodes, HaveEventsWhenTheyComeMoveAndLeave) {
   ASSERT_TRUE(eventually([&] { return x.connected() == 2; }));
   ASSERT_TRUE(eventually([&] { return events.count(NodeEvent::Kind::appeared, device) == 1; }));
   EXPECT_EQ(events.count(NodeEvent::Kind::appeared, a.replica.member_id()), 1);
-  const std::string first = hub_of(x, x);
+  std::string first;
+  ASSERT_TRUE(eventually([&] { return (first = hub_of(x, x)) == hub_of(x, b); }));
   const auto lose = [&](Peer& hub) {
     if (hub.replica.member_id() == first) hub.node.reset();
   };
@@ -106,9 +107,9 @@ TEST(Nodes, HaveEventsWhenTheyComeMoveAndLeave) {
   lose(a), lose(c);
   EXPECT_TRUE(eventually([&] { return events.count(NodeEvent::Kind::left, first) == 1; }));
   EXPECT_TRUE(eventually([&] { return hub_of(x, b) != "" && hub_of(x, b) != first; }));
+  EXPECT_TRUE(eventually([&] { return events.count(NodeEvent::Kind::moved, device) >= 1; }));
   x.node.reset();
   EXPECT_TRUE(eventually([&] { return events.count(NodeEvent::Kind::left, device) == 1; }));
-  EXPECT_GE(events.count(NodeEvent::Kind::moved, device), 1);
 }
 
 // With these ticks, a node without a goodbye would be listed for minutes.
