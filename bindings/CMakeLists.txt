@@ -13,7 +13,6 @@ add_library(syncline_c SHARED
   options.h
   reading.cc
   replica.cc
-  sequence_json.h
   syncing.cc
   writing.cc)
 add_library(syncline::c ALIAS syncline_c)

@@ -5,6 +5,7 @@
 #include "bindings/handles.h"
 #include "bindings/json.h"
 #include "bindings/object.h"
+#include "store/operations/json.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -15,30 +16,10 @@ struct sl_subscription {
 
 namespace {
 
-// Returns the members that an Event and a LiveWrite have in common.
-template <class Write>
-Json write_to_json(std::string_view key, const Write& write) {
-  Json json = {{"type", type_name(write.type)}};
-  json["place"].push_back(value_to_json(key));
-  for (const std::string& name : write.path) json["place"].push_back(value_to_json(name));
-  if (is_map(write.type) || write.type == Type::lww_map) {
-    json["element"] = value_to_json(write.element);
-  } else if (is_set(write.type)) {
-    if (const auto element = Value::from_bytes(write.element)) json["element"] = value_to_json(*element);
-  }
-  if (write.time) json["time_ms"] = write.time->count();
-  return json;
-}
-
 Json batch_to_json(const EventBatch& batch) {
   Json events = Json::array();
-  for (const Event& event : batch.events) {
-    Json& json = events.emplace_back(write_to_json(event.key, event));
-    if (event.before) json["before"] = value_to_json(*event.before);
-    if (event.after) json["after"] = value_to_json(*event.after);
-    if (is_sequence(event.type)) add_edits_to_json(event, json);
-    if (event.origin) json["writer"] = to_string(*event.origin);
-  }
+  for (const Event& event : batch.events)
+    events.push_back(operations::event_to_json(event, operations::Dialect::library));
   return {{"version", version_to_text(batch.version)},
           {"local", batch.local},
           {"replayed", batch.replayed},
@@ -55,7 +36,7 @@ sl_code sl_get(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text eleme
   return call([&] {
     sl_bytes& out = required(json, "json");
     std::string found;
-    take(unwrap(keyspace).read([&](Reader& reader) { found = Object::get(reader, place, type, element); }));
+    take(unwrap(keyspace).read([&](Reader& reader) { found = read_object(reader, place, type, element); }));
     out = copy_out(found);
   });
 }
@@ -63,9 +44,9 @@ sl_code sl_get(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text eleme
 sl_code sl_spans(sl_keyspace* keyspace, sl_text place, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
-    const Route route(place);
+    const operations::Path path = parse_place(place);
     Json spans;
-    take(unwrap(keyspace).read([&](Reader& reader) { spans = read_spans(reader, route.key, route.steps); }));
+    take(unwrap(keyspace).read([&](Reader& reader) { spans = operations::read_spans(reader, path); }));
     out = copy_out(dump(spans));
   });
 }
@@ -81,8 +62,8 @@ sl_code sl_describe(sl_keyspace* keyspace, sl_text key, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
     Json writes = Json::array();
-    for (const LiveWrite& write : condensed(take(unwrap(keyspace).describe(view(key)))))
-      writes.emplace_back(write_to_json(view(key), write))["writer"] = to_string(write.dot.actor);
+    for (const LiveWrite& write : operations::condensed(take(unwrap(keyspace).describe(view(key)))))
+      writes.push_back(operations::write_to_json(view(key), write, operations::Dialect::library));
     out = copy_out(dump(writes));
   });
 }

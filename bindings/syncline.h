@@ -103,7 +103,7 @@ void sl_keyspace_free(sl_keyspace* keyspace);
 sl_code sl_keyspace_drop(sl_replica* replica, sl_text name);
 
 // ---- writing ----
-// A place is a JSON array: a key, then names in nested or_maps. Examples: ["cart/42"], ["user/7","address"].
+// A place is a JSON array: a key, then names in nested maps. Examples: ["cart/42"], ["user/7","address"].
 // A type is a name such as or_set. An element and a value are JSON, such as 3 or "apples" with its quotes.
 // An element of a list is a position or {"id":ID}. It can also be a step of a place: ["tasks",0,"title"].
 // A version is printable text that stands for a set of changes. It is valid on each replica of the keyspace.

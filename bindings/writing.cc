@@ -3,6 +3,7 @@
 #include "bindings/handles.h"
 #include "bindings/json.h"
 #include "bindings/object.h"
+#include "store/operations/json.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -41,13 +42,9 @@ sl_code step(sl_update* update, absl::FunctionRef<void(Transaction&)> body) {
   });
 }
 
-// Like step(), but also passes the place of an object of this type.
-sl_code step_at(sl_update* update, sl_text place, Type type,
-                absl::FunctionRef<void(Transaction&, Place)> body) {
-  return step(update, [&](Transaction& transaction) {
-    const std::string path = Route(place).path_to_write(transaction, type);
-    body(transaction, Place::at(path));
-  });
+// Like step(), but does what `parse` returns to an object of this type.
+sl_code step_at(sl_update* update, sl_text place, Type type, absl::FunctionRef<operations::Action()> parse) {
+  return step(update, [&](Transaction& transaction) { Object(transaction, place, type).apply(parse()); });
 }
 
 }  // namespace
@@ -73,52 +70,48 @@ sl_code sl_agree(sl_keyspace* keyspace, sl_writer write, void* context, uint32_t
 
 sl_code sl_put(sl_update* update, sl_text place, sl_text type, sl_text element, sl_text value) {
   return step(update, [&](Transaction& transaction) {
-    Object(transaction, place, type).put(transaction, element, value);
+    Object(transaction, place, parse_type(type)).put(element, value);
   });
 }
 
 sl_code sl_add(sl_update* update, sl_text place, sl_text type, int64_t by) {
   return step(update,
-              [&](Transaction& transaction) { Object(transaction, place, type).add(transaction, by); });
+              [&](Transaction& transaction) { Object(transaction, place, parse_type(type)).add(by); });
 }
 
 sl_code sl_remove(sl_update* update, sl_text place, sl_text type, sl_text element) {
   return step(update, [&](Transaction& transaction) {
-    Object(transaction, place, type).remove(transaction, element);
+    Object(transaction, place, parse_type(type)).remove(element);
   });
 }
 
 sl_code sl_splice(sl_update* update, sl_text place, size_t at, size_t erased, sl_text inserted) {
-  return step_at(update, place, Type::text, [&](Transaction& transaction, Place text) {
-    sequence::text_splice(transaction, text, at, erased, view(inserted));
+  return step_at(update, place, Type::text, [&] {
+    return operations::SpliceText{at, erased, std::string(view(inserted))};
   });
 }
 
 sl_code sl_mark(sl_update* update, sl_text place, size_t begin, size_t end, sl_text attribute, sl_text value,
                 sl_text expand) {
-  return step_at(update, place, Type::text, [&](Transaction& transaction, Place text) {
-    const auto edges = expand_named(view(expand));
-    if (!edges) refuse_text(expand, expand_names);
-    sequence::text_mark(transaction, text, {begin, end}, view(attribute), parse_value(value), *edges);
+  return step_at(update, place, Type::text, [&] {
+    const auto edges = operations::expand_named(view(expand));
+    if (!edges) refuse_text(expand, operations::expand_names);
+    const TextSpan span{{begin, end}, std::string(view(attribute)), parse_value(value)};
+    return operations::MarkText{span, *edges};
   });
 }
 
 sl_code sl_insert(sl_update* update, sl_text place, size_t at, sl_text type, sl_text value) {
-  return step_at(update, place, Type::list, [&](Transaction& transaction, Place list) {
+  return step_at(update, place, Type::list, [&] {
     if ((type.size == 0) == (value.size == 0))
       refuse("pass either `type` or `value`, and leave the other empty");
-    if (type.size == 0) {
-      sequence::list_insert(transaction, list, at, parse_value(value));
-    } else {
-      sequence::list_insert(transaction, list, at, {}, parse_type(type));
-    }
+    if (type.size == 0) return operations::InsertItem{at, parse_value(value), std::nullopt};
+    return operations::InsertItem{at, {}, parse_type(type)};
   });
 }
 
 sl_code sl_move(sl_update* update, sl_text place, sl_text element, size_t to) {
-  return step_at(update, place, Type::list, [&](Transaction& transaction, Place list) {
-    sequence::list_move(transaction, list, parse_element(element).position(transaction, list), to);
-  });
+  return step_at(update, place, Type::list, [&] { return operations::MoveItem{parse_element(element), to}; });
 }
 
 sl_code sl_erase(sl_update* update, sl_text key) {
@@ -132,7 +125,7 @@ sl_code sl_merge_json(sl_update* update, sl_text json) {
 sl_code sl_peek(sl_update* update, sl_text place, sl_text type, sl_text element, sl_bytes* json) {
   return step(update, [&](Transaction& transaction) {
     sl_bytes& out = required(json, "json");
-    const std::string found = Object::peek(transaction, place, type, element);
+    const std::string found = read_object(transaction, place, type, element);
     if (!transaction.failed()) out = copy_out(found);
   });
 }

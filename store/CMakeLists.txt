@@ -13,6 +13,8 @@ syncline_library(store UMBRELLA
     keyspace.h
     lease.h
     member.h
+    operations/operation.h
+    operations/path.h
     order.h
     reader.h
     record_store.h
@@ -150,6 +152,10 @@ syncline_library(store UMBRELLA
     replica/waker.h
     replica/watch_queue.cc
     replica/watch_queue.h
+    operations/json.cc
+    operations/json.h
+    operations/operation.cc
+    operations/path.cc
   LINKS
     syncline::sync
   PRIVATE_LINKS

@@ -4,6 +4,7 @@
 #include "service/api/call.h"
 #include "service/data/sequence_actions.h"
 #include "service/events/event_stream.h"
+#include "store/operations/json.h"
 
 namespace syncline::service {
 namespace {
@@ -22,31 +23,22 @@ Response tagged(const Call& call, const std::string& tag, absl::FunctionRef<std:
   return {.body = body() + "\n", .headers = {{"ETag", quoted}}};
 }
 
-Json write_to_json(const LiveWrite& write) {
-  Json json = {{"path", Json::array()},        {"type", type_name(write.type)},
-               {"values", Json::array()},      {"writer", to_string(write.dot.actor)},
-               {"counter", write.dot.counter}, {"lost", write.lost}};
-  for (const std::string& name : write.path) json["path"].push_back(member_name(name));
-  if (write.type == Type::lww_map) json["path"].push_back(member_name(write.element));
-  for (const Value& value : write.values) json["values"].push_back(for_javascript(value_to_json(value)));
-  if (write.time) json["time"] = write.time->count();
-  return json;
-}
-
 // Adds the live writes under a key to its form.
 void add_writes(const Call& call, const Keyspace& keyspace, const std::string& key, Json& form) {
   std::map<ActorPrefix, std::string> names;
   for (const NodeInfo& node : call.daemon.node->nodes())
     if (!node.name.empty()) names[actors_of(call.daemon.options.node.cluster, node.name)] = node.name;
   const std::optional<ActorId> own = keyspace.actor();
-  const std::vector<LiveWrite> writes = bindings::condensed(or_refuse(keyspace.describe(key)));
+  const std::vector<LiveWrite> writes = operations::condensed(or_refuse(keyspace.describe(key)));
   const auto leaf_of = [&](std::size_t i) {
     return std::tie(writes[i].path, writes[i].type, writes[i].element);
   };
   form["writes_total"] = writes.size();
   form["writes"] = Json::array();
   for (std::size_t i = 0; i < std::min(writes.size(), writes_max); ++i) {
-    Json& json = form["writes"].emplace_back(write_to_json(writes[i]));
+    Json& json =
+        form["writes"].emplace_back(operations::write_to_json(key, writes[i], operations::Dialect::http));
+    json["values"] = for_javascript(std::move(json["values"]));
     json["concurrent"] =
         (i > 0 && leaf_of(i - 1) == leaf_of(i)) || (i + 1 < writes.size() && leaf_of(i + 1) == leaf_of(i));
     json["local"] = writes[i].dot.actor == own;
@@ -57,10 +49,10 @@ void add_writes(const Call& call, const Keyspace& keyspace, const std::string& k
 }
 
 // Returns the path to the object that a parameter names. Without a value, it names the key's own object.
-std::optional<std::vector<bindings::PathStep>> path_asked(const Call& call, const char* parameter) {
+std::optional<operations::Path> path_asked(const Call& call, const char* parameter) {
   const auto text = call.request.parameter(parameter);
   if (!text) return std::nullopt;
-  return path_in(text->empty() ? Json::array() : parse_json(*text));
+  return operations::Path(call.required("key"), path_in(text->empty() ? Json::array() : parse_json(*text)));
 }
 
 Response get_key(const Call& call, const Keyspace& keyspace, const std::string& key) {
@@ -69,8 +61,8 @@ Response get_key(const Call& call, const Keyspace& keyspace, const std::string& 
   or_refuse(keyspace.read([&](Reader& reader) {
     read = tagged_form(reader, key, types_asked(call));
     if (read.form.is_null()) return;
-    if (text) read.form["spans"] = for_javascript(bindings::read_spans(reader, key, *text));
-    if (list) read.form["items"] = for_javascript(bindings::read_items(reader, key, *list));
+    if (text) read.form["spans"] = for_javascript(operations::read_spans(reader, *text));
+    if (list) read.form["items"] = for_javascript(operations::read_items(reader, *list));
   }));
   if (read.form.is_null()) throw not_found("key \"" + key + "\"");
   if (call.has("writes")) add_writes(call, keyspace, key, read.form);

@@ -1,16 +1,16 @@
-// What an operation does to one object, and how its arguments are parsed. The parsers throw a Refusal.
+// Parses the arguments that many operations have. The parsers throw a Refusal.
 #pragma once
 
-#include <functional>
 #include <initializer_list>
 #include <string>
 
 #include "service/data/key_form.h"
 #include "service/data/refusal.h"
+#include "store/operations/operation.h"
 
 namespace syncline::service {
 
-using Action = std::function<void(Transaction&, Place, Type)>;
+using operations::Action;
 
 inline std::string name_in(const Json& json) {
   auto name = json.is_string() ? name_of(json.get_ref<const std::string&>()) : std::nullopt;

@@ -14,57 +14,26 @@ namespace {
 Action add_to_counter(const Json& json) {
   const std::optional<std::int64_t> amount = value_in(json).integer();
   if (!amount || *amount == INT64_MIN) throw invalid("a counter takes integers, not " + json_text(json));
-  return [by = *amount](Transaction& leaves, Place place, Type type) {
-    if (type != Type::bounded_counter) return counter_add(leaves, type, place, by);
-    return by < 0 ? bounded_spend(leaves, place, -by) : bounded_add(leaves, place, by);
-  };
+  return operations::Add{*amount};
 }
 
-Action insert_element(const Json& json) {
-  return [element = value_in(json).to_bytes()](Transaction& leaves, Place place, Type type) {
-    set_insert(leaves, type, place, element);
-  };
-}
-
-Action erase_element(const Json& json) {
-  return [element = value_in(json).to_bytes()](Transaction& leaves, Place place, Type type) {
-    if (type == Type::g_set)
-      return leaves.fail(refused(Errc::wrong_type, "erase from", type, place, "it only grows"));
-    set_erase(leaves, type, place, element);
-  };
-}
+Action insert_element(const Json& json) { return operations::InsertElement{value_in(json)}; }
+Action erase_element(const Json& json) { return operations::EraseElement{value_in(json)}; }
 
 Action set_fields(const Json& json) {
   if (!json.is_object()) throw invalid(R"("set" of a map takes an object, like {"name":"Ada"})");
   std::vector<std::pair<std::string, Value>> fields;
   for (const auto& [name, value] : json.items()) fields.emplace_back(name_in(name), value_in(value));
-  return [fields = std::move(fields)](Transaction& leaves, Place place, Type) {
-    for (const auto& [name, value] : fields) map_set(leaves, place, name, value);
-  };
+  return operations::SetFields{std::move(fields)};
 }
 
-Action erase_field(const Json& json) {
-  return
-      [field = name_in(json)](Transaction& leaves, Place place, Type) { map_remove(leaves, place, field); };
-}
-
-Action set_register(const Json& json) {
-  return [value = value_in(json)](Transaction& leaves, Place place, Type type) {
-    return type == Type::lww_register ? register_set(leaves, place, value)
-                                      : mv_set(leaves, type, place, value);
-  };
-}
-
-Action add_to_uniques(const Json& json) {
-  return
-      [value = value_in(json)](Transaction& leaves, Place place, Type) { uniques_add(leaves, place, value); };
-}
+Action erase_field(const Json& json) { return operations::EraseName{name_in(json)}; }
+Action set_register(const Json& json) { return operations::SetValue{value_in(json)}; }
+Action add_to_uniques(const Json& json) { return operations::CountValue{value_in(json)}; }
 
 Action add_to_histogram(const Json& json) {
   if (!json.is_number()) throw invalid("a histogram takes numbers, not " + json_text(json));
-  return [number = json.get<double>()](Transaction& leaves, Place place, Type) {
-    histogram_add(leaves, place, number);
-  };
+  return operations::CountValue{json.get<double>()};
 }
 
 // An operation such as {"counter":"stock","add":-2}.
@@ -106,56 +75,16 @@ std::vector<Type> types_of(const Verb& verb, const Json& operation) {
   throw invalid(fmt::format("{} isn't a type of \"{}\"", json_text(operation["type"]), verb.object));
 }
 
-// Returns the first of `types` that exists at the place. If the place is empty, returns the first of all.
-// Fails the change if the place only has other types, because the caller hardly wants a second object there.
-Type choose_type(Transaction& leaves, Place place, const std::vector<Type>& types) {
-  const std::vector<Type> there = types_at(leaves, place);
-  const auto found = std::find_first_of(types.begin(), types.end(), there.begin(), there.end());
-  if (found != types.end()) return *found;
-  if (!there.empty()) {
-    leaves.fail({Errc::wrong_type,
-                 fmt::format("{} has the type {}, not {}: erase it first, or use another key",
-                             place_text(place), type_name(there.front()), type_name(types.front()))});
-  }
-  return types.front();
+operations::Path path_of(const char* object, const Json& operation) {
+  std::string key = name_in(operation[object]);
+  return operations::Path(std::move(key), path_in(operation.value("path", Json::array())));
 }
 
-// Returns the types that the object may have before this step of the path. After the last step, these are
-// `last`.
-std::vector<Type> types_before(const std::vector<bindings::PathStep>& steps, std::size_t step,
-                               const std::vector<Type>& last) {
-  if (step == steps.size()) return last;
-  if (std::holds_alternative<std::string>(steps[step])) return {Type::or_map, Type::g_map};
-  return {Type::list};
-}
-
-// Returns the path and the type of the object at which the steps end.
-std::pair<std::string, Type> follow_path(Transaction& leaves, std::string_view key,
-                                         const std::vector<bindings::PathStep>& steps,
-                                         const std::vector<Type>& last) {
-  std::string path = Place(key).path();
-  Type type = choose_type(leaves, key, types_before(steps, 0, last));
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    const std::vector<Type> types = types_before(steps, i + 1, last);
-    if (const auto* const element = std::get_if<bindings::ElementName>(&steps[i])) {
-      // An element has its type even while it is empty.
-      const ListItem item = element->item(leaves, Place::at(path)).value_or(ListItem());
-      type = std::count(types.begin(), types.end(), item.type) > 0 ? *item.type : types.front();
-      path = element->path(leaves, Place::at(path), type);
-    } else {
-      path = child_path(Place::at(path), type, std::get<std::string>(steps[i]));
-      type = choose_type(leaves, Place::at(path), types);
-    }
-  }
-  return {path, type};
-}
-
-std::function<void(Update&)> step_of(const Verb& verb, const Json& operation) {
-  return [key = name_in(operation[verb.object]), steps = path_in(operation.value("path", Json::array())),
-          types = types_of(verb, operation), action = verb.parse(operation[verb.verb])](Update& update) {
-    const auto [path, type] = follow_path(update.leaves(), key, steps, types);
-    if (!update.failed()) action(update.leaves(), Place::at(path), type);
-  };
+operations::Operation operation_of(const Verb& verb, const Json& json) {
+  operations::Path path = path_of(verb.object, json);
+  std::vector<Type> types = types_of(verb, json);
+  Action action = verb.parse(json[verb.verb]);
+  return {std::move(path), std::move(types), std::move(action)};
 }
 
 // Returns whether the JSON has an array or an empty object, and names no type.
@@ -200,10 +129,8 @@ void Operations::add(const Json& operation) {
   if (has_members(operation, {"erase"})) return erase(name_in(operation["erase"]));
   std::string known = "expect + tag, put + value, patch + value, erase";
   for (const Verb& verb : verbs())
-    if (has_members(operation, {verb.object, verb.verb}, {"type", "path"})) {
-      untyped_.erase(name_in(operation[verb.object]));
-      return steps_.push_back(step_of(verb, operation));
-    }
+    if (has_members(operation, {verb.object, verb.verb}, {"type", "path"}))
+      return edit(operation_of(verb, operation));
   for (const Verb& verb : verbs()) known += fmt::format(", {} + {}", verb.object, verb.verb);
   throw invalid("its members must be one of these: " + known);
 }
@@ -219,6 +146,12 @@ void Operations::write(std::string_view key, const Json& form, JsonWrite mode) {
   untyped_.erase(std::string(key));
   if (mode == JsonWrite::replace && !form.contains("type") && may_read_differently(form["value"]))
     untyped_.emplace(key, form["value"]);
+}
+
+void Operations::edit(operations::Operation operation) {
+  untyped_.erase(operation.path.key());
+  steps_.emplace_back(
+      [operation = std::move(operation)](Update& update) { operations::apply(update.leaves(), operation); });
 }
 
 void Operations::erase(std::string key) {

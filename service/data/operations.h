@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "store/json.h"
+#include "store/operations/operation.h"
 
 namespace syncline::service {
 
@@ -19,6 +20,7 @@ class Operations {
   // Requires that the key has this tag. An empty tag means that the key is absent, and "*" that it exists.
   void expect(std::string key, std::string tag);
   void write(std::string_view key, const Json& form, JsonWrite mode);
+  void edit(operations::Operation operation);
   void erase(std::string key);
 
   bool expects_a_key() const;

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "store/operations/json.h"
+
 namespace syncline::service {
 namespace {
 
@@ -24,19 +26,19 @@ std::optional<std::size_t> start_in(const Json& json) {
   return json.contains("at") ? std::optional(position_in(json["at"])) : std::nullopt;
 }
 
-bindings::ElementName element_in(const Json& json) {
-  auto element = bindings::ElementName::from(json);
-  if (!element) throw not_like(json, bindings::ElementName::forms);
+operations::ElementName element_in(const Json& json) {
+  auto element = operations::element_from(json);
+  if (!element) throw not_like(json, operations::element_forms);
   return std::move(*element);
 }
 
 }  // namespace
 
-std::vector<bindings::PathStep> path_in(const Json& json) {
+std::vector<operations::Path::Step> path_in(const Json& json) {
   if (!json.is_array()) throw not_like(json, R"(a path like ["tasks",0,"title"])");
   if (json.size() >= leaf_depth_max)
     throw invalid(fmt::format("maps nest at most {} deep", leaf_depth_max - 1));
-  std::vector<bindings::PathStep> steps;
+  std::vector<operations::Path::Step> steps;
   for (const Json& step : json)
     step.is_string() ? steps.emplace_back(name_in(step)) : steps.emplace_back(element_in(step));
   return steps;
@@ -45,30 +47,21 @@ std::vector<bindings::PathStep> path_in(const Json& json) {
 Action splice_text(const Json& json) {
   if (!has_members(json, {"insert"}, {"at"}) && !has_members(json, {"at", "erase"}, {"insert"}))
     throw not_like(json, R"(like {"at":0,"erase":3,"insert":"tea"})");
-  return [at = start_in(json), erased = position_in(json.value("erase", Json(0U))),
-          inserted = string_in(json.value("insert", Json("")))](Transaction& leaves, Place place, Type) {
-    TextWriter text(WriteHome<Transaction>(leaves, place));
-    text.splice(at.value_or(text.size()), erased, inserted);
-  };
+  return operations::SpliceText{start_in(json), position_in(json.value("erase", Json(0U))),
+                                string_in(json.value("insert", Json("")))};
 }
 
-Action assign_text(const Json& json) {
-  return [text = string_in(json)](Transaction& leaves, Place place, Type) {
-    sequence::text_assign(leaves, place, text);
-  };
-}
+Action assign_text(const Json& json) { return operations::AssignText{string_in(json)}; }
 
 Action mark_text(const Json& json) {
   if (!has_members(json, {"begin", "end", "attribute", "value"}, {"expand"}))
     throw not_like(json, R"(like {"begin":0,"end":3,"attribute":"bold","value":true})");
-  const auto expand = bindings::expand_named(string_in(json.value("expand", Json("after"))));
-  if (!expand) throw not_like(json["expand"], bindings::expand_names);
+  const auto expand = operations::expand_named(string_in(json.value("expand", Json("after"))));
+  if (!expand) throw not_like(json["expand"], operations::expand_names);
   const TextSpan span{{position_in(json["begin"]), position_in(json["end"])},
                       string_in(json["attribute"]),
                       value_in(json["value"])};
-  return [span, expand](Transaction& leaves, Place place, Type) {
-    sequence::text_mark(leaves, place, span.range, span.attribute, span.value, *expand);
-  };
+  return operations::MarkText{span, *expand};
 }
 
 Action insert_item(const Json& json) {
@@ -81,32 +74,19 @@ Action insert_item(const Json& json) {
   } else {
     throw not_like(json, R"(like {"at":0,"value":"tea"} or {"at":0,"type":"or_map"})");
   }
-  return [at = start_in(json), item](Transaction& leaves, Place place, Type) {
-    const std::size_t size = ListWriter(WriteHome<Transaction>(leaves, place)).size();
-    sequence::list_insert(leaves, place, at.value_or(size), item.value, item.type);
-  };
+  return operations::InsertItem{start_in(json), item.value, item.type};
 }
 
-Action erase_item(const Json& json) {
-  return [element = element_in(json)](Transaction& leaves, Place place, Type) {
-    sequence::list_erase(leaves, place, element.position(leaves, place), 1);
-  };
-}
+Action erase_item(const Json& json) { return operations::EraseItem{element_in(json)}; }
 
 Action set_item(const Json& json) {
   if (!has_members(json, {"at", "value"})) throw not_like(json, R"(like {"at":0,"value":"tea"})");
-  return [element = element_in(json["at"]), value = value_in(json["value"])](Transaction& leaves, Place place,
-                                                                             Type) {
-    sequence::list_set(leaves, place, element.position(leaves, place), value);
-  };
+  return operations::SetItem{element_in(json["at"]), value_in(json["value"])};
 }
 
 Action move_item(const Json& json) {
   if (!has_members(json, {"from", "to"})) throw not_like(json, R"(like {"from":2,"to":0})");
-  return [element = element_in(json["from"]), to = position_in(json["to"])](Transaction& leaves, Place place,
-                                                                            Type) {
-    sequence::list_move(leaves, place, element.position(leaves, place), to);
-  };
+  return operations::MoveItem{element_in(json["from"]), position_in(json["to"])};
 }
 
 }  // namespace syncline::service

@@ -1,13 +1,12 @@
 // Parses the arguments of the operations on texts and lists; docs/http.md lists them.
 #pragma once
 
-#include "bindings/sequence_json.h"
 #include "service/data/action.h"
 
 namespace syncline::service {
 
 // Each function throws a Refusal if the JSON has another form.
-std::vector<bindings::PathStep> path_in(const Json& json);
+std::vector<operations::Path::Step> path_in(const Json& json);
 
 Action splice_text(const Json& json);
 Action assign_text(const Json& json);

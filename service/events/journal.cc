@@ -4,8 +4,8 @@
 #include <iterator>
 #include <random>
 
-#include "bindings/sequence_json.h"
 #include "service/data/key_form.h"
+#include "store/operations/json.h"
 
 namespace syncline::service {
 namespace {
@@ -22,9 +22,7 @@ void keep_edits(const EventBatch& batch, Journal::Entry& entry) {
   std::size_t bytes = entry.bytes;
   for (const Event& event : batch.events) {
     if (!is_sequence(event.type)) continue;
-    Json json = {{"key", member_name(event.key)}, {"path", Json::array()}, {"type", type_name(event.type)}};
-    for (const std::string& name : event.path) json["path"].push_back(member_name(name));
-    bindings::add_edits_to_json(event, json);
+    Json json = operations::event_to_json(event, operations::Dialect::http);
     edits.emplace_back(event.key, json_text(for_javascript(std::move(json))));
     bytes += event.key.size() + edits.back().second.size() + overhead_bytes;
     if (bytes > entry_bytes_max) return;

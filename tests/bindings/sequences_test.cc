@@ -44,6 +44,16 @@ TEST_F(CSequences, IdFollowsItsElement) {
   EXPECT_EQ(Json::parse(get(tasks, "list"_t))[1]["value"], 3);
 }
 
+TEST_F(CSequences, PlaceLeadsThroughAGMap) {
+  shop.merge(R"({"user":{"$types":{"g_map":{"age":36}}}})");
+  EXPECT_EQ(get(R"(["user","age"])"_t, "lww_register"_t), "36");
+  EXPECT_EQ(write(sl_splice, R"(["user","bio"])"_t, 0U, 0U, "Hi"_t), sl_ok);
+  EXPECT_EQ(shop.json(), R"({"user":{"age":36,"bio":"Hi"}})");
+  EXPECT_EQ(write(sl_insert, tasks, 0U, "g_map"_t, none), sl_ok);
+  EXPECT_EQ(write(sl_add, R"(["tasks",0,"hours"])"_t, "pn_counter"_t, 2), sl_ok);
+  EXPECT_EQ(get(R"(["tasks",0,"hours"])"_t, "pn_counter"_t), "2");
+}
+
 TEST_F(CSequences, PlaceLeadsThroughAList) {
   EXPECT_EQ(write(sl_insert, tasks, 0U, "or_map"_t, none), sl_ok);
   EXPECT_EQ(write(sl_splice, R"(["tasks",0,"title"])"_t, 0U, 0U, "Pay"_t), sl_ok);

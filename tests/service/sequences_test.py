@@ -27,6 +27,17 @@ class Sequences(Case):
         self.daemon.update({"text": "k", "mark": bold | {"value": None}})
         self.assertEqual(self.get("k", spans="")["spans"], [])
 
+    def test_reads_pass_through_a_g_map(self):
+        bold = {"begin": 0, "end": 2, "attribute": "bold", "value": True}
+        self.daemon.update(
+            {"put": "k", "type": "g_map", "value": {"age": 36}},
+            {"text": "k", "path": ["bio"], "assign": "Hi"},
+            {"text": "k", "path": ["bio"], "mark": bold},
+            {"list": "k", "path": ["pets"], "insert": {"value": "cat"}},
+        )
+        read = self.get("k", spans='["bio"]', items='["pets"]')
+        self.assertEqual((read["spans"], [item["value"] for item in read["items"]]), ([bold], ["cat"]))
+
     def test_an_id_follows_its_element(self):
         self.daemon.update({"put": "k", "type": "list", "value": ["tea", "milk"]})
         milk = {"id": self.get("k", items="")["items"][1]["id"]}

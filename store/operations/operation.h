@@ -1,0 +1,94 @@
+// One write to one object, as data. The C interface and the HTTP API parse their arguments into an
+// Operation, and apply() does the rest.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "crdt/export.h"
+#include "store/operations/path.h"
+
+namespace syncline::operations {
+
+// Adds to a counter. A negative amount spends the rights of a bounded counter.
+struct Add {
+  std::int64_t by = 0;
+};
+// Writes a register or a flag, even if it has this value: that matters if a peer writes concurrently.
+struct SetValue {
+  Value value;
+};
+// Counts a value in a Uniques, or a number in a Histogram.
+struct CountValue {
+  Value value;
+};
+
+// These change a set.
+struct InsertElement {
+  Value element;
+};
+struct EraseElement {
+  Value element;
+};
+
+// Sets fields of an LwwMap.
+struct SetFields {
+  std::vector<std::pair<std::string, Value>> fields;
+};
+// Erases a field of an LwwMap, or a child of an OrMap.
+struct EraseName {
+  std::string name;
+};
+
+// These change a text. Positions count code points.
+struct SpliceText {
+  std::optional<std::size_t> at;  // Empty for the end.
+  std::size_t erased = 0;
+  std::string inserted;
+};
+struct AssignText {
+  std::string text;
+};
+struct MarkText {
+  TextSpan span;
+  Expand expand = Expand::after;
+};
+
+// These change a list.
+struct InsertItem {
+  std::optional<std::size_t> at;  // Empty for the end.
+  Value value;
+  std::optional<Type> type;  // If set, inserts an empty object instead of the value.
+};
+struct EraseItem {
+  ElementName element;
+};
+struct SetItem {
+  ElementName element;
+  Value value;
+};
+struct MoveItem {
+  ElementName element;
+  std::size_t to = 0;
+};
+
+using Action = std::variant<Add, SetValue, CountValue, InsertElement, EraseElement, SetFields, EraseName,
+                            SpliceText, AssignText, MarkText, InsertItem, EraseItem, SetItem, MoveItem>;
+
+struct Operation {
+  Path path;
+  std::vector<Type> types;  // The types that the object may have. A new object gets the first one.
+  Action action;
+  OtherTypes others = OtherTypes::refuse;
+};
+
+// Writes the operation into an open change, unless the change has failed. Fails the change with `wrong_type`
+// if the object's type has no such action, and otherwise like Path::to_write() and the type's own writer.
+SYNCLINE_EXPORT void apply(Transaction& transaction, const Operation& operation);
+
+}  // namespace syncline::operations
