@@ -121,6 +121,8 @@ syncline_library(store UMBRELLA
     replica/collecting_schedule.h
     replica/collecting_walk.cc
     replica/collecting_walk.h
+    replica/commit_schedule.cc
+    replica/commit_schedule.h
     replica/commit_window.h
     replica/device_waits.h
     replica/links.cc

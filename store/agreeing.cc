@@ -31,7 +31,7 @@ Result<void> spread(ReplicaState& state) {
 // Lets the council vote or publish requests. Others hear of it once it is on disk.
 Result<void> speak(ReplicaState& state) {
   Result<void> stored = state.drain_engine(ReplicaState::Commit::with_next_vote);
-  while (stored && std::exchange(state.agreed.looks_later, false))
+  while (stored && state.schedule.take_look())
     stored = state.drain_engine(ReplicaState::Commit::with_next_vote);
   return stored;
 }

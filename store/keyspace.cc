@@ -101,7 +101,7 @@ Result<Version> write_in_memory(ReplicaState& state, KeyspaceState& keyspace,
     tokens.remember(slot.life, *token);
     if (state.writer.store() != nullptr) tokens.store_later(slot.life, slot.name, std::string(*token));
   }
-  state.writer.window().add(std::max(state.engine->leaf_memory_bytes(*keyspace), before) - before);
+  state.schedule.add(std::max(state.engine->leaf_memory_bytes(*keyspace), before) - before);
   const Result<void> stored = state.drain_engine();
   if (written && !stored) return tl::unexpected(stored.error());
   return written;

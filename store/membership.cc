@@ -42,7 +42,7 @@ void ReplicaState::tend_members() {
     if (!*must_announce) break;
     if (writer.refusal()) return;
     // On error, everything was undone, and the next call tries again.
-    if (members.announce(*engine, *list, now())) static_cast<void>(commit(Commit::now));
+    if (members.announce(*engine, *list, now())) static_cast<void>(commit());
   }
   if (members.settle(*engine, *list)) links.wake_later();
 }

@@ -12,6 +12,10 @@ void wake_for_news(ReplicaState& state, std::uint64_t before) {
   if (state.engine->news() != before) state.links.wake_later();
 }
 
+bool is_sending_proposal(const ReplicaState& state) {
+  return state.schedule.state() == CommitSchedule::State::sending_proposal;
+}
+
 // Commits this replica's proposal, which has left. On error, all links end and report it.
 void commit_proposal(ReplicaState& state) {
   if (!state.closed()) static_cast<void>(state.drain_engine(ReplicaState::Commit::now));
@@ -76,10 +80,10 @@ Result<void> Replica::Link::receive(std::string_view bytes) {
   LinkState& link = *impl_->link;
   Turn turn(impl_->state, &link);
   // These bytes may be the answer, so don't wait for slower links.
-  if (turn->agreed.commits_after_sending && !link.holds_proposal) commit_proposal(*turn);
+  if (is_sending_proposal(*turn) && !link.holds_proposal) commit_proposal(*turn);
   if (link.error) return turn.fail(*link.error);
   const std::uint64_t news_before = turn->engine->news();
-  turn->writer.window().add(bytes.size());
+  turn->schedule.add(bytes.size());
   const Result<void> handled = impl_->handle(bytes, turn->now());
   // Commits everything that arrived at once. If the session reported an error, this still happens. An error
   // of the store comes first, because it can end all sessions.
@@ -87,7 +91,7 @@ Result<void> Replica::Link::receive(std::string_view bytes) {
   const bool is_asked = link.session && link.session->must_answer();
   const Result<void> stored =
       turn->drain_engine(is_asked ? ReplicaState::Commit::when_due : ReplicaState::Commit::with_next_vote);
-  if (!turn->agreed.commits_later) wake_for_news(*turn, news_before);
+  if (!turn->schedule.holds_news()) wake_for_news(*turn, news_before);
   if (stored && !handled) link.error = handled.error();
   turn->recovery.tend(*turn, &link);
   turn->links.device_waits().take_questions(*turn, impl_->link);
@@ -100,10 +104,10 @@ std::optional<std::string> Replica::Link::send() {
   Turn turn(impl_->state, &link);
   // A transport writes after it has fetched all frames. So only its next call shows that the proposal has
   // left.
-  if (turn->agreed.commits_after_sending && !turn->links.holds_proposal()) commit_proposal(*turn);
+  if (is_sending_proposal(*turn) && !turn->links.holds_proposal()) commit_proposal(*turn);
   std::optional<std::string> frame;
   if (link.session) frame = link.session->poll_frame(turn->now());
-  if (!frame && std::exchange(turn->agreed.looks_later, false)) {
+  if (!frame && turn->schedule.take_look()) {
     static_cast<void>(
         turn->drain_engine(ReplicaState::Commit::with_next_vote));  // On error, error() returns it.
     if (link.session) frame = link.session->poll_frame(turn->now());

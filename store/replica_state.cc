@@ -8,11 +8,6 @@
 namespace syncline {
 namespace {
 
-// How long votes of others and decisions wait for the next vote of this replica, which takes them to the
-// disk. Voters learn of a decision by the votes. Other replicas hear of it only when it is on a voter's disk.
-constexpr std::chrono::milliseconds vote_patience{10};
-constexpr std::chrono::milliseconds vote_patience_if_awaited{1};
-
 // Returns the limit for the recent logs of all keyspaces together, or zero for none.
 std::size_t logs_bytes_max(const ReplicaOptions& options) {
   return options.path.empty() ? 0 : options.memory_bytes / 4;
@@ -24,7 +19,8 @@ ReplicaState::ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore>
     : keeper(std::move(options.clock), options.host_runs),
       log(std::move(options.log)),
       give_rights(std::move(options.give_rights)),
-      writer(options.commit_window, logs_bytes_max(options)),
+      schedule(options.commit_window),
+      writer(logs_bytes_max(options)),
       file(std::move(store), options.scrub_period),
       node(id),
       members(member_id_of(id)),
@@ -51,53 +47,54 @@ KeyspaceSlot& ReplicaState::slot(std::string_view name) {
 // ---- commits ----
 
 Result<void> ReplicaState::drain_engine(Commit when) {
-  // Before the commit, so that it takes the votes along.
-  Council::Step step =
+  Result<void> first;
+  for (std::optional<Commit> next = when; next;) {
+    const CommitSchedule::Plan plan = schedule.plan(step_council(*next));
+    const Result<void> done = carry_out(plan.action);
+    const bool has_answered = engine->has_events() && handle_events();
+    const CommitSchedule::Sequel sequel = schedule.follow_up(plan, {!done, has_answered});
+    if (sequel.wakes_links) links.wake_later();
+    if (sequel.patience) commit_within(*sequel.patience);
+    if (first) first = done;
+    next = sequel.again;
+  }
+  return first;
+}
+
+// The council acts before the commit, so that the commit takes its votes along.
+CommitSchedule::Situation ReplicaState::step_council(Commit when) {
+  const Council::Step step =
       writer.refusal() ? Council::Step::none : agreed.council->step([this] { return now(); });
-  if (step == Council::Step::proposed) {
-    agreed.commits_after_sending =
-        writer.state() == RecordWriter::State::writing && links.propose(agreed.council->take_proposals());
-    if (!agreed.commits_after_sending) step = Council::Step::spoken;
-  }
-  const bool can_wait = when == Commit::with_next_vote && step != Council::Step::spoken &&
-                        writer.state() == RecordWriter::State::writing && !engine->is_moving();
-  if (can_wait && agreed.council->can_commit_later()) {
-    if (handle_events()) {  // This replica answered a request, and a peer waits for that.
-      links.wake_later();
-      return drain_engine();
-    }
-    const auto patience = step == Council::Step::awaited ? vote_patience_if_awaited : vote_patience;
-    const std::chrono::milliseconds time = keeper.chore_time();
-    if (writer.window().open(time, patience)) keeper.reconsider(time + patience);
-    agreed.commits_later = true;
-    return {};
-  }
-  if (std::exchange(agreed.commits_after_sending, false)) step = Council::Step::spoken;
-  const bool hurries = step == Council::Step::spoken || when == Commit::now || engine->is_moving();
-  const Result<void> outcome = commit(hurries ? Commit::now : Commit::when_due);
+  const bool can_write = writer.state() == RecordWriter::State::writing;
+  return {.urgency = when,
+          .step = step,
+          .can_write = can_write,
+          .is_moving = engine->is_moving(),
+          .has_only_votes = when == Commit::with_next_vote && agreed.council->can_commit_later(),
+          .sends_proposal = step == Council::Step::proposed && can_write &&
+                            links.propose(agreed.council->take_proposals())};
+}
+
+Result<void> ReplicaState::carry_out(CommitSchedule::Action action) {
+  if (action == CommitSchedule::Action::await_vote) return {};
+  if (action == CommitSchedule::Action::gather && schedule.gather(keeper.chore_time())) keeper.reconsider();
+  Result<void> done = action == CommitSchedule::Action::commit ? commit() : Result<void>();
   tend_members();
   file.report_damage(*engine, log);
   if (!links.follows(engine->generation()))
     links.follow(engine->generation(), Error{Errc::closed, "this replica undid changes: see its notices"});
-  const bool answered = engine->has_events() && handle_events();
-  // After a failure, the council would write the same vote again at once. The next call tries that.
-  if (!answered && (step == Council::Step::none || !outcome)) return outcome;
-  links.wake_later();
-  agreed.looks_later = !answered && when == Commit::with_next_vote;
-  if (agreed.looks_later) return outcome;
-  const Result<void> stored = drain_engine(when);  // Commits answers and decisions like any other change.
-  return outcome ? stored : outcome;
+  return done;
 }
 
-// Commits the engine's records, or schedules the commit.
-Result<void> ReplicaState::commit(Commit when) {
+void ReplicaState::commit_within(std::chrono::milliseconds patience) {
+  const std::chrono::milliseconds time = keeper.chore_time();
+  if (schedule.commit_within(time, patience)) keeper.reconsider(time + patience);
+}
+
+// Commits the engine's records.
+Result<void> ReplicaState::commit() {
   if (writer.state() != RecordWriter::State::writing) return {};
-  if (when == Commit::when_due && !writer.window().is_full()) {
-    if (writer.window().open(keeper.chore_time())) keeper.reconsider();
-    return {};
-  }
-  const bool gathered = writer.window().close();
-  agreed.commits_later = false;
+  const bool gathered = schedule.begin_commit();
   Result<void> done = writer.commit(*engine);
   if (!done) fail_commit(done.error());
   // Links were woken when the changes were made, but couldn't send them before they were on disk (I4).
@@ -110,7 +107,7 @@ void ReplicaState::fail_commit(const Error& error) {
   links.end_sessions(error);
   engine->handle_failed(error);
   links.follow(engine->generation(), error);
-  if (writer.window().gathers())
+  if (schedule.gathers())
     for (auto& [name, slot] : slots) slot.undone = error;
   writer.refuse(error);
   static_cast<void>(refusal());  // The store may be able to continue at once.
@@ -176,12 +173,12 @@ void ReplicaState::queue_changes(std::vector<LeavesChanged> changes) {
 // ---- chores ----
 
 std::chrono::milliseconds ReplicaState::next_chore() const {
-  return std::min(writer.window().due().value_or(Timekeeper::never), file.due().value_or(Timekeeper::never));
+  return std::min(schedule.due().value_or(Timekeeper::never), file.due().value_or(Timekeeper::never));
 }
 
 void ReplicaState::do_chores() {
   const std::chrono::milliseconds time = keeper.chore_time();
-  if (writer.window().due() && *writer.window().due() <= time)
+  if (schedule.due() && *schedule.due() <= time)
     static_cast<void>(drain_engine(Commit::now));  // On error, flush() and the links report it.
   if (file.due() && *file.due() <= time) {
     static_cast<void>(scrub());  // On error, the next read or write reports it.

@@ -25,6 +25,7 @@
 #include "store/replica/agreements.h"
 #include "store/replica/collecting_schedule.h"
 #include "store/replica/collecting_walk.h"
+#include "store/replica/commit_schedule.h"
 #include "store/replica/links.h"
 #include "store/replica/members.h"
 #include "store/replica/record_writer.h"
@@ -61,6 +62,7 @@ struct ReplicaState {
   Timekeeper keeper;
   ReplicaLog log;
   std::function<std::int64_t(const RightsAsked&)> give_rights;
+  CommitSchedule schedule;
   RecordWriter writer;
   ScrubbedFile file;
   std::unique_ptr<Engine> engine;  // Reads from the store. Null after the replica was closed.
@@ -85,11 +87,7 @@ struct ReplicaState {
   // Commits what the engine wants on disk, or schedules the commit, and handles the engine's events. Call it
   // after each call that may have changed the engine. On error, the engine has undone everything that wasn't
   // on disk, and all links are unusable.
-  enum class Commit {
-    when_due,
-    now,
-    with_next_vote,  // Votes of others and decisions wait for the next vote; see Agreements.
-  };
+  using Commit = CommitSchedule::Urgency;
   Result<void> drain_engine(Commit commit = Commit::when_due);
   // Returns why nothing can be written now, or nothing. Asks the store again from time to time.
   std::optional<Error> refusal();
@@ -115,7 +113,10 @@ struct ReplicaState {
   void close(ReplicaMutex::Lock& lock);
 
  private:
-  Result<void> commit(Commit commit);
+  CommitSchedule::Situation step_council(Commit when);
+  Result<void> carry_out(CommitSchedule::Action action);
+  void commit_within(std::chrono::milliseconds patience);
+  Result<void> commit();
   void fail_commit(const Error& error);
   bool handle_events();
   void queue_changes(std::vector<LeavesChanged> changes);

@@ -51,14 +51,6 @@ struct Agreements {
     return found->second.time;
   }
 
-  // Votes of others and decisions wait for the next commit, which also wakes the links.
-  bool commits_later = false;
-  // This replica voted. It looks for a decision only after Link::send() has sent the vote, because the others
-  // wait for that.
-  bool looks_later = false;
-  // This replica's proposal is committed as soon as the links have sent it. So all voters write at one time.
-  bool commits_after_sending = false;
-
   // Waits until notify() finds a new decision. Releases the lock meanwhile. Returns false if `deadline` came
   // first.
   bool wait_for_decision(ReplicaMutex::Lock& lock, std::chrono::steady_clock::time_point deadline) {

@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "store/record_store.h"
-#include "store/replica/commit_window.h"
 #include "store/replica/log_budget.h"
 #include "store/replica/update_tokens.h"
 #include "sync/engine.h"
@@ -25,8 +24,7 @@ class RecordWriter {
   enum class State { in_memory, writing, refusing };
 
   // `logs_bytes_max` limits the recent logs of all keyspaces together; see LogBudget.
-  RecordWriter(std::chrono::milliseconds commit_window, std::size_t logs_bytes_max)
-      : window_(commit_window), logs_(logs_bytes_max) {}
+  explicit RecordWriter(std::size_t logs_bytes_max) : logs_(logs_bytes_max) {}
 
   // Begins to write to this store.
   void open(std::shared_ptr<RecordStore> store) { store_ = std::move(store); }
@@ -39,8 +37,6 @@ class RecordWriter {
   State state() const;
   // Returns null in memory.
   RecordStore* store() const { return store_.get(); }
-  CommitWindow& window() { return window_; }
-  const CommitWindow& window() const { return window_; }
   UpdateTokens& tokens() { return tokens_; }
   const UpdateTokens& tokens() const { return tokens_; }
   LogBudget& logs() { return logs_; }
@@ -58,7 +54,6 @@ class RecordWriter {
 
  private:
   std::shared_ptr<RecordStore> store_;
-  CommitWindow window_;
   UpdateTokens tokens_;
   LogBudget logs_;
   std::optional<Error> refusal_;

@@ -96,6 +96,7 @@ syncline_test(disk_faults_test SOURCES faulty_disk.cc faulty_disk.h harness.h di
 # Inner types, each by itself.
 syncline_test(store_parts_test
   SOURCES
+    commit_schedule_test.cc
     gathered_writes_test.cc
     harness.h
     leaf_cache_test.cc

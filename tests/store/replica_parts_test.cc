@@ -90,7 +90,7 @@ class FullStore : public MapStore {
 TEST(RecordWriter, RefusesAfterAFailureUntilTheStoreIsReady) {
   const auto store = std::make_shared<FullStore>();
   auto engine = *Engine::restore({}, *store, *store->load());
-  RecordWriter writer(0ms, 0);
+  RecordWriter writer(0);
   EXPECT_EQ(writer.state(), RecordWriter::State::in_memory);
   writer.open(store);
   EXPECT_EQ(writer.state(), RecordWriter::State::writing);
