@@ -77,6 +77,8 @@ syncline_library(sync
     pass/pass_actors.cc
     pass/pass_actors.h
     pass/pass_basis.h
+    pass/pass_slot.cc
+    pass/pass_slot.h
     pass/sketch.cc
     pass/sketch.h
     pass/staged_pass.cc

@@ -62,7 +62,7 @@ void Engine::Impl::fail_commit(const Error& error) {
     records.dropped.insert(records.dropped.end(), record.dropped.begin(), record.dropped.end());
   std::vector<KeyspaceState*> undone;
   for (const auto& keyspace : keyspaces.all()) {
-    keyspace->passes.current.reset();  // Its session is invalid.
+    keyspace->passes.slot.vacate(PassSlot::Chunks::drop);  // Its session is invalid.
     keyspace->end_sessions();
     if (keyspace->has_unpersisted()) undone.push_back(keyspace.get());
   }

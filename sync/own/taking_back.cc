@@ -291,7 +291,7 @@ Result<void> KeyspaceState::read_sequences(TakingBack& taking, const ActorId& fr
 // Takes the changes back. Can't fail.
 void KeyspaceState::undo_unsent(TakingBack& taking, std::uint64_t from) {
   end_inbound();
-  if (passes.parked != nullptr) stage_for_record({}, true);
+  if (passes.slot.parked() != nullptr) stage_for_record({}, true);
   early.clear();
   passes.copies.reset();
   for (const auto& [key, leaf] : taking.leaves) {
@@ -360,12 +360,6 @@ Result<std::size_t> KeyspaceState::take_back(std::uint64_t from, const ActorId& 
   if (in_memory()) records_.forget_pairs();  // They belong to other states with the same versions.
   handle_written();
   return taking.changes;
-}
-
-void KeyspaceState::end_inbound() {
-  if (passes.current == nullptr) return;
-  if (!passes.current->chunks.empty()) stage_for_record({}, true);
-  passes.current.reset();
 }
 
 // ---- engine ----

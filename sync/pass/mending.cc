@@ -94,7 +94,7 @@ Result<void> KeyspaceState::prepare_mending(Merging& merging) const {
     return true;
   });
   merging.outdates_lost = (pass.full || !told.empty()) && !version().includes(pass.version());
-  if (pass.repair || (!pass.full && told.size() < waiting)) return {};
+  if (pass.is_repair() || (!pass.full && told.size() < waiting)) return {};
   Digest whole;
   for (const auto& [leaf, value] : told) whole += leaf_digests.hash_value(LeafHash(leaf), value);
   merging.count_without_lost = 0;

@@ -130,7 +130,7 @@ Result<void> KeyspaceState::merge_leaf(Merging& merging, std::string_view leaf, 
 std::string_view KeyspaceState::merge_values(Merging& merging, std::string_view leaf, std::string_view mine,
                                              std::string_view theirs, const LocalVersion& theirs_version) {
   Merged& outcome = merging.outcome;
-  const bool repair = merging.pass.repair;
+  const bool repair = merging.pass.is_repair();
   MergedRuns& runs = merging.runs;
   runs.read(mine, version(), theirs, theirs_version,
             repair ? 1 : pending_counter);  // A repair judges each dot.
@@ -264,14 +264,14 @@ Result<KeyspaceState::Merged> KeyspaceState::merge_pass(StagedPass& pass) {
       return std::move(merging.outcome);
     }
   }
-  const bool restores = leaf_digests.is_distrusted() && pass.repair;
+  const bool restores = leaf_digests.is_distrusted() && pass.is_repair();
   if (restores)
     if (const auto begun = begin_repair(); !begun) return tl::unexpected(begun.error());
   const Digest sum_before = leaf_digests.sum();
   if (const auto prepared = prepare_mending(merging); !prepared) return tl::unexpected(prepared.error());
   feed.begin(name, {}, 0, false);
   const bool is_first =
-      pass.full && !pass.repair && version().size() == 0 && leaves.count() == 0 && leaves.lost().empty();
+      pass.full && !pass.is_repair() && version().size() == 0 && leaves.count() == 0 && leaves.lost().empty();
   if (is_first) {
     log_pass(pass, before);
     load_leaves(pass);
@@ -279,12 +279,12 @@ Result<KeyspaceState::Merged> KeyspaceState::merge_pass(StagedPass& pass) {
     return tl::unexpected(merged.error());
   }
   mend(merging);
-  if (pass.repair || merging.mends) work_.indexes.forget(*this);  // They may know what was lost.
+  if (pass.is_repair() || merging.mends) work_.indexes.forget(*this);  // They may know what was lost.
   if (restores) leaf_digests.handle_repaired(sum_before, pass.version().includes(before));
   if (!is_first) log_pass(pass, before);
   merge_version(pass.version(), pass.frontier);
   const Merged& outcome = merging.outcome;
-  if (outcome.mended > 0 || (merging.changed && (pass.repair || outcome.reused > 0))) ++passes.repairs;
+  if (outcome.mended > 0 || (merging.changed && (pass.is_repair() || outcome.reused > 0))) ++passes.repairs;
   ++passes.merged;
   note_unrecorded();
   handle_written();

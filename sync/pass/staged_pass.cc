@@ -228,7 +228,7 @@ std::string StagedPass::header_bytes() {
   actors.start_storing();
   // Bytes as characters.
   std::string out(reinterpret_cast<const char*>(peer.data()), peer.size());
-  put_varint(out, (full ? full_flag : 0) | (repair ? repair_flag : 0) | has_known_flag);
+  put_varint(out, (full ? full_flag : 0) | (is_repair() ? repair_flag : 0) | has_known_flag);
   put_varint(out, actors.known());
   put_ids(out, actors.take_unstored());
   put_local_version(out, asked);
@@ -250,7 +250,7 @@ Result<StagedPass> StagedPass::from_bytes(const std::vector<std::string>& staged
   if (!take_local_version(in, pass.actors.size(), pass.asked) || in.left() != 0) return damaged();
   std::memcpy(pass.peer.data(), peer->data(), peer->size());
   pass.full = (*flags & full_flag) != 0;
-  pass.repair = (*flags & repair_flag) != 0;
+  if ((*flags & repair_flag) != 0) pass.kind = PassKind::repair;
   for (std::size_t i = 1; i < staged.size(); ++i) {
     auto chunk = StagedChunk::from_bytes(staged[i], pass.actors);
     if (!chunk) return tl::unexpected(chunk.error());

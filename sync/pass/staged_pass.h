@@ -2,7 +2,6 @@
 #pragma once
 
 #include <array>
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -40,18 +39,19 @@ struct StagedChunk {
   static Result<StagedChunk> from_bytes(std::string_view bytes, PassActors& actors);
 };
 
-struct StagedPass {
-  std::array<std::uint8_t, 16> peer{};   // The node that sends it.
-  std::uint32_t id = 0;                  // Its number in the Want.
-  void* owner = nullptr;                 // The session that receives it.
-  std::chrono::milliseconds progress{};  // Monotonic time of the last chunk, or of the Want.
+// Why a replica asks for a pass.
+enum class PassKind : std::uint8_t {
+  catch_up,  // The peer has changes that it lacks.
+  repair,    // The versions are equal, but the states differ. They can't be trusted, so nothing is removed.
+  mend,      // It lost leaves.
+};
 
-  bool full = false;        // It has all leaves, so missing ones are absent.
-  bool repair = false;      // Versions can't be trusted, so nothing is removed.
-  bool mends = false;       // Requested to repair lost leaves.
-  PassActors actors;        // Which actors its numbers stand for.
-  LocalVersion asked;       // The receiver's version when it asked.
-  bool by_digests = false;  // Requested as a digest pass.
+struct StagedPass {
+  std::array<std::uint8_t, 16> peer{};  // The node that sends it.
+  PassKind kind = PassKind::catch_up;
+  bool full = false;   // It has all leaves, so missing ones are absent.
+  PassActors actors;   // Which actors its numbers stand for.
+  LocalVersion asked;  // The receiver's version when it asked.
   // In a digest pass, what this replica had when it made the sketch. Not stored: such a pass starts again.
   std::shared_ptr<PassBasis> basis;
   // The round that arrives now. It covers what changed between these versions; see Resume.
@@ -65,6 +65,7 @@ struct StagedPass {
   DigestPair digests;                   // The sender's digests in the closing chunk.
   std::vector<std::uint32_t> frontier;  // The sender's frontier, if it sent one.
 
+  bool is_repair() const { return kind == PassKind::repair; }
   // Drops the chunks, so that the pass can start again.
   void clear();
   // Adds the pass's actors to the keyspace, and changes all numbers to its indices. Call it before merging.

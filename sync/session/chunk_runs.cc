@@ -98,7 +98,7 @@ bool Session::Impl::stage_left_out(Shared& each, const LeafView& leaf, LeafValue
     cut_at(wanted, run, [&](IndexedLive piece, bool is_wanted) {
       if (!is_wanted) return;
       found.push_back({piece.dot.actor, piece.dot.counter, piece.count});
-      piece.dot.actor = each.names.strangers().number_in(state.passes.current->actors, piece.dot.actor);
+      piece.dot.actor = each.names.strangers().number_in(inbound_pass(each).actors, piece.dot.actor);
       staged.add(piece);
     });
   });
@@ -112,8 +112,7 @@ bool Session::Impl::stage_left_out(Shared& each, const LeafView& leaf, LeafValue
 Result<IndexedDot> Session::Impl::staged_dot(Shared& each, const IndexedDot& told) const {
   const auto dot = each.names.dot_of(told);
   if (!dot) return dot;
-  return IndexedDot{each.names.strangers().number_in(each.state->passes.current->actors, dot->actor),
-                    dot->counter};
+  return IndexedDot{each.names.strangers().number_in(inbound_pass(each).actors, dot->actor), dot->counter};
 }
 
 // Translates a chunk into the pass's numbers for actors. Fails as `malformed` if a dot isn't in the chunk's

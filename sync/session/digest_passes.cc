@@ -49,17 +49,17 @@ double count_symbols(double leaves, std::uint64_t mine, std::uint64_t theirs, bo
 
 // Adds to a Want what the peer needs to choose a kind of pass.
 void Session::Impl::add_digests(Shared& each, Want& want) {
-  StagedPass& pass = *each.state->passes.current;
+  StagedPass& pass = inbound_pass(each);
   want.knows_digests = true;
   want.leaves = each.state->leaves.count();
-  want.repair = pass.repair;
+  want.repair = pass.is_repair();
   pass.basis.reset();
   const ActorId drawn = core().ids.draw();
   std::copy_n(drawn.bytes.begin(), sizeof want.salt, reinterpret_cast<std::uint8_t*>(&want.salt));
   each.inbound.salt = want.salt;
   if (pass.full) return;
-  if (pass.mends) want.lost = each.state->leaves.lost().list();
-  if (!pass.by_digests) return;
+  if (pass.kind == PassKind::mend) want.lost = each.state->leaves.lost().list();
+  if (!pass.is_repair()) return;
   const auto ranges = each.state->leaves.lost().empty() ? each.state->persisted_ranges()
                                                         : failure(Errc::damaged, "leaves are lost");
   if (!ranges) {
@@ -105,7 +105,7 @@ bool Session::Impl::begin_digest_pass(Shared& each, const Want& want, const Loca
 
 // Turns the inbound pass into a full one.
 Result<void> Session::Impl::ask_for_all(Shared& each) {
-  StagedPass& pass = *each.state->passes.current;
+  StagedPass& pass = inbound_pass(each);
   pass.basis.reset();
   pass.full = true;
   each.inbound.want_due = true;
@@ -115,10 +115,10 @@ Result<void> Session::Impl::ask_for_all(Shared& each) {
 Result<void> Session::Impl::on(Shared& each, const Ranges& ranges, Time now) {
   // Ignore answers for a pass that was given up.
   if (!owns_inbound(each) || each.inbound.want_due || ranges.pass != each.inbound.id) return {};
-  StagedPass& pass = *each.state->passes.current;
+  StagedPass& pass = inbound_pass(each);
   if (pass.basis != nullptr || each.inbound.chunks > 0 || pass.full)
     return failure(Errc::malformed, "ranges that weren't asked for");
-  pass.progress = now.monotonic;
+  each.state->passes.slot.renew(each.inbound.ticket, now.monotonic);
   if (!each.state->leaves.lost().empty()) return ask_for_all(each);
   const auto mine = each.state->persisted_ranges();
   if (!mine) return ask_for_all(each);
@@ -145,7 +145,7 @@ Result<void> Session::Impl::on(Shared& each, const Ranges& ranges, Time now) {
 }
 
 void Session::Impl::send_cells(Shared& each, RangeList list, std::uint64_t count) {
-  PassBasis& basis = *each.state->passes.current->basis;
+  PassBasis& basis = *inbound_pass(each).basis;
   Sketch sketch;
   sketch.keyspace = each.mine;
   sketch.pass = each.inbound.id;
@@ -159,10 +159,10 @@ void Session::Impl::send_cells(Shared& each, RangeList list, std::uint64_t count
 
 Result<void> Session::Impl::on(Shared& each, const MoreSymbols& more, Time now) {
   if (!owns_inbound(each) || each.inbound.want_due || more.pass != each.inbound.id) return {};
-  StagedPass& pass = *each.state->passes.current;
+  StagedPass& pass = inbound_pass(each);
   if (pass.basis == nullptr || each.inbound.chunks > 0)
     return failure(Errc::malformed, "symbols asked for without a sketch");
-  pass.progress = now.monotonic;
+  each.state->passes.slot.renew(each.inbound.ticket, now.monotonic);
   const std::uint64_t room = options.limits.sketch_cells_max - pass.basis->cells;
   if (more.count > room) return ask_for_all(each);
   send_cells(each, {}, more.count);
@@ -179,7 +179,7 @@ Result<void> Session::Impl::on(Shared& each, const Sketch& sketch, Time now) {
 // Adds leaves that the sender doesn't have. The first chunk of a digest pass names our leaves that differ at
 // the sender. Those that it doesn't send are absent there.
 Result<void> Session::Impl::stage_named(Shared& each, const Chunk& chunk, StagedChunk& staged) const {
-  const StagedPass& pass = *each.state->passes.current;
+  const StagedPass& pass = inbound_pass(each);
   if (chunk.by_digests != (pass.basis != nullptr))
     return failure(Errc::malformed, "a chunk of another kind of pass");
   if (chunk.symbols.empty()) return {};
@@ -208,7 +208,7 @@ Result<void> Session::Impl::stage_named(Shared& each, const Chunk& chunk, Staged
 // the one after that is full.
 void Session::Impl::missed_something(Shared& each, const StagedPass& pass, Time now) {
   each.needs.note_miss();
-  if (pass.repair) each.needs.retry_repair();
+  if (pass.is_repair()) each.needs.retry_repair();
   each.needs.hasten_repair(now.monotonic + options.tick_interval);
   each.needs.wait_from(now.monotonic);
 }

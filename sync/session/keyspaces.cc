@@ -22,6 +22,7 @@ Digest tick_part(const KeyspaceState& keyspace) {
 
 Session::Impl::Shared* Session::Impl::find_shared(const KeyspaceState* keyspace) {
   if (keyspace == nullptr) return nullptr;
+  collect_expired();
   const std::uint32_t number = lists.at_place(keyspace->place);
   return number == KeyspaceLists::none ? nullptr : &open(number);
 }
@@ -66,6 +67,7 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
 }
 
 void Session::Impl::look_for_changes() {
+  collect_expired();
   const std::uint64_t members_changed = core().members.revision;
   if (std::exchange(shared.members_seen, members_changed) != members_changed)
     for (std::uint32_t number = 0; number < shared.slots.size(); ++number) shared.agenda.call(number);

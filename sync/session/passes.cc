@@ -92,8 +92,8 @@ void Session::Impl::evaluate(Shared& each, Time now) {
     // The peer gives a pass only if it knows our version.
     return;
   }
-  free_place_for_pass(*each.state, now);
-  if (each.state->passes.current == nullptr) return begin_inbound(each, now);
+  if (!owns_inbound(each)) each.state->expire_inbound(now.monotonic);
+  if (each.state->passes.slot.is_free()) return begin_inbound(each, now);
   // A keyspace takes in one pass at a time, and this one may bring what is missing. Look again later.
   if (pass_due) needs.wait_from(now.monotonic);
   if (repair_due) needs.postpone_repair(now.monotonic + options.pass_grace);
@@ -105,15 +105,11 @@ void Session::Impl::begin_inbound(Shared& each, Time now) {
   const bool repair = each.needs.is_repair_due(now.monotonic);
   const bool mends = !repair && can_mend(each) && each.needs.is_mending_due(now.monotonic);
   std::unique_ptr<StagedPass> pass;
-  if (state.passes.parked != nullptr && state.passes.parked->peer == peer.node && !repair && !mends &&
-      !each.needs.needs_all()) {
-    pass = std::move(state.passes.parked);
-  } else {
+  if (!repair && !mends && !each.needs.needs_all()) pass = state.passes.slot.take_parked(peer.node);
+  if (pass == nullptr) {
     pass = std::make_unique<StagedPass>();
-    pass->repair = repair;
-    pass->mends = mends;
+    pass->kind = repair ? PassKind::repair : mends ? PassKind::mend : PassKind::catch_up;
     pass->full = each.needs.needs_all() || (mends && state.leaves.lost().waiting() > lost_named_max);
-    pass->by_digests = repair && !pass->full;
   }
   if (mends) each.needs.begin_mending(now.monotonic, options.tick_interval);
   if (repair) each.needs.begin_repair(now.monotonic);
@@ -122,30 +118,18 @@ void Session::Impl::begin_inbound(Shared& each, Time now) {
 
 void Session::Impl::ask_for(Shared& each, std::unique_ptr<StagedPass> pass, Time now) {
   pass->peer = peer.node;
-  pass->owner = this;
-  pass->progress = now.monotonic;
-  each.state->passes.current = std::move(pass);
+  each.inbound.ticket = each.state->passes.slot.lend(std::move(pass), borrower, each.number, now.monotonic);
   each.inbound.want_due = true;
 }
 
 void Session::Impl::end_inbound(Shared& each, bool keep_staged) {
-  auto& inbound = each.state->passes.current;
-  if (inbound->repair) each.needs.retry_repair();
-  if (keep_staged && !inbound->chunks.empty() && !inbound->repair && !inbound->mends &&
-      inbound->basis == nullptr) {
-    inbound->owner = nullptr;
-    each.state->passes.parked = std::move(inbound);
-  } else {
-    if (!inbound->chunks.empty()) each.state->stage_for_record({}, true);
-    inbound.reset();
-  }
+  if (inbound_pass(each).is_repair()) each.needs.retry_repair();
+  each.state->end_inbound(keep_staged ? PassSlot::Chunks::keep : PassSlot::Chunks::drop);
   each.inbound.want_due = false;
 }
 
-// Returns when the pass that this session receives counts as stalled. While late chunks come, the pass may
-// only wait behind those of other keyspaces. Asking again would make that queue longer.
 Session::Impl::Millis Session::Impl::stalls_at(const Shared& each) const {
-  return std::max(each.state->passes.current->progress, peer.late_chunk) + options.pass_timeout;
+  return each.state->passes.slot.expires_at(each.inbound.ticket);
 }
 
 // Gives up the pass that this session receives if it made no progress for too long. Waits a tick before it
@@ -153,23 +137,29 @@ Session::Impl::Millis Session::Impl::stalls_at(const Shared& each) const {
 void Session::Impl::give_up_stalled(Shared& each, Time now) {
   if (stalls_at(each) > now.monotonic) return;
   end_inbound(each, true);
-  const auto others_first = now.monotonic + options.tick_interval;
+  let_others_ask(each, now.monotonic);
+}
+
+void Session::Impl::let_others_ask(Shared& each, Millis now) const {
+  const auto others_first = now + options.tick_interval;
   each.needs.wait_from(others_first);
   each.needs.delay_repair(others_first);
 }
 
-// Gives up a stalled pass of another session. A keyspace takes in one pass at a time, and that session can't
-// do it while its own transport hangs and never calls it.
-void Session::Impl::free_place_for_pass(const KeyspaceState& state, Time now) const {
-  if (state.passes.current == nullptr || state.passes.current->owner == this) return;
-  auto* const receiver = static_cast<Session::Impl*>(state.passes.current->owner);
-  Shared& each = *receiver->find_shared(&state);
-  receiver->give_up_stalled(each, now);
-  receiver->schedule(each);
+// Notes the passes that other links took from this one.
+void Session::Impl::collect_expired() {
+  if (!borrower.has_expired()) return;
+  for (const PassBorrower::Expired& pass : borrower.take_expired()) {
+    Shared& each = open(pass.keyspace);
+    if (pass.kind == PassKind::repair) each.needs.retry_repair();
+    each.inbound.want_due = false;
+    let_others_ask(each, pass.at);
+    schedule(each);
+  }
 }
 
 Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digests, Time now) {
-  const std::unique_ptr<StagedPass> pass = std::move(each.state->passes.current);
+  const std::unique_ptr<StagedPass> pass = each.state->passes.slot.take(each.inbound.ticket);
   pass->digests = digests;
   each.state->stage_for_record({}, true);
   OfferedChanges offered(*each.state, std::exchange(each.prints, {}));
@@ -202,7 +192,7 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
 void Session::Impl::note_pass(Shared& each, const LocalVersion& version, const DigestPair& digests,
                               Time now) {
   each.needs.set_merged();
-  each.state->passes.parked.reset();
+  each.state->passes.slot.drop_parked();
   learn(each, {version, {}});
   each.names.set_knows_peer();
   each.status.pass_came = each.state->passes.merged;

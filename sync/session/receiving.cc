@@ -11,6 +11,7 @@ namespace syncline {
 Result<void> Session::Impl::receive(const Message& message, Time now) {
   if (!is_open() && !std::holds_alternative<Hello>(message))
     return failure(Errc::malformed, "a message before the greeting");
+  collect_expired();
   return std::visit(
       [&](const auto& each) -> Result<void> {
         if constexpr (requires { each.keyspace; }) {
@@ -360,7 +361,7 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
 Result<void> Session::Impl::on(Shared& each, const Refuse& refuse, Time now) {
   if (!owns_inbound(each) || refuse.pass != each.inbound.id) return {};
   // If a pass is refused at once, asking again immediately won't help.
-  const bool by_digests = each.state->passes.current->basis != nullptr;
+  const bool by_digests = inbound_pass(each).basis != nullptr;
   const Millis pause = each.inbound.chunks == 0 && !by_digests ? options.tick_interval : Millis{0};
   // Try one more digest pass, because the peer's log may have been cut only after this one began. Then ask
   // for a full pass.
@@ -373,8 +374,9 @@ Result<void> Session::Impl::on(Shared& each, const Refuse& refuse, Time now) {
 
 Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
   const bool was_given_up = !owns_inbound(each) || each.inbound.want_due || chunk.pass != each.inbound.id;
-  if (was_given_up || now.monotonic - each.state->passes.current->progress > options.pass_timeout / 2)
-    peer.late_chunk = now.monotonic;
+  if (was_given_up ||
+      now.monotonic - each.state->passes.slot.renewed_at(each.inbound.ticket) > options.pass_timeout / 2)
+    borrower.note_late_chunk(now.monotonic);
   if (was_given_up) return {};
   if (is_apart(each)) {
     end_inbound(each, false);
@@ -389,9 +391,8 @@ Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
   }
   if (chunk.number != each.inbound.chunks) return failure(Errc::malformed, "a chunk out of turn");
   if (chunk.number == 0) {
-    PassActors& actors = each.state->passes.current->actors;
-    const LocalVersion asked =
-        each.names.strangers().version_of(actors, each.state->passes.current->asked).known;
+    PassActors& actors = inbound_pass(each).actors;
+    const LocalVersion asked = each.names.strangers().version_of(actors, inbound_pass(each).asked).known;
     each.inbound.version = actors.add(each.state->actors, each.names.beside_names(asked));
     if (const auto begun = begin_chunks(each, chunk); !begun) return begun;
   }
@@ -406,19 +407,19 @@ Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
   if (!staged) return tl::unexpected(staged.error());
   if (const auto named = stage_named(each, chunk, *staged); !named) return named;
   metrics.leaves_in += chunk.leaves.size();
-  each.state->passes.current->progress = now.monotonic;
-  each.state->passes.current->frontier.clear();
+  each.state->passes.slot.renew(each.inbound.ticket, now.monotonic);
+  inbound_pass(each).frontier.clear();
   for (const std::uint32_t actor : chunk.frontier) {
     const auto dot = staged_dot(each, {actor, 0});
     if (!dot) return tl::unexpected(dot.error());
-    each.state->passes.current->frontier.push_back(dot->actor);
+    inbound_pass(each).frontier.push_back(dot->actor);
   }
   return stage(each, chunk, std::move(*staged), now);
 }
 
 // Prepares for chunk 0: either it continues an interrupted pass, or what is staged is dropped.
 Result<void> Session::Impl::begin_chunks(Shared& each, const Chunk& chunk) {
-  StagedPass& pass = *each.state->passes.current;
+  StagedPass& pass = inbound_pass(each);
   if (!chunk.new_round)
     return pass.chunks.empty() ? failure(Errc::malformed, "a chunk that continues no pass") : Result<void>();
   pass.clear();
@@ -427,7 +428,7 @@ Result<void> Session::Impl::begin_chunks(Shared& each, const Chunk& chunk) {
 }
 
 Result<void> Session::Impl::stage(Shared& each, const Chunk& chunk, StagedChunk staged, Time now) {
-  StagedPass& pass = *each.state->passes.current;
+  StagedPass& pass = inbound_pass(each);
   if (pass.bytes + pass.actors.memory_bytes() + staged.memory_bytes() > core().options.staged_bytes_max) {
     end_inbound(each, false);
     return failure(Errc::limit, "the pass is larger than EngineOptions::staged_bytes_max: raise it");

@@ -28,7 +28,8 @@ Session::Impl::Impl(Engine& engine_, SessionOptions options_, Time now)
       encoder(options.limits),
       decoder(options.limits),
       ticks{.due = now.monotonic + options.tick_interval},
-      requests(now.monotonic) {
+      requests(now.monotonic),
+      borrower(options.pass_timeout) {
   std::sort(options.keyspaces.begin(), options.keyspaces.end());
   shared.changes_seen = core().work.changes.end();
   shared.members_seen = core().members.revision;
@@ -252,12 +253,12 @@ bool Session::Impl::send_want(Shared& each, Time now) {
   }
   each.inbound.want_due = false;
   if (!owns_inbound(each)) return false;
-  StagedPass& pass = *each.state->passes.current;
+  StagedPass& pass = inbound_pass(each);
   const LocalVersion persisted = each.state->persisted_version();
   Want want;
   want.keyspace = each.mine;
   each.names.name_differing(persisted, each.names.told());
-  want.pass = pass.id = each.inbound.id = core().ids.next_pass();
+  want.pass = each.inbound.id = core().ids.next_pass();
   want.full = pass.full;
   add_digests(each, want);
   const auto resume = [&](bool from_nothing, const LinkVersion& base, const LinkVersion& start,
@@ -288,7 +289,7 @@ bool Session::Impl::send_want(Shared& each, Time now) {
   }
   if (pass.chunks.empty()) pass.actors = PassActors(each.state->actors.size());
   pass.asked = pass.actors.add(each.state->actors, persisted);
-  pass.progress = now.monotonic;
+  each.state->passes.slot.renew(each.inbound.ticket, now.monotonic);
   each.inbound.chunks = 0;
   send(want);
   return true;

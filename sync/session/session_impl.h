@@ -92,6 +92,7 @@ struct Session::Impl {
   };
   // The pass that we receive. The keyspace has its leaves, see IncomingPasses.
   struct Inbound {
+    PassSlot::Ticket ticket = PassSlot::Ticket::none;
     bool want_due = false;  // We must ask for it.
     std::uint32_t id = 0;
     std::uint32_t chunks = 0;  // How many chunks came.
@@ -196,8 +197,6 @@ struct Session::Impl {
     std::set<std::string, std::less<>> adopted;  // Keyspaces in which it may give one pass all the same.
     std::optional<EarlyVote> proposal;           // Its last one, until take_proposal().
     Arrivals arrivals;                           // Until take_arrivals().
-    // When a chunk last came late, which shows that answers queue up on this link.
-    Millis late_chunk = Millis::min();
 
     bool reads(std::uint16_t feature) const { return (features & feature) != 0; }
   };
@@ -354,14 +353,18 @@ struct Session::Impl {
   Result<void> stage_named(Shared& each, const Chunk& chunk, StagedChunk& staged) const;
   bool refuse(Shared& each, const Error& error);
   bool owns_inbound(const Shared& each) const {
-    return each.state->passes.current && each.state->passes.current->owner == this;
+    return each.state->passes.slot.is_lent_to(each.inbound.ticket);
+  }
+  static StagedPass& inbound_pass(const Shared& each) {
+    return each.state->passes.slot.pass(each.inbound.ticket);
   }
   void begin_inbound(Shared& each, Time now);
   void ask_for(Shared& each, std::unique_ptr<StagedPass> pass, Time now);
   void end_inbound(Shared& each, bool keep_staged);
   Millis stalls_at(const Shared& each) const;
   void give_up_stalled(Shared& each, Time now);
-  void free_place_for_pass(const KeyspaceState& state, Time now) const;
+  void let_others_ask(Shared& each, Millis now) const;
+  void collect_expired();
   Result<void> begin_chunks(Shared& each, const Chunk& chunk);
   Result<void> stage(Shared& each, const Chunk& chunk, StagedChunk staged, Time now);
   void fill_chunk(Shared& each, const OutboundPass::Chunk& read, Chunk& chunk,
@@ -390,6 +393,7 @@ struct Session::Impl {
   Shared* touched = nullptr;  // The keyspace of the current message.
   Ticks ticks;
   RequestQueue requests;
+  PassBorrower borrower;
   ChangeTranslator translator;
 };
 

@@ -93,8 +93,7 @@ void KeyspaceState::merge_version(const LocalVersion& theirs,
 }
 
 void KeyspaceState::put_leaf(std::string_view leaf, const FoundLeaf& found, std::string_view value) {
-  if (passes.current != nullptr && passes.current->basis != nullptr)
-    passes.current->basis->touch(leaf, found.value);
+  if (PassBasis* const basis = passes.slot.basis()) basis->touch(leaf, found.value);
   leaf_digests.follow_write(leaf, found.value, value);
   feed.add_leaf(leaf, found.value);
   work_.indexes.note_write(*this, leaf, found.value);

@@ -22,6 +22,7 @@
 #include "sync/own/offline_prints.h"
 #include "sync/own/own_work.h"
 #include "sync/pass/lost_copies.h"
+#include "sync/pass/pass_slot.h"
 #include "sync/pass/staged_pass.h"
 #include "sync/stability/stability.h"
 #include "sync/state/actor_table.h"
@@ -49,9 +50,8 @@ enum class Applied { now, duplicate, reused, waits, dropped };
 
 // Passes that come from peers. A keyspace takes in one at a time.
 struct IncomingPasses {
-  std::unique_ptr<StagedPass> current;  // Some session is receiving it.
-  std::unique_ptr<StagedPass> parked;   // It was interrupted, and may continue.
-  std::unique_ptr<LostCopies> copies;   // May be null.
+  PassSlot slot;
+  std::unique_ptr<LostCopies> copies;  // May be null.
   // Grows with each merged pass. Pushes can't pass on what a pass brought, because the log has no changes of
   // it.
   std::uint64_t merged = 0;
@@ -142,8 +142,14 @@ class KeyspaceState : public ChangeOrder::Item {
     std::vector<OnlyHere> only_here;  // Removed here, because the sender has removed it and takes no repair.
   };
   Result<Merged> merge_pass(StagedPass& pass);
-  // Drops the pass that is being received, for its session is gone.
-  void end_inbound();
+  // Ends the pass that is being received, if there is one. See PassSlot::vacate().
+  void end_inbound(PassSlot::Chunks chunks = PassSlot::Chunks::drop) {
+    if (passes.slot.vacate(chunks)) stage_for_record({}, true);
+  }
+  // Ends the pass that is being received if its ticket has expired.
+  void expire_inbound(std::chrono::milliseconds now) {
+    if (passes.slot.expire(now)) stage_for_record({}, true);
+  }
   // Stores a chunk of the pass that is being received. With `clear`, first deletes what is stored of another.
   void stage_for_record(std::string bytes, bool clear);
 

@@ -27,7 +27,7 @@ Result<void> KeyspaceState::restore(KeyspaceHead& head) {
   if (!head.staged.empty()) {
     auto staged = StagedPass::from_bytes(head.staged, actors.size());
     if (!staged) return tl::unexpected(staged.error());
-    if (!staged->chunks.empty()) passes.parked = std::make_unique<StagedPass>(std::move(*staged));
+    if (!staged->chunks.empty()) passes.slot.park(std::make_unique<StagedPass>(std::move(*staged)));
   }
   records_.restore(snapshot());
   remember_pair();
@@ -118,8 +118,8 @@ void KeyspaceState::undo() {
   feed.undo();
   work_.indexes.forget(*this);
   early.clear();
-  passes.current.reset();
-  passes.parked.reset();
+  passes.slot.vacate(PassSlot::Chunks::drop);
+  passes.slot.drop_parked();
   // Users may hold versions with the dots that were undone, so these dots must never return (I5). No user
   // sees the dots of votes, and no peer got them (I4). So a voter keeps its actor, as it does after a crash.
   if (!has_votes(name) || self() >= persisted.actor_count) own_work.write_as(ActorTable::none);
@@ -133,7 +133,7 @@ void KeyspaceState::undo() {
 void KeyspaceState::stage_for_record(std::string bytes, bool clear) {
   if (in_memory()) return;
   if (clear) {
-    passes.parked.reset();  // It can't continue, because the store drops its chunks.
+    passes.slot.drop_parked();  // It can't continue, because the store drops its chunks.
     records_.clear_staged();
   }
   if (!bytes.empty()) records_.stage(std::move(bytes));

@@ -236,7 +236,7 @@ TEST(HostileSession, AFalseStagedChunkIsDroppedOnTheNextLink_R_SEC_4) {
     link.settle();
     EXPECT_TRUE(boasted);
   }
-  EXPECT_NE(victim.shop->passes.parked, nullptr);
+  EXPECT_NE(victim.shop->passes.slot.parked(), nullptr);
   Link link(clock, peer, victim, SessionOptions{.chunk_bytes = 1});
   link.run(milliseconds(3'000));
   expect_equal(victim, peer);

@@ -228,8 +228,8 @@ TEST(InventedNames, EndWithAPassThatIsNeverMerged_R_SEC_4) {
     liar.say(Chunk{.pass = *pass, .version = one_each(many), .new_round = true, .full = true});
     EXPECT_EQ(victim.shop->actors.size(), 1U);
   }
-  ASSERT_NE(victim.shop->passes.parked, nullptr);
-  EXPECT_EQ(victim.shop->passes.parked->actors.size(), 1U + many);
+  ASSERT_NE(victim.shop->passes.slot.parked(), nullptr);
+  EXPECT_EQ(victim.shop->passes.slot.parked()->actors.size(), 1U + many);
 }
 
 // The session refuses the closing chunk, because the digests don't match.
