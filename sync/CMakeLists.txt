@@ -107,6 +107,8 @@ syncline_library(sync
     session/keyspace_lists.h
     session/keyspaces.cc
     session/lag.cc
+    session/outbox.cc
+    session/outbox.h
     session/own_changes.cc
     session/pass_needs.cc
     session/pass_needs.h

@@ -18,7 +18,7 @@ Session& Session::operator=(Session&&) noexcept = default;
 Result<void> Session::handle_frame(Time now, std::string_view frame) {
   Impl& impl = *impl_;
   if (impl.is_void()) return failure(Errc::closed, "the session is over");
-  impl.peer.arrivals.any = true;
+  impl.outbox.count_frame();
   ++impl.metrics.frames_in;
   impl.metrics.bytes_in += frame.size();
   auto decoded = impl.decoder.decode(frame);
@@ -59,11 +59,10 @@ void Session::handle_timeout(Time now) {
 std::optional<std::string> Session::poll_frame(Time now) {
   Impl& impl = *impl_;
   if (impl.engine->generation() != impl.generation || impl.engine->is_moving()) return std::nullopt;
-  if (impl.out.empty() && (!impl.is_open() || !impl.send_next(now))) return std::nullopt;
-  std::string frame = std::move(impl.out.front());
-  impl.out.pop_front();
+  if (impl.outbox.frames() == 0 && (!impl.is_open() || !impl.send_next(now))) return std::nullopt;
+  std::optional<std::string> frame = impl.outbox.poll_frame();
   ++impl.metrics.frames_out;
-  impl.metrics.bytes_out += frame.size();
+  impl.metrics.bytes_out += frame->size();
   return frame;
 }
 
@@ -74,12 +73,7 @@ std::chrono::milliseconds Session::poll_deadline() const {
   return std::min(impl.ticks.begun ? impl.ticks.due : Agenda::never, impl.shared.agenda.next_due());
 }
 
-std::optional<SessionEvent> Session::poll_event() {
-  if (impl_->events.empty()) return std::nullopt;
-  SessionEvent event = std::move(impl_->events.front());
-  impl_->events.pop_front();
-  return event;
-}
+std::optional<SessionEvent> Session::poll_event() { return impl_->outbox.poll_event(); }
 
 void Session::limit_peer(AccessRules rules) {
   SYNCLINE_ASSERT(!established());
@@ -109,7 +103,7 @@ void Session::choose_feed(Feed::Kind kind) {
   if (established()) impl_->choose_feed(kind);
 }
 
-Arrivals Session::take_arrivals() { return std::exchange(impl_->peer.arrivals, {}); }
+Arrivals Session::take_arrivals() { return impl_->outbox.take_arrivals(); }
 
 bool Session::is_refused() const { return established() && impl_->is_refused(); }
 
@@ -117,16 +111,16 @@ void Session::send_addresses(std::vector<std::string> addresses) {
   if (impl_->is_void() || !impl_->is_open()) return;
   Addresses message;
   message.addresses = std::move(addresses);
-  impl_->send(message);
+  impl_->outbox.send(message);
 }
 
 void Session::send_presence(const Presence& presence) {
-  if (established() && impl_->peer.reads(Hello::reads_presence)) impl_->send(presence);
+  if (established() && impl_->peer.reads(Hello::reads_presence)) impl_->outbox.send(presence);
 }
 
 void Session::leave() {
   if (!established()) return;
-  impl_->send(Bye{static_cast<std::uint16_t>(Errc::closed), "this node leaves the cluster", true});
+  impl_->outbox.send(Bye{static_cast<std::uint16_t>(Errc::closed), "this node leaves the cluster", true});
   impl_->peer.state = Impl::Peer::State::closed;
 }
 
@@ -203,19 +197,17 @@ CountTalk& Session::counts() { return impl_->shared.counts; }
 bool Session::send_proposal(const EarlyVote& proposal) {
   Impl& impl = *impl_;
   if (!established() || !impl.peer.reads(Hello::reads_proposals) || impl.peer.is_attached ||
-      !impl.out.empty())
+      impl.outbox.frames() > 0)
     return false;
   Impl::Shared* const each = impl.find_shared(impl.engine->find_keyspace(proposal.keyspace));
   if (each == nullptr) return false;
   impl.shared.agenda.call(each->number);
   if (!impl.is_hub(*each) || each->own != Impl::OwnChanges::open) return false;
-  impl.send(Proposal{each->mine, proposal.vote});
+  impl.outbox.send(Proposal{each->mine, proposal.vote});
   return true;
 }
 
-std::optional<EarlyVote> Session::take_proposal() {
-  return std::exchange(impl_->peer.proposal, std::nullopt);
-}
+std::optional<EarlyVote> Session::take_proposal() { return impl_->outbox.take_proposal(); }
 
 bool Session::established() const { return impl_->is_open() && !impl_->is_void(); }
 

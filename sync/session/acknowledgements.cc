@@ -55,7 +55,7 @@ bool Session::Impl::send_cut(Shared& each, Time now) {
     return false;
   cuts.stable = known.stable;
   cut.definitions = each.names.take_definitions();
-  send(cut);
+  outbox.send(cut);
   return true;
 }
 

@@ -95,7 +95,7 @@ void Session::Impl::adopt(std::string_view keyspace, Time now) {
 }
 
 void Session::Impl::end_adoption(const Shared& each, bool took_pass) {
-  if (peer.adopted.erase(each.state->name) != 0) emit(PeerAdopted{each.state->name, took_pass});
+  if (peer.adopted.erase(each.state->name) != 0) outbox.emit(PeerAdopted{each.state->name, took_pass});
 }
 
 // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.

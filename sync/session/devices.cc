@@ -44,10 +44,7 @@ std::uint64_t Session::Impl::shown_log_end(const Shared& each, Time now) const {
 bool Session::Impl::may_end_pass(Shared& each, std::size_t frames_before, Time now) {
   const std::uint64_t end = each.state->persisted_log_end();
   if (shown_log_end(each, now) >= end) return true;
-  const auto begin = out.begin() + static_cast<std::ptrdiff_t>(frames_before);
-  each.outbound.held = std::make_unique<HeldEnd>(
-      HeldEnd{{std::make_move_iterator(begin), std::make_move_iterator(out.end())}, end});
-  out.erase(begin, out.end());
+  each.outbound.held = std::make_unique<HeldEnd>(HeldEnd{outbox.withhold_after(frames_before), end});
   return false;
 }
 
@@ -55,7 +52,7 @@ bool Session::Impl::may_end_pass(Shared& each, std::size_t frames_before, Time n
 bool Session::Impl::send_held_end(Shared& each, Time now) {
   if (shown_log_end(each, now) < each.outbound.held->log_end) return false;
   const std::unique_ptr<HeldEnd> held = std::move(each.outbound.held);
-  std::move(held->frames.begin(), held->frames.end(), std::back_inserter(out));
+  outbox.send_withheld(std::move(held->frames));
   return true;
 }
 

@@ -99,7 +99,7 @@ bool Session::Impl::begin_digest_pass(Shared& each, const Want& want, const Loca
     answer.list = (*ranges)->list(range_bits_for(missing, mine), want.salt);
   }
   each.outbound.pass = std::make_unique<OutboundPass>(OutboundPass::by_digests(state, asked, want.salt));
-  send(answer);
+  outbox.send(answer);
   return true;
 }
 
@@ -154,7 +154,7 @@ void Session::Impl::send_cells(Shared& each, RangeList list, std::uint64_t count
   sketch.cells.resize(static_cast<std::size_t>(count));
   basis.symbols.add_to(basis.cells, sketch.cells);
   basis.cells += count;
-  send(sketch);
+  outbox.send(sketch);
 }
 
 Result<void> Session::Impl::on(Shared& each, const MoreSymbols& more, Time now) {

@@ -17,7 +17,7 @@ constexpr std::size_t pushes_again = 4;
 void Session::Impl::choose_feed(Feed::Kind kind) {
   if (peer.gives == kind || !peer.reads(Hello::reads_feed)) return;
   peer.gives = kind;
-  send(Feed{kind});
+  outbox.send(Feed{kind});
 }
 
 bool Session::Impl::may_push(const Shared& each, std::uint64_t number) const {
@@ -33,7 +33,7 @@ bool Session::Impl::may_push(const Shared& each, std::uint64_t number) const {
 // Keyspaces at rest have nothing to push.
 Result<void> Session::Impl::on(const Feed& feed, Time) {
   peer.wants = feed.kind;
-  emit(feed);
+  outbox.emit(feed);
   for (const std::uint32_t number : shared.restless) {
     Shared& each = open(number);
     const RecentLog& log = each.state->log;

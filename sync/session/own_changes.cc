@@ -53,7 +53,7 @@ void Session::Impl::open_own(Shared& each, Time now, bool is_equal) {
   if (core().read_only) return;
   if (peer.reads(Hello::reads_prints)) {
     each.own = OwnChanges::asked;
-    return send(ask);
+    return outbox.send(ask);
   }
   Prints told;
   for (const Dot& mine : ask.above)
@@ -135,7 +135,7 @@ Result<void> Session::Impl::on(Shared& each, const AskPrints& ask, Time) {
     answer.known.push_back({dot.actor, each.state->persisted_version()[actor],
                             each.state->persisted_prints(actor, dot.counter)});
   }
-  send(answer);
+  outbox.send(answer);
   return {};
 }
 
@@ -163,7 +163,7 @@ Result<void> Session::Impl::on(Shared& each, const Prints& prints, Time now) {
 // Tells the peer which offered changes were taken. It hears this before any message that names their dots.
 void Session::Impl::send_receipt(const Shared& each, OfferedChanges offered) {
   std::vector<Prints::Known> taken = std::move(offered).finish();
-  if (!taken.empty()) send(Prints{each.mine, Prints::Kind::receipt, std::move(taken)});
+  if (!taken.empty()) outbox.send(Prints{each.mine, Prints::Kind::receipt, std::move(taken)});
 }
 
 void Session::Impl::handle_receipt(Shared& each, const Prints& receipt) {
@@ -237,7 +237,7 @@ void Session::Impl::send_prints(const Shared& each, std::map<std::uint32_t, std:
   const auto put = [&](const IndexedDot& dot, std::vector<ChangePrint> known) {
     prints.known.push_back({each.state->actors[dot.actor], dot.counter, std::move(known)});
     if (prints.known.size() < AskPrints::actors_max) return;
-    send(prints);
+    outbox.send(prints);
     prints.known.clear();
   };
   for (auto& [actor, known] : found) {
@@ -248,7 +248,7 @@ void Session::Impl::send_prints(const Shared& each, std::map<std::uint32_t, std:
     put(last, std::move(known));
   }
   for (const IndexedDot& offer : offered) put(offer, {});
-  if (!prints.known.empty()) send(prints);
+  if (!prints.known.empty()) outbox.send(prints);
 }
 
 }  // namespace syncline

@@ -48,10 +48,10 @@ void Session::Impl::compare(Shared& each, Time now) {
       each.peer.equal = *own;
       each.needs.set_repaired();
     }
-    emit(KeyspaceCompared{each.state->name, true});
+    outbox.emit(KeyspaceCompared{each.state->name, true});
     return;
   }
-  emit(KeyspaceCompared{each.state->name, false});
+  outbox.emit(KeyspaceCompared{each.state->name, false});
   if (!believes(each) || each.needs.wants_repair() || owns_inbound(each)) return;
   ++core().metrics.divergence_detected;
   core().notice(Notice::Kind::divergence_detected, *each.state, "equal versions, unequal states: repairing");
@@ -178,7 +178,7 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
     return {};
   }
   if (peer.gives == Feed::Kind::none && engine->digests(*each.state).context != before)
-    peer.arrivals.stood_in = true;
+    outbox.note_stood_in();
   end_adoption(each, true);
   ++metrics.passes_in;
   if (pass->full) ++metrics.full_passes_in;

@@ -52,22 +52,20 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
                              hello.address.empty() ? "at an unknown address" : "at " + hello.address});
   decoder.accept_all();
   peer.features = hello.reads;
-  if (options.compress && peer.reads(Hello::reads_zstd)) encoder.compress_chunks();
-  if (peer.reads(Hello::reads_runs) && peer.reads(Hello::reads_headers_apart)) encoder.put_headers_apart();
-  if (peer.reads(Hello::reads_runs)) encoder.pad_pushes();
+  outbox.encode_for(hello, options.compress);
   peer.is_attached = hello.attached;
-  emit(PeerGreeted{hello.node, hello.address, hello.attached});
+  outbox.emit(PeerGreeted{hello.node, hello.address, hello.attached});
   announce_keyspaces();
   return {};
 }
 
 Result<void> Session::Impl::on(const Addresses& addresses, Time) {
-  if (peer.rules.may_introduce()) emit(PeersLearned{addresses.addresses});
+  if (peer.rules.may_introduce()) outbox.emit(PeersLearned{addresses.addresses});
   return {};
 }
 
 Result<void> Session::Impl::on(const Presence& presence, Time) {
-  emit(presence);
+  outbox.emit(presence);
   return {};
 }
 
@@ -82,12 +80,12 @@ Result<void> Session::Impl::on(const Counted& count, Time) {
 
 // A peer that may write only under its own name could pose as a voter here.
 Result<void> Session::Impl::on(Shared& each, const Proposal& proposal, Time) {
-  if (believes(each) && !is_apart(each)) peer.proposal = EarlyVote{each.state->name, proposal.vote};
+  if (believes(each) && !is_apart(each)) outbox.put_proposal({each.state->name, proposal.vote});
   return {};
 }
 
 Result<void> Session::Impl::on(const Bye& bye, Time) {
-  if (bye.leaves) emit(PeerLeft{});
+  if (bye.leaves) outbox.emit(PeerLeft{});
   peer.state = Peer::State::closed;
   return failure(Errc::closed, "the peer closed the connection: " + bye.reason);
 }
@@ -279,7 +277,7 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
     if (const auto allowed = check_votes_stay(each, change); !allowed) return allowed;
     const std::uint64_t last = mapped->last();
     ++metrics.changes_in;
-    ++peer.arrivals.changes;
+    outbox.count_change();
     for (const IndexedDot& dot : mapped->dependencies) is_surprising(each, dot);
     // If the change can't be merged now, a pass brings it later, or a device sends it again.
     if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) && !is_apart(each) &&

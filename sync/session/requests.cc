@@ -27,7 +27,7 @@ bool Session::Impl::send_ask(Time now) {
   Shared& each = open(requests.front().number);
   meet_strangers(each);
   if (send_push(each, now)) return true;
-  send(requests.front().ask);
+  outbox.send(requests.front().ask);
   requests.pop();
   ++metrics.asks_out;
   return true;

@@ -8,7 +8,6 @@
 namespace syncline {
 namespace {
 
-constexpr std::size_t events_max = 4'096;
 constexpr std::size_t name_bytes = 32;  // The most that a keyspace takes in a message besides its name.
 
 // Returns how many bytes the entries take in a message.
@@ -25,7 +24,7 @@ Session::Impl::Impl(Engine& engine_, SessionOptions options_, Time now)
     : engine(&engine_),
       options(std::move(options_)),
       generation(engine_.generation()),
-      encoder(options.limits),
+      outbox(options.limits),
       decoder(options.limits),
       ticks{.due = now.monotonic + options.tick_interval},
       requests(now.monotonic),
@@ -41,7 +40,7 @@ Session::Impl::Impl(Engine& engine_, SessionOptions options_, Time now)
                 Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
                 Hello::reads_headers_apart;
   hello.attached = options.attached;
-  send(hello);
+  outbox.send(hello);
 }
 
 Session::Impl::~Impl() {
@@ -55,24 +54,15 @@ Session::Impl::~Impl() {
   }
 }
 
-void Session::Impl::send(const Message& message) {
-  for (std::string& frame : encoder.encode(message)) out.push_back(std::move(frame));
-}
-
 Result<void> Session::Impl::close(Errc code, std::string reason) {
   if (!is_closed()) {
     Bye bye;
     bye.code = static_cast<std::uint16_t>(code);
     bye.reason = reason.substr(0, options.limits.text_bytes_max);
-    send(bye);
+    outbox.send(bye);
     peer.state = Peer::State::closed;
   }
   return failure(code, std::move(reason));
-}
-
-void Session::Impl::emit(SessionEvent event) {
-  if (events.size() == events_max) events.pop_front();
-  events.push_back(std::move(event));
 }
 
 // Returns whether the peer may learn of this keyspace.
@@ -108,7 +98,7 @@ void Session::Impl::announce(std::vector<KeyspaceState*> fresh) {
   Keyspaces message;
   for (const KeyspaceState* const keyspace : fresh) {
     if (bytes + keyspace->name.size() + name_bytes > bytes_max) {
-      send(std::exchange(message, {}));
+      outbox.send(std::exchange(message, {}));
       bytes = 0;
     }
     bytes += keyspace->name.size() + name_bytes;
@@ -116,14 +106,14 @@ void Session::Impl::announce(std::vector<KeyspaceState*> fresh) {
     message.hashes.push_back(tick_part(*keyspace));
     if (peer.rules.is_limited()) message.access.push_back(peer.rules.of(keyspace->name));
   }
-  if (lists.announced() == 0 || !message.names.empty()) send(message);
+  if (lists.announced() == 0 || !message.names.empty()) outbox.send(message);
   for (KeyspaceState* const keyspace : fresh)
     if (const auto match = lists.announce(keyspace->place, keyspace->name)) share(*keyspace, *match);
 }
 
 void Session::Impl::send_tick(Time now) {
   look_for_changes();
-  send(Tick{shared.tick_sum});
+  outbox.send(Tick{shared.tick_sum});
   ticks.sent = now.monotonic;
   ticks.due = now.monotonic + options.tick_interval;
 }
@@ -184,7 +174,7 @@ bool Session::Impl::send_status(Shared& each, Time now) {
   status.version = each.names.named(told);
   each.names.tell(told);
   status.definitions = each.names.take_definitions();
-  send(status);
+  outbox.send(status);
   return true;
 }
 
@@ -227,7 +217,7 @@ bool Session::Impl::send_push(Shared& each, Time now) {
   push.changes = reader.read(entries, [&](std::uint32_t actor) { return each.names.name(actor); });
   push.definitions = each.names.take_definitions();
   metrics.changes_out += push.changes.size();
-  send(push);
+  outbox.send(push);
   // Devices wait until another hub has these changes.
   if (is_hub(each) && each.state->safe.asks(peer.store)) shared.questions.ask(each.number);
   return true;
@@ -240,7 +230,7 @@ bool Session::Impl::send_question(Shared& each) {
   Status status;
   status.keyspace = each.mine;
   status.question = number;
-  send(status);
+  outbox.send(status);
   return true;
 }
 
@@ -291,7 +281,7 @@ bool Session::Impl::send_want(Shared& each, Time now) {
   pass.asked = pass.actors.add(each.state->actors, persisted);
   each.state->passes.slot.renew(each.inbound.ticket, now.monotonic);
   each.inbound.chunks = 0;
-  send(want);
+  outbox.send(want);
   return true;
 }
 
@@ -307,17 +297,17 @@ void Session::Impl::send_refusal(const Shared& each, const Error& error) {
   message.keyspace = each.mine;
   message.pass = each.outbound.id;
   message.reason = to_string(error).substr(0, options.limits.text_bytes_max);
-  send(message);
+  outbox.send(message);
 }
 
 bool Session::Impl::send_chunk(Shared& each, Time now) {
   if (each.outbound.pass == nullptr || each.outbound.pass->waits() || each.own != OwnChanges::open)
     return false;
-  const std::size_t frames_before = out.size();
+  const std::size_t frames_before = outbox.frames();
   auto read = each.outbound.pass->next(options.chunk_bytes);
   if (!read) return refuse(each, read.error());
   if (read->more_cells > 0) {
-    send(MoreSymbols{each.mine, each.outbound.id, read->more_cells});
+    outbox.send(MoreSymbols{each.mine, each.outbound.id, read->more_cells});
     return true;
   }
   Chunk chunk;
@@ -357,7 +347,7 @@ bool Session::Impl::send_chunk(Shared& each, Time now) {
     core().work.sent_rounds.note(each.state->name, each.outbound.pass->round_start(),
                                  chunk.leaves.empty() ? "" : chunk.leaves.back().leaf);
   }
-  send(chunk);
+  outbox.send(chunk);
   return !chunk.closing || may_end_pass(each, frames_before, now);
 }
 
@@ -365,12 +355,12 @@ bool Session::Impl::send_chunk(Shared& each, Time now) {
 bool Session::Impl::send_next(Time now) {
   if (core().keyspaces.size() != shared.keyspaces_seen) {
     announce_keyspaces();
-    if (!out.empty()) return true;
+    if (outbox.frames() > 0) return true;
   }
   look_for_changes();
   if (send_ask(now)) return true;
   if (const auto message = shared.counts.poll_message()) {
-    send(*message);
+    outbox.send(*message);
     return true;
   }
   while (!shared.agenda.empty() || meet_next()) {

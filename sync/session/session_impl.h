@@ -33,6 +33,7 @@
 #include "sync/session/change_translator.h"
 #include "sync/session/cut_talk.h"
 #include "sync/session/keyspace_lists.h"
+#include "sync/session/outbox.h"
 #include "sync/session/pass_needs.h"
 #include "sync/session/pending_acks.h"
 #include "sync/session/redelivery.h"
@@ -195,8 +196,6 @@ struct Session::Impl {
     Feed::Kind gives = Feed::Kind::below;        // ...and the one that this side chose.
     AccessRules rules;                           // What it may do here.
     std::set<std::string, std::less<>> adopted;  // Keyspaces in which it may give one pass all the same.
-    std::optional<EarlyVote> proposal;           // Its last one, until take_proposal().
-    Arrivals arrivals;                           // Until take_arrivals().
 
     bool reads(std::uint16_t feature) const { return (features & feature) != 0; }
   };
@@ -210,7 +209,6 @@ struct Session::Impl {
   bool is_void() const { return is_closed() || engine->generation() != generation || core().moves > 0; }
 
   // ---- messages to the peer (sending.cc) ----
-  void send(const Message& message);
   Result<void> close(Errc code, std::string reason);
   void announce_keyspaces();
   void announce(std::vector<KeyspaceState*> fresh);
@@ -231,7 +229,6 @@ struct Session::Impl {
   void put_versions(Shared& each, const Acknowledgements& known, Cut& cut);
   bool ask(std::string_view keyspace, std::string_view leaf, std::string_view request);
   bool send_ask(Time now);
-  void emit(SessionEvent event);
 
   // ---- the keyspaces with something to do (keyspaces.cc) ----
   // Returns null if the keyspace isn't shared. Otherwise opens it.
@@ -379,10 +376,8 @@ struct Session::Impl {
   Engine* engine;
   SessionOptions options;
   std::uint64_t generation;
-  Encoder encoder;
+  Outbox outbox;
   Decoder decoder;
-  std::deque<std::string> out;  // Frames to send. More are created when it is empty.
-  std::deque<SessionEvent> events;
   SessionMetrics metrics;
 
   Peer peer;

@@ -33,7 +33,7 @@ struct SessionInspector {
     if (sum != impl.shared.tick_sum) return "a tick's hash isn't that of all shared keyspaces";
     if (unequal != impl.shared.unequal) return "a keyspace is taken for equal, or for unequal, and isn't";
     if (impl.send_next(now))
-      return "a session had a frame of type " + std::to_string(impl.out.front()[3]) +
+      return "a session had a frame of type " + std::to_string(impl.outbox.poll_frame()->at(3)) +
              " to send, and didn't look at its keyspace";
     return {};
   }

@@ -1,0 +1,55 @@
+// What a session has produced and its caller hasn't polled yet: frames for the peer, and events.
+//
+// Internal to sync/.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sync/session.h"
+#include "wire/codec.h"
+
+namespace syncline {
+
+class Outbox {
+ public:
+  static constexpr std::size_t events_max = 4'096;  // Beyond this, the oldest event is dropped.
+
+  explicit Outbox(const WireLimits& limits) : encoder_(limits) {}
+
+  // ---- frames ----
+  // Uses the encodings that a peer with this greeting can read.
+  void encode_for(const Hello& hello, bool may_compress);
+  void send(const Message& message);
+  std::size_t frames() const { return frames_.size(); }
+  std::optional<std::string> poll_frame();
+  // Takes back all frames after the first `count`. send_withheld() queues them again.
+  std::vector<std::string> withhold_after(std::size_t count);
+  void send_withheld(std::vector<std::string> frames);
+
+  // ---- events ----
+  void emit(SessionEvent event);
+  std::optional<SessionEvent> poll_event();
+
+  // ---- what the peer has sent ----
+  void count_frame() { arrivals_.any = true; }
+  void count_change() { ++arrivals_.changes; }
+  void note_stood_in() { arrivals_.stood_in = true; }
+  Arrivals take_arrivals() { return std::exchange(arrivals_, {}); }
+  // Keeps only the peer's last proposal.
+  void put_proposal(EarlyVote proposal) { proposal_ = std::move(proposal); }
+  std::optional<EarlyVote> take_proposal() { return std::exchange(proposal_, std::nullopt); }
+
+ private:
+  Encoder encoder_;
+  std::deque<std::string> frames_;
+  std::deque<SessionEvent> events_;
+  Arrivals arrivals_;
+  std::optional<EarlyVote> proposal_;
+};
+
+}  // namespace syncline
