@@ -107,6 +107,9 @@ syncline_library(sync
     session/keyspace_lists.h
     session/keyspaces.cc
     session/lag.cc
+    session/link_context.h
+    session/session_peer.h
+    session/linked_keyspace.h
     session/outbox.cc
     session/outbox.h
     session/own_changes.cc

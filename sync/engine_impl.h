@@ -6,6 +6,8 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <utility>
 
 #include "crdt/hlc.h"
 #include "sync/engine.h"
@@ -47,7 +49,13 @@ struct PendingRecords {
 
 inline bool is_keyspace_name(std::string_view name) { return !name.empty() && name.size() <= 1024; }
 
+// Returns the inside of an engine.
+inline auto& core_of(Engine& engine);
+
 struct Engine::Impl {
+  static Impl& of(Engine& engine) { return *engine.impl_; }
+  friend auto& core_of(Engine& engine) { return of(engine); }
+
   Impl(EngineOptions options, LeafSource* source);
   Result<void> restore(Head head);
 
@@ -128,5 +136,8 @@ struct Engine::Impl {
   std::size_t moves = 0;         // How many moves of own changes to a fresh actor aren't on disk yet.
   std::uint64_t news = 0;        // See Engine::news().
 };
+
+// The name of Engine::Impl for the parts of a session, which are no friends of Engine.
+using EngineCore = std::remove_reference_t<decltype(core_of(std::declval<Engine&>()))>;
 
 }  // namespace syncline

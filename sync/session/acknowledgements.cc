@@ -20,31 +20,31 @@ CutTalk& Session::Impl::cuts_of(Shared& each) {
 }
 
 bool Session::Impl::has_cut_to_tell(const Shared& each) const {
-  const Acknowledgements& known = each.state->stability.acknowledgements();
+  const Acknowledgements& known = each.state.stability.acknowledgements();
   const bool anything = known.epoch > 0 || known.stable.size() > 0;
-  const bool told = each.cuts != nullptr && each.cuts->told == each.state->stability.revision() &&
+  const bool told = each.cuts != nullptr && each.cuts->told == each.state.stability.revision() &&
                     each.cuts->members == known.members;
-  return anything && !told && !core().members.list.empty() && each.peer.has_version &&
+  return anything && !told && !core.members.list.empty() && each.peer.has_version &&
          each.names.peer_knows_all();
 }
 
 // Acknowledges what is on disk here, and passes on what other members acknowledged.
 bool Session::Impl::send_cut(Shared& each, Time now) {
-  if (core().members.list.empty() || each.own != OwnChanges::open || each.outbound.held) return false;
+  if (core.members.list.empty() || each.own != OwnChanges::open || each.outbound.held) return false;
   CutTalk& cuts = cuts_of(each);
   // What the peer sent before may fit the new list of members.
-  if (std::exchange(cuts.list, core().members.revision) != core().members.revision) cuts.waits = true;
+  if (std::exchange(cuts.list, core.members.revision) != core.members.revision) cuts.waits = true;
   if (cuts.waits) merge_cut(each, now);
-  core().acknowledge(*each.state, now);
+  core.acknowledge(each.state, now);
   if (!has_cut_to_tell(each) || now.monotonic < cuts.due) return false;
-  const Acknowledgements& known = each.state->stability.acknowledgements();
+  const Acknowledgements& known = each.state.stability.acknowledgements();
   cuts.members = known.members;
-  cuts.told = each.state->stability.revision();
+  cuts.told = each.state.stability.revision();
   // At most one per tick, because links may be slow.
   cuts.due = now.monotonic + options.tick_interval;
   cuts.now = false;
   Cut cut;
-  cut.keyspace = each.mine;
+  cut.keyspace = each.terms.mine;
   cut.members = known.members;
   cut.epoch = known.epoch;
   cut.acknowledged = known.by;
@@ -76,7 +76,7 @@ void Session::Impl::put_versions(Shared& each, const Acknowledgements& known, Cu
   cut.met_as_status = known.is_open() && is_shorter_as_status(each, known.met, met.size());
   // For actors without a name, the peer uses what it knows of our version. So name all that changed since.
   if (cut.stable_as_status || cut.met_as_status)
-    each.names.name_differing(each.state->persisted_version(), each.names.told());
+    each.names.name_differing(each.state.persisted_version(), each.names.told());
   if (cut.stable_as_status) each.names.name_differing(known.stable, each.names.told());
   if (cut.met_as_status) each.names.name_differing(known.met, each.names.told());
   if (!cut.stable_as_status) cut.stable = each.names.named(stable);
@@ -91,7 +91,7 @@ void Session::Impl::put_versions(Shared& each, const Acknowledgements& known, Cu
 }
 
 Result<void> Session::Impl::on(Shared& each, const Cut& cut, Time now) {
-  if (!believes(each)) return {};
+  if (!each.believes()) return {};
   if (cut.epoch > epoch_max) return failure(Errc::malformed, "an impossible epoch");
   const auto told = [&](const std::vector<IndexedDot>& entries, bool as_status) {
     return as_status ? each.names.version_of(entries, each.names.unnamed_of_peer(each.peer.version))
@@ -148,17 +148,17 @@ void Session::Impl::renumber_cut(Shared& each, const MetStranger& met) {
 // in it.
 void Session::Impl::merge_cut(Shared& each, Time now) {
   CutTalk& cuts = cuts_of(each);
-  if (cuts.peer.members != core().members.list.hash() || core().members.list.empty()) return;
+  if (cuts.peer.members != core.members.list.hash() || core.members.list.empty()) return;
   cuts.waits = false;
   // Wait until the keyspace knows these actors.
   if (cuts.strange != nullptr && speaks_of_any(*cuts.strange)) return;
   cuts.strange.reset();
-  core().merge_acknowledgements(*each.state, cuts.peer, now);
+  core.merge_acknowledgements(each.state, cuts.peer, now);
   // The peer missed something, so send it again.
-  if (cuts.peer.epoch < each.state->stability.acknowledgements().epoch) cuts.told = 0;
-  if (cuts.peer != each.state->stability.acknowledgements()) return;
+  if (cuts.peer.epoch < each.state.stability.acknowledgements().epoch) cuts.told = 0;
+  if (cuts.peer != each.state.stability.acknowledgements()) return;
   // The peer knows all of it.
-  cuts.told = each.state->stability.revision();
+  cuts.told = each.state.stability.revision();
   cuts.members = cuts.peer.members;
 }
 

@@ -18,28 +18,27 @@
 namespace syncline {
 
 // Fails if an honest peer wouldn't send this change. Peers know what they may do.
-Result<void> Session::Impl::check_pushed(const Shared& each, const IndexedDot& dot) const {
-  if (believes(each)) return {};
-  if (terms_of(each).peer < Access::write)
-    return failure(Errc::denied, fmt::format("the peer may only read keyspace \"{}\"", each.state->name));
+Result<void> LinkedKeyspace::check_pushed(const IndexedDot& dot) const {
+  if (believes()) return {};
+  if (terms.peer < Access::write)
+    return failure(Errc::denied, fmt::format("the peer may only read keyspace \"{}\"", state.name));
   const ActorId& actor =
-      is_stranger(dot.actor) ? each.names.strangers().id_of(dot.actor) : each.state->actors[dot.actor];
-  if (peer.rules.covers(actor)) return {};
+      is_stranger(dot.actor) ? names.strangers().id_of(dot.actor) : state.actors[dot.actor];
+  if (link.peer.rules().covers(actor)) return {};
   return failure(Errc::denied, "the peer sent a change of another writer, " + to_string(actor));
 }
 
 // Fails if a device removes the vote or the request of another replica. A voter that loses its vote may vote
 // again, and then one position gets two decisions.
-Result<void> Session::Impl::check_votes_stay(const Shared& each, const ChangeView& change) const {
-  if (believes(each) || !has_votes(each.state->name)) return {};
+Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
+  if (believes() || !has_votes(state.name)) return {};
   for (const RowView& row : change.rows) {
     for (const IndexedRange& removed : row.removed) {
-      const std::uint32_t index = (*each.names.dot_of(removed.first())).actor;
-      const ActorId& actor =
-          is_stranger(index) ? each.names.strangers().id_of(index) : each.state->actors[index];
+      const std::uint32_t index = (*names.dot_of(removed.first())).actor;
+      const ActorId& actor = is_stranger(index) ? names.strangers().id_of(index) : state.actors[index];
       std::string owner;  // Only a leaf that names its writer counts; see VoteBook.
       append_escaped_prefix(owner, actor.view());
-      if (!peer.rules.covers(actor) && row.leaf.find(owner) != std::string_view::npos)
+      if (!link.peer.rules().covers(actor) && row.leaf.find(owner) != std::string_view::npos)
         return failure(Errc::denied, "the peer removed a vote or a request of " + to_string(actor));
     }
   }
@@ -49,8 +48,8 @@ Result<void> Session::Impl::check_votes_stay(const Shared& each, const ChangeVie
 // Returns whether the peer is the reserve hub of this device, and no hub has the device's newest change. Then
 // the active hub may stand still, so the reserve hub gets the change after `pass_grace`.
 bool Session::Impl::must_help(const Shared& each) const {
-  const KeyspaceState& state = *each.state;
-  if (peer.gives != Feed::Kind::none || terms_of(each).here != Access::write || !each.peer.has_version ||
+  const KeyspaceState& state = each.state;
+  if (peer.gives() != Feed::Kind::none || each.terms.here != Access::write || !each.peer.has_version ||
       each.own != OwnChanges::open || state.self() == ActorTable::none)
     return false;
   return !state.deliveries.is_on_hub({state.self(), state.persisted_version()[state.self()]});
@@ -58,36 +57,35 @@ bool Session::Impl::must_help(const Shared& each) const {
 
 // Returns whether this replica accepts the first change of an actor. If one name has too many actors, the
 // change is treated like one that comes too early. So only later changes of this actor wait.
-bool Session::Impl::may_begin(const Shared& each, const IndexedDot& dot, Time now) const {
-  return believes(each) || !is_stranger(dot.actor) ||
-         core().may_begin(*each.state, each.names.strangers().id_of(dot.actor), now);
+bool LinkedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
+  return believes() || !is_stranger(dot.actor) ||
+         link.core.may_begin(state, names.strangers().id_of(dot.actor), now);
 }
 
 // Notes what the application said about a keyspace. The peer learns of the keyspace now if it may.
 void Session::Impl::set_access(std::string_view keyspace, Access access, Time now) {
-  if (!peer.rules.needs_answer(keyspace)) return;
-  peer.rules.answer(std::string(keyspace), access);
-  if (access != Access::write) peer.adopted.erase(std::string(keyspace));
+  if (!peer.rules().needs_answer(keyspace)) return;
+  peer.set_access(keyspace, access);
   const auto let_in = [&](const std::string& name) {
-    KeyspaceState* const here = engine->find_keyspace(name);
+    KeyspaceState* const here = engine.find_keyspace(name);
     if (here != nullptr) {
       // Otherwise announce_keyspaces() comes to it.
       if (here->place < shared.keyspaces_seen && is_served(here->name)) announce({here});
     } else if (lists.offers().contains(name)) {
-      if (!take_offer(name, now)) core().events.add(KeyspacesOffered{{name}});
+      if (!take_offer(name, now)) core.events.add(KeyspacesOffered{{name}});
     }
   };
   let_in(std::string(keyspace));
   // The votes were shut until the answer about their keyspace came.
-  if (is_agreed(keyspace) && !peer.rules.needs_answer(votes_about(keyspace))) let_in(votes_about(keyspace));
+  if (is_agreed(keyspace) && !peer.rules().needs_answer(votes_about(keyspace))) let_in(votes_about(keyspace));
 }
 
 // Lets evaluate() ask for one pass. A keyspace that isn't shared yet begins with a status anyway.
 void Session::Impl::adopt(std::string_view keyspace, Time now) {
-  const bool may_write = peer.rules.of(keyspace) == Access::write || peer.rules.needs_answer(keyspace);
+  const bool may_write = peer.rules().of(keyspace) == Access::write || peer.rules().needs_answer(keyspace);
   if (!may_write || has_votes(keyspace) || is_agreed(keyspace)) return;
-  peer.adopted.emplace(keyspace);
-  Shared* const each = find_shared(engine->find_keyspace(keyspace));
+  peer.adopt(keyspace);
+  Shared* const each = find_shared(engine.find_keyspace(keyspace));
   if (each == nullptr) return;
   each->status.due = each->status.asks = true;
   evaluate(*each, now);
@@ -95,31 +93,30 @@ void Session::Impl::adopt(std::string_view keyspace, Time now) {
 }
 
 void Session::Impl::end_adoption(const Shared& each, bool took_pass) {
-  if (peer.adopted.erase(each.state->name) != 0) outbox.emit(PeerAdopted{each.state->name, took_pass});
+  if (peer.end_adoption(each.state.name)) outbox.emit(PeerAdopted{each.state.name, took_pass});
 }
 
 // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
 void Session::Impl::tend_deliveries(Shared& each, Time now) {
-  const Access access = terms_of(each).here;
-  const bool is_tracked =
-      access < Access::carry || (options.attached && each.state->deliveries.are_tracked());
+  const Access access = each.terms.here;
+  const bool is_tracked = access < Access::carry || (options.attached && each.state.deliveries.are_tracked());
   if (!is_tracked || !each.peer.has_version) return;
   const LocalVersion& hub = each.peer.version.known;
-  const auto lacking = each.state->note_deliveries(peer.store, hub);
-  if (!lacking) core().queue_events(*each.state);  // The log may drop them now.
+  const auto lacking = each.state.note_deliveries(peer.store(), hub);
+  if (!lacking) core.queue_events(each.state);  // The log may drop them now.
   if (lacking && access < Access::write)
     report_refusal(each, *lacking, "the hub lets this replica only read");
   if (access != Access::write || each.own != OwnChanges::open) return;
   bool was_sent = false;
   bool is_coming = false;  // Another hub has it and passes it on.
   if (lacking) {
-    const LogEntry entry = each.state->log[*lacking];
+    const LogEntry entry = each.state.log[*lacking];
     was_sent = each.peer.sent[entry.actor] >= entry.first;
-    is_coming = peer.gives == Feed::Kind::none && !each.state->deliveries.is_open(entry);
+    is_coming = peer.gives() == Feed::Kind::none && !each.state.deliveries.is_open(entry);
   }
-  const Millis patience = was_sent || is_coming            ? 2 * options.tick_interval
-                          : peer.gives == Feed::Kind::none ? options.pass_grace
-                                                           : Millis{0};
+  const Millis patience = was_sent || is_coming              ? 2 * options.tick_interval
+                          : peer.gives() == Feed::Kind::none ? options.pass_grace
+                                                             : Millis{0};
   switch (each.redelivery.next(lacking, was_sent, now.monotonic, patience)) {
     case Redelivery::Step::none:
       return;
@@ -133,25 +130,24 @@ void Session::Impl::tend_deliveries(Shared& each, Time now) {
         each.peer.sent.raise(sent.actor, hub[sent.actor]);
       }
       each.push_cursor = std::min(each.push_cursor, *lacking);
-      each.redelivery.force_until(each.state->persisted_log_end());
+      each.redelivery.force_until(each.state.persisted_log_end());
       break;
   }
-  shared.agenda.call(each.number);
+  each.wake();
 }
 
 // Tells the application of the first change that waits, once for each link. Later changes wait behind it.
 void Session::Impl::report_refusal(Shared& each, std::uint64_t place, std::string_view reason) {
-  const KeyspaceState& state = *each.state;
+  const KeyspaceState& state = each.state;
   const LogEntry entry = state.log[place];
   if (state.deliveries.is_on_hub({entry.actor, entry.last()}) || !each.redelivery.note_refused(place)) return;
-  core().notice(
-      Notice::Kind::change_refused, state,
-      fmt::format("change {}: {}", to_string(Dot{state.actors[entry.actor], entry.last()}), reason));
+  core.notice(Notice::Kind::change_refused, state,
+              fmt::format("change {}: {}", to_string(Dot{state.actors[entry.actor], entry.last()}), reason));
 }
 
 bool Session::Impl::is_refused() const {
-  if (!options.attached || !core().work.writes_as || !ticks.begun) return false;
-  for (const auto& state : core().keyspaces.all()) {
+  if (!options.attached || !core.work.writes_as || !ticks.begun) return false;
+  for (const auto& state : core.keyspaces.all()) {
     if (!is_served(state->name)) continue;
     if (shared.slots.empty()) return true;
     if (const std::uint32_t number = lists.at_place(state->place); number != KeyspaceLists::none) {

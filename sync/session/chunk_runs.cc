@@ -80,7 +80,7 @@ void Session::Impl::fill_chunk(Shared& each, const OutboundPass::Chunk& read, Ch
 // Writes the dots of a leaf whose payloads were left out, as far as they are live here. Returns false if this
 // replica can't tell what the sender has: its own leaf is lost, or a dot was used twice.
 bool Session::Impl::stage_left_out(Shared& each, const LeafView& leaf, LeafValueWriter& staged) const {
-  const KeyspaceState& state = *each.state;
+  const KeyspaceState& state = each.state;
   std::vector<IndexedRange> wanted;
   for (const IndexedLiveDot& live : leaf.dots) {
     if (!live.is_left_out) continue;

@@ -13,26 +13,23 @@
 
 namespace syncline {
 
-void Session::Impl::note_on_hub(const Shared& each, const LocalVersion& version) const {
-  if (is_hub(each) && each.state->safe.handle_hub(peer.store, version, each.state->log))
-    show_to_devices(each);
+void LinkedKeyspace::note_on_hub(const LocalVersion& version) const {
+  if (is_hub() && state.safe.handle_hub(link.peer.store(), version, state.log)) show_to_devices();
 }
 
-void Session::Impl::note_on_hub(const Shared& each, const IndexedDot& last) const {
-  if (is_hub(each) && each.state->safe.handle_hub(peer.store, last, each.state->log)) show_to_devices(each);
+void LinkedKeyspace::note_on_hub(const IndexedDot& last) const {
+  if (is_hub() && state.safe.handle_hub(link.peer.store(), last, state.log)) show_to_devices();
 }
 
 // Makes the sessions with devices look at the keyspace.
-void Session::Impl::show_to_devices(const Shared& each) const {
-  each.state->note_change();
-  ++core().news;
+void LinkedKeyspace::show_to_devices() const {
+  state.note_change();
+  ++link.core.news;
 }
 
-// Returns the end of the part of the log that the peer may see.
-std::uint64_t Session::Impl::shown_log_end(const Shared& each, Time now) const {
-  KeyspaceState& state = *each.state;
+std::uint64_t LinkedKeyspace::shown_log_end(Time now) const {
   // A majority of voters has decided the changes of an agreed keyspace, so they are safe.
-  if (believes(each) || is_agreed(state.name)) return state.persisted_log_end();
+  if (believes() || is_agreed(state.name)) return state.persisted_log_end();
   const bool ends_patience = state.safe.due() && *state.safe.due() <= now.monotonic;
   const std::uint64_t end = state.safe.shown_end(state.log, state.persisted_log_end(), now.monotonic);
   if (ends_patience) state.note_change();  // Other sessions with devices must look, too.
@@ -42,15 +39,15 @@ std::uint64_t Session::Impl::shown_log_end(const Shared& each, Time now) const {
 // Takes the end of a pass, all frames after the first `frames_before`, out of the queue if the peer may not
 // see yet what the pass brings. Without its end, a pass has no effect. Returns whether the frames stay.
 bool Session::Impl::may_end_pass(Shared& each, std::size_t frames_before, Time now) {
-  const std::uint64_t end = each.state->persisted_log_end();
-  if (shown_log_end(each, now) >= end) return true;
+  const std::uint64_t end = each.state.persisted_log_end();
+  if (each.shown_log_end(now) >= end) return true;
   each.outbound.held = std::make_unique<HeldEnd>(HeldEnd{outbox.withhold_after(frames_before), end});
   return false;
 }
 
 // Sends the end of a pass once the peer may see what the pass brings.
 bool Session::Impl::send_held_end(Shared& each, Time now) {
-  if (shown_log_end(each, now) < each.outbound.held->log_end) return false;
+  if (each.shown_log_end(now) < each.outbound.held->log_end) return false;
   const std::unique_ptr<HeldEnd> held = std::move(each.outbound.held);
   outbox.send_withheld(std::move(held->frames));
   return true;

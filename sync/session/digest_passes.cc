@@ -51,17 +51,17 @@ double count_symbols(double leaves, std::uint64_t mine, std::uint64_t theirs, bo
 void Session::Impl::add_digests(Shared& each, Want& want) {
   StagedPass& pass = inbound_pass(each);
   want.knows_digests = true;
-  want.leaves = each.state->leaves.count();
+  want.leaves = each.state.leaves.count();
   want.repair = pass.is_repair();
   pass.basis.reset();
-  const ActorId drawn = core().ids.draw();
+  const ActorId drawn = core.ids.draw();
   std::copy_n(drawn.bytes.begin(), sizeof want.salt, reinterpret_cast<std::uint8_t*>(&want.salt));
   each.inbound.salt = want.salt;
   if (pass.full) return;
-  if (pass.kind == PassKind::mend) want.lost = each.state->leaves.lost().list();
+  if (pass.kind == PassKind::mend) want.lost = each.state.leaves.lost().list();
   if (!pass.is_repair()) return;
-  const auto ranges = each.state->leaves.lost().empty() ? each.state->persisted_ranges()
-                                                        : failure(Errc::damaged, "leaves are lost");
+  const auto ranges = each.state.leaves.lost().empty() ? each.state.persisted_ranges()
+                                                       : failure(Errc::damaged, "leaves are lost");
   if (!ranges) {
     want.full = pass.full = true;
     return;
@@ -73,7 +73,7 @@ void Session::Impl::add_digests(Shared& each, Want& want) {
 
 // Answers a Want with Ranges. Returns false if another kind of pass is better.
 bool Session::Impl::begin_digest_pass(Shared& each, const Want& want, const LocalVersion& asked) {
-  KeyspaceState& state = *each.state;
+  KeyspaceState& state = each.state;
   const std::uint64_t mine = state.leaves.count();
   if (want.full || !want.knows_digests || want.leaves == 0 || std::max(mine, want.leaves) < leaves_min)
     return false;
@@ -85,7 +85,7 @@ bool Session::Impl::begin_digest_pass(Shared& each, const Want& want, const Loca
     return false;
   const auto ranges = state.persisted_ranges();
   if (!ranges || state.leaf_digests.is_distrusted()) return false;
-  Ranges answer{.keyspace = each.mine, .pass = want.pass, .leaves = mine, .list = {}};
+  Ranges answer{.keyspace = each.terms.mine, .pass = want.pass, .leaves = mine, .list = {}};
   if (want.by_digests) {
     const RangeList coarse = (*ranges)->differing(want.ranges, want.salt);
     const std::size_t differing = coarse.ranges.size();
@@ -118,9 +118,9 @@ Result<void> Session::Impl::on(Shared& each, const Ranges& ranges, Time now) {
   StagedPass& pass = inbound_pass(each);
   if (pass.basis != nullptr || each.inbound.chunks > 0 || pass.full)
     return failure(Errc::malformed, "ranges that weren't asked for");
-  each.state->passes.slot.renew(each.inbound.ticket, now.monotonic);
-  if (!each.state->leaves.lost().empty()) return ask_for_all(each);
-  const auto mine = each.state->persisted_ranges();
+  each.state.passes.slot.renew(each.inbound.ticket, now.monotonic);
+  if (!each.state.leaves.lost().empty()) return ask_for_all(each);
+  const auto mine = each.state.persisted_ranges();
   if (!mine) return ask_for_all(each);
   RangeList differing = (*mine)->differing(ranges.list, each.inbound.salt);
   const std::size_t compared =
@@ -129,15 +129,15 @@ Result<void> Session::Impl::on(Shared& each, const Ranges& ranges, Time now) {
   // If all ranges differ, the number of differences is unknown. It is hardly more than the number of missing
   // rows.
   if (differing.ranges.size() == compared)
-    differences = std::max(differences, count_missing(each.peer.version.known, each.state->version()) +
+    differences = std::max(differences, count_missing(each.peer.version.known, each.state.version()) +
                                             count_missing(each.peer.version.strangers, {}));
-  if (is_full_cheaper(differences, each.state->leaves.count(), ranges.leaves)) return ask_for_all(each);
-  const double symbols = count_symbols(differences, each.state->leaves.count(), ranges.leaves,
-                                       each.peer.version.known.includes(each.state->version()));
+  if (is_full_cheaper(differences, each.state.leaves.count(), ranges.leaves)) return ask_for_all(each);
+  const double symbols = count_symbols(differences, each.state.leaves.count(), ranges.leaves,
+                                       each.peer.version.known.includes(each.state.version()));
   // The estimate counts rows, which may be far more than leaves. A full pass costs many times a sketch, so
   // try the largest allowed sketch first.
   const auto cells = std::min<std::uint64_t>(cells_for(symbols), options.limits.sketch_cells_max);
-  auto basis = each.state->make_basis(differing, each.inbound.salt);
+  auto basis = each.state.make_basis(differing, each.inbound.salt);
   if (!basis) return ask_for_all(each);
   pass.basis = std::move(*basis);
   send_cells(each, std::move(differing), cells);
@@ -147,7 +147,7 @@ Result<void> Session::Impl::on(Shared& each, const Ranges& ranges, Time now) {
 void Session::Impl::send_cells(Shared& each, RangeList list, std::uint64_t count) {
   PassBasis& basis = *inbound_pass(each).basis;
   Sketch sketch;
-  sketch.keyspace = each.mine;
+  sketch.keyspace = each.terms.mine;
   sketch.pass = each.inbound.id;
   sketch.list = std::move(list);
   sketch.first = basis.cells;
@@ -162,7 +162,7 @@ Result<void> Session::Impl::on(Shared& each, const MoreSymbols& more, Time now) 
   StagedPass& pass = inbound_pass(each);
   if (pass.basis == nullptr || each.inbound.chunks > 0)
     return failure(Errc::malformed, "symbols asked for without a sketch");
-  each.state->passes.slot.renew(each.inbound.ticket, now.monotonic);
+  each.state.passes.slot.renew(each.inbound.ticket, now.monotonic);
   const std::uint64_t room = options.limits.sketch_cells_max - pass.basis->cells;
   if (more.count > room) return ask_for_all(each);
   send_cells(each, {}, more.count);
@@ -184,7 +184,7 @@ Result<void> Session::Impl::stage_named(Shared& each, const Chunk& chunk, Staged
     return failure(Errc::malformed, "a chunk of another kind of pass");
   if (chunk.symbols.empty()) return {};
   if (chunk.number != 0) return failure(Errc::malformed, "symbols in a later chunk");
-  const auto leaves = each.state->leaves_named(*pass.basis, chunk.symbols);
+  const auto leaves = each.state.leaves_named(*pass.basis, chunk.symbols);
   if (!leaves) return tl::unexpected(leaves.error());
   const auto sent = [&](const std::string& leaf) {
     const auto it = std::lower_bound(staged.leaves.begin(), staged.leaves.end(), leaf,

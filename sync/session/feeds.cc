@@ -15,34 +15,32 @@ constexpr std::size_t pushes_again = 4;
 }  // namespace
 
 void Session::Impl::choose_feed(Feed::Kind kind) {
-  if (peer.gives == kind || !peer.reads(Hello::reads_feed)) return;
-  peer.gives = kind;
-  outbox.send(Feed{kind});
+  if (peer.choose_feed(kind)) outbox.send(Feed{kind});
 }
 
 bool Session::Impl::may_push(const Shared& each, std::uint64_t number) const {
-  const LogEntry entry = each.state->log[number];
-  const Access access = terms_of(each).here;
+  const LogEntry entry = each.state.log[number];
+  const Access access = each.terms.here;
   // A peer that lets us only write refuses the changes of others.
-  if (access < Access::write || (access < Access::carry && !each.state->is_mine(entry.actor))) return false;
+  if (access < Access::write || (access < Access::carry && !each.state.is_mine(entry.actor))) return false;
   if (each.redelivery.forces(number)) return true;
-  if (peer.wants == Feed::Kind::none || peer.gives == Feed::Kind::none) return false;
-  return peer.wants == Feed::Kind::all || options.relay || entry.origin != Origin::elsewhere;
+  if (peer.wants() == Feed::Kind::none || peer.gives() == Feed::Kind::none) return false;
+  return peer.wants() == Feed::Kind::all || options.relay || entry.origin != Origin::elsewhere;
 }
 
 // Keyspaces at rest have nothing to push.
 Result<void> Session::Impl::on(const Feed& feed, Time) {
-  peer.wants = feed.kind;
+  peer.handle_feed(feed);
   outbox.emit(feed);
   for (const std::uint32_t number : shared.restless) {
     Shared& each = open(number);
-    const RecentLog& log = each.state->log;
+    const RecentLog& log = each.state.log;
     each.push_cursor = std::clamp(each.push_cursor, log.begin(), log.end());
     for (std::size_t bytes = 0; each.push_cursor > log.begin(); --each.push_cursor) {
       bytes += log[each.push_cursor - 1].size();
       if (bytes > pushes_again * options.push_bytes) break;
     }
-    shared.agenda.call(number);
+    agenda.call(number);
   }
   return {};
 }

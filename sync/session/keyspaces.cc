@@ -30,14 +30,13 @@ Session::Impl::Shared* Session::Impl::find_shared(const KeyspaceState* keyspace)
 void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& match) {
   Slot& slot = shared.slots.emplace_back();
   slot.state = &keyspace;
-  slot.mine = match.mine;
-  slot.terms = {peer.rules.of(keyspace.name), match.access};
+  slot.terms = {match.number, match.mine, peer.rules().of(keyspace.name), match.access};
   if (slot.terms.peer < Access::carry) {
     keyspace.safe.add_device();
     if (options.has_hubs) keyspace.safe.expect_hubs();
   }
-  core().note_access(keyspace, match.access);
-  keyspace.deliveries.set_device(options.attached && core().work.writes_as);
+  core.note_access(keyspace, match.access);
+  keyspace.deliveries.set_device(options.attached && core.work.writes_as);
   put_varint(slot.kept, keyspace.persisted_log_end());
   put_varint(slot.kept, keyspace.persisted_passes());
   ++shared.unmet;
@@ -53,12 +52,12 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
     keyspace.own_work.open_link();
     learn(each, {keyspace.persisted_version(), {}});
     if (match.access < Access::carry || keyspace.deliveries.are_tracked()) {
-      keyspace.note_deliveries(peer.store, keyspace.persisted_version());
-      core().queue_events(keyspace);  // The log may drop changes that two hubs have.
+      keyspace.note_deliveries(peer.store(), keyspace.persisted_version());
+      core.queue_events(keyspace);  // The log may drop changes that two hubs have.
     }
     each.peer.digests = each.peer.equal = keyspace.persisted_digests();
     schedule(each);
-    if (!rest(each)) shared.agenda.call(match.number);
+    if (!rest(each)) agenda.call(match.number);
   } else if (ticks.begun) {  // Too late for the first tick.
     Shared& each = open(match.number);
     each.status.due = each.status.asks = true;
@@ -68,17 +67,17 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
 
 void Session::Impl::look_for_changes() {
   collect_expired();
-  const std::uint64_t members_changed = core().members.revision;
+  const std::uint64_t members_changed = core.members.revision;
   if (std::exchange(shared.members_seen, members_changed) != members_changed)
-    for (std::uint32_t number = 0; number < shared.slots.size(); ++number) shared.agenda.call(number);
-  ChangeOrder& changes = core().work.changes;
+    for (std::uint32_t number = 0; number < shared.slots.size(); ++number) agenda.call(number);
+  ChangeOrder& changes = core.work.changes;
   if (shared.changes_seen == changes.end()) return;
   changes.for_each_since(shared.changes_seen, [this](ChangeOrder::Item& item) {
     Shared* const each = find_shared(&static_cast<KeyspaceState&>(item));
     if (each == nullptr) return;
     look_at(*each);
     // If a device's active hub is silent, only a tick of this reserve hub shows that a change exists.
-    if (peer.wants == Feed::Kind::none && ticks.sent)
+    if (peer.wants() == Feed::Kind::none && ticks.sent)
       ticks.due = std::min(ticks.due, *ticks.sent + options.tick_interval * 2 / 3);
   });
   shared.changes_seen = changes.end();
@@ -91,8 +90,8 @@ void Session::Impl::count(Slot& slot) {
 }
 
 void Session::Impl::look_at(Shared& each) {
-  count(shared.slots[each.number]);
-  shared.agenda.call(each.number);
+  count(shared.slots[each.terms.number]);
+  each.wake();
   schedule(each);
 }
 
@@ -115,10 +114,8 @@ constexpr DigestPair former_pair{{~std::uint64_t{0}, 0}, {~std::uint64_t{0}, 0}}
 Session::Impl::Shared& Session::Impl::open(std::uint32_t number) {
   Slot& slot = shared.slots[number];
   if (slot.open != nullptr) return *slot.open;
-  slot.open = std::make_unique<Shared>(*slot.state, options.actors_named, shared.stranger_total);
+  slot.open = std::make_unique<Shared>(*this, *slot.state, slot.terms);
   Shared& each = *slot.open;
-  each.number = number;
-  each.mine = slot.mine;
   each.cuts = std::move(slot.cuts);
   const std::string kept = std::exchange(slot.kept, {});
   ByteReader in(kept);
@@ -149,7 +146,7 @@ Session::Impl::Shared& Session::Impl::open(std::uint32_t number) {
 }
 
 bool Session::Impl::keep(const Shared& each, std::string& kept) const {
-  const KeyspaceState& state = *each.state;
+  const KeyspaceState& state = each.state;
   const bool idle = each.peer.has_version && is_at_rest(each) && each.prints.empty() &&
                     state.own_work.all_sent() && due_of(each) == Agenda::never && !each.inbound.want_due &&
                     each.acks.empty() && each.status.pass_came == 0 && !each.needs.has_missed() &&
@@ -175,7 +172,7 @@ bool Session::Impl::keep(const Shared& each, std::string& kept) const {
 bool Session::Impl::rest(Shared& each) {
   std::string kept;
   if (!keep(each, kept)) return false;
-  Slot& slot = shared.slots[each.number];
+  Slot& slot = shared.slots[each.terms.number];
   slot.kept = kept;
   slot.cuts = std::move(each.cuts);
   slot.open.reset();
@@ -190,7 +187,7 @@ bool Session::Impl::meet_next() {
   if (!shared.tells_unmet || shared.unmet == 0 || (full && shared.meets_left == 0)) return false;
   if (full) --shared.meets_left;
   while (!shared.slots[shared.next_unmet].is_unmet) ++shared.next_unmet;
-  shared.agenda.call(shared.next_unmet);
+  agenda.call(shared.next_unmet);
   return true;
 }
 
@@ -207,7 +204,7 @@ void Session::Impl::doubt(bool silent) {
   for (std::size_t left = std::min(SharedKeyspaces::meets_max, shared.slots.size()); left > 0; --left) {
     Shared& each = open(ticks.next_doubted);
     each.status.due = each.status.asks = true;
-    shared.agenda.call(ticks.next_doubted);
+    agenda.call(ticks.next_doubted);
     ticks.next_doubted = static_cast<std::uint32_t>((ticks.next_doubted + 1) % shared.slots.size());
   }
 }
@@ -215,27 +212,27 @@ void Session::Impl::doubt(bool silent) {
 // ---- schedule of open keyspaces ----
 
 void Session::Impl::schedule(Shared& each) {
-  each.state->own_work.note_acknowledged(each.peer.version.known);
-  const KeyspaceState& state = *each.state;
+  each.state.own_work.note_acknowledged(each.peer.version.known);
+  const KeyspaceState& state = each.state;
   const bool equal = each.own == OwnChanges::open && state.is_persisted() && state.leaves.lost().empty() &&
                      each.peer.equal && *each.peer.equal == state.persisted_digests();
   if (std::exchange(each.is_equal, equal) != equal) equal ? --shared.unequal : ++shared.unequal;
   if (is_at_rest(each)) {
-    shared.restless.erase(each.number);
+    shared.restless.erase(each.terms.number);
   } else {
-    shared.restless.insert(each.number);
+    shared.restless.insert(each.terms.number);
   }
-  shared.agenda.set_due(each.number, due_of(each));
+  agenda.set_due(each.terms.number, due_of(each));
 }
 
 // Returns whether there is nothing to do until something happens.
 bool Session::Impl::is_at_rest(const Shared& each) const {
-  const KeyspaceState& state = *each.state;
+  const KeyspaceState& state = each.state;
   return each.is_equal && !each.needs.is_behind() && !each.needs.wants_repair() && !each.status.due &&
-         shared.questions.is_idle(each.number) && each.acks.is_idle() && !each.outbound.pass &&
+         questions.is_idle(each.terms.number) && each.acks.is_idle() && !each.outbound.pass &&
          !each.outbound.held && !owns_inbound(each) && !state.leaf_digests.is_distrusted() &&
          each.peer.version.is_within(state.version()) &&
-         !state.stability.has_to_advance(state.persisted_digests().context, core().members.list);
+         !state.stability.has_to_advance(state.persisted_digests().context, core.members.list);
 }
 
 // Returns when to look at the keyspace next if nothing happens before.
@@ -243,14 +240,14 @@ Session::Impl::Millis Session::Impl::due_of(const Shared& each) const {
   Millis due = Agenda::never;
   if (each.acks.due()) due = std::min(due, *each.acks.due());
   if (must_help(each)) due = std::min(due, each.redelivery.due().value_or(due));
-  if (!believes(each) && each.state->safe.due()) due = std::min(due, *each.state->safe.due());
+  if (!each.believes() && each.state.safe.due()) due = std::min(due, *each.state.safe.due());
   const bool receives = owns_inbound(each);
   if (receives) due = std::min(due, stalls_at(each));
   if (has_cut_to_tell(each) && (each.cuts == nullptr || !each.cuts->now))
     due = std::min(due, each.cuts == nullptr ? Millis{0} : each.cuts->due);
   if (receives || !each.names.peer_knows_all() || !may_merge(each)) return due;
   if (const auto at = each.needs.pass_at(options.pass_grace)) due = std::min(due, *at);
-  if (core().read_only || is_apart(each)) return due;
+  if (core.read_only || is_apart(each)) return due;
   if (each.needs.wants_repair()) due = std::min(due, each.needs.repair_at());
   if (can_mend(each)) due = std::min(due, each.needs.mend_at());
   return due;
@@ -267,10 +264,10 @@ void Session::Impl::handle_due(Shared& each, Time now) {
     // The peer gave it up.
     each.outbound.pass.reset();
   tend_deliveries(each, now);
-  shown_log_end(each, now);  // Another session may have begun to wait, and ended since.
+  each.shown_log_end(now);  // Another session may have begun to wait, and ended since.
   evaluate(each, now);
   if (is_void()) return;
-  shared.agenda.call(each.number);
+  each.wake();
   schedule(each);
 }
 

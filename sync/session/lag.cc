@@ -35,7 +35,7 @@ PeerLag Session::lag() const {
   impl_->look_for_changes();
   for (const std::uint32_t number : impl_->shared.restless) {
     const Impl::Shared* const each = impl_->shared.slots[number].open.get();
-    if (each != nullptr && each->peer.has_version) add_missing(*each->state, each->peer.version.known, lag);
+    if (each != nullptr && each->peer.has_version) add_missing(each->state, each->peer.version.known, lag);
   }
   return lag;
 }
@@ -52,14 +52,14 @@ PeerLag lag_behind(const KeyspaceState& keyspace, const Version& version) {
 
 std::optional<PeerCopy> Session::peer_copy(std::string_view keyspace) const {
   if (impl_->is_void()) return std::nullopt;
-  const KeyspaceState* const state = impl_->engine->find_keyspace(keyspace);
+  const KeyspaceState* const state = impl_->engine.find_keyspace(keyspace);
   const std::uint32_t number = state == nullptr ? KeyspaceLists::none : impl_->lists.at_place(state->place);
   if (number == KeyspaceLists::none) return std::nullopt;
   impl_->look_for_changes();
   const Impl::Slot& slot = impl_->shared.slots[number];
   if (slot.is_unmet) return PeerCopy();
   if (slot.open == nullptr || slot.open->is_equal)  // Only an equal keyspace is put to rest.
-    return PeerCopy{true, impl_->engine->persisted_version(*state), state->persisted_digests()};
+    return PeerCopy{true, impl_->engine.persisted_version(*state), state->persisted_digests()};
   PeerCopy copy{.digests = slot.open->peer.digests};
   if (slot.open->peer.has_version) copy.version = peer_version(keyspace);
   return copy;

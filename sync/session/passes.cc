@@ -16,7 +16,7 @@ void Session::Impl::meet_strangers(Shared& each) {
   for (const MetStranger& met : each.names.meet()) {
     each.peer.sent.raise(met.actor, each.peer.version[met.stranger]);
     each.peer.version.renumber(met);
-    note_on_hub(each, {met.actor, each.peer.version.known[met.actor]});
+    each.note_on_hub({met.actor, each.peer.version.known[met.actor]});
     each.needs.renumber(met);
     each.acks.renumber(met.stranger, met.actor);
     if (each.outbound.pass != nullptr)
@@ -30,37 +30,37 @@ void Session::Impl::learn(Shared& each, const LinkVersion& peer_has) {
   is_surprising(each, peer_has.known);
   each.peer.version.merge(peer_has);
   each.peer.sent.merge(peer_has.known);
-  note_on_hub(each, peer_has.known);
+  each.note_on_hub(peer_has.known);
   handle_received(each);
 }
 
 // Compares the peer's newest digest pair with our own for the same version. If the states differ, plans a
 // repair (I6).
 void Session::Impl::compare(Shared& each, Time now) {
-  const auto own = each.state->persisted_pair_at(each.peer.digests->context);
+  const auto own = each.state.persisted_pair_at(each.peer.digests->context);
   if (!own) return;
   each.peer.has_version = true;
   // Lost leaves explain the difference. A repair wouldn't help, and could bring back removed data.
   if (own->state == LeafDigests::unknown || each.peer.digests->state == LeafDigests::unknown) return;
   if (own->state == each.peer.digests->state) {
-    if (own->context == each.state->persisted_digests().context) {
-      learn(each, {each.state->persisted_version(), {}});
+    if (own->context == each.state.persisted_digests().context) {
+      learn(each, {each.state.persisted_version(), {}});
       each.peer.equal = *own;
       each.needs.set_repaired();
     }
-    outbox.emit(KeyspaceCompared{each.state->name, true});
+    outbox.emit(KeyspaceCompared{each.state.name, true});
     return;
   }
-  outbox.emit(KeyspaceCompared{each.state->name, false});
-  if (!believes(each) || each.needs.wants_repair() || owns_inbound(each)) return;
-  ++core().metrics.divergence_detected;
-  core().notice(Notice::Kind::divergence_detected, *each.state, "equal versions, unequal states: repairing");
+  outbox.emit(KeyspaceCompared{each.state.name, false});
+  if (!each.believes() || each.needs.wants_repair() || owns_inbound(each)) return;
+  ++core.metrics.divergence_detected;
+  core.notice(Notice::Kind::divergence_detected, each.state, "equal versions, unequal states: repairing");
   each.needs.want_repair(options.tick_interval);
   each.needs.delay_repair(now.monotonic);
 }
 
 bool Session::Impl::can_mend(const Shared& each) const {
-  return believes(each) && each.state->leaves.lost().waiting() > 0 && each.peer.has_version;
+  return each.believes() && each.state.leaves.lost().waiting() > 0 && each.peer.has_version;
 }
 
 // Asks for a pass if one is due.
@@ -68,10 +68,10 @@ void Session::Impl::evaluate(Shared& each, Time now) {
   open_own(each, now);
   if (is_void()) return;
   if (is_apart(each)) return report_rival(each);
-  if (core().read_only || !takes_passes(each)) return each.needs.set_level();
+  if (core.read_only || !each.takes_passes()) return each.needs.set_level();
   PassNeeds& needs = each.needs;
-  const LocalVersion& version = each.state->version();
-  if (each.state->leaf_digests.is_distrusted() && believes(each) && each.peer.has_version &&
+  const LocalVersion& version = each.state.version();
+  if (each.state.leaf_digests.is_distrusted() && each.believes() && each.peer.has_version &&
       !needs.wants_repair() && !owns_inbound(each))
     needs.want_repair(options.tick_interval);
   if (each.peer.version.is_within(version)) {
@@ -92,8 +92,8 @@ void Session::Impl::evaluate(Shared& each, Time now) {
     // The peer gives a pass only if it knows our version.
     return;
   }
-  if (!owns_inbound(each)) each.state->expire_inbound(now.monotonic);
-  if (each.state->passes.slot.is_free()) return begin_inbound(each, now);
+  if (!owns_inbound(each)) each.state.expire_inbound(now.monotonic);
+  if (each.state.passes.slot.is_free()) return begin_inbound(each, now);
   // A keyspace takes in one pass at a time, and this one may bring what is missing. Look again later.
   if (pass_due) needs.wait_from(now.monotonic);
   if (repair_due) needs.postpone_repair(now.monotonic + options.pass_grace);
@@ -101,11 +101,11 @@ void Session::Impl::evaluate(Shared& each, Time now) {
 }
 
 void Session::Impl::begin_inbound(Shared& each, Time now) {
-  KeyspaceState& state = *each.state;
+  KeyspaceState& state = each.state;
   const bool repair = each.needs.is_repair_due(now.monotonic);
   const bool mends = !repair && can_mend(each) && each.needs.is_mending_due(now.monotonic);
   std::unique_ptr<StagedPass> pass;
-  if (!repair && !mends && !each.needs.needs_all()) pass = state.passes.slot.take_parked(peer.node);
+  if (!repair && !mends && !each.needs.needs_all()) pass = state.passes.slot.take_parked(peer.node());
   if (pass == nullptr) {
     pass = std::make_unique<StagedPass>();
     pass->kind = repair ? PassKind::repair : mends ? PassKind::mend : PassKind::catch_up;
@@ -117,19 +117,20 @@ void Session::Impl::begin_inbound(Shared& each, Time now) {
 }
 
 void Session::Impl::ask_for(Shared& each, std::unique_ptr<StagedPass> pass, Time now) {
-  pass->peer = peer.node;
-  each.inbound.ticket = each.state->passes.slot.lend(std::move(pass), borrower, each.number, now.monotonic);
+  pass->peer = peer.node();
+  each.inbound.ticket =
+      each.state.passes.slot.lend(std::move(pass), borrower, each.terms.number, now.monotonic);
   each.inbound.want_due = true;
 }
 
 void Session::Impl::end_inbound(Shared& each, bool keep_staged) {
   if (inbound_pass(each).is_repair()) each.needs.retry_repair();
-  each.state->end_inbound(keep_staged ? PassSlot::Chunks::keep : PassSlot::Chunks::drop);
+  each.state.end_inbound(keep_staged ? PassSlot::Chunks::keep : PassSlot::Chunks::drop);
   each.inbound.want_due = false;
 }
 
 Session::Impl::Millis Session::Impl::stalls_at(const Shared& each) const {
-  return each.state->passes.slot.expires_at(each.inbound.ticket);
+  return each.state.passes.slot.expires_at(each.inbound.ticket);
 }
 
 // Gives up the pass that this session receives if it made no progress for too long. Waits a tick before it
@@ -159,17 +160,17 @@ void Session::Impl::collect_expired() {
 }
 
 Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digests, Time now) {
-  const std::unique_ptr<StagedPass> pass = each.state->passes.slot.take(each.inbound.ticket);
+  const std::unique_ptr<StagedPass> pass = each.state.passes.slot.take(each.inbound.ticket);
   pass->digests = digests;
-  each.state->stage_for_record({}, true);
-  OfferedChanges offered(*each.state, std::exchange(each.prints, {}));
+  each.state.stage_for_record({}, true);
+  OfferedChanges offered(each.state, std::exchange(each.prints, {}));
   if (is_surprising(each, *pass) || !offered.fit()) {
     each.needs.wait_from(now.monotonic - options.pass_grace);
     evaluate(each, now);
     return {};
   }
-  const Digest before = engine->digests(*each.state).context;
-  const auto merged = core().merge_pass(*each.state, *pass, now);
+  const Digest before = engine.digests(each.state).context;
+  const auto merged = core.merge_pass(each.state, *pass, now);
   // Also after an error, because the pass may be merged nevertheless.
   send_receipt(each, std::move(offered));
   if (!merged) return tl::unexpected(merged.error());
@@ -177,7 +178,7 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
     missed_something(each, *pass, now);
     return {};
   }
-  if (peer.gives == Feed::Kind::none && engine->digests(*each.state).context != before)
+  if (peer.gives() == Feed::Kind::none && engine.digests(each.state).context != before)
     outbox.note_stood_in();
   end_adoption(each, true);
   ++metrics.passes_in;
@@ -192,10 +193,10 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
 void Session::Impl::note_pass(Shared& each, const LocalVersion& version, const DigestPair& digests,
                               Time now) {
   each.needs.set_merged();
-  each.state->passes.slot.drop_parked();
+  each.state.passes.slot.drop_parked();
   learn(each, {version, {}});
   each.names.set_knows_peer();
-  each.status.pass_came = each.state->passes.merged;
+  each.status.pass_came = each.state.passes.merged;
   each.peer.digests = digests;
   each.peer.has_version = true;
   evaluate(each, now);

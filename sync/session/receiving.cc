@@ -38,29 +38,26 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
   if (hello.protocol != Hello{}.protocol)
     return failure(Errc::unsupported, "protocol " + std::to_string(hello.protocol) + "; this replica uses " +
                                           std::to_string(Hello{}.protocol));
-  if (peer.rules.is_nothing())
+  if (peer.rules().is_nothing())
     return failure(Errc::denied, "the hub's policy gives this device no access to any keyspace");
-  peer.state = Peer::State::open;
-  peer.node = hello.node;
-  std::memcpy(&peer.store, peer.node.data(), sizeof peer.store);
+  state = State::open;
+  peer.handle_hello(hello);
   // Copies of a store share the first half of this id (R-ID-4).
-  const auto half = static_cast<std::ptrdiff_t>(peer.node.size() / 2);
-  if (peer.node != options.node &&
-      std::equal(peer.node.begin(), peer.node.begin() + half, options.node.begin()))
-    core().events.add(Notice{Notice::Kind::store_copied,
-                             {},
-                             hello.address.empty() ? "at an unknown address" : "at " + hello.address});
+  const auto half = static_cast<std::ptrdiff_t>(peer.node().size() / 2);
+  if (peer.node() != options.node &&
+      std::equal(peer.node().begin(), peer.node().begin() + half, options.node.begin()))
+    core.events.add(Notice{Notice::Kind::store_copied,
+                           {},
+                           hello.address.empty() ? "at an unknown address" : "at " + hello.address});
   decoder.accept_all();
-  peer.features = hello.reads;
   outbox.encode_for(hello, options.compress);
-  peer.is_attached = hello.attached;
   outbox.emit(PeerGreeted{hello.node, hello.address, hello.attached});
   announce_keyspaces();
   return {};
 }
 
 Result<void> Session::Impl::on(const Addresses& addresses, Time) {
-  if (peer.rules.may_introduce()) outbox.emit(PeersLearned{addresses.addresses});
+  if (peer.rules().may_introduce()) outbox.emit(PeersLearned{addresses.addresses});
   return {};
 }
 
@@ -70,7 +67,7 @@ Result<void> Session::Impl::on(const Presence& presence, Time) {
 }
 
 Result<void> Session::Impl::on(Shared& each, const AskCount& ask, Time) {
-  return shared.counts.handle(each.state->name, ask);
+  return shared.counts.handle(each.state.name, ask);
 }
 
 Result<void> Session::Impl::on(const Counted& count, Time) {
@@ -80,13 +77,13 @@ Result<void> Session::Impl::on(const Counted& count, Time) {
 
 // A peer that may write only under its own name could pose as a voter here.
 Result<void> Session::Impl::on(Shared& each, const Proposal& proposal, Time) {
-  if (believes(each) && !is_apart(each)) outbox.put_proposal({each.state->name, proposal.vote});
+  if (each.believes() && !is_apart(each)) outbox.put_proposal({each.state.name, proposal.vote});
   return {};
 }
 
 Result<void> Session::Impl::on(const Bye& bye, Time) {
   if (bye.leaves) outbox.emit(PeerLeft{});
-  peer.state = Peer::State::closed;
+  state = State::closed;
   return failure(Errc::closed, "the peer closed the connection: " + bye.reason);
 }
 
@@ -98,7 +95,7 @@ Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
   for (std::size_t i = 0; i < keyspaces.names.size(); ++i) {
     const std::string& name = keyspaces.names[i];
     if (!is_keyspace_name(name)) return failure(Errc::malformed, "a keyspace's name has 1 to 1024 bytes");
-    KeyspaceState* const here = engine->find_keyspace(name);
+    KeyspaceState* const here = engine.find_keyspace(name);
     const auto hash = i < keyspaces.hashes.size() ? std::optional(keyspaces.hashes[i]) : std::nullopt;
     const Access access = i < keyspaces.access.size() ? keyspaces.access[i] : Access::carry;
     const auto match = lists.offer(name, here == nullptr ? KeyspaceLists::none : here->place, hash, access);
@@ -107,15 +104,15 @@ Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
       return failure(Errc::limit, "the names of keyspaces are too long");
     if (*match) share(*here, **match);
     if (here != nullptr) continue;
-    if (peer.rules.needs_answer(name)) {
-      const std::size_t asked = peer.rules.answers().size() + shared.access_questions.size();
-      if (asked < core().keyspaces.size() + SharedKeyspaces::offers_asked_max)
+    if (peer.rules().needs_answer(name)) {
+      const std::size_t asked = peer.rules().answers().size() + shared.access_questions.size();
+      if (asked < core.keyspaces.size() + SharedKeyspaces::offers_asked_max)
         shared.access_questions.push_back(name);
     } else if (!take_offer(name, now)) {
       offered.push_back(name);
     }
   }
-  core().events.add(KeyspacesOffered{std::move(offered)});
+  core.events.add(KeyspacesOffered{std::move(offered)});
   if (!std::exchange(ticks.begun, true)) send_tick(now);
   return {};
 }
@@ -124,12 +121,12 @@ Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
 // then. Returns false if the application should hear of the offer.
 bool Session::Impl::take_offer(const std::string& name, Time now) {
   // A name that the peer may not write to isn't worth a keyspace, or a word.
-  if (peer.rules.of(name) < Access::write) return true;
-  if (!core().takes_offer(name, peer.rules, now, lacks_offer)) return false;
-  const auto opened = engine->open_keyspace(name);
+  if (peer.rules().of(name) < Access::write) return true;
+  if (!core.takes_offer(name, peer.rules(), now, lacks_offer)) return false;
+  const auto opened = engine.open_keyspace(name);
   if (!opened) return false;
-  if (peer.rules.is_limited()) (*opened)->actors.intern(creator_mark(peer.rules.writer()));
-  ++core().news;
+  if (peer.rules().is_limited()) (*opened)->actors.intern(creator_mark(peer.rules().writer()));
+  ++core.news;
   return true;
 }
 
@@ -143,11 +140,11 @@ Result<Session::Impl::Shared*> Session::Impl::shared_of_peer(std::uint32_t their
 
 // Adds the actors that a message names.
 Result<void> Session::Impl::define(Shared& each, const std::vector<ActorId>& definitions) {
-  const std::size_t before = shared.stranger_total;
+  const std::size_t before = stranger_total;
   const auto answer = each.names.define(definitions, options.limits.actors_max);
   if (!answer) return tl::unexpected(answer.error());
-  metrics.strangers_in += shared.stranger_total - before;
-  if (shared.stranger_total > options.strangers_max)
+  metrics.strangers_in += stranger_total - before;
+  if (stranger_total > options.strangers_max)
     return failure(Errc::limit, "more than " + std::to_string(options.strangers_max) +
                                     " unknown actors were named: raise SessionOptions::strangers_max");
   each.status.due = each.status.due || *answer;
@@ -166,7 +163,7 @@ Result<void> Session::Impl::on(const Tick& tick, Time now) {
     if (equal) {
       note_equal(each, now);
       if (is_void()) return {};
-      shared.agenda.call(number);
+      agenda.call(number);
     } else {
       tell_all(each, waits);
     }
@@ -182,8 +179,8 @@ Result<void> Session::Impl::on(const Tick& tick, Time now) {
 // Notes that the peer has exactly the same data on disk.
 void Session::Impl::note_equal(Shared& each, Time now) {
   meet_strangers(each);
-  learn(each, {each.state->persisted_version(), {}});
-  each.peer.digests = each.state->persisted_digests();
+  learn(each, {each.state.persisted_version(), {}});
+  each.peer.digests = each.state.persisted_digests();
   compare(each, now);
   open_own(each, now, true);
   if (is_void()) return;
@@ -195,12 +192,12 @@ void Session::Impl::note_equal(Shared& each, Time now) {
 // answers from the peer are still arriving.
 void Session::Impl::tell_all(Shared& each, bool waits) {
   // If our status was sent and the peer's is known or on its way, both sides know what is missing.
-  const bool told = each.status.pair && *each.status.pair == each.state->persisted_digests();
+  const bool told = each.status.pair && *each.status.pair == each.state.persisted_digests();
   // If the peer couldn't read our sum, it may wait for a pass. But a hub takes no pass from a device.
   const bool both_know = each.peer.digests && each.names.peer_knows_all();
   if (told && (both_know || (each.status.asked && waits))) return;
   each.status.due = each.status.asks = true;
-  shared.agenda.call(each.number);
+  each.wake();
 }
 
 // Equal ticks also cover the keyspaces that weren't compared yet.
@@ -210,7 +207,7 @@ void Session::Impl::meet_equal(Time now) {
     Shared& each = open(number);
     note_equal(each, now);
     if (is_void()) return;
-    if (!rest(each)) shared.agenda.call(number);
+    if (!rest(each)) agenda.call(number);
   }
 }
 
@@ -226,24 +223,24 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
     if (heard.others) learn(each, {*heard.others, {}});
     each.status.due = each.status.due || heard.answer;
     // A hub takes no pass from a device, so only more names can tell it the device's version.
-    if (!believes(each) && !heard.answer && !each.names.knows_peer() &&
+    if (!each.believes() && !heard.answer && !each.names.knows_peer() &&
         status.rest->heard == each.names.size()) {
       each.names.ask_for_more();
       each.status.due = true;
     }
   }
-  if (status.answer != 0 && !shared.questions.handle_answer(each.number, status.answer))
+  if (status.answer != 0 && !questions.handle_answer(each.terms.number, status.answer))
     return failure(Errc::malformed, "an answer without a question");
   if (status.answer_in_doubt != 0 &&
-      !shared.questions.handle_answer_in_doubt(each.number, status.answer_in_doubt))
+      !questions.handle_answer_in_doubt(each.terms.number, status.answer_in_doubt))
     return failure(Errc::malformed, "an answer without a question");
-  if (status.question != 0) shared.questions.handle_question(each.number, status.question);
-  if (believes(each)) core().check_amnesia(*each.state, each.peer.version.known);
+  if (status.question != 0) questions.handle_question(each.terms.number, status.question);
+  if (each.believes()) core.check_amnesia(each.state, each.peer.version.known);
   if (status.reply) {
     // A device asks because its changes may have got lost (sync/session/redelivery.h), so it needs the
     // answer.
-    const bool told = each.status.pair && *each.status.pair == each.state->persisted_digests();
-    each.status.due = each.status.due || !told || !believes(each);
+    const bool told = each.status.pair && *each.status.pair == each.state.persisted_digests();
+    each.status.due = each.status.due || !told || !each.believes();
   }
   if (status.has_digests) {
     each.peer.has_version = each.peer.has_version || each.names.knows_peer();
@@ -255,7 +252,7 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
 }
 
 Result<void> Session::Impl::on(Shared& each, const Push& push, Time now) {
-  OfferedChanges offered(*each.state, std::exchange(each.prints, {}));
+  OfferedChanges offered(each.state, std::exchange(each.prints, {}));
   const auto taken = take_changes(each, push, offered, now);
   // Also after an error, because the first changes may be applied.
   send_receipt(each, std::move(offered));
@@ -270,21 +267,21 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
                                          Time now) {
   for (const ChangeView& change : push.changes) {
     if (change.rows.empty()) return failure(Errc::malformed, "a change without rows");
-    const auto mapped = translator.translate(change, each.names, each.state->actors);
+    const auto mapped = translator.translate(change, each.names, each.state.actors);
     if (!mapped) return tl::unexpected(mapped.error());
     const IndexedDot first = *each.names.dot_of({change.actor, change.first});
-    if (const auto allowed = check_pushed(each, first); !allowed) return allowed;
-    if (const auto allowed = check_votes_stay(each, change); !allowed) return allowed;
+    if (const auto allowed = each.check_pushed(first); !allowed) return allowed;
+    if (const auto allowed = each.check_votes_stay(change); !allowed) return allowed;
     const std::uint64_t last = mapped->last();
     ++metrics.changes_in;
     outbox.count_change();
     for (const IndexedDot& dot : mapped->dependencies) is_surprising(each, dot);
     // If the change can't be merged now, a pass brings it later, or a device sends it again.
     if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) && !is_apart(each) &&
-        !is_rival(each, first.actor) && offered.admit(*mapped, translator.strangers()) &&
-        may_begin(each, first, now)) {
-      const auto origin = peer.is_attached || !believes(each) ? Origin::below : Origin::elsewhere;
-      const auto applied = core().receive_change(*each.state, *mapped, translator.strangers(), origin, now);
+        !each.is_rival(first.actor) && offered.admit(*mapped, translator.strangers()) &&
+        each.may_begin(first, now)) {
+      const auto origin = peer.is_attached() || !each.believes() ? Origin::below : Origin::elsewhere;
+      const auto applied = core.receive_change(each.state, *mapped, translator.strangers(), origin, now);
       if (!applied) return tl::unexpected(applied.error());
       meet_strangers(each);
     }
@@ -294,7 +291,7 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
     each.peer.version.raise(actor, last);
     if (!is_stranger(actor)) {
       each.peer.sent.raise(actor, last);
-      note_on_hub(each, {actor, last});
+      each.note_on_hub({actor, last});
     }
     each.acks.add(actor, now.monotonic + options.ack_delay);
   }
@@ -328,16 +325,16 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
   each.outbound.chunks = 0;
   each.outbound.version = {};
   each.outbound.progress = now.monotonic;
-  if (each.state->leaf_digests.is_distrusted()) {
+  if (each.state.leaf_digests.is_distrusted()) {
     refuse(each, Error{Errc::damaged, "this replica lost leaves and doesn't know which"});
     return {};
   }
   // A version with strangers can't be one of ours, so the pass can't be resumed. A copy's pass would hide our
   // unsent changes.
   if (want.has_resume && start->strangers.size() == 0 &&
-      (each.state->own_work.all_sent() ||
-       core().work.sent_rounds.has(each.state->name, start->known, want.resume.cursor))) {
-    auto resumed = OutboundPass::resume(*each.state, base->known, start->known, want.resume.from_nothing,
+      (each.state.own_work.all_sent() ||
+       core.work.sent_rounds.has(each.state.name, start->known, want.resume.cursor))) {
+    auto resumed = OutboundPass::resume(each.state, base->known, start->known, want.resume.from_nothing,
                                         want.resume.cursor);
     if (resumed) {
       each.outbound.pass = std::make_unique<OutboundPass>(std::move(*resumed));
@@ -349,10 +346,10 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
   // log.
   constexpr std::uint64_t named_dots_max = 65'536;
   const bool is_large_first =
-      asked->known.size() == 0 && engine->persisted_version(*each.state).size() > named_dots_max;
+      asked->known.size() == 0 && engine.persisted_version(each.state).size() > named_dots_max;
   const bool full =
-      want.full || want.by_digests || is_large_first || !each.state->names_all_since(asked->known);
-  each.outbound.pass = std::make_unique<OutboundPass>(*each.state, asked->known, full, want.lost);
+      want.full || want.by_digests || is_large_first || !each.state.names_all_since(asked->known);
+  each.outbound.pass = std::make_unique<OutboundPass>(each.state, asked->known, full, want.lost);
   return {};
 }
 
@@ -373,7 +370,7 @@ Result<void> Session::Impl::on(Shared& each, const Refuse& refuse, Time now) {
 Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
   const bool was_given_up = !owns_inbound(each) || each.inbound.want_due || chunk.pass != each.inbound.id;
   if (was_given_up ||
-      now.monotonic - each.state->passes.slot.renewed_at(each.inbound.ticket) > options.pass_timeout / 2)
+      now.monotonic - each.state.passes.slot.renewed_at(each.inbound.ticket) > options.pass_timeout / 2)
     borrower.note_late_chunk(now.monotonic);
   if (was_given_up) return {};
   if (is_apart(each)) {
@@ -391,7 +388,7 @@ Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
   if (chunk.number == 0) {
     PassActors& actors = inbound_pass(each).actors;
     const LocalVersion asked = each.names.strangers().version_of(actors, inbound_pass(each).asked).known;
-    each.inbound.version = actors.add(each.state->actors, each.names.beside_names(asked));
+    each.inbound.version = actors.add(each.state.actors, each.names.beside_names(asked));
     if (const auto begun = begin_chunks(each, chunk); !begun) return begun;
   }
   ++each.inbound.chunks;
@@ -405,7 +402,7 @@ Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
   if (!staged) return tl::unexpected(staged.error());
   if (const auto named = stage_named(each, chunk, *staged); !named) return named;
   metrics.leaves_in += chunk.leaves.size();
-  each.state->passes.slot.renew(each.inbound.ticket, now.monotonic);
+  each.state.passes.slot.renew(each.inbound.ticket, now.monotonic);
   inbound_pass(each).frontier.clear();
   for (const std::uint32_t actor : chunk.frontier) {
     const auto dot = staged_dot(each, {actor, 0});
@@ -427,7 +424,7 @@ Result<void> Session::Impl::begin_chunks(Shared& each, const Chunk& chunk) {
 
 Result<void> Session::Impl::stage(Shared& each, const Chunk& chunk, StagedChunk staged, Time now) {
   StagedPass& pass = inbound_pass(each);
-  if (pass.bytes + pass.actors.memory_bytes() + staged.memory_bytes() > core().options.staged_bytes_max) {
+  if (pass.bytes + pass.actors.memory_bytes() + staged.memory_bytes() > core.options.staged_bytes_max) {
     end_inbound(each, false);
     return failure(Errc::limit, "the pass is larger than EngineOptions::staged_bytes_max: raise it");
   }
@@ -438,9 +435,9 @@ Result<void> Session::Impl::stage(Shared& each, const Chunk& chunk, StagedChunk 
     each.needs.wait_from(now.monotonic);
     return {};
   }
-  if (!chunk.closing && !each.state->in_memory() && pass.basis == nullptr) {
-    if (pass.chunks.empty()) each.state->stage_for_record(pass.header_bytes(), true);
-    each.state->stage_for_record(staged.to_bytes(pass.actors), false);
+  if (!chunk.closing && !each.state.in_memory() && pass.basis == nullptr) {
+    if (pass.chunks.empty()) each.state.stage_for_record(pass.header_bytes(), true);
+    each.state.stage_for_record(staged.to_bytes(pass.actors), false);
   }
   pass.stage(std::move(staged));
   return chunk.closing ? close_inbound(each, chunk.digests, now) : Result<void>();

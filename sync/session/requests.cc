@@ -11,13 +11,13 @@
 namespace syncline {
 
 bool Session::Impl::ask(std::string_view keyspace, std::string_view leaf, std::string_view request) {
-  const Shared* const each = find_shared(engine->find_keyspace(keyspace));
-  if (each != nullptr) shared.agenda.call(each->number);
+  const Shared* const each = find_shared(engine.find_keyspace(keyspace));
+  if (each != nullptr) each->wake();
   if (each == nullptr || leaf.size() > options.limits.leaf_key_bytes_max || request.size() > Ask::bytes_max)
     return false;
-  KeyspaceState& state = *each->state;
-  Ask fresh{each->mine, state.actors[core().writer(state)], std::string(leaf), std::string(request)};
-  return requests.add(each->number, std::move(fresh));
+  KeyspaceState& state = each->state;
+  Ask fresh{each->terms.mine, state.actors[core.writer(state)], std::string(leaf), std::string(request)};
+  return requests.add(each->terms.number, std::move(fresh));
 }
 
 bool Session::Impl::send_ask(Time now) {
@@ -35,9 +35,9 @@ bool Session::Impl::send_ask(Time now) {
 
 Result<void> Session::Impl::on(Shared& each, const Ask& ask, Time now) {
   ++metrics.asks_in;
-  const bool may_ask = terms_of(each).peer >= Access::write && peer.rules.covers(ask.asker);
-  const bool taken = may_ask && requests.admit(now.monotonic) && !core().read_only &&
-                     core().events.add(Asked{each.state->name, ask.asker, ask.leaf, ask.bytes});
+  const bool may_ask = each.terms.peer >= Access::write && peer.rules().covers(ask.asker);
+  const bool taken = may_ask && requests.admit(now.monotonic) && !core.read_only &&
+                     core.events.add(Asked{each.state.name, ask.asker, ask.leaf, ask.bytes});
   if (!taken) ++metrics.asks_dropped;
   return {};
 }

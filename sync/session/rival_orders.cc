@@ -11,11 +11,11 @@
 namespace syncline {
 
 // The keyspace never learns the actor of a rival order, so that actor stays a stranger.
-bool Session::Impl::is_rival(const Shared& each, std::uint32_t actor) const {
-  if (!is_stranger(actor) || !is_agreed(each.state->name)) return false;
-  const ActorId& order = each.names.strangers().id_of(actor);
+bool LinkedKeyspace::is_rival(std::uint32_t actor) const {
+  if (!is_stranger(actor) || !is_agreed(state.name)) return false;
+  const ActorId& order = names.strangers().id_of(actor);
   return is_common_actor(order) &&
-         (each.state->version() != LocalVersion() || core().admission.abandoned_orders.contains(order));
+         (state.version() != LocalVersion() || link.core.admission.abandoned_orders.contains(order));
 }
 
 bool Session::Impl::has_rival(const KeyspaceState* agreed) const {
@@ -24,26 +24,25 @@ bool Session::Impl::has_rival(const KeyspaceState* agreed) const {
   if (each == nullptr || each->peer.version.strangers.size() == 0) return false;
   const std::vector<IndexedDot> strangers = each->peer.version.strangers.since({});
   return std::any_of(strangers.begin(), strangers.end(),
-                     [&](const IndexedDot& last) { return is_rival(*each, strangers_begin + last.actor); });
+                     [&](const IndexedDot& last) { return each->is_rival(strangers_begin + last.actor); });
 }
 
 bool Session::Impl::is_apart(const Shared& each) const {
-  const std::string& name = each.state->name;
-  if (is_agreed(name)) return has_rival(each.state);
-  return has_votes(name) && has_rival(engine->find_keyspace(agreed_by(name)));
+  const std::string& name = each.state.name;
+  if (is_agreed(name)) return has_rival(&each.state);
+  return has_votes(name) && has_rival(engine.find_keyspace(agreed_by(name)));
 }
 
 void Session::Impl::report_rival(Shared& each) {
   each.needs.set_level();
-  if (!is_agreed(each.state->name) || std::exchange(each.is_rival_reported, true)) return;
-  core().notice(
-      Notice::Kind::founded_twice, *each.state,
-      "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "
-      "run `syncline rejoin` where the wrong order is");
+  if (!is_agreed(each.state.name) || std::exchange(each.is_rival_reported, true)) return;
+  core.notice(Notice::Kind::founded_twice, each.state,
+              "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "
+              "run `syncline rejoin` where the wrong order is");
 }
 
 bool Session::has_rival_order(std::string_view keyspace) const {
-  return established() && impl_->has_rival(impl_->engine->find_keyspace(keyspace));
+  return established() && impl_->has_rival(impl_->engine.find_keyspace(keyspace));
 }
 
 }  // namespace syncline

@@ -21,17 +21,12 @@ std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
 }  // namespace
 
 Session::Impl::Impl(Engine& engine_, SessionOptions options_, Time now)
-    : engine(&engine_),
-      options(std::move(options_)),
-      generation(engine_.generation()),
-      outbox(options.limits),
+    : LinkContext(engine_, std::move(options_)),
       decoder(options.limits),
       ticks{.due = now.monotonic + options.tick_interval},
-      requests(now.monotonic),
-      borrower(options.pass_timeout) {
-  std::sort(options.keyspaces.begin(), options.keyspaces.end());
-  shared.changes_seen = core().work.changes.end();
-  shared.members_seen = core().members.revision;
+      requests(now.monotonic) {
+  shared.changes_seen = core.work.changes.end();
+  shared.members_seen = core.members.revision;
   Hello hello;
   hello.cluster = options.cluster;
   hello.node = options.node;
@@ -45,7 +40,7 @@ Session::Impl::Impl(Engine& engine_, SessionOptions options_, Time now)
 
 Session::Impl::~Impl() {
   // After the engine started a new generation, the keyspaces may be gone.
-  if (engine->generation() != generation) return;
+  if (engine.generation() != generation) return;
   for (const Slot& slot : shared.slots) {
     if (slot.open != nullptr && owns_inbound(*slot.open)) end_inbound(*slot.open, true);
     if (slot.open != nullptr ? slot.open->own == OwnChanges::open : !slot.is_unmet)
@@ -60,15 +55,15 @@ Result<void> Session::Impl::close(Errc code, std::string reason) {
     bye.code = static_cast<std::uint16_t>(code);
     bye.reason = reason.substr(0, options.limits.text_bytes_max);
     outbox.send(bye);
-    peer.state = Peer::State::closed;
+    state = State::closed;
   }
   return failure(code, std::move(reason));
 }
 
 // Returns whether the peer may learn of this keyspace.
 bool Session::Impl::is_served(const std::string& name) const {
-  if (name == hubs_keyspace) return peer.rules.may_introduce() && !peer.is_attached && !options.attached;
-  return peer.rules.of(name) > Access::none &&
+  if (name == hubs_keyspace) return peer.rules().may_introduce() && !peer.is_attached() && !options.attached;
+  return peer.rules().of(name) > Access::none &&
          (options.keyspaces.empty() || name == members_keyspace ||
           std::binary_search(options.keyspaces.begin(), options.keyspaces.end(), name));
 }
@@ -76,10 +71,10 @@ bool Session::Impl::is_served(const std::string& name) const {
 // Announces the keyspaces that were opened since the last call.
 void Session::Impl::announce_keyspaces() {
   std::vector<KeyspaceState*> fresh;
-  const auto all = core().keyspaces.all();
+  const auto all = core.keyspaces.all();
   for (; shared.keyspaces_seen < all.size(); ++shared.keyspaces_seen) {
     KeyspaceState* const each = all[shared.keyspaces_seen].get();
-    if (peer.rules.needs_answer(each->name)) {
+    if (peer.rules().needs_answer(each->name)) {
       shared.access_questions.push_back(each->name);
     } else if (is_served(each->name)) {
       fresh.push_back(each);
@@ -104,7 +99,7 @@ void Session::Impl::announce(std::vector<KeyspaceState*> fresh) {
     bytes += keyspace->name.size() + name_bytes;
     message.names.push_back(keyspace->name);
     message.hashes.push_back(tick_part(*keyspace));
-    if (peer.rules.is_limited()) message.access.push_back(peer.rules.of(keyspace->name));
+    if (peer.rules().is_limited()) message.access.push_back(peer.rules().of(keyspace->name));
   }
   if (lists.announced() == 0 || !message.names.empty()) outbox.send(message);
   for (KeyspaceState* const keyspace : fresh)
@@ -122,34 +117,34 @@ void Session::Impl::send_tick(Time now) {
 // sender that we have them, and other peers that they can ask for them. Waiting for the next tick would delay
 // the data by a tick per hop.
 void Session::Impl::note_passes(Shared& each, Time now) {
-  const std::uint64_t on_disk = each.state->persisted_passes();
+  const std::uint64_t on_disk = each.state.persisted_passes();
   if (std::exchange(each.status.passes_seen, on_disk) == on_disk) return;
   const bool has_ours = each.status.pass_came != 0 && each.status.pass_came <= on_disk;
   if (has_ours) each.status.pass_came = 0;
   if (has_ours && each.peer.digests) compare(each, now);
   const bool is_news =
-      each.peer.has_version && !each.peer.version.known.includes(each.state->persisted_version());
+      each.peer.has_version && !each.peer.version.known.includes(each.state.persisted_version());
   each.status.due = each.status.due || has_ours || is_news;
 }
 
 // Sends a status if one is due, or only acknowledgements. Returns false if there was nothing to send.
 bool Session::Impl::send_status(Shared& each, Time now) {
-  const LocalVersion& persisted = each.state->persisted_version();
+  const LocalVersion& persisted = each.state.persisted_version();
   note_passes(each, now);
   const auto is_here = [&](std::uint32_t actor) { return persisted[actor] >= each.peer.version[actor]; };
   each.acks.resume(is_here);
   Status status;
-  status.keyspace = each.mine;
-  if (core().doubts.cover(each.state->name))
-    status.answer_in_doubt = shared.questions.take_answer_in_doubt(each.number);
-  status.answer = shared.questions.take_answer(each.number);
+  status.keyspace = each.terms.mine;
+  if (core.doubts.cover(each.state.name))
+    status.answer_in_doubt = questions.take_answer_in_doubt(each.terms.number);
+  status.answer = questions.take_answer(each.terms.number);
   each.status.due = each.status.due || status.answer != 0 || status.answer_in_doubt != 0;
   if (!each.status.due && !each.acks.is_due(now.monotonic)) return false;
   if (each.status.due) {
     each.names.choose(each.peer.version);
     status.version = persisted.since(each.names.told());
     status.has_digests = true;
-    status.digests = each.state->persisted_digests();
+    status.digests = each.state.persisted_digests();
     status.reply = each.status.asked = std::exchange(each.status.asks, false);
     each.names.put_rest(status);
     each.status.due = false;
@@ -160,7 +155,7 @@ bool Session::Impl::send_status(Shared& each, Time now) {
     std::vector<std::uint32_t> waiting;  // Applied, but not on disk yet.
     for (const std::uint32_t actor : each.acks.take()) {
       if (persisted[actor] > each.names.told()[actor]) status.version.push_back({actor, persisted[actor]});
-      if (each.state->version()[actor] > persisted[actor]) {
+      if (each.state.version()[actor] > persisted[actor]) {
         waiting.push_back(actor);
       } else if (!is_here(actor)) {
         each.acks.put_aside(actor);
@@ -184,8 +179,8 @@ bool Session::Impl::send_push(Shared& each, Time now) {
   if (!each.peer.has_version || each.own != OwnChanges::open || each.outbound.held ||
       (each.outbound.pass != nullptr && !each.outbound.pass->waits()) || is_apart(each))
     return false;
-  const RecentLog& log = each.state->log;
-  const std::uint64_t end = shown_log_end(each, now);
+  const RecentLog& log = each.state.log;
+  const std::uint64_t end = each.shown_log_end(now);
   each.push_cursor = std::max(each.push_cursor, log.begin());
   std::vector<LogEntry> entries;
   std::size_t bytes = 0;
@@ -198,7 +193,7 @@ bool Session::Impl::send_push(Shared& each, Time now) {
     // With its removed dots, the change might not fit into a message. After a status the peer asks for a
     // pass, which brings the change leaf by leaf. It takes no pass from a writer, whose changes are smaller
     // (check_limits() in engine_commit.cc).
-    const bool is_writer = terms_of(each).here < Access::carry;
+    const bool is_writer = each.terms.here < Access::carry;
     const bool is_too_large = !is_writer && entry.size() > options.limits.message_bytes_max / 4;
     // A pass also brings runs to an older peer, dot by dot.
     if (is_too_large || (entry.has_runs && !peer.reads(Hello::reads_runs))) {
@@ -213,22 +208,22 @@ bool Session::Impl::send_push(Shared& each, Time now) {
   send_prints(each, entries);
   ChangeReader reader;
   Push push;
-  push.keyspace = each.mine;
+  push.keyspace = each.terms.mine;
   push.changes = reader.read(entries, [&](std::uint32_t actor) { return each.names.name(actor); });
   push.definitions = each.names.take_definitions();
   metrics.changes_out += push.changes.size();
   outbox.send(push);
   // Devices wait until another hub has these changes.
-  if (is_hub(each) && each.state->safe.asks(peer.store)) shared.questions.ask(each.number);
+  if (each.is_hub() && each.state.safe.asks(peer.store())) questions.ask(each.terms.number);
   return true;
 }
 
 // Asks what the peer has on disk. Call it after send_push(), so that the answer covers all that was pushed.
 bool Session::Impl::send_question(Shared& each) {
-  const std::uint64_t number = shared.questions.take_question(each.number);
+  const std::uint64_t number = questions.take_question(each.terms.number);
   if (number == 0) return false;
   Status status;
-  status.keyspace = each.mine;
+  status.keyspace = each.terms.mine;
   status.question = number;
   outbox.send(status);
   return true;
@@ -244,11 +239,11 @@ bool Session::Impl::send_want(Shared& each, Time now) {
   each.inbound.want_due = false;
   if (!owns_inbound(each)) return false;
   StagedPass& pass = inbound_pass(each);
-  const LocalVersion persisted = each.state->persisted_version();
+  const LocalVersion persisted = each.state.persisted_version();
   Want want;
-  want.keyspace = each.mine;
+  want.keyspace = each.terms.mine;
   each.names.name_differing(persisted, each.names.told());
-  want.pass = each.inbound.id = core().ids.next_pass();
+  want.pass = each.inbound.id = core.ids.next_pass();
   want.full = pass.full;
   add_digests(each, want);
   const auto resume = [&](bool from_nothing, const LinkVersion& base, const LinkVersion& start,
@@ -277,9 +272,9 @@ bool Session::Impl::send_want(Shared& each, Time now) {
     want.has_resume = false;
     want.resume = {};
   }
-  if (pass.chunks.empty()) pass.actors = PassActors(each.state->actors.size());
-  pass.asked = pass.actors.add(each.state->actors, persisted);
-  each.state->passes.slot.renew(each.inbound.ticket, now.monotonic);
+  if (pass.chunks.empty()) pass.actors = PassActors(each.state.actors.size());
+  pass.asked = pass.actors.add(each.state.actors, persisted);
+  each.state.passes.slot.renew(each.inbound.ticket, now.monotonic);
   each.inbound.chunks = 0;
   outbox.send(want);
   return true;
@@ -294,7 +289,7 @@ bool Session::Impl::refuse(Shared& each, const Error& error) {
 
 void Session::Impl::send_refusal(const Shared& each, const Error& error) {
   Refuse message;
-  message.keyspace = each.mine;
+  message.keyspace = each.terms.mine;
   message.pass = each.outbound.id;
   message.reason = to_string(error).substr(0, options.limits.text_bytes_max);
   outbox.send(message);
@@ -307,11 +302,11 @@ bool Session::Impl::send_chunk(Shared& each, Time now) {
   auto read = each.outbound.pass->next(options.chunk_bytes);
   if (!read) return refuse(each, read.error());
   if (read->more_cells > 0) {
-    outbox.send(MoreSymbols{each.mine, each.outbound.id, read->more_cells});
+    outbox.send(MoreSymbols{each.terms.mine, each.outbound.id, read->more_cells});
     return true;
   }
   Chunk chunk;
-  chunk.keyspace = each.mine;
+  chunk.keyspace = each.terms.mine;
   chunk.pass = each.outbound.id;
   chunk.number = each.outbound.chunks++;
   chunk.new_round = read->new_round;
@@ -344,8 +339,8 @@ bool Session::Impl::send_chunk(Shared& each, Time now) {
     each.peer.sent.merge(read->version);
     each.outbound.pass.reset();
   } else {
-    core().work.sent_rounds.note(each.state->name, each.outbound.pass->round_start(),
-                                 chunk.leaves.empty() ? "" : chunk.leaves.back().leaf);
+    core.work.sent_rounds.note(each.state.name, each.outbound.pass->round_start(),
+                               chunk.leaves.empty() ? "" : chunk.leaves.back().leaf);
   }
   outbox.send(chunk);
   return !chunk.closing || may_end_pass(each, frames_before, now);
@@ -353,7 +348,7 @@ bool Session::Impl::send_chunk(Shared& each, Time now) {
 
 // Creates the next frames. Returns false if there is nothing to send.
 bool Session::Impl::send_next(Time now) {
-  if (core().keyspaces.size() != shared.keyspaces_seen) {
+  if (core.keyspaces.size() != shared.keyspaces_seen) {
     announce_keyspaces();
     if (outbox.frames() > 0) return true;
   }
@@ -363,8 +358,8 @@ bool Session::Impl::send_next(Time now) {
     outbox.send(*message);
     return true;
   }
-  while (!shared.agenda.empty() || meet_next()) {
-    Shared& each = open(shared.agenda.front());
+  while (!agenda.empty() || meet_next()) {
+    Shared& each = open(agenda.front());
     ++metrics.keyspaces_looked_at;
     meet_strangers(each);
     if (must_help(each)) tend_deliveries(each, now);
@@ -372,7 +367,7 @@ bool Session::Impl::send_next(Time now) {
                           ? send_held_end(each, now)
                           : send_status(each, now) || send_want(each, now) || send_push(each, now) ||
                                 send_question(each) || send_chunk(each, now) || send_cut(each, now);
-    sent ? shared.agenda.defer_front() : shared.agenda.finish_front();
+    sent ? agenda.defer_front() : agenda.finish_front();
     schedule(each);
     if (sent) return true;
     rest(each);

@@ -33,6 +33,7 @@
 #include "sync/session/change_translator.h"
 #include "sync/session/cut_talk.h"
 #include "sync/session/keyspace_lists.h"
+#include "sync/session/linked_keyspace.h"
 #include "sync/session/outbox.h"
 #include "sync/session/pass_needs.h"
 #include "sync/session/pending_acks.h"
@@ -45,7 +46,7 @@ namespace syncline {
 // Returns a keyspace's share of a tick: a hash of its name and of its digest pair on disk.
 Digest tick_part(const KeyspaceState& keyspace);
 
-struct Session::Impl {
+struct Session::Impl : LinkContext {
   using Millis = std::chrono::milliseconds;
 
   // Whether the peer may have different changes under the dots of our unsent ones (own_changes.cc).
@@ -102,16 +103,11 @@ struct Session::Impl {
   };
 
   // A keyspace that both sides serve, while there is something to do.
-  struct Shared {
-    Shared(KeyspaceState& keyspace, std::size_t actors_named, std::size_t& stranger_total)
-        : state(&keyspace), names(keyspace, actors_named, stranger_total) {}
+  struct Shared : LinkedKeyspace {
+    using LinkedKeyspace::LinkedKeyspace;
 
-    KeyspaceState* state;
-    std::uint32_t number = 0;  // Its index in SharedKeyspaces::slots.
-    std::uint32_t mine = 0;    // Its index in the list that we sent.
-    bool is_equal = false;     // Equal at the last comparison, and unchanged since.
+    bool is_equal = false;  // Equal at the last comparison, and unchanged since.
     bool is_rival_reported = false;
-    ActorNames names;
     PeerData peer;
     StatusTalk status;
     PendingAcks acks;
@@ -125,24 +121,17 @@ struct Session::Impl {
     Redelivery redelivery;              // Of our changes, if the peer asks for none.
   };
 
-  // What each side may do in a keyspace of the other.
-  struct Terms {
-    Access peer = Access::carry;
-    Access here = Access::carry;
-  };
-
   // A keyspace that both sides serve.
   //
   // unmet (not compared yet) -> open -> at rest -> open ...
   struct Slot {
     KeyspaceState* state = nullptr;
-    Terms terms;
+    KeyspaceTerms terms;
     Digest counted;                // Its part of tick_sum.
     std::unique_ptr<Shared> open;  // Null unless open.
     std::unique_ptr<CutTalk> cuts;
     // Unless open: what open() needs to continue.
     std::string kept;
-    std::uint32_t mine = 0;
     bool is_unmet = true;
   };
 
@@ -153,8 +142,6 @@ struct Session::Impl {
     static constexpr std::size_t offers_asked_max = 4'096;
 
     std::deque<Slot> slots;
-    Agenda agenda;               // What to look at, by number.
-    VersionQuestions questions;  // About keyspaces, by number.
     CountTalk counts;
     absl::btree_set<std::uint32_t> restless;  // Those that aren't at rest. Looked at with each tick.
     std::size_t unequal = 0;                  // How many aren't `is_equal`.
@@ -164,7 +151,6 @@ struct Session::Impl {
     std::uint32_t next_unmet = 0;             // All before this one were met.
     // How many to meet before the next tick, however slowly the peer answers.
     std::size_t meets_left = 0;
-    std::size_t stranger_total = 0;  // Strangers in all keyspaces. At most SessionOptions::strangers_max.
     std::size_t keyspaces_seen = 0;  // How many of the engine's keyspaces were announced or skipped.
     std::vector<std::string> access_questions;  // For Session::take_questions().
     std::uint64_t changes_seen = 0;             // Place in the engine's KeyspaceWork::changes.
@@ -183,30 +169,15 @@ struct Session::Impl {
     std::uint32_t next_doubted = 0;  // The keyspace whose status doubt() sends next.
   };
 
-  // What the peer's greeting said.
-  struct Peer {
-    // greeting -> open -> closed, or greeting -> closed
-    enum class State : std::uint8_t { greeting, open, closed };
-    State state = State::greeting;
-    std::uint16_t features = 0;  // See Hello::reads.
-    bool is_attached = false;    // It is a device, and this replica is one of its hubs.
-    std::array<std::uint8_t, 16> node{};
-    std::uint64_t store = 0;                     // The half of `node` that identifies the peer's store.
-    Feed::Kind wants = Feed::Kind::below;        // The feed that the peer chose...
-    Feed::Kind gives = Feed::Kind::below;        // ...and the one that this side chose.
-    AccessRules rules;                           // What it may do here.
-    std::set<std::string, std::less<>> adopted;  // Keyspaces in which it may give one pass all the same.
-
-    bool reads(std::uint16_t feature) const { return (features & feature) != 0; }
-  };
+  // greeting -> open -> closed, or greeting -> closed
+  enum class State : std::uint8_t { greeting, open, closed };
 
   Impl(Engine& engine, SessionOptions options, Time now);
   ~Impl();
 
-  Engine::Impl& core() const { return *engine->impl_; }
-  bool is_closed() const { return peer.state == Peer::State::closed; }
-  bool is_open() const { return peer.state == Peer::State::open; }
-  bool is_void() const { return is_closed() || engine->generation() != generation || core().moves > 0; }
+  bool is_closed() const { return state == State::closed; }
+  bool is_open() const { return state == State::open; }
+  bool is_void() const { return is_closed() || is_outdated(); }
 
   // ---- messages to the peer (sending.cc) ----
   Result<void> close(Errc code, std::string reason);
@@ -280,17 +251,8 @@ struct Session::Impl {
   bool may_push(const Shared& each, std::uint64_t number) const;
   Result<void> on(const Feed& feed, Time now);
   // ---- what each side may do (border.cc) ----
-  const Terms& terms_of(const Shared& each) const { return shared.slots[each.number].terms; }
-  // Returns whether the peer may pass on what others wrote, and speak for this keyspace.
-  bool believes(const Shared& each) const { return terms_of(each).peer == Access::carry; }
-  bool takes_passes(const Shared& each) const {
-    return believes(each) || peer.adopted.contains(each.state->name);
-  }
   void adopt(std::string_view keyspace, Time now);
   void end_adoption(const Shared& each, bool took_pass);
-  Result<void> check_votes_stay(const Shared& each, const ChangeView& change) const;
-  Result<void> check_pushed(const Shared& each, const IndexedDot& dot) const;
-  bool may_begin(const Shared& each, const IndexedDot& dot, Time now) const;
   bool take_offer(const std::string& name, Time now);
   void set_access(std::string_view keyspace, Access access, Time now);
   void tend_deliveries(Shared& each, Time now);
@@ -298,16 +260,9 @@ struct Session::Impl {
   bool is_refused() const;
   bool must_help(const Shared& each) const;
   // ---- what devices may see (devices.cc) ----
-  // Returns whether the peer is another hub, so that its copy makes a change safe.
-  bool is_hub(const Shared& each) const { return believes(each) && !peer.is_attached && !options.attached; }
-  void note_on_hub(const Shared& each, const LocalVersion& version) const;
-  void note_on_hub(const Shared& each, const IndexedDot& last) const;
-  void show_to_devices(const Shared& each) const;
-  std::uint64_t shown_log_end(const Shared& each, Time now) const;
   bool may_end_pass(Shared& each, std::size_t frames_before, Time now);
   bool send_held_end(Shared& each, Time now);
   // ---- agreed keyspaces that were founded twice (rival_orders.cc) ----
-  bool is_rival(const Shared& each, std::uint32_t actor) const;
   bool has_rival(const KeyspaceState* agreed) const;
   // Returns whether the link carries no changes of this keyspace, because the peer follows a rival order.
   bool is_apart(const Shared& each) const;
@@ -350,10 +305,10 @@ struct Session::Impl {
   Result<void> stage_named(Shared& each, const Chunk& chunk, StagedChunk& staged) const;
   bool refuse(Shared& each, const Error& error);
   bool owns_inbound(const Shared& each) const {
-    return each.state->passes.slot.is_lent_to(each.inbound.ticket);
+    return each.state.passes.slot.is_lent_to(each.inbound.ticket);
   }
   static StagedPass& inbound_pass(const Shared& each) {
-    return each.state->passes.slot.pass(each.inbound.ticket);
+    return each.state.passes.slot.pass(each.inbound.ticket);
   }
   void begin_inbound(Shared& each, Time now);
   void ask_for(Shared& each, std::unique_ptr<StagedPass> pass, Time now);
@@ -373,14 +328,9 @@ struct Session::Impl {
   Result<void> close_inbound(Shared& each, const DigestPair& digests, Time now);
   void note_pass(Shared& each, const LocalVersion& version, const DigestPair& digests, Time now);
 
-  Engine* engine;
-  SessionOptions options;
-  std::uint64_t generation;
-  Outbox outbox;
   Decoder decoder;
-  SessionMetrics metrics;
 
-  Peer peer;
+  State state = State::greeting;
   KeyspaceLists lists;
   // There was no room for a keyspace from the peer's list that should be held.
   bool lacks_offer = false;
@@ -388,8 +338,6 @@ struct Session::Impl {
   Shared* touched = nullptr;  // The keyspace of the current message.
   Ticks ticks;
   RequestQueue requests;
-  PassBorrower borrower;
-  ChangeTranslator translator;
 };
 
 }  // namespace syncline

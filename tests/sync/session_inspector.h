@@ -25,10 +25,10 @@ struct SessionInspector {
       Session::Impl::Shared& each = impl.open(number);
       if (!is_equal(each)) ++unequal;
       // Keyspaces that wait for a time or a tick are the business of handle_timeout().
-      const DigestPair& digests = each.state->persisted_digests();
+      const DigestPair& digests = each.state.persisted_digests();
       if (impl.due_of(each) > now.monotonic &&
-          !each.state->stability.has_to_advance(digests.context, impl.core().members.list))
-        impl.shared.agenda.call(number);
+          !each.state.stability.has_to_advance(digests.context, impl.core.members.list))
+        impl.agenda.call(number);
     }
     if (sum != impl.shared.tick_sum) return "a tick's hash isn't that of all shared keyspaces";
     if (unequal != impl.shared.unequal) return "a keyspace is taken for equal, or for unequal, and isn't";
@@ -40,7 +40,7 @@ struct SessionInspector {
 
  private:
   static bool is_equal(const Session::Impl::Shared& each) {
-    const KeyspaceState& state = *each.state;
+    const KeyspaceState& state = each.state;
     return each.own == Session::Impl::OwnChanges::open && state.is_persisted() &&
            state.leaves.lost().empty() && each.peer.equal && *each.peer.equal == state.persisted_digests();
   }

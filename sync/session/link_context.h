@@ -1,0 +1,56 @@
+// What all parts of one session work with. It has no rules of its own, and never leads back to the session.
+//
+// Internal to sync/.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "sync/engine_impl.h"
+#include "sync/pass/pass_slot.h"
+#include "sync/session.h"
+#include "sync/session/agenda.h"
+#include "sync/session/change_translator.h"
+#include "sync/session/session_peer.h"
+#include "sync/session/outbox.h"
+#include "sync/session/version_questions.h"
+
+namespace syncline {
+
+struct LinkContext {
+  LinkContext(Engine& of, SessionOptions chosen)
+      : engine(of),
+        core(core_of(of)),
+        options(sorted(std::move(chosen))),
+        generation(of.generation()),
+        outbox(options.limits),
+        borrower(options.pass_timeout) {}
+
+  // Returns whether the engine has taken back changes that the peer may have heard of. Then the session must
+  // do nothing more, also in the middle of a message.
+  bool is_outdated() const { return core.generation != generation || core.moves > 0; }
+
+  Engine& engine;
+  EngineCore& core;
+  const SessionOptions options;    // With sorted `keyspaces`.
+  const std::uint64_t generation;  // The engine's, when the link began.
+
+  SessionPeer peer;
+  Outbox outbox;
+  Agenda agenda;               // Which keyspaces to look at, by number.
+  VersionQuestions questions;  // About keyspaces, by number.
+  PassBorrower borrower;
+  ChangeTranslator translator;
+  std::size_t stranger_total = 0;  // Kept by Strangers. At most SessionOptions::strangers_max.
+  SessionMetrics metrics;
+
+ private:
+  static SessionOptions sorted(SessionOptions chosen) {
+    std::sort(chosen.keyspaces.begin(), chosen.keyspaces.end());
+    return chosen;
+  }
+};
+
+}  // namespace syncline

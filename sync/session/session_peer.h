@@ -1,0 +1,73 @@
+// The other end of a link: who it is, what it can read, what it may do, and which changes it wants.
+//
+// Internal to sync/.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "sync/access_rules.h"
+#include "wire/message.h"
+
+namespace syncline {
+
+class SessionPeer {
+ public:
+  // ---- what its greeting said ----
+  void handle_hello(const Hello& hello) {
+    node_ = hello.node;
+    std::memcpy(&store_, node_.data(), sizeof store_);
+    features_ = hello.reads;
+    is_attached_ = hello.attached;
+  }
+  const std::array<std::uint8_t, 16>& node() const { return node_; }
+  // Returns the half of node() that identifies the peer's store.
+  std::uint64_t store() const { return store_; }
+  // Returns whether it can read a feature of Hello::reads.
+  bool reads(std::uint16_t feature) const { return (features_ & feature) != 0; }
+  // Returns whether it is a device, and this replica is one of its hubs.
+  bool is_attached() const { return is_attached_; }
+
+  // ---- feeds ----
+  // Returns the feed that the peer chose.
+  Feed::Kind wants() const { return wants_; }
+  void handle_feed(const Feed& feed) { wants_ = feed.kind; }
+  // Returns the feed that this side chose.
+  Feed::Kind gives() const { return gives_; }
+  // Chooses a feed, unless the peer can't read that message. Returns whether the peer must be told.
+  bool choose_feed(Feed::Kind kind) {
+    return reads(Hello::reads_feed) && std::exchange(gives_, kind) != kind;
+  }
+
+  // ---- what it may do here ----
+  const AccessRules& rules() const { return rules_; }
+  void limit(AccessRules rules) { rules_ = std::move(rules); }
+  // Notes what the application said about a keyspace; see AccessRules::answer().
+  void set_access(std::string_view keyspace, Access access) {
+    rules_.answer(std::string(keyspace), access);
+    if (access != Access::write) adopted_.erase(std::string(keyspace));
+  }
+  // Lets the peer give one pass in a keyspace where it may only write.
+  void adopt(std::string_view keyspace) { adopted_.emplace(keyspace); }
+  bool is_adopted(std::string_view keyspace) const { return adopted_.contains(keyspace); }
+  // Returns whether the peer was adopted.
+  bool end_adoption(const std::string& keyspace) { return adopted_.erase(keyspace) != 0; }
+
+ private:
+  std::array<std::uint8_t, 16> node_{};
+  std::uint64_t store_ = 0;
+  std::uint16_t features_ = 0;
+  bool is_attached_ = false;
+  Feed::Kind wants_ = Feed::Kind::below;
+  Feed::Kind gives_ = Feed::Kind::below;
+  AccessRules rules_;
+  std::set<std::string, std::less<>> adopted_;
+};
+
+}  // namespace syncline
