@@ -116,6 +116,8 @@ syncline_library(sync
     session/pass_needs.cc
     session/pass_needs.h
     session/passes.cc
+    session/peer_knowledge.cc
+    session/peer_knowledge.h
     session/pending_acks.cc
     session/pending_acks.h
     session/receiving.cc

@@ -154,7 +154,7 @@ std::optional<Version> Session::answer_even_in_doubt(std::string_view keyspace,
   if (!established()) return std::nullopt;
   Impl::Shared* const each = impl_->find_shared(impl_->engine.find_keyspace(keyspace));
   if (each == nullptr) return std::nullopt;
-  const bool is_known = each->believes() && each->peer.has_version && each->names.knows_peer() &&
+  const bool is_known = each->believes() && each->peer.has_version() && each->names.knows_peer() &&
                         impl_->questions.is_answered_at_all(each->terms.number, question);
   impl_->rest(*each);
   return is_known ? std::optional(peer_version(keyspace)) : std::nullopt;
@@ -231,9 +231,9 @@ Version Session::peer_version(std::string_view keyspace) const {
   Impl::Shared* const each = impl_->find_shared(impl_->engine.find_keyspace(keyspace));
   if (each == nullptr) return {};
   std::vector<Version::Entry> entries;
-  for (const IndexedDot& entry : each->peer.version.known.since({}))
+  for (const IndexedDot& entry : each->peer.version().known.since({}))
     entries.emplace_back(each->state.actors[entry.actor], entry.counter);
-  for (const IndexedDot& entry : each->peer.version.strangers.since({}))
+  for (const IndexedDot& entry : each->peer.version().strangers.since({}))
     entries.emplace_back(each->names.strangers().id_of(strangers_begin + entry.actor), entry.counter);
   impl_->rest(*each);
   return Version::of(std::move(entries));
@@ -248,7 +248,7 @@ bool Session::peer_has(std::string_view keyspace, const Version& version) const 
       impl_->may_merge(*each) &&
       std::all_of(version.entries().begin(), version.entries().end(), [&](const Version::Entry& entry) {
         const std::uint32_t actor = each->state.actors.find(entry.first);
-        return actor != ActorTable::none && each->peer.version.known[actor] >= entry.second;
+        return actor != ActorTable::none && each->peer.version().known[actor] >= entry.second;
       });
   impl_->rest(*each);
   return has;

@@ -24,7 +24,7 @@ bool Session::Impl::has_cut_to_tell(const Shared& each) const {
   const bool anything = known.epoch > 0 || known.stable.size() > 0;
   const bool told = each.cuts != nullptr && each.cuts->told == each.state.stability.revision() &&
                     each.cuts->members == known.members;
-  return anything && !told && !core.members.list.empty() && each.peer.has_version &&
+  return anything && !told && !core.members.list.empty() && each.peer.has_version() &&
          each.names.peer_knows_all();
 }
 
@@ -94,7 +94,7 @@ Result<void> Session::Impl::on(Shared& each, const Cut& cut, Time now) {
   if (!each.believes()) return {};
   if (cut.epoch > epoch_max) return failure(Errc::malformed, "an impossible epoch");
   const auto told = [&](const std::vector<IndexedDot>& entries, bool as_status) {
-    return as_status ? each.names.version_of(entries, each.names.unnamed_of_peer(each.peer.version))
+    return as_status ? each.names.version_of(entries, each.names.unnamed_of_peer(each.peer.version()))
                      : each.names.version_of(entries);
   };
   const auto stable = told(cut.stable, cut.stable_as_status);

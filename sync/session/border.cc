@@ -49,7 +49,7 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
 // the active hub may stand still, so the reserve hub gets the change after `pass_grace`.
 bool Session::Impl::must_help(const Shared& each) const {
   const KeyspaceState& state = each.state;
-  if (peer.gives() != Feed::Kind::none || each.terms.here != Access::write || !each.peer.has_version ||
+  if (peer.gives() != Feed::Kind::none || each.terms.here != Access::write || !each.peer.has_version() ||
       each.own != OwnChanges::open || state.self() == ActorTable::none)
     return false;
   return !state.deliveries.is_on_hub({state.self(), state.persisted_version()[state.self()]});
@@ -100,8 +100,8 @@ void Session::Impl::end_adoption(const Shared& each, bool took_pass) {
 void Session::Impl::tend_deliveries(Shared& each, Time now) {
   const Access access = each.terms.here;
   const bool is_tracked = access < Access::carry || (options.attached && each.state.deliveries.are_tracked());
-  if (!is_tracked || !each.peer.has_version) return;
-  const LocalVersion& hub = each.peer.version.known;
+  if (!is_tracked || !each.peer.has_version()) return;
+  const LocalVersion& hub = each.peer.version().known;
   const auto lacking = each.state.note_deliveries(peer.store(), hub);
   if (!lacking) core.queue_events(each.state);  // The log may drop them now.
   if (lacking && access < Access::write)
@@ -111,7 +111,7 @@ void Session::Impl::tend_deliveries(Shared& each, Time now) {
   bool is_coming = false;  // Another hub has it and passes it on.
   if (lacking) {
     const LogEntry entry = each.state.log[*lacking];
-    was_sent = each.peer.sent[entry.actor] >= entry.first;
+    was_sent = each.peer.sent()[entry.actor] >= entry.first;
     is_coming = peer.gives() == Feed::Kind::none && !each.state.deliveries.is_open(entry);
   }
   const Millis patience = was_sent || is_coming              ? 2 * options.tick_interval
@@ -125,10 +125,7 @@ void Session::Impl::tend_deliveries(Shared& each, Time now) {
       break;
     case Redelivery::Step::send:
       if (was_sent) report_refusal(each, *lacking, "the hub lacks an earlier change, or limits this name");
-      for (const IndexedDot& sent : each.peer.sent.since(hub)) {
-        each.peer.sent.forget(sent.actor);
-        each.peer.sent.raise(sent.actor, hub[sent.actor]);
-      }
+      each.peer.forget_unacknowledged();
       each.push_cursor = std::min(each.push_cursor, *lacking);
       each.redelivery.force_until(each.state.persisted_log_end());
       break;

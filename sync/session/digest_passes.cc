@@ -129,11 +129,11 @@ Result<void> Session::Impl::on(Shared& each, const Ranges& ranges, Time now) {
   // If all ranges differ, the number of differences is unknown. It is hardly more than the number of missing
   // rows.
   if (differing.ranges.size() == compared)
-    differences = std::max(differences, count_missing(each.peer.version.known, each.state.version()) +
-                                            count_missing(each.peer.version.strangers, {}));
+    differences = std::max(differences, count_missing(each.peer.version().known, each.state.version()) +
+                                            count_missing(each.peer.version().strangers, {}));
   if (is_full_cheaper(differences, each.state.leaves.count(), ranges.leaves)) return ask_for_all(each);
   const double symbols = count_symbols(differences, each.state.leaves.count(), ranges.leaves,
-                                       each.peer.version.known.includes(each.state.version()));
+                                       each.peer.version().known.includes(each.state.version()));
   // The estimate counts rows, which may be far more than leaves. A full pass costs many times a sketch, so
   // try the largest allowed sketch first.
   const auto cells = std::min<std::uint64_t>(cells_for(symbols), options.limits.sketch_cells_max);

@@ -47,7 +47,6 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
   if (match.hash == slot.counted && keyspace.own_work.all_sent()) {
     Shared& each = open(match.number);
     each.status.due = each.status.asks = false;
-    each.peer.has_version = true;
     each.own = OwnChanges::open;
     keyspace.own_work.open_link();
     learn(each, {keyspace.persisted_version(), {}});
@@ -55,7 +54,7 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
       keyspace.note_deliveries(peer.store(), keyspace.persisted_version());
       core.queue_events(keyspace);  // The log may drop changes that two hubs have.
     }
-    each.peer.digests = each.peer.equal = keyspace.persisted_digests();
+    each.peer.assume_equal();
     schedule(each);
     if (!rest(each)) agenda.call(match.number);
   } else if (ticks.begun) {  // Too late for the first tick.
@@ -104,10 +103,6 @@ void Session::Impl::look_at(Shared& each) {
 namespace {
 
 enum class Told : std::uint8_t { nothing, another_pair, this_pair };
-// If a version has more actors, the session keeps the whole `Shared`.
-constexpr std::size_t kept_entries_max = 8;
-// Stands for an older digest pair.
-constexpr DigestPair former_pair{{~std::uint64_t{0}, 0}, {~std::uint64_t{0}, 0}};
 
 }  // namespace
 
@@ -129,44 +124,30 @@ Session::Impl::Shared& Session::Impl::open(std::uint32_t number) {
   }
   const auto told = static_cast<Told>(*in.varint());
   const bool changed = tick_part(*slot.state) != slot.counted;
-  for (std::uint64_t left = *in.varint(); left > 0; --left) {
-    const auto actor = static_cast<std::uint32_t>(*in.varint());
-    each.peer.version.known.raise(actor, *in.varint());
-  }
-  // The versions are equal, and the copy shares the keyspace's memory.
-  if (!changed) each.peer.version.known = slot.state->persisted_version();
-  each.peer.sent = each.peer.version.known;
+  each.peer.unpack(in, changed);
   each.names.unpack(in);
   each.own = OwnChanges::open;
-  each.peer.has_version = each.is_equal = true;
-  each.peer.equal = changed ? former_pair : slot.state->persisted_digests();
-  if (told != Told::nothing) each.status.pair = told == Told::this_pair ? *each.peer.equal : former_pair;
-  if (!changed) each.peer.digests = each.peer.equal;
+  each.is_equal = true;
+  if (told != Told::nothing)
+    each.status.pair = told == Told::this_pair && !changed ? slot.state->persisted_digests() : former_pair;
   return each;
 }
 
 bool Session::Impl::keep(const Shared& each, std::string& kept) const {
   const KeyspaceState& state = each.state;
-  const bool idle = each.peer.has_version && is_at_rest(each) && each.prints.empty() &&
+  const bool idle = each.peer.has_version() && is_at_rest(each) && each.prints.empty() &&
                     state.own_work.all_sent() && due_of(each) == Agenda::never && !each.inbound.want_due &&
                     each.acks.empty() && each.status.pass_came == 0 && !each.needs.has_missed() &&
                     !each.needs.has_tried_mending() && each.push_cursor == state.persisted_log_end() &&
                     !each.status.asks;
-  if (!idle || !state.persisted_version().includes(each.peer.sent)) return false;
-  const std::vector<IndexedDot> entries = state.persisted_version().since({});
-  if (entries.size() > kept_entries_max) return false;
+  if (!idle) return false;
   put_varint(kept, each.push_cursor);
   put_varint(kept, each.status.passes_seen);
   const Told told = !each.status.pair                                ? Told::nothing
                     : *each.status.pair == state.persisted_digests() ? Told::this_pair
                                                                      : Told::another_pair;
   put_varint(kept, static_cast<std::uint64_t>(told));
-  put_varint(kept, entries.size());
-  for (const IndexedDot& entry : entries) {
-    put_varint(kept, entry.actor);
-    put_varint(kept, entry.counter);
-  }
-  return each.names.pack(kept);
+  return each.peer.pack(kept) && each.names.pack(kept);
 }
 
 bool Session::Impl::rest(Shared& each) {
@@ -212,10 +193,10 @@ void Session::Impl::doubt(bool silent) {
 // ---- schedule of open keyspaces ----
 
 void Session::Impl::schedule(Shared& each) {
-  each.state.own_work.note_acknowledged(each.peer.version.known);
+  each.state.own_work.note_acknowledged(each.peer.version().known);
   const KeyspaceState& state = each.state;
   const bool equal = each.own == OwnChanges::open && state.is_persisted() && state.leaves.lost().empty() &&
-                     each.peer.equal && *each.peer.equal == state.persisted_digests();
+                     each.peer.is_equal();
   if (std::exchange(each.is_equal, equal) != equal) equal ? --shared.unequal : ++shared.unequal;
   if (is_at_rest(each)) {
     shared.restless.erase(each.terms.number);
@@ -231,7 +212,7 @@ bool Session::Impl::is_at_rest(const Shared& each) const {
   return each.is_equal && !each.needs.is_behind() && !each.needs.wants_repair() && !each.status.due &&
          questions.is_idle(each.terms.number) && each.acks.is_idle() && !each.outbound.pass &&
          !each.outbound.held && !owns_inbound(each) && !state.leaf_digests.is_distrusted() &&
-         each.peer.version.is_within(state.version()) &&
+         each.peer.version().is_within(state.version()) &&
          !state.stability.has_to_advance(state.persisted_digests().context, core.members.list);
 }
 

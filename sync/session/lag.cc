@@ -35,7 +35,8 @@ PeerLag Session::lag() const {
   impl_->look_for_changes();
   for (const std::uint32_t number : impl_->shared.restless) {
     const Impl::Shared* const each = impl_->shared.slots[number].open.get();
-    if (each != nullptr && each->peer.has_version) add_missing(each->state, each->peer.version.known, lag);
+    if (each != nullptr && each->peer.has_version())
+      add_missing(each->state, each->peer.version().known, lag);
   }
   return lag;
 }
@@ -60,8 +61,8 @@ std::optional<PeerCopy> Session::peer_copy(std::string_view keyspace) const {
   if (slot.is_unmet) return PeerCopy();
   if (slot.open == nullptr || slot.open->is_equal)  // Only an equal keyspace is put to rest.
     return PeerCopy{true, impl_->engine.persisted_version(*state), state->persisted_digests()};
-  PeerCopy copy{.digests = slot.open->peer.digests};
-  if (slot.open->peer.has_version) copy.version = peer_version(keyspace);
+  PeerCopy copy{.digests = slot.open->peer.digests()};
+  if (slot.open->peer.has_version()) copy.version = peer_version(keyspace);
   return copy;
 }
 

@@ -33,7 +33,7 @@ void Session::Impl::open_own(Shared& each, Time now, bool is_equal) {
   if (each.own != OwnChanges::unknown) return;
   // A peer that may not speak for others can't know better than we what we wrote.
   if (!each.takes_passes()) return let_go(each);
-  const bool knows_peer = is_equal || (each.peer.has_version && each.names.knows_peer());
+  const bool knows_peer = is_equal || (each.peer.has_version() && each.names.knows_peer());
   // The peer may have described our actors only by a hash. A pass would say more, but can't start before
   // this.
   const bool must_ask = !each.names.knows_peer() && !each.state.own_work.all_sent();
@@ -42,7 +42,7 @@ void Session::Impl::open_own(Shared& each, Time now, bool is_equal) {
   ask.keyspace = each.terms.mine;
   bool in_doubt = !knows_peer;
   for (const OwnWork::Unsent& mine : each.state.own_work.unsent()) {
-    in_doubt = in_doubt || each.peer.version[mine.actor] > mine.sent;
+    in_doubt = in_doubt || each.peer.version()[mine.actor] > mine.sent;
     const ActorId& actor = each.state.actors[mine.actor];
     const bool is_asked = std::any_of(ask.above.begin(), ask.above.end(),
                                       [&](const Dot& earlier) { return earlier.actor == actor; });
@@ -57,7 +57,7 @@ void Session::Impl::open_own(Shared& each, Time now, bool is_equal) {
   }
   Prints told;
   for (const Dot& mine : ask.above)
-    told.known.push_back({mine.actor, each.peer.version[each.state.actors.find(mine.actor)], {}});
+    told.known.push_back({mine.actor, each.peer.version()[each.state.actors.find(mine.actor)], {}});
   // Errors need no handling: all sessions are void then, or the disk failed.
   static_cast<void>(compare_own(each, told, now));
 }
@@ -80,7 +80,7 @@ void Session::Impl::let_go(Shared& each) {
   each.state.own_work.open_link();
   each.state.add_own_prints();
   handle_received(each);
-  if (each.believes()) core.check_amnesia(each.state, each.peer.version.known);
+  if (each.believes()) core.check_amnesia(each.state, each.peer.version().known);
 }
 
 // Notes that the peer has this dot. Returns true if the change counts as unsent, and the peer gave no receipt
@@ -93,11 +93,11 @@ bool Session::Impl::is_surprising(Shared& each, const IndexedDot& has) const {
   const auto covers = [&](const IndexedDot& last) {
     return last.actor == has.actor && has.counter <= last.counter;
   };
-  if (std::any_of(each.peer.receipts.begin(), each.peer.receipts.end(), covers)) return false;
+  if (std::any_of(each.receipts.begin(), each.receipts.end(), covers)) return false;
   // An older peer gives no receipts. Without its log, this store can't make the offers for them.
   const bool gets_receipts = peer.reads(Hello::reads_offers) && !each.state.log.expects_older();
-  if (!gets_receipts && each.peer.sent.contains(has)) return false;
-  each.peer.version.raise(has.actor, has.counter);
+  if (!gets_receipts && each.peer.sent().contains(has)) return false;
+  each.peer.learn_doubtful(has);
   each.own = OwnChanges::unknown;
   each.state.own_work.close_link();
   return true;
@@ -121,7 +121,7 @@ bool Session::Impl::is_surprising(Shared& each, StagedPass& pass) const {
 
 void Session::Impl::handle_received(Shared& each) {
   if (each.own != OwnChanges::open || each.state.own_work.all_sent()) return;
-  each.state.handle_received(each.peer.version.known);
+  each.state.handle_received(each.peer.version().known);
   if (each.state.own_work.all_sent()) core.queue_events(each.state);  // The log may drop them now.
 }
 
@@ -153,7 +153,7 @@ Result<void> Session::Impl::on(Shared& each, const Prints& prints, Time now) {
   if (each.own != OwnChanges::asked) return {};
   for (const Prints::Known& known : prints.known) {
     const std::uint32_t actor = each.state.actors.find(known.actor);
-    if (actor != ActorTable::none) each.peer.version.raise(actor, known.counter);
+    if (actor != ActorTable::none) each.peer.learn_doubtful({actor, known.counter});
   }
   if (auto compared = compare_own(each, prints, now); !compared) return compared;
   evaluate(each, now);
@@ -170,8 +170,8 @@ void Session::Impl::handle_receipt(Shared& each, const Prints& receipt) {
   for (const Prints::Known& known : receipt.known) {
     const IndexedDot last{each.state.actors.find(known.actor), known.counter};
     if (each.state.own_work.find(last) == nullptr) continue;
-    std::erase_if(each.peer.receipts, [&](const IndexedDot& earlier) { return earlier.actor == last.actor; });
-    each.peer.receipts.push_back(last);
+    std::erase_if(each.receipts, [&](const IndexedDot& earlier) { return earlier.actor == last.actor; });
+    each.receipts.push_back(last);
   }
 }
 
@@ -207,7 +207,7 @@ void Session::Impl::send_prints(const Shared& each, const std::vector<LogEntry>&
   for (const IndexedDot& offer : offered) {
     const auto first = std::find_if(pushed.begin(), pushed.end(),
                                     [&](const LogEntry& entry) { return entry.actor == offer.actor; });
-    const std::uint64_t before = first != pushed.end() ? first->first - 1 : each.peer.sent[offer.actor];
+    const std::uint64_t before = first != pushed.end() ? first->first - 1 : each.peer.sent()[offer.actor];
     add_unsent_print(state, {offer.actor, before}, found[offer.actor]);
   }
   send_prints(each, std::move(found), offered);
@@ -223,7 +223,7 @@ void Session::Impl::send_prints(const Shared& each, const LocalVersion& asked, c
   });
   const std::vector<IndexedDot> offered = offers(each);
   for (const IndexedDot& offer : offered)
-    for (const std::uint64_t last : {each.peer.sent[offer.actor], version[offer.actor]})
+    for (const std::uint64_t last : {each.peer.sent()[offer.actor], version[offer.actor]})
       add_unsent_print(each.state, {offer.actor, last}, found[offer.actor]);
   send_prints(each, std::move(found), offered);
 }

@@ -14,13 +14,11 @@ constexpr std::size_t lost_named_max = 1'024;
 // Replaces strangers by the keyspace's indices if the keyspace has learnt them since the last call.
 void Session::Impl::meet_strangers(Shared& each) {
   for (const MetStranger& met : each.names.meet()) {
-    each.peer.sent.raise(met.actor, each.peer.version[met.stranger]);
-    each.peer.version.renumber(met);
-    each.note_on_hub({met.actor, each.peer.version.known[met.actor]});
+    each.peer.renumber(met);
     each.needs.renumber(met);
     each.acks.renumber(met.stranger, met.actor);
     if (each.outbound.pass != nullptr)
-      each.outbound.pass->raise_base({met.actor, each.peer.version[met.actor]});
+      each.outbound.pass->raise_base({met.actor, each.peer.version()[met.actor]});
     renumber_cut(each, met);
   }
 }
@@ -28,30 +26,19 @@ void Session::Impl::meet_strangers(Shared& each) {
 // Notes what the peer has on disk.
 void Session::Impl::learn(Shared& each, const LinkVersion& peer_has) {
   is_surprising(each, peer_has.known);
-  each.peer.version.merge(peer_has);
-  each.peer.sent.merge(peer_has.known);
-  each.note_on_hub(peer_has.known);
+  each.peer.learn(peer_has);
   handle_received(each);
 }
 
 // Compares the peer's newest digest pair with our own for the same version. If the states differ, plans a
 // repair (I6).
 void Session::Impl::compare(Shared& each, Time now) {
-  const auto own = each.state.persisted_pair_at(each.peer.digests->context);
-  if (!own) return;
-  each.peer.has_version = true;
-  // Lost leaves explain the difference. A repair wouldn't help, and could bring back removed data.
-  if (own->state == LeafDigests::unknown || each.peer.digests->state == LeafDigests::unknown) return;
-  if (own->state == each.peer.digests->state) {
-    if (own->context == each.state.persisted_digests().context) {
-      learn(each, {each.state.persisted_version(), {}});
-      each.peer.equal = *own;
-      each.needs.set_repaired();
-    }
-    outbox.emit(KeyspaceCompared{each.state.name, true});
-    return;
+  const PeerKnowledge::Comparison result = each.peer.compare();
+  if (result == PeerKnowledge::Comparison::equal) {
+    learn(each, {each.state.persisted_version(), {}});
+    each.needs.set_repaired();
   }
-  outbox.emit(KeyspaceCompared{each.state.name, false});
+  if (result != PeerKnowledge::Comparison::diverged) return;
   if (!each.believes() || each.needs.wants_repair() || owns_inbound(each)) return;
   ++core.metrics.divergence_detected;
   core.notice(Notice::Kind::divergence_detected, each.state, "equal versions, unequal states: repairing");
@@ -60,7 +47,7 @@ void Session::Impl::compare(Shared& each, Time now) {
 }
 
 bool Session::Impl::can_mend(const Shared& each) const {
-  return each.believes() && each.state.leaves.lost().waiting() > 0 && each.peer.has_version;
+  return each.believes() && each.state.leaves.lost().waiting() > 0 && each.peer.has_version();
 }
 
 // Asks for a pass if one is due.
@@ -71,17 +58,17 @@ void Session::Impl::evaluate(Shared& each, Time now) {
   if (core.read_only || !each.takes_passes()) return each.needs.set_level();
   PassNeeds& needs = each.needs;
   const LocalVersion& version = each.state.version();
-  if (each.state.leaf_digests.is_distrusted() && each.believes() && each.peer.has_version &&
+  if (each.state.leaf_digests.is_distrusted() && each.believes() && each.peer.has_version() &&
       !needs.wants_repair() && !owns_inbound(each))
     needs.want_repair(options.tick_interval);
-  if (each.peer.version.is_within(version)) {
+  if (each.peer.version().is_within(version)) {
     needs.set_level();
-    if (each.peer.has_version && each.names.knows_peer() && !owns_inbound(each)) end_adoption(each, false);
+    if (each.peer.has_version() && each.names.knows_peer() && !owns_inbound(each)) end_adoption(each, false);
   } else if (!needs.is_behind() || needs.has_caught_up(version)) {
     // On first contact, ask at once. Later, pushes may still bring the newest changes, so ask only for what
     // is missing after `pass_grace`.
-    const bool first_contact = !needs.is_behind() && !each.peer.equal;
-    needs.set_behind(first_contact ? now.monotonic - options.pass_grace : now.monotonic, each.peer.version);
+    const bool first_contact = !needs.is_behind() && !each.peer.was_equal();
+    needs.set_behind(first_contact ? now.monotonic - options.pass_grace : now.monotonic, each.peer.version());
   }
   const bool repair_due = needs.is_repair_due(now.monotonic);
   const bool pass_due = needs.is_pass_due(now.monotonic, options.pass_grace);
@@ -197,8 +184,8 @@ void Session::Impl::note_pass(Shared& each, const LocalVersion& version, const D
   learn(each, {version, {}});
   each.names.set_knows_peer();
   each.status.pass_came = each.state.passes.merged;
-  each.peer.digests = digests;
-  each.peer.has_version = true;
+  each.peer.learn_digests(digests);
+  each.peer.complete();
   evaluate(each, now);
 }
 

@@ -180,7 +180,7 @@ Result<void> Session::Impl::on(const Tick& tick, Time now) {
 void Session::Impl::note_equal(Shared& each, Time now) {
   meet_strangers(each);
   learn(each, {each.state.persisted_version(), {}});
-  each.peer.digests = each.state.persisted_digests();
+  each.peer.learn_digests(each.state.persisted_digests());
   compare(each, now);
   open_own(each, now, true);
   if (is_void()) return;
@@ -194,7 +194,7 @@ void Session::Impl::tell_all(Shared& each, bool waits) {
   // If our status was sent and the peer's is known or on its way, both sides know what is missing.
   const bool told = each.status.pair && *each.status.pair == each.state.persisted_digests();
   // If the peer couldn't read our sum, it may wait for a pass. But a hub takes no pass from a device.
-  const bool both_know = each.peer.digests && each.names.peer_knows_all();
+  const bool both_know = each.peer.digests() && each.names.peer_knows_all();
   if (told && (both_know || (each.status.asked && waits))) return;
   each.status.due = each.status.asks = true;
   each.wake();
@@ -216,10 +216,10 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
   if (!version) return tl::unexpected(version.error());
   learn(each, *version);
   if (status.has_digests) {
-    each.peer.digests = status.digests;
+    each.peer.learn_digests(status.digests);
     if (std::exchange(each.status.asked, false)) each.redelivery.handle_answer();
     ticks.answers_come = true;
-    const ActorNames::Heard heard = each.names.hear(status, each.peer.version);
+    const ActorNames::Heard heard = each.names.hear(status, each.peer.version());
     if (heard.others) learn(each, {*heard.others, {}});
     each.status.due = each.status.due || heard.answer;
     // A hub takes no pass from a device, so only more names can tell it the device's version.
@@ -235,7 +235,7 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
       !questions.handle_answer_in_doubt(each.terms.number, status.answer_in_doubt))
     return failure(Errc::malformed, "an answer without a question");
   if (status.question != 0) questions.handle_question(each.terms.number, status.question);
-  if (each.believes()) core.check_amnesia(each.state, each.peer.version.known);
+  if (each.believes()) core.check_amnesia(each.state, each.peer.version().known);
   if (status.reply) {
     // A device asks because its changes may have got lost (sync/session/redelivery.h), so it needs the
     // answer.
@@ -243,7 +243,7 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
     each.status.due = each.status.due || !told || !each.believes();
   }
   if (status.has_digests) {
-    each.peer.has_version = each.peer.has_version || each.names.knows_peer();
+    if (each.names.knows_peer()) each.peer.complete();
     compare(each, now);
   }
   evaluate(each, now);
@@ -258,7 +258,7 @@ Result<void> Session::Impl::on(Shared& each, const Push& push, Time now) {
   send_receipt(each, std::move(offered));
   if (!taken) return taken;
   // They describe an older version than the peer has now.
-  each.peer.digests.reset();
+  each.peer.forget_digests();
   evaluate(each, now);
   return {};
 }
@@ -287,12 +287,7 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
     }
     // The engine may have learnt the actor by the change.
     const std::uint32_t actor = (*each.names.dot_of({change.actor, change.first})).actor;
-    // The sender of a change has it on disk, and all changes before it.
-    each.peer.version.raise(actor, last);
-    if (!is_stranger(actor)) {
-      each.peer.sent.raise(actor, last);
-      each.note_on_hub({actor, last});
-    }
+    each.peer.learn_pushed({actor, last});
     each.acks.add(actor, now.monotonic + options.ack_delay);
   }
   return {};
@@ -306,14 +301,14 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
     refuse(each, Error{Errc::invalid_argument, "this replica must know the peer's whole version first"});
     return {};
   }
-  const auto asked = each.names.version_of(want.version, each.names.unnamed_of_peer(each.peer.version));
+  const auto asked = each.names.version_of(want.version, each.names.unnamed_of_peer(each.peer.version()));
   if (!asked) return tl::unexpected(asked.error());
   const auto base = each.names.version_of(want.resume.base, asked->known);
   const auto start = each.names.version_of(want.resume.start, asked->known);
   if (!base || !start) return failure(Errc::malformed, "an actor without definition");
   learn(each, *asked);
   each.names.name_strangers(*asked);  // The chunks must tell the peer that we have none of their changes.
-  each.peer.has_version = true;
+  each.peer.complete();
   open_own(each, now);
   if (is_void()) return {};
   if (is_apart(each)) {

@@ -21,8 +21,8 @@ bool LinkedKeyspace::is_rival(std::uint32_t actor) const {
 bool Session::Impl::has_rival(const KeyspaceState* agreed) const {
   const std::uint32_t number = agreed == nullptr ? KeyspaceLists::none : lists.at_place(agreed->place);
   const Shared* const each = number == KeyspaceLists::none ? nullptr : shared.slots[number].open.get();
-  if (each == nullptr || each->peer.version.strangers.size() == 0) return false;
-  const std::vector<IndexedDot> strangers = each->peer.version.strangers.since({});
+  if (each == nullptr || each->peer.version().strangers.size() == 0) return false;
+  const std::vector<IndexedDot> strangers = each->peer.version().strangers.since({});
   return std::any_of(strangers.begin(), strangers.end(),
                      [&](const IndexedDot& last) { return each->is_rival(strangers_begin + last.actor); });
 }

@@ -121,9 +121,9 @@ void Session::Impl::note_passes(Shared& each, Time now) {
   if (std::exchange(each.status.passes_seen, on_disk) == on_disk) return;
   const bool has_ours = each.status.pass_came != 0 && each.status.pass_came <= on_disk;
   if (has_ours) each.status.pass_came = 0;
-  if (has_ours && each.peer.digests) compare(each, now);
+  if (has_ours && each.peer.digests()) compare(each, now);
   const bool is_news =
-      each.peer.has_version && !each.peer.version.known.includes(each.state.persisted_version());
+      each.peer.has_version() && !each.peer.version().known.includes(each.state.persisted_version());
   each.status.due = each.status.due || has_ours || is_news;
 }
 
@@ -131,7 +131,7 @@ void Session::Impl::note_passes(Shared& each, Time now) {
 bool Session::Impl::send_status(Shared& each, Time now) {
   const LocalVersion& persisted = each.state.persisted_version();
   note_passes(each, now);
-  const auto is_here = [&](std::uint32_t actor) { return persisted[actor] >= each.peer.version[actor]; };
+  const auto is_here = [&](std::uint32_t actor) { return persisted[actor] >= each.peer.version()[actor]; };
   each.acks.resume(is_here);
   Status status;
   status.keyspace = each.terms.mine;
@@ -141,7 +141,7 @@ bool Session::Impl::send_status(Shared& each, Time now) {
   each.status.due = each.status.due || status.answer != 0 || status.answer_in_doubt != 0;
   if (!each.status.due && !each.acks.is_due(now.monotonic)) return false;
   if (each.status.due) {
-    each.names.choose(each.peer.version);
+    each.names.choose(each.peer.version());
     status.version = persisted.since(each.names.told());
     status.has_digests = true;
     status.digests = each.state.persisted_digests();
@@ -176,7 +176,7 @@ bool Session::Impl::send_status(Shared& each, Time now) {
 // Pushes the next changes that the peer lacks and can apply. A pass brings the others, so nothing queues up
 // for a peer that is far behind.
 bool Session::Impl::send_push(Shared& each, Time now) {
-  if (!each.peer.has_version || each.own != OwnChanges::open || each.outbound.held ||
+  if (!each.peer.has_version() || each.own != OwnChanges::open || each.outbound.held ||
       (each.outbound.pass != nullptr && !each.outbound.pass->waits()) || is_apart(each))
     return false;
   const RecentLog& log = each.state.log;
@@ -189,7 +189,7 @@ bool Session::Impl::send_push(Shared& each, Time now) {
   for (; each.push_cursor < end && has_room(); ++each.push_cursor) {
     const LogEntry entry = log[each.push_cursor];
     if (!entry.whole || !may_push(each, each.push_cursor)) continue;
-    if (each.peer.sent[entry.actor] + 1 != entry.first) continue;
+    if (each.peer.sent()[entry.actor] + 1 != entry.first) continue;
     // With its removed dots, the change might not fit into a message. After a status the peer asks for a
     // pass, which brings the change leaf by leaf. It takes no pass from a writer, whose changes are smaller
     // (check_limits() in engine_commit.cc).
@@ -200,7 +200,7 @@ bool Session::Impl::send_push(Shared& each, Time now) {
       each.status.due = true;
       continue;
     }
-    each.peer.sent.raise(entry.actor, entry.last());
+    each.peer.note_sent(IndexedDot{entry.actor, entry.last()});
     bytes += entry.size();
     entries.push_back(entry);
   }
@@ -336,7 +336,7 @@ bool Session::Impl::send_chunk(Shared& each, Time now) {
   if (chunk.closing) {
     send_prints(each, each.outbound.asked, read->version);
     ++metrics.passes_out;
-    each.peer.sent.merge(read->version);
+    each.peer.note_sent(read->version);
     each.outbound.pass.reset();
   } else {
     core.work.sent_rounds.note(each.state.name, each.outbound.pass->round_start(),

@@ -36,6 +36,7 @@
 #include "sync/session/linked_keyspace.h"
 #include "sync/session/outbox.h"
 #include "sync/session/pass_needs.h"
+#include "sync/session/peer_knowledge.h"
 #include "sync/session/pending_acks.h"
 #include "sync/session/redelivery.h"
 #include "sync/session/request_queue.h"
@@ -58,15 +59,6 @@ struct Session::Impl : LinkContext {
     open,     // Everything may be sent and merged.
   };
 
-  // What we know of the peer's data in a keyspace.
-  struct PeerData {
-    bool has_version = false;           // Whether `version` is complete.
-    LinkVersion version;                // What the peer has on disk.
-    LocalVersion sent;                  // What the peer has on disk, plus what we sent since.
-    std::vector<IndexedDot> receipts;   // Up to these dots, the peer took the changes that we offered.
-    std::optional<DigestPair> digests;  // Belongs to exactly `version`.
-    std::optional<DigestPair> equal;    // The last pair that was equal on both sides.
-  };
   // The statuses that we send.
   struct StatusTalk {
     std::optional<DigestPair> pair;  // The last digest pair that we sent.
@@ -108,7 +100,8 @@ struct Session::Impl : LinkContext {
 
     bool is_equal = false;  // Equal at the last comparison, and unchanged since.
     bool is_rival_reported = false;
-    PeerData peer;
+    PeerKnowledge peer{*this};
+    std::vector<IndexedDot> receipts;
     StatusTalk status;
     PendingAcks acks;
     std::uint64_t push_cursor = 0;  // Older log entries need no push.

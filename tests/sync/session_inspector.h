@@ -42,7 +42,7 @@ struct SessionInspector {
   static bool is_equal(const Session::Impl::Shared& each) {
     const KeyspaceState& state = each.state;
     return each.own == Session::Impl::OwnChanges::open && state.is_persisted() &&
-           state.leaves.lost().empty() && each.peer.equal && *each.peer.equal == state.persisted_digests();
+           state.leaves.lost().empty() && each.peer.is_equal();
   }
 };
 
