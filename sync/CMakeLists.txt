@@ -128,6 +128,8 @@ syncline_library(sync
     session/rival_orders.cc
     session/sending.cc
     session/session_impl.h
+    session/status_sender.cc
+    session/status_sender.h
     session/strangers.cc
     session/strangers.h
     session/version_questions.h

@@ -47,7 +47,7 @@ void Session::handle_timeout(Time now) {
   }
   for (const std::uint32_t number : due) {
     // A device whose data hasn't changed wouldn't answer the tick of its reserve hub.
-    if (is_tick && impl.peer.wants() == Feed::Kind::none) impl.tell_all(impl.open(number), true);
+    if (is_tick && impl.peer.wants() == Feed::Kind::none) impl.open(number).status.handle_unequal_tick(true);
     impl.handle_due(impl.open(number), now);
     if (impl.is_void()) return;
   }

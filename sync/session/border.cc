@@ -87,7 +87,7 @@ void Session::Impl::adopt(std::string_view keyspace, Time now) {
   peer.adopt(keyspace);
   Shared* const each = find_shared(engine.find_keyspace(keyspace));
   if (each == nullptr) return;
-  each->status.due = each->status.asks = true;
+  each->status.request(Reason::ask);
   evaluate(*each, now);
   if (!is_void()) look_at(*each);
 }
@@ -121,7 +121,7 @@ void Session::Impl::tend_deliveries(Shared& each, Time now) {
     case Redelivery::Step::none:
       return;
     case Redelivery::Step::ask:
-      each.status.due = each.status.asks = true;
+      each.status.request(Reason::ask);
       break;
     case Redelivery::Step::send:
       if (was_sent) report_refusal(each, *lacking, "the hub lacks an earlier change, or limits this name");

@@ -45,8 +45,7 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
   // If this store has changes that no peer acknowledged, they must be compared with the peer's first
   // (own_changes.cc).
   if (match.hash == slot.counted && keyspace.own_work.all_sent()) {
-    Shared& each = open(match.number);
-    each.status.due = each.status.asks = false;
+    Shared& each = open(match.number, false);
     each.own = OwnChanges::open;
     keyspace.own_work.open_link();
     learn(each, {keyspace.persisted_version(), {}});
@@ -59,7 +58,7 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
     if (!rest(each)) agenda.call(match.number);
   } else if (ticks.begun) {  // Too late for the first tick.
     Shared& each = open(match.number);
-    each.status.due = each.status.asks = true;
+    each.status.request(Reason::ask);
     look_at(each);
   }
 }
@@ -100,36 +99,28 @@ void Session::Impl::look_at(Shared& each) {
 // noted. If both sides were equal, it also keeps which digest pair it sent, the version of both sides, and
 // the names of actors. As long as nothing changes, everything else follows from the keyspace.
 
-namespace {
-
-enum class Told : std::uint8_t { nothing, another_pair, this_pair };
-
-}  // namespace
-
-Session::Impl::Shared& Session::Impl::open(std::uint32_t number) {
+Session::Impl::Shared& Session::Impl::open(std::uint32_t number, bool may_ask) {
   Slot& slot = shared.slots[number];
   if (slot.open != nullptr) return *slot.open;
-  slot.open = std::make_unique<Shared>(*this, *slot.state, slot.terms);
-  Shared& each = *slot.open;
-  each.cuts = std::move(slot.cuts);
   const std::string kept = std::exchange(slot.kept, {});
   ByteReader in(kept);
-  each.push_cursor = *in.varint();
-  each.status.passes_seen = *in.varint();
+  const std::uint64_t push_cursor = *in.varint();
+  slot.open = std::make_unique<Shared>(*this, *slot.state, slot.terms, *in.varint());
+  Shared& each = *slot.open;
+  each.cuts = std::move(slot.cuts);
+  each.push_cursor = push_cursor;
   if (std::exchange(slot.is_unmet, false)) {
     --shared.unmet;
-    each.status.due = each.status.asks = shared.tells_unmet;
+    if (shared.tells_unmet && may_ask) each.status.request(Reason::ask);
     shared.restless.insert(number);
     return each;
   }
-  const auto told = static_cast<Told>(*in.varint());
   const bool changed = tick_part(*slot.state) != slot.counted;
+  each.status.unpack(in, changed);
   each.peer.unpack(in, changed);
   each.names.unpack(in);
   each.own = OwnChanges::open;
   each.is_equal = true;
-  if (told != Told::nothing)
-    each.status.pair = told == Told::this_pair && !changed ? slot.state->persisted_digests() : former_pair;
   return each;
 }
 
@@ -137,16 +128,12 @@ bool Session::Impl::keep(const Shared& each, std::string& kept) const {
   const KeyspaceState& state = each.state;
   const bool idle = each.peer.has_version() && is_at_rest(each) && each.prints.empty() &&
                     state.own_work.all_sent() && due_of(each) == Agenda::never && !each.inbound.want_due &&
-                    each.acks.empty() && each.status.pass_came == 0 && !each.needs.has_missed() &&
-                    !each.needs.has_tried_mending() && each.push_cursor == state.persisted_log_end() &&
-                    !each.status.asks;
+                    each.status.can_rest() && !each.needs.has_missed() && !each.needs.has_tried_mending() &&
+                    each.push_cursor == state.persisted_log_end();
   if (!idle) return false;
   put_varint(kept, each.push_cursor);
-  put_varint(kept, each.status.passes_seen);
-  const Told told = !each.status.pair                                ? Told::nothing
-                    : *each.status.pair == state.persisted_digests() ? Told::this_pair
-                                                                     : Told::another_pair;
-  put_varint(kept, static_cast<std::uint64_t>(told));
+  put_varint(kept, each.status.passes_seen());
+  each.status.pack(kept);
   return each.peer.pack(kept) && each.names.pack(kept);
 }
 
@@ -184,7 +171,7 @@ void Session::Impl::doubt(bool silent) {
   ticks.silent = Ticks::silent_max - 1;
   for (std::size_t left = std::min(SharedKeyspaces::meets_max, shared.slots.size()); left > 0; --left) {
     Shared& each = open(ticks.next_doubted);
-    each.status.due = each.status.asks = true;
+    each.status.request(Reason::ask);
     agenda.call(ticks.next_doubted);
     ticks.next_doubted = static_cast<std::uint32_t>((ticks.next_doubted + 1) % shared.slots.size());
   }
@@ -209,17 +196,16 @@ void Session::Impl::schedule(Shared& each) {
 // Returns whether there is nothing to do until something happens.
 bool Session::Impl::is_at_rest(const Shared& each) const {
   const KeyspaceState& state = each.state;
-  return each.is_equal && !each.needs.is_behind() && !each.needs.wants_repair() && !each.status.due &&
-         questions.is_idle(each.terms.number) && each.acks.is_idle() && !each.outbound.pass &&
-         !each.outbound.held && !owns_inbound(each) && !state.leaf_digests.is_distrusted() &&
-         each.peer.version().is_within(state.version()) &&
+  return each.is_equal && !each.needs.is_behind() && !each.needs.wants_repair() && each.status.is_idle() &&
+         !each.outbound.pass && !each.outbound.held && !owns_inbound(each) &&
+         !state.leaf_digests.is_distrusted() && each.peer.version().is_within(state.version()) &&
          !state.stability.has_to_advance(state.persisted_digests().context, core.members.list);
 }
 
 // Returns when to look at the keyspace next if nothing happens before.
 Session::Impl::Millis Session::Impl::due_of(const Shared& each) const {
   Millis due = Agenda::never;
-  if (each.acks.due()) due = std::min(due, *each.acks.due());
+  if (each.status.due()) due = std::min(due, *each.status.due());
   if (must_help(each)) due = std::min(due, each.redelivery.due().value_or(due));
   if (!each.believes() && each.state.safe.due()) due = std::min(due, *each.state.safe.due());
   const bool receives = owns_inbound(each);
@@ -236,7 +222,7 @@ Session::Impl::Millis Session::Impl::due_of(const Shared& each) const {
 
 void Session::Impl::handle_due(Shared& each, Time now) {
   meet_strangers(each);
-  each.acks.handle_due(now.monotonic);  // poll_frame() sends them when there is room.
+  each.status.handle_due(now);  // poll_frame() sends them when there is room.
   // poll_frame() also sends what members have.
   if (has_cut_to_tell(each)) cuts_of(each).now = cuts_of(each).due <= now.monotonic;
   if (owns_inbound(each)) give_up_stalled(each, now);

@@ -16,7 +16,7 @@ void Session::Impl::meet_strangers(Shared& each) {
   for (const MetStranger& met : each.names.meet()) {
     each.peer.renumber(met);
     each.needs.renumber(met);
-    each.acks.renumber(met.stranger, met.actor);
+    each.status.renumber(met);
     if (each.outbound.pass != nullptr)
       each.outbound.pass->raise_base({met.actor, each.peer.version()[met.actor]});
     renumber_cut(each, met);
@@ -75,7 +75,7 @@ void Session::Impl::evaluate(Shared& each, Time now) {
   const bool mend_due = can_mend(each) && needs.is_mending_due(now.monotonic);
   if ((!repair_due && !pass_due && !mend_due) || !may_merge(each)) return;
   if (!each.names.peer_knows_all()) {
-    each.status.due = each.status.due || !each.names.has_stated();
+    if (!each.names.has_stated()) each.status.request(Reason::tell);
     // The peer gives a pass only if it knows our version.
     return;
   }
@@ -183,7 +183,7 @@ void Session::Impl::note_pass(Shared& each, const LocalVersion& version, const D
   each.state.passes.slot.drop_parked();
   learn(each, {version, {}});
   each.names.set_knows_peer();
-  each.status.pass_came = each.state.passes.merged;
+  each.status.acknowledge_pass();
   each.peer.learn_digests(digests);
   each.peer.complete();
   evaluate(each, now);

@@ -147,7 +147,7 @@ Result<void> Session::Impl::define(Shared& each, const std::vector<ActorId>& def
   if (stranger_total > options.strangers_max)
     return failure(Errc::limit, "more than " + std::to_string(options.strangers_max) +
                                     " unknown actors were named: raise SessionOptions::strangers_max");
-  each.status.due = each.status.due || *answer;
+  if (*answer) each.status.request(Reason::tell);
   return {};
 }
 
@@ -165,7 +165,7 @@ Result<void> Session::Impl::on(const Tick& tick, Time now) {
       if (is_void()) return {};
       agenda.call(number);
     } else {
-      tell_all(each, waits);
+      each.status.handle_unequal_tick(waits);
     }
   }
   if (!equal) shared.tells_unmet = true;
@@ -188,18 +188,6 @@ void Session::Impl::note_equal(Shared& each, Time now) {
   schedule(each);
 }
 
-// Makes sure that both sides know each other's version of a keyspace after ticks differed. `waits` means that
-// answers from the peer are still arriving.
-void Session::Impl::tell_all(Shared& each, bool waits) {
-  // If our status was sent and the peer's is known or on its way, both sides know what is missing.
-  const bool told = each.status.pair && *each.status.pair == each.state.persisted_digests();
-  // If the peer couldn't read our sum, it may wait for a pass. But a hub takes no pass from a device.
-  const bool both_know = each.peer.digests() && each.names.peer_knows_all();
-  if (told && (both_know || (each.status.asked && waits))) return;
-  each.status.due = each.status.asks = true;
-  each.wake();
-}
-
 // Equal ticks also cover the keyspaces that weren't compared yet.
 void Session::Impl::meet_equal(Time now) {
   for (std::uint32_t number = 0; number < shared.slots.size(); ++number) {
@@ -217,31 +205,20 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
   learn(each, *version);
   if (status.has_digests) {
     each.peer.learn_digests(status.digests);
-    if (std::exchange(each.status.asked, false)) each.redelivery.handle_answer();
+    if (each.status.handle_digests()) each.redelivery.handle_answer();
     ticks.answers_come = true;
     const ActorNames::Heard heard = each.names.hear(status, each.peer.version());
     if (heard.others) learn(each, {*heard.others, {}});
-    each.status.due = each.status.due || heard.answer;
+    if (heard.answer) each.status.request(Reason::tell);
     // A hub takes no pass from a device, so only more names can tell it the device's version.
     if (!each.believes() && !heard.answer && !each.names.knows_peer() &&
         status.rest->heard == each.names.size()) {
       each.names.ask_for_more();
-      each.status.due = true;
+      each.status.request(Reason::tell);
     }
   }
-  if (status.answer != 0 && !questions.handle_answer(each.terms.number, status.answer))
-    return failure(Errc::malformed, "an answer without a question");
-  if (status.answer_in_doubt != 0 &&
-      !questions.handle_answer_in_doubt(each.terms.number, status.answer_in_doubt))
-    return failure(Errc::malformed, "an answer without a question");
-  if (status.question != 0) questions.handle_question(each.terms.number, status.question);
+  if (const auto handled = each.status.handle(status); !handled) return handled;
   if (each.believes()) core.check_amnesia(each.state, each.peer.version().known);
-  if (status.reply) {
-    // A device asks because its changes may have got lost (sync/session/redelivery.h), so it needs the
-    // answer.
-    const bool told = each.status.pair && *each.status.pair == each.state.persisted_digests();
-    each.status.due = each.status.due || !told || !each.believes();
-  }
   if (status.has_digests) {
     if (each.names.knows_peer()) each.peer.complete();
     compare(each, now);
@@ -288,7 +265,7 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
     // The engine may have learnt the actor by the change.
     const std::uint32_t actor = (*each.names.dot_of({change.actor, change.first})).actor;
     each.peer.learn_pushed({actor, last});
-    each.acks.add(actor, now.monotonic + options.ack_delay);
+    each.status.acknowledge(actor, now);
   }
   return {};
 }
@@ -297,7 +274,7 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
   each.outbound.id = want.pass;
   if (!each.names.knows_peer()) {
     each.names.ask_for_more();
-    each.status.due = true;
+    each.status.request(Reason::tell);
     refuse(each, Error{Errc::invalid_argument, "this replica must know the peer's whole version first"});
     return {};
   }

@@ -113,64 +113,9 @@ void Session::Impl::send_tick(Time now) {
   ticks.due = now.monotonic + options.tick_interval;
 }
 
-// Plans a status after a pass reached the disk. Leaves of a pass aren't pushed, so the status tells the
-// sender that we have them, and other peers that they can ask for them. Waiting for the next tick would delay
-// the data by a tick per hop.
-void Session::Impl::note_passes(Shared& each, Time now) {
-  const std::uint64_t on_disk = each.state.persisted_passes();
-  if (std::exchange(each.status.passes_seen, on_disk) == on_disk) return;
-  const bool has_ours = each.status.pass_came != 0 && each.status.pass_came <= on_disk;
-  if (has_ours) each.status.pass_came = 0;
-  if (has_ours && each.peer.digests()) compare(each, now);
-  const bool is_news =
-      each.peer.has_version() && !each.peer.version().known.includes(each.state.persisted_version());
-  each.status.due = each.status.due || has_ours || is_news;
-}
-
-// Sends a status if one is due, or only acknowledgements. Returns false if there was nothing to send.
 bool Session::Impl::send_status(Shared& each, Time now) {
-  const LocalVersion& persisted = each.state.persisted_version();
-  note_passes(each, now);
-  const auto is_here = [&](std::uint32_t actor) { return persisted[actor] >= each.peer.version()[actor]; };
-  each.acks.resume(is_here);
-  Status status;
-  status.keyspace = each.terms.mine;
-  if (core.doubts.cover(each.state.name))
-    status.answer_in_doubt = questions.take_answer_in_doubt(each.terms.number);
-  status.answer = questions.take_answer(each.terms.number);
-  each.status.due = each.status.due || status.answer != 0 || status.answer_in_doubt != 0;
-  if (!each.status.due && !each.acks.is_due(now.monotonic)) return false;
-  if (each.status.due) {
-    each.names.choose(each.peer.version());
-    status.version = persisted.since(each.names.told());
-    status.has_digests = true;
-    status.digests = each.state.persisted_digests();
-    status.reply = each.status.asked = std::exchange(each.status.asks, false);
-    each.names.put_rest(status);
-    each.status.due = false;
-    each.status.pair = status.digests;
-    for (const std::uint32_t actor : each.acks.take())
-      if (!is_here(actor)) each.acks.put_aside(actor);
-  } else {
-    std::vector<std::uint32_t> waiting;  // Applied, but not on disk yet.
-    for (const std::uint32_t actor : each.acks.take()) {
-      if (persisted[actor] > each.names.told()[actor]) status.version.push_back({actor, persisted[actor]});
-      if (each.state.version()[actor] > persisted[actor]) {
-        waiting.push_back(actor);
-      } else if (!is_here(actor)) {
-        each.acks.put_aside(actor);
-      }
-    }
-    each.acks.put_back(std::move(waiting), now.monotonic + options.ack_delay);
-    if (status.version.empty()) return false;
-    std::sort(status.version.begin(), status.version.end());
-  }
-  std::vector<IndexedDot> told = std::exchange(status.version, {});
-  status.version = each.names.named(told);
-  each.names.tell(told);
-  status.definitions = each.names.take_definitions();
-  outbox.send(status);
-  return true;
+  if (each.status.note_persisted_passes() && each.peer.digests()) compare(each, now);
+  return each.status.send(now);
 }
 
 // Pushes the next changes that the peer lacks and can apply. A pass brings the others, so nothing queues up
@@ -197,14 +142,14 @@ bool Session::Impl::send_push(Shared& each, Time now) {
     const bool is_too_large = !is_writer && entry.size() > options.limits.message_bytes_max / 4;
     // A pass also brings runs to an older peer, dot by dot.
     if (is_too_large || (entry.has_runs && !peer.reads(Hello::reads_runs))) {
-      each.status.due = true;
+      each.status.request(Reason::tell);
       continue;
     }
     each.peer.note_sent(IndexedDot{entry.actor, entry.last()});
     bytes += entry.size();
     entries.push_back(entry);
   }
-  if (entries.empty()) return each.status.due && send_status(each, now);
+  if (entries.empty()) return each.status.is_requested() && send_status(each, now);
   send_prints(each, entries);
   ChangeReader reader;
   Push push;
@@ -218,23 +163,12 @@ bool Session::Impl::send_push(Shared& each, Time now) {
   return true;
 }
 
-// Asks what the peer has on disk. Call it after send_push(), so that the answer covers all that was pushed.
-bool Session::Impl::send_question(Shared& each) {
-  const std::uint64_t number = questions.take_question(each.terms.number);
-  if (number == 0) return false;
-  Status status;
-  status.keyspace = each.terms.mine;
-  status.question = number;
-  outbox.send(status);
-  return true;
-}
-
 bool Session::Impl::send_want(Shared& each, Time now) {
   if (!each.inbound.want_due) return false;
   const bool must_tell = each.names.must_end_rest() || each.names.has_much_news();
   if (owns_inbound(each) && (must_tell || !each.names.peer_knows_all())) {
-    each.status.due = each.status.due || must_tell;
-    return each.status.due && send_status(each, now);
+    if (must_tell) each.status.request(Reason::tell);
+    return each.status.is_requested() && send_status(each, now);
   }
   each.inbound.want_due = false;
   if (!owns_inbound(each)) return false;
@@ -366,7 +300,7 @@ bool Session::Impl::send_next(Time now) {
     const bool sent = each.outbound.held
                           ? send_held_end(each, now)
                           : send_status(each, now) || send_want(each, now) || send_push(each, now) ||
-                                send_question(each) || send_chunk(each, now) || send_cut(each, now);
+                                each.status.send_question() || send_chunk(each, now) || send_cut(each, now);
     sent ? agenda.defer_front() : agenda.finish_front();
     schedule(each);
     if (sent) return true;

@@ -40,6 +40,7 @@
 #include "sync/session/pending_acks.h"
 #include "sync/session/redelivery.h"
 #include "sync/session/request_queue.h"
+#include "sync/session/status_sender.h"
 #include "sync/session/version_questions.h"
 
 namespace syncline {
@@ -49,6 +50,7 @@ Digest tick_part(const KeyspaceState& keyspace);
 
 struct Session::Impl : LinkContext {
   using Millis = std::chrono::milliseconds;
+  using Reason = StatusSender::Reason;
 
   // Whether the peer may have different changes under the dots of our unsent ones (own_changes.cc).
   //
@@ -59,15 +61,6 @@ struct Session::Impl : LinkContext {
     open,     // Everything may be sent and merged.
   };
 
-  // The statuses that we send.
-  struct StatusTalk {
-    std::optional<DigestPair> pair;  // The last digest pair that we sent.
-    bool due = false;
-    bool asks = false;              // The next status asks for an answer.
-    bool asked = false;             // The last status asked, and the peer hasn't answered.
-    std::uint64_t passes_seen = 0;  // How many passes on disk were noted.
-    std::uint64_t pass_came = 0;    // The number of the last pass from this peer, until it is on disk.
-  };
   // The end of a pass, until the peer may see all that the pass brings (devices.cc).
   struct HeldEnd {
     std::vector<std::string> frames;
@@ -96,14 +89,14 @@ struct Session::Impl : LinkContext {
 
   // A keyspace that both sides serve, while there is something to do.
   struct Shared : LinkedKeyspace {
-    using LinkedKeyspace::LinkedKeyspace;
+    Shared(LinkContext& on, KeyspaceState& keyspace, const KeyspaceTerms& settled, std::uint64_t passes_seen)
+        : LinkedKeyspace(on, keyspace, settled), status(*this, peer, passes_seen) {}
 
     bool is_equal = false;  // Equal at the last comparison, and unchanged since.
     bool is_rival_reported = false;
     PeerKnowledge peer{*this};
     std::vector<IndexedDot> receipts;
-    StatusTalk status;
-    PendingAcks acks;
+    StatusSender status;
     std::uint64_t push_cursor = 0;  // Older log entries need no push.
     PassNeeds needs;
     Inbound inbound;
@@ -178,10 +171,8 @@ struct Session::Impl : LinkContext {
   void announce(std::vector<KeyspaceState*> fresh);
   bool is_served(const std::string& name) const;
   void send_tick(Time now);
-  void note_passes(Shared& each, Time now);
   bool send_status(Shared& each, Time now);
   bool send_push(Shared& each, Time now);
-  bool send_question(Shared& each);
   bool send_want(Shared& each, Time now);
   bool send_chunk(Shared& each, Time now);
   void send_refusal(const Shared& each, const Error& error);
@@ -197,7 +188,7 @@ struct Session::Impl : LinkContext {
   // ---- the keyspaces with something to do (keyspaces.cc) ----
   // Returns null if the keyspace isn't shared. Otherwise opens it.
   Shared* find_shared(const KeyspaceState* keyspace);
-  Shared& open(std::uint32_t number);
+  Shared& open(std::uint32_t number, bool may_ask = true);
   // Closes the keyspace if there is nothing left to do, and keeps only what open() needs. Returns whether it
   // did; then `each` is gone.
   bool rest(Shared& each);
@@ -223,7 +214,6 @@ struct Session::Impl : LinkContext {
   Result<void> on(const Presence& presence, Time now);
   Result<void> on(const Bye& bye, Time now);
   void note_equal(Shared& each, Time now);
-  void tell_all(Shared& each, bool waits);
   void meet_equal(Time now);
   bool meet_next();
   Result<void> on(Shared& each, const Status& status, Time now);
