@@ -112,7 +112,8 @@ syncline_library(sync
     session/linked_keyspace.h
     session/outbox.cc
     session/outbox.h
-    session/own_changes.cc
+    session/own_work_gate.cc
+    session/own_work_gate.h
     session/pass_needs.cc
     session/pass_needs.h
     session/passes.cc

@@ -202,7 +202,7 @@ bool Session::send_proposal(const EarlyVote& proposal) {
   Impl::Shared* const each = impl.find_shared(impl.engine.find_keyspace(proposal.keyspace));
   if (each == nullptr) return false;
   each->wake();
-  if (!each->is_hub() || each->own != Impl::OwnChanges::open) return false;
+  if (!each->is_hub() || !each->gate.is_open()) return false;
   impl.outbox.send(Proposal{each->terms.mine, proposal.vote});
   return true;
 }
@@ -245,7 +245,7 @@ bool Session::peer_has(std::string_view keyspace, const Version& version) const 
   if (each == nullptr || !each->believes()) return false;
   // Until fingerprints were compared, the peer may have a copy's changes under our dots.
   const bool has =
-      impl_->may_merge(*each) &&
+      each->gate.may_merge() &&
       std::all_of(version.entries().begin(), version.entries().end(), [&](const Version::Entry& entry) {
         const std::uint32_t actor = each->state.actors.find(entry.first);
         return actor != ActorTable::none && each->peer.version().known[actor] >= entry.second;

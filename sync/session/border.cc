@@ -50,7 +50,7 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
 bool Session::Impl::must_help(const Shared& each) const {
   const KeyspaceState& state = each.state;
   if (peer.gives() != Feed::Kind::none || each.terms.here != Access::write || !each.peer.has_version() ||
-      each.own != OwnChanges::open || state.self() == ActorTable::none)
+      !each.gate.is_open() || state.self() == ActorTable::none)
     return false;
   return !state.deliveries.is_on_hub({state.self(), state.persisted_version()[state.self()]});
 }
@@ -106,7 +106,7 @@ void Session::Impl::tend_deliveries(Shared& each, Time now) {
   if (!lacking) core.queue_events(each.state);  // The log may drop them now.
   if (lacking && access < Access::write)
     report_refusal(each, *lacking, "the hub lets this replica only read");
-  if (access != Access::write || each.own != OwnChanges::open) return;
+  if (access != Access::write || !each.gate.is_open()) return;
   bool was_sent = false;
   bool is_coming = false;  // Another hub has it and passes it on.
   if (lacking) {

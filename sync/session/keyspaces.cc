@@ -43,12 +43,11 @@ void Session::Impl::share(KeyspaceState& keyspace, const KeyspaceLists::Match& m
   ++shared.unequal;
   count(slot);
   // If this store has changes that no peer acknowledged, they must be compared with the peer's first
-  // (own_changes.cc).
+  // (own_work_gate.h).
   if (match.hash == slot.counted && keyspace.own_work.all_sent()) {
     Shared& each = open(match.number, false);
-    each.own = OwnChanges::open;
-    keyspace.own_work.open_link();
-    learn(each, {keyspace.persisted_version(), {}});
+    each.gate.open_at_once();
+    each.gate.learn({keyspace.persisted_version(), {}});
     if (match.access < Access::carry || keyspace.deliveries.are_tracked()) {
       keyspace.note_deliveries(peer.store(), keyspace.persisted_version());
       core.queue_events(keyspace);  // The log may drop changes that two hubs have.
@@ -119,14 +118,14 @@ Session::Impl::Shared& Session::Impl::open(std::uint32_t number, bool may_ask) {
   each.status.unpack(in, changed);
   each.peer.unpack(in, changed);
   each.names.unpack(in);
-  each.own = OwnChanges::open;
+  each.gate.resume_open();
   each.is_equal = true;
   return each;
 }
 
 bool Session::Impl::keep(const Shared& each, std::string& kept) const {
   const KeyspaceState& state = each.state;
-  const bool idle = each.peer.has_version() && is_at_rest(each) && each.prints.empty() &&
+  const bool idle = each.peer.has_version() && is_at_rest(each) && !each.gate.has_offered() &&
                     state.own_work.all_sent() && due_of(each) == Agenda::never && !each.inbound.want_due &&
                     each.status.can_rest() && !each.needs.has_missed() && !each.needs.has_tried_mending() &&
                     each.push_cursor == state.persisted_log_end();
@@ -182,8 +181,8 @@ void Session::Impl::doubt(bool silent) {
 void Session::Impl::schedule(Shared& each) {
   each.state.own_work.note_acknowledged(each.peer.version().known);
   const KeyspaceState& state = each.state;
-  const bool equal = each.own == OwnChanges::open && state.is_persisted() && state.leaves.lost().empty() &&
-                     each.peer.is_equal();
+  const bool equal =
+      each.gate.is_open() && state.is_persisted() && state.leaves.lost().empty() && each.peer.is_equal();
   if (std::exchange(each.is_equal, equal) != equal) equal ? --shared.unequal : ++shared.unequal;
   if (is_at_rest(each)) {
     shared.restless.erase(each.terms.number);
@@ -212,7 +211,7 @@ Session::Impl::Millis Session::Impl::due_of(const Shared& each) const {
   if (receives) due = std::min(due, stalls_at(each));
   if (has_cut_to_tell(each) && (each.cuts == nullptr || !each.cuts->now))
     due = std::min(due, each.cuts == nullptr ? Millis{0} : each.cuts->due);
-  if (receives || !each.names.peer_knows_all() || !may_merge(each)) return due;
+  if (receives || !each.names.peer_knows_all() || !each.gate.may_merge()) return due;
   if (const auto at = each.needs.pass_at(options.pass_grace)) due = std::min(due, *at);
   if (core.read_only || is_apart(each)) return due;
   if (each.needs.wants_repair()) due = std::min(due, each.needs.repair_at());

@@ -23,19 +23,12 @@ void Session::Impl::meet_strangers(Shared& each) {
   }
 }
 
-// Notes what the peer has on disk.
-void Session::Impl::learn(Shared& each, const LinkVersion& peer_has) {
-  is_surprising(each, peer_has.known);
-  each.peer.learn(peer_has);
-  handle_received(each);
-}
-
 // Compares the peer's newest digest pair with our own for the same version. If the states differ, plans a
 // repair (I6).
 void Session::Impl::compare(Shared& each, Time now) {
   const PeerKnowledge::Comparison result = each.peer.compare();
   if (result == PeerKnowledge::Comparison::equal) {
-    learn(each, {each.state.persisted_version(), {}});
+    each.gate.learn({each.state.persisted_version(), {}});
     each.needs.set_repaired();
   }
   if (result != PeerKnowledge::Comparison::diverged) return;
@@ -52,7 +45,7 @@ bool Session::Impl::can_mend(const Shared& each) const {
 
 // Asks for a pass if one is due.
 void Session::Impl::evaluate(Shared& each, Time now) {
-  open_own(each, now);
+  each.gate.try_open(now);
   if (is_void()) return;
   if (is_apart(each)) return report_rival(each);
   if (core.read_only || !each.takes_passes()) return each.needs.set_level();
@@ -73,7 +66,7 @@ void Session::Impl::evaluate(Shared& each, Time now) {
   const bool repair_due = needs.is_repair_due(now.monotonic);
   const bool pass_due = needs.is_pass_due(now.monotonic, options.pass_grace);
   const bool mend_due = can_mend(each) && needs.is_mending_due(now.monotonic);
-  if ((!repair_due && !pass_due && !mend_due) || !may_merge(each)) return;
+  if ((!repair_due && !pass_due && !mend_due) || !each.gate.may_merge()) return;
   if (!each.names.peer_knows_all()) {
     if (!each.names.has_stated()) each.status.request(Reason::tell);
     // The peer gives a pass only if it knows our version.
@@ -150,8 +143,8 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
   const std::unique_ptr<StagedPass> pass = each.state.passes.slot.take(each.inbound.ticket);
   pass->digests = digests;
   each.state.stage_for_record({}, true);
-  OfferedChanges offered(each.state, std::exchange(each.prints, {}));
-  if (is_surprising(each, *pass) || !offered.fit()) {
+  OfferedChanges offered = each.gate.take_offered();
+  if (each.gate.is_surprised_by(*pass) || !offered.fit()) {
     each.needs.wait_from(now.monotonic - options.pass_grace);
     evaluate(each, now);
     return {};
@@ -159,7 +152,7 @@ Result<void> Session::Impl::close_inbound(Shared& each, const DigestPair& digest
   const Digest before = engine.digests(each.state).context;
   const auto merged = core.merge_pass(each.state, *pass, now);
   // Also after an error, because the pass may be merged nevertheless.
-  send_receipt(each, std::move(offered));
+  each.gate.send_receipt(std::move(offered));
   if (!merged) return tl::unexpected(merged.error());
   if (!*merged) {
     missed_something(each, *pass, now);
@@ -181,7 +174,7 @@ void Session::Impl::note_pass(Shared& each, const LocalVersion& version, const D
                               Time now) {
   each.needs.set_merged();
   each.state.passes.slot.drop_parked();
-  learn(each, {version, {}});
+  each.gate.learn({version, {}});
   each.names.set_knows_peer();
   each.status.acknowledge_pass();
   each.peer.learn_digests(digests);

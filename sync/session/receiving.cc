@@ -21,7 +21,7 @@ Result<void> Session::Impl::receive(const Message& message, Time now) {
             if (const auto defined = define(**found, each.definitions); !defined) return defined;
           auto handled = on(**found, each, now);
           // Fingerprints of a pass that wasn't merged must not count for the next push.
-          if constexpr (requires { each.closing; }) (*found)->prints.clear();
+          if constexpr (requires { each.closing; }) (*found)->gate.drop_offered();
           return handled;
         } else {
           return on(each, now);
@@ -179,10 +179,10 @@ Result<void> Session::Impl::on(const Tick& tick, Time now) {
 // Notes that the peer has exactly the same data on disk.
 void Session::Impl::note_equal(Shared& each, Time now) {
   meet_strangers(each);
-  learn(each, {each.state.persisted_version(), {}});
+  each.gate.learn({each.state.persisted_version(), {}});
   each.peer.learn_digests(each.state.persisted_digests());
   compare(each, now);
-  open_own(each, now, true);
+  each.gate.try_open(now, true);
   if (is_void()) return;
   tend_deliveries(each, now);
   schedule(each);
@@ -202,13 +202,13 @@ void Session::Impl::meet_equal(Time now) {
 Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
   const auto version = each.names.version_of(status.version);
   if (!version) return tl::unexpected(version.error());
-  learn(each, *version);
+  each.gate.learn(*version);
   if (status.has_digests) {
     each.peer.learn_digests(status.digests);
     if (each.status.handle_digests()) each.redelivery.handle_answer();
     ticks.answers_come = true;
     const ActorNames::Heard heard = each.names.hear(status, each.peer.version());
-    if (heard.others) learn(each, {*heard.others, {}});
+    if (heard.others) each.gate.learn({*heard.others, {}});
     if (heard.answer) each.status.request(Reason::tell);
     // A hub takes no pass from a device, so only more names can tell it the device's version.
     if (!each.believes() && !heard.answer && !each.names.knows_peer() &&
@@ -229,10 +229,10 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
 }
 
 Result<void> Session::Impl::on(Shared& each, const Push& push, Time now) {
-  OfferedChanges offered(each.state, std::exchange(each.prints, {}));
+  OfferedChanges offered = each.gate.take_offered();
   const auto taken = take_changes(each, push, offered, now);
   // Also after an error, because the first changes may be applied.
-  send_receipt(each, std::move(offered));
+  each.gate.send_receipt(std::move(offered));
   if (!taken) return taken;
   // They describe an older version than the peer has now.
   each.peer.forget_digests();
@@ -252,10 +252,10 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
     const std::uint64_t last = mapped->last();
     ++metrics.changes_in;
     outbox.count_change();
-    for (const IndexedDot& dot : mapped->dependencies) is_surprising(each, dot);
+    for (const IndexedDot& dot : mapped->dependencies) each.gate.is_surprised_by(dot);
     // If the change can't be merged now, a pass brings it later, or a device sends it again.
-    if (!is_surprising(each, IndexedDot{mapped->actor, last}) && may_merge(each) && !is_apart(each) &&
-        !each.is_rival(first.actor) && offered.admit(*mapped, translator.strangers()) &&
+    if (!each.gate.is_surprised_by(IndexedDot{mapped->actor, last}) && each.gate.may_merge() &&
+        !is_apart(each) && !each.is_rival(first.actor) && offered.admit(*mapped, translator.strangers()) &&
         each.may_begin(first, now)) {
       const auto origin = peer.is_attached() || !each.believes() ? Origin::below : Origin::elsewhere;
       const auto applied = core.receive_change(each.state, *mapped, translator.strangers(), origin, now);
@@ -267,6 +267,18 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
     each.peer.learn_pushed({actor, last});
     each.status.acknowledge(actor, now);
   }
+  return {};
+}
+
+Result<void> Session::Impl::on(Shared& each, const AskPrints& ask, Time) {
+  each.gate.handle(ask);
+  return {};
+}
+
+Result<void> Session::Impl::on(Shared& each, const Prints& prints, Time now) {
+  const auto opened = each.gate.handle(prints, now);
+  if (!opened) return tl::unexpected(opened.error());
+  if (*opened) evaluate(each, now);
   return {};
 }
 
@@ -283,10 +295,10 @@ Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
   const auto base = each.names.version_of(want.resume.base, asked->known);
   const auto start = each.names.version_of(want.resume.start, asked->known);
   if (!base || !start) return failure(Errc::malformed, "an actor without definition");
-  learn(each, *asked);
+  each.gate.learn(*asked);
   each.names.name_strangers(*asked);  // The chunks must tell the peer that we have none of their changes.
   each.peer.complete();
-  open_own(each, now);
+  each.gate.try_open(now);
   if (is_void()) return {};
   if (is_apart(each)) {
     refuse(each, Error{Errc::invalid_argument, "the keyspace was founded twice, and has another order here"});
@@ -351,7 +363,7 @@ Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
     return {};
   }
   // If something was written here in the meantime, the peer may have other changes under the same dots.
-  if (!may_merge(each)) {
+  if (!each.gate.may_merge()) {
     end_inbound(each, true);
     each.needs.wait_from(now.monotonic);
     return {};

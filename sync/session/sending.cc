@@ -43,8 +43,7 @@ Session::Impl::~Impl() {
   if (engine.generation() != generation) return;
   for (const Slot& slot : shared.slots) {
     if (slot.open != nullptr && owns_inbound(*slot.open)) end_inbound(*slot.open, true);
-    if (slot.open != nullptr ? slot.open->own == OwnChanges::open : !slot.is_unmet)
-      slot.state->own_work.close_link();
+    if (slot.open != nullptr ? slot.open->gate.is_open() : !slot.is_unmet) slot.state->own_work.close_link();
     if (slot.terms.peer < Access::carry) slot.state->safe.remove_device();
   }
 }
@@ -121,7 +120,7 @@ bool Session::Impl::send_status(Shared& each, Time now) {
 // Pushes the next changes that the peer lacks and can apply. A pass brings the others, so nothing queues up
 // for a peer that is far behind.
 bool Session::Impl::send_push(Shared& each, Time now) {
-  if (!each.peer.has_version() || each.own != OwnChanges::open || each.outbound.held ||
+  if (!each.peer.has_version() || !each.gate.is_open() || each.outbound.held ||
       (each.outbound.pass != nullptr && !each.outbound.pass->waits()) || is_apart(each))
     return false;
   const RecentLog& log = each.state.log;
@@ -150,7 +149,7 @@ bool Session::Impl::send_push(Shared& each, Time now) {
     entries.push_back(entry);
   }
   if (entries.empty()) return each.status.is_requested() && send_status(each, now);
-  send_prints(each, entries);
+  each.gate.send_prints(entries);
   ChangeReader reader;
   Push push;
   push.keyspace = each.terms.mine;
@@ -230,8 +229,7 @@ void Session::Impl::send_refusal(const Shared& each, const Error& error) {
 }
 
 bool Session::Impl::send_chunk(Shared& each, Time now) {
-  if (each.outbound.pass == nullptr || each.outbound.pass->waits() || each.own != OwnChanges::open)
-    return false;
+  if (each.outbound.pass == nullptr || each.outbound.pass->waits() || !each.gate.is_open()) return false;
   const std::size_t frames_before = outbox.frames();
   auto read = each.outbound.pass->next(options.chunk_bytes);
   if (!read) return refuse(each, read.error());
@@ -268,7 +266,7 @@ bool Session::Impl::send_chunk(Shared& each, Time now) {
   each.outbound.version = read->version;
   metrics.leaves_out += chunk.leaves.size();
   if (chunk.closing) {
-    send_prints(each, each.outbound.asked, read->version);
+    each.gate.send_prints(each.outbound.asked, read->version);
     ++metrics.passes_out;
     each.peer.note_sent(read->version);
     each.outbound.pass.reset();

@@ -5,7 +5,6 @@
 //   keyspaces.cc         finds the keyspaces where there is something to do
 //   passes.cc            decides what to ask for, and merges it
 //   digest_passes.cc     finds differences by hashes
-//   own_changes.cc       protects changes that no peer has
 //   feeds.cc             decides which changes are pushed on this link
 //   border.cc            applies what each side may do
 //   devices.cc           shows devices only safe changes
@@ -35,6 +34,7 @@
 #include "sync/session/keyspace_lists.h"
 #include "sync/session/linked_keyspace.h"
 #include "sync/session/outbox.h"
+#include "sync/session/own_work_gate.h"
 #include "sync/session/pass_needs.h"
 #include "sync/session/peer_knowledge.h"
 #include "sync/session/pending_acks.h"
@@ -51,15 +51,6 @@ Digest tick_part(const KeyspaceState& keyspace);
 struct Session::Impl : LinkContext {
   using Millis = std::chrono::milliseconds;
   using Reason = StatusSender::Reason;
-
-  // Whether the peer may have different changes under the dots of our unsent ones (own_changes.cc).
-  //
-  // unknown -> open, or unknown -> asked -> open. If the peer does have different ones, the session ends.
-  enum class OwnChanges : std::uint8_t {
-    unknown,  // It isn't known what the peer has of our actors.
-    asked,    // The peer has more than we sent, so we asked for its fingerprints.
-    open,     // Everything may be sent and merged.
-  };
 
   // The end of a pass, until the peer may see all that the pass brings (devices.cc).
   struct HeldEnd {
@@ -95,16 +86,14 @@ struct Session::Impl : LinkContext {
     bool is_equal = false;  // Equal at the last comparison, and unchanged since.
     bool is_rival_reported = false;
     PeerKnowledge peer{*this};
-    std::vector<IndexedDot> receipts;
     StatusSender status;
+    OwnWorkGate gate{*this, peer};
     std::uint64_t push_cursor = 0;  // Older log entries need no push.
     PassNeeds needs;
     Inbound inbound;
     Outbound outbound;
-    OwnChanges own = OwnChanges::unknown;
-    std::vector<Prints::Known> prints;  // Came from the peer, for its next changes.
-    std::unique_ptr<CutTalk> cuts;      // Null before there are members.
-    Redelivery redelivery;              // Of our changes, if the peer asks for none.
+    std::unique_ptr<CutTalk> cuts;  // Null before there are members.
+    Redelivery redelivery;          // Of our changes, if the peer asks for none.
   };
 
   // A keyspace that both sides serve.
@@ -250,24 +239,8 @@ struct Session::Impl : LinkContext {
   // Returns whether the link carries no changes of this keyspace, because the peer follows a rival order.
   bool is_apart(const Shared& each) const;
   void report_rival(Shared& each);
-  // ---- changes that no peer has (own_changes.cc) ----
-  bool may_merge(const Shared& each) const;
-  void handle_received(Shared& each);
-  bool is_surprising(Shared& each, const IndexedDot& has) const;
-  bool is_surprising(Shared& each, const LocalVersion& has) const;
-  bool is_surprising(Shared& each, StagedPass& pass) const;
-  void open_own(Shared& each, Time now, bool is_equal = false);
-  Result<void> compare_own(Shared& each, const Prints& prints, Time now);
-  void let_go(Shared& each);
-  void send_receipt(const Shared& each, OfferedChanges offered);
-  static void handle_receipt(Shared& each, const Prints& receipt);
-  std::vector<IndexedDot> offers(const Shared& each) const;
   Result<void> on(Shared& each, const AskPrints& ask, Time now);
   Result<void> on(Shared& each, const Prints& prints, Time now);
-  void send_prints(const Shared& each, const std::vector<LogEntry>& pushed);
-  void send_prints(const Shared& each, const LocalVersion& asked, const LocalVersion& version);
-  void send_prints(const Shared& each, std::map<std::uint32_t, std::vector<ChangePrint>> found,
-                   const std::vector<IndexedDot>& offered);
   // ---- digest passes (digest_passes.cc) ----
   Result<void> on(Shared& each, const Ranges& ranges, Time now);
   Result<void> on(Shared& each, const Sketch& sketch, Time now);
@@ -277,7 +250,6 @@ struct Session::Impl : LinkContext {
 
   // ---- passes that we ask for (passes.cc) ----
   void meet_strangers(Shared& each);
-  void learn(Shared& each, const LinkVersion& peer_has);
   void compare(Shared& each, Time now);
   void evaluate(Shared& each, Time now);
   bool can_mend(const Shared& each) const;

@@ -41,8 +41,7 @@ struct SessionInspector {
  private:
   static bool is_equal(const Session::Impl::Shared& each) {
     const KeyspaceState& state = each.state;
-    return each.own == Session::Impl::OwnChanges::open && state.is_persisted() &&
-           state.leaves.lost().empty() && each.peer.is_equal();
+    return each.gate.is_open() && state.is_persisted() && state.leaves.lost().empty() && each.peer.is_equal();
   }
 };
 
