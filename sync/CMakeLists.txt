@@ -116,6 +116,8 @@ syncline_library(sync
     session/own_work_gate.h
     session/pass_needs.cc
     session/pass_needs.h
+    session/pass_sender.cc
+    session/pass_sender.h
     session/passes.cc
     session/peer_knowledge.cc
     session/peer_knowledge.h

@@ -30,7 +30,9 @@ bool Session::Impl::has_cut_to_tell(const Shared& each) const {
 
 // Acknowledges what is on disk here, and passes on what other members acknowledged.
 bool Session::Impl::send_cut(Shared& each, Time now) {
-  if (core.members.list.empty() || !each.gate.is_open() || each.outbound.held) return false;
+  if (core.members.list.empty() || !each.gate.is_open() ||
+      each.sender.state() == PassSender::State::holding_end)
+    return false;
   CutTalk& cuts = cuts_of(each);
   // What the peer sent before may fit the new list of members.
   if (std::exchange(cuts.list, core.members.revision) != core.members.revision) cuts.waits = true;

@@ -41,23 +41,24 @@ bool has_a_dot_twice(std::string_view value) {
 }  // namespace
 
 // Gives `chunk` the leaves and names that were read. It borrows from `read` and `live`.
-void Session::Impl::fill_chunk(Shared& each, const OutboundPass::Chunk& read, Chunk& chunk,
-                               std::vector<IndexedLiveDot>& live) const {
-  const bool reads_runs = peer.reads(Hello::reads_runs);
-  const bool may_leave_out = reads_runs && !each.outbound.needs_payloads && !chunk.full && !chunk.by_digests;
+void PassSender::fill_chunk(const OutboundPass::Chunk& read, Chunk& chunk,
+                            std::vector<IndexedLiveDot>& live) const {
+  const bool reads_runs = link_.peer.reads(Hello::reads_runs);
+  const bool may_leave_out = reads_runs && !needs_payloads_ && !chunk.full && !chunk.by_digests;
   std::vector<std::size_t> ends;
   ends.reserve(read.leaves.size());
   live.reserve(read.leaves.size());
   for (const auto& [leaf, value] : read.leaves) {
     for_each_run_in(value, [&](IndexedLive run) {
-      const std::uint64_t known = may_leave_out ? each.outbound.asked[run.dot.actor] : 0;
+      const std::uint64_t known = may_leave_out ? asked_[run.dot.actor] : 0;
       if (known >= run.dot.counter && run.payload.bytes.size() >= left_out_bytes_min) {
         const IndexedLive piece = run.take(known - run.dot.counter + 1);
-        live.push_back({each.names.named(piece.dot), 0, {}, piece.count, true});
+        live.push_back({keyspace_.names.named(piece.dot), 0, {}, piece.count, true});
       }
       while (run.count > 0) {
         const IndexedLive piece = run.take(reads_runs ? run.count : 1);
-        live.push_back({each.names.named(piece.dot), piece.payload.stamp, piece.payload.bytes, piece.count});
+        live.push_back(
+            {keyspace_.names.named(piece.dot), piece.payload.stamp, piece.payload.bytes, piece.count});
       }
     });
     ends.push_back(live.size());
@@ -69,7 +70,7 @@ void Session::Impl::fill_chunk(Shared& each, const OutboundPass::Chunk& read, Ch
   // A peer that lacks some names finds the leaves for its own passes by digests.
   constexpr std::uint64_t single_names_max = 64;
   for (const auto& [range, leaf] : read.dead) {
-    RowName name{each.names.named(range.first()), leaf, range.count};
+    RowName name{keyspace_.names.named(range.first()), leaf, range.count};
     if (!reads_runs && name.count > single_names_max) continue;
     while (name.count > 0) chunk.dead.push_back(name.take(reads_runs ? name.count : 1));
   }

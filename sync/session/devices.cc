@@ -5,11 +5,8 @@
 // dots.
 //
 // A device that may pass on what others wrote needs no such care. It brings everything to the next hub.
-#include <iterator>
-#include <utility>
-
 #include "sync/agreed/names.h"
-#include "sync/session/session_impl.h"
+#include "sync/session/linked_keyspace.h"
 
 namespace syncline {
 
@@ -34,23 +31,6 @@ std::uint64_t LinkedKeyspace::shown_log_end(Time now) const {
   const std::uint64_t end = state.safe.shown_end(state.log, state.persisted_log_end(), now.monotonic);
   if (ends_patience) state.note_change();  // Other sessions with devices must look, too.
   return end;
-}
-
-// Takes the end of a pass, all frames after the first `frames_before`, out of the queue if the peer may not
-// see yet what the pass brings. Without its end, a pass has no effect. Returns whether the frames stay.
-bool Session::Impl::may_end_pass(Shared& each, std::size_t frames_before, Time now) {
-  const std::uint64_t end = each.state.persisted_log_end();
-  if (each.shown_log_end(now) >= end) return true;
-  each.outbound.held = std::make_unique<HeldEnd>(HeldEnd{outbox.withhold_after(frames_before), end});
-  return false;
-}
-
-// Sends the end of a pass once the peer may see what the pass brings.
-bool Session::Impl::send_held_end(Shared& each, Time now) {
-  if (each.shown_log_end(now) < each.outbound.held->log_end) return false;
-  const std::unique_ptr<HeldEnd> held = std::move(each.outbound.held);
-  outbox.send_withheld(std::move(held->frames));
-  return true;
 }
 
 }  // namespace syncline

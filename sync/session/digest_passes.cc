@@ -72,20 +72,20 @@ void Session::Impl::add_digests(Shared& each, Want& want) {
 }
 
 // Answers a Want with Ranges. Returns false if another kind of pass is better.
-bool Session::Impl::begin_digest_pass(Shared& each, const Want& want, const LocalVersion& asked) {
-  KeyspaceState& state = each.state;
+bool PassSender::begin_digest_pass(const Want& want) {
+  KeyspaceState& state = keyspace_.state;
   const std::uint64_t mine = state.leaves.count();
   if (want.full || !want.knows_digests || want.leaves == 0 || std::max(mine, want.leaves) < leaves_min)
     return false;
-  if (!want.by_digests && state.names_all_since(asked)) return false;
-  const double missing = count_missing(state.persisted_version(), asked);
+  if (!want.by_digests && state.names_all_since(asked_)) return false;
+  const double missing = count_missing(state.persisted_version(), asked_);
   if (!want.by_digests &&
       is_full_cheaper(static_cast<double>(mine) - static_cast<double>(want.leaves), mine, mine))
     // The peer lacks most leaves, so it needs a full pass.
     return false;
   const auto ranges = state.persisted_ranges();
   if (!ranges || state.leaf_digests.is_distrusted()) return false;
-  Ranges answer{.keyspace = each.terms.mine, .pass = want.pass, .leaves = mine, .list = {}};
+  Ranges answer{.keyspace = keyspace_.terms.mine, .pass = want.pass, .leaves = mine, .list = {}};
   if (want.by_digests) {
     const RangeList coarse = (*ranges)->differing(want.ranges, want.salt);
     const std::size_t differing = coarse.ranges.size();
@@ -98,8 +98,8 @@ bool Session::Impl::begin_digest_pass(Shared& each, const Want& want, const Loca
   } else {
     answer.list = (*ranges)->list(range_bits_for(missing, mine), want.salt);
   }
-  each.outbound.pass = std::make_unique<OutboundPass>(OutboundPass::by_digests(state, asked, want.salt));
-  outbox.send(answer);
+  pass_ = std::make_unique<OutboundPass>(OutboundPass::by_digests(state, asked_, want.salt));
+  link_.outbox.send(answer);
   return true;
 }
 
@@ -167,13 +167,6 @@ Result<void> Session::Impl::on(Shared& each, const MoreSymbols& more, Time now) 
   if (more.count > room) return ask_for_all(each);
   send_cells(each, {}, more.count);
   return {};
-}
-
-Result<void> Session::Impl::on(Shared& each, const Sketch& sketch, Time now) {
-  // Ignore answers for a pass that was given up.
-  if (each.outbound.pass == nullptr || sketch.pass != each.outbound.id) return {};
-  each.outbound.progress = now.monotonic;
-  return each.outbound.pass->take_cells(sketch);
 }
 
 // Adds leaves that the sender doesn't have. The first chunk of a digest pass names our leaves that differ at

@@ -196,7 +196,7 @@ void Session::Impl::schedule(Shared& each) {
 bool Session::Impl::is_at_rest(const Shared& each) const {
   const KeyspaceState& state = each.state;
   return each.is_equal && !each.needs.is_behind() && !each.needs.wants_repair() && each.status.is_idle() &&
-         !each.outbound.pass && !each.outbound.held && !owns_inbound(each) &&
+         each.sender.state() == PassSender::State::idle && !owns_inbound(each) &&
          !state.leaf_digests.is_distrusted() && each.peer.version().is_within(state.version()) &&
          !state.stability.has_to_advance(state.persisted_digests().context, core.members.list);
 }
@@ -225,10 +225,7 @@ void Session::Impl::handle_due(Shared& each, Time now) {
   // poll_frame() also sends what members have.
   if (has_cut_to_tell(each)) cuts_of(each).now = cuts_of(each).due <= now.monotonic;
   if (owns_inbound(each)) give_up_stalled(each, now);
-  if (each.outbound.pass != nullptr && each.outbound.pass->waits() &&
-      each.outbound.progress + options.pass_timeout <= now.monotonic)
-    // The peer gave it up.
-    each.outbound.pass.reset();
+  each.sender.handle_due(now);
   tend_deliveries(each, now);
   each.shown_log_end(now);  // Another session may have begun to wait, and ended since.
   evaluate(each, now);

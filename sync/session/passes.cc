@@ -17,8 +17,7 @@ void Session::Impl::meet_strangers(Shared& each) {
     each.peer.renumber(met);
     each.needs.renumber(met);
     each.status.renumber(met);
-    if (each.outbound.pass != nullptr)
-      each.outbound.pass->raise_base({met.actor, each.peer.version()[met.actor]});
+    each.sender.renumber(met);
     renumber_cut(each, met);
   }
 }

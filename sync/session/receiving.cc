@@ -283,58 +283,32 @@ Result<void> Session::Impl::on(Shared& each, const Prints& prints, Time now) {
 }
 
 Result<void> Session::Impl::on(Shared& each, const Want& want, Time now) {
-  each.outbound.id = want.pass;
   if (!each.names.knows_peer()) {
     each.names.ask_for_more();
     each.status.request(Reason::tell);
-    refuse(each, Error{Errc::invalid_argument, "this replica must know the peer's whole version first"});
+    each.sender.refuse(
+        want, Error{Errc::invalid_argument, "this replica must know the peer's whole version first"});
     return {};
   }
-  const auto asked = each.names.version_of(want.version, each.names.unnamed_of_peer(each.peer.version()));
-  if (!asked) return tl::unexpected(asked.error());
-  const auto base = each.names.version_of(want.resume.base, asked->known);
-  const auto start = each.names.version_of(want.resume.start, asked->known);
-  if (!base || !start) return failure(Errc::malformed, "an actor without definition");
-  each.gate.learn(*asked);
-  each.names.name_strangers(*asked);  // The chunks must tell the peer that we have none of their changes.
+  const auto versions = WantedVersions::of(want, each.names, each.peer.version());
+  if (!versions) return tl::unexpected(versions.error());
+  each.gate.learn(versions->asked);
+  each.names.name_strangers(
+      versions->asked);  // The chunks must tell the peer that we have none of their changes.
   each.peer.complete();
   each.gate.try_open(now);
   if (is_void()) return {};
   if (is_apart(each)) {
-    refuse(each, Error{Errc::invalid_argument, "the keyspace was founded twice, and has another order here"});
-    return {};
+    each.sender.refuse(
+        want, Error{Errc::invalid_argument, "the keyspace was founded twice, and has another order here"});
+  } else {
+    each.sender.begin(want, *versions, now);
   }
-  each.outbound.asked = asked->known;
-  each.outbound.needs_payloads = want.repair || want.has_resume || !want.lost.empty();
-  each.outbound.chunks = 0;
-  each.outbound.version = {};
-  each.outbound.progress = now.monotonic;
-  if (each.state.leaf_digests.is_distrusted()) {
-    refuse(each, Error{Errc::damaged, "this replica lost leaves and doesn't know which"});
-    return {};
-  }
-  // A version with strangers can't be one of ours, so the pass can't be resumed. A copy's pass would hide our
-  // unsent changes.
-  if (want.has_resume && start->strangers.size() == 0 &&
-      (each.state.own_work.all_sent() ||
-       core.work.sent_rounds.has(each.state.name, start->known, want.resume.cursor))) {
-    auto resumed = OutboundPass::resume(each.state, base->known, start->known, want.resume.from_nothing,
-                                        want.resume.cursor);
-    if (resumed) {
-      each.outbound.pass = std::make_unique<OutboundPass>(std::move(*resumed));
-      return {};
-    }
-  }
-  if (begin_digest_pass(each, want, asked->known)) return {};
-  // A new replica needs all leaves. Reading many of them in order is twice as fast as finding them by the
-  // log.
-  constexpr std::uint64_t named_dots_max = 65'536;
-  const bool is_large_first =
-      asked->known.size() == 0 && engine.persisted_version(each.state).size() > named_dots_max;
-  const bool full =
-      want.full || want.by_digests || is_large_first || !each.state.names_all_since(asked->known);
-  each.outbound.pass = std::make_unique<OutboundPass>(each.state, asked->known, full, want.lost);
   return {};
+}
+
+Result<void> Session::Impl::on(Shared& each, const Sketch& sketch, Time now) {
+  return each.sender.handle(sketch, now);
 }
 
 Result<void> Session::Impl::on(Shared& each, const Refuse& refuse, Time now) {

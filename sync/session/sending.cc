@@ -120,8 +120,7 @@ bool Session::Impl::send_status(Shared& each, Time now) {
 // Pushes the next changes that the peer lacks and can apply. A pass brings the others, so nothing queues up
 // for a peer that is far behind.
 bool Session::Impl::send_push(Shared& each, Time now) {
-  if (!each.peer.has_version() || !each.gate.is_open() || each.outbound.held ||
-      (each.outbound.pass != nullptr && !each.outbound.pass->waits()) || is_apart(each))
+  if (!each.peer.has_version() || !each.gate.is_open() || each.sender.holds_up_pushes() || is_apart(each))
     return false;
   const RecentLog& log = each.state.log;
   const std::uint64_t end = each.shown_log_end(now);
@@ -213,71 +212,6 @@ bool Session::Impl::send_want(Shared& each, Time now) {
   return true;
 }
 
-// Ends the pass that we send, and says why. Returns true, like all functions here that send something.
-bool Session::Impl::refuse(Shared& each, const Error& error) {
-  each.outbound.pass.reset();
-  send_refusal(each, error);
-  return true;
-}
-
-void Session::Impl::send_refusal(const Shared& each, const Error& error) {
-  Refuse message;
-  message.keyspace = each.terms.mine;
-  message.pass = each.outbound.id;
-  message.reason = to_string(error).substr(0, options.limits.text_bytes_max);
-  outbox.send(message);
-}
-
-bool Session::Impl::send_chunk(Shared& each, Time now) {
-  if (each.outbound.pass == nullptr || each.outbound.pass->waits() || !each.gate.is_open()) return false;
-  const std::size_t frames_before = outbox.frames();
-  auto read = each.outbound.pass->next(options.chunk_bytes);
-  if (!read) return refuse(each, read.error());
-  if (read->more_cells > 0) {
-    outbox.send(MoreSymbols{each.terms.mine, each.outbound.id, read->more_cells});
-    return true;
-  }
-  Chunk chunk;
-  chunk.keyspace = each.terms.mine;
-  chunk.pass = each.outbound.id;
-  chunk.number = each.outbound.chunks++;
-  chunk.new_round = read->new_round;
-  chunk.full = each.outbound.pass->full();
-  chunk.closing = read->closing;
-  chunk.digests = read->digests;
-  chunk.by_digests = each.outbound.pass->is_by_digests();
-  chunk.symbols = std::move(read->symbols);
-  std::vector<IndexedLiveDot> live;
-  fill_chunk(each, *read, chunk, live);
-  for (const std::uint32_t actor : read->frontier) chunk.frontier.push_back(each.names.name(actor));
-  if (chunk.number == 0) {
-    each.names.name_differing(read->version, each.outbound.asked);
-    chunk.version = each.names.named_entries(read->version);  // It covers all dots in this chunk.
-  } else {
-    chunk.version = each.names.named(read->version.since(each.outbound.version));
-  }
-  chunk.definitions = each.names.take_definitions();
-  // Rows of removed dots name leaves of this chunk, and keys share their prefixes. So each row takes little
-  // more than a dot.
-  std::size_t estimate = chunk.dead.size() * sizeof(RowName);
-  for (const LeafView& leaf : chunk.leaves) estimate += encoded_bytes_estimate(leaf);
-  if (estimate > options.limits.message_bytes_max / 2)
-    return refuse(each, Error{Errc::too_large, "one leaf has more live dots than a message can hold"});
-  each.outbound.version = read->version;
-  metrics.leaves_out += chunk.leaves.size();
-  if (chunk.closing) {
-    each.gate.send_prints(each.outbound.asked, read->version);
-    ++metrics.passes_out;
-    each.peer.note_sent(read->version);
-    each.outbound.pass.reset();
-  } else {
-    core.work.sent_rounds.note(each.state.name, each.outbound.pass->round_start(),
-                               chunk.leaves.empty() ? "" : chunk.leaves.back().leaf);
-  }
-  outbox.send(chunk);
-  return !chunk.closing || may_end_pass(each, frames_before, now);
-}
-
 // Creates the next frames. Returns false if there is nothing to send.
 bool Session::Impl::send_next(Time now) {
   if (core.keyspaces.size() != shared.keyspaces_seen) {
@@ -295,10 +229,11 @@ bool Session::Impl::send_next(Time now) {
     ++metrics.keyspaces_looked_at;
     meet_strangers(each);
     if (must_help(each)) tend_deliveries(each, now);
-    const bool sent = each.outbound.held
-                          ? send_held_end(each, now)
+    const bool sent = each.sender.state() == PassSender::State::holding_end
+                          ? each.sender.send_held_end(now)
                           : send_status(each, now) || send_want(each, now) || send_push(each, now) ||
-                                each.status.send_question() || send_chunk(each, now) || send_cut(each, now);
+                                each.status.send_question() || each.sender.send_chunk(now) ||
+                                send_cut(each, now);
     sent ? agenda.defer_front() : agenda.finish_front();
     schedule(each);
     if (sent) return true;

@@ -36,6 +36,7 @@
 #include "sync/session/outbox.h"
 #include "sync/session/own_work_gate.h"
 #include "sync/session/pass_needs.h"
+#include "sync/session/pass_sender.h"
 #include "sync/session/peer_knowledge.h"
 #include "sync/session/pending_acks.h"
 #include "sync/session/redelivery.h"
@@ -52,22 +53,6 @@ struct Session::Impl : LinkContext {
   using Millis = std::chrono::milliseconds;
   using Reason = StatusSender::Reason;
 
-  // The end of a pass, until the peer may see all that the pass brings (devices.cc).
-  struct HeldEnd {
-    std::vector<std::string> frames;
-    std::uint64_t log_end = 0;  // The pass brings everything up to this place in the log.
-  };
-  // The pass that we send.
-  struct Outbound {
-    std::unique_ptr<OutboundPass> pass;  // Null if there is none.
-    std::uint32_t id = 0;
-    std::uint32_t chunks = 0;       // How many chunks we sent.
-    Millis progress{};              // When the peer last sent something for it.
-    LocalVersion asked;             // The peer's version when it asked.
-    LocalVersion version;           // Our version in the last chunk that we sent.
-    bool needs_payloads = false;    // The peer lost data, or continues a pass that may have been a full one.
-    std::unique_ptr<HeldEnd> held;  // Null unless the end must wait. Then nothing else is sent.
-  };
   // The pass that we receive. The keyspace has its leaves, see IncomingPasses.
   struct Inbound {
     PassSlot::Ticket ticket = PassSlot::Ticket::none;
@@ -88,10 +73,11 @@ struct Session::Impl : LinkContext {
     PeerKnowledge peer{*this};
     StatusSender status;
     OwnWorkGate gate{*this, peer};
+    PassSender sender{*this, peer, gate};
     std::uint64_t push_cursor = 0;  // Older log entries need no push.
     PassNeeds needs;
     Inbound inbound;
-    Outbound outbound;
+
     std::unique_ptr<CutTalk> cuts;  // Null before there are members.
     Redelivery redelivery;          // Of our changes, if the peer asks for none.
   };
@@ -163,8 +149,6 @@ struct Session::Impl : LinkContext {
   bool send_status(Shared& each, Time now);
   bool send_push(Shared& each, Time now);
   bool send_want(Shared& each, Time now);
-  bool send_chunk(Shared& each, Time now);
-  void send_refusal(const Shared& each, const Error& error);
   bool send_next(Time now);
   bool send_cut(Shared& each, Time now);
   static CutTalk& cuts_of(Shared& each);
@@ -232,8 +216,6 @@ struct Session::Impl : LinkContext {
   bool is_refused() const;
   bool must_help(const Shared& each) const;
   // ---- what devices may see (devices.cc) ----
-  bool may_end_pass(Shared& each, std::size_t frames_before, Time now);
-  bool send_held_end(Shared& each, Time now);
   // ---- agreed keyspaces that were founded twice (rival_orders.cc) ----
   bool has_rival(const KeyspaceState* agreed) const;
   // Returns whether the link carries no changes of this keyspace, because the peer follows a rival order.
@@ -254,11 +236,9 @@ struct Session::Impl : LinkContext {
   void evaluate(Shared& each, Time now);
   bool can_mend(const Shared& each) const;
   void add_digests(Shared& each, Want& want);
-  bool begin_digest_pass(Shared& each, const Want& want, const LocalVersion& asked);
   void send_cells(Shared& each, RangeList list, std::uint64_t count);
   Result<void> ask_for_all(Shared& each);
   Result<void> stage_named(Shared& each, const Chunk& chunk, StagedChunk& staged) const;
-  bool refuse(Shared& each, const Error& error);
   bool owns_inbound(const Shared& each) const {
     return each.state.passes.slot.is_lent_to(each.inbound.ticket);
   }
@@ -274,8 +254,6 @@ struct Session::Impl : LinkContext {
   void collect_expired();
   Result<void> begin_chunks(Shared& each, const Chunk& chunk);
   Result<void> stage(Shared& each, const Chunk& chunk, StagedChunk staged, Time now);
-  void fill_chunk(Shared& each, const OutboundPass::Chunk& read, Chunk& chunk,
-                  std::vector<IndexedLiveDot>& live) const;
   bool stage_left_out(Shared& each, const LeafView& leaf, LeafValueWriter& staged) const;
   Result<IndexedDot> staged_dot(Shared& each, const IndexedDot& told) const;
   Result<StagedChunk> stage_of(Shared& each, const Chunk& chunk) const;
