@@ -97,6 +97,7 @@ syncline_library(sync
     session/border.cc
     session/change_translator.cc
     session/change_translator.h
+    session/chunk_reader.h
     session/chunk_runs.cc
     session/cut_talk.h
     session/dictionary.h
@@ -116,6 +117,8 @@ syncline_library(sync
     session/own_work_gate.h
     session/pass_needs.cc
     session/pass_needs.h
+    session/pass_receiver.cc
+    session/pass_receiver.h
     session/pass_sender.cc
     session/pass_sender.h
     session/passes.cc

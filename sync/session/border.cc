@@ -92,10 +92,6 @@ void Session::Impl::adopt(std::string_view keyspace, Time now) {
   if (!is_void()) look_at(*each);
 }
 
-void Session::Impl::end_adoption(const Shared& each, bool took_pass) {
-  if (peer.end_adoption(each.state.name)) outbox.emit(PeerAdopted{each.state.name, took_pass});
-}
-
 // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
 void Session::Impl::tend_deliveries(Shared& each, Time now) {
   const Access access = each.terms.here;

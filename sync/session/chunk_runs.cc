@@ -5,7 +5,8 @@
 // Other passes need all payloads, because the asker checks them against the sender's digest.
 #include <algorithm>
 
-#include "sync/session/session_impl.h"
+#include "sync/session/chunk_reader.h"
+#include "sync/session/pass_sender.h"
 #include "sync/state/dot_ranges.h"
 
 namespace syncline {
@@ -80,12 +81,12 @@ void PassSender::fill_chunk(const OutboundPass::Chunk& read, Chunk& chunk,
 
 // Writes the dots of a leaf whose payloads were left out, as far as they are live here. Returns false if this
 // replica can't tell what the sender has: its own leaf is lost, or a dot was used twice.
-bool Session::Impl::stage_left_out(Shared& each, const LeafView& leaf, LeafValueWriter& staged) const {
-  const KeyspaceState& state = each.state;
+bool ChunkReader::stage_left_out(const LeafView& leaf, PassActors& actors, LeafValueWriter& staged) const {
+  const KeyspaceState& state = keyspace_.state;
   std::vector<IndexedRange> wanted;
   for (const IndexedLiveDot& live : leaf.dots) {
     if (!live.is_left_out) continue;
-    const auto dot = each.names.dot_of(live.dot);
+    const auto dot = keyspace_.names.dot_of(live.dot);
     if (!dot || is_stranger(dot->actor)) return false;
     wanted.push_back({dot->actor, dot->counter, live.count});
     if (!state.version().contains(wanted.back().last())) return false;
@@ -99,7 +100,7 @@ bool Session::Impl::stage_left_out(Shared& each, const LeafView& leaf, LeafValue
     cut_at(wanted, run, [&](IndexedLive piece, bool is_wanted) {
       if (!is_wanted) return;
       found.push_back({piece.dot.actor, piece.dot.counter, piece.count});
-      piece.dot.actor = each.names.strangers().number_in(inbound_pass(each).actors, piece.dot.actor);
+      piece.dot.actor = keyspace_.names.strangers().number_in(actors, piece.dot.actor);
       staged.add(piece);
     });
   });
@@ -110,32 +111,35 @@ bool Session::Impl::stage_left_out(Shared& each, const LeafView& leaf, LeafValue
 }
 
 // Translates a dot of a chunk into the pass's numbers for actors.
-Result<IndexedDot> Session::Impl::staged_dot(Shared& each, const IndexedDot& told) const {
-  const auto dot = each.names.dot_of(told);
+Result<IndexedDot> ChunkReader::staged_dot(const IndexedDot& told, PassActors& actors) const {
+  const auto dot = keyspace_.names.dot_of(told);
   if (!dot) return dot;
-  return IndexedDot{each.names.strangers().number_in(inbound_pass(each).actors, dot->actor), dot->counter};
+  return IndexedDot{keyspace_.names.strangers().number_in(actors, dot->actor), dot->counter};
 }
 
-// Translates a chunk into the pass's numbers for actors. Fails as `malformed` if a dot isn't in the chunk's
-// version or is twice in a leaf, and as `damaged` if this replica needs a payload that was left out.
-Result<StagedChunk> Session::Impl::stage_of(Shared& each, const Chunk& chunk) const {
+void ChunkReader::begin(StagedPass& pass) {
+  const LocalVersion asked = keyspace_.names.strangers().version_of(pass.actors, pass.asked).known;
+  version_ = pass.actors.add(keyspace_.state.actors, keyspace_.names.beside_names(asked));
+}
+
+Result<StagedChunk> ChunkReader::read(const Chunk& chunk, PassActors& actors) {
   StagedChunk staged;
   for (const IndexedDot& entry : chunk.version) {
-    const auto dot = staged_dot(each, entry);
+    const auto dot = staged_dot(entry, actors);
     if (!dot) return tl::unexpected(dot.error());
-    each.inbound.version.raise(dot->actor, dot->counter);
+    version_.raise(dot->actor, dot->counter);
   }
-  staged.version = each.inbound.version;
+  staged.version = version_;
   staged.new_round = chunk.new_round;
   staged.leaves.reserve(chunk.leaves.size());
   std::optional<StagedActor> last;
   std::string bytes;
   for (const LeafView& leaf : chunk.leaves) {
     LeafValueWriter value(bytes);
-    if (!stage_left_out(each, leaf, value)) return failure(Errc::damaged, "a payload was left out");
+    if (!stage_left_out(leaf, actors, value)) return failure(Errc::damaged, "a payload was left out");
     for (const IndexedLiveDot& live : leaf.dots) {
       if (!last || last->told != live.dot.actor) {
-        const auto dot = staged_dot(each, live.dot);
+        const auto dot = staged_dot(live.dot, actors);
         if (!dot) return tl::unexpected(dot.error());
         last = {live.dot.actor, dot->actor, staged.version[dot->actor]};
       }
@@ -150,7 +154,7 @@ Result<StagedChunk> Session::Impl::stage_of(Shared& each, const Chunk& chunk) co
   }
   staged.dead.reserve(chunk.dead.size());
   for (const RowName& row : chunk.dead) {
-    const auto dot = staged_dot(each, row.dot);
+    const auto dot = staged_dot(row.dot, actors);
     if (!dot) return tl::unexpected(dot.error());
     const IndexedRange range{dot->actor, dot->counter, row.count};
     if (!staged.version.contains(range.last()))
@@ -158,6 +162,16 @@ Result<StagedChunk> Session::Impl::stage_of(Shared& each, const Chunk& chunk) co
     staged.dead.emplace_back(range, std::string(row.leaf));
   }
   return staged;
+}
+
+Result<void> ChunkReader::read_frontier(const Chunk& chunk, StagedPass& pass) const {
+  pass.frontier.clear();
+  for (const std::uint32_t actor : chunk.frontier) {
+    const auto dot = staged_dot({actor, 0}, pass.actors);
+    if (!dot) return tl::unexpected(dot.error());
+    pass.frontier.push_back(dot->actor);
+  }
+  return {};
 }
 
 }  // namespace syncline

@@ -14,7 +14,8 @@
 
 #include "sync/pass/pass_basis.h"
 #include "sync/pass/sketch.h"
-#include "sync/session/session_impl.h"
+#include "sync/session/pass_receiver.h"
+#include "sync/session/pass_sender.h"
 #include "sync/state/range_digests.h"
 
 namespace syncline {
@@ -48,22 +49,22 @@ double count_symbols(double leaves, std::uint64_t mine, std::uint64_t theirs, bo
 }  // namespace
 
 // Adds to a Want what the peer needs to choose a kind of pass.
-void Session::Impl::add_digests(Shared& each, Want& want) {
-  StagedPass& pass = inbound_pass(each);
+void PassReceiver::add_digests(Want& want) {
+  StagedPass& current = pass();
   want.knows_digests = true;
-  want.leaves = each.state.leaves.count();
-  want.repair = pass.is_repair();
-  pass.basis.reset();
-  const ActorId drawn = core.ids.draw();
+  want.leaves = keyspace_.state.leaves.count();
+  want.repair = current.is_repair();
+  current.basis.reset();
+  const ActorId drawn = link_.core.ids.draw();
   std::copy_n(drawn.bytes.begin(), sizeof want.salt, reinterpret_cast<std::uint8_t*>(&want.salt));
-  each.inbound.salt = want.salt;
-  if (pass.full) return;
-  if (pass.kind == PassKind::mend) want.lost = each.state.leaves.lost().list();
-  if (!pass.is_repair()) return;
-  const auto ranges = each.state.leaves.lost().empty() ? each.state.persisted_ranges()
-                                                       : failure(Errc::damaged, "leaves are lost");
+  salt_ = want.salt;
+  if (current.full) return;
+  if (current.kind == PassKind::mend) want.lost = keyspace_.state.leaves.lost().list();
+  if (!current.is_repair()) return;
+  const auto ranges = keyspace_.state.leaves.lost().empty() ? keyspace_.state.persisted_ranges()
+                                                            : failure(Errc::damaged, "leaves are lost");
   if (!ranges) {
-    want.full = pass.full = true;
+    want.full = current.full = true;
     return;
   }
   want.by_digests = true;
@@ -104,80 +105,79 @@ bool PassSender::begin_digest_pass(const Want& want) {
 }
 
 // Turns the inbound pass into a full one.
-Result<void> Session::Impl::ask_for_all(Shared& each) {
-  StagedPass& pass = inbound_pass(each);
-  pass.basis.reset();
-  pass.full = true;
-  each.inbound.want_due = true;
+Result<void> PassReceiver::ask_for_all() {
+  StagedPass& current = pass();
+  current.basis.reset();
+  current.full = true;
+  state_ = State::asking;
   return {};
 }
 
-Result<void> Session::Impl::on(Shared& each, const Ranges& ranges, Time now) {
-  // Ignore answers for a pass that was given up.
-  if (!owns_inbound(each) || each.inbound.want_due || ranges.pass != each.inbound.id) return {};
-  StagedPass& pass = inbound_pass(each);
-  if (pass.basis != nullptr || each.inbound.chunks > 0 || pass.full)
+Result<void> PassReceiver::handle(const Ranges& ranges, Time now) {
+  if (!has_asked_for(ranges.pass)) return {};
+  StagedPass& current = pass();
+  if (current.basis != nullptr || state_ != State::awaiting || current.full)
     return failure(Errc::malformed, "ranges that weren't asked for");
-  each.state.passes.slot.renew(each.inbound.ticket, now.monotonic);
-  if (!each.state.leaves.lost().empty()) return ask_for_all(each);
-  const auto mine = each.state.persisted_ranges();
-  if (!mine) return ask_for_all(each);
-  RangeList differing = (*mine)->differing(ranges.list, each.inbound.salt);
+  slot().renew(ticket_, now.monotonic);
+  if (!keyspace_.state.leaves.lost().empty()) return ask_for_all();
+  const auto mine = keyspace_.state.persisted_ranges();
+  if (!mine) return ask_for_all();
+  RangeList differing = (*mine)->differing(ranges.list, salt_);
   const std::size_t compared =
       ranges.list.digests.empty() ? std::size_t{1} << ranges.list.bits : ranges.list.ranges.size();
   double differences = estimate_differences(compared, differing.ranges.size());
   // If all ranges differ, the number of differences is unknown. It is hardly more than the number of missing
   // rows.
   if (differing.ranges.size() == compared)
-    differences = std::max(differences, count_missing(each.peer.version().known, each.state.version()) +
-                                            count_missing(each.peer.version().strangers, {}));
-  if (is_full_cheaper(differences, each.state.leaves.count(), ranges.leaves)) return ask_for_all(each);
-  const double symbols = count_symbols(differences, each.state.leaves.count(), ranges.leaves,
-                                       each.peer.version().known.includes(each.state.version()));
+    differences = std::max(differences, count_missing(peer_.version().known, keyspace_.state.version()) +
+                                            count_missing(peer_.version().strangers, {}));
+  if (is_full_cheaper(differences, keyspace_.state.leaves.count(), ranges.leaves)) return ask_for_all();
+  const double symbols = count_symbols(differences, keyspace_.state.leaves.count(), ranges.leaves,
+                                       peer_.version().known.includes(keyspace_.state.version()));
   // The estimate counts rows, which may be far more than leaves. A full pass costs many times a sketch, so
   // try the largest allowed sketch first.
-  const auto cells = std::min<std::uint64_t>(cells_for(symbols), options.limits.sketch_cells_max);
-  auto basis = each.state.make_basis(differing, each.inbound.salt);
-  if (!basis) return ask_for_all(each);
-  pass.basis = std::move(*basis);
-  send_cells(each, std::move(differing), cells);
+  const auto cells = std::min<std::uint64_t>(cells_for(symbols), link_.options.limits.sketch_cells_max);
+  auto basis = keyspace_.state.make_basis(differing, salt_);
+  if (!basis) return ask_for_all();
+  current.basis = std::move(*basis);
+  send_cells(std::move(differing), cells);
   return {};
 }
 
-void Session::Impl::send_cells(Shared& each, RangeList list, std::uint64_t count) {
-  PassBasis& basis = *inbound_pass(each).basis;
+void PassReceiver::send_cells(RangeList list, std::uint64_t count) {
+  PassBasis& basis = *pass().basis;
   Sketch sketch;
-  sketch.keyspace = each.terms.mine;
-  sketch.pass = each.inbound.id;
+  sketch.keyspace = keyspace_.terms.mine;
+  sketch.pass = id_;
   sketch.list = std::move(list);
   sketch.first = basis.cells;
   sketch.cells.resize(static_cast<std::size_t>(count));
   basis.symbols.add_to(basis.cells, sketch.cells);
   basis.cells += count;
-  outbox.send(sketch);
+  link_.outbox.send(sketch);
 }
 
-Result<void> Session::Impl::on(Shared& each, const MoreSymbols& more, Time now) {
-  if (!owns_inbound(each) || each.inbound.want_due || more.pass != each.inbound.id) return {};
-  StagedPass& pass = inbound_pass(each);
-  if (pass.basis == nullptr || each.inbound.chunks > 0)
+Result<void> PassReceiver::handle(const MoreSymbols& more, Time now) {
+  if (!has_asked_for(more.pass)) return {};
+  StagedPass& current = pass();
+  if (current.basis == nullptr || state_ != State::awaiting)
     return failure(Errc::malformed, "symbols asked for without a sketch");
-  each.state.passes.slot.renew(each.inbound.ticket, now.monotonic);
-  const std::uint64_t room = options.limits.sketch_cells_max - pass.basis->cells;
-  if (more.count > room) return ask_for_all(each);
-  send_cells(each, {}, more.count);
+  slot().renew(ticket_, now.monotonic);
+  const std::uint64_t room = link_.options.limits.sketch_cells_max - current.basis->cells;
+  if (more.count > room) return ask_for_all();
+  send_cells({}, more.count);
   return {};
 }
 
 // Adds leaves that the sender doesn't have. The first chunk of a digest pass names our leaves that differ at
 // the sender. Those that it doesn't send are absent there.
-Result<void> Session::Impl::stage_named(Shared& each, const Chunk& chunk, StagedChunk& staged) const {
-  const StagedPass& pass = inbound_pass(each);
-  if (chunk.by_digests != (pass.basis != nullptr))
+Result<void> PassReceiver::stage_named(const Chunk& chunk, StagedChunk& staged) const {
+  const StagedPass& current = pass();
+  if (chunk.by_digests != (current.basis != nullptr))
     return failure(Errc::malformed, "a chunk of another kind of pass");
   if (chunk.symbols.empty()) return {};
   if (chunk.number != 0) return failure(Errc::malformed, "symbols in a later chunk");
-  const auto leaves = each.state.leaves_named(*pass.basis, chunk.symbols);
+  const auto leaves = keyspace_.state.leaves_named(*current.basis, chunk.symbols);
   if (!leaves) return tl::unexpected(leaves.error());
   const auto sent = [&](const std::string& leaf) {
     const auto it = std::lower_bound(staged.leaves.begin(), staged.leaves.end(), leaf,
@@ -199,11 +199,11 @@ Result<void> Session::Impl::stage_named(Shared& each, const Chunk& chunk, Staged
 // Plans a new pass after a digest pass whose leaves didn't add up to the sender's digest. Two different
 // leaves had the same hash, or too much was written here in the meantime. The next pass uses another salt;
 // the one after that is full.
-void Session::Impl::missed_something(Shared& each, const StagedPass& pass, Time now) {
-  each.needs.note_miss();
-  if (pass.is_repair()) each.needs.retry_repair();
-  each.needs.hasten_repair(now.monotonic + options.tick_interval);
-  each.needs.wait_from(now.monotonic);
+void PassReceiver::missed_something(const StagedPass& missed, Time now) {
+  needs_.note_miss();
+  if (missed.is_repair()) needs_.retry_repair();
+  needs_.hasten_repair(now.monotonic + link_.options.tick_interval);
+  needs_.wait_from(now.monotonic);
 }
 
 }  // namespace syncline

@@ -126,9 +126,8 @@ Session::Impl::Shared& Session::Impl::open(std::uint32_t number, bool may_ask) {
 bool Session::Impl::keep(const Shared& each, std::string& kept) const {
   const KeyspaceState& state = each.state;
   const bool idle = each.peer.has_version() && is_at_rest(each) && !each.gate.has_offered() &&
-                    state.own_work.all_sent() && due_of(each) == Agenda::never && !each.inbound.want_due &&
-                    each.status.can_rest() && !each.needs.has_missed() && !each.needs.has_tried_mending() &&
-                    each.push_cursor == state.persisted_log_end();
+                    state.own_work.all_sent() && due_of(each) == Agenda::never && each.status.can_rest() &&
+                    each.receiver.can_rest() && each.push_cursor == state.persisted_log_end();
   if (!idle) return false;
   put_varint(kept, each.push_cursor);
   put_varint(kept, each.status.passes_seen());
@@ -195,9 +194,8 @@ void Session::Impl::schedule(Shared& each) {
 // Returns whether there is nothing to do until something happens.
 bool Session::Impl::is_at_rest(const Shared& each) const {
   const KeyspaceState& state = each.state;
-  return each.is_equal && !each.needs.is_behind() && !each.needs.wants_repair() && each.status.is_idle() &&
-         each.sender.state() == PassSender::State::idle && !owns_inbound(each) &&
-         !state.leaf_digests.is_distrusted() && each.peer.version().is_within(state.version()) &&
+  return each.is_equal && each.receiver.is_content() && each.status.is_idle() &&
+         each.sender.state() == PassSender::State::idle &&
          !state.stability.has_to_advance(state.persisted_digests().context, core.members.list);
 }
 
@@ -207,16 +205,9 @@ Session::Impl::Millis Session::Impl::due_of(const Shared& each) const {
   if (each.status.due()) due = std::min(due, *each.status.due());
   if (must_help(each)) due = std::min(due, each.redelivery.due().value_or(due));
   if (!each.believes() && each.state.safe.due()) due = std::min(due, *each.state.safe.due());
-  const bool receives = owns_inbound(each);
-  if (receives) due = std::min(due, stalls_at(each));
   if (has_cut_to_tell(each) && (each.cuts == nullptr || !each.cuts->now))
     due = std::min(due, each.cuts == nullptr ? Millis{0} : each.cuts->due);
-  if (receives || !each.names.peer_knows_all() || !each.gate.may_merge()) return due;
-  if (const auto at = each.needs.pass_at(options.pass_grace)) due = std::min(due, *at);
-  if (core.read_only || is_apart(each)) return due;
-  if (each.needs.wants_repair()) due = std::min(due, each.needs.repair_at());
-  if (can_mend(each)) due = std::min(due, each.needs.mend_at());
-  return due;
+  return std::min(due, each.receiver.due(is_apart(each)));
 }
 
 void Session::Impl::handle_due(Shared& each, Time now) {
@@ -224,7 +215,7 @@ void Session::Impl::handle_due(Shared& each, Time now) {
   each.status.handle_due(now);  // poll_frame() sends them when there is room.
   // poll_frame() also sends what members have.
   if (has_cut_to_tell(each)) cuts_of(each).now = cuts_of(each).due <= now.monotonic;
-  if (owns_inbound(each)) give_up_stalled(each, now);
+  each.receiver.handle_due(now);
   each.sender.handle_due(now);
   tend_deliveries(each, now);
   each.shown_log_end(now);  // Another session may have begun to wait, and ended since.

@@ -1,4 +1,4 @@
-// Keeps why and from when a session needs a pass in one keyspace. Session::Impl::evaluate() asks for it.
+// Keeps why and from when a session needs a pass in one keyspace. PassReceiver::plan() asks for it.
 //
 // There are three reasons, each with its own time:
 // - The peer has changes that we lack. Pushes may still bring them, so the session waits for

@@ -312,93 +312,44 @@ Result<void> Session::Impl::on(Shared& each, const Sketch& sketch, Time now) {
 }
 
 Result<void> Session::Impl::on(Shared& each, const Refuse& refuse, Time now) {
-  if (!owns_inbound(each) || refuse.pass != each.inbound.id) return {};
-  // If a pass is refused at once, asking again immediately won't help.
-  const bool by_digests = inbound_pass(each).basis != nullptr;
-  const Millis pause = each.inbound.chunks == 0 && !by_digests ? options.tick_interval : Millis{0};
-  // Try one more digest pass, because the peer's log may have been cut only after this one began. Then ask
-  // for a full pass.
-  if (by_digests) each.needs.note_miss();
-  end_inbound(each, false);
-  // Ask again after `pass_grace`.
-  each.needs.wait_from(now.monotonic + pause);
+  each.receiver.handle(refuse, now);
   return {};
+}
+
+Result<void> Session::Impl::on(Shared& each, const Ranges& ranges, Time now) {
+  return each.receiver.handle(ranges, now);
+}
+
+Result<void> Session::Impl::on(Shared& each, const MoreSymbols& more, Time now) {
+  return each.receiver.handle(more, now);
 }
 
 Result<void> Session::Impl::on(Shared& each, const Chunk& chunk, Time now) {
-  const bool was_given_up = !owns_inbound(each) || each.inbound.want_due || chunk.pass != each.inbound.id;
-  if (was_given_up ||
-      now.monotonic - each.state.passes.slot.renewed_at(each.inbound.ticket) > options.pass_timeout / 2)
-    borrower.note_late_chunk(now.monotonic);
-  if (was_given_up) return {};
+  if (!each.receiver.note_arrival(chunk, now)) return {};
   if (is_apart(each)) {
-    end_inbound(each, false);
+    each.receiver.give_up(PassSlot::Chunks::drop);
     report_rival(each);
     return {};
   }
-  // If something was written here in the meantime, the peer may have other changes under the same dots.
-  if (!each.gate.may_merge()) {
-    end_inbound(each, true);
-    each.needs.wait_from(now.monotonic);
-    return {};
-  }
-  if (chunk.number != each.inbound.chunks) return failure(Errc::malformed, "a chunk out of turn");
-  if (chunk.number == 0) {
-    PassActors& actors = inbound_pass(each).actors;
-    const LocalVersion asked = each.names.strangers().version_of(actors, inbound_pass(each).asked).known;
-    each.inbound.version = actors.add(each.state.actors, each.names.beside_names(asked));
-    if (const auto begun = begin_chunks(each, chunk); !begun) return begun;
-  }
-  ++each.inbound.chunks;
-  auto staged = stage_of(each, chunk);
-  if (!staged && staged.error().code == Errc::damaged) {
-    end_inbound(each, false);
-    each.needs.note_miss();  // After the second miss, this side asks for a full pass.
-    each.needs.wait_from(now.monotonic);
-    return {};
-  }
-  if (!staged) return tl::unexpected(staged.error());
-  if (const auto named = stage_named(each, chunk, *staged); !named) return named;
-  metrics.leaves_in += chunk.leaves.size();
-  each.state.passes.slot.renew(each.inbound.ticket, now.monotonic);
-  inbound_pass(each).frontier.clear();
-  for (const std::uint32_t actor : chunk.frontier) {
-    const auto dot = staged_dot(each, {actor, 0});
-    if (!dot) return tl::unexpected(dot.error());
-    inbound_pass(each).frontier.push_back(dot->actor);
-  }
-  return stage(each, chunk, std::move(*staged), now);
+  if (auto staged = each.receiver.stage(chunk, now); !staged) return staged;
+  return each.receiver.state() == PassReceiver::State::merging ? merge_pass(each, now) : Result<void>();
 }
 
-// Prepares for chunk 0: either it continues an interrupted pass, or what is staged is dropped.
-Result<void> Session::Impl::begin_chunks(Shared& each, const Chunk& chunk) {
-  StagedPass& pass = inbound_pass(each);
-  if (!chunk.new_round)
-    return pass.chunks.empty() ? failure(Errc::malformed, "a chunk that continues no pass") : Result<void>();
-  pass.clear();
-  pass.full = chunk.full;
+Result<void> Session::Impl::merge_pass(Shared& each, Time now) {
+  using Outcome = PassReceiver::Merge::Outcome;
+  const auto merge = each.receiver.merge(now);
+  if (!merge) return tl::unexpected(merge.error());
+  if (merge->outcome == Outcome::merged) {
+    meet_strangers(each);
+    // The peer has everything in the pass.
+    each.gate.learn({merge->version, {}});
+    each.names.set_knows_peer();
+    each.peer.learn_digests(merge->digests);
+    each.peer.complete();
+    each.status.acknowledge_pass();
+  }
+  if (merge->outcome != Outcome::incomplete) evaluate(each, now);
   return {};
-}
-
-Result<void> Session::Impl::stage(Shared& each, const Chunk& chunk, StagedChunk staged, Time now) {
-  StagedPass& pass = inbound_pass(each);
-  if (pass.bytes + pass.actors.memory_bytes() + staged.memory_bytes() > core.options.staged_bytes_max) {
-    end_inbound(each, false);
-    return failure(Errc::limit, "the pass is larger than EngineOptions::staged_bytes_max: raise it");
-  }
-  if (!pass.chunks.empty() && !staged.version.includes(pass.version())) {
-    // What is staged came over an earlier connection, and doesn't fit what this peer had then. Ask again from
-    // the beginning.
-    end_inbound(each, false);
-    each.needs.wait_from(now.monotonic);
-    return {};
-  }
-  if (!chunk.closing && !each.state.in_memory() && pass.basis == nullptr) {
-    if (pass.chunks.empty()) each.state.stage_for_record(pass.header_bytes(), true);
-    each.state.stage_for_record(staged.to_bytes(pass.actors), false);
-  }
-  pass.stage(std::move(staged));
-  return chunk.closing ? close_inbound(each, chunk.digests, now) : Result<void>();
 }
 
 }  // namespace syncline

@@ -34,7 +34,7 @@ bool Session::Impl::is_apart(const Shared& each) const {
 }
 
 void Session::Impl::report_rival(Shared& each) {
-  each.needs.set_level();
+  each.receiver.want_nothing();
   if (!is_agreed(each.state.name) || std::exchange(each.is_rival_reported, true)) return;
   core.notice(Notice::Kind::founded_twice, each.state,
               "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "

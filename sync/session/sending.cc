@@ -3,20 +3,11 @@
 #include <utility>
 
 #include "sync/session/session_impl.h"
-#include "wire/column.h"
 
 namespace syncline {
 namespace {
 
 constexpr std::size_t name_bytes = 32;  // The most that a keyspace takes in a message besides its name.
-
-// Returns how many bytes the entries take in a message.
-std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
-  std::size_t bytes = 0;
-  for (const IndexedDot& entry : entries)
-    bytes += column::varint_bytes(entry.actor) + column::varint_bytes(entry.counter);
-  return bytes;
-}
 
 }  // namespace
 
@@ -42,7 +33,7 @@ Session::Impl::~Impl() {
   // After the engine started a new generation, the keyspaces may be gone.
   if (engine.generation() != generation) return;
   for (const Slot& slot : shared.slots) {
-    if (slot.open != nullptr && owns_inbound(*slot.open)) end_inbound(*slot.open, true);
+    if (slot.open != nullptr) slot.open->receiver.give_up(PassSlot::Chunks::keep);
     if (slot.open != nullptr ? slot.open->gate.is_open() : !slot.is_unmet) slot.state->own_work.close_link();
     if (slot.terms.peer < Access::carry) slot.state->safe.remove_device();
   }
@@ -161,57 +152,6 @@ bool Session::Impl::send_push(Shared& each, Time now) {
   return true;
 }
 
-bool Session::Impl::send_want(Shared& each, Time now) {
-  if (!each.inbound.want_due) return false;
-  const bool must_tell = each.names.must_end_rest() || each.names.has_much_news();
-  if (owns_inbound(each) && (must_tell || !each.names.peer_knows_all())) {
-    if (must_tell) each.status.request(Reason::tell);
-    return each.status.is_requested() && send_status(each, now);
-  }
-  each.inbound.want_due = false;
-  if (!owns_inbound(each)) return false;
-  StagedPass& pass = inbound_pass(each);
-  const LocalVersion persisted = each.state.persisted_version();
-  Want want;
-  want.keyspace = each.terms.mine;
-  each.names.name_differing(persisted, each.names.told());
-  want.pass = each.inbound.id = core.ids.next_pass();
-  want.full = pass.full;
-  add_digests(each, want);
-  const auto resume = [&](bool from_nothing, const LinkVersion& base, const LinkVersion& start,
-                          std::string_view cursor) {
-    each.names.name_differing(persisted, start);
-    if (!from_nothing) each.names.name_differing(persisted, base);
-    want.has_resume = true;
-    want.resume.from_nothing = from_nothing;
-    if (!from_nothing) want.resume.base = each.names.named_entries(base);
-    want.resume.start = each.names.named_entries(start);
-    want.resume.cursor = std::string(cursor);
-  };
-  if (!pass.chunks.empty()) {
-    Strangers& names = each.names.strangers();
-    resume(pass.round.from_nothing, names.version_of(pass.actors, pass.round.base),
-           names.version_of(pass.actors, pass.round.start), pass.cursor());
-  }
-  want.version = each.names.named_entries(persisted);
-  each.names.tell(persisted);
-  want.definitions = each.names.take_definitions();
-  // If the versions have very many actors, the message might be too large with the point to resume from. Then
-  // the pass starts again from the beginning.
-  const std::size_t bytes = want.definitions.size() * ActorId::size_bytes + encoded_bytes(want.version) +
-                            encoded_bytes(want.resume.base) + encoded_bytes(want.resume.start);
-  if (bytes > options.limits.message_bytes_max / 2) {
-    want.has_resume = false;
-    want.resume = {};
-  }
-  if (pass.chunks.empty()) pass.actors = PassActors(each.state.actors.size());
-  pass.asked = pass.actors.add(each.state.actors, persisted);
-  each.state.passes.slot.renew(each.inbound.ticket, now.monotonic);
-  each.inbound.chunks = 0;
-  outbox.send(want);
-  return true;
-}
-
 // Creates the next frames. Returns false if there is nothing to send.
 bool Session::Impl::send_next(Time now) {
   if (core.keyspaces.size() != shared.keyspaces_seen) {
@@ -231,9 +171,10 @@ bool Session::Impl::send_next(Time now) {
     if (must_help(each)) tend_deliveries(each, now);
     const bool sent = each.sender.state() == PassSender::State::holding_end
                           ? each.sender.send_held_end(now)
-                          : send_status(each, now) || send_want(each, now) || send_push(each, now) ||
-                                each.status.send_question() || each.sender.send_chunk(now) ||
-                                send_cut(each, now);
+                          : send_status(each, now) || each.receiver.send_want(now) ||
+                                (each.status.is_requested() && send_status(each, now)) ||
+                                send_push(each, now) || each.status.send_question() ||
+                                each.sender.send_chunk(now) || send_cut(each, now);
     sent ? agenda.defer_front() : agenda.finish_front();
     schedule(each);
     if (sent) return true;

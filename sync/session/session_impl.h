@@ -36,6 +36,7 @@
 #include "sync/session/outbox.h"
 #include "sync/session/own_work_gate.h"
 #include "sync/session/pass_needs.h"
+#include "sync/session/pass_receiver.h"
 #include "sync/session/pass_sender.h"
 #include "sync/session/peer_knowledge.h"
 #include "sync/session/pending_acks.h"
@@ -53,16 +54,6 @@ struct Session::Impl : LinkContext {
   using Millis = std::chrono::milliseconds;
   using Reason = StatusSender::Reason;
 
-  // The pass that we receive. The keyspace has its leaves, see IncomingPasses.
-  struct Inbound {
-    PassSlot::Ticket ticket = PassSlot::Ticket::none;
-    bool want_due = false;  // We must ask for it.
-    std::uint32_t id = 0;
-    std::uint32_t chunks = 0;  // How many chunks came.
-    std::uint64_t salt = 0;    // Key of the hashes in a digest pass.
-    LocalVersion version;      // The peer's version in the last chunk that came.
-  };
-
   // A keyspace that both sides serve, while there is something to do.
   struct Shared : LinkedKeyspace {
     Shared(LinkContext& on, KeyspaceState& keyspace, const KeyspaceTerms& settled, std::uint64_t passes_seen)
@@ -74,9 +65,8 @@ struct Session::Impl : LinkContext {
     StatusSender status;
     OwnWorkGate gate{*this, peer};
     PassSender sender{*this, peer, gate};
+    PassReceiver receiver{*this, peer, status, gate};
     std::uint64_t push_cursor = 0;  // Older log entries need no push.
-    PassNeeds needs;
-    Inbound inbound;
 
     std::unique_ptr<CutTalk> cuts;  // Null before there are members.
     Redelivery redelivery;          // Of our changes, if the peer asks for none.
@@ -148,7 +138,6 @@ struct Session::Impl : LinkContext {
   void send_tick(Time now);
   bool send_status(Shared& each, Time now);
   bool send_push(Shared& each, Time now);
-  bool send_want(Shared& each, Time now);
   bool send_next(Time now);
   bool send_cut(Shared& each, Time now);
   static CutTalk& cuts_of(Shared& each);
@@ -208,7 +197,6 @@ struct Session::Impl : LinkContext {
   Result<void> on(const Feed& feed, Time now);
   // ---- what each side may do (border.cc) ----
   void adopt(std::string_view keyspace, Time now);
-  void end_adoption(const Shared& each, bool took_pass);
   bool take_offer(const std::string& name, Time now);
   void set_access(std::string_view keyspace, Access access, Time now);
   void tend_deliveries(Shared& each, Time now);
@@ -234,32 +222,8 @@ struct Session::Impl : LinkContext {
   void meet_strangers(Shared& each);
   void compare(Shared& each, Time now);
   void evaluate(Shared& each, Time now);
-  bool can_mend(const Shared& each) const;
-  void add_digests(Shared& each, Want& want);
-  void send_cells(Shared& each, RangeList list, std::uint64_t count);
-  Result<void> ask_for_all(Shared& each);
-  Result<void> stage_named(Shared& each, const Chunk& chunk, StagedChunk& staged) const;
-  bool owns_inbound(const Shared& each) const {
-    return each.state.passes.slot.is_lent_to(each.inbound.ticket);
-  }
-  static StagedPass& inbound_pass(const Shared& each) {
-    return each.state.passes.slot.pass(each.inbound.ticket);
-  }
-  void begin_inbound(Shared& each, Time now);
-  void ask_for(Shared& each, std::unique_ptr<StagedPass> pass, Time now);
-  void end_inbound(Shared& each, bool keep_staged);
-  Millis stalls_at(const Shared& each) const;
-  void give_up_stalled(Shared& each, Time now);
-  void let_others_ask(Shared& each, Millis now) const;
   void collect_expired();
-  Result<void> begin_chunks(Shared& each, const Chunk& chunk);
-  Result<void> stage(Shared& each, const Chunk& chunk, StagedChunk staged, Time now);
-  bool stage_left_out(Shared& each, const LeafView& leaf, LeafValueWriter& staged) const;
-  Result<IndexedDot> staged_dot(Shared& each, const IndexedDot& told) const;
-  Result<StagedChunk> stage_of(Shared& each, const Chunk& chunk) const;
-  void missed_something(Shared& each, const StagedPass& pass, Time now);
-  Result<void> close_inbound(Shared& each, const DigestPair& digests, Time now);
-  void note_pass(Shared& each, const LocalVersion& version, const DigestPair& digests, Time now);
+  Result<void> merge_pass(Shared& each, Time now);
 
   Decoder decoder;
 
