@@ -103,7 +103,6 @@ syncline_library(sync
     session/dictionary.h
     session/devices.cc
     session/digest_passes.cc
-    session/feeds.cc
     session/hub_choice.h
     session/keyspace_lists.h
     session/keyspaces.cc
@@ -126,6 +125,8 @@ syncline_library(sync
     session/peer_knowledge.h
     session/pending_acks.cc
     session/pending_acks.h
+    session/pusher.cc
+    session/pusher.h
     session/receiving.cc
     session/redelivery.h
     session/request_queue.cc

@@ -100,7 +100,7 @@ void Session::adopt(std::string_view keyspace, Time now) {
 }
 
 void Session::choose_feed(Feed::Kind kind) {
-  if (established()) impl_->choose_feed(kind);
+  if (established() && impl_->peer.choose_feed(kind)) impl_->outbox.send(Feed{kind});
 }
 
 Arrivals Session::take_arrivals() { return impl_->outbox.take_arrivals(); }

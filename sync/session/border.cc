@@ -45,16 +45,6 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
   return {};
 }
 
-// Returns whether the peer is the reserve hub of this device, and no hub has the device's newest change. Then
-// the active hub may stand still, so the reserve hub gets the change after `pass_grace`.
-bool Session::Impl::must_help(const Shared& each) const {
-  const KeyspaceState& state = each.state;
-  if (peer.gives() != Feed::Kind::none || each.terms.here != Access::write || !each.peer.has_version() ||
-      !each.gate.is_open() || state.self() == ActorTable::none)
-    return false;
-  return !state.deliveries.is_on_hub({state.self(), state.persisted_version()[state.self()]});
-}
-
 // Returns whether this replica accepts the first change of an actor. If one name has too many actors, the
 // change is treated like one that comes too early. So only later changes of this actor wait.
 bool LinkedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
@@ -92,52 +82,6 @@ void Session::Impl::adopt(std::string_view keyspace, Time now) {
   if (!is_void()) look_at(*each);
 }
 
-// Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
-void Session::Impl::tend_deliveries(Shared& each, Time now) {
-  const Access access = each.terms.here;
-  const bool is_tracked = access < Access::carry || (options.attached && each.state.deliveries.are_tracked());
-  if (!is_tracked || !each.peer.has_version()) return;
-  const LocalVersion& hub = each.peer.version().known;
-  const auto lacking = each.state.note_deliveries(peer.store(), hub);
-  if (!lacking) core.queue_events(each.state);  // The log may drop them now.
-  if (lacking && access < Access::write)
-    report_refusal(each, *lacking, "the hub lets this replica only read");
-  if (access != Access::write || !each.gate.is_open()) return;
-  bool was_sent = false;
-  bool is_coming = false;  // Another hub has it and passes it on.
-  if (lacking) {
-    const LogEntry entry = each.state.log[*lacking];
-    was_sent = each.peer.sent()[entry.actor] >= entry.first;
-    is_coming = peer.gives() == Feed::Kind::none && !each.state.deliveries.is_open(entry);
-  }
-  const Millis patience = was_sent || is_coming              ? 2 * options.tick_interval
-                          : peer.gives() == Feed::Kind::none ? options.pass_grace
-                                                             : Millis{0};
-  switch (each.redelivery.next(lacking, was_sent, now.monotonic, patience)) {
-    case Redelivery::Step::none:
-      return;
-    case Redelivery::Step::ask:
-      each.status.request(Reason::ask);
-      break;
-    case Redelivery::Step::send:
-      if (was_sent) report_refusal(each, *lacking, "the hub lacks an earlier change, or limits this name");
-      each.peer.forget_unacknowledged();
-      each.push_cursor = std::min(each.push_cursor, *lacking);
-      each.redelivery.force_until(each.state.persisted_log_end());
-      break;
-  }
-  each.wake();
-}
-
-// Tells the application of the first change that waits, once for each link. Later changes wait behind it.
-void Session::Impl::report_refusal(Shared& each, std::uint64_t place, std::string_view reason) {
-  const KeyspaceState& state = each.state;
-  const LogEntry entry = state.log[place];
-  if (state.deliveries.is_on_hub({entry.actor, entry.last()}) || !each.redelivery.note_refused(place)) return;
-  core.notice(Notice::Kind::change_refused, state,
-              fmt::format("change {}: {}", to_string(Dot{state.actors[entry.actor], entry.last()}), reason));
-}
-
 bool Session::Impl::is_refused() const {
   if (!options.attached || !core.work.writes_as || !ticks.begun) return false;
   for (const auto& state : core.keyspaces.all()) {
@@ -145,7 +89,7 @@ bool Session::Impl::is_refused() const {
     if (shared.slots.empty()) return true;
     if (const std::uint32_t number = lists.at_place(state->place); number != KeyspaceLists::none) {
       const Slot& slot = shared.slots[number];
-      if (slot.terms.here >= Access::write && !(slot.open && slot.open->redelivery.is_stuck())) continue;
+      if (slot.terms.here >= Access::write && !(slot.open && slot.open->pusher.is_stuck())) continue;
     }
     for (const IndexedDot& last : state->persisted_version().since({}))
       if (state->is_mine(last.actor) && !state->deliveries.is_on_hub(last)) return true;

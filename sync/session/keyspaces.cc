@@ -104,10 +104,9 @@ Session::Impl::Shared& Session::Impl::open(std::uint32_t number, bool may_ask) {
   const std::string kept = std::exchange(slot.kept, {});
   ByteReader in(kept);
   const std::uint64_t push_cursor = *in.varint();
-  slot.open = std::make_unique<Shared>(*this, *slot.state, slot.terms, *in.varint());
+  slot.open = std::make_unique<Shared>(*this, *slot.state, slot.terms, push_cursor, *in.varint());
   Shared& each = *slot.open;
   each.cuts = std::move(slot.cuts);
-  each.push_cursor = push_cursor;
   if (std::exchange(slot.is_unmet, false)) {
     --shared.unmet;
     if (shared.tells_unmet && may_ask) each.status.request(Reason::ask);
@@ -127,9 +126,9 @@ bool Session::Impl::keep(const Shared& each, std::string& kept) const {
   const KeyspaceState& state = each.state;
   const bool idle = each.peer.has_version() && is_at_rest(each) && !each.gate.has_offered() &&
                     state.own_work.all_sent() && due_of(each) == Agenda::never && each.status.can_rest() &&
-                    each.receiver.can_rest() && each.push_cursor == state.persisted_log_end();
+                    each.receiver.can_rest() && each.pusher.is_at_end();
   if (!idle) return false;
-  put_varint(kept, each.push_cursor);
+  put_varint(kept, state.persisted_log_end());
   put_varint(kept, each.status.passes_seen());
   each.status.pack(kept);
   return each.peer.pack(kept) && each.names.pack(kept);
@@ -203,7 +202,7 @@ bool Session::Impl::is_at_rest(const Shared& each) const {
 Session::Impl::Millis Session::Impl::due_of(const Shared& each) const {
   Millis due = Agenda::never;
   if (each.status.due()) due = std::min(due, *each.status.due());
-  if (must_help(each)) due = std::min(due, each.redelivery.due().value_or(due));
+  due = std::min(due, each.pusher.due());
   if (!each.believes() && each.state.safe.due()) due = std::min(due, *each.state.safe.due());
   if (has_cut_to_tell(each) && (each.cuts == nullptr || !each.cuts->now))
     due = std::min(due, each.cuts == nullptr ? Millis{0} : each.cuts->due);
@@ -217,7 +216,7 @@ void Session::Impl::handle_due(Shared& each, Time now) {
   if (has_cut_to_tell(each)) cuts_of(each).now = cuts_of(each).due <= now.monotonic;
   each.receiver.handle_due(now);
   each.sender.handle_due(now);
-  tend_deliveries(each, now);
+  each.pusher.tend_deliveries(now);
   each.shown_log_end(now);  // Another session may have begun to wait, and ended since.
   evaluate(each, now);
   if (is_void()) return;

@@ -56,6 +56,17 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
   return {};
 }
 
+// Keyspaces at rest have nothing to push.
+Result<void> Session::Impl::on(const Feed& feed, Time) {
+  peer.handle_feed(feed);
+  outbox.emit(feed);
+  for (const std::uint32_t number : shared.restless) {
+    open(number).pusher.handle_feed();
+    agenda.call(number);
+  }
+  return {};
+}
+
 Result<void> Session::Impl::on(const Addresses& addresses, Time) {
   if (peer.rules().may_introduce()) outbox.emit(PeersLearned{addresses.addresses});
   return {};
@@ -184,7 +195,7 @@ void Session::Impl::note_equal(Shared& each, Time now) {
   compare(each, now);
   each.gate.try_open(now, true);
   if (is_void()) return;
-  tend_deliveries(each, now);
+  each.pusher.tend_deliveries(now);
   schedule(each);
 }
 
@@ -205,7 +216,7 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
   each.gate.learn(*version);
   if (status.has_digests) {
     each.peer.learn_digests(status.digests);
-    if (each.status.handle_digests()) each.redelivery.handle_answer();
+    if (each.status.handle_digests()) each.pusher.handle_answer();
     ticks.answers_come = true;
     const ActorNames::Heard heard = each.names.hear(status, each.peer.version());
     if (heard.others) each.gate.learn({*heard.others, {}});
@@ -224,7 +235,7 @@ Result<void> Session::Impl::on(Shared& each, const Status& status, Time now) {
     compare(each, now);
   }
   evaluate(each, now);
-  if (!is_void()) tend_deliveries(each, now);
+  if (!is_void()) each.pusher.tend_deliveries(now);
   return {};
 }
 

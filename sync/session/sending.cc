@@ -108,48 +108,10 @@ bool Session::Impl::send_status(Shared& each, Time now) {
   return each.status.send(now);
 }
 
-// Pushes the next changes that the peer lacks and can apply. A pass brings the others, so nothing queues up
-// for a peer that is far behind.
+// Sends a push, or a status in place of changes that only a pass can bring.
 bool Session::Impl::send_push(Shared& each, Time now) {
-  if (!each.peer.has_version() || !each.gate.is_open() || each.sender.holds_up_pushes() || is_apart(each))
-    return false;
-  const RecentLog& log = each.state.log;
-  const std::uint64_t end = each.shown_log_end(now);
-  each.push_cursor = std::max(each.push_cursor, log.begin());
-  std::vector<LogEntry> entries;
-  std::size_t bytes = 0;
-  // Each change may need a fingerprint, and a message has room for only so many.
-  const auto has_room = [&] { return bytes < options.push_bytes && entries.size() < Prints::prints_max; };
-  for (; each.push_cursor < end && has_room(); ++each.push_cursor) {
-    const LogEntry entry = log[each.push_cursor];
-    if (!entry.whole || !may_push(each, each.push_cursor)) continue;
-    if (each.peer.sent()[entry.actor] + 1 != entry.first) continue;
-    // With its removed dots, the change might not fit into a message. After a status the peer asks for a
-    // pass, which brings the change leaf by leaf. It takes no pass from a writer, whose changes are smaller
-    // (check_limits() in engine_commit.cc).
-    const bool is_writer = each.terms.here < Access::carry;
-    const bool is_too_large = !is_writer && entry.size() > options.limits.message_bytes_max / 4;
-    // A pass also brings runs to an older peer, dot by dot.
-    if (is_too_large || (entry.has_runs && !peer.reads(Hello::reads_runs))) {
-      each.status.request(Reason::tell);
-      continue;
-    }
-    each.peer.note_sent(IndexedDot{entry.actor, entry.last()});
-    bytes += entry.size();
-    entries.push_back(entry);
-  }
-  if (entries.empty()) return each.status.is_requested() && send_status(each, now);
-  each.gate.send_prints(entries);
-  ChangeReader reader;
-  Push push;
-  push.keyspace = each.terms.mine;
-  push.changes = reader.read(entries, [&](std::uint32_t actor) { return each.names.name(actor); });
-  push.definitions = each.names.take_definitions();
-  metrics.changes_out += push.changes.size();
-  outbox.send(push);
-  // Devices wait until another hub has these changes.
-  if (each.is_hub() && each.state.safe.asks(peer.store())) questions.ask(each.terms.number);
-  return true;
+  if (!each.pusher.is_ready() || each.sender.holds_up_pushes() || is_apart(each)) return false;
+  return each.pusher.send(now) || (each.status.is_requested() && send_status(each, now));
 }
 
 // Creates the next frames. Returns false if there is nothing to send.
@@ -168,7 +130,7 @@ bool Session::Impl::send_next(Time now) {
     Shared& each = open(agenda.front());
     ++metrics.keyspaces_looked_at;
     meet_strangers(each);
-    if (must_help(each)) tend_deliveries(each, now);
+    if (each.pusher.must_help()) each.pusher.tend_deliveries(now);
     const bool sent = each.sender.state() == PassSender::State::holding_end
                           ? each.sender.send_held_end(now)
                           : send_status(each, now) || each.receiver.send_want(now) ||

@@ -5,7 +5,6 @@
 //   keyspaces.cc         finds the keyspaces where there is something to do
 //   passes.cc            decides what to ask for, and merges it
 //   digest_passes.cc     finds differences by hashes
-//   feeds.cc             decides which changes are pushed on this link
 //   border.cc            applies what each side may do
 //   devices.cc           shows devices only safe changes
 //   rival_orders.cc      keeps apart what was founded twice
@@ -40,6 +39,7 @@
 #include "sync/session/pass_sender.h"
 #include "sync/session/peer_knowledge.h"
 #include "sync/session/pending_acks.h"
+#include "sync/session/pusher.h"
 #include "sync/session/redelivery.h"
 #include "sync/session/request_queue.h"
 #include "sync/session/status_sender.h"
@@ -56,20 +56,22 @@ struct Session::Impl : LinkContext {
 
   // A keyspace that both sides serve, while there is something to do.
   struct Shared : LinkedKeyspace {
-    Shared(LinkContext& on, KeyspaceState& keyspace, const KeyspaceTerms& settled, std::uint64_t passes_seen)
-        : LinkedKeyspace(on, keyspace, settled), status(*this, peer, passes_seen) {}
+    Shared(LinkContext& on, KeyspaceState& keyspace, const KeyspaceTerms& settled, std::uint64_t push_cursor,
+           std::uint64_t passes_seen)
+        : LinkedKeyspace(on, keyspace, settled),
+          status(*this, peer, passes_seen),
+          pusher(*this, peer, status, gate, push_cursor) {}
 
     bool is_equal = false;  // Equal at the last comparison, and unchanged since.
     bool is_rival_reported = false;
     PeerKnowledge peer{*this};
     StatusSender status;
     OwnWorkGate gate{*this, peer};
+    Pusher pusher;
     PassSender sender{*this, peer, gate};
     PassReceiver receiver{*this, peer, status, gate};
-    std::uint64_t push_cursor = 0;  // Older log entries need no push.
 
     std::unique_ptr<CutTalk> cuts;  // Null before there are members.
-    Redelivery redelivery;          // Of our changes, if the peer asks for none.
   };
 
   // A keyspace that both sides serve.
@@ -191,18 +193,12 @@ struct Session::Impl : LinkContext {
   Result<void> on(const Counted& count, Time now);
   void merge_cut(Shared& each, Time now);
   static void renumber_cut(Shared& each, const MetStranger& met);
-  // ---- feeds (feeds.cc) ----
-  void choose_feed(Feed::Kind kind);
-  bool may_push(const Shared& each, std::uint64_t number) const;
   Result<void> on(const Feed& feed, Time now);
   // ---- what each side may do (border.cc) ----
   void adopt(std::string_view keyspace, Time now);
   bool take_offer(const std::string& name, Time now);
   void set_access(std::string_view keyspace, Access access, Time now);
-  void tend_deliveries(Shared& each, Time now);
-  void report_refusal(Shared& each, std::uint64_t place, std::string_view reason);
   bool is_refused() const;
-  bool must_help(const Shared& each) const;
   // ---- what devices may see (devices.cc) ----
   // ---- agreed keyspaces that were founded twice (rival_orders.cc) ----
   bool has_rival(const KeyspaceState* agreed) const;

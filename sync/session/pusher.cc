@@ -1,0 +1,141 @@
+#include "sync/session/pusher.h"
+
+#include <algorithm>
+
+#include "fmt/core.h"
+
+namespace syncline {
+
+bool Pusher::send(Time now) {
+  const std::vector<LogEntry> entries = take_entries(now);
+  if (entries.empty()) return false;
+  gate_.send_prints(entries);
+  ChangeReader reader;
+  Push push;
+  push.keyspace = keyspace_.terms.mine;
+  push.changes = reader.read(entries, [&](std::uint32_t actor) { return keyspace_.names.name(actor); });
+  push.definitions = keyspace_.names.take_definitions();
+  link_.metrics.changes_out += push.changes.size();
+  link_.outbox.send(push);
+  // Devices wait until another hub has these changes.
+  if (keyspace_.is_hub() && keyspace_.state.safe.asks(link_.peer.store()))
+    link_.questions.ask(keyspace_.terms.number);
+  return true;
+}
+
+// Moves the cursor past the changes for one push, and returns them.
+std::vector<LogEntry> Pusher::take_entries(Time now) {
+  const RecentLog& log = keyspace_.state.log;
+  const std::uint64_t end = keyspace_.shown_log_end(now);
+  cursor_ = std::max(cursor_, log.begin());
+  std::vector<LogEntry> entries;
+  std::size_t bytes = 0;
+  // Each change may need a fingerprint, and a message has room for only so many.
+  const auto has_room = [&] {
+    return bytes < link_.options.push_bytes && entries.size() < Prints::prints_max;
+  };
+  for (; cursor_ < end && has_room(); ++cursor_) {
+    const LogEntry entry = log[cursor_];
+    if (!entry.whole || !may_push(cursor_)) continue;
+    if (peer_.sent()[entry.actor] + 1 != entry.first) continue;
+    if (needs_pass(entry)) {
+      status_.request(StatusSender::Reason::tell);  // Then the peer asks for one.
+      continue;
+    }
+    peer_.note_sent(IndexedDot{entry.actor, entry.last()});
+    bytes += entry.size();
+    entries.push_back(entry);
+  }
+  return entries;
+}
+
+// Returns whether this link is on the way of the change with this number in the log.
+bool Pusher::may_push(std::uint64_t number) const {
+  const LogEntry entry = keyspace_.state.log[number];
+  const Access access = keyspace_.terms.here;
+  // A peer that lets us only write refuses the changes of others.
+  if (access < Access::write || (access < Access::carry && !keyspace_.state.is_mine(entry.actor)))
+    return false;
+  if (redelivery_.forces(number)) return true;
+  if (link_.peer.wants() == Feed::Kind::none || link_.peer.gives() == Feed::Kind::none) return false;
+  return link_.peer.wants() == Feed::Kind::all || link_.options.relay || entry.origin != Origin::elsewhere;
+}
+
+// Returns whether only a pass can bring the change to this peer, leaf by leaf.
+bool Pusher::needs_pass(const LogEntry& entry) const {
+  // With its removed dots, the change might not fit into a message. The peer takes no pass from a writer,
+  // whose changes are smaller (check_limits() in engine_commit.cc).
+  const bool is_writer = keyspace_.terms.here < Access::carry;
+  const bool is_too_large = !is_writer && entry.size() > link_.options.limits.message_bytes_max / 4;
+  // An older peer can't read runs.
+  return is_too_large || (entry.has_runs && !link_.peer.reads(Hello::reads_runs));
+}
+
+void Pusher::handle_feed() {
+  // Goes back as far as this many pushes reach. A pass brings older changes with less traffic.
+  constexpr std::size_t pushes_again = 4;
+  const RecentLog& log = keyspace_.state.log;
+  cursor_ = std::clamp(cursor_, log.begin(), log.end());
+  for (std::size_t bytes = 0; cursor_ > log.begin(); --cursor_) {
+    bytes += log[cursor_ - 1].size();
+    if (bytes > pushes_again * link_.options.push_bytes) break;
+  }
+}
+
+// ---- on a device ----
+
+void Pusher::tend_deliveries(Time now) {
+  const Access access = keyspace_.terms.here;
+  const bool is_tracked =
+      access < Access::carry || (link_.options.attached && keyspace_.state.deliveries.are_tracked());
+  if (!is_tracked || !peer_.has_version()) return;
+  const LocalVersion& hub = peer_.version().known;
+  const auto lacking = keyspace_.state.note_deliveries(link_.peer.store(), hub);
+  if (!lacking) link_.core.queue_events(keyspace_.state);  // The log may drop them now.
+  if (lacking && access < Access::write) report_refusal(*lacking, "the hub lets this replica only read");
+  if (access != Access::write || !gate_.is_open()) return;
+  bool was_sent = false;
+  bool is_coming = false;  // Another hub has it and passes it on.
+  if (lacking) {
+    const LogEntry entry = keyspace_.state.log[*lacking];
+    was_sent = peer_.sent()[entry.actor] >= entry.first;
+    is_coming = link_.peer.gives() == Feed::Kind::none && !keyspace_.state.deliveries.is_open(entry);
+  }
+  const Millis patience = was_sent || is_coming                    ? 2 * link_.options.tick_interval
+                          : link_.peer.gives() == Feed::Kind::none ? link_.options.pass_grace
+                                                                   : Millis{0};
+  switch (redelivery_.next(lacking, was_sent, now.monotonic, patience)) {
+    case Redelivery::Step::none:
+      return;
+    case Redelivery::Step::ask:
+      status_.request(StatusSender::Reason::ask);
+      break;
+    case Redelivery::Step::send:
+      if (was_sent) report_refusal(*lacking, "the hub lacks an earlier change, or limits this name");
+      peer_.forget_unacknowledged();
+      cursor_ = std::min(cursor_, *lacking);
+      redelivery_.force_until(keyspace_.state.persisted_log_end());
+      break;
+  }
+  keyspace_.wake();
+}
+
+bool Pusher::must_help() const {
+  const KeyspaceState& state = keyspace_.state;
+  if (link_.peer.gives() != Feed::Kind::none || keyspace_.terms.here != Access::write ||
+      !peer_.has_version() || !gate_.is_open() || state.self() == ActorTable::none)
+    return false;
+  return !state.deliveries.is_on_hub({state.self(), state.persisted_version()[state.self()]});
+}
+
+// Tells the application of the first change that waits, once for each link. Later changes wait behind it.
+void Pusher::report_refusal(std::uint64_t place, std::string_view reason) {
+  const KeyspaceState& state = keyspace_.state;
+  const LogEntry entry = state.log[place];
+  if (state.deliveries.is_on_hub({entry.actor, entry.last()}) || !redelivery_.note_refused(place)) return;
+  link_.core.notice(
+      Notice::Kind::change_refused, state,
+      fmt::format("change {}: {}", to_string(Dot{state.actors[entry.actor], entry.last()}), reason));
+}
+
+}  // namespace syncline

@@ -1,0 +1,79 @@
+// Pushes the changes of one keyspace to the peer. It keeps no queue, only a place in the recent log.
+//
+// If every replica pushed everything that its peers lack, each would get most changes many times. So a change
+// takes one way: a device pushes it to one hub, this hub pushes it to all others, and each hub pushes it to
+// its devices. The feeds of a link say which part of that way it is.
+//
+// A hub never asks a device for data. So on a device, the pusher also goes back in the log for changes that
+// the hub still lacks. Redelivery has the states for that.
+//
+// Internal to sync/.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "sync/session/linked_keyspace.h"
+#include "sync/session/own_work_gate.h"
+#include "sync/session/peer_knowledge.h"
+#include "sync/session/redelivery.h"
+#include "sync/session/status_sender.h"
+
+namespace syncline {
+
+class Pusher {
+ public:
+  using Millis = std::chrono::milliseconds;
+
+  // Log entries before `cursor` need no push.
+  Pusher(LinkedKeyspace& keyspace, PeerKnowledge& peer, StatusSender& status, const OwnWorkGate& gate,
+         std::uint64_t cursor)
+      : link_(keyspace.link),
+        keyspace_(keyspace),
+        peer_(peer),
+        status_(status),
+        gate_(gate),
+        cursor_(cursor) {}
+
+  // Returns whether enough is known of the peer to push.
+  bool is_ready() const { return peer_.has_version() && gate_.is_open(); }
+  // Pushes the next changes that the peer lacks and can apply, and returns whether there were any. A pass
+  // brings the others, so nothing queues up for a peer that is far behind. The pusher must be ready.
+  bool send(Time now);
+  // Returns whether it has looked at all changes on disk.
+  bool is_at_end() const { return cursor_ == keyspace_.state.persisted_log_end(); }
+  // Reads the newest part of the log again, after the peer chose another feed.
+  void handle_feed();
+
+  // ---- on a device ----
+  // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
+  void tend_deliveries(Time now);
+  // Notes that the hub answered a status that asked.
+  void handle_answer() { redelivery_.handle_answer(); }
+  // Returns whether the peer is the reserve hub of this device, and no hub has the device's newest change.
+  // Then the active hub may stand still, so the reserve hub gets the change after `pass_grace`.
+  bool must_help() const;
+  // Returns when to call tend_deliveries() if nothing happens before.
+  Millis due() const { return must_help() ? redelivery_.due().value_or(Agenda::never) : Agenda::never; }
+  // Returns whether the hub still lacks a change that it got and didn't accept.
+  bool is_stuck() const { return redelivery_.is_stuck(); }
+
+ private:
+  std::vector<LogEntry> take_entries(Time now);
+  bool may_push(std::uint64_t number) const;
+  bool needs_pass(const LogEntry& entry) const;
+  void report_refusal(std::uint64_t place, std::string_view reason);
+
+  LinkContext& link_;
+  LinkedKeyspace& keyspace_;
+  PeerKnowledge& peer_;
+  StatusSender& status_;
+  const OwnWorkGate& gate_;
+
+  std::uint64_t cursor_;  // The next entry of the log to look at.
+  Redelivery redelivery_;
+};
+
+}  // namespace syncline
