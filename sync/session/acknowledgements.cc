@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sync/session/session_impl.h"
+#include "sync/session/cut_talk.h"
 
 namespace syncline {
 namespace {
@@ -14,95 +14,92 @@ bool speaks_of_any(const Acknowledgements& known) {
 
 }  // namespace
 
-CutTalk& Session::Impl::cuts_of(Shared& each) {
-  if (each.cuts == nullptr) each.cuts = std::make_unique<CutTalk>();
-  return *each.cuts;
+CutTalk::Talk& CutTalk::talk() {
+  if (talk_ == nullptr) talk_ = std::make_unique<Talk>();
+  return *talk_;
 }
 
-bool Session::Impl::has_cut_to_tell(const Shared& each) const {
-  const Acknowledgements& known = each.state.stability.acknowledgements();
+bool CutTalk::has_news() const {
+  const Acknowledgements& known = keyspace_.state.stability.acknowledgements();
   const bool anything = known.epoch > 0 || known.stable.size() > 0;
-  const bool told = each.cuts != nullptr && each.cuts->told == each.state.stability.revision() &&
-                    each.cuts->members == known.members;
-  return anything && !told && !core.members.list.empty() && each.peer.has_version() &&
-         each.names.peer_knows_all();
+  const bool told = talk_ != nullptr && talk_->told == keyspace_.state.stability.revision() &&
+                    talk_->members == known.members;
+  return anything && !told && !link_.core.members.list.empty() && peer_.has_version() &&
+         keyspace_.names.peer_knows_all();
 }
 
-// Acknowledges what is on disk here, and passes on what other members acknowledged.
-bool Session::Impl::send_cut(Shared& each, Time now) {
-  if (core.members.list.empty() || !each.gate.is_open() ||
-      each.sender.state() == PassSender::State::holding_end)
-    return false;
-  CutTalk& cuts = cuts_of(each);
+bool CutTalk::send(Time now) {
+  if (link_.core.members.list.empty()) return false;
+  Talk& cuts = talk();
   // What the peer sent before may fit the new list of members.
-  if (std::exchange(cuts.list, core.members.revision) != core.members.revision) cuts.waits = true;
-  if (cuts.waits) merge_cut(each, now);
-  core.acknowledge(each.state, now);
-  if (!has_cut_to_tell(each) || now.monotonic < cuts.due) return false;
-  const Acknowledgements& known = each.state.stability.acknowledgements();
+  if (std::exchange(cuts.list, link_.core.members.revision) != link_.core.members.revision) cuts.waits = true;
+  if (cuts.waits) merge(now);
+  link_.core.acknowledge(keyspace_.state, now);
+  if (!has_news() || now.monotonic < cuts.due) return false;
+  const Acknowledgements& known = keyspace_.state.stability.acknowledgements();
   cuts.members = known.members;
-  cuts.told = each.state.stability.revision();
+  cuts.told = keyspace_.state.stability.revision();
   // At most one per tick, because links may be slow.
-  cuts.due = now.monotonic + options.tick_interval;
+  cuts.due = now.monotonic + link_.options.tick_interval;
   cuts.now = false;
   Cut cut;
-  cut.keyspace = each.terms.mine;
+  cut.keyspace = keyspace_.terms.mine;
   cut.members = known.members;
   cut.epoch = known.epoch;
   cut.acknowledged = known.by;
   if (std::exchange(cuts.sent, known.members) != known.members) cuts.stable = {};
-  put_versions(each, known, cut);
-  if (cut.stable_heard.size() + cut.heard.size() + each.names.size() > options.limits.list_entries_max)
+  put_versions(known, cut);
+  if (cut.stable_heard.size() + cut.heard.size() + keyspace_.names.size() >
+      link_.options.limits.list_entries_max)
     // The list is too long for a message, so nothing gets stable for now.
     return false;
   cuts.stable = known.stable;
-  cut.definitions = each.names.take_definitions();
-  outbox.send(cut);
+  cut.definitions = keyspace_.names.take_definitions();
+  link_.outbox.send(cut);
   return true;
 }
 
 // Returns whether it takes fewer entries to send only the differences from our version.
-bool Session::Impl::is_shorter_as_status(const Shared& each, const LocalVersion& version,
-                                         std::size_t entries) const {
-  if (entries <= each.names.size()) return false;
+bool CutTalk::is_shorter_as_status(const LocalVersion& version, std::size_t entries) const {
+  if (entries <= keyspace_.names.size()) return false;
   const std::size_t differ =
-      version.since(each.names.told()).size() + each.names.told().since(version).size();
-  return each.names.size() + differ < entries;
+      version.since(keyspace_.names.told()).size() + keyspace_.names.told().since(version).size();
+  return keyspace_.names.size() + differ < entries;
 }
 
-void Session::Impl::put_versions(Shared& each, const Acknowledgements& known, Cut& cut) {
-  const CutTalk& cuts = cuts_of(each);
+void CutTalk::put_versions(const Acknowledgements& known, Cut& cut) {
+  const Talk& cuts = talk();
   const std::vector<IndexedDot> stable = known.stable.since(cuts.stable);
   const std::vector<IndexedDot> met = known.is_open() ? known.met.since(known.stable) : stable;
-  cut.stable_as_status = is_shorter_as_status(each, known.stable, stable.size());
-  cut.met_as_status = known.is_open() && is_shorter_as_status(each, known.met, met.size());
+  cut.stable_as_status = is_shorter_as_status(known.stable, stable.size());
+  cut.met_as_status = known.is_open() && is_shorter_as_status(known.met, met.size());
   // For actors without a name, the peer uses what it knows of our version. So name all that changed since.
   if (cut.stable_as_status || cut.met_as_status)
-    each.names.name_differing(each.state.persisted_version(), each.names.told());
-  if (cut.stable_as_status) each.names.name_differing(known.stable, each.names.told());
-  if (cut.met_as_status) each.names.name_differing(known.met, each.names.told());
-  if (!cut.stable_as_status) cut.stable = each.names.named(stable);
-  cut.stable_heard = each.names.named(known.stable_heard.since(known.stable));
+    keyspace_.names.name_differing(keyspace_.state.persisted_version(), keyspace_.names.told());
+  if (cut.stable_as_status) keyspace_.names.name_differing(known.stable, keyspace_.names.told());
+  if (cut.met_as_status) keyspace_.names.name_differing(known.met, keyspace_.names.told());
+  if (!cut.stable_as_status) cut.stable = keyspace_.names.named(stable);
+  cut.stable_heard = keyspace_.names.named(known.stable_heard.since(known.stable));
   if (known.is_open()) {
-    if (!cut.met_as_status) cut.met = each.names.named(met);
-    cut.heard = each.names.named(known.heard.since(known.met));
+    if (!cut.met_as_status) cut.met = keyspace_.names.named(met);
+    cut.heard = keyspace_.names.named(known.heard.since(known.met));
   }
   // Entries of all actors that this message names.
-  if (cut.stable_as_status) cut.stable = each.names.named_entries(known.stable);
-  if (cut.met_as_status) cut.met = each.names.named_entries(known.met);
+  if (cut.stable_as_status) cut.stable = keyspace_.names.named_entries(known.stable);
+  if (cut.met_as_status) cut.met = keyspace_.names.named_entries(known.met);
 }
 
-Result<void> Session::Impl::on(Shared& each, const Cut& cut, Time now) {
-  if (!each.believes()) return {};
+Result<void> CutTalk::handle(const Cut& cut, Time now) {
+  if (!keyspace_.believes()) return {};
   if (cut.epoch > epoch_max) return failure(Errc::malformed, "an impossible epoch");
   const auto told = [&](const std::vector<IndexedDot>& entries, bool as_status) {
-    return as_status ? each.names.version_of(entries, each.names.unnamed_of_peer(each.peer.version()))
-                     : each.names.version_of(entries);
+    return as_status ? keyspace_.names.version_of(entries, keyspace_.names.unnamed_of_peer(peer_.version()))
+                     : keyspace_.names.version_of(entries);
   };
   const auto stable = told(cut.stable, cut.stable_as_status);
-  const auto stable_heard = each.names.version_of(cut.stable_heard);
+  const auto stable_heard = keyspace_.names.version_of(cut.stable_heard);
   const auto met = told(cut.met, cut.met_as_status);
-  const auto heard = each.names.version_of(cut.heard);
+  const auto heard = keyspace_.names.version_of(cut.heard);
   if (!stable || !stable_heard || !met || !heard)
     return failure(Errc::malformed, "an actor without definition");
   const auto take = [&cut](Acknowledgements& into, const LocalVersion& stable_of,
@@ -123,18 +120,18 @@ Result<void> Session::Impl::on(Shared& each, const Cut& cut, Time now) {
     into.heard = into.met;
     into.heard.merge(heard_of);
   };
-  CutTalk& cuts = cuts_of(each);
+  Talk& cuts = talk();
   take(cuts.peer, stable->known, stable_heard->known, met->known, heard->known);
   if (cuts.strange == nullptr) cuts.strange = std::make_unique<Acknowledgements>();
   take(*cuts.strange, stable->strangers, stable_heard->strangers, met->strangers, heard->strangers);
   cuts.waits = true;
-  merge_cut(each, now);
+  merge(now);
   return {};
 }
 
-void Session::Impl::renumber_cut(Shared& each, const MetStranger& met) {
-  if (each.cuts == nullptr || each.cuts->strange == nullptr) return;
-  CutTalk& cuts = *each.cuts;
+void CutTalk::renumber(const MetStranger& met) {
+  if (talk_ == nullptr || talk_->strange == nullptr) return;
+  Talk& cuts = *talk_;
   const std::uint32_t number = met.stranger - strangers_begin;
   for (LocalVersion Acknowledgements::*version : {&Acknowledgements::stable, &Acknowledgements::stable_heard,
                                                   &Acknowledgements::met, &Acknowledgements::heard}) {
@@ -148,20 +145,30 @@ void Session::Impl::renumber_cut(Shared& each, const MetStranger& met) {
 
 // Merges what the peer sent, once both sides have the same list of members and the keyspace knows all actors
 // in it.
-void Session::Impl::merge_cut(Shared& each, Time now) {
-  CutTalk& cuts = cuts_of(each);
-  if (cuts.peer.members != core.members.list.hash() || core.members.list.empty()) return;
+void CutTalk::merge(Time now) {
+  Talk& cuts = talk();
+  if (cuts.peer.members != link_.core.members.list.hash() || link_.core.members.list.empty()) return;
   cuts.waits = false;
   // Wait until the keyspace knows these actors.
   if (cuts.strange != nullptr && speaks_of_any(*cuts.strange)) return;
   cuts.strange.reset();
-  core.merge_acknowledgements(each.state, cuts.peer, now);
+  link_.core.merge_acknowledgements(keyspace_.state, cuts.peer, now);
   // The peer missed something, so send it again.
-  if (cuts.peer.epoch < each.state.stability.acknowledgements().epoch) cuts.told = 0;
-  if (cuts.peer != each.state.stability.acknowledgements()) return;
+  if (cuts.peer.epoch < keyspace_.state.stability.acknowledgements().epoch) cuts.told = 0;
+  if (cuts.peer != keyspace_.state.stability.acknowledgements()) return;
   // The peer knows all of it.
-  cuts.told = each.state.stability.revision();
+  cuts.told = keyspace_.state.stability.revision();
   cuts.members = cuts.peer.members;
+}
+
+CutTalk::Millis CutTalk::due() const {
+  if (!has_news()) return Agenda::never;
+  if (talk_ == nullptr) return Millis{0};
+  return talk_->now ? Agenda::never : talk_->due;
+}
+
+void CutTalk::handle_due(Time now) {
+  if (has_news()) talk().now = talk().due <= now.monotonic;
 }
 
 }  // namespace syncline

@@ -104,9 +104,9 @@ Session::Impl::Shared& Session::Impl::open(std::uint32_t number, bool may_ask) {
   const std::string kept = std::exchange(slot.kept, {});
   ByteReader in(kept);
   const std::uint64_t push_cursor = *in.varint();
-  slot.open = std::make_unique<Shared>(*this, *slot.state, slot.terms, push_cursor, *in.varint());
+  slot.open = std::make_unique<Shared>(*this, *slot.state, slot.terms, push_cursor, *in.varint(),
+                                       std::move(slot.cuts));
   Shared& each = *slot.open;
-  each.cuts = std::move(slot.cuts);
   if (std::exchange(slot.is_unmet, false)) {
     --shared.unmet;
     if (shared.tells_unmet && may_ask) each.status.request(Reason::ask);
@@ -139,7 +139,7 @@ bool Session::Impl::rest(Shared& each) {
   if (!keep(each, kept)) return false;
   Slot& slot = shared.slots[each.terms.number];
   slot.kept = kept;
-  slot.cuts = std::move(each.cuts);
+  slot.cuts = each.cuts.take_kept();
   slot.open.reset();
   return true;
 }
@@ -204,8 +204,7 @@ Session::Impl::Millis Session::Impl::due_of(const Shared& each) const {
   if (each.status.due()) due = std::min(due, *each.status.due());
   due = std::min(due, each.pusher.due());
   if (!each.believes() && each.state.safe.due()) due = std::min(due, *each.state.safe.due());
-  if (has_cut_to_tell(each) && (each.cuts == nullptr || !each.cuts->now))
-    due = std::min(due, each.cuts == nullptr ? Millis{0} : each.cuts->due);
+  due = std::min(due, each.cuts.due());
   return std::min(due, each.receiver.due(is_apart(each)));
 }
 
@@ -213,7 +212,7 @@ void Session::Impl::handle_due(Shared& each, Time now) {
   meet_strangers(each);
   each.status.handle_due(now);  // poll_frame() sends them when there is room.
   // poll_frame() also sends what members have.
-  if (has_cut_to_tell(each)) cuts_of(each).now = cuts_of(each).due <= now.monotonic;
+  each.cuts.handle_due(now);
   each.receiver.handle_due(now);
   each.sender.handle_due(now);
   each.pusher.tend_deliveries(now);

@@ -13,7 +13,7 @@ void Session::Impl::meet_strangers(Shared& each) {
     each.receiver.renumber(met);
     each.status.renumber(met);
     each.sender.renumber(met);
-    renumber_cut(each, met);
+    each.cuts.renumber(met);
   }
 }
 

@@ -281,6 +281,8 @@ Result<void> Session::Impl::take_changes(Shared& each, const Push& push, const O
   return {};
 }
 
+Result<void> Session::Impl::on(Shared& each, const Cut& cut, Time now) { return each.cuts.handle(cut, now); }
+
 Result<void> Session::Impl::on(Shared& each, const AskPrints& ask, Time) {
   each.gate.handle(ask);
   return {};

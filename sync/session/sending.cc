@@ -131,12 +131,14 @@ bool Session::Impl::send_next(Time now) {
     ++metrics.keyspaces_looked_at;
     meet_strangers(each);
     if (each.pusher.must_help()) each.pusher.tend_deliveries(now);
-    const bool sent = each.sender.state() == PassSender::State::holding_end
-                          ? each.sender.send_held_end(now)
-                          : send_status(each, now) || each.receiver.send_want(now) ||
-                                (each.status.is_requested() && send_status(each, now)) ||
-                                send_push(each, now) || each.status.send_question() ||
-                                each.sender.send_chunk(now) || send_cut(each, now);
+    const bool sent =
+        each.sender.state() == PassSender::State::holding_end
+            ? each.sender.send_held_end(now)
+            : send_status(each, now) || each.receiver.send_want(now) ||
+                  (each.status.is_requested() && send_status(each, now)) || send_push(each, now) ||
+                  each.status.send_question() || each.sender.send_chunk(now) ||
+                  (each.gate.is_open() && each.sender.state() != PassSender::State::holding_end &&
+                   each.cuts.send(now));
     sent ? agenda.defer_front() : agenda.finish_front();
     schedule(each);
     if (sent) return true;

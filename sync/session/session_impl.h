@@ -57,10 +57,11 @@ struct Session::Impl : LinkContext {
   // A keyspace that both sides serve, while there is something to do.
   struct Shared : LinkedKeyspace {
     Shared(LinkContext& on, KeyspaceState& keyspace, const KeyspaceTerms& settled, std::uint64_t push_cursor,
-           std::uint64_t passes_seen)
+           std::uint64_t passes_seen, CutTalk::Kept kept)
         : LinkedKeyspace(on, keyspace, settled),
           status(*this, peer, passes_seen),
-          pusher(*this, peer, status, gate, push_cursor) {}
+          pusher(*this, peer, status, gate, push_cursor),
+          cuts(*this, peer, std::move(kept)) {}
 
     bool is_equal = false;  // Equal at the last comparison, and unchanged since.
     bool is_rival_reported = false;
@@ -71,7 +72,7 @@ struct Session::Impl : LinkContext {
     PassSender sender{*this, peer, gate};
     PassReceiver receiver{*this, peer, status, gate};
 
-    std::unique_ptr<CutTalk> cuts;  // Null before there are members.
+    CutTalk cuts;
   };
 
   // A keyspace that both sides serve.
@@ -82,7 +83,7 @@ struct Session::Impl : LinkContext {
     KeyspaceTerms terms;
     Digest counted;                // Its part of tick_sum.
     std::unique_ptr<Shared> open;  // Null unless open.
-    std::unique_ptr<CutTalk> cuts;
+    CutTalk::Kept cuts;
     // Unless open: what open() needs to continue.
     std::string kept;
     bool is_unmet = true;
@@ -141,11 +142,6 @@ struct Session::Impl : LinkContext {
   bool send_status(Shared& each, Time now);
   bool send_push(Shared& each, Time now);
   bool send_next(Time now);
-  bool send_cut(Shared& each, Time now);
-  static CutTalk& cuts_of(Shared& each);
-  bool has_cut_to_tell(const Shared& each) const;
-  bool is_shorter_as_status(const Shared& each, const LocalVersion& version, std::size_t entries) const;
-  void put_versions(Shared& each, const Acknowledgements& known, Cut& cut);
   bool ask(std::string_view keyspace, std::string_view leaf, std::string_view request);
   bool send_ask(Time now);
 
@@ -191,8 +187,6 @@ struct Session::Impl : LinkContext {
   Result<void> on(Shared& each, const Proposal& proposal, Time now);
   Result<void> on(Shared& each, const AskCount& ask, Time now);
   Result<void> on(const Counted& count, Time now);
-  void merge_cut(Shared& each, Time now);
-  static void renumber_cut(Shared& each, const MetStranger& met);
   Result<void> on(const Feed& feed, Time now);
   // ---- what each side may do (border.cc) ----
   void adopt(std::string_view keyspace, Time now);
