@@ -104,8 +104,10 @@ syncline_library(sync
     session/devices.cc
     session/digest_passes.cc
     session/hub_choice.h
+    session/keyspace_announcer.cc
     session/keyspace_lists.h
-    session/keyspaces.cc
+    session/keyspace_session.cc
+    session/keyspace_session.h
     session/lag.cc
     session/link_context.h
     session/session_peer.h
@@ -120,7 +122,6 @@ syncline_library(sync
     session/pass_receiver.h
     session/pass_sender.cc
     session/pass_sender.h
-    session/passes.cc
     session/peer_knowledge.cc
     session/peer_knowledge.h
     session/pending_acks.cc
@@ -135,10 +136,14 @@ syncline_library(sync
     session/rival_orders.cc
     session/sending.cc
     session/session_impl.h
+    session/shared_keyspaces.cc
+    session/shared_keyspaces.h
     session/status_sender.cc
     session/status_sender.h
     session/strangers.cc
     session/strangers.h
+    session/tick_timer.h
+    session/ticks.cc
     session/version_questions.h
     stability/membership.cc
     stability/stability.cc

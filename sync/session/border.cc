@@ -52,47 +52,27 @@ bool LinkedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
          link.core.may_begin(state, names.strangers().id_of(dot.actor), now);
 }
 
-// Notes what the application said about a keyspace. The peer learns of the keyspace now if it may.
-void Session::Impl::set_access(std::string_view keyspace, Access access, Time now) {
-  if (!peer.rules().needs_answer(keyspace)) return;
-  peer.set_access(keyspace, access);
-  const auto let_in = [&](const std::string& name) {
-    KeyspaceState* const here = engine.find_keyspace(name);
-    if (here != nullptr) {
-      // Otherwise announce_keyspaces() comes to it.
-      if (here->place < shared.keyspaces_seen && is_served(here->name)) announce({here});
-    } else if (lists.offers().contains(name)) {
-      if (!take_offer(name, now)) core.events.add(KeyspacesOffered{{name}});
-    }
-  };
-  let_in(std::string(keyspace));
-  // The votes were shut until the answer about their keyspace came.
-  if (is_agreed(keyspace) && !peer.rules().needs_answer(votes_about(keyspace))) let_in(votes_about(keyspace));
-}
-
-// Lets evaluate() ask for one pass. A keyspace that isn't shared yet begins with a status anyway.
+// Lets the receiver ask for one pass. A keyspace that isn't shared yet begins with a status anyway.
 void Session::Impl::adopt(std::string_view keyspace, Time now) {
-  const bool may_write = peer.rules().of(keyspace) == Access::write || peer.rules().needs_answer(keyspace);
+  const AccessRules& rules = link.peer.rules();
+  const bool may_write = rules.of(keyspace) == Access::write || rules.needs_answer(keyspace);
   if (!may_write || has_votes(keyspace) || is_agreed(keyspace)) return;
-  peer.adopt(keyspace);
-  Shared* const each = find_shared(engine.find_keyspace(keyspace));
+  link.peer.adopt(keyspace);
+  KeyspaceSession* const each = shared.find(keyspace);
   if (each == nullptr) return;
-  each->status.request(Reason::ask);
-  evaluate(*each, now);
-  if (!is_void()) look_at(*each);
+  each->ask_for_status();
+  each->evaluate(now);
+  if (!is_void()) shared.look_at(*each);
 }
 
 bool Session::Impl::is_refused() const {
-  if (!options.attached || !core.work.writes_as || !ticks.begun) return false;
-  for (const auto& state : core.keyspaces.all()) {
-    if (!is_served(state->name)) continue;
-    if (shared.slots.empty()) return true;
-    if (const std::uint32_t number = lists.at_place(state->place); number != KeyspaceLists::none) {
-      const Slot& slot = shared.slots[number];
-      if (slot.terms.here >= Access::write && !(slot.open && slot.open->pusher.is_stuck())) continue;
-    }
-    for (const IndexedDot& last : state->persisted_version().since({}))
-      if (state->is_mine(last.actor) && !state->deliveries.is_on_hub(last)) return true;
+  if (!link.options.attached || !link.core.work.writes_as || !shared.is_ticking()) return false;
+  for (const auto& keyspace : link.core.keyspaces.all()) {
+    if (!is_served(keyspace->name)) continue;
+    if (shared.empty()) return true;
+    if (shared.accepts_changes(*keyspace)) continue;
+    for (const IndexedDot& last : keyspace->persisted_version().since({}))
+      if (keyspace->is_mine(last.actor) && !keyspace->deliveries.is_on_hub(last)) return true;
   }
   return false;
 }

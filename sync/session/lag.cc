@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "crdt/hlc.h"
-#include "sync/session/session_impl.h"
+#include "sync/session/shared_keyspaces.h"
 
 namespace syncline {
 namespace {
@@ -29,14 +29,13 @@ void add_missing(const KeyspaceState& keyspace, const LocalVersion& peer, PeerLa
 
 }  // namespace
 
-PeerLag Session::lag() const {
+PeerLag SharedKeyspaces::lag() {
+  look_for_changes();
   PeerLag lag;
-  if (impl_->is_void()) return lag;
-  impl_->look_for_changes();
-  for (const std::uint32_t number : impl_->shared.restless) {
-    const Impl::Shared* const each = impl_->shared.slots[number].open.get();
-    if (each != nullptr && each->peer.has_version())
-      add_missing(each->state, each->peer.version().known, lag);
+  for (const std::uint32_t number : restless_) {
+    const KeyspaceSession* const each = slots_[number].session.get();
+    if (each != nullptr && each->peer().has_version())
+      add_missing(each->keyspace().state, each->peer().version().known, lag);
   }
   return lag;
 }
@@ -51,18 +50,25 @@ PeerLag lag_behind(const KeyspaceState& keyspace, const Version& version) {
   return lag;
 }
 
-std::optional<PeerCopy> Session::peer_copy(std::string_view keyspace) const {
-  if (impl_->is_void()) return std::nullopt;
-  const KeyspaceState* const state = impl_->engine.find_keyspace(keyspace);
-  const std::uint32_t number = state == nullptr ? KeyspaceLists::none : impl_->lists.at_place(state->place);
+Version SharedKeyspaces::peer_version(std::string_view name) {
+  KeyspaceSession* const each = find(name);
+  if (each == nullptr) return {};
+  Version version = each->peer().version_with_ids();
+  rest(*each);
+  return version;
+}
+
+std::optional<PeerCopy> SharedKeyspaces::peer_copy(std::string_view name) {
+  const std::uint32_t number = number_of(name);
   if (number == KeyspaceLists::none) return std::nullopt;
-  impl_->look_for_changes();
-  const Impl::Slot& slot = impl_->shared.slots[number];
-  if (slot.is_unmet) return PeerCopy();
-  if (slot.open == nullptr || slot.open->is_equal)  // Only an equal keyspace is put to rest.
-    return PeerCopy{true, impl_->engine.persisted_version(*state), state->persisted_digests()};
-  PeerCopy copy{.digests = slot.open->peer.digests()};
-  if (slot.open->peer.has_version()) copy.version = peer_version(keyspace);
+  look_for_changes();
+  const Slot& slot = slots_[number];
+  if (slot.state == Slot::State::unmet) return PeerCopy();
+  if (slot.state == Slot::State::resting || slot.session->is_equal())
+    return PeerCopy{true, link_.engine.persisted_version(*slot.keyspace), slot.keyspace->persisted_digests()};
+  const PeerKnowledge& peer = slot.session->peer();
+  PeerCopy copy{.digests = peer.digests()};
+  if (peer.has_version()) copy.version = peer.version_with_ids();
   return copy;
 }
 

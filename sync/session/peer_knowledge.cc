@@ -1,13 +1,31 @@
 #include "sync/session/peer_knowledge.h"
 
+#include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace syncline {
 
-void PeerKnowledge::learn(const LinkVersion& has) {
-  version_.merge(has);
-  sent_.merge(has.known);
-  keyspace_.note_on_hub(has.known);
+Version PeerKnowledge::version_with_ids() const {
+  std::vector<Version::Entry> entries;
+  for (const IndexedDot& entry : version_.known.since({}))
+    entries.emplace_back(keyspace_.state.actors[entry.actor], entry.counter);
+  for (const IndexedDot& entry : version_.strangers.since({}))
+    entries.emplace_back(keyspace_.names.strangers().id_of(strangers_begin + entry.actor), entry.counter);
+  return Version::of(std::move(entries));
+}
+
+bool PeerKnowledge::has(const Version& other) const {
+  return std::all_of(other.entries().begin(), other.entries().end(), [&](const Version::Entry& entry) {
+    const std::uint32_t actor = keyspace_.state.actors.find(entry.first);
+    return actor != ActorTable::none && version_.known[actor] >= entry.second;
+  });
+}
+
+void PeerKnowledge::learn(const LinkVersion& peer_has) {
+  version_.merge(peer_has);
+  sent_.merge(peer_has.known);
+  keyspace_.note_on_hub(peer_has.known);
 }
 
 void PeerKnowledge::learn_pushed(const IndexedDot& last) {

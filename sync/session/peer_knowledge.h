@@ -32,9 +32,13 @@ class PeerKnowledge {
   // ---- what the peer has on disk ----
   bool has_version() const { return state_ == State::complete; }
   const LinkVersion& version() const { return version_; }
+  // Returns version() as users see it.
+  Version version_with_ids() const;
+  // Returns whether version() includes this one. O(entries of `other`).
+  bool has(const Version& other) const;
   void complete() { state_ = State::complete; }
   // Notes that the peer has this version. Pass what the peer says through OwnWorkGate::learn() instead.
-  void learn(const LinkVersion& has);
+  void learn(const LinkVersion& peer_has);
   // Notes that the peer pushed a change. So it has this one on disk, and all of the actor's earlier ones.
   void learn_pushed(const IndexedDot& last);
   // Notes that the peer has some change under this dot, though perhaps not ours.

@@ -11,34 +11,36 @@
 namespace syncline {
 
 bool Session::Impl::ask(std::string_view keyspace, std::string_view leaf, std::string_view request) {
-  const Shared* const each = find_shared(engine.find_keyspace(keyspace));
-  if (each != nullptr) each->wake();
-  if (each == nullptr || leaf.size() > options.limits.leaf_key_bytes_max || request.size() > Ask::bytes_max)
+  const KeyspaceSession* const each = shared.find(keyspace);
+  if (each != nullptr) each->keyspace().wake();
+  if (each == nullptr || leaf.size() > link.options.limits.leaf_key_bytes_max ||
+      request.size() > Ask::bytes_max)
     return false;
-  KeyspaceState& state = each->state;
-  Ask fresh{each->terms.mine, state.actors[core.writer(state)], std::string(leaf), std::string(request)};
-  return requests.add(each->terms.number, std::move(fresh));
+  KeyspaceState& asked = each->keyspace().state;
+  Ask fresh{each->keyspace().terms.mine, asked.actors[link.core.writer(asked)], std::string(leaf),
+            std::string(request)};
+  return requests.add(each->number(), std::move(fresh));
 }
 
 bool Session::Impl::send_ask(Time now) {
   if (requests.empty()) return false;
   // Sends our changes first. The peer decides by the data that it has, and without them the request may look
   // unnecessary.
-  Shared& each = open(requests.front().number);
-  meet_strangers(each);
-  if (send_push(each, now)) return true;
-  outbox.send(requests.front().ask);
+  KeyspaceSession& each = shared.open(requests.front().number);
+  each.meet_strangers();
+  if (each.send_push(now)) return true;
+  link.outbox.send(requests.front().ask);
   requests.pop();
-  ++metrics.asks_out;
+  ++link.metrics.asks_out;
   return true;
 }
 
-Result<void> Session::Impl::on(Shared& each, const Ask& ask, Time now) {
-  ++metrics.asks_in;
-  const bool may_ask = each.terms.peer >= Access::write && peer.rules().covers(ask.asker);
-  const bool taken = may_ask && requests.admit(now.monotonic) && !core.read_only &&
-                     core.events.add(Asked{each.state.name, ask.asker, ask.leaf, ask.bytes});
-  if (!taken) ++metrics.asks_dropped;
+Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) {
+  ++link.metrics.asks_in;
+  const bool may_ask = each.keyspace().terms.peer >= Access::write && link.peer.rules().covers(ask.asker);
+  const bool taken = may_ask && requests.admit(now.monotonic) && !link.core.read_only &&
+                     link.core.events.add(Asked{each.keyspace().state.name, ask.asker, ask.leaf, ask.bytes});
+  if (!taken) ++link.metrics.asks_dropped;
   return {};
 }
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "sync/agreed/names.h"
-#include "sync/session/session_impl.h"
+#include "sync/session/shared_keyspaces.h"
 
 namespace syncline {
 
@@ -18,31 +18,28 @@ bool LinkedKeyspace::is_rival(std::uint32_t actor) const {
          (state.version() != LocalVersion() || link.core.admission.abandoned_orders.contains(order));
 }
 
-bool Session::Impl::has_rival(const KeyspaceState* agreed) const {
-  const std::uint32_t number = agreed == nullptr ? KeyspaceLists::none : lists.at_place(agreed->place);
-  const Shared* const each = number == KeyspaceLists::none ? nullptr : shared.slots[number].open.get();
-  if (each == nullptr || each->peer.version().strangers.size() == 0) return false;
-  const std::vector<IndexedDot> strangers = each->peer.version().strangers.since({});
-  return std::any_of(strangers.begin(), strangers.end(),
-                     [&](const IndexedDot& last) { return each->is_rival(strangers_begin + last.actor); });
+bool SharedKeyspaces::has_rival(const KeyspaceState* agreed) const {
+  const KeyspaceSession* const each = find_open(agreed);
+  if (each == nullptr || each->peer().version().strangers.size() == 0) return false;
+  const std::vector<IndexedDot> strangers = each->peer().version().strangers.since({});
+  return std::any_of(strangers.begin(), strangers.end(), [&](const IndexedDot& last) {
+    return each->keyspace().is_rival(strangers_begin + last.actor);
+  });
 }
 
-bool Session::Impl::is_apart(const Shared& each) const {
-  const std::string& name = each.state.name;
-  if (is_agreed(name)) return has_rival(&each.state);
-  return has_votes(name) && has_rival(engine.find_keyspace(agreed_by(name)));
+bool KeyspaceSession::is_apart() const {
+  const std::string& name = keyspace_.state.name;
+  if (is_agreed(name)) return siblings_.has_rival(&keyspace_.state);
+  return has_votes(name) && siblings_.has_rival(link_.core.keyspaces.find(agreed_by(name)));
 }
 
-void Session::Impl::report_rival(Shared& each) {
-  each.receiver.want_nothing();
-  if (!is_agreed(each.state.name) || std::exchange(each.is_rival_reported, true)) return;
-  core.notice(Notice::Kind::founded_twice, each.state,
-              "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "
-              "run `syncline rejoin` where the wrong order is");
-}
-
-bool Session::has_rival_order(std::string_view keyspace) const {
-  return established() && impl_->has_rival(impl_->engine.find_keyspace(keyspace));
+void KeyspaceSession::report_rival() {
+  receiver_.want_nothing();
+  if (!is_agreed(keyspace_.state.name) || std::exchange(is_rival_reported_, true)) return;
+  link_.core.notice(
+      Notice::Kind::founded_twice, keyspace_.state,
+      "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "
+      "run `syncline rejoin` where the wrong order is");
 }
 
 }  // namespace syncline

@@ -57,7 +57,8 @@ class StatusSender {
     acks_.add(actor, now.monotonic + link_.options.ack_delay);
   }
   void renumber(const MetStranger& met) { acks_.renumber(met.stranger, met.actor); }
-  const std::optional<Millis>& due() const { return acks_.due(); }
+  // Returns when to call handle_due(). After that, send() acknowledges as soon as there is room.
+  Millis due() const { return acks_.due().value_or(Agenda::never); }
   void handle_due(Time now) { acks_.handle_due(now.monotonic); }
 
   // ---- passes ----

@@ -1,0 +1,235 @@
+#include "sync/session/shared_keyspaces.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace syncline {
+
+SharedKeyspaces::SharedKeyspaces(LinkContext& link)
+    : link_(link),
+      changes_seen_(link.core.work.changes.end()),
+      members_seen_(link.core.members.revision),
+      ticks_(link.options.tick_interval) {}
+
+void SharedKeyspaces::end() {
+  for (const Slot& slot : slots_) {
+    if (slot.state == Slot::State::open) slot.session->end();
+    if (slot.state == Slot::State::resting) slot.keyspace->own_work.close_link();
+    if (slot.terms.peer < Access::carry) slot.keyspace->safe.remove_device();
+  }
+}
+
+// ---- the lists of both ends ----
+
+void SharedKeyspaces::list_here(KeyspaceState& state) {
+  if (const auto match = lists_.announce(state.place, state.name)) share(state, *match);
+}
+
+Result<void> SharedKeyspaces::list_there(std::string_view name, KeyspaceState* here,
+                                         const std::optional<Digest>& hash, Access access) {
+  const auto match = lists_.offer(name, here == nullptr ? KeyspaceLists::none : here->place, hash, access);
+  if (!match) return tl::unexpected(match.error());
+  if (*match) share(*here, **match);
+  return {};
+}
+
+void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& match) {
+  Slot& slot = slots_.emplace_back();
+  slot.keyspace = &state;
+  slot.terms = {match.number, match.mine, link_.peer.rules().of(state.name), match.access};
+  if (slot.terms.peer < Access::carry) {
+    state.safe.add_device();
+    if (link_.options.has_hubs) state.safe.expect_hubs();
+  }
+  link_.core.note_access(state, match.access);
+  state.deliveries.set_device(link_.options.attached && link_.core.work.writes_as);
+  slot.kept = KeyspaceSession::first_kept(state);
+  ++unmet_;
+  ++unequal_;
+  count(slot);
+  // If this store has changes that no peer acknowledged, they must be compared with the peer's first
+  // (own_work_gate.h).
+  if (match.hash == slot.counted && state.own_work.all_sent()) {
+    KeyspaceSession& each = open_slot(slot);
+    each.begin_equal();
+    schedule(each);
+    if (!rest(each)) link_.agenda.call(match.number);
+  } else if (is_ticking()) {  // Too late for the first tick.
+    KeyspaceSession& each = open_slot(slot);
+    each.ask_for_status();
+    look_at(each);
+  }
+}
+
+// ---- one keyspace ----
+
+KeyspaceSession& SharedKeyspaces::open(std::uint32_t number) {
+  Slot& slot = slots_[number];
+  if (slot.state == Slot::State::open) return *slot.session;
+  const bool must_tell = slot.state == Slot::State::unmet && tells_unmet_;
+  KeyspaceSession& each = open_slot(slot);
+  if (must_tell) each.ask_for_status();
+  return each;
+}
+
+// Gives a slot that isn't open its session.
+KeyspaceSession& SharedKeyspaces::open_slot(Slot& slot) {
+  KeyspaceSession::Kept kept = std::exchange(slot.kept, {});
+  ByteReader in(kept.bytes);
+  slot.session =
+      std::make_unique<KeyspaceSession>(link_, *this, *slot.keyspace, slot.terms, in, std::move(kept.cuts));
+  if (std::exchange(slot.state, Slot::State::open) == Slot::State::resting) {
+    slot.session->unpack(in, tick_part(*slot.keyspace) != slot.counted);
+  } else {
+    --unmet_;
+    restless_.insert(slot.terms.number);
+  }
+  return *slot.session;
+}
+
+bool SharedKeyspaces::rest(KeyspaceSession& each) {
+  Slot& slot = slots_[each.number()];
+  if (!each.pack(slot.kept)) return false;
+  slot.state = Slot::State::resting;
+  slot.session.reset();
+  return true;
+}
+
+std::uint32_t SharedKeyspaces::number_of(std::string_view name) const {
+  const KeyspaceState* const state = link_.core.keyspaces.find(name);
+  return state == nullptr ? KeyspaceLists::none : lists_.at_place(state->place);
+}
+
+KeyspaceSession* SharedKeyspaces::find(std::string_view name) { return find_number(number_of(name)); }
+
+KeyspaceSession* SharedKeyspaces::find_listed(std::uint32_t theirs) {
+  return find_number(lists_.at_theirs(theirs));
+}
+
+KeyspaceSession* SharedKeyspaces::find_number(std::uint32_t number) {
+  collect_expired();
+  return number == KeyspaceLists::none ? nullptr : &open(number);
+}
+
+// Returns null unless the keyspace is shared and open.
+const KeyspaceSession* SharedKeyspaces::find_open(const KeyspaceState* state) const {
+  const std::uint32_t number = state == nullptr ? KeyspaceLists::none : lists_.at_place(state->place);
+  return number == KeyspaceLists::none ? nullptr : slots_[number].session.get();
+}
+
+bool SharedKeyspaces::accepts_changes(const KeyspaceState& state) const {
+  const std::uint32_t number = lists_.at_place(state.place);
+  if (number == KeyspaceLists::none) return false;
+  const Slot& slot = slots_[number];
+  return slot.terms.here >= Access::write && (slot.session == nullptr || !slot.session->is_stuck());
+}
+
+void SharedKeyspaces::look_at(KeyspaceSession& each) {
+  count(slots_[each.number()]);
+  link_.agenda.call(each.number());
+  schedule(each);
+}
+
+// Updates the keyspace's part of the tick.
+void SharedKeyspaces::count(Slot& slot) {
+  const Digest part = tick_part(*slot.keyspace);
+  tick_sum_ -= std::exchange(slot.counted, part);
+  tick_sum_ += part;
+}
+
+// Notes whether the keyspace is equal, and when to look at it next. Call it after each change of `each`.
+void SharedKeyspaces::schedule(KeyspaceSession& each) {
+  const bool was_equal = each.is_equal();
+  each.refresh();
+  if (each.is_equal() != was_equal) was_equal ? ++unequal_ : --unequal_;
+  if (each.is_at_rest()) {
+    restless_.erase(each.number());
+  } else {
+    restless_.insert(each.number());
+  }
+  link_.agenda.set_due(each.number(), each.due());
+}
+
+// ---- events ----
+
+void SharedKeyspaces::look_for_changes() {
+  collect_expired();
+  const std::uint64_t members = link_.core.members.revision;
+  if (std::exchange(members_seen_, members) != members)
+    for (std::uint32_t number = 0; number < slots_.size(); ++number) link_.agenda.call(number);
+  ChangeOrder& changes = link_.core.work.changes;
+  if (changes_seen_ == changes.end()) return;
+  changes.for_each_since(changes_seen_, [this](ChangeOrder::Item& item) {
+    const std::uint32_t number = lists_.at_place(static_cast<KeyspaceState&>(item).place);
+    if (number == KeyspaceLists::none) return;
+    look_at(open(number));
+    // If a device's active hub is silent, only a tick of this reserve hub shows that a change exists.
+    if (link_.peer.wants() == Feed::Kind::none) ticks_.hasten();
+  });
+  changes_seen_ = changes.end();
+}
+
+// Notes the passes that other links took from this one.
+void SharedKeyspaces::collect_expired() {
+  if (!link_.borrower.has_expired()) return;
+  for (const PassBorrower::Expired& expired : link_.borrower.take_expired()) {
+    KeyspaceSession& each = open(expired.keyspace);
+    each.handle_expired(expired);
+    schedule(each);
+  }
+}
+
+void SharedKeyspaces::handle_timeout(Time now) {
+  look_for_changes();
+  const bool is_tick = now.monotonic >= ticks_.due();
+  if (is_tick) send_tick(now);
+  std::vector<std::uint32_t> numbers = link_.agenda.take_due(now.monotonic);
+  if (is_tick) {
+    meets_left_ = meets_max;
+    numbers.insert(numbers.end(), restless_.begin(), restless_.end());
+    std::sort(numbers.begin(), numbers.end());
+    numbers.erase(std::unique(numbers.begin(), numbers.end()), numbers.end());
+  }
+  for (const std::uint32_t number : numbers) {
+    KeyspaceSession& each = open(number);
+    // A device whose data hasn't changed wouldn't answer the tick of its reserve hub.
+    if (is_tick && link_.peer.wants() == Feed::Kind::none) each.handle_unequal_tick(true);
+    each.handle_due(now);
+    if (link_.is_outdated()) return;
+    link_.agenda.call(number);
+    schedule(each);
+  }
+  // This work may have brought the tick forward, but no deadline may stay in the past.
+  look_for_changes();
+  ticks_.defer_past(now.monotonic);
+}
+
+// Keyspaces at rest have nothing to push.
+void SharedKeyspaces::handle_feed() {
+  for (const std::uint32_t number : restless_) {
+    open(number).handle_feed();
+    link_.agenda.call(number);
+  }
+}
+
+SharedKeyspaces::Millis SharedKeyspaces::due() {
+  look_for_changes();
+  return std::min(ticks_.due(), link_.agenda.next_due());
+}
+
+bool SharedKeyspaces::send_next(Time now) {
+  Agenda& agenda = link_.agenda;
+  while (!agenda.empty() || meet_next()) {
+    KeyspaceSession& each = open(agenda.front());
+    ++link_.metrics.keyspaces_looked_at;
+    const bool sent = each.send_next(now);
+    sent ? agenda.defer_front() : agenda.finish_front();
+    schedule(each);
+    if (sent) return true;
+    rest(each);
+  }
+  return false;
+}
+
+}  // namespace syncline

@@ -1,0 +1,145 @@
+// All keyspaces that both ends of a link serve. Finds those where there is something to do.
+//
+// Nearly all may be idle, so the work must grow with what changes, not with the number of keyspaces. Only the
+// busy ones have a KeyspaceSession, and one tick compares all.
+//
+// Internal to sync/.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "absl/container/btree_set.h"
+#include "sync/session/keyspace_lists.h"
+#include "sync/session/keyspace_session.h"
+#include "sync/session/link_context.h"
+#include "sync/session/tick_timer.h"
+
+namespace syncline {
+
+// Returns a keyspace's share of a tick: a hash of its name and of its digest pair on disk.
+Digest tick_part(const KeyspaceState& keyspace);
+
+class SharedKeyspaces {
+ public:
+  using Millis = std::chrono::milliseconds;
+
+  explicit SharedKeyspaces(LinkContext& link);
+  // Leaves all keyspaces to other links.
+  void end();
+
+  // ---- the lists of both ends ----
+  const KeyspaceLists& lists() const { return lists_; }
+  // Appends a keyspace to our list, and shares it if the peer's list has it.
+  void list_here(KeyspaceState& state);
+  // Appends a name to the peer's list, and shares `here` if our list has it. Fails like
+  // KeyspaceLists::offer().
+  Result<void> list_there(std::string_view name, KeyspaceState* here, const std::optional<Digest>& hash,
+                          Access access);
+  void expect(std::size_t names) { lists_.expect(names); }
+  bool empty() const { return slots_.empty(); }
+
+  // ---- one keyspace ----
+  KeyspaceSession& open(std::uint32_t number);
+  // Open a keyspace by its name, or by its index in the peer's list. Return null if it isn't shared.
+  KeyspaceSession* find(std::string_view name);
+  KeyspaceSession* find_listed(std::uint32_t theirs);
+  // Returns a keyspace's number, or KeyspaceLists::none if it isn't shared.
+  std::uint32_t number_of(std::string_view name) const;
+  // Notes that the keyspace may have changed and may have something to send.
+  void look_at(KeyspaceSession& each);
+  // Closes the keyspace if there is nothing left to do. Returns whether it did; then `each` is gone.
+  bool rest(KeyspaceSession& each);
+
+  // ---- events; the link may be outdated after those with a time ----
+  // Notes what users, other sessions and the disk did to shared keyspaces since the last call.
+  void look_for_changes();
+  void handle_timeout(Time now);
+  void handle_feed();
+  // Returns when handle_timeout() is due next.
+  Millis due();
+  // Lets the keyspace whose turn it is send. Returns false if none has anything to send.
+  bool send_next(Time now);
+
+  // ---- ticks (ticks.cc) ----
+  // Sends the first tick, unless that was done.
+  void begin_ticks(Time now);
+  bool is_ticking() const { return ticks_.has_begun(); }
+  void send_tick(Time now);
+  void handle(const Tick& tick, Time now);
+  // Notes that the peer sent a status with digests.
+  void note_answer() { answers_come_ = true; }
+
+  // ---- what is known of the peer ----
+  // Returns whether all were equal at the last comparison, and unchanged until look_for_changes().
+  bool are_equal() const { return unequal_ == 0; }
+  // Returns whether the peer, a hub, lets this replica write to the keyspace and accepts its changes.
+  bool accepts_changes(const KeyspaceState& state) const;
+  // Returns whether the peer follows another order of this agreed keyspace (rival_orders.cc).
+  bool has_rival(const KeyspaceState* agreed) const;
+  // See Session (lag.cc).
+  PeerLag lag();
+  Version peer_version(std::string_view name);
+  std::optional<PeerCopy> peer_copy(std::string_view name);
+
+ private:
+  friend struct SessionInspector;  // For tests.
+
+  static constexpr std::size_t meets_max = 1'024;  // How many keyspaces are compared at once.
+  static constexpr std::size_t silent_ticks_max = 5;
+
+  struct Slot {
+    // unmet -> open -> resting -> open ...
+    enum class State : std::uint8_t {
+      unmet,    // It wasn't compared yet.
+      open,     // It has a session.
+      resting,  // Both sides are equal, and there is nothing to do.
+    };
+
+    KeyspaceState* keyspace = nullptr;
+    KeyspaceTerms terms;
+    State state = State::unmet;
+    Digest counted;                            // Its part of `tick_sum_`.
+    std::unique_ptr<KeyspaceSession> session;  // Null unless open.
+    KeyspaceSession::Kept kept;                // Empty while open.
+  };
+
+  void share(KeyspaceState& state, const KeyspaceLists::Match& match);
+  KeyspaceSession& open_slot(Slot& slot);
+  KeyspaceSession* find_number(std::uint32_t number);
+  const KeyspaceSession* find_open(const KeyspaceState* state) const;
+  void count(Slot& slot);
+  void schedule(KeyspaceSession& each);
+  void collect_expired();
+
+  // ---- ticks.cc ----
+  void handle_equal_tick(Time now);
+  void handle_unequal_tick();
+  bool meet_next();
+  void doubt(bool silent);
+
+  LinkContext& link_;
+  KeyspaceLists lists_;
+  std::deque<Slot> slots_;                   // By number.
+  absl::btree_set<std::uint32_t> restless_;  // Those that aren't at rest. Looked at with each tick.
+  std::size_t unequal_ = 0;                  // How many aren't known to be equal.
+  std::size_t unmet_ = 0;                    // How many weren't compared yet.
+  std::uint64_t changes_seen_;               // Place in the engine's KeyspaceWork::changes.
+  std::uint64_t members_seen_;               // ListedMembers::revision when the list was last looked at.
+
+  TickTimer ticks_;
+  Digest tick_sum_;                 // Hash over all.
+  bool tells_unmet_ = false;        // Ticks differed, so each unmet keyspace needs a status.
+  std::uint32_t next_unmet_ = 0;    // All before this one were met.
+  std::size_t meets_left_ = 0;      // How many to meet before the next tick, however slowly the peer answers.
+  bool answers_come_ = false;       // The peer sent digests since its last tick that differed.
+  std::size_t silent_ticks_ = 0;    // Ticks in a row that differed for no known reason: see doubt().
+  std::uint32_t next_doubted_ = 0;  // The keyspace whose status doubt() sends next.
+};
+
+}  // namespace syncline

@@ -1,0 +1,102 @@
+// Compares all shared keyspaces by one hash, and finds out which ones differ.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "sync/session/shared_keyspaces.h"
+#include "wire/column.h"
+
+namespace syncline {
+
+Digest tick_part(const KeyspaceState& keyspace) {
+  const DigestPair& pair = keyspace.persisted_digests();
+  // Allocates once, because this runs for every change on every link.
+  std::string buffer(4 * varint_bytes_max + keyspace.name.size(), '\0');
+  char* at = buffer.data();
+  for (const std::uint64_t word : {pair.context.low, pair.context.high, pair.state.low, pair.state.high})
+    at += write_varint(at, word);
+  at += keyspace.name.copy(at, keyspace.name.size());
+  const std::string_view bytes(buffer.data(), at);
+  return {hash_bytes(bytes, 1), hash_bytes(bytes, 2)};
+}
+
+void SharedKeyspaces::begin_ticks(Time now) {
+  if (ticks_.begin()) send_tick(now);
+}
+
+void SharedKeyspaces::send_tick(Time now) {
+  look_for_changes();
+  link_.outbox.send(Tick{tick_sum_});
+  ticks_.note_sent(now.monotonic);
+}
+
+void SharedKeyspaces::handle(const Tick& tick, Time now) {
+  look_for_changes();
+  if (tick.hash == tick_sum_) {
+    ++link_.metrics.ticks_equal;
+    handle_equal_tick(now);
+  } else {
+    ++link_.metrics.ticks_unequal;
+    handle_unequal_tick();
+  }
+}
+
+void SharedKeyspaces::handle_equal_tick(Time now) {
+  for (const std::uint32_t number : std::vector<std::uint32_t>(restless_.begin(), restless_.end())) {
+    KeyspaceSession& each = open(number);
+    each.handle_equal_tick(now);
+    if (link_.is_outdated()) return;
+    schedule(each);
+    link_.agenda.call(number);
+  }
+  doubt(false);
+  // The tick also covers the keyspaces that weren't compared yet.
+  for (std::uint32_t number = 0; unmet_ > 0 && number < slots_.size(); ++number) {
+    if (slots_[number].state != Slot::State::unmet) continue;
+    KeyspaceSession& each = open(number);
+    each.handle_equal_tick(now);
+    if (link_.is_outdated()) return;
+    schedule(each);
+    if (!rest(each)) link_.agenda.call(number);
+  }
+  // The peer doesn't know yet that both are equal, so answer.
+  if (ticks_.may_answer(now.monotonic)) send_tick(now);
+}
+
+void SharedKeyspaces::handle_unequal_tick() {
+  const bool answers_come = std::exchange(answers_come_, false);
+  for (const std::uint32_t number : restless_) open(number).handle_unequal_tick(answers_come);
+  tells_unmet_ = true;
+  doubt(restless_.empty() && unmet_ == 0);
+}
+
+// Schedules the next keyspace that wasn't compared yet. Each takes memory until both sides are equal, so only
+// `meets_max` are compared at once. Returns false if none is left, or if the peer must
+// answer first.
+bool SharedKeyspaces::meet_next() {
+  const bool full = unequal_ - unmet_ >= meets_max;
+  if (!tells_unmet_ || unmet_ == 0 || (full && meets_left_ == 0)) return false;
+  if (full) --meets_left_;
+  while (slots_[next_unmet_].state != Slot::State::unmet) ++next_unmet_;
+  link_.agenda.call(next_unmet_);
+  return true;
+}
+
+// Finds out why ticks differ although all keyspaces seemed equal. Call it with each tick of the peer;
+// `silent` means that this was the case.
+//
+// While a change is on its way, that is normal. If it lasts, one side is wrong about a keyspace. So this side
+// sends its status of all keyspaces, some with each tick.
+void SharedKeyspaces::doubt(bool silent) {
+  silent_ticks_ = silent ? silent_ticks_ + 1 : 0;
+  if (silent_ticks_ < silent_ticks_max || slots_.empty()) return;
+  // The next keyspaces follow at the next silent tick.
+  silent_ticks_ = silent_ticks_max - 1;
+  for (std::size_t left = std::min(meets_max, slots_.size()); left > 0; --left) {
+    open(next_doubted_).ask_for_status();
+    link_.agenda.call(next_doubted_);
+    next_doubted_ = static_cast<std::uint32_t>((next_doubted_ + 1) % slots_.size());
+  }
+}
+
+}  // namespace syncline
