@@ -105,12 +105,12 @@ syncline_library(sync
     session/digest_passes.cc
     session/hub_choice.h
     session/keyspace_announcer.cc
+    session/keyspace_announcer.h
     session/keyspace_lists.h
     session/keyspace_session.cc
     session/keyspace_session.h
     session/lag.cc
     session/link_context.h
-    session/session_peer.h
     session/linked_keyspace.h
     session/outbox.cc
     session/outbox.h
@@ -136,6 +136,7 @@ syncline_library(sync
     session/rival_orders.cc
     session/sending.cc
     session/session_impl.h
+    session/session_peer.h
     session/shared_keyspaces.cc
     session/shared_keyspaces.h
     session/status_sender.cc

@@ -1,10 +1,7 @@
 #include "sync/session.h"
 
-#include <algorithm>
-#include <set>
 #include <utility>
 
-#include "sync/agreed/names.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {
@@ -55,20 +52,10 @@ void Session::limit_peer(AccessRules rules) {
   impl_->link.peer.limit(std::move(rules));
 }
 
-std::vector<std::string> Session::take_questions() {
-  std::vector<std::string> questions = std::exchange(impl_->access_questions, {});
-  // The access to votes follows from their agreed keyspace, which neither side may have yet.
-  std::set<std::string> agreed;
-  for (const std::string& name : questions)
-    if (has_votes(name) && impl_->link.peer.rules().needs_answer(agreed_by(name)))
-      agreed.insert(agreed_by(name));
-  for (const std::string& name : questions) agreed.erase(name);
-  questions.insert(questions.begin(), agreed.begin(), agreed.end());
-  return questions;
-}
+std::vector<std::string> Session::take_questions() { return impl_->announcer.take_questions(); }
 
 void Session::set_access(std::string_view keyspace, Access access, Time now) {
-  if (established()) impl_->set_access(keyspace, access, now);
+  if (established()) impl_->announcer.set_access(keyspace, access, now);
 }
 
 void Session::adopt(std::string_view keyspace, Time now) {
@@ -186,19 +173,13 @@ std::optional<EarlyVote> Session::take_proposal() { return impl_->link.outbox.ta
 bool Session::established() const { return impl_->is_open() && !impl_->is_void(); }
 
 bool Session::in_sync() const {
-  if (!established() || !impl_->shared.is_ticking() || impl_->lacks_offer) return false;
+  if (!established() || !impl_->shared.is_ticking() || impl_->announcer.lacks_offer()) return false;
   impl_->shared.look_for_changes();
-  return impl_->shared.are_equal() && impl_->keyspaces_seen == impl_->link.core.keyspaces.size();
+  return impl_->shared.are_equal() && !impl_->announcer.has_news();
 }
 
 std::vector<std::string> Session::offered() const {
-  std::vector<std::string> names;
-  if (impl_->is_void()) return names;
-  for (const auto& [name, offer] : impl_->shared.lists().offers())
-    if (impl_->link.engine.find_keyspace(name) == nullptr &&
-        impl_->link.peer.rules().of(name) >= Access::write)
-      names.push_back(name);
-  return names;
+  return impl_->is_void() ? std::vector<std::string>() : impl_->announcer.offered();
 }
 
 Version Session::peer_version(std::string_view keyspace) const {

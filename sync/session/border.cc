@@ -68,7 +68,7 @@ void Session::Impl::adopt(std::string_view keyspace, Time now) {
 bool Session::Impl::is_refused() const {
   if (!link.options.attached || !link.core.work.writes_as || !shared.is_ticking()) return false;
   for (const auto& keyspace : link.core.keyspaces.all()) {
-    if (!is_served(keyspace->name)) continue;
+    if (!announcer.is_served(keyspace->name)) continue;
     if (shared.empty()) return true;
     if (shared.accepts_changes(*keyspace)) continue;
     for (const IndexedDot& last : keyspace->persisted_version().since({}))

@@ -13,8 +13,8 @@
 #include "sync/session.h"
 #include "sync/session/agenda.h"
 #include "sync/session/change_translator.h"
-#include "sync/session/session_peer.h"
 #include "sync/session/outbox.h"
+#include "sync/session/session_peer.h"
 #include "sync/session/version_questions.h"
 
 namespace syncline {

@@ -71,8 +71,12 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
   decoder.accept_all();
   link.outbox.encode_for(hello, link.options.compress);
   link.outbox.emit(PeerGreeted{hello.node, hello.address, hello.attached});
-  announce_keyspaces();
+  announcer.announce_news();
   return {};
+}
+
+Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
+  return announcer.handle(keyspaces, now);
 }
 
 Result<void> Session::Impl::on(const Tick& tick, Time now) {

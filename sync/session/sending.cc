@@ -6,7 +6,11 @@
 namespace syncline {
 
 Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
-    : link(engine, std::move(options)), decoder(link.options.limits), shared(link), requests(now.monotonic) {
+    : link(engine, std::move(options)),
+      decoder(link.options.limits),
+      shared(link),
+      announcer(link, shared),
+      requests(now.monotonic) {
   Hello hello;
   hello.cluster = link.options.cluster;
   hello.node = link.options.node;
@@ -35,8 +39,8 @@ Result<void> Session::Impl::close(Errc code, std::string reason) {
 }
 
 bool Session::Impl::send_next(Time now) {
-  if (link.core.keyspaces.size() != keyspaces_seen) {
-    announce_keyspaces();
+  if (announcer.has_news()) {
+    announcer.announce_news();
     if (link.outbox.frames() > 0) return true;
   }
   shared.look_for_changes();

@@ -1,6 +1,7 @@
 // The inside of a session. It routes the peer's messages and orders the senders; its parts do the work.
 //
 //   Session::Impl         the greeting, the end, and requests about single objects
+//     KeyspaceAnnouncer   which keyspaces both ends serve
 //     SharedKeyspaces     which keyspaces need attention; ticks
 //       KeyspaceSession   one busy keyspace, with a part for each role
 //
@@ -14,6 +15,7 @@
 #include <string_view>
 
 #include "sync/session.h"
+#include "sync/session/keyspace_announcer.h"
 #include "sync/session/link_context.h"
 #include "sync/session/request_queue.h"
 #include "sync/session/shared_keyspaces.h"
@@ -66,20 +68,11 @@ struct Session::Impl {
   void adopt(std::string_view keyspace, Time now);
   bool is_refused() const;
 
-  // ---- the lists of keyspaces (keyspace_announcer.cc) ----
-  void announce_keyspaces();
-  void announce(std::vector<KeyspaceState*> fresh);
-  bool is_served(const std::string& name) const;
-  bool take_offer(const std::string& name, Time now);
-  void set_access(std::string_view keyspace, Access access, Time now);
-  std::size_t keyspaces_seen = 0;
-  std::vector<std::string> access_questions;
-  bool lacks_offer = false;
-
   State state = State::greeting;
   LinkContext link;
   Decoder decoder;
   SharedKeyspaces shared;
+  KeyspaceAnnouncer announcer;
   RequestQueue requests;
   CountTalk counts;
 };
