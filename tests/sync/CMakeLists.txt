@@ -7,6 +7,7 @@ syncline_test(sync_parts_test
     safe_changes_test.cc
     session_metrics_test.cc
     session_parts_test.cc
+    session_roles_test.cc
     sketch_test.cc
   LINKS syncline::sync syncline_dep::absl)
 syncline_test(leaf_table_test SOURCES leaf_table_test.cc LINKS syncline::sync OPTIMISED)
