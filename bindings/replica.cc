@@ -62,6 +62,13 @@ sl_code sl_backup(sl_replica* replica, sl_text path) {
   return call([&] { take(unwrap(replica).backup(std::string(view(path)))); });
 }
 
+sl_code sl_purge(sl_replica* replica, uint64_t* changes_kept) {
+  return call([&] {
+    const syncline::Purged purged = take(unwrap(replica).purge());
+    if (changes_kept != nullptr) *changes_kept = purged.changes_kept;
+  });
+}
+
 sl_code sl_status(sl_replica* replica, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");

@@ -90,6 +90,9 @@ sl_code sl_open(sl_text options, sl_replica** replica);
 void sl_close(sl_replica* replica);
 // Copies the replica to a new file while other threads read and write.
 sl_code sl_backup(sl_replica* replica, sl_text path);
+// Removes erased and overwritten values from the replica's files; other calls wait meanwhile. `changes_kept`
+// may be null. It gets the number of a device's changes that stay whole, because they wait for a hub.
+sl_code sl_purge(sl_replica* replica, uint64_t* changes_kept);
 // Returns a JSON object with "id", "keyspaces", "members", "health", "metrics", and "notices" since the last
 // call.
 sl_code sl_status(sl_replica* replica, sl_bytes* json);

@@ -26,8 +26,9 @@ void block_sigpipe_here() {
 
 // Binds the replica to the cluster, and to the name in the node's certificate. Peers that limit this node
 // accept only changes under ids of its name.
-Result<void> bind_replica(Replica& replica, const std::string& cluster, const Mesh& mesh) {
+Result<void> bind_replica(Replica& replica, const std::string& cluster, const Mesh& mesh, bool is_hub) {
   if (auto bound = replica.bind_cluster(cluster); !bound) return bound;
+  if (is_hub) replica.declare_hub();
   Identity identity = mesh.identity();
   return identity.writer ? replica.write_as(*identity.writer, std::move(identity.former)) : Result<void>();
 }
@@ -112,7 +113,7 @@ Result<Node> Node::start(Replica& replica, NodeOptions options) {
   if (uv_loop_t* loop = good->loop) {
     auto mesh = Mesh::open(replica, std::move(*good), loop, impl->board);
     if (!mesh) return tl::unexpected(std::move(mesh.error()));
-    if (auto bound = bind_replica(replica, cluster, **mesh); !bound)
+    if (auto bound = bind_replica(replica, cluster, **mesh, !impl->is_device); !bound)
       return tl::unexpected(std::move(bound.error()));
     block_sigpipe_here();
     impl->loop_thread = std::this_thread::get_id();
@@ -124,7 +125,7 @@ Result<Node> Node::start(Replica& replica, NodeOptions options) {
   auto own = LoopThread::open(replica, std::move(*good), impl->board);
   if (!own) return tl::unexpected(std::move(own.error()));
   // ...and binds the replica before it talks to any peer.
-  if (auto bound = bind_replica(replica, cluster, (*own)->mesh()); !bound)
+  if (auto bound = bind_replica(replica, cluster, (*own)->mesh(), !impl->is_device); !bound)
     return tl::unexpected(std::move(bound.error()));
   impl->own = std::move(*own);
   impl->know(impl->own->mesh());

@@ -52,6 +52,7 @@ syncline_library(store UMBRELLA
     ordering.cc
     ordering.h
     past.h
+    purging.cc
     record_backup.cc
     record_backup.h
     replica.cc
@@ -65,6 +66,8 @@ syncline_library(store UMBRELLA
     watching.cc
     file/checked_files.cc
     file/checked_files.h
+    file/compacting.cc
+    file/compacting.h
     file/continuation.cc
     file/continuation.h
     file/gathered_writes.h

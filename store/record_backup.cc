@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "crdt/hlc.h"
+#include "store/file/compacting.h"
 #include "store/file/sqlite_backup.h"
 #include "store/replica_state.h"
 
@@ -29,7 +30,7 @@ Result<std::unique_ptr<RecordBackup>> RecordBackup::begin(const ReplicaState& st
   if (::access(path.c_str(), F_OK) == 0)
     return failure(Errc::invalid_argument, path + " already exists, and a backup overwrites nothing");
   std::unique_ptr<RecordBackup> backup(new RecordBackup(state, std::move(path)));
-  ::unlink(backup->unfinished().c_str());  // An interrupted backup may have left one.
+  remove_unfinished(backup->unfinished());  // An interrupted backup may have left one.
   auto copy = SqliteStore::open({.path = backup->unfinished(), .side_files = false});
   if (!copy) return tl::unexpected(copy.error());
   backup->copy_ = std::move(*copy);
@@ -39,9 +40,8 @@ Result<std::unique_ptr<RecordBackup>> RecordBackup::begin(const ReplicaState& st
 }
 
 RecordBackup::~RecordBackup() {
-  if (copy_ == nullptr) return;
   copy_.reset();
-  ::unlink(unfinished().c_str());
+  remove_unfinished(unfinished());
 }
 
 Result<bool> RecordBackup::step() {
@@ -99,6 +99,7 @@ Result<void> RecordBackup::copy_rest() {
     auto part = read_rest(*state_.engine->find_keyspace(name), again);
     if (!part) return tl::unexpected(part.error());
     if (again && begun_.contains(name)) drop(name);
+    changes_kept_ += part->log.size();
     record.keyspaces.push_back(std::move(*part));
   }
   return copy_->commit(record);
@@ -129,11 +130,11 @@ Result<KeyspaceRecord> RecordBackup::read_rest(KeyspaceState& keyspace, bool& ag
   return part;
 }
 
+// The unfinished copy still has the bytes of leaves that the last step replaced.
 Result<void> RecordBackup::finish() {
-  auto closed = copy_->close();
-  if (!closed) return closed;
-  copy_.reset();
-  return rename_synced(unfinished(), path_);
+  CompactCopy compact(*copy_);
+  const auto made = compact.make();
+  return made ? compact.rename_to(path_) : made;
 }
 
 }  // namespace syncline

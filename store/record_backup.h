@@ -34,6 +34,8 @@ class RecordBackup {
   Result<bool> step();
   // Gives the copy its final name. Call it after the last step, without the lock.
   Result<void> finish();
+  // Returns how many changes the copy's logs have. Call it after the last step.
+  std::size_t changes_kept() const { return changes_kept_; }
 
  private:
   RecordBackup(const ReplicaState& state, std::string path) : state_(state), path_(std::move(path)) {}
@@ -45,6 +47,7 @@ class RecordBackup {
   const ReplicaState& state_;
   std::string path_;
   std::unique_ptr<SqliteStore> copy_;
+  std::size_t changes_kept_ = 0;
   std::uint64_t generation_ = 0;  // Of the engine. It changes when a keyspace is dropped.
   // Names of keyspaces whose leaves are still to be copied, the next one last.
   std::vector<std::string> waiting_;

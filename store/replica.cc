@@ -308,8 +308,11 @@ Result<void> back_up(const std::shared_ptr<ReplicaState>& state, Begin&& begin) 
   typename std::invoke_result_t<Begin, ReplicaState&>::value_type backup;
   const auto step = [&](ReplicaState& now) -> Result<bool> {
     if (now.closed()) return failure(Errc::closed, "the replica was closed");
-    if (!backup || !now.file.store())
-      if (auto done = now.drain_engine(ReplicaState::Commit::now); !done) return tl::unexpected(done.error());
+    // A backup must rescue the data even if the logs can't be read.
+    if (const auto logs = backup ? Result<void>() : now.need_logs(); !logs)
+      now.log.add(LogLevel::error, "the backup lacks any changes that wait for a hub",
+                  {{"detail", logs.error().detail}});
+    if (auto done = now.drain_engine(ReplicaState::Commit::now); !done) return tl::unexpected(done.error());
     if (!backup) {
       auto begun = begin(now);
       if (!begun) return tl::unexpected(begun.error());
@@ -322,6 +325,11 @@ Result<void> back_up(const std::shared_ptr<ReplicaState>& state, Begin&& begin) 
     const auto stepped = turn.finish(step(*turn));
     if (!stepped) return tl::unexpected(stepped.error());
     more = *stepped;
+  }
+  if (backup->changes_kept() > 0) {
+    state->log.write_now(LogLevel::warning,
+                         "the backup has changes that wait for a hub, and these may have erased values",
+                         {{"changes", std::to_string(backup->changes_kept())}});
   }
   return backup->finish();
 }
@@ -336,8 +344,9 @@ Result<void> Replica::backup(const std::string& path) {
     in_file = state_->file.store() != nullptr;
   }
   if (in_file)
-    return back_up(state_,
-                   [&](ReplicaState& state) { return SqliteBackup::begin(state.file.store(), path); });
+    return back_up(state_, [&](ReplicaState& state) {
+      return SqliteBackup::begin(state.file.store(), *state.engine, path);
+    });
   return back_up(state_, [&](ReplicaState& state) { return RecordBackup::begin(state, path); });
 }
 

@@ -47,6 +47,12 @@ enum class Durability {
   relaxed,  // A commit survives the end of the process. A power failure may undo the last ones.
 };
 
+// The result of Replica::purge().
+struct Purged {
+  // Own changes that stay whole, with all their values, because no hub is known to have them.
+  std::uint64_t changes_kept = 0;
+};
+
 struct ReplicaOptions {
   // The file of the store, created if it doesn't exist. The names of its side files start with this path. If
   // it is empty, the data is in memory and ends with the process.
@@ -250,8 +256,16 @@ class SYNCLINE_EXPORT Replica {
   // everything written before the call. It has no identity, so you can open it as a separate replica with the
   // same data (docs/durability.md). This is also a way to save a replica that is in memory.
   //
-  // Fails with `invalid_argument` if `path` exists, and with `disk_full` or `storage`.
+  // The copy lacks what purge() removes. If a device's changes must stay in it, the log gets a warning. Needs
+  // room for two copies. Fails with `invalid_argument` if `path` exists, and with `disk_full` or `storage`.
   Result<void> backup(const std::string& path);
+  // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
+  // writes the file anew. Peers keep their own copies; docs/operations.md lists what else remains.
+  // Afterwards, older versions are `version_too_old`, and links may have to connect again.
+  //
+  // All other calls wait meanwhile. Needs room for two more copies of the data. Fails with `disk_full`,
+  // `damaged` or `storage`, and loses no data then.
+  Result<Purged> purge();
 
   // Binds this store to a cluster. Later calls only compare the name, and fail with `wrong_cluster` if it
   // differs. A name has 1 to 255 bytes.
@@ -269,6 +283,8 @@ class SYNCLINE_EXPORT Replica {
   // list stays as it was.
   Result<void> keep_addresses(const std::vector<NodeAddress>& found,
                               const std::vector<std::string>& gone = {});
+  // Notes that this replica is a hub; see Engine::declare_hub(). Call it before write_as().
+  void declare_hub();
   // Writes under actors with this prefix from now on; see Engine::write_as(). Call it before connect().
   Result<void> write_as(const ActorPrefix& prefix, std::vector<ActorPrefix> former = {});
   // Creates a link to a peer: a Session with the replica's lock around it. The caller moves the bytes; see

@@ -62,6 +62,7 @@ syncline_library(sync
     own/offline_prints.h
     own/own_work.cc
     own/own_work.h
+    own/purging.cc
     own/sent_rounds.h
     own/taking_back.cc
     pass/actor_ids.h

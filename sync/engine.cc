@@ -32,8 +32,10 @@ Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
 }
 
 std::uint32_t Engine::Impl::writer(KeyspaceState& keyspace) {
-  if (keyspace.self() == ActorTable::none)
+  if (keyspace.self() == ActorTable::none) {
     keyspace.write_as(keyspace.actors.intern(ids.draw_writer(work.writes_as)));
+    keyspace.note_named_writer();
+  }
   return keyspace.self();
 }
 
@@ -397,6 +399,8 @@ KeyspaceRecord Engine::head_record(KeyspaceState& keyspace) const {
   if (keyspace.passes.repairs > 0) record.repairs = keyspace.passes.repairs;
   keyspace.add_own_prints();  // Without them, this store would take a copy for another writer's.
   record.prints = keyspace.prints.all();
+  record.unsent = OwnWork::to_bytes(keyspace.own_work.unsent()) + keyspace.deliveries.to_bytes();
+  record.log = keyspace.purged_log();
   return record;
 }
 

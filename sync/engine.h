@@ -220,6 +220,9 @@ class SYNCLINE_EXPORT Engine {
   // The keyspaces in `kept`, which is sorted, keep the actors that they have.
   Result<void> write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former = {},
                         const std::vector<std::string>& kept = {});
+  // Notes that this replica is a hub. Otherwise, a replica with a name counts as a device, which may have to
+  // push each of its changes. Call it before write_as().
+  void declare_hub();
   // Returns what hubs let this replica do in the keyspace. `carry` if none said anything yet.
   Access access(const KeyspaceState& keyspace) const;
   // Returns the last dots of own changes that hubs refuse, because this replica may only read.
@@ -227,7 +230,8 @@ class SYNCLINE_EXPORT Engine {
   // Returns own_actor(), and draws one first if there is none. The next record stores it.
   ActorId reserve_actor(KeyspaceState& keyspace);
   // Returns everything but the leaves, for a new store that receives a copy of the keyspace. The copy has no
-  // log and no own actor. Call it only when all changes are persisted.
+  // own actor, and only the part of the log that purge() would keep. Call it only when all changes are
+  // persisted, and the logs are restored.
   KeyspaceRecord head_record(KeyspaceState& keyspace) const;
   // Returns the number of rows that this replica wrote and that no peer is known to have on disk.
   std::uint64_t pending(const KeyspaceState& keyspace) const;
@@ -254,6 +258,10 @@ class SYNCLINE_EXPORT Engine {
   // Cuts the recent log to at most `bytes`. Peers that would have needed more of it get a larger pass. With
   // `keeps_unsent`, keeps own changes that no peer has, up to EngineOptions::log_unsent_bytes_max.
   void cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unsent = false);
+  // Drops all logs and unfinished passes, because they may have erased values. Keeps the own changes that a
+  // device may still have to push, and returns their number. Sessions may become invalid, see generation().
+  // Call it only when all changes are persisted, and the logs are restored.
+  std::uint64_t purge();
 
   // ---- members and stability (sync/stability/stability.h) ----
   // Sets the replicas that have to acknowledge from now on. The list must be on disk already.

@@ -35,6 +35,7 @@ struct KeyspaceWork {
   // Begins the ids of all actors under which this replica writes, if it has a name (sync/access_rules.h).
   std::optional<ActorPrefix> writes_as;
   std::vector<ActorPrefix> wrote_as;  // Of its former names.
+  bool is_hub = false;                // See Engine::declare_hub().
 
   OpenIndexes indexes;
   SentRounds sent_rounds;

@@ -26,6 +26,15 @@ class FileStream final : public Stream {
   std::ifstream file_;
 };
 
+std::mutex backup_mutex;  // Guards the folder of unfinished backups.
+
+// Deletes what a daemon that was killed during a backup has left. Returns the folder's path.
+std::string clear_backup_folder(const Daemon& daemon) {
+  std::string folder = daemon.options.folder + "/unfinished-backup";
+  std::filesystem::remove_all(folder);
+  return folder;
+}
+
 std::vector<ActorId> voters_in(const std::string& list) {
   std::vector<ActorId> voters;
   for (const auto digits : absl::StrSplit(list, ',')) {
@@ -105,10 +114,8 @@ Response post_scrub(Call& call) {
 
 // The caller gets the bytes and names no path, because a daemon often may write only to its own folder.
 Response post_backup(Call& call) {
-  static std::mutex one_at_a_time;
-  const std::lock_guard lock(one_at_a_time);
-  const std::string folder = call.daemon.options.folder + "/unfinished-backup";
-  std::filesystem::remove_all(folder);  // A daemon that was killed may have left it.
+  const std::lock_guard lock(backup_mutex);
+  const std::string folder = clear_backup_folder(call.daemon);
   std::filesystem::create_directory(folder);
   const Result<void> made = call.daemon.replica.backup(folder + "/replica.db");
   Response response{.type = "application/vnd.sqlite3",
@@ -116,6 +123,12 @@ Response post_backup(Call& call) {
   std::filesystem::remove_all(folder);
   or_refuse(made);
   return response;
+}
+
+Response post_purge(Call& call) {
+  const std::lock_guard lock(backup_mutex);
+  if (!call.daemon.options.folder.empty()) clear_backup_folder(call.daemon);
+  return json_response({{"changes_kept", or_refuse(call.daemon.replica.purge()).changes_kept}});
 }
 
 }  // namespace syncline::service

@@ -65,6 +65,7 @@ constexpr Route routes[] = {
     {"POST", "/v1/reload", Needs::operating, Waits::for_disk, post_reload},
     {"POST", "/v1/scrub", Needs::operating, Waits::for_long, post_scrub},
     {"POST", "/v1/backup", Needs::local_socket, Waits::for_long, post_backup},
+    {"POST", "/v1/purge", Needs::operating, Waits::for_long, post_purge},
     {"GET", "/livez", Needs::nothing, Waits::never, get_live},
     {"GET", "/readyz", Needs::nothing, Waits::never, get_ready},
     {"GET", "/", Needs::nothing, Waits::never, get_page},

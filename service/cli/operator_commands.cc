@@ -108,6 +108,20 @@ int run_backup(const CommandLine& line) {
   return show(line, {{"bytes", size}}, fmt::format("Wrote {} kB to {}.\n", size / 1000, line.argument(0)));
 }
 
+int run_purge(const CommandLine& line) {
+  if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "The daemon writes its whole store anew...\n");
+  const Json answer = Client(line).ask(
+      {.method = Client::Method::post, .path = "/v1/purge", .patience = whole_store_patience});
+  const auto kept = answer.at("changes_kept").get<std::uint64_t>();
+  show(line, answer,
+       kept == 0
+           ? "Purged this store. Peers and older backups keep their own copies.\n"
+           : fmt::format("Purged this store, except for {} changes that wait for a hub: connect it, and "
+                         "purge again.\n",
+                         kept));
+  return kept == 0 ? done : answer_is_no;
+}
+
 int run_scrub(const CommandLine& line) {
   if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "The daemon reads its whole store...\n");
   const Json health = Client(line).ask(

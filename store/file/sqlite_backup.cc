@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "fmt/core.h"
+#include "store/file/compacting.h"
+#include "store/file/sqlite_write.h"
 
 namespace syncline {
 
@@ -28,12 +30,16 @@ Result<void> rename_synced(const std::string& from, const std::string& to) {
   return {};
 }
 
-Result<std::unique_ptr<SqliteBackup>> SqliteBackup::begin(std::shared_ptr<SqliteStore> store,
+void remove_unfinished(const std::string& path) {
+  for (const char* const end : {"", "-wal", "-journal"}) ::unlink((path + end).c_str());
+}
+
+Result<std::unique_ptr<SqliteBackup>> SqliteBackup::begin(std::shared_ptr<SqliteStore> store, Engine& engine,
                                                           std::string path) {
   if (::access(path.c_str(), F_OK) == 0)
     return failure(Errc::invalid_argument, path + " already exists, and a backup overwrites nothing");
-  std::unique_ptr<SqliteBackup> backup(new SqliteBackup(std::move(store), std::move(path)));
-  ::unlink(backup->unfinished().c_str());  // An interrupted backup may have left one.
+  std::unique_ptr<SqliteBackup> backup(new SqliteBackup(std::move(store), engine, std::move(path)));
+  remove_unfinished(backup->unfinished());  // An interrupted backup may have left one.
   backup->files_ = std::make_unique<CheckedFiles>(backup->store_->database().options().vfs);
   auto to = Connection::open(backup->unfinished(), backup->files_->vfs());
   if (!to) return tl::unexpected(to.error());
@@ -45,10 +51,9 @@ Result<std::unique_ptr<SqliteBackup>> SqliteBackup::begin(std::shared_ptr<Sqlite
 }
 
 SqliteBackup::~SqliteBackup() {
-  if (copy_ == nullptr) return;
-  sqlite3_backup_finish(copy_);
+  if (copy_ != nullptr) sqlite3_backup_finish(copy_);
   to_.reset();
-  ::unlink(unfinished().c_str());
+  remove_unfinished(unfinished());
 }
 
 Result<bool> SqliteBackup::step() {
@@ -59,17 +64,51 @@ Result<bool> SqliteBackup::step() {
   const bool done = code == SQLITE_DONE && sqlite3_backup_finish(std::exchange(copy_, nullptr)) == SQLITE_OK;
   if (!done) return tl::unexpected(sqlite_error(to_->get(), "the backup"));
   to_.reset();
+  for (const std::string& name : engine_.keyspace_names()) {
+    KeyspaceRecord head = engine_.head_record(*engine_.find_keyspace(name));
+    if (head.log.empty() && head.prints.empty()) continue;
+    KeyspaceRecord& kept = kept_.emplace_back();
+    kept.name = name;
+    kept.log = std::move(head.log);
+    kept.prints = std::move(head.prints);
+  }
   return false;
 }
 
-Result<void> SqliteBackup::finish() {
-  {
-    auto copied = SqliteStore::open(
-        {.path = unfinished(), .vfs = store_->database().options().vfs, .side_files = false});
-    if (!copied) return tl::unexpected(copied.error());
-    if (auto done = (*copied)->forget_identity(); !done) return done;
+std::size_t SqliteBackup::changes_kept() const {
+  std::size_t changes = 0;
+  for (const KeyspaceRecord& part : kept_) changes += part.log.size();
+  return changes;
+}
+
+Result<void> SqliteBackup::replace_logs(SqliteDatabase& copy) const {
+  auto find = copy.connection().prepare("SELECT id FROM keyspaces WHERE name = ?");
+  if (!find) return tl::unexpected(find.error());
+  auto done = copy.begin_writing();
+  if (done) done = copy.connection().execute("DELETE FROM log; DELETE FROM staged");
+  std::int64_t number = 0;
+  for (const KeyspaceRecord& part : kept_) {
+    if (!done) return done;
+    done = find->bind(SqlText{part.name}).each([&] {
+      const std::int64_t id = find->integer(0);
+      auto written = write_prints(copy, id, part);
+      for (const LogRecord& entry : part.log)
+        if (written) written = append_log_entry(copy, ++number, id, entry);
+      return written;
+    });
   }
-  return rename_synced(unfinished(), path_);
+  return done ? copy.commit() : done;
+}
+
+Result<void> SqliteBackup::finish() {
+  auto copied =
+      SqliteStore::open({.path = unfinished(), .vfs = store_->database().options().vfs, .side_files = false});
+  if (!copied) return tl::unexpected(copied.error());
+  CompactCopy compact(**copied);
+  auto done = (*copied)->forget_identity();
+  if (done) done = replace_logs((*copied)->database());
+  if (done) done = compact.make();
+  return done ? compact.rename_to(path_) : done;
 }
 
 }  // namespace syncline

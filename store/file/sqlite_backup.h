@@ -4,36 +4,48 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "store/file/sqlite_store.h"
+#include "sync/engine.h"
 
 namespace syncline {
 
 // Renames a file and waits until the new name is on disk.
 Result<void> rename_synced(const std::string& from, const std::string& to);
+// Deletes an unfinished copy, and the files that SQLite keeps beside it.
+void remove_unfinished(const std::string& path);
 
 // A copy that is being made. Writing may go on between its steps, and the copy is consistent all the same. It
-// has no identity, so that it becomes a separate replica.
+// has no identity, so that it becomes a separate replica. It lacks what Engine::purge() would drop.
 class SqliteBackup {
  public:
-  // Starts a copy to `path`. Fails with `invalid_argument` if that file exists.
-  static Result<std::unique_ptr<SqliteBackup>> begin(std::shared_ptr<SqliteStore> store, std::string path);
+  // Starts a copy to `path`. Fails with `invalid_argument` if that file exists. `engine` must outlive the
+  // last step.
+  static Result<std::unique_ptr<SqliteBackup>> begin(std::shared_ptr<SqliteStore> store, Engine& engine,
+                                                     std::string path);
   ~SqliteBackup();
   SqliteBackup(const SqliteBackup&) = delete;
   SqliteBackup& operator=(const SqliteBackup&) = delete;
 
-  // Copies some pages. Returns whether there are more. Call it under the replica's lock.
+  // Copies some pages. Returns whether there are more. Call it under the replica's lock, when all writes are
+  // committed.
   Result<bool> step();
   // Completes the copy and gives it its final name. Call it after the last step, without the lock.
   Result<void> finish();
+  // Returns how many changes the copy's logs have. Call it after the last step.
+  std::size_t changes_kept() const;
 
  private:
-  SqliteBackup(std::shared_ptr<SqliteStore> store, std::string path)
-      : store_(std::move(store)), path_(std::move(path)) {}
+  SqliteBackup(std::shared_ptr<SqliteStore> store, Engine& engine, std::string path)
+      : store_(std::move(store)), engine_(engine), path_(std::move(path)) {}
   std::string unfinished() const { return path_ + ".part"; }
+  Result<void> replace_logs(SqliteDatabase& copy) const;
 
   std::shared_ptr<SqliteStore> store_;
+  Engine& engine_;
   std::string path_;
+  std::vector<KeyspaceRecord> kept_;  // The logs and fingerprints for the copy, as of the last step.
   std::unique_ptr<CheckedFiles> files_;
   std::optional<Connection> to_;
   sqlite3_backup* copy_ = nullptr;

@@ -67,16 +67,6 @@ Result<void> write_repairs(SqliteDatabase& database, std::int64_t id, const Keys
   return database[Sql::put_meta].bind(SqlText{name}, signed_of(*part.repairs)).run();
 }
 
-Result<void> write_prints(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part) {
-  for (const auto& [actor, prints] : part.prints) {
-    const std::string_view bytes = prints;
-    const std::int64_t number = actor;
-    auto done = database[Sql::put_prints].bind(id, number, bytes, record_checksum(bytes, id, number)).run();
-    if (!done) return done;
-  }
-  return {};
-}
-
 // `number` is that of the next log entry.
 Result<void> write_log(SqliteDatabase& database, const KnownKeyspace& known, const KeyspaceRecord& part,
                        std::int64_t& number) {
@@ -86,15 +76,8 @@ Result<void> write_log(SqliteDatabase& database, const KnownKeyspace& known, con
     if (auto done = cut.bind(known.log[i]).run(); !done) return done;
   for (std::uint64_t i = 1; i <= part.log_taken_back; ++i)  // The newest entries.
     if (auto done = cut.bind(known.log[known.log.size() - i]).run(); !done) return done;
-  for (const LogRecord& entry : part.log) {
-    const std::int64_t actor = entry.actor;
-    const std::int64_t first = signed_of(entry.first);
-    const std::string_view bytes = entry.bytes;
-    const std::int64_t checksum = record_checksum(bytes, number, known.id, actor, first);
-    auto done = database[Sql::append_log].bind(number, known.id, actor, first, bytes, checksum).run();
-    if (!done) return done;
-    ++number;
-  }
+  for (const LogRecord& entry : part.log)
+    if (auto done = append_log_entry(database, number++, known.id, entry); !done) return done;
   return {};
 }
 
@@ -156,6 +139,25 @@ Result<void> write_facts(SqliteDatabase& database, const Record& record) {
 }
 
 }  // namespace
+
+Result<void> write_prints(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part) {
+  for (const auto& [actor, prints] : part.prints) {
+    const std::string_view bytes = prints;
+    const std::int64_t number = actor;
+    auto done = database[Sql::put_prints].bind(id, number, bytes, record_checksum(bytes, id, number)).run();
+    if (!done) return done;
+  }
+  return {};
+}
+
+Result<void> append_log_entry(SqliteDatabase& database, std::int64_t number, std::int64_t id,
+                              const LogRecord& entry) {
+  const std::int64_t actor = entry.actor;
+  const std::int64_t first = signed_of(entry.first);
+  const std::string_view bytes = entry.bytes;
+  const std::int64_t checksum = record_checksum(bytes, number, id, actor, first);
+  return database[Sql::append_log].bind(number, id, actor, first, bytes, checksum).run();
+}
 
 Result<void> write_record(const Record& record, const RowNumbers& numbers, SqliteDatabase& database,
                           StoredLeaves& leaves, ProvenState& state) {

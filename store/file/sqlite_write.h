@@ -12,5 +12,9 @@ namespace syncline {
 // and `leaves`.
 Result<void> write_record(const Record& record, const RowNumbers& numbers, SqliteDatabase& database,
                           StoredLeaves& leaves, ProvenState& state);
+// Write parts of the keyspace with this `id`.
+Result<void> write_prints(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part);
+Result<void> append_log_entry(SqliteDatabase& database, std::int64_t number, std::int64_t id,
+                              const LogRecord& entry);
 
 }  // namespace syncline

@@ -99,7 +99,8 @@ Result<void> Engine::write_as(const ActorPrefix& prefix, Time now, std::vector<A
     });
     if (moves) {
       const auto moved = keyspace.take_back(keyspace.log.begin(), impl.ids.draw_writer(prefix),
-                                            impl.clock.next_present(now.wall));
+                                            impl.clock.next_present(now.wall),
+                                            impl.work.is_hub ? 0 : impl.options.log_unsent_bytes_max);
       if (!moved) return tl::unexpected(moved.error());
       impl.metrics.changes_moved += *moved;
       if (!keyspace.in_memory()) ++impl.moves;
@@ -108,6 +109,7 @@ Result<void> Engine::write_as(const ActorPrefix& prefix, Time now, std::vector<A
     } else if (keyspace.self() != ActorTable::none && !keyspace.is_mine_now(keyspace.self())) {
       keyspace.forget_self();
     }
+    if (keyspace.self() != ActorTable::none) keyspace.note_named_writer();
   }
   return {};
 }

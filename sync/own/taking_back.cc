@@ -47,6 +47,7 @@ struct KeyspaceState::TakingBack {
   std::map<std::string, std::string, std::less<>> pages;
   LeafValues lost;  // What the log knows of the leaves whose stored records are lost.
   std::size_t changes = 0;
+  bool takes_all = false;  // All dots are own ones and move, even those that the log lacks.
 
   bool has(const IndexedDot& dot) const {
     const auto actor = sent.find(dot.actor);
@@ -148,6 +149,28 @@ std::vector<ChangePrint> KeyspaceState::persisted_prints(std::uint32_t actor, st
 
 // ---- taking back ----
 
+// If all changes of the keyspace are unsent, they began from nothing. So the leaves are their net effect.
+Result<void> KeyspaceState::read_purged(TakingBack& taking, std::size_t bytes_max) const {
+  const std::vector<IndexedDot> written = version().since({});
+  const auto is_unsent = [&](const IndexedDot& last) { return own_work.find({last.actor, 1}) != nullptr; };
+  const auto is_logged = [&](const IndexedDot& last) { return log.covers(last.actor, 1, last.counter); };
+  if (bytes_max == 0 || leaves.lost().waiting() > 0 ||
+      !std::all_of(written.begin(), written.end(), is_unsent) ||
+      std::all_of(written.begin(), written.end(), is_logged))
+    return {};
+  std::size_t bytes = 0;
+  const auto scanned = leaves.scan({}, [&](std::string_view leaf, std::string_view value) {
+    taking.leaves[std::string(leaf)].before.emplace();
+    bytes += leaf.size() + value.size();
+    return bytes <= bytes_max;
+  });
+  taking.takes_all = bytes <= bytes_max;
+  if (!taking.takes_all) taking.leaves.clear();
+  for (const IndexedDot& last : written)
+    if (taking.takes_all) taking.sent.emplace(last.actor, 0);
+  return scanned;
+}
+
 void KeyspaceState::read_unsent(TakingBack& taking, std::uint64_t from) const {
   ChangeReader reader;
   for (std::uint64_t number = from; number < log.end(); ++number) {
@@ -165,7 +188,8 @@ void KeyspaceState::read_unsent(TakingBack& taking, std::uint64_t from) const {
       const RowView& row = change.rows[i];
       const auto [at, first] = taking.leaves.try_emplace(std::string(row.leaf));
       const auto before = befores.find(i);
-      if (first && before != befores.end()) at->second.before = std::string(before->second);
+      if (first && before != befores.end() && !taking.takes_all)
+        at->second.before = std::string(before->second);
       for (IndexedRange range : row.removed) {
         if (taking.has(range.first())) continue;
         if (taking.has(range.last())) range.count = taking.sent.at(range.actor) - range.counter + 1;
@@ -232,7 +256,8 @@ Result<void> KeyspaceState::read_leaves(TakingBack& taking, const ActorId& fresh
       if (!taking.has(live.dot)) return undone.add(live);
       if (is_page) return;  // read_sequences() moves the dot.
       const auto entry = log.find(live.dot.actor, live.dot.counter);
-      if (!entry || !entry->is_own()) return;  // The other store wrote it, so it will come again.
+      // If the other store wrote the dot, it will come again.
+      if (!taking.takes_all && (!entry || !entry->is_own())) return;
       row.puts = true;
       row.stamp = live.payload.stamp;
       row.payload = std::string(live.payload.bytes);
@@ -276,7 +301,8 @@ Result<void> KeyspaceState::read_sequences(TakingBack& taking, const ActorId& fr
       taking.pages.emplace(leaf, touched != taking.leaves.end() ? touched->second.undone : value);
       for_each_live_in(value, [&](const IndexedLive& live) {
         const bool is_taken = taking.has(live.dot);
-        if (!is_taken || log.find(live.dot.actor, live.dot.counter).value_or(LogEntry()).is_own())
+        if (!is_taken || taking.takes_all ||
+            log.find(live.dot.actor, live.dot.counter).value_or(LogEntry()).is_own())
           moved.see(leaf, view_of(live, actors), is_taken);
       });
       return true;
@@ -326,8 +352,10 @@ void KeyspaceState::cut_taken_back(const TakingBack& taking, std::uint64_t from)
   if (!in_memory()) records_.take_back_log(from, std::move(entries));
 }
 
-Result<std::size_t> KeyspaceState::take_back(std::uint64_t from, const ActorId& fresh, std::uint64_t hlc) {
+Result<std::size_t> KeyspaceState::take_back(std::uint64_t from, const ActorId& fresh, std::uint64_t hlc,
+                                             std::size_t purged_bytes_max) {
   TakingBack taking;
+  if (const auto read = read_purged(taking, purged_bytes_max); !read) return tl::unexpected(read.error());
   read_unsent(taking, from);
   if (const auto read = replay_lost(taking); !read) return tl::unexpected(read.error());
   if (const auto read = read_leaves(taking, fresh); !read) return tl::unexpected(read.error());

@@ -159,7 +159,10 @@ class KeyspaceState : public ChangeOrder::Item {
   std::optional<std::uint64_t> find_conflict(const std::vector<Prints::Known>& theirs) const;
   // Takes back our unsent changes from that place in the log on. Writes their net effect again, as one change
   // by `fresh`. Returns how many changes it took back. If the disk fails, nothing happens.
-  Result<std::size_t> take_back(std::uint64_t from, const ActorId& fresh, std::uint64_t hlc);
+  // If no change has ever left the keyspace or reached it, and its leaves have at most `purged_bytes_max`,
+  // also takes back the changes that a purge dropped from the log.
+  Result<std::size_t> take_back(std::uint64_t from, const ActorId& fresh, std::uint64_t hlc,
+                                std::size_t purged_bytes_max = 0);
   // Notes that a peer over an open link has this version on disk.
   void handle_received(const LocalVersion& peer);
   // Notes that all sessions end.
@@ -194,6 +197,16 @@ class KeyspaceState : public ChangeOrder::Item {
   }
   // Gives up the actor but keeps all changes. The next write draws a fresh one. The next record says so.
   void forget_self() { write_as(ActorTable::none); }
+
+  // ---- purges (purging.cc) ----
+  // Drops all log entries but own changes that only this replica can deliver. Returns whether the entries
+  // that stay got other numbers. All sessions must end then.
+  bool purge_log();
+  // Returns the entries that purge_log() would keep.
+  std::vector<LogRecord> purged_log() const;
+  // Notes that the keyspace is written under this replica's name. The store of a device remembers that, so
+  // that a purge keeps its changes even before it has met a hub.
+  void note_named_writer();
 
   // ---- records (persistence.cc) ----
   // Returns whether anything is new since the last record.
@@ -306,6 +319,7 @@ class KeyspaceState : public ChangeOrder::Item {
 
   // ---- the parts of take_back() ----
   std::uint64_t unsent_begin() const;
+  Result<void> read_purged(TakingBack& taking, std::size_t bytes_max) const;
   void read_unsent(TakingBack& taking, std::uint64_t from) const;
   Result<void> replay_lost(TakingBack& taking) const;
   Result<std::string> read_leaf(const TakingBack& taking, std::string_view key) const;
@@ -318,6 +332,7 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<void> restore_own_work(const KeyspaceHead& head);
   KeyspaceRecords::Snapshot snapshot() const;
   void remember_pair();
+  bool outlives_purge(const LogEntry& entry) const;
   void cut_oldest(const LogEntry& oldest);
 
   KeyspaceWork& work_;

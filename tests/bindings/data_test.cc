@@ -152,6 +152,18 @@ TEST(CData, FileAndBackupKeepTheData) {
   EXPECT_EQ(CReplica(Json{{"path", folder / "copy"}}.dump()).json(), R"({"a":1})");
 }
 
+TEST(CData, PurgeKeepsTheData) {
+  const Folder folder;
+  CReplica shop(Json{{"path", folder / "db"}}.dump());
+  shop.merge(R"({"a":"old"})");
+  shop.merge(R"({"a":"new"})");
+  uint64_t kept = 1;
+  EXPECT_EQ(sl_purge(shop.replica, &kept), sl_ok);
+  EXPECT_EQ(kept, 0U);
+  EXPECT_EQ(sl_purge(shop.replica, nullptr), sl_ok);
+  EXPECT_EQ(shop.json(), R"({"a":"new"})");
+}
+
 TEST(CData, DroppedKeyspaceIsClosed) {
   const CReplica shop;
   EXPECT_EQ(shop.status()["keyspaces"].dump(), R"(["shop"])");

@@ -23,7 +23,7 @@ TEST(CMisuse, EachFunctionRefusesNull) {
       sl_remove, sl_erase, sl_merge_json, sl_peek, sl_get, sl_json, sl_describe, sl_digest, sl_changes_since,
       sl_wait, sl_catch_up, sl_watch, sl_found, sl_voters, sl_set_voters, sl_agree, sl_hold, sl_fence,
       sl_require, sl_node_start, sl_node_peers, sl_connect, sl_receive, sl_send, sl_run, sl_splice, sl_mark,
-      sl_insert, sl_move, sl_spans, sl_repairs);
+      sl_insert, sl_move, sl_spans, sl_repairs, sl_purge);
   EXPECT_THAT(codes, ::testing::Each(sl_invalid_argument));
 }
 

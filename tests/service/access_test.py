@@ -99,7 +99,7 @@ class WithoutTokens(Case):
 
     def test_only_the_local_socket_operates(self):
         daemon = Daemon(self, "a")
-        for call in ("members", "voters", "join", "adopt", "reload", "scrub", "backup"):
+        for call in ("members", "voters", "join", "adopt", "reload", "scrub", "backup", "purge"):
             self.assertRefused(daemon.ask("POST", f"/v1/{call}"), 403, "denied")
         self.assertEqual(os.stat("a/socket").st_mode & 0o777, 0o660)
 

@@ -85,6 +85,22 @@ class OneDaemon(Case):
         self.assertIn("no damage", restored.cli("scrub"))
         self.assertEqual(json.loads(restored.cli("scrub", "--json"))["damaged_pages"], 0)
 
+    def test_purge_removes_erased_values_from_all_files(self):
+        def leaks():
+            return [file.name for file in Path("a").rglob("*") if file.is_file() and b"SECRET" in file.read_bytes()]
+
+        self.cli("voters", "agreed/names", "--found")
+        for keyspace in "shop", "agreed/names":
+            self.cli("put", keyspace, "card", '"SECRET"')
+            self.cli("put", keyspace, "card", '"none"')
+        self.assertTrue(leaks())
+        self.assertIn("Purged this store.", self.cli("purge"))
+        self.assertEqual(leaks(), [])
+        self.daemon.kill()
+        self.daemon.start()
+        self.assertEqual(self.daemon.value("card"), "none")
+        self.cli("put", "agreed/names", "card", "1")
+
     def test_a_moved_voter_votes_only_after_its_operator_vouched(self):
         self.cli("voters", "agreed/names", "--found")
         self.daemon.stop()

@@ -82,6 +82,7 @@ syncline_test(file_test
     killed_store_test.cc
     long_life_test.cc
     memory_backup_test.cc
+    purge_test.cc
     record_store_test.cc
     sample_store.h
     scan_cost_test.cc

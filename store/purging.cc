@@ -1,0 +1,36 @@
+// Removes erased and overwritten values from a replica's store; see docs/operations.md.
+#include "store/file/sqlite_store.h"
+#include "store/replica_state.h"
+
+namespace syncline {
+namespace {
+
+Result<Purged> purge_state(ReplicaState& state) {
+  if (state.closed()) return failure(Errc::closed, "the replica was closed");
+  if (const auto refused = state.refusal()) return tl::unexpected(*refused);
+  auto done = state.drain_engine(ReplicaState::Commit::now);
+  if (!done) return tl::unexpected(done.error());
+  const Purged purged{.changes_kept = state.engine->purge()};
+  if (!state.links.follows(state.engine->generation()))
+    state.links.follow(state.engine->generation(), {Errc::closed, "this replica was purged: connect again"});
+  done = state.drain_engine(ReplicaState::Commit::now);
+  if (done && state.file.store()) done = state.file.store()->compact();
+  state.file.report_damage(*state.engine, state.log);
+  if (!done) return tl::unexpected(done.error());
+  return purged;
+}
+
+}  // namespace
+
+Result<Purged> Replica::purge() {
+  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  Turn turn(state_);
+  return turn.finish(purge_state(*turn));
+}
+
+void Replica::declare_hub() {
+  const auto lock = state_->mutex.lock();
+  if (!state_->closed()) state_->engine->declare_hub();
+}
+
+}  // namespace syncline
