@@ -22,6 +22,7 @@ macro(syncline_find name package)
 endmacro()
 
 syncline_find(capnp libcapnp-dev capnp kj)
+syncline_find(md libmd-dev libmd)
 syncline_find(xxhash libxxhash-dev libxxhash)
 syncline_find(zstd libzstd-dev libzstd)
 syncline_find(absl libabsl-dev absl_btree absl_flat_hash_map)

@@ -59,6 +59,7 @@ syncline_library(store UMBRELLA
     replica_link.cc
     replica_state.cc
     replica_state.h
+    seeding.cc
     sequence_events.cc
     sequence_events.h
     update.cc

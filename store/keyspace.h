@@ -96,6 +96,17 @@ class SYNCLINE_EXPORT Keyspace {
   // them. Also fails with `invalid_argument` unless the token has 1 to `token_bytes_max` bytes.
   Result<Version> update(std::string_view token, absl::FunctionRef<void(Update&)> write);
 
+  // Like update(), but for defaults that every replica writes, such as a welcome text. They exist once,
+  // however many replicas seed them. Each other write beats them, and erased ones never come back. Call it at
+  // every start, before other writes. If this replica has the seed already, does nothing.
+  //
+  // `write` runs twice, each time on an empty keyspace. It must make the same calls in the same order on all
+  // replicas. Anything else is another seed, which adds to the first one; see docs/types/seeds.md.
+  //
+  // Fails like update(). Also fails with `invalid_argument` in an agreed keyspace, for rights of a bounded
+  // counter, and for timestamps from 2^32 on.
+  Result<Version> seed(absl::FunctionRef<void(Update&)> write);
+
   // Like update(), but for an agreed keyspace, where a majority of the voters decides each change. All
   // replicas apply these changes in one order. Each takes effect as if nothing else had run since it read. So
   // two replicas can't take the same name. Replica::found() creates such a keyspace.

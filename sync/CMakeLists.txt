@@ -12,6 +12,7 @@ syncline_library(sync
     count_talk.h
     doubts.h
     daily_quota.h
+    seed.h
     session.h
     session_metrics.h
     state/leaf_table.h
@@ -63,6 +64,7 @@ syncline_library(sync
     own/own_work.cc
     own/own_work.h
     own/purging.cc
+    own/seeding.cc
     own/sent_rounds.h
     own/taking_back.cc
     pass/actor_ids.h
@@ -90,6 +92,9 @@ syncline_library(sync
     access_rules.cc
     run_edits.cc
     run_edits.h
+    seed.cc
+    seed_id.cc
+    seed_id.h
     session.cc
     session/acknowledgements.cc
     session/actor_names.cc
@@ -202,5 +207,6 @@ syncline_library(sync
     syncline_dep::absl
   PRIVATE_LINKS
     syncline_dep::fmt
+    syncline_dep::md
     syncline_dep::xxhash)
 syncline_compile_alone(syncline_sync "^(state/|pass/|engine(_commit)?[.]|transaction|run_edits)")

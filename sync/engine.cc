@@ -69,6 +69,21 @@ bool Engine::Impl::may_begin(const KeyspaceState& keyspace, const ActorId& actor
   return false;
 }
 
+// No store knows which name brought a seed, so all seeds of the keyspace count. They never delay a name's own
+// actors.
+bool Engine::Impl::may_seed(const KeyspaceState& keyspace, const ActorId& seed, const ActorPrefix& name,
+                            Time now) {
+  const std::size_t count = keyspace.actors_of(name) + keyspace.seed_count();
+  const auto answer =
+      admission.quotas.add_seed(name, keyspace.name, count, options.begun_by_name, now.monotonic);
+  if (answer == NameQuotas::Answer::allowed) return true;
+  ++metrics.actors_delayed;
+  if (answer == NameQuotas::Answer::refused)
+    notice(Notice::Kind::name_limited, keyspace,
+           "it brings too many seeds; the newest is " + to_string(seed));
+  return false;
+}
+
 void Engine::Impl::notice(Notice::Kind kind, const KeyspaceState& keyspace, std::string detail) {
   events.add(Notice{kind, keyspace.name, std::move(detail)});
 }

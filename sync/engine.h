@@ -42,6 +42,7 @@
 namespace syncline {
 
 class KeyspaceState;
+class Seed;
 enum class Origin : std::uint8_t;
 
 // The system keyspace with the list of members. A replica opens it as soon as a peer lists it.
@@ -180,6 +181,9 @@ class SYNCLINE_EXPORT Engine {
   // Applies the change, and returns a version that includes it. An empty change has no effect. On error
   // nothing was written.
   Result<Version> commit(Transaction&& transaction);
+  // Applies the seed (sync/seed.h), unless the keyspace has it already. Returns a version that includes it.
+  // Fails like commit(), and as `invalid_argument` if the seed was made for another keyspace.
+  Result<Version> seed(KeyspaceState& keyspace, const Seed& seed);
 
   // Returns the value of a leaf, with changes that aren't on disk yet. The view is valid until the next call.
   Result<std::optional<std::string_view>> find(const KeyspaceState& keyspace, std::string_view leaf) const;
@@ -356,6 +360,7 @@ class SYNCLINE_EXPORT Engine {
 
  private:
   friend class Council;
+  friend class Seed;
   friend class Session;
   struct Impl;
   explicit Engine(std::unique_ptr<Impl> impl);

@@ -7,6 +7,7 @@
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
 #include "sync/engine_impl.h"
+#include "sync/seed.h"
 #include "sync/state/key_head.h"
 
 namespace syncline {
@@ -264,6 +265,23 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
   }
   impl_->work.indexes.end_change(true);
   return Version::up_to({open.self_, keyspace.version()[self]});
+}
+
+Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
+  if (seed.keyspace() != keyspace.name)
+    return failure(Errc::invalid_argument, fmt::format("the seed was made for keyspace \"{}\", not \"{}\"",
+                                                       seed.keyspace(), keyspace.name));
+  Version version = seed.version();
+  if (version.empty() || keyspace.version()[keyspace.actors.find(seed.actor())] > 0) return version;
+  if (const auto allowed = check_access(keyspace, impl_->options); !allowed)
+    return tl::unexpected(allowed.error());
+  if (const auto applied = keyspace.apply_seed(seed); !applied) return tl::unexpected(applied.error());
+  ++impl_->metrics.changes_local;
+  // Changes of peers may wait for the seed. They stay while own work hasn't been compared with a peer's. If
+  // one of them can't be applied now, a pass brings it.
+  if (keyspace.own_work.all_sent() || keyspace.own_work.has_link()) static_cast<void>(impl_->drain(keyspace));
+  impl_->queue_events(keyspace);
+  return version;
 }
 
 }  // namespace syncline

@@ -107,6 +107,8 @@ struct Engine::Impl {
   bool takes_offer(std::string_view name, const AccessRules& peer, Time now, bool& lacks_room);
   // Returns whether this actor may begin to write. There is a limit for all actors of one name.
   bool may_begin(const KeyspaceState& keyspace, const ActorId& actor, Time now);
+  // Like may_begin(), for a new seed that a peer of this name brings.
+  bool may_seed(const KeyspaceState& keyspace, const ActorId& seed, const ActorPrefix& name, Time now);
   void notice(Notice::Kind kind, const KeyspaceState& keyspace, std::string detail);
   // Reports that the change or write with this dot has a timestamp that is too far ahead.
   void report_clock(const KeyspaceState& keyspace, std::string_view dot, std::uint64_t stamp, Time now);

@@ -1,4 +1,5 @@
-// Counts what peers of each name began here: keyspaces, and actors in each keyspace. Internal to sync/.
+// Counts what peers of each name began here: keyspaces, and actors and seeds in each keyspace.
+// Internal to sync/.
 //
 // Only names beyond DailyQuota::Limits::at_first take memory for their days.
 //
@@ -44,6 +45,13 @@ class NameQuotas {
     DailyQuota& quota = actors_[{name, std::string(keyspace)}];
     return quota.allows(count, limits, now) ? Answer::allowed : refusal(quota);
   }
+  // Like add_actor(), for a seed. Seeds have a daily allowance of their own.
+  Answer add_seed(const ActorPrefix& name, std::string_view keyspace, std::size_t count,
+                  const DailyQuota::Limits& limits, std::chrono::milliseconds now) {
+    if (count < limits.at_first) return Answer::allowed;
+    DailyQuota& quota = seeds_[{name, std::string(keyspace)}];
+    return quota.allows(count, limits, now) ? Answer::allowed : refusal(quota);
+  }
   // Says whether a name may create a keyspace, and counts the keyspace then.
   Answer add_keyspace(const ActorPrefix& name, const DailyQuota::Limits& limits,
                       std::chrono::milliseconds now) {
@@ -69,6 +77,7 @@ class NameQuotas {
   }
 
   std::map<std::pair<ActorPrefix, std::string>, DailyQuota> actors_;
+  std::map<std::pair<ActorPrefix, std::string>, DailyQuota> seeds_;
   std::map<ActorPrefix, Created> keyspaces_;
 };
 

@@ -139,6 +139,7 @@ struct Hello {
   static constexpr std::uint16_t reads_runs = 64;  // Runs and ranges of dots, and payloads that are left out.
   static constexpr std::uint16_t reads_offers = 128;         // Offers and receipts in Prints.
   static constexpr std::uint16_t reads_headers_apart = 256;  // Chunks with the headers of texts at their end.
+  static constexpr std::uint16_t reads_seeds = 512;          // Seeds from a device that may only write.
 
   std::uint16_t protocol = 1;
   std::uint16_t reads = 0;

@@ -51,6 +51,7 @@ class OwnWork {
   // Notes that a peer has this version on disk.
   void note_acknowledged(const LocalVersion& peer) {
     if (actor_ != ActorTable::none) acknowledged_ = std::max(acknowledged_, peer[actor_]);
+    std::erase_if(seeds_, [&](std::uint32_t seed) { return peer[seed] > 0; });
   }
   // Returns the greatest counter of the actor that some peer has on disk, as far as links reported.
   std::uint64_t acknowledged() const { return acknowledged_; }
@@ -64,6 +65,15 @@ class OwnWork {
   const Unsent* find(const IndexedDot& dot) const;
   bool is_unsent(const LogEntry& entry) const {
     return entry.is_own() && find({entry.actor, entry.first}) != nullptr;
+  }
+
+  // ---- own seeds; they never move, but later changes depend on them ----
+  // Notes a seed that this store made. It counts as unacknowledged until note_acknowledged() has it.
+  void note_seed(std::uint32_t actor) {
+    if (std::find(seeds_.begin(), seeds_.end(), actor) == seeds_.end()) seeds_.push_back(actor);
+  }
+  bool is_unacknowledged_seed(const LogEntry& entry) const {
+    return entry.is_own() && std::find(seeds_.begin(), seeds_.end(), entry.actor) != seeds_.end();
   }
 
   // ---- links ----
@@ -97,6 +107,7 @@ class OwnWork {
   std::uint32_t actor_ = ActorTable::none;
   std::uint64_t acknowledged_ = 0;
   Stretches unsent_;
+  std::vector<std::uint32_t> seeds_;  // Not stored. After a start, all own seeds in the log are here.
   std::size_t links_ = 0;
 };
 

@@ -15,6 +15,8 @@ bool KeyspaceState::outlives_purge(const LogEntry& entry) const {
   if (!entry.is_own()) return false;
   // The repair of a lost leaf takes from the log what no peer has (sync/pass/mending.cc).
   if (leaves.lost().waiting() > 0 && own_work.is_unsent(entry)) return true;
+  // Unlike other work, the leaves can't stand in for a seed if this replica becomes a device later.
+  if (!work_.is_hub && !deliveries.are_tracked() && own_work.is_unacknowledged_seed(entry)) return true;
   return deliveries.are_tracked() && !deliveries.is_on_hub({entry.actor, entry.last()});
 }
 

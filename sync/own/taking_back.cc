@@ -17,6 +17,7 @@
 #include "crdt/sequence/moved_sequences.h"
 #include "fmt/core.h"
 #include "sync/engine_impl.h"
+#include "sync/state/dot_ranges.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/live_views.h"
 #include "sync/state/replayed_leaves.h"
@@ -39,7 +40,7 @@ struct KeyspaceState::TakingBack {
   };
 
   std::map<std::uint32_t, std::uint64_t> sent;  // For each actor, the counter that it goes back to.
-  std::vector<std::uint32_t> followed;          // Actors that the first of the changes depends on.
+  std::vector<std::uint32_t> followed;          // Actors that the changes depend on.
   std::map<std::string, OldLeaf, std::less<>> leaves;
   std::map<std::string, NewRow, std::less<>> rows;
   // The new dots of texts and lists, whose rows come first, and what their pages hold before.
@@ -65,7 +66,8 @@ std::uint64_t KeyspaceState::unsent_begin() const {
 
 std::uint32_t KeyspaceState::newest_own_print() const {
   std::uint64_t number = log.end();
-  while (number > log.begin() && !log[number - 1].is_own()) --number;
+  // Copies of this store make the same seeds.
+  while (number > log.begin() && (!log[number - 1].is_own() || is_seed(log[number - 1]))) --number;
   return number > log.begin() ? print_of(log[number - 1]).hash : 0;
 }
 
@@ -149,9 +151,13 @@ std::vector<ChangePrint> KeyspaceState::persisted_prints(std::uint32_t actor, st
 
 // ---- taking back ----
 
-// If all changes of the keyspace are unsent, they began from nothing. So the leaves are their net effect.
+// If all changes of the keyspace are unsent, they began from nothing or from own seeds. So the leaves show
+// their net effect.
 Result<void> KeyspaceState::read_purged(TakingBack& taking, std::size_t bytes_max) const {
-  const std::vector<IndexedDot> written = version().since({});
+  std::vector<IndexedDot> written;
+  std::vector<std::uint32_t> seeds;
+  for (const IndexedDot& last : version().since({}))
+    has_seeded(last.actor) ? seeds.push_back(last.actor) : written.push_back(last);
   const auto is_unsent = [&](const IndexedDot& last) { return own_work.find({last.actor, 1}) != nullptr; };
   const auto is_logged = [&](const IndexedDot& last) { return log.covers(last.actor, 1, last.counter); };
   if (bytes_max == 0 || leaves.lost().waiting() > 0 ||
@@ -168,7 +174,34 @@ Result<void> KeyspaceState::read_purged(TakingBack& taking, std::size_t bytes_ma
   if (!taking.takes_all) taking.leaves.clear();
   for (const IndexedDot& last : written)
     if (taking.takes_all) taking.sent.emplace(last.actor, 0);
-  return scanned;
+  if (!scanned || !taking.takes_all) return scanned;
+  for (const std::uint32_t seed : seeds)
+    if (auto read = read_removed_of_seed(taking, seed); !read) return read;
+  return {};
+}
+
+// Notes that the changes depend on the seed, and that they removed each of its dots that isn't live.
+Result<void> KeyspaceState::read_removed_of_seed(TakingBack& taking, std::uint32_t seed) const {
+  taking.followed.push_back(seed);
+  ChangeReader reader;
+  std::uint64_t counter = 1;
+  for (const RowView& row : reader.read(*log.find(seed, 1)).rows) {
+    const IndexedLive written{{seed, counter}, {row.stamp, row.payload}, row.count};
+    counter += row.count;
+    if (!row.has_payload) continue;
+    const auto found = leaves.find_for_write(row.leaf);
+    if (!found) return tl::unexpected(found.error());
+    std::vector<IndexedRange> live;
+    for_each_run_in(found->value, [&](const IndexedLive& run) {
+      if (run.dot.actor == seed) live.push_back({seed, run.dot.counter, run.count});
+    });
+    sort_and_join(live);
+    cut_at(live, written, [&](const IndexedLive& piece, bool is_live) {
+      if (!is_live)
+        taking.leaves[std::string(row.leaf)].removed.push_back({seed, piece.dot.counter, piece.count});
+    });
+  }
+  return {};
 }
 
 void KeyspaceState::read_unsent(TakingBack& taking, std::uint64_t from) const {
@@ -180,10 +213,8 @@ void KeyspaceState::read_unsent(TakingBack& taking, std::uint64_t from) const {
     std::map<std::uint32_t, std::string_view> befores;
     entry.for_each_before([&](std::uint32_t row, std::string_view value) { befores.emplace(row, value); });
     const ChangeView change = reader.read(entry);
-    if (taking.changes++ == 0) {
-      taking.followed.push_back(change.actor);
-      for (const IndexedDot& dot : change.dependencies) taking.followed.push_back(dot.actor);
-    }
+    if (taking.changes++ == 0) taking.followed.push_back(change.actor);
+    for (const IndexedDot& dot : change.dependencies) taking.followed.push_back(dot.actor);
     for (std::uint32_t i = 0; i < change.rows.size(); ++i) {
       const RowView& row = change.rows[i];
       const auto [at, first] = taking.leaves.try_emplace(std::string(row.leaf));
@@ -191,7 +222,7 @@ void KeyspaceState::read_unsent(TakingBack& taking, std::uint64_t from) const {
       if (first && before != befores.end() && !taking.takes_all)
         at->second.before = std::string(before->second);
       for (IndexedRange range : row.removed) {
-        if (taking.has(range.first())) continue;
+        if (taking.has(range.first()) || taking.takes_all) continue;
         if (taking.has(range.last())) range.count = taking.sent.at(range.actor) - range.counter + 1;
         at->second.removed.push_back(range);
       }

@@ -2,7 +2,7 @@
 //
 //   the peer may   it sends changes of    and its passes, repairs and acknowledgements
 //   read           nobody                 are ignored
-//   write          its own actors         are ignored
+//   write          its actors, and seeds  are ignored
 //   carry          all actors             are accepted
 //
 // So a change is judged once, where it first reaches a hub. Hubs believe each other, and can't diverge
@@ -13,18 +13,20 @@
 
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
+#include "sync/seed_id.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {
 
 // Fails if an honest peer wouldn't send this change. Peers know what they may do.
-Result<void> LinkedKeyspace::check_pushed(const IndexedDot& dot) const {
+Result<void> LinkedKeyspace::check_pushed(const IndexedDot& dot, const ChangeView& change) const {
   if (believes()) return {};
   if (terms.peer < Access::write)
     return failure(Errc::denied, fmt::format("the peer may only read keyspace \"{}\"", state.name));
   const ActorId& actor =
       is_stranger(dot.actor) ? names.strangers().id_of(dot.actor) : state.actors[dot.actor];
   if (link.peer.rules().covers(actor)) return {};
+  if (is_seed(state.name, actor, change)) return {};
   return failure(Errc::denied, "the peer sent a change of another writer, " + to_string(actor));
 }
 
@@ -48,8 +50,11 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
 // Returns whether this replica accepts the first change of an actor. If one name has too many actors, the
 // change is treated like one that comes too early. So only later changes of this actor wait.
 bool LinkedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
-  return believes() || !is_stranger(dot.actor) ||
-         link.core.may_begin(state, names.strangers().id_of(dot.actor), now);
+  if (believes() || !is_stranger(dot.actor)) return true;
+  const ActorId& actor = names.strangers().id_of(dot.actor);
+  const AccessRules& rules = link.peer.rules();
+  return rules.covers(actor) ? link.core.may_begin(state, actor, now)
+                             : link.core.may_seed(state, actor, rules.writer(), now);
 }
 
 // Lets the receiver ask for one pass. A keyspace that isn't shared yet begins with a status anyway.

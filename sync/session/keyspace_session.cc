@@ -158,7 +158,7 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
   const auto mapped = link_.translator.translate(change, keyspace_.names, keyspace_.state.actors);
   if (!mapped) return tl::unexpected(mapped.error());
   const IndexedDot first = *keyspace_.names.dot_of({change.actor, change.first});
-  if (auto allowed = keyspace_.check_pushed(first); !allowed) return allowed;
+  if (auto allowed = keyspace_.check_pushed(first, change); !allowed) return allowed;
   if (auto allowed = keyspace_.check_votes_stay(change); !allowed) return allowed;
   const std::uint64_t last = mapped->last();
   ++link_.metrics.changes_in;

@@ -19,7 +19,7 @@ void add_missing(const KeyspaceState& keyspace, const LocalVersion& peer, PeerLa
     if (entry.last() <= peer[entry.actor]) continue;
     rows -= std::min<std::uint64_t>(rows, entry.count);
     lag.changes += entry.whole ? 1 : entry.count;
-    oldest = entry;
+    if (!keyspace.is_seed(entry)) oldest = entry;  // A seed has no time.
   }
   lag.changes += rows;  // The log no longer has them.
   if (rows > 0 || !oldest.whole) return;

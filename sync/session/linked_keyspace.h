@@ -34,7 +34,7 @@ class LinkedKeyspace {
   // Returns whether the peer may pass on what others wrote, and speak for this keyspace.
   bool believes() const { return terms.peer == Access::carry; }
   bool takes_passes() const { return believes() || link.peer.is_adopted(state.name); }
-  Result<void> check_pushed(const IndexedDot& dot) const;
+  Result<void> check_pushed(const IndexedDot& dot, const ChangeView& change) const;
   Result<void> check_votes_stay(const ChangeView& change) const;
   bool may_begin(const IndexedDot& dot, Time now) const;
 

@@ -56,9 +56,16 @@ bool Pusher::may_push(std::uint64_t number) const {
   // A peer that lets us only write refuses the changes of others.
   if (access < Access::write || (access < Access::carry && !keyspace_.state.is_mine(entry.actor)))
     return false;
+  if (is_unwelcome_seed(entry)) return false;
   if (redelivery_.forces(number)) return true;
   if (link_.peer.wants() == Feed::Kind::none || link_.peer.gives() == Feed::Kind::none) return false;
   return link_.peer.wants() == Feed::Kind::all || link_.options.relay || entry.origin != Origin::elsewhere;
+}
+
+// Returns whether the peer is an older hub that would end the link, because a seed isn't under our name.
+bool Pusher::is_unwelcome_seed(const LogEntry& entry) const {
+  return keyspace_.terms.here < Access::carry && !link_.peer.reads(Hello::reads_seeds) &&
+         keyspace_.state.is_seed(entry);
 }
 
 // Returns whether only a pass can bring the change to this peer, leaf by leaf.
@@ -98,6 +105,7 @@ void Pusher::tend_deliveries(Time now) {
   bool is_coming = false;  // Another hub has it and passes it on.
   if (lacking) {
     const LogEntry entry = keyspace_.state.log[*lacking];
+    if (is_unwelcome_seed(entry)) report_refusal(*lacking, "the hub is too old to accept a seed");
     was_sent = peer_.sent()[entry.actor] >= entry.first;
     is_coming = link_.peer.gives() == Feed::Kind::none && !keyspace_.state.deliveries.is_open(entry);
   }

@@ -63,6 +63,7 @@ class Pusher {
  private:
   std::vector<LogEntry> take_entries(Time now);
   bool may_push(std::uint64_t number) const;
+  bool is_unwelcome_seed(const LogEntry& entry) const;
   bool needs_pass(const LogEntry& entry) const;
   void report_refusal(std::uint64_t place, std::string_view reason);
 

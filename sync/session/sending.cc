@@ -17,7 +17,7 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
   hello.address = link.options.address;
   hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
                 Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
-                Hello::reads_headers_apart;
+                Hello::reads_headers_apart | Hello::reads_seeds;
   hello.attached = link.options.attached;
   link.outbox.send(hello);
 }

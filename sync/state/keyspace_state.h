@@ -44,6 +44,7 @@ struct KeyspaceWork;
 struct NumberedRow;
 class OpenIndexes;
 struct PassBasis;
+class Seed;
 
 // What became of a change from a peer.
 enum class Applied { now, duplicate, reused, waits, dropped };
@@ -104,6 +105,15 @@ class KeyspaceState : public ChangeOrder::Item {
   ChangePrint print_of(const LogEntry& entry) const;
   // Returns whether the log has this dot at another leaf. Then two changes used one dot (I5).
   bool is_named_elsewhere(std::string_view leaf, IndexedDot dot) const;
+
+  // ---- seeds (seeding.cc) ----
+  // Applies a seed that the keyspace lacks. Fails like apply(), and as `damaged` if it touches a lost leaf.
+  Result<void> apply_seed(const Seed& seed);
+  bool is_seed(const LogEntry& entry) const;
+  // Returns whether the actor is a seed that this replica made itself, and that the log still has.
+  bool has_seeded(std::uint32_t actor) const;
+  // Returns how many seeds the keyspace has. O(actors).
+  std::size_t seed_count() const;
 
   // ---- digest passes (keyspace_digests.cc) ----
   // Returns the digests of ranges of what is on disk. The first call reads all leaves.
@@ -179,7 +189,7 @@ class KeyspaceState : public ChangeOrder::Item {
   // Notes what a hub lets this replica do. Returns whether this is news. The next record says so.
   bool set_access(Access access);
   // Returns whether the actor belongs to this replica's name or a former one, though perhaps to another
-  // store.
+  // store, or has_seeded(). A hub accepts the changes of these actors from this replica.
   bool is_mine(std::uint32_t actor) const;
   // Returns whether the actor belongs to the name that this replica has now.
   bool is_mine_now(std::uint32_t actor) const;
@@ -320,6 +330,7 @@ class KeyspaceState : public ChangeOrder::Item {
   // ---- the parts of take_back() ----
   std::uint64_t unsent_begin() const;
   Result<void> read_purged(TakingBack& taking, std::size_t bytes_max) const;
+  Result<void> read_removed_of_seed(TakingBack& taking, std::uint32_t seed) const;
   void read_unsent(TakingBack& taking, std::uint64_t from) const;
   Result<void> replay_lost(TakingBack& taking) const;
   Result<std::string> read_leaf(const TakingBack& taking, std::string_view key) const;

@@ -60,6 +60,8 @@ Result<void> KeyspaceState::restore_log(std::vector<LogRecord>& records) {
     entries.push_back(*entry);
   }
   if (!log.is_older(entries)) return failure(Errc::damaged, "a log entry of dots out of turn");
+  for (const LogEntry& entry : entries)
+    if (entry.is_own() && is_seed(entry)) own_work.note_seed(entry.actor);
   log.prepend(entries);
   records = std::vector<LogRecord>();
   return {};
@@ -168,7 +170,8 @@ std::size_t KeyspaceState::cut_log(std::size_t bytes, std::size_t unsent_bytes,
     const LogEntry oldest = log[log.begin()];
     const bool undelivered = deliveries.is_open(oldest);
     const bool unsent = undelivered || own_work.is_unsent(oldest) || deliveries.is_on_one_hub(oldest) ||
-                        deliveries.is_needed_without_carry(oldest) || safe.needs_oldest(log);
+                        deliveries.is_needed_without_carry(oldest) || safe.needs_oldest(log) ||
+                        own_work.is_unacknowledged_seed(oldest);
     if (unsent && log.bytes() <= (undelivered ? undelivered_bytes : unsent_bytes)) break;
     if (unsent) own_work.forget({oldest.actor, oldest.last()});
     if (undelivered) deliveries.lose();
@@ -184,6 +187,7 @@ std::size_t KeyspaceState::cut_log_within(const LocalVersion& stable, std::size_
     const LogEntry oldest = log[log.begin()];
     if (!stable.contains({oldest.actor, oldest.last()})) break;
     if (own_work.is_unsent(oldest)) break;  // Stable and unsent: this store is the only member.
+    if (own_work.is_unacknowledged_seed(oldest)) break;
     cut_oldest(oldest);
   }
   return cut;

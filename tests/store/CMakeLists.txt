@@ -13,6 +13,7 @@ syncline_test(keyspace_test
     keyspace_versions_test.cc
     list_put_test.cc
     rights_test.cc
+    seeding_test.cc
     sequence_pages_test.cc
     sequences_test.cc
     summaries_test.cc

@@ -66,6 +66,13 @@ syncline_test(engine_search_test
   DEEP)
 syncline_test(adoption_test SOURCES adoption_test.cc border.h peers.h search_worlds.h LINKS syncline_sim LABELS full DEEP)
 syncline_test(own_work_search_test SOURCES border.h own_work_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 900 LABELS full DEEP)
+syncline_test(seed_test SOURCES border.h peers.h seed_test.cc seed_world.h LINKS syncline_sim syncline::store)
+syncline_test(seed_search_test
+  SOURCES border.h peers.h search_worlds.h seed_search_test.cc seed_world.h
+  LINKS syncline_sim syncline::store
+  TIMEOUT 600
+  LABELS full
+  DEEP)
 syncline_test(order_search_test SOURCES order_search_test.cc order_world.h state_search.h LINKS syncline::sync TIMEOUT 600 LABELS full DEEP)
 syncline_test(outside_order_search_test
   SOURCES outside_order_search_test.cc outside_order_world.h state_search.h
