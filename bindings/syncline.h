@@ -122,6 +122,9 @@ typedef int (*sl_writer)(void* context, sl_update* update);
 // unless `version` is null. `once` is empty, or a token that makes retries safe: this replica skips an update
 // whose token succeeded recently.
 sl_code sl_write(sl_keyspace* keyspace, sl_text once, sl_writer write, void* context, sl_bytes* version);
+// Like sl_write(), but for defaults that exist once, however many replicas seed them. Runs `write` twice,
+// each time on an empty keyspace. It must make the same calls on all replicas; see docs/types/seeds.md.
+sl_code sl_seed(sl_keyspace* keyspace, sl_writer write, void* context, sl_bytes* version);
 // Inserts `element` into a set, or sets the field `element` of an lww_map to `value`. Writes `value` to a
 // register or flag, or adds it to a uniques or histogram. Makes a text read as `value`, and writes only the
 // difference. Sets `element` of a list to `value`, or appends `value` without an element. An argument that

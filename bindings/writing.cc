@@ -58,6 +58,14 @@ sl_code sl_write(sl_keyspace* keyspace, sl_text once, sl_writer write, void* con
   });
 }
 
+sl_code sl_seed(sl_keyspace* keyspace, sl_writer write, void* context, sl_bytes* version) {
+  return call([&] {
+    Keyspace& data = unwrap(keyspace);
+    const Version written = take(data.seed(adapt_writer(write, context)));
+    if (version != nullptr) *version = copy_out(version_to_text(written));
+  });
+}
+
 sl_code sl_agree(sl_keyspace* keyspace, sl_writer write, void* context, uint32_t timeout_ms,
                  sl_bytes* version) {
   return call([&] {

@@ -35,6 +35,7 @@ add_library(syncline_service STATIC
   api/reads.cc
   api/reports.cc
   api/router.cc api/router.h
+  api/seeding.cc api/seeding.h
   api/web_peer.cc
   api/workers.cc api/workers.h
   api/writes.cc

@@ -29,6 +29,13 @@ class WriteQuotas {
     used.keyspaces += creates ? 1 : 0;
     used.rate.take(std::max(bytes, bytes_per_second_ / writes_per_second), bytes_per_second_, now);
   }
+  // Returns whether the name may add a seed to a keyspace that has `seeds` of them.
+  bool allows_seed(const std::string& name, const std::string& keyspace, std::size_t seeds,
+                   Milliseconds now) {
+    if (seeds < DailyQuota::Limits().at_first) return true;
+    const std::lock_guard lock(mutex_);
+    return used_[name].seeds[keyspace].allows(seeds, {}, now);
+  }
   // Counts bytes from a WebSocket. Returns how long to read nothing from it.
   Milliseconds take_bytes(const std::string& name, std::size_t bytes, Milliseconds now) {
     const std::lock_guard lock(mutex_);
@@ -40,6 +47,7 @@ class WriteQuotas {
     Quota rate;
     DailyQuota daily;
     std::size_t keyspaces = 0;
+    std::map<std::string, DailyQuota> seeds;  // Only has keyspaces with very many.
   };
 
   const std::size_t bytes_per_second_;

@@ -47,7 +47,7 @@ constexpr Route routes[] = {
     {"PUT", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
     {"PATCH", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
     {"DELETE", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
-    {"POST", "/v1/update", Needs::write, Waits::for_disk, post_update, "keyspace once confirm timeout"},
+    {"POST", "/v1/update", Needs::write, Waits::for_disk, post_update, "keyspace once confirm timeout seed"},
     {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from"},
     {"POST", "/v1/hold", Needs::write, Waits::for_key, post_hold, "keyspace key value ttl timeout lease"},
     {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},

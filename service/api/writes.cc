@@ -1,5 +1,6 @@
 // Handles the requests that write data or hold keys.
 #include "service/api/call.h"
+#include "service/api/seeding.h"
 #include "service/data/operations.h"
 
 namespace syncline::service {
@@ -62,6 +63,7 @@ Response commit(const Call& call, const Operations& operations) {
   const auto token = token_of(call);
   const auto quorum = quorum_of(call);
   const milliseconds timeout = call.wait_of("timeout");
+  const bool seeds = is_seed_request(call, operations);
   Keyspace keyspace = keyspace_to_write(call, operations);
   bool is_repeated = true;
   Json differing;
@@ -70,9 +72,10 @@ Response commit(const Call& call, const Operations& operations) {
     operations.apply(update);
     if (!update.failed()) differing = operations.differing_keys(update);
   };
-  const Result<Version> written = is_agreed(keyspace.name()) ? keyspace.agree(write, timeout)
-                                  : token                    ? keyspace.update(*token, write)
-                                                             : keyspace.update(write);
+  const Result<Version> written = seeds ? write_seed(call, keyspace, write, is_repeated)
+                                  : is_agreed(keyspace.name()) ? keyspace.agree(write, timeout)
+                                  : token                      ? keyspace.update(*token, write)
+                                                               : keyspace.update(write);
   if (!written && written.error().code == Errc::aborted)
     throw Refusal(412, "changed", written.error().detail);
   const Version version = or_refuse(written);

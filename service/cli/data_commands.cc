@@ -22,7 +22,8 @@ Json read_input() {
 }
 
 Json send_update(Client& client, const CommandLine& line, std::string operations) {
-  const Fields query = with_options({{"keyspace", line.argument(0)}}, line, {"once", "confirm", "timeout"});
+  const Fields query =
+      with_options({{"keyspace", line.argument(0)}}, line, {"once", "confirm", "timeout", "seed"});
   const Client::Ask ask{Client::Method::post, "/v1/update", query, std::move(operations)};
   for (int tries = 1;; ++tries) {
     try {

@@ -23,6 +23,7 @@ class Operations {
   void edit(operations::Operation operation);
   void erase(std::string key);
 
+  bool has_conditions() const { return !tags_.empty(); }
   bool expects_a_key() const;
   // Runs the operations. Fails the update with `aborted` if a condition doesn't hold.
   void apply(Update& update) const;

@@ -9,6 +9,17 @@ TEST(CData, LibraryHasAVersion) {
   EXPECT_THAT(sl_version(), ::testing::MatchesRegex(R"([0-9]+\.[0-9]+\.[0-9]+)"));
 }
 
+TEST(CData, ASeedIsTheSameChangeOnEachReplicaAndCountsOnce) {
+  const CReplica ada, bob;
+  const std::string version = fetch(sl_seed, ada.keyspace, sell, nullptr);
+  EXPECT_EQ(fetch(sl_seed, bob.keyspace, sell, nullptr), version);
+  EXPECT_EQ(sl_seed(ada.keyspace, sell, nullptr, nullptr), sl_ok);
+  EXPECT_EQ(ada.json(), R"({"sold":1})");
+  const sl_writer cancel = [](void*, sl_update*) { return 1; };
+  EXPECT_EQ(sl_seed(ada.keyspace, cancel, nullptr, nullptr), sl_aborted);
+  EXPECT_EQ(sl_seed(ada.keyspace, nullptr, nullptr, nullptr), sl_invalid_argument);
+}
+
 TEST(CData, EachTypeReadsWhatWasPut) {
   const struct {
     const char *type, *element, *value, *read;

@@ -26,6 +26,15 @@ TEST(Workers, RefuseJobsBeyondTheirLimitAndFinishTheOthers) {
   EXPECT_EQ(workers.refused(), 1U);
 }
 
+TEST(WriteQuotas, LimitSeedsADayOnceAKeyspaceHasMany) {
+  WriteQuotas quotas(1'000'000);
+  for (std::size_t seeds = 0; seeds < 1'034; ++seeds)
+    EXPECT_TRUE(quotas.allows_seed("greedy", "shop", seeds, 0s));
+  EXPECT_FALSE(quotas.allows_seed("greedy", "shop", 1'034, 1h));
+  EXPECT_TRUE(quotas.allows_seed("modest", "shop", 1'034, 1h));
+  EXPECT_TRUE(quotas.allows_seed("greedy", "shop", 1'034, 25h));
+}
+
 TEST(WriteQuotas, LimitWritesASecondAndKeyspacesADay) {
   WriteQuotas quotas(1'000'000);
   for (int i = 0; i <= 100; ++i) quotas.take_write("fast", 1, false, 0s);
