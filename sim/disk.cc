@@ -1,5 +1,6 @@
 #include "sim/disk.h"
 
+#include <numeric>
 #include <utility>
 
 namespace syncline::sim {
@@ -38,6 +39,7 @@ Result<void> Disk::commit(const Record& record) {
   for (const KeyspaceRecord& part : record.keyspaces) {
     if (part.dropped) {
       leaves_.erase(part.name);
+      merged_.erase(part.name);
       versions_.erase(part.name);
       selves_.erase(part.name);
       continue;
@@ -49,6 +51,13 @@ Result<void> Disk::commit(const Record& record) {
         leaves.erase(leaf);
       } else {
         leaves.insert_or_assign(leaf, value);
+      }
+    }
+    for (const auto& [leaf, value] : part.merged) {
+      if (value) {
+        merged_[part.name].insert_or_assign(leaf, *value);
+      } else {
+        merged_[part.name].erase(leaf);
       }
     }
     const KeyspaceHead& head = *keyspace(part.name);
@@ -70,7 +79,7 @@ bool Disk::read_fails() {
 }
 
 Result<std::optional<std::string_view>> Disk::find(std::string_view keyspace, std::string_view leaf) {
-  if (!read_fails()) return this->leaf(keyspace, leaf);
+  if (!read_fails()) return stored_leaf(keyspace, leaf);
   if (hides_errors_) return std::nullopt;
   return failure(Errc::storage, "a simulated read failed");
 }
@@ -85,8 +94,33 @@ Result<void> Disk::scan(std::string_view keyspace, std::string_view from,
   return {};
 }
 
+Result<std::vector<std::uint64_t>> Disk::staged_rows(std::string_view keyspace) {
+  const KeyspaceHead* const head = this->keyspace(keyspace);
+  std::vector<std::uint64_t> numbers(head != nullptr ? head->staged.size() : 0);
+  std::iota(numbers.begin(), numbers.end(), std::uint64_t{0});
+  return numbers;
+}
+
+Result<std::string> Disk::staged_row(std::string_view keyspace, std::uint64_t number) {
+  if (read_fails()) return failure(Errc::storage, "a simulated read failed");
+  return this->keyspace(keyspace)->staged.at(static_cast<std::size_t>(number));
+}
+
+Result<void> Disk::scan_merged(std::string_view keyspace, std::string_view from,
+                               absl::FunctionRef<bool(std::string_view, std::string_view)> visit) {
+  if (read_fails()) return failure(Errc::storage, "a simulated read failed");
+  const auto merged = merged_.find(keyspace);
+  if (merged == merged_.end()) return {};
+  for (auto at = merged->second.lower_bound(from); at != merged->second.end(); ++at)
+    if (!visit(at->first, at->second)) break;
+  return {};
+}
+
 Head Disk::proven_head() const {
   Head head = head_;
+  for (KeyspaceHead& keyspace : head.keyspaces)
+    if (const auto merged = merged_.find(keyspace.name); merged != merged_.end())
+      keyspace.has_leftovers = !merged->second.empty();
   for (KeyspaceHead& keyspace : head.keyspaces)
     if (const auto self = selves_.find(keyspace.name); self != selves_.end()) keyspace.self = self->second;
   return head;
@@ -105,6 +139,14 @@ const Version& Disk::version(std::string_view keyspace) const {
 }
 
 std::optional<std::string_view> Disk::leaf(std::string_view keyspace, std::string_view leaf) const {
+  const auto merged = merged_.find(keyspace);
+  if (merged == merged_.end() || !this->keyspace(keyspace)->shows_merged) return stored_leaf(keyspace, leaf);
+  const auto found = merged->second.find(leaf);
+  if (found == merged->second.end()) return stored_leaf(keyspace, leaf);
+  return found->second.empty() ? std::nullopt : std::optional<std::string_view>(found->second);
+}
+
+std::optional<std::string_view> Disk::stored_leaf(std::string_view keyspace, std::string_view leaf) const {
   const auto leaves = leaves_.find(keyspace);
   if (leaves == leaves_.end()) return std::nullopt;
   const auto found = leaves->second.find(leaf);

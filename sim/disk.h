@@ -12,10 +12,11 @@
 #include "absl/container/btree_map.h"
 #include "crdt/version.h"
 #include "store/record_store.h"
+#include "sync/pass_staging.h"
 
 namespace syncline::sim {
 
-class Disk : public RecordStore {
+class Disk : public RecordStore, private PassStaging {
  public:
   // ---- for an engine or a replica ----
   Result<Head> load() override;
@@ -25,6 +26,7 @@ class Disk : public RecordStore {
   Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override;
   Result<void> scan(std::string_view keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
+  PassStaging* staging() override { return this; }
 
   // ---- faults ----
   // Lets the n-th read from now on fail, once. 0 cancels that.
@@ -63,6 +65,7 @@ class Disk : public RecordStore {
   const KeyspaceHead* keyspace(std::string_view name) const;
   // Returns the version that the committed records lead to.
   const Version& version(std::string_view keyspace) const;
+  // Returns a leaf of the state that the records lead to. A merged leaf that is shown covers the stored one.
   std::optional<std::string_view> leaf(std::string_view keyspace, std::string_view leaf) const;
 
  private:
@@ -70,8 +73,15 @@ class Disk : public RecordStore {
   using Leaves = absl::btree_map<std::string, std::string, std::less<>>;
 
   bool read_fails();
+  std::optional<std::string_view> stored_leaf(std::string_view keyspace, std::string_view leaf) const;
+  Result<std::vector<std::uint64_t>> staged_rows(std::string_view keyspace) override;
+  Result<std::string> staged_row(std::string_view keyspace, std::uint64_t number) override;
+  Result<bool> has_dropped_rows(std::string_view) override { return false; }
+  Result<void> scan_merged(std::string_view keyspace, std::string_view from,
+                           absl::FunctionRef<bool(std::string_view, std::string_view)> visit) override;
 
   std::map<std::string, Leaves, std::less<>> leaves_;
+  std::map<std::string, Leaves, std::less<>> merged_;
   std::map<std::string, Version, std::less<>> versions_;
   Head head_;
   std::vector<KeyspaceLog> older_logs_;  // The logs at the time of load().

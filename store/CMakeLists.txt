@@ -77,6 +77,8 @@ syncline_library(store UMBRELLA
     file/leaf_cache.h
     file/leaf_page.cc
     file/leaf_page.h
+    file/merged_blocks.cc
+    file/merged_blocks.h
     file/page_scrub.cc
     file/page_scrub.h
     file/proven_state.h
@@ -97,6 +99,8 @@ syncline_library(store UMBRELLA
     file/sqlite_load.cc
     file/sqlite_load.h
     file/sqlite_schema.h
+    file/sqlite_staging.cc
+    file/sqlite_staging.h
     file/sqlite_statements.cc
     file/sqlite_statements.h
     file/sqlite_store.cc
@@ -148,6 +152,7 @@ syncline_library(store UMBRELLA
     replica/replica_mutex.h
     replica/scrubbed_file.cc
     replica/scrubbed_file.h
+    replica/tidying.h
     replica/timekeeper.cc
     replica/timekeeper.h
     replica/update_tokens.cc

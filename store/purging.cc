@@ -14,6 +14,10 @@ Result<Purged> purge_state(ReplicaState& state) {
   if (!state.links.follows(state.engine->generation()))
     state.links.follow(state.engine->generation(), {Errc::closed, "this replica was purged: connect again"});
   done = state.drain_engine(ReplicaState::Commit::now);
+  while (done && state.engine->is_untidy()) {  // What large passes left may have erased values, too.
+    done = state.engine->tidy();
+    if (done) done = state.drain_engine(ReplicaState::Commit::now);
+  }
   if (done && state.file.store()) done = state.file.store()->compact();
   state.file.report_damage(*state.engine, state.log);
   if (!done) return tl::unexpected(done.error());

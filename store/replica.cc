@@ -70,6 +70,7 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     return failure(Errc::invalid_argument, "set either a path or a store, not both");
   if (options.engine.entropy == EngineOptions{}.entropy)
     if (auto drawn = draw(options.engine.entropy); !drawn) return tl::unexpected(drawn.error());
+  if (options.engine.pass_memory_bytes == 0) options.engine.pass_memory_bytes = options.memory_bytes / 16;
   ReplicaState::NodeId node{};
   if (auto drawn = draw(node); !drawn) return tl::unexpected(drawn.error());
 
@@ -257,6 +258,11 @@ std::chrono::milliseconds Replica::deadline() const {
 EngineMetrics Replica::metrics() const {
   const auto lock = state_->mutex.lock();
   return state_->engine->metrics();
+}
+
+std::vector<PassProgress> Replica::passes() const {
+  const auto lock = state_->mutex.lock();
+  return state_->engine->passes(state_->now());
 }
 
 std::vector<Notice> Replica::notices() {

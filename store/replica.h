@@ -64,8 +64,9 @@ struct ReplicaOptions {
   // all keyspaces; EngineOptions::log_bytes_max also limits each. The rest caches what was read. At least a
   // few MiB.
   //
-  // Three things come on top: the ids of all writers, changes on their way, and passes that are being
-  // received (EngineOptions::staged_bytes_max). A change takes five times its size while it is written.
+  // Three things come on top: the ids of all writers, changes on their way, and the events that wait for
+  // watchers. A change takes five times its size while it is written. So does a pass, up to a sixteenth of
+  // this limit; a larger one is staged on disk (EngineOptions::pass_memory_bytes).
   std::size_t memory_bytes = std::size_t{256} << 20;
   // With zero, each update waits for its own commit. Otherwise, the replica gathers updates for this long,
   // and update() returns at once. Then flush() waits until they are on disk, and durable() checks it. If much
@@ -239,6 +240,8 @@ class SYNCLINE_EXPORT Replica {
   std::chrono::milliseconds deadline() const;
 
   EngineMetrics metrics() const;
+  // Returns how far the keyspaces are that receive state from a peer, sorted by name. O(keyspaces).
+  std::vector<PassProgress> passes() const;
   // Returns the notices since the last call (divergence, amnesia, drift...), but only the last `notices_max`.
   // The log gets them as they happen.
   std::vector<Notice> notices();

@@ -66,7 +66,7 @@ CommitSchedule::Situation ReplicaState::step_council(Commit when) {
   const Council::Step step =
       writer.refusal() ? Council::Step::none : agreed.council->step([this] { return now(); });
   const bool can_write = writer.state() == RecordWriter::State::writing;
-  return {.urgency = when,
+  return {.urgency = engine->awaits_slice() ? Commit::now : when,
           .step = step,
           .can_write = can_write,
           .is_moving = engine->is_moving(),
@@ -79,6 +79,7 @@ Result<void> ReplicaState::carry_out(CommitSchedule::Action action) {
   if (action == CommitSchedule::Action::await_vote) return {};
   if (action == CommitSchedule::Action::gather && schedule.gather(keeper.chore_time())) keeper.reconsider();
   Result<void> done = action == CommitSchedule::Action::commit ? commit() : Result<void>();
+  if (engine->is_untidy()) keeper.reconsider(tidying.due());
   tend_members();
   file.report_damage(*engine, log);
   if (!links.follows(engine->generation()))
@@ -173,7 +174,8 @@ void ReplicaState::queue_changes(std::vector<LeavesChanged> changes) {
 // ---- chores ----
 
 std::chrono::milliseconds ReplicaState::next_chore() const {
-  return std::min(schedule.due().value_or(Timekeeper::never), file.due().value_or(Timekeeper::never));
+  return std::min({schedule.due().value_or(Timekeeper::never), file.due().value_or(Timekeeper::never),
+                   !closed() && engine->is_untidy() ? tidying.due() : Timekeeper::never});
 }
 
 void ReplicaState::do_chores() {
@@ -183,6 +185,10 @@ void ReplicaState::do_chores() {
   if (file.due() && *file.due() <= time) {
     static_cast<void>(scrub());  // On error, the next read or write reports it.
     file.schedule(keeper.chore_time());
+  }
+  if (!closed() && engine->is_untidy() && tidying.due() <= time) {
+    const bool has_worked = !refusal() && engine->tidy() && drain_engine(Commit::now);
+    tidying.note_slice(has_worked, keeper.chore_time());
   }
 }
 

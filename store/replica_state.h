@@ -33,6 +33,7 @@
 #include "store/replica/replica_log.h"
 #include "store/replica/replica_mutex.h"
 #include "store/replica/scrubbed_file.h"
+#include "store/replica/tidying.h"
 #include "store/replica/timekeeper.h"
 #include "store/replica/watch_queue.h"
 #include "store/sequence_events.h"
@@ -65,6 +66,7 @@ struct ReplicaState {
   CommitSchedule schedule;
   RecordWriter writer;
   ScrubbedFile file;
+  Tidying tidying;
   std::unique_ptr<Engine> engine;  // Reads from the store. Null after the replica was closed.
   Agreements agreed;
   std::map<std::string, KeyspaceSlot, std::less<>> slots;

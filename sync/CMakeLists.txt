@@ -7,6 +7,8 @@ syncline_library(sync
     leaf_source.h
     leaf_table.h
     member_list.h
+    pass_progress.h
+    pass_staging.h
     record.h
     access_rules.h
     count_talk.h
@@ -69,6 +71,8 @@ syncline_library(sync
     own/taking_back.cc
     pass/actor_ids.h
     pass/digest_pass.cc
+    pass/dot_bits.h
+    pass/large_passes.cc
     pass/leaf_symbols.cc
     pass/leaf_symbols.h
     pass/lost_copies.h
@@ -80,12 +84,21 @@ syncline_library(sync
     pass/pass_actors.cc
     pass/pass_actors.h
     pass/pass_basis.h
+    pass/pass_meter.h
+    pass/pass_pause.h
+    pass/pass_room.h
     pass/pass_slot.cc
     pass/pass_slot.h
     pass/sketch.cc
     pass/sketch.h
+    pass/sliced_merge.cc
+    pass/sliced_merge.h
+    pass/staged_leaves.cc
+    pass/staged_leaves.h
     pass/staged_pass.cc
     pass/staged_pass.h
+    pass/staging_area.cc
+    pass/staging_area.h
     pass/stamps_ahead.cc
     pass/stamps_ahead.h
     record.cc

@@ -7,6 +7,7 @@
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
 #include "sync/engine_impl.h"
+#include "sync/pass/sliced_merge.h"
 #include "sync/pass/stamps_ahead.h"
 #include "sync/state/live_views.h"
 
@@ -29,6 +30,10 @@ Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
       ids(options.entropy),
       events(options.events_max) {
   scratch.drift_max = options.drift_max;
+  const std::size_t wanted =
+      options.pass_memory_bytes > 0 ? options.pass_memory_bytes : std::size_t{16} << 20;
+  work.passes = {source != nullptr ? source->staging() : nullptr,
+                 std::min(wanted, options.staged_bytes_max / 2)};
 }
 
 std::uint32_t Engine::Impl::writer(KeyspaceState& keyspace) {
@@ -142,6 +147,12 @@ Result<void> Engine::Impl::check_order(const KeyspaceState& keyspace, const Acto
   return {};
 }
 
+Result<void> Engine::Impl::check_orders(const KeyspaceState& keyspace, const LocalVersion& version) const {
+  for (const IndexedDot& entry : version.since({}))
+    if (auto checked = check_order(keyspace, keyspace.actors[entry.actor]); !checked) return checked;
+  return {};
+}
+
 Result<Applied> Engine::Impl::receive_change(KeyspaceState& keyspace, const ChangeView& change,
                                              std::span<const ActorId> strangers, Origin origin, Time now) {
   if (read_only) return Applied::dropped;
@@ -189,16 +200,16 @@ Result<Applied> Engine::Impl::receive_change(KeyspaceState& keyspace, const Chan
 Result<bool> Engine::Impl::merge_pass(KeyspaceState& keyspace, StagedPass& pass, Time now) {
   const std::uint32_t actors_before = keyspace.actors.size();
   pass.use_actors_of(keyspace.actors);
-  for (const IndexedDot& entry : pass.version().since({})) {
-    if (const auto checked = check_order(keyspace, keyspace.actors[entry.actor]); !checked) {
-      keyspace.actors.truncate(actors_before);
-      return tl::unexpected(checked.error());
-    }
+  if (const auto checked = check_orders(keyspace, pass.version()); !checked) {
+    keyspace.actors.truncate(actors_before);
+    return tl::unexpected(checked.error());
   }
   check_amnesia(keyspace, pass.version());
-  const std::vector<StampedDot> ahead =
-      stamps_ahead(pass, keyspace.version(), Hlc::limit_after(Hlc::from_wall(now.wall), options.drift_max));
-  auto merged = keyspace.merge_pass(pass);
+  const std::uint64_t stamp_limit = Hlc::limit_after(Hlc::from_wall(now.wall), options.drift_max);
+  const std::vector<StampedDot> ahead = pass.merge != nullptr
+                                            ? pass.merge->stamps_ahead()
+                                            : stamps_ahead(pass, keyspace.version(), stamp_limit);
+  auto merged = pass.merge != nullptr ? pass.merge->finish() : keyspace.merge_pass(pass);
   if (!merged || merged->disagrees)
     keyspace.actors.truncate(actors_before);  // Nothing of the pass was merged.
   if (!merged) return tl::unexpected(merged.error());

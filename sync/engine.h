@@ -35,6 +35,7 @@
 #include "sync/events.h"
 #include "sync/leaf_source.h"
 #include "sync/member_list.h"
+#include "sync/pass_progress.h"
 #include "sync/record.h"
 #include "sync/time.h"
 #include "sync/transaction.h"
@@ -66,7 +67,7 @@ struct EngineOptions {
   // only write, further updates fail until a hub has these changes.
   std::size_t log_unsent_bytes_max = 64 * 1024 * 1024;
   std::size_t early_bytes_max = 4 * 1024 * 1024;        // Changes of one keyspace that wait for earlier ones.
-  std::size_t staged_bytes_max = std::size_t{1} << 30;  // An unfinished incoming pass of one keyspace.
+  std::size_t staged_bytes_max = std::size_t{1} << 30;  // The memory of one keyspace's incoming pass.
   [[deprecated("has no effect: a pass is staged, up to staged_bytes_max")]] bool join_in_place = false;
   std::size_t keyspaces_max = 1'048'576;  // WireLimits::keyspaces_max: a link can't refer to more.
   std::size_t events_max = 65'536;        // Notices that wait for poll_event(). Further ones are dropped.
@@ -77,6 +78,10 @@ struct EngineOptions {
   // How many keyspaces all peers of one name may create here, and under how many actors they may write in
   // each keyspace. Only counts peers with AccessRules. Beyond it, the changes of further actors wait.
   DailyQuota::Limits begun_by_name;
+  // If the store can stage passes, as a file can, a pass that is larger than this waits on disk and is merged
+  // in slices. With 0, it is a sixteenth of ReplicaOptions::memory_bytes, or 16 MiB without a replica. At
+  // most half of `staged_bytes_max` counts.
+  std::size_t pass_memory_bytes = 0;
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -340,6 +345,16 @@ class SYNCLINE_EXPORT Engine {
   // Returns whether own changes have moved to a fresh actor and the record of the move isn't on disk yet.
   // Commit it at once, for sessions send nothing until then.
   bool is_moving() const;
+
+  // Returns the passes that are arriving, or that wait, sorted by keyspace. O(keyspaces).
+  std::vector<PassProgress> passes(Time now) const;
+  // Returns whether work on a large pass waits for a record that isn't on disk yet. Commit it at once.
+  bool awaits_slice() const;
+  // Returns whether tidy() has work. Until that is done, reads are slower and the store is larger.
+  bool is_untidy() const;
+  // Moves or deletes a slice of what large passes left in the store. No reader notices it. Fails as `storage`
+  // or `damaged` if the store can't be read; nothing changes then.
+  Result<void> tidy();
 
   // From now on, opens each keyspace that a peer lists if its name begins with one of `prefixes`. Stops while
   // there are `keyspaces_max` keyspaces or more. A dropped keyspace stays closed until open_keyspace().

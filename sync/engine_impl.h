@@ -68,6 +68,8 @@ struct Engine::Impl {
 
   // Fails as `malformed` if the keyspace is agreed and this actor may not write to it.
   Result<void> check_order(const KeyspaceState& keyspace, const ActorId& actor) const;
+  // Like check_order(), for all actors of a version.
+  Result<void> check_orders(const KeyspaceState& keyspace, const LocalVersion& version) const;
 
   // Applies a change from a peer, and all changes that waited for it. Its actors are the keyspace's indices;
   // for `strangers` see KeyspaceState::apply_or_buffer(). Fails as `malformed` if no correct peer makes such
@@ -82,6 +84,19 @@ struct Engine::Impl {
                             Time now);
   // Gives up our actor if a peer has changes of it that we never made (R-ID-3).
   void check_amnesia(KeyspaceState& keyspace, const LocalVersion& peer);
+
+  // ---- passes that may be too large for memory (large_passes.cc) ----
+  // Adds a chunk to the pass that the keyspace receives. Before the closing chunk, set the pass's digests. If
+  // the pass has a `merge` after it, call merge_slice() until that returns true, and merge_pass() at once
+  // then. Fails as `limit` or `malformed`; then drop the pass.
+  Result<void> stage_chunk(KeyspaceState& keyspace, StagedPass& pass, StagedChunk chunk, bool is_closing,
+                           Time now);
+  Result<void> begin_slices(KeyspaceState& keyspace, StagedPass& pass, StagedChunk closing, Time now);
+  // Fails as `storage` or `damaged` if the disk does; then drop the pass.
+  Result<bool> merge_slice(StagedPass& pass);
+  bool awaits_slice() const;
+  // Pauses the keyspace's passes if a commit failed because the disk has no room for one.
+  void pause_for_disk(KeyspaceState& keyspace, const Error& error);
 
   // ---- own work (taking_back.cc) ----
   // Compares our unsent changes with what a peer has under the same actors. If the peer has other changes
@@ -100,7 +115,7 @@ struct Engine::Impl {
   void acknowledge(KeyspaceState& keyspace, Time now);
   // Merges what a peer knows about acknowledgements.
   void merge_acknowledgements(KeyspaceState& keyspace, const Acknowledgements& theirs, Time now);
-  void cut_stable(KeyspaceState& keyspace, std::uint64_t revision);
+  void cut_stable(KeyspaceState& keyspace, std::uint64_t revision, Time now);
 
   // Returns whether to open a keyspace that a peer with these rules lists and this replica doesn't have. Sets
   // `lacks_room` if only a limit forbids it.

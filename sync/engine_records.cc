@@ -62,7 +62,11 @@ void Engine::Impl::fail_commit(const Error& error) {
     records.dropped.insert(records.dropped.end(), record.dropped.begin(), record.dropped.end());
   std::vector<KeyspaceState*> undone;
   for (const auto& keyspace : keyspaces.all()) {
-    keyspace->passes.slot.vacate(PassSlot::Chunks::drop);  // Its session is invalid.
+    pause_for_disk(*keyspace, error);
+    // Its session is invalid. A large pass would keep the room that other writes need.
+    if (keyspace->passes.slot.vacate(PassSlot::Chunks::drop) &&
+        keyspace->passes.stored_rows > PassStaging::rows_cleared_at_once)
+      keyspace->stage_for_record({}, true);
     keyspace->end_sessions();
     if (keyspace->has_unpersisted()) undone.push_back(keyspace.get());
   }

@@ -13,6 +13,7 @@
 #include "sync/access_rules.h"
 #include "sync/change_order.h"
 #include "sync/own/sent_rounds.h"
+#include "sync/pass/pass_room.h"
 #include "sync/state/last_leaf.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/open_indexes.h"
@@ -39,6 +40,7 @@ struct KeyspaceWork {
 
   OpenIndexes indexes;
   SentRounds sent_rounds;
+  PassRoom passes;
   LastLeaf last_leaf;
 
   // Buffers for the keyspace that is working now. They are reused, so that rows need no allocation.
@@ -60,6 +62,7 @@ struct KeyspaceWork {
     std::erase(unrecorded, &keyspace);
     std::erase(losing, &leaves);
     indexes.forget(keyspace);
+    passes.leave(keyspace);
   }
 };
 

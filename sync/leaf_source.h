@@ -11,6 +11,8 @@
 
 namespace syncline {
 
+class PassStaging;
+
 // Read-only access to stored leaves. The engine writes only through Records (sync/record.h).
 //
 // Reads show exactly the records that were committed. Calls never overlap.
@@ -28,6 +30,10 @@ class SYNCLINE_EXPORT LeafSource {
   // the engine was told about them; otherwise fails as `damaged`.
   virtual Result<void> scan(std::string_view keyspace, std::string_view from,
                             absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) = 0;
+
+  // Returns the part that reads staged passes back, which lives as long as this object. Without one, each
+  // pass must fit into memory (EngineOptions::staged_bytes_max).
+  virtual PassStaging* staging() { return nullptr; }
 };
 
 }  // namespace syncline

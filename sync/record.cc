@@ -64,6 +64,7 @@ void apply(const Record& record, Head& head) {
         return entry.actor == cut.first && entry.first == cut.second;
       });
     stored.log.insert(stored.log.end(), keyspace.log.begin(), keyspace.log.end());
+    stored.shows_merged = keyspace.shows_merged.value_or(stored.shows_merged);
     if (keyspace.staged_cleared) stored.staged.clear();
     stored.staged.insert(stored.staged.end(), keyspace.staged.begin(), keyspace.staged.end());
   }

@@ -47,6 +47,12 @@ struct KeyspaceRecord {
   std::vector<std::pair<std::uint32_t, std::uint64_t>> log_cut;  // Delete entries, named by (actor, first).
   bool staged_cleared = false;                                   // Delete all staged chunks before appending.
   std::vector<std::string> staged;                               // Append: chunks of an unfinished pass.
+
+  // Only a store with a PassStaging (sync/pass_staging.h) gets the fields below.
+  bool sweeps_staged = false;  // Delete some of the staged rows that were only marked as dropped.
+  // Merged leaves to write, sorted, each once. Without a value, delete the merged leaf if there is one.
+  std::vector<std::pair<std::string, std::optional<std::string>>> merged{};
+  std::optional<bool> shows_merged{};  // Replaces KeyspaceHead::shows_merged, if set.
 };
 
 // Marks an update as done, so that a retry doesn't apply it again: see Keyspace::update(). Only the replica
@@ -103,6 +109,12 @@ struct KeyspaceHead {
   // then.
   std::uint64_t log_later_max = 0;
   std::vector<std::string> staged;
+
+  // Only a store with a PassStaging sets the fields below.
+  bool staged_later = false;   // `staged` is empty, because the rows are too large for memory.
+  bool has_leftovers = false;  // There may be dropped rows or merged leaves.
+  // The merged leaves are a part of the state: they cover the leaves with the same keys.
+  bool shows_merged = false;
 };
 
 // A log that was left out of the keyspace's head, oldest entry first.

@@ -262,6 +262,7 @@ struct Decoder::State {
     chunk.full = root.getFull();
     chunk.closing = root.getClosing();
     chunk.by_digests = root.getByDigests();
+    chunk.round_size = root.getRoundSize();
     const bool frontier = root.getHasFrontier();
     const std::string_view body = view(root.getBody());
     if (root.getCoding() == static_cast<std::uint8_t>(BodyCoding::none))

@@ -314,6 +314,9 @@ struct Chunk {
   // In chunk 0 of a digest pass: symbols of the receiver that the sender doesn't have. Their leaves are
   // different here, or absent. Ascending, below 2^48.
   std::vector<std::uint64_t> symbols;
+  // About how many leaves the round has: the low 11 bits, shifted left by the high 5. It only serves to show
+  // progress. 0 says nothing.
+  std::uint16_t round_size = 0;
 };
 
 // The sender can't give the requested pass. The receiver should send a new Want without `resume`. The reason

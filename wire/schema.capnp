@@ -89,6 +89,7 @@ struct Chunk {
   byDigests @7 :Bool;
   coding @8 :UInt8;  # How the body is coded: 0 for plain, 1 for one Zstandard frame.
   hasFrontier @9 :Bool;
+  roundSize @10 :UInt16;  # About how many leaves the round has, or 0.
 }
 
 struct Refuse {

@@ -9,6 +9,7 @@
 
 #include "fmt/core.h"
 #include "store/file/compacting.h"
+#include "store/file/sqlite_staging.h"
 #include "store/file/sqlite_write.h"
 
 namespace syncline {
@@ -86,6 +87,7 @@ Result<void> SqliteBackup::replace_logs(SqliteDatabase& copy) const {
   if (!find) return tl::unexpected(find.error());
   auto done = copy.begin_writing();
   if (done) done = copy.connection().execute("DELETE FROM log; DELETE FROM staged");
+  if (done) done = settle_merged(copy);
   std::int64_t number = 0;
   for (const KeyspaceRecord& part : kept_) {
     if (!done) return done;

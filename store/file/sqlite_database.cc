@@ -39,6 +39,7 @@ Result<void> check_format(Connection& connection, const std::string& path) {
     if (!*answer) return tl::unexpected(answer->error());
   if (*id == 0 && *tables == 0) return make_tables(connection);
   if (*id != store_application_id) return failure(Errc::storage, path + " isn't a Syncline store");
+  if (*format == store_format + store_shows_merged) return {};
   if (*format > store_format)
     return failure(Errc::unsupported,
                    fmt::format("{} has format {}; this version reads up to {}", path, *format, store_format));

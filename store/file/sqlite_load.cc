@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "store/file/record_sums.h"
+#include "store/file/sqlite_staging.h"
 #include "store/known_cluster.h"
 #include "sync/agreed/names.h"
 
@@ -161,29 +162,6 @@ Result<void> load_log_end(SqliteDatabase& database, RowNumbers& numbers, Head& h
   return {};
 }
 
-// If a chunk fails its checksum, drops all chunks of the pass, so that it starts over.
-Result<void> load_staged(SqliteDatabase& database, const RowNumbers& numbers, Head& head) {
-  auto rows = database.connection().prepare("SELECT keyspace, chunk, checksum FROM staged ORDER BY number");
-  if (!rows) return tl::unexpected(rows.error());
-  std::vector<std::int64_t> bad;
-  const auto read = rows->each([&]() -> Result<void> {
-    const auto id = rows->integer(0);
-    KeyspaceHead* const keyspace = head_of(numbers, head, id);
-    if (keyspace == nullptr || rows->integer(2) != record_checksum(rows->bytes(1), id)) {
-      bad.push_back(id);
-    } else {
-      keyspace->staged.emplace_back(rows->bytes(1));
-    }
-    return {};
-  });
-  if (!read) return read;
-  for (const auto id : bad) {
-    if (KeyspaceHead* const keyspace = head_of(numbers, head, id)) keyspace->staged.clear();
-    if (auto done = database[Sql::clear_staged].bind(id).run(); !done) return done;
-  }
-  return {};
-}
-
 // Skips tokens that fail their checksum. Their updates could then be done twice.
 Result<void> load_tokens(SqliteDatabase& database, RowNumbers& numbers, Head& head) {
   auto rows =
@@ -207,7 +185,7 @@ Result<void> load_contents(SqliteDatabase& database, RowNumbers& numbers, Quaran
   if (done) done = load_prints(database, numbers, head);
   if (done) done = load_quarantine(database, numbers, quarantine, head);
   if (done) done = load_log_end(database, numbers, head);
-  if (done) done = load_staged(database, numbers, head);
+  if (done) done = load_staging(database, [&](std::int64_t id) { return head_of(numbers, head, id); });
   if (done) done = load_tokens(database, numbers, head);
   return done;
 }

@@ -14,6 +14,21 @@ constexpr int store_application_id = 0x534c7374;
 //      staged passes have the ids of actors that the keyspace doesn't know (sync/pass/staged_pass.h)
 //   5  runs of dots in leaves (sync/state/leaf_value.h), in the log and in staged passes
 constexpr int store_format = 5;
+// Is added to the format while merged leaves cover those of a keyspace, so that earlier versions refuse the
+// file.
+constexpr int store_shows_merged = 1'000;
+
+// A file gets this table with its first large pass. Earlier versions ignore it.
+constexpr const char* store_schema_merged = R"sql(
+CREATE TABLE merged (  -- what a large pass changes, until it has moved into the table of leaves
+  number INTEGER PRIMARY KEY,
+  keyspace INTEGER NOT NULL,
+  last BLOB NOT NULL,        -- the greatest key in the block
+  checksum INTEGER NOT NULL,
+  block BLOB NOT NULL,       -- keys and values, ascending
+  UNIQUE (keyspace, last)
+) STRICT;
+)sql";
 
 // These statements update a store of an older format.
 constexpr const char* store_schema_since_3 = R"sql(

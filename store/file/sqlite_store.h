@@ -22,6 +22,7 @@
 #include "store/file/row_numbers.h"
 #include "store/file/sqlite_database.h"
 #include "store/file/sqlite_load.h"
+#include "store/file/sqlite_staging.h"
 #include "store/file/stored_leaves.h"
 #include "store/file/vote_seal.h"
 #include "store/file_health.h"
@@ -48,6 +49,7 @@ class SqliteStore final : public RecordStore {
   Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override;
   Result<void> scan(std::string_view keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
+  PassStaging* staging() override { return &staging_; }
 
   // Returns the leaves that can't be read, sorted.
   std::vector<QuarantinedLeaf> quarantined() const;
@@ -97,6 +99,7 @@ class SqliteStore final : public RecordStore {
   std::unique_ptr<SqliteDatabase> database_;
   RowNumbers numbers_;
   StoredLeaves leaves_;
+  SqliteStaging staging_{*database_, numbers_, leaves_};
   PageScrub scrub_;
   VoteSealer seal_;
   std::vector<WrittenHead> unforgotten_;  // Heads whose writers must leave the file before the next record.

@@ -5,6 +5,7 @@
 
 #include "fmt/core.h"
 #include "store/file/record_sums.h"
+#include "store/file/sqlite_staging.h"
 #include "store/known_cluster.h"
 
 namespace syncline {
@@ -81,17 +82,6 @@ Result<void> write_log(SqliteDatabase& database, const KnownKeyspace& known, con
   return {};
 }
 
-Result<void> write_staged(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part) {
-  if (part.staged_cleared)
-    if (auto done = database[Sql::clear_staged].bind(id).run(); !done) return done;
-  for (const std::string& chunk : part.staged) {
-    const std::string_view bytes = chunk;
-    auto done = database[Sql::append_staged].bind(id, bytes, record_checksum(bytes, id)).run();
-    if (!done) return done;
-  }
-  return {};
-}
-
 // `number` is that of the next token.
 Result<void> write_tokens(SqliteDatabase& database, const std::vector<TokenRecord>& tokens,
                           std::int64_t number) {
@@ -116,9 +106,10 @@ Result<void> drop(SqliteDatabase& database, ProvenState& state, std::string_view
   for (std::size_t i = 0; i < known.log.size(); ++i)
     if (auto done = database[Sql::cut_log].bind(known.log[i]).run(); !done) return done;
   Connection& connection = database.connection();
-  for (const char* table : {"leaves", "quarantine", "actors", "prints", "staged"})
+  for (const char* table : {"leaves", "quarantine", "actors", "prints"})
     if (auto done = connection.execute(fmt::format("DELETE FROM {} WHERE keyspace = {}", table, id)); !done)
       return done;
+  if (auto done = drop_staging(database, id); !done) return done;
   state.set_head(id, std::nullopt);
   auto forget = connection.prepare("DELETE FROM tokens WHERE keyspace = ?");
   if (!forget) return tl::unexpected(forget.error());
@@ -179,9 +170,10 @@ Result<void> write_record(const Record& record, const RowNumbers& numbers, Sqlit
     if (done) done = write_actors(database, known, part);
     if (done) done = write_repairs(database, known.id, part);
     if (done) done = write_prints(database, known.id, part);
+    if (done)
+      done = write_staging(database, known.id, part);  // First, because it frees pages for the leaves.
     if (done) done = leaves.write(known.id, part);
     if (done) done = write_log(database, known, part, log_number);
-    if (done) done = write_staged(database, known.id, part);
     if (!done) return done;
   }
   return write_tokens(database, record.tokens, numbers.next_token);

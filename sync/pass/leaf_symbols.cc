@@ -11,14 +11,19 @@ std::uint64_t LeafSymbols::symbol_of(const KeyspaceState& keyspace, std::string_
 }
 
 Result<void> LeafSymbols::scan(const KeyspaceState& keyspace) {
+  // A replica that stages passes has a limit for its memory. Beyond it, a full pass does the work.
+  const PassRoom& room = keyspace.pass_room();
+  const std::size_t limit = room.staging() == nullptr
+                                ? symbols_max
+                                : std::clamp(room.memory_bytes() / 2, symbols_max / 16, symbols_max);
   bool fits = true;
   symbols_.reserve(std::min(
-      symbols_max,
+      limit,
       static_cast<std::size_t>(filter_.share() * static_cast<double>(keyspace.leaves.count()) * 1.02)));
   const auto scanned = keyspace.leaves.scan_persisted({}, [&](std::string_view leaf, std::string_view value) {
     const LeafHash hash = LeafHash(leaf);
     if (!filter_.contains(hash.hash)) return true;
-    if (symbols_.size() == symbols_max) return fits = false;
+    if (symbols_.size() == limit) return fits = false;
     if (symbols_.size() % mark_every == 0) marks_.emplace_back(leaf);
     symbols_.push_back(make_symbol(keyspace.leaf_digests.hash_value(hash, value), salt_));
     return true;

@@ -21,7 +21,8 @@ class LeafSymbols {
 
   // `salt` is the key of the hash.
   LeafSymbols(const RangeFilter& filter, std::uint64_t salt) : filter_(filter), salt_(salt) {}
-  // Reads the leaves. Fails as `limit` if more than `symbols_max` are in `filter`.
+  // Reads the leaves. Fails as `limit` if more than `symbols_max` are in `filter`, or
+  // more than fit into four times PassRoom::memory_bytes().
   Result<void> scan(const KeyspaceState& keyspace);
   // XORs the symbols into the cells that start at number `first`.
   void add_to(std::uint64_t first, std::span<std::uint64_t> cells) const;

@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "sync/keyspace_work.h"
+#include "sync/pass/dot_bits.h"
 #include "sync/pass/pass_basis.h"
 #include "sync/state/dot_ranges.h"
 #include "sync/state/keyspace_state.h"
@@ -90,6 +91,8 @@ bool KeyspaceState::is_named_elsewhere(std::string_view leaf, IndexedDot dot) co
 
 // Returns whether the sender has this dot live at another leaf. That also means a dot was used twice.
 bool KeyspaceState::is_live_elsewhere(Merging& merging, std::string_view leaf, IndexedDot dot) const {
+  // The caller has found that the newest copy of this leaf lacks the dot.
+  if (merging.live_dots != nullptr) return merging.live_dots->contains(dot);
   if (!merging.staged_live) {
     auto& live = merging.staged_live.emplace();
     for (const StagedChunk& chunk : merging.pass.chunks)
@@ -196,19 +199,22 @@ Result<void> KeyspaceState::merge_absent(Merging& merging) {
   return {};
 }
 
-Result<void> KeyspaceState::check_digests(const StagedPass& pass) const {
+Result<void> KeyspaceState::check_context(const LocalVersion& theirs, const DigestPair& digests) const {
   Digest context = version_.digest();  // Starts from our digest and replaces the entries that differ.
-  for (const auto& [from, to] :
-       {std::pair(&version(), &pass.version()), std::pair(&pass.version(), &version())}) {
+  for (const auto& [from, to] : {std::pair(&version(), &theirs), std::pair(&theirs, &version())}) {
     for (const auto& [actor, counter] : to->since(*from)) {
       const Digest greater = hash_entry(actors[actor], counter);
       const Digest less = (*from)[actor] > 0 ? hash_entry(actors[actor], (*from)[actor]) : Digest{};
       to == &version() ? (context -= greater) += less : (context += greater) -= less;
     }
   }
-  if (context != pass.digests.context)
+  if (context != digests.context)
     return failure(Errc::malformed, "a pass whose version doesn't match its digest");
-  if (!pass.full) return {};
+  return {};
+}
+
+Result<void> KeyspaceState::check_digests(const StagedPass& pass) const {
+  if (auto checked = check_context(pass.version(), pass.digests); !checked || !pass.full) return checked;
   Digest state;
   for_each_staged(pass, [&](const StagedChunk&, std::string_view leaf, std::string_view value) {
     state += leaf_digests.hash_value(LeafHash(leaf), value);
@@ -282,10 +288,18 @@ Result<KeyspaceState::Merged> KeyspaceState::merge_pass(StagedPass& pass) {
   if (pass.is_repair() || merging.mends) work_.indexes.forget(*this);  // They may know what was lost.
   if (restores) leaf_digests.handle_repaired(sum_before, pass.version().includes(before));
   if (!is_first) log_pass(pass, before);
-  merge_version(pass.version(), pass.frontier);
+  return end_merge(merging, pass.frontier);
+}
+
+// Raises the version, after all leaves of a pass were written.
+KeyspaceState::Merged KeyspaceState::end_merge(Merging& merging,
+                                               const std::vector<std::uint32_t>& their_frontier) {
+  const StagedPass& pass = merging.pass;
+  merge_version(pass.version(), their_frontier);
   const Merged& outcome = merging.outcome;
   if (outcome.mended > 0 || (merging.changed && (pass.is_repair() || outcome.reused > 0))) ++passes.repairs;
   ++passes.merged;
+  passes.pause.reset();
   note_unrecorded();
   handle_written();
   return std::move(merging.outcome);

@@ -14,6 +14,8 @@
 
 namespace syncline {
 
+class DotBits;
+
 // Buffers for the merge of one leaf.
 struct MergedRuns {
   std::vector<IndexedLive> mine, theirs, merged;
@@ -39,6 +41,7 @@ struct KeyspaceState::Merging {
   // These two are sorted by dot, and built on first use.
   std::optional<std::vector<RowName>> staged_live;
   std::optional<std::vector<IndexedRange>> removed_by_log;
+  const DotBits* live_dots = nullptr;  // Replaces `staged_live` if the pass is on disk.
   MergedRuns runs;
 
   // For lost leaves: see mending.cc.

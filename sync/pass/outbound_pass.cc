@@ -147,8 +147,10 @@ void OutboundPass::keep(Names names) {
   std::string_view kept;
   names_.clear();
   names_.reserve(names.size());
+  named_leaves_ = 0;
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (is_new(i)) {
+      ++named_leaves_;
       keys.insert(keys.end(), names[i].first.begin(), names[i].first.end());
       kept = {keys.data() + keys.size() - names[i].first.size(), names[i].first.size()};
     }

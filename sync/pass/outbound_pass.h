@@ -67,6 +67,8 @@ class OutboundPass {
   bool closed() const { return closed_; }
   // Returns whether the first round sends all leaves.
   bool full() const { return full_; }
+  // Returns about how many leaves the round of the last chunk has.
+  std::uint64_t round_leaves() const { return from_nothing_ ? keyspace_->leaves.count() : named_leaves_; }
   // Returns the version at which the round of the last chunk began.
   const LocalVersion& round_start() const { return start_; }
 
@@ -104,6 +106,7 @@ class OutboundPass {
   std::string cursor_;         // In such a round, the last leaf that was read.
   std::vector<char> keys_;     // In any other round, the bytes of `names_`.
   Names names_;                // Leaves of the round, as views into `keys_`.
+  std::size_t named_leaves_ = 0;  // How many of them differ.
   std::size_t at_ = 0;
   bool closed_ = false;
 };

@@ -30,8 +30,10 @@ bool PassSlot::vacate(Chunks chunks) {
   std::unique_ptr<StagedPass> pass = take(last_ticket_);
   if (pass->chunks.empty()) return false;
   // Other passes depend on what this replica had when it asked.
-  const bool can_continue = pass->kind == PassKind::catch_up && pass->basis == nullptr;
+  const bool can_continue =
+      (pass->kind == PassKind::catch_up && pass->basis == nullptr) || pass->continues_anywhere();
   if (chunks == Chunks::drop || !can_continue) return true;
+  pass->merge.reset();  // The next sender closes the pass again.
   park(std::move(pass));
   return false;
 }
@@ -43,7 +45,9 @@ bool PassSlot::expire(Millis now) {
 }
 
 std::unique_ptr<StagedPass> PassSlot::take_parked(const std::array<std::uint8_t, 16>& peer) {
-  return parked_ != nullptr && parked_->peer == peer ? std::move(parked_) : nullptr;
+  if (parked_ == nullptr || (parked_->peer != peer && !parked_->continues_anywhere())) return nullptr;
+  parked_->has_other_senders = parked_->has_other_senders || parked_->peer != peer;
+  return std::move(parked_);
 }
 
 PassSlot::Loan& PassSlot::loan_of(Ticket ticket) const {

@@ -66,7 +66,7 @@ class PassSlot {
   // ---- for the holder of the ticket, while is_lent_to() ----
   StagedPass& pass(Ticket ticket) const { return *loan_of(ticket).pass; }
   // Notes that the pass made progress.
-  void renew(Ticket ticket, Millis now) { loan_of(ticket).progress = now; }
+  void renew(Ticket ticket, Millis now) { progress_ = loan_of(ticket).progress = now; }
   Millis renewed_at(Ticket ticket) const { return loan_of(ticket).progress; }
   Millis expires_at(Ticket ticket) const;
   // Frees the slot, and returns the pass to be merged.
@@ -80,12 +80,18 @@ class PassSlot {
   bool expire(Millis now);
   // Returns what a digest pass must remember of leaves that change, or null if there is no such pass.
   PassBasis* basis() const { return is_free() ? nullptr : loan_->pass->basis.get(); }
+  // Returns the merge that must hear of leaves that change, or null if no pass is merged in slices.
+  SlicedMerge* merge() const { return is_free() ? nullptr : loan_->pass->merge.get(); }
+  // Returns null while the slot is free.
+  const StagedPass* current() const { return is_free() ? nullptr : loan_->pass.get(); }
+  // Returns when any pass last made progress here.
+  Millis last_progress() const { return progress_; }
 
   // ---- the parked pass ----
   // Returns null if there is none.
   const StagedPass* parked() const { return parked_.get(); }
   void park(std::unique_ptr<StagedPass> pass) { parked_ = std::move(pass); }
-  // Returns the parked pass if this node sent it, and null otherwise.
+  // Returns the parked pass if this node may continue it, and null otherwise.
   std::unique_ptr<StagedPass> take_parked(const std::array<std::uint8_t, 16>& peer);
   void drop_parked() { parked_.reset(); }
 
@@ -101,6 +107,7 @@ class PassSlot {
 
   std::unique_ptr<Loan> loan_;  // Null while the slot is free, as in nearly all keyspaces.
   std::unique_ptr<StagedPass> parked_;
+  Millis progress_{};
   Ticket last_ticket_ = Ticket::none;
 };
 

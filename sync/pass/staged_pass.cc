@@ -68,8 +68,42 @@ bool take_ids(ByteReader& in, PassActors& actors) {
   return true;
 }
 
-// Gives the actors of a staged leaf the keyspace's indices. `indices` has those of the numbers from `known`
-// on.
+bool lies_within(std::string_view value, const LocalVersion& version) {
+  bool within = true;
+  for_each_run_in(value, [&](const IndexedLive& run) {
+    within = within && version.contains({run.dot.actor, run.end() - 1});
+  });
+  return within;
+}
+
+// Reads what follows a chunk's flags and ids.
+Result<StagedChunk> take_staged_chunk(ByteReader& in, std::uint64_t flags, std::uint32_t actors) {
+  if (flags > (new_round_flag | has_ids_flag)) return damaged();
+  StagedChunk chunk;
+  if (!take_local_version(in, actors, chunk.version)) return damaged();
+  chunk.new_round = (flags & new_round_flag) != 0;
+  const auto leaf_count = in.varint();
+  if (!leaf_count) return damaged();
+  for (std::uint64_t i = 0; i < *leaf_count; ++i) {
+    std::pair<std::string, std::string> leaf;
+    if (!take_leaf(in, leaf.first) || !take_text(in, leaf.second)) return damaged();
+    if (!is_leaf_value(leaf.second, actors) || !lies_within(leaf.second, chunk.version)) return damaged();
+    chunk.leaves.push_back(std::move(leaf));
+  }
+  const auto dead_count = in.varint();
+  if (!dead_count) return damaged();
+  for (std::uint64_t i = 0; i < *dead_count; ++i) {
+    std::pair<IndexedRange, std::string> row;
+    if (!take_range(in, actors, row.first) || !take_leaf(in, row.second)) return damaged();
+    if (!chunk.version.contains(row.first.last())) return damaged();
+    chunk.dead.push_back(std::move(row));
+  }
+  if (in.left() != 0) return damaged();
+  return chunk;
+}
+
+}  // namespace
+
 std::string renumbered(std::string_view value, std::uint32_t known,
                        const std::vector<std::uint32_t>& indices) {
   std::string out;
@@ -92,16 +126,6 @@ LocalVersion renumbered(LocalVersion version, std::uint32_t known,
   for (const IndexedDot& entry : entries) version.raise(entry.actor, entry.counter);
   return version;
 }
-
-bool lies_within(std::string_view value, const LocalVersion& version) {
-  bool within = true;
-  for_each_run_in(value, [&](const IndexedLive& run) {
-    within = within && version.contains({run.dot.actor, run.end() - 1});
-  });
-  return within;
-}
-
-}  // namespace
 
 void put_local_version(std::string& out, const LocalVersion& counters) {
   const auto entries = counters.since({});
@@ -156,36 +180,26 @@ std::string StagedChunk::to_bytes(PassActors& actors) const {
 
 Result<StagedChunk> StagedChunk::from_bytes(std::string_view bytes, PassActors& pass_actors) {
   ByteReader in(bytes);
-  StagedChunk chunk;
   const auto flags = in.varint();
-  if (!flags || *flags > (new_round_flag | has_ids_flag)) return damaged();
-  if ((*flags & has_ids_flag) != 0 && !take_ids(in, pass_actors)) return damaged();
-  const std::uint32_t actors = pass_actors.size();
-  if (!take_local_version(in, actors, chunk.version)) return damaged();
-  chunk.new_round = (*flags & new_round_flag) != 0;
-  const auto leaf_count = in.varint();
-  if (!leaf_count) return damaged();
-  for (std::uint64_t i = 0; i < *leaf_count; ++i) {
-    std::pair<std::string, std::string> leaf;
-    if (!take_leaf(in, leaf.first) || !take_text(in, leaf.second)) return damaged();
-    if (!is_leaf_value(leaf.second, actors) || !lies_within(leaf.second, chunk.version)) return damaged();
-    chunk.leaves.push_back(std::move(leaf));
-  }
-  const auto dead_count = in.varint();
-  if (!dead_count) return damaged();
-  for (std::uint64_t i = 0; i < *dead_count; ++i) {
-    std::pair<IndexedRange, std::string> row;
-    if (!take_range(in, actors, row.first) || !take_leaf(in, row.second)) return damaged();
-    if (!chunk.version.contains(row.first.last())) return damaged();
-    chunk.dead.push_back(std::move(row));
-  }
-  if (in.left() != 0) return damaged();
-  return chunk;
+  if (!flags || ((*flags & has_ids_flag) != 0 && !take_ids(in, pass_actors))) return damaged();
+  return take_staged_chunk(in, *flags, pass_actors.size());
+}
+
+Result<StagedChunk> StagedChunk::read_again(std::string_view bytes, const PassActors& pass_actors) {
+  ByteReader in(bytes);
+  const auto flags = in.varint();
+  const auto ids = flags && (*flags & has_ids_flag) != 0 ? in.varint() : 0;
+  if (!flags || !ids || *ids > pass_actors.size() || !in.take(*ids * ActorId::size_bytes)) return damaged();
+  return take_staged_chunk(in, *flags, pass_actors.size());
 }
 
 void StagedPass::clear() {
   chunks.clear();
+  spilled.clear();
   bytes = 0;
+  counted = {};
+  meter.clear();
+  has_other_senders = false;
 }
 
 void StagedPass::use_actors_of(ActorTable& keyspace) {
@@ -213,7 +227,28 @@ void StagedPass::stage(StagedChunk chunk) {
     round = {chunks.empty() ? asked : std::move(round.start), chunk.version, chunks.empty() && full};
   }
   bytes += chunk.memory_bytes();
+  std::size_t content_bytes = 0;
+  for (const auto& [leaf, value] : chunk.leaves) content_bytes += leaf.size() + value.size();
+  meter.add(content_bytes, chunk.leaves.size(), chunk.new_round);
   chunks.push_back(std::move(chunk));
+}
+
+void StagedPass::spill() {
+  counted = {};
+  const std::size_t stubs = is_spilled() ? 1 : 0;
+  if (chunks.size() == stubs) return;
+  if (!is_spilled()) bytes = 0;
+  for (auto chunk = chunks.begin() + static_cast<std::ptrdiff_t>(stubs); chunk != chunks.end(); ++chunk) {
+    if (stubs > 0) bytes -= chunk->memory_bytes();
+    SpilledChunk& kept = spilled.emplace_back();
+    kept.new_round = chunk->new_round;
+    if (!chunk->leaves.empty()) {
+      kept.first = chunk->leaves.front().first;
+      kept.last = chunk->leaves.back().first;
+    }
+    bytes += sizeof kept + kept.first.size() + kept.last.size();
+  }
+  chunks = {{.version = version()}};
 }
 
 std::string_view StagedPass::cursor() const {
@@ -221,13 +256,15 @@ std::string_view StagedPass::cursor() const {
     if (!chunk->leaves.empty()) return chunk->leaves.back().first;
     if (chunk->new_round) break;
   }
+  for (auto chunk = spilled.rbegin(); chunk != spilled.rend(); ++chunk)
+    if (!chunk->last.empty() || chunk->new_round) return chunk->last;
   return {};
 }
 
 std::string StagedPass::header_bytes() {
   actors.start_storing();
   // Bytes as characters.
-  std::string out(reinterpret_cast<const char*>(peer.data()), peer.size());
+  std::string out(reinterpret_cast<const char*>((basis == nullptr ? peer : no_peer).data()), peer.size());
   put_varint(out, (full ? full_flag : 0) | (is_repair() ? repair_flag : 0) | has_known_flag);
   put_varint(out, actors.known());
   put_ids(out, actors.take_unstored());
@@ -251,13 +288,17 @@ Result<StagedPass> StagedPass::from_bytes(const std::vector<std::string>& staged
   std::memcpy(pass.peer.data(), peer->data(), peer->size());
   pass.full = (*flags & full_flag) != 0;
   if ((*flags & repair_flag) != 0) pass.kind = PassKind::repair;
-  for (std::size_t i = 1; i < staged.size(); ++i) {
-    auto chunk = StagedChunk::from_bytes(staged[i], pass.actors);
-    if (!chunk) return tl::unexpected(chunk.error());
-    if (pass.chunks.empty() ? !chunk->new_round : !chunk->version.includes(pass.version())) return damaged();
-    pass.stage(std::move(*chunk));
-  }
+  for (std::size_t i = 1; i < staged.size(); ++i)
+    if (const auto added = pass.restore(staged[i]); !added) return tl::unexpected(added.error());
   return pass;
+}
+
+Result<void> StagedPass::restore(std::string_view stored) {
+  auto chunk = StagedChunk::from_bytes(stored, actors);
+  if (!chunk) return tl::unexpected(chunk.error());
+  if (chunks.empty() ? !chunk->new_round : !chunk->version.includes(version())) return damaged();
+  stage(std::move(*chunk));
+  return {};
 }
 
 bool is_unfinished_load(const KeyspaceHead& stored) {

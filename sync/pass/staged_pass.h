@@ -12,6 +12,8 @@
 #include "crdt/bytes.h"
 #include "crdt/error.h"
 #include "sync/pass/pass_actors.h"
+#include "sync/pass/pass_meter.h"
+#include "sync/pass/pass_room.h"
 #include "sync/state/local_version.h"
 #include "wire/message.h"
 
@@ -20,6 +22,13 @@ namespace syncline {
 // Write and read a version for the store. Reading fails if it doesn't fit a keyspace with this many actors.
 void put_local_version(std::string& out, const LocalVersion& counters);
 [[nodiscard]] bool take_local_version(ByteReader& in, std::uint32_t actors, LocalVersion& counters);
+// Give the actors of a staged leaf, or of a version, the keyspace's indices. `indices` has those of the
+// numbers from `known` on.
+std::string renumbered(std::string_view value, std::uint32_t known,
+                       const std::vector<std::uint32_t>& indices);
+LocalVersion renumbered(LocalVersion version, std::uint32_t known, const std::vector<std::uint32_t>& indices);
+
+class SlicedMerge;
 struct PassBasis;
 struct KeyspaceHead;
 
@@ -37,6 +46,14 @@ struct StagedChunk {
   // Reads to_bytes() and adds its ids to `actors`. Fails as `damaged` if the bytes are malformed or refer to
   // other actors.
   static Result<StagedChunk> from_bytes(std::string_view bytes, PassActors& actors);
+  // Like from_bytes(), if `actors` has the chunk's ids already.
+  static Result<StagedChunk> read_again(std::string_view bytes, const PassActors& actors);
+};
+
+// What stays in memory of a chunk that is only in the store.
+struct SpilledChunk {
+  std::string first, last;  // Its smallest and its greatest key. Empty if it has no leaves.
+  bool new_round = false;
 };
 
 // Why a replica asks for a pass.
@@ -47,6 +64,10 @@ enum class PassKind : std::uint8_t {
 };
 
 struct StagedPass {
+  // The stored sender of a pass that can't continue after a restart.
+  static constexpr std::array<std::uint8_t, 16> no_peer{255, 255, 255, 255, 255, 255, 255, 255,
+                                                        255, 255, 255, 255, 255, 255, 255, 255};
+
   std::array<std::uint8_t, 16> peer{};  // The node that sends it.
   PassKind kind = PassKind::catch_up;
   bool full = false;   // It has all leaves, so missing ones are absent.
@@ -60,18 +81,29 @@ struct StagedPass {
     bool from_nothing = false;  // The first of a full pass.
   };
   Round round;
+  // After spill(), `spilled` stands for all chunks, and `chunks` has only the version of the last one.
   std::vector<StagedChunk> chunks;
-  std::size_t bytes = 0;
+  std::vector<SpilledChunk> spilled;
+  std::size_t bytes = 0;  // The memory of both.
+  CountedBytes counted;
+  PassMeter meter;
+  bool has_other_senders = false;       // Earlier chunks came from another node than `peer`.
+  std::shared_ptr<SlicedMerge> merge;   // Has the closing chunk of a spilled pass. Not stored.
   DigestPair digests;                   // The sender's digests in the closing chunk.
   std::vector<std::uint32_t> frontier;  // The sender's frontier, if it sent one.
 
   bool is_repair() const { return kind == PassKind::repair; }
+  bool is_spilled() const { return !spilled.empty(); }
+  // Returns whether any peer may continue the pass, for any reason. The sender's digest checks such a pass.
+  bool continues_anywhere() const { return full && is_spilled(); }
   // Drops the chunks, so that the pass can start again.
   void clear();
   // Adds the pass's actors to the keyspace, and changes all numbers to its indices. Call it before merging.
   void use_actors_of(ActorTable& keyspace);
   // Appends a chunk. If it begins a round, moves `base` and `start`.
   void stage(StagedChunk chunk);
+  // Frees the leaves of all chunks, which the store must have. Call it again after each further stage().
+  void spill();
   // Returns the sender's version in the newest chunk.
   const LocalVersion& version() const { return chunks.back().version; }
   // Returns the last leaf in the current round. Empty if there is none.
@@ -80,6 +112,8 @@ struct StagedPass {
   // they are malformed or don't fit a keyspace with `known` actors.
   std::string header_bytes();
   static Result<StagedPass> from_bytes(const std::vector<std::string>& staged, std::uint32_t known);
+  // Appends the next stored chunk. Fails like from_bytes().
+  Result<void> restore(std::string_view stored);
 };
 
 // Returns whether a stored keyspace is the rest of a first pass that wrote straight into its leaves, as early

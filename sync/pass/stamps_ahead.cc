@@ -28,23 +28,28 @@ std::uint64_t stamp_of_write(std::string_view leaf, const IndexedLive& live) {
 
 }  // namespace
 
-std::vector<StampedDot> stamps_ahead(const StagedPass& pass, const LocalVersion& known, std::uint64_t limit) {
-  std::map<std::uint32_t, StampedDot> by_actor;
-  for (const StagedChunk& chunk : pass.chunks) {
-    for (const auto& leaf : chunk.leaves) {
-      for_each_run_in(leaf.second, [&](const IndexedLive& live) {
-        if (live.dot.counter <= known[live.dot.actor]) return;
-        const std::uint64_t stamp = stamp_of_write(leaf.first, live);
-        if (stamp <= limit || !could_be_a_time(stamp)) return;
-        StampedDot& greatest = by_actor[live.dot.actor];
-        if (stamp > greatest.stamp) greatest = {live.dot, stamp};
-      });
-    }
-  }
+void StampsAhead::add(std::string_view leaf, std::string_view value, const LocalVersion& known) {
+  for_each_run_in(value, [&](const IndexedLive& live) {
+    if (live.dot.counter <= known[live.dot.actor]) return;
+    const std::uint64_t stamp = stamp_of_write(leaf, live);
+    if (stamp <= limit_ || !could_be_a_time(stamp)) return;
+    StampedDot& greatest = by_actor_[live.dot.actor];
+    if (stamp > greatest.stamp) greatest = {live.dot, stamp};
+  });
+}
+
+std::vector<StampedDot> StampsAhead::found() const {
   std::vector<StampedDot> found;
-  found.reserve(by_actor.size());
-  for (const auto& entry : by_actor) found.push_back(entry.second);
+  found.reserve(by_actor_.size());
+  for (const auto& entry : by_actor_) found.push_back(entry.second);
   return found;
+}
+
+std::vector<StampedDot> stamps_ahead(const StagedPass& pass, const LocalVersion& known, std::uint64_t limit) {
+  StampsAhead ahead(limit);
+  for (const StagedChunk& chunk : pass.chunks)
+    for (const auto& [leaf, value] : chunk.leaves) ahead.add(leaf, value, known);
+  return ahead.found();
 }
 
 }  // namespace syncline

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string_view>
 #include <vector>
 
 #include "sync/pass/staged_pass.h"
@@ -14,6 +16,18 @@ namespace syncline {
 struct StampedDot {
   IndexedDot dot;
   std::uint64_t stamp = 0;
+};
+
+// Does the work of stamps_ahead() leaf by leaf.
+class StampsAhead {
+ public:
+  explicit StampsAhead(std::uint64_t limit) : limit_(limit) {}
+  void add(std::string_view leaf, std::string_view value, const LocalVersion& known);
+  std::vector<StampedDot> found() const;
+
+ private:
+  std::uint64_t limit_;
+  std::map<std::uint32_t, StampedDot> by_actor_;
 };
 
 // Returns for each actor its greatest stamp above `limit`, among the live dots that `known` lacks. The pass

@@ -223,6 +223,14 @@ Result<void> KeyspaceSession::take_chunk(const Chunk& chunk, Time now) {
   return receiver_.state() == PassReceiver::State::merging ? merge_pass(now) : Result<void>();
 }
 
+void KeyspaceSession::merge_slice(Time now) {
+  if (receiver_.state() != PassReceiver::State::slicing) return;
+  if (is_apart()) return receiver_.give_up(PassSlot::Chunks::drop);
+  Result<void> merged = receiver_.merge_slice(now);
+  if (merged && receiver_.state() == PassReceiver::State::merging) merged = merge_pass(now);
+  if (!merged && !link_.is_outdated()) receiver_.handle_failed_slice(merged.error(), now);
+}
+
 Result<void> KeyspaceSession::merge_pass(Time now) {
   using Outcome = PassReceiver::Merge::Outcome;
   const auto merge = receiver_.merge(now);
@@ -269,6 +277,8 @@ void KeyspaceSession::handle_due(Time now) {
   meet_strangers();
   status_.handle_due(now);
   cuts_.handle_due(now);
+  merge_slice(now);
+  if (link_.is_outdated()) return;
   receiver_.handle_due(now);
   sender_.handle_due(now);
   pusher_.tend_deliveries(now);

@@ -120,6 +120,7 @@ class KeyspaceSession {
   void compare(Time now);
   Result<void> take_change(const ChangeView& change, const OfferedChanges& offered, Time now);
   Result<void> take_chunk(const Chunk& chunk, Time now);
+  void merge_slice(Time now);
   Result<void> merge_pass(Time now);
   bool send_status(Time now);
   bool send_requested_status(Time now) { return status_.is_requested() && send_status(now); }

@@ -57,8 +57,10 @@ class OwnWorkGate {
   bool is_surprised_by(StagedPass& pass);
 
   // ---- the peer's unsent changes ----
-  // Returns what the peer offered with the push or closing chunk that has just come.
+  // Returns what the peer offered with the push that has just come.
   OfferedChanges take_offered() { return {keyspace_.state, std::exchange(prints_, {})}; }
+  // Like take_offered(), for a pass that may be merged later.
+  std::vector<Prints::Known> take_prints() { return std::exchange(prints_, {}); }
   bool has_offered() const { return !prints_.empty(); }
   void drop_offered() { prints_.clear(); }
   // Tells the peer which offered changes were taken. It hears this before any message that names their dots.

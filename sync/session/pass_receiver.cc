@@ -42,11 +42,18 @@ void PassReceiver::plan(Time now) {
     return;
   }
   if (is_idle()) keyspace_.state.expire_inbound(now.monotonic);
-  if (slot().is_free()) return begin(now);
+  if (slot().is_free() && !is_paused(now)) return begin(now);
   // A keyspace takes in one pass at a time, and this one may bring what is missing. Look again later.
   if (pass_due) needs_.wait_from(now.monotonic);
   if (repair_due) needs_.postpone_repair(now.monotonic + grace);
   if (mend_due) needs_.postpone_mending(now.monotonic + grace);
+}
+
+// Returns whether the keyspace takes no pass now. Until a large pass is on disk, a Want would ask for it
+// again.
+bool PassReceiver::is_paused(Time now) const {
+  const PassPause* const pause = keyspace_.state.passes.pause.get();
+  return (pause != nullptr && now.monotonic < pause->ends_at()) || keyspace_.state.is_showing_pass();
 }
 
 // Notes whether the peer has changes that we lack, and since when.
@@ -77,7 +84,7 @@ void PassReceiver::handle_divergence(Time now) {
   needs_.delay_repair(now.monotonic);
 }
 
-// Borrows the slot for the most urgent kind of pass. Continues a parked pass of this peer if it can.
+// Borrows the slot for the most urgent kind of pass. Continues a parked pass if it can.
 void PassReceiver::begin(Time now) {
   PassKind kind = PassKind::catch_up;
   if (needs_.is_repair_due(now.monotonic)) {
@@ -90,13 +97,15 @@ void PassReceiver::begin(Time now) {
   const bool full = needs_.needs_all() ||
                     (kind == PassKind::mend && keyspace_.state.leaves.lost().waiting() > lost_named_max);
   std::unique_ptr<StagedPass> wanted;
-  if (kind == PassKind::catch_up && !full) wanted = slot().take_parked(link_.peer.node());
+  const bool fits_all = slot().parked() != nullptr && slot().parked()->continues_anywhere();
+  if (fits_all || (kind == PassKind::catch_up && !full)) wanted = slot().take_parked(link_.peer.node());
   if (wanted == nullptr) {
     wanted = std::make_unique<StagedPass>();
-    wanted->peer = link_.peer.node();
     wanted->kind = kind;
     wanted->full = full;
   }
+  if (fits_all) wanted->kind = kind;
+  wanted->peer = link_.peer.node();
   ticket_ = slot().lend(std::move(wanted), link_.borrower, keyspace_.terms.number, now.monotonic);
   state_ = State::asking;
 }
@@ -177,6 +186,7 @@ bool PassReceiver::note_arrival(const Chunk& chunk, Time now) {
 }
 
 Result<void> PassReceiver::stage(const Chunk& chunk, Time now) {
+  if (state_ == State::slicing) return failure(Errc::malformed, "a chunk after the closing one");
   // If something was written here in the meantime, the peer may have other changes under the same dots.
   if (!gate_.may_merge()) {
     ask_again(PassSlot::Chunks::keep, now.monotonic);
@@ -184,7 +194,7 @@ Result<void> PassReceiver::stage(const Chunk& chunk, Time now) {
   }
   if (chunk.number != chunks_) return failure(Errc::malformed, "a chunk out of turn");
   if (state_ == State::awaiting)
-    if (auto begun = begin_chunks(chunk); !begun) return begun;
+    if (auto begun = begin_chunks(chunk, now); !begun) return begun;
   ++chunks_;
   auto staged = reader_.read(chunk, pass().actors);
   if (!staged && staged.error().code == Errc::damaged) {
@@ -201,7 +211,7 @@ Result<void> PassReceiver::stage(const Chunk& chunk, Time now) {
 }
 
 // Prepares for chunk 0: either it continues an interrupted pass, or what is staged is dropped.
-Result<void> PassReceiver::begin_chunks(const Chunk& chunk) {
+Result<void> PassReceiver::begin_chunks(const Chunk& chunk, Time now) {
   StagedPass& current = pass();
   reader_.begin(current);
   if (chunk.new_round) {
@@ -210,33 +220,43 @@ Result<void> PassReceiver::begin_chunks(const Chunk& chunk) {
   } else if (current.chunks.empty()) {
     return failure(Errc::malformed, "a chunk that continues no pass");
   }
+  current.meter.start(now.monotonic);
   state_ = State::staging;
   return {};
 }
 
-// Adds a chunk to the pass, and to the store if the pass could continue after a restart.
 Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time now) {
-  KeyspaceState& state = keyspace_.state;
   StagedPass& current = pass();
-  if (current.bytes + current.actors.memory_bytes() + staged.memory_bytes() >
-      link_.core.options.staged_bytes_max) {
-    give_up(PassSlot::Chunks::drop);
-    return failure(Errc::limit, "the pass is larger than EngineOptions::staged_bytes_max: raise it");
-  }
   if (!current.chunks.empty() && !staged.version.includes(current.version())) {
     // What is staged came over an earlier connection, and doesn't fit what this peer had then.
     ask_again(PassSlot::Chunks::drop, now.monotonic);
     return {};
   }
-  if (chunk.closing) {
-    current.digests = chunk.digests;
-    state_ = State::merging;
-  } else if (!state.in_memory() && current.basis == nullptr) {
-    if (current.chunks.empty()) state.stage_for_record(current.header_bytes(), true);
-    state.stage_for_record(staged.to_bytes(current.actors), false);
-  }
-  current.stage(std::move(staged));
+  current.digests = chunk.digests;
+  current.meter.expect(from_round_size(chunk.round_size));
+  auto added = link_.core.stage_chunk(keyspace_.state, current, std::move(staged), chunk.closing, now);
+  if (!added) give_up(PassSlot::Chunks::drop);
+  if (!added || !chunk.closing) return added;
+  prints_ = gate_.take_prints();
+  state_ = current.merge != nullptr ? State::slicing : State::merging;
   return {};
+}
+
+// A shut gate must compare our unsent changes first. If that takes too long, the ticket expires.
+bool PassReceiver::can_slice() const { return state() == State::slicing && gate_.may_merge(); }
+
+Result<void> PassReceiver::merge_slice(Time now) {
+  if (!can_slice()) return {};
+  slot().renew(ticket_, now.monotonic);
+  const auto is_ready = link_.core.merge_slice(pass());
+  if (!is_ready) return tl::unexpected(is_ready.error());
+  if (*is_ready) state_ = State::merging;
+  return {};
+}
+
+void PassReceiver::handle_failed_slice(const Error& error, Time now) {
+  ask_again(PassSlot::Chunks::drop, now.monotonic);
+  keyspace_.state.pause_passes(error, now.monotonic);
 }
 
 Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
@@ -244,7 +264,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   KeyspaceState& state = keyspace_.state;
   const std::unique_ptr<StagedPass> whole = slot().take(ticket_);
   state.stage_for_record({}, true);
-  OfferedChanges offered = gate_.take_offered();
+  OfferedChanges offered(state, std::exchange(prints_, {}));
   if (gate_.is_surprised_by(*whole) || !offered.fit()) {
     needs_.wait_from(now.monotonic - link_.options.pass_grace);
     return Merge{.outcome = Merge::Outcome::barred};
@@ -309,6 +329,7 @@ void PassReceiver::let_others_ask(Millis now) {
 // ---- schedule ----
 
 PassReceiver::Millis PassReceiver::due(bool is_apart) const {
+  if (can_slice()) return slot().renewed_at(ticket_) + Millis{1};
   if (!is_idle()) return slot().expires_at(ticket_);
   if (!keyspace_.names.peer_knows_all() || !gate_.may_merge()) return Agenda::never;
   Millis next = needs_.pass_at(link_.options.pass_grace).value_or(Agenda::never);

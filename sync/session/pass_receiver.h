@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <vector>
 
 #include "sync/pass/pass_slot.h"
 #include "sync/session/chunk_reader.h"
@@ -22,6 +23,7 @@ class PassReceiver {
   using Millis = std::chrono::milliseconds;
   // idle -> asking -> awaiting -> staging -> merging -> idle
   //
+  // A pass that is staged on disk takes the way staging -> slicing -> merging.
   // If a digest pass isn't worth it, awaiting -> asking for all leaves. A pass that is refused, stalls or is
   // given up leads to idle from any state. In all other states than idle, the receiver holds the slot.
   enum class State : std::uint8_t {
@@ -29,7 +31,8 @@ class PassReceiver {
     asking,    // A Want must be sent.
     awaiting,  // It was sent, and no chunk has come. A digest pass exchanges ranges and sketches now.
     staging,   // Chunks are coming.
-    merging,   // The closing chunk came. The caller must call merge().
+    slicing,   // The closing chunk came. The caller must call merge_slice() when due().
+    merging,   // The pass is ready. The caller must call merge().
   };
   // What became of a complete pass.
   struct Merge {
@@ -74,6 +77,11 @@ class PassReceiver {
   // Stages a chunk of the current pass, or gives the pass up if it can't be used. Fails as `malformed` if no
   // correct peer sends this chunk, and with `limit` if the pass is too large.
   Result<void> stage(const Chunk& chunk, Time now);
+  // Merges the next slice, if the state is `slicing`. Fails if the disk does.
+  Result<void> merge_slice(Time now);
+  // Drops the pass after merge_slice(), or the merge() after it, has failed. The next one comes after a
+  // pause.
+  void handle_failed_slice(const Error& error, Time now);
   // Merges the complete pass. The link may be outdated afterwards.
   Result<Merge> merge(Time now);
 
@@ -100,10 +108,12 @@ class PassReceiver {
   bool has_asked_for(std::uint32_t id) const { return !is_idle() && state_ != State::asking && id == id_; }
 
   bool can_mend() const;
+  bool can_slice() const;
+  bool is_paused(Time now) const;
   void note_lag(Time now);
   void begin(Time now);
   void add_resume(Want& want, const LocalVersion& persisted);
-  Result<void> begin_chunks(const Chunk& chunk);
+  Result<void> begin_chunks(const Chunk& chunk, Time now);
   Result<void> append(const Chunk& chunk, StagedChunk staged, Time now);
   void ask_again(PassSlot::Chunks chunks, Millis wait_from);
   void let_others_ask(Millis now);
@@ -129,6 +139,7 @@ class PassReceiver {
   std::uint32_t id_ = 0;      // The number in our last Want.
   std::uint32_t chunks_ = 0;  // How many chunks came for it.
   std::uint64_t salt_ = 0;    // Key of the hashes in a digest pass.
+  std::vector<Prints::Known> prints_;  // What the peer offered with the closing chunk.
 };
 
 }  // namespace syncline

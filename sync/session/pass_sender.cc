@@ -101,6 +101,9 @@ bool PassSender::send_chunk(Time now) {
   version_ = read->version;
   link_.metrics.leaves_out += chunk.leaves.size();
   if (chunk.closing) return send_end(chunk, now);
+  // A long pass needs the log to its end, and also to continue after a partition.
+  constexpr std::uint32_t long_pass_chunks = 64;
+  if (chunks_ > long_pass_chunks) keyspace_.state.log_needed_until = now.monotonic + std::chrono::minutes(10);
   link_.core.work.sent_rounds.note(keyspace_.state.name, pass_->round_start(),
                                    chunk.leaves.empty() ? "" : chunk.leaves.back().leaf);
   link_.outbox.send(chunk);
@@ -119,6 +122,7 @@ Chunk PassSender::chunk_of(OutboundPass::Chunk& read, std::vector<IndexedLiveDot
   chunk.closing = read.closing;
   chunk.digests = read.digests;
   chunk.by_digests = pass_->is_by_digests();
+  if (!read.closing) chunk.round_size = to_round_size(pass_->round_leaves());
   chunk.symbols = std::move(read.symbols);
   fill_chunk(read, chunk, live);
   for (const std::uint32_t actor : read.frontier) chunk.frontier.push_back(names.name(actor));

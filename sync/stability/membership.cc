@@ -19,21 +19,23 @@ void Engine::Impl::acknowledge(KeyspaceState& keyspace, Time now) {
                               : std::max(options.epoch_rest, epoch_rest_a_member * count);
   keyspace.stability.advance(keyspace.persisted_version(), keyspace.persisted_digests().context, members.list,
                              now.monotonic, rest);
-  cut_stable(keyspace, revision);
+  cut_stable(keyspace, revision, now);
 }
 
 void Engine::Impl::merge_acknowledgements(KeyspaceState& keyspace, const Acknowledgements& theirs, Time now) {
   const std::uint64_t revision = keyspace.stability.revision();
   keyspace.stability.merge(theirs, members.list, now.monotonic);
-  cut_stable(keyspace, revision);
+  cut_stable(keyspace, revision, now);
 }
 
 // Cuts the log after the stable version may have grown since `revision`.
-void Engine::Impl::cut_stable(KeyspaceState& keyspace, std::uint64_t revision) {
+void Engine::Impl::cut_stable(KeyspaceState& keyspace, std::uint64_t revision, Time now) {
   if (keyspace.stability.revision() == revision) return;
   ++metrics.acknowledgements;
   ++news;
   keyspace.note_change();
+  // A pass ends with the leaves that the log names since its start, and its receiver may be no member.
+  if (now.monotonic < keyspace.log_needed_until) return;
   metrics.log_cut_stable += keyspace.cut_log_within(keyspace.stability.stable(), options.log_stable_bytes);
 }
 

@@ -6,6 +6,7 @@
 #include "sync/engine.h"
 #include "sync/keyspace_work.h"
 #include "sync/pass/pass_basis.h"
+#include "sync/pass/sliced_merge.h"
 #include "sync/state/dot_ranges.h"
 
 namespace syncline {
@@ -94,6 +95,7 @@ void KeyspaceState::merge_version(const LocalVersion& theirs,
 
 void KeyspaceState::put_leaf(std::string_view leaf, const FoundLeaf& found, std::string_view value) {
   if (PassBasis* const basis = passes.slot.basis()) basis->touch(leaf, found.value);
+  if (SlicedMerge* const merge = passes.slot.merge()) merge->touch(leaf, found.value);
   leaf_digests.follow_write(leaf, found.value, value);
   feed.add_leaf(leaf, found.value);
   work_.indexes.note_write(*this, leaf, found.value);

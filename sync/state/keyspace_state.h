@@ -22,6 +22,7 @@
 #include "sync/own/offline_prints.h"
 #include "sync/own/own_work.h"
 #include "sync/pass/lost_copies.h"
+#include "sync/pass/pass_pause.h"
 #include "sync/pass/pass_slot.h"
 #include "sync/pass/staged_pass.h"
 #include "sync/stability/stability.h"
@@ -53,6 +54,8 @@ enum class Applied { now, duplicate, reused, waits, dropped };
 struct IncomingPasses {
   PassSlot slot;
   std::unique_ptr<LostCopies> copies;  // May be null.
+  std::unique_ptr<PassPause> pause;    // Null unless there was no room for a pass since the last merged one.
+  std::size_t stored_rows = 0;         // How many staged rows the store has, or is about to get.
   // Grows with each merged pass. Pushes can't pass on what a pass brought, because the log has no changes of
   // it.
   std::uint64_t merged = 0;
@@ -162,6 +165,19 @@ class KeyspaceState : public ChangeOrder::Item {
   }
   // Stores a chunk of the pass that is being received. With `clear`, first deletes what is stored of another.
   void stage_for_record(std::string bytes, bool clear);
+
+  // ---- passes that may be too large for memory (large_passes.cc) ----
+  PassRoom& pass_room() const;
+  // Frees the chunks of the pass that is being received. From now on, they are only in the store.
+  void spill(StagedPass& pass);
+  // Returns the staging area, which then waits for the next record. The store must have a PassStaging.
+  StagingArea& await_staging();
+  // Like StagingArea::tidy(). There must be an area.
+  Result<bool> tidy_slice();
+  // Returns whether a large pass has taken effect, and the record that says so isn't on disk yet.
+  bool is_showing_pass() const;
+  // Notes that a pass was dropped for lack of room.
+  void pause_passes(Error why, std::chrono::milliseconds now);
 
   // ---- own work (taking_back.cc) ----
   // Returns the place in the log from which our unsent changes can't go to a peer, because the peer has other
@@ -274,9 +290,11 @@ class KeyspaceState : public ChangeOrder::Item {
   SafeChanges safe;
   OfflinePrints prints;
   Stability stability;
+  std::chrono::milliseconds log_needed_until{0};  // For a long pass to a peer; see cut_stable().
   ChangeFeed feed;
 
  private:
+  friend class SlicedMerge;
   struct Merging;
   struct TakingBack;
 
@@ -307,6 +325,7 @@ class KeyspaceState : public ChangeOrder::Item {
   Result<std::size_t> take_early(EarlyChanges::Iterator& it);
 
   // ---- the parts of merge_pass() ----
+  Result<void> check_context(const LocalVersion& theirs, const DigestPair& digests) const;
   Result<void> check_digests(const StagedPass& pass) const;
   Result<bool> basis_agrees(const StagedPass& pass) const;
   Result<void> merge_leaves(Merging& merging);
@@ -320,6 +339,7 @@ class KeyspaceState : public ChangeOrder::Item {
   bool was_removed_by_log(Merging& merging, IndexedDot dot) const;
   bool is_live_elsewhere(Merging& merging, std::string_view leaf, IndexedDot dot) const;
   void log_pass(const StagedPass& pass, const LocalVersion& before);
+  Merged end_merge(Merging& merging, const std::vector<std::uint32_t>& their_frontier);
   // Repair lost leaves meanwhile, see mending.cc.
   Result<void> begin_repair();
   Result<void> prepare_mending(Merging& merging) const;
@@ -341,6 +361,9 @@ class KeyspaceState : public ChangeOrder::Item {
 
   // ---- persistence ----
   Result<void> restore_own_work(const KeyspaceHead& head);
+  Result<void> restore_staging(const KeyspaceHead& head);
+  Result<StagedPass> read_spilled();
+  void open_staging(StagingArea::State stored);
   KeyspaceRecords::Snapshot snapshot() const;
   void remember_pair();
   bool outlives_purge(const LogEntry& entry) const;

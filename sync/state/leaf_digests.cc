@@ -32,6 +32,14 @@ void LeafDigests::count(const LeafHash& leaf, const Digest& change) {
   }
 }
 
+void LeafDigests::count_ranges(const std::vector<Digest>& changes) {
+  for (std::uint32_t range = 0; range < changes.size(); ++range) {
+    sum_ += changes[range];
+    deltas_.push_back({range, changes[range]});
+  }
+  restart_scrub();
+}
+
 void LeafDigests::handle_persisted(const RangeDeltas& deltas) {
   if (ranges_ == nullptr) return;
   for (const RangeDelta& delta : deltas) ranges_->add(delta.range, delta.change);

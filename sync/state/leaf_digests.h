@@ -60,6 +60,8 @@ class LeafDigests {
   const Digest& shown() const { return is_unknown_ ? unknown : sum_; }
   // Adds the change of a leaf's digest to all digests that contain the leaf.
   void count(const LeafHash& leaf, const Digest& change);
+  // Like count() for many leaves, with the change of each range. Only with a source.
+  void count_ranges(const std::vector<Digest>& changes);
 
   // ---- ranges of what is on disk ----
   // Returns null until build_ranges(). From then on, each change updates them.

@@ -33,11 +33,16 @@ std::optional<std::string_view> overlay_value(std::string_view entry) {
 
 // ---- reading ----
 
+bool LeafStore::shows_merged(For reader) const {
+  return area_ != nullptr &&
+         (reader == For::users ? area_->state() : area_->persisted_state()) == StagingArea::State::shown;
+}
+
 // A store may report a failed commit and keep it all the same. Then its leaves name actors that were undone,
 // and count as damaged.
-Result<std::optional<std::string_view>> LeafStore::find_stored(std::string_view leaf) const {
+Result<std::optional<std::string_view>> LeafStore::find_stored(std::string_view leaf, For reader) const {
   if (lost_.is_unreadable(leaf)) return lost_leaf(leaf);
-  const auto found = source_->find(keyspace_, leaf);
+  const auto found = shows_merged(reader) ? area_->find(leaf) : source_->find(keyspace_, leaf);
   const bool sound =
       found ? !*found || is_leaf_value(**found, actors_.size()) : found.error().code != Errc::damaged;
   if (sound) return found;
@@ -45,14 +50,14 @@ Result<std::optional<std::string_view>> LeafStore::find_stored(std::string_view 
   return lost_leaf(leaf);
 }
 
-Result<void> LeafStore::scan_stored(std::string_view from, Lost lost, Visit visit) const {
+Result<void> LeafStore::scan_stored(std::string_view from, Lost lost, For reader, Visit visit) const {
   const auto gap = lost == Lost::left_out       ? std::nullopt
                    : lost == Lost::waiting_fail ? lost_.first_waiting(from)
                                                 : lost_.first_unreadable(from);
   std::optional<std::string> unsound;
   bool nameless = false;
   bool going = true;
-  auto scanned = source_->scan(keyspace_, from, [&](std::string_view leaf, std::string_view value) {
+  const auto check = [&](std::string_view leaf, std::string_view value) {
     if (gap && *gap < leaf) return false;
     nameless = !is_leaf_key(leaf);
     if (nameless) return false;
@@ -63,7 +68,8 @@ Result<void> LeafStore::scan_stored(std::string_view from, Lost lost, Visit visi
       return !unsound;
     }
     return going = visit(leaf, value);
-  });
+  };
+  auto scanned = shows_merged(reader) ? area_->scan(from, check) : source_->scan(keyspace_, from, check);
   if (!scanned) return scanned;
   if (nameless) return failure(Errc::damaged, "a stored leaf has no valid key, so no peer can repair it");
   if (unsound) return lost_leaf(*unsound);
@@ -75,7 +81,7 @@ Result<std::optional<std::string_view>> LeafStore::find(std::string_view leaf) c
   if (in_memory() && lost_.waits(leaf)) return lost_leaf(leaf);
   if (in_memory()) return entry;
   if (entry) return overlay_value(*entry);
-  return find_stored(leaf);
+  return find_stored(leaf, For::users);
 }
 
 Result<FoundLeaf> LeafStore::find_for_write(std::string_view leaf) const {
@@ -103,15 +109,16 @@ Result<void> LeafStore::scan_all(std::string_view from, Lost lost, Visit visit) 
     if (const auto value = overlay_value(overlay.value())) going = visit(overlay.key(), *value);
     overlay.next();
   };
-  const auto scanned = scan_stored(from, lost, [&](std::string_view leaf, std::string_view value) {
-    while (going && overlay.valid() && overlay.key() < leaf) visit_overlay();
-    if (going && overlay.valid() && overlay.key() == leaf) {
-      visit_overlay();
-    } else if (going) {
-      going = visit(leaf, value);
-    }
-    return going;
-  });
+  const auto scanned =
+      scan_stored(from, lost, For::users, [&](std::string_view leaf, std::string_view value) {
+        while (going && overlay.valid() && overlay.key() < leaf) visit_overlay();
+        if (going && overlay.valid() && overlay.key() == leaf) {
+          visit_overlay();
+        } else if (going) {
+          going = visit(leaf, value);
+        }
+        return going;
+      });
   if (!scanned) return scanned;
   while (going && overlay.valid()) visit_overlay();
   return {};
@@ -124,11 +131,11 @@ bool LeafStore::for_each_pending(absl::FunctionRef<void(std::string_view, std::s
 }
 
 Result<std::optional<std::string_view>> LeafStore::find_persisted(std::string_view leaf) const {
-  return in_memory() ? find(leaf) : find_stored(leaf);
+  return in_memory() ? find(leaf) : find_stored(leaf, For::peers);
 }
 
 Result<void> LeafStore::scan_persisted(std::string_view from, Visit visit) const {
-  return in_memory() ? scan(from, visit) : scan_stored(from, Lost::unreadable_fail, visit);
+  return in_memory() ? scan(from, visit) : scan_stored(from, Lost::unreadable_fail, For::peers, visit);
 }
 
 // ---- writing ----
@@ -155,6 +162,9 @@ void LeafStore::put(std::string_view leaf, const FoundLeaf& found, std::string_v
 // ---- lost leaves ----
 
 bool LeafStore::lose(std::string_view leaf) {
+  if (shows_merged(For::users))
+    if (const auto merged = area_->find_merged(leaf); merged && *merged)
+      return false;  // It replaces the leaf.
   if (!note_lost(leaf)) return false;
   if (in_memory()) table_.erase(leaf);
   return true;
@@ -166,6 +176,14 @@ bool LeafStore::note_lost(std::string_view leaf) const {
   if (newly_lost_.empty()) losing_.push_back(this);
   newly_lost_.emplace_back(leaf);
   return true;
+}
+
+// ---- large passes ----
+
+// A leaf in the table is newer than the merged one. A lost one must stay lost, because a later pass may have
+// left it out.
+Result<bool> LeafStore::tidy_staging_area(std::size_t bytes) {
+  return area_->tidy(bytes, [this](std::string_view leaf) { return table_.find(leaf) || lost_.waits(leaf); });
 }
 
 // ---- records ----
@@ -187,10 +205,12 @@ void LeafStore::handle_persisted(const Written& written) {
     if (entry && overlay_epoch(*entry) <= written.epoch) table_.erase(leaf);
   }
   lost_.handle_persisted(written.epoch);
+  if (area_ != nullptr) area_->handle_persisted(written.epoch);
 }
 
 void LeafStore::undo(std::size_t persisted_count) {
   lost_.undo();
+  if (area_ != nullptr) area_->undo();
   written_.clear();
   table_.clear();
   count_ = persisted_count;

@@ -2,13 +2,14 @@
 //
 // Without a file, they are all in one table in memory. With a file, they are on disk, and the table has only
 // the overlay: the leaves that were written and aren't on disk yet. Reading also notices when leaves on disk
-// are lost.
+// are lost. After a large pass, the merged leaves of a StagingArea lie between the two for a while.
 //
 // Internal to sync/.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,7 @@
 #include "absl/functional/function_ref.h"
 #include "crdt/error.h"
 #include "sync/leaf_source.h"
+#include "sync/pass/staging_area.h"
 #include "sync/state/actor_table.h"
 #include "sync/state/leaf_table.h"
 #include "sync/state/leaf_value.h"
@@ -99,6 +101,16 @@ class LeafStore {
   // Returns the leaves that were lost since the last call.
   std::vector<std::string> take_lost() const { return std::exchange(newly_lost_, {}); }
 
+  // ---- large passes, only with a source that has a PassStaging ----
+  // Returns null if no pass has left anything on disk.
+  StagingArea* staging_area() const { return area_.get(); }
+  void open_staging_area(StagingArea::State stored) {
+    area_ = std::make_unique<StagingArea>(keyspace_, *source_, stored);
+  }
+  // Like StagingArea::tidy().
+  Result<bool> tidy_staging_area(std::size_t bytes);
+  void close_staging_area() { area_.reset(); }
+
   // ---- records, only with a source ----
   // The leaves that a record stores.
   struct Written {
@@ -118,10 +130,13 @@ class LeafStore {
   // What a scan does at lost leaves. It fails at those that wait for repair, or at all whose stored record is
   // unreadable, or it leaves lost leaves out.
   enum class Lost { waiting_fail, unreadable_fail, left_out };
+  // Who reads: this replica's own users, or a peer. Peers see merged leaves only once the disk shows them.
+  enum class For { users, peers };
+  bool shows_merged(For reader) const;
   Result<void> scan_all(std::string_view from, Lost lost, Visit visit) const;
-  Result<void> scan_stored(std::string_view from, Lost lost, Visit visit) const;
+  Result<void> scan_stored(std::string_view from, Lost lost, For reader, Visit visit) const;
   // Reads a leaf from the source. Fails as `damaged` if the value can't be a leaf of this keyspace.
-  Result<std::optional<std::string_view>> find_stored(std::string_view leaf) const;
+  Result<std::optional<std::string_view>> find_stored(std::string_view leaf, For reader) const;
   void put_for_record(std::string_view leaf, std::string_view value);
   bool note_lost(std::string_view leaf) const;
 
@@ -135,6 +150,7 @@ class LeafStore {
   std::vector<std::string> written_;  // Written since the last record, in any order, perhaps twice.
   mutable LostLeaves lost_;           // Mutable, because reading finds the damage.
   mutable std::vector<std::string> newly_lost_;
+  std::unique_ptr<StagingArea> area_;
 };
 
 }  // namespace syncline

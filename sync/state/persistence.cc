@@ -24,14 +24,9 @@ Result<void> KeyspaceState::restore(KeyspaceHead& head) {
   log.expect_older(std::max<std::uint64_t>(head.log_later_max, head.log.size()));
   if (head.log_later_max == 0)
     if (const auto restored = restore_log(head.log); !restored) return restored;
-  if (!head.staged.empty()) {
-    auto staged = StagedPass::from_bytes(head.staged, actors.size());
-    if (!staged) return tl::unexpected(staged.error());
-    if (!staged->chunks.empty()) passes.slot.park(std::make_unique<StagedPass>(std::move(*staged)));
-  }
   records_.restore(snapshot());
   remember_pair();
-  return {};
+  return restore_staging(head);
 }
 
 Result<void> KeyspaceState::restore_own_work(const KeyspaceHead& head) {
@@ -81,6 +76,7 @@ std::optional<KeyspaceRecord> KeyspaceState::take_record(std::uint64_t sequence)
   record.name = name;
   KeyspaceRecords::InFlight flight{.sequence = sequence, .snapshot = snapshot()};
   flight.leaves = leaves.begin_record(record.leaves);
+  if (StagingArea* const area = leaves.staging_area()) area->begin_record(record, flight.leaves.epoch);
   flight.events = feed.begin_record();
   flight.range_deltas = leaf_digests.begin_record();
   for (std::uint32_t i = before.actor_count; i < actors.size(); ++i) record.actors.push_back(actors[i]);
@@ -121,7 +117,7 @@ void KeyspaceState::undo() {
   work_.indexes.forget(*this);
   early.clear();
   passes.slot.vacate(PassSlot::Chunks::drop);
-  passes.slot.drop_parked();
+  stage_for_record({}, true);
   // Users may hold versions with the dots that were undone, so these dots must never return (I5). No user
   // sees the dots of votes, and no peer got them (I4). So a voter keeps its actor, as it does after a crash.
   if (!has_votes(name) || self() >= persisted.actor_count) own_work.write_as(ActorTable::none);
@@ -137,8 +133,15 @@ void KeyspaceState::stage_for_record(std::string bytes, bool clear) {
   if (clear) {
     passes.slot.drop_parked();  // It can't continue, because the store drops its chunks.
     records_.clear_staged();
+    // The store may only mark so many rows as dropped.
+    if (std::exchange(passes.stored_rows, 0) > PassStaging::rows_cleared_at_once &&
+        work_.passes.staging() != nullptr)
+      await_staging();
   }
-  if (!bytes.empty()) records_.stage(std::move(bytes));
+  if (!bytes.empty()) {
+    records_.stage(std::move(bytes));
+    ++passes.stored_rows;
+  }
   note_unrecorded();
 }
 

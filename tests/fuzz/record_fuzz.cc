@@ -13,6 +13,7 @@
 
 #include "crdt/leaf_key.h"
 #include "store/file/leaf_page.h"
+#include "store/file/merged_blocks.h"
 #include "store/file/record_sums.h"
 #include "sync/own/offline_prints.h"
 #include "sync/own/own_work.h"
@@ -29,7 +30,17 @@ namespace {
 constexpr std::uint32_t actors = 3;
 
 // The first byte of an input says which record follows.
-enum class Kind : std::uint8_t { leaf, log, staged_header, staged_chunk, unsent, prints, frontier, end };
+enum class Kind : std::uint8_t {
+  leaf,
+  log,
+  staged_header,
+  staged_chunk,
+  unsent,
+  prints,
+  frontier,
+  merged_block,
+  end
+};
 
 bool read_leaf(std::string_view value) {
   if (!is_leaf_value(value, actors)) return false;
@@ -57,6 +68,7 @@ bool read_log_entry(std::string_view bytes) {
 bool read_staged_chunk(std::string_view bytes) {
   PassActors known(actors);
   const auto chunk = StagedChunk::from_bytes(bytes, known);
+  EXPECT_TRUE(StagedChunk::read_again(bytes, known) || !chunk);
   if (!chunk) return false;
   for (const auto& [leaf, value] : chunk->leaves)
     for_each_run_in(value, [&](const IndexedLive& run) { EXPECT_LT(run.dot.actor, known.size()); });
@@ -81,6 +93,8 @@ bool read_record(std::string_view input) {
       return OfflinePrints().restore(0, bytes);
     case Kind::frontier:
       return to_frontier(bytes).has_value();
+    case Kind::merged_block:
+      return MergedBlocks::parse(bytes, [](std::string_view, std::string_view) { return true; }).has_value();
     default:
       return false;
   }
@@ -130,6 +144,8 @@ std::string some_record_of(Kind kind, sim::Rng& rng) {
           pass.actors);
     case Kind::unsent:
       return OwnWork::to_bytes({{.actor = 1, .sent = rng.below(9), .last = 9}});
+    case Kind::merged_block:
+      return "\1k\2vv";
     default:
       return "\1\2";  // Two actors of a frontier, or the counter and the hash of a fingerprint.
   }

@@ -88,7 +88,9 @@ void Calm::heal() {
 
 bool Calm::wait_for_agreement() {
   const Micros began = run_.schedule.now();
-  const Micros within = run_.shape.is_loose() ? loose_agreement_within : agreement_within;
+  Micros within = run_.shape.is_loose() ? loose_agreement_within : agreement_within;
+  // Each few leaves then wait for a commit, and a disk that was full leaves a pause of up to ten minutes.
+  if (run_.options.slices) within += 1'000 * tick;
   Micros look = began;
   while (!run_.violation && run_.schedule.now() < began + within && run_.schedule.step()) {
     if (run_.schedule.now() < look) continue;

@@ -47,6 +47,7 @@ bool Machine::start() {
   std::fill_n(identity.node.begin(), identity.node.size() / 2, static_cast<std::uint8_t>(number + 1));
   EngineOptions options = run.shape.engine;
   options.entropy = identity.entropy;
+  if (run.options.slices) options.pass_memory_bytes = 400;
   if (Disk* const disk = this->disk()) {
     const bool trusts = from != Origin::unproven_disk || defect == Defect::trusts_any_disk;
     if (!trusts && defect != Defect::keeps_old_writers) disk->forget_writers();
@@ -136,7 +137,10 @@ Version Machine::promised_version(const std::string& name) const {
 // ---- work after an event ----
 
 void Machine::collect_records() {
+  if (engine->is_untidy()) static_cast<void>(engine->tidy());  // If a read fails, the next call tries again.
   while (auto record = engine->poll_record()) {
+    for (const KeyspaceRecord& part : record->keyspaces)
+      if (part.shows_merged == true) run.reach(Mark::pass_sliced);
     const std::uint64_t sequence = record->sequence;
     storage->waiting.push_back(std::move(*record));
     if (run.options.defect == Defect::acknowledges_before_storing) engine->handle_persisted(sequence);
@@ -154,6 +158,8 @@ void Machine::take_events() {
     if (const auto* notice = std::get_if<Notice>(&*event)) check_notice(*notice);
     const auto* changed = std::get_if<LeavesChanged>(&*event);
     if (changed == nullptr || !storage) continue;
+    // The leaves of such a pass were stored before the record that shows them.
+    if (run.options.slices && !changed->origin && is_watched()) continue;
     for (const ChangedLeaf& leaf : changed->leaves)
       if (!is_watched() || !storage->stored.contains({changed->keyspace, leaf.leaf}))
         run.found("a watcher got an event for a leaf that wasn't stored just now");
@@ -208,6 +214,7 @@ void Machine::check(bool thorough) {
   check_moved();
   for (auto& [name, keyspace] : keyspaces) {
     if (run.violation) return;
+    if (keyspace.state->is_showing_pass()) keyspace.view.mirror.forget();
     Oracle& oracle = run.oracles.find(name)->second;
     run.found(oracle.check(keyspace.view, *engine, *keyspace.state, thorough, run.shape.is_loose()));
     if (thorough && !run.violation && run.shape.operations.has_sequences)

@@ -19,6 +19,7 @@ constexpr const char* mark_names[] = {
     "pass_resumed",
     "pass_refused",
     "pass_restaged",
+    "pass_sliced",
     "another_round",
     "dead_row_named",
     "run_pushed",

@@ -22,6 +22,7 @@ enum class Mark : std::uint8_t {
   pass_resumed,         // An interrupted pass continued where it had stopped.
   pass_refused,         // A pass was refused.
   pass_restaged,        // A machine started with the chunks of an unfinished pass on its disk.
+  pass_sliced,          // A pass was merged in slices.
   another_round,        // Leaves changed during a pass, so it needed another round.
   dead_row_named,       // A pass named the leaf of a dot that isn't live anywhere.
   run_pushed,           // A pushed row had several live dots.

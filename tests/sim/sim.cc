@@ -188,6 +188,7 @@ std::string replay(const SimOptions& options) {
     command += std::string(" --with ") + name(fault) + "=" + std::to_string(once_in);
   if (options.replicas != 0) command += " --replicas " + std::to_string(options.replicas);
   if (options.devices) command += " --devices yes";
+  if (options.slices) command += " --slices yes";
   if (options.defect != Defect::none) command += std::string(" --defect ") + name(options.defect);
   return command;
 }

@@ -38,6 +38,7 @@ struct SimOptions {
   std::uint32_t replicas = 0;  // 0 for as many as the seed drew.
   Defect defect = Defect::none;
   bool devices = false;  // Runs hubs and devices under policies that change; see policies.h.
+  bool slices = false;   // Machines with a disk merge nearly every pass in slices.
 };
 
 // Returns whether the machines also edit texts and lists in the run with this seed.

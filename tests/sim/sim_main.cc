@@ -27,6 +27,7 @@ constexpr const char* usage =
     "  --with FAULT=N   add a fault, once in N occasions; the only way to get rot\n"
     "  --replicas N     run 2 to 6 machines; by default, the seed decides\n"
     "  --devices yes    run hubs and devices, with changing policies and a device that lies\n"
+    "  --slices yes     merge nearly every pass in slices, as if it were larger than memory\n"
     "  --seconds N      run the following seeds, too, for N seconds\n"
     "  --seeds N        run N seeds (1)\n"
     "  --defect NAME    plant a defect, see tests/sim/defects.h\n"
@@ -81,6 +82,8 @@ bool take(Command& command, std::string_view flag, const char* value) {
     command.seconds = std::strtod(value, nullptr);
   } else if (flag == "--seeds") {
     command.seeds = number;
+  } else if (flag == "--slices") {
+    options.slices = std::string_view(value) == "yes";
   } else if (flag == "--devices") {
     options.devices = std::string_view(value) == "yes";
   } else if (flag == "--marks") {

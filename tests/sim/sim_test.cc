@@ -31,6 +31,7 @@ class Simulation : public testing::TestWithParam<std::uint64_t> {
     for (std::size_t i = 0; i < mark_count; ++i) {
       if (is_rare(static_cast<Mark>(i))) continue;
       if (static_cast<Mark>(i) == Mark::sequence_moved) continue;  // It has its own test.
+      if (static_cast<Mark>(i) == Mark::pass_sliced) continue;     // So has this one.
       EXPECT_GT(marks.counts[i], 0U) << name(static_cast<Mark>(i)) << " was never reached";
     }
   }
@@ -75,6 +76,17 @@ TEST_P(Simulation, ConvergesThroughChaos_R_AE_3) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Block, Simulation, testing::Range<std::uint64_t>(0, blocks));
+
+TEST(SimulationRun, PassesThatAreMergedInSlicesSurviveChaos) {
+  Marks marks;
+  for (std::uint64_t seed = 1; seed <= std::max<std::uint64_t>(scaled(30), 6); ++seed) {
+    const SimOptions options{.seed = seed, .events = 4'000, .slices = true};
+    Sim sim(options);
+    ASSERT_TRUE(sim.run()) << describe(sim, options);
+    marks.add(sim.counts().marks);
+  }
+  EXPECT_GT(marks[Mark::pass_sliced], 0U);
+}
 
 // Few seeds draw both texts and one of these faults.
 TEST(SimulationRun, TextsAndListsSurviveLiesAndMovesToAFreshActor) {

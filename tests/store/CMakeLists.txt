@@ -95,6 +95,10 @@ syncline_test(set_back_test
   LINKS syncline::store syncline_dep::sqlite)
 syncline_test(disk_faults_test SOURCES faulty_disk.cc faulty_disk.h harness.h disk_faults_test.cc
   LINKS syncline::store syncline_dep::sqlite DEEP)
+# Passes that are larger than memory.
+syncline_test(large_pass_test SOURCES child.h faulty_disk.cc faulty_disk.h harness.h large_pass_test.cc
+  LINKS syncline::store syncline_dep::sqlite syncline_dep::absl DEEP)
+target_compile_definitions(large_pass_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Inner types, each by itself.
 syncline_test(store_parts_test
   SOURCES

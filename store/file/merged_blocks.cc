@@ -1,0 +1,149 @@
+#include "store/file/merged_blocks.h"
+
+#include <algorithm>
+
+#include "crdt/bytes.h"
+#include "fmt/core.h"
+#include "store/file/record_sums.h"
+#include "store/file/sqlite_schema.h"
+
+namespace syncline {
+namespace {
+
+// Finding one leaf reads its whole block.
+constexpr std::size_t merged_block_bytes = std::size_t{32} << 10;
+
+std::int64_t block_checksum(std::int64_t keyspace, std::string_view last, std::string_view block) {
+  return record_checksum(block, keyspace, hash_bytes(last, 1));
+}
+
+std::optional<std::string_view> take_sized(ByteReader& in) {
+  const auto size = in.varint();
+  return size ? in.take(*size) : std::nullopt;
+}
+
+}  // namespace
+
+bool MergedBlocks::exist_in(Connection& connection) {
+  // Other errors count as "yes", so that the next statement reports them.
+  return sqlite3_table_column_metadata(connection.get(), "main", "merged", nullptr, nullptr, nullptr, nullptr,
+                                       nullptr, nullptr) != SQLITE_ERROR;
+}
+
+Result<bool> MergedBlocks::parse(std::string_view block, Visit visit) {
+  for (ByteReader in(block); in.left() > 0;) {
+    const auto leaf = take_sized(in);
+    const auto value = leaf ? take_sized(in) : std::nullopt;
+    if (!leaf || !value) return damaged("merged leaves of a pass can't be read");
+    if (!visit(*leaf, *value)) return false;
+  }
+  return true;
+}
+
+Result<Statement> MergedBlocks::prepare_reading() {
+  return connection_.prepare(
+      "SELECT last, block, checksum FROM merged WHERE keyspace = ? AND last >= ? ORDER BY last");
+}
+
+Result<std::string_view> MergedBlocks::block_in(const Statement& row) const {
+  if (row.integer(2) == block_checksum(keyspace_, row.bytes(0), row.bytes(1))) return row.bytes(1);
+  return damaged("merged leaves of a pass fail their checksum");
+}
+
+Result<void> MergedBlocks::scan(std::string_view from, Visit visit) {
+  if (!exist_in(connection_)) return {};
+  auto rows = prepare_reading();
+  if (!rows) return tl::unexpected(rows.error());
+  const auto visit_from = [&](std::string_view leaf, std::string_view value) {
+    return leaf < from || visit(leaf, value);
+  };
+  rows->bind(keyspace_, from);
+  Result<bool> going = rows->step();
+  while (going && *going) {
+    going = block_in(*rows).and_then([&](std::string_view block) { return parse(block, visit_from); });
+    if (going && *going) going = rows->step();
+  }
+  return going ? Result<void>() : tl::unexpected(going.error());
+}
+
+// An edit belongs to the first block that doesn't end before its key. Edits after the last block make new
+// ones.
+Result<void> MergedBlocks::write(std::span<const Edit> edits) {
+  if (!exist_in(connection_))
+    if (auto made = connection_.execute(store_schema_merged); !made) return made;
+  auto find = prepare_reading();
+  auto erase = connection_.prepare("DELETE FROM merged WHERE keyspace = ? AND last = ?");
+  auto insert =
+      connection_.prepare("INSERT INTO merged (keyspace, last, checksum, block) VALUES (?, ?, ?, ?)");
+  for (const auto* statement : {&find, &erase, &insert})
+    if (!*statement) return tl::unexpected(statement->error());
+  while (!edits.empty()) {
+    const auto has_block = find->bind(keyspace_, std::string_view(edits.front().first)).step();
+    if (!has_block) return tl::unexpected(has_block.error());
+    if (!*has_block) return replace({}, edits, *insert);
+    const auto stored = block_in(*find);
+    if (!stored) return tl::unexpected(stored.error());
+    const std::string block(*stored);
+    const std::string last(find->bytes(0));
+    find->reset();
+    const auto end =
+        std::find_if(edits.begin(), edits.end(), [&](const Edit& edit) { return edit.first > last; });
+    const std::span<const Edit> own(edits.begin(), end);
+    edits = edits.subspan(own.size());
+    // Most writes of a keyspace are to leaves that the pass didn't change.
+    bool changes =
+        std::any_of(own.begin(), own.end(), [](const Edit& edit) { return edit.second.has_value(); });
+    auto next = own.begin();
+    const auto parsed = parse(block, [&](std::string_view leaf, std::string_view) {
+      while (next != own.end() && next->first < leaf) ++next;
+      changes = changes || (next != own.end() && next->first == leaf);
+      return !changes;
+    });
+    if (!parsed) return tl::unexpected(parsed.error());
+    if (!changes) continue;
+    if (auto erased = erase->bind(keyspace_, std::string_view(last)).run(); !erased) return erased;
+    if (auto replaced = replace(block, own, *insert); !replaced) return replaced;
+  }
+  return {};
+}
+
+// Inserts the leaves of a block that was deleted, with the edits applied.
+Result<void> MergedBlocks::replace(std::string_view block, std::span<const Edit> edits, Statement& insert) {
+  Result<void> done;
+  std::string made;
+  std::string_view last;
+  const auto flush = [&] {
+    const std::string_view bytes = made;
+    if (done && !made.empty())
+      done = insert.bind(keyspace_, last, block_checksum(keyspace_, last, bytes), bytes).run();
+    made.clear();
+  };
+  const auto add = [&](std::string_view leaf, std::string_view value) {
+    if (made.size() >= merged_block_bytes) flush();
+    for (const std::string_view part : {leaf, value}) {
+      put_varint(made, part.size());
+      made.append(part);
+    }
+    last = leaf;
+  };
+  auto next = edits.begin();
+  const auto add_next = [&] {
+    if (const Edit& edit = *next++; edit.second) add(edit.first, *edit.second);
+  };
+  const auto parsed = parse(block, [&](std::string_view leaf, std::string_view value) {
+    while (next != edits.end() && next->first < leaf) add_next();
+    next != edits.end() && next->first == leaf ? add_next() : add(leaf, value);
+    return true;
+  });
+  if (!parsed) return tl::unexpected(parsed.error());
+  while (next != edits.end()) add_next();
+  flush();
+  return done;
+}
+
+Result<void> MergedBlocks::clear() {
+  if (!exist_in(connection_)) return {};
+  return connection_.execute(fmt::format("DELETE FROM merged WHERE keyspace = {}", keyspace_));
+}
+
+}  // namespace syncline

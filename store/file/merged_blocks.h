@@ -1,0 +1,49 @@
+// The merged leaves of one keyspace in a store's file (sync/pass_staging.h).
+//
+// They are written in order, read in order and soon deleted. So many share a row, which costs a fraction of a
+// row for each. The table is made when it is first needed. Internal to store/.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "store/file/sqlite.h"
+
+namespace syncline {
+
+class MergedBlocks {
+ public:
+  using Visit = absl::FunctionRef<bool(std::string_view leaf, std::string_view value)>;
+  using Edit = std::pair<std::string, std::optional<std::string>>;
+
+  // Returns whether the file has the table.
+  static bool exist_in(Connection& connection);
+  // Visits the leaves in the bytes of a block, until `visit` returns false. Returns whether it never did.
+  // Fails as `damaged` if the bytes are malformed.
+  static Result<bool> parse(std::string_view block, Visit visit);
+
+  MergedBlocks(Connection& connection, std::int64_t keyspace)
+      : connection_(connection), keyspace_(keyspace) {}
+
+  // Like PassStaging::scan_merged().
+  Result<void> scan(std::string_view from, Visit visit);
+  // Applies KeyspaceRecord::merged in the running transaction.
+  Result<void> write(std::span<const Edit> edits);
+  // Deletes all leaves in the running transaction.
+  Result<void> clear();
+
+ private:
+  Result<Statement> prepare_reading();
+  Result<std::string_view> block_in(const Statement& row) const;
+  Result<void> replace(std::string_view block, std::span<const Edit> edits, Statement& insert);
+
+  Connection& connection_;
+  std::int64_t keyspace_;
+};
+
+}  // namespace syncline

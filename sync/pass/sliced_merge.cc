@@ -1,0 +1,396 @@
+#include "sync/pass/sliced_merge.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "sync/keyspace_work.h"
+#include "sync/pass/pass_basis.h"
+#include "sync/pass/staging_area.h"
+
+namespace syncline {
+namespace {
+
+constexpr std::size_t any_size = std::numeric_limits<std::size_t>::max();
+constexpr std::size_t bookkeeping_bytes_min = std::size_t{1} << 20;
+
+bool has_copy_of(const StagedLeaves::Slice& slice, std::string_view leaf) {
+  const auto is_before = [&](const StagedLeaves::Copy& copy) { return copy.leaf < leaf; };
+  const auto copy = std::partition_point(slice.copies.begin(), slice.copies.end(), is_before);
+  return copy != slice.copies.end() && copy->leaf == leaf;
+}
+
+}  // namespace
+
+SlicedMerge::Walk::Walk(const StagedPass& summary, std::size_t dots_bytes_max, std::uint64_t stamp_limit)
+    : live(dots_bytes_max),
+      merging(summary),
+      ahead(stamp_limit),
+      ranges(std::size_t{1} << RangeDigests::bits) {
+  merging.live_dots = &live;
+}
+
+SlicedMerge::SlicedMerge(KeyspaceState& keyspace, const StagedPass& pass, StagedChunk closing,
+                         std::uint64_t stamp_limit)
+    : keyspace_(keyspace),
+      pass_(pass),
+      slice_bytes_(keyspace.pass_room().slice_bytes()),
+      stamp_limit_(stamp_limit),
+      staged_(keyspace.name, keyspace.actors, *keyspace.pass_room().staging(), pass, std::move(closing)) {
+  summary_.kind = pass.kind;
+  summary_.full = pass.full;
+  summary_.chunks.emplace_back().version = **staged_.version_of(staged_.closing_chunk());  // It is in memory.
+  begin_walk();
+}
+
+void SlicedMerge::begin_walk() {
+  const std::size_t dots_bytes_max =
+      std::max(2 * keyspace_.pass_room().memory_bytes(), bookkeeping_bytes_min);
+  walk_ = std::make_unique<Walk>(summary_, dots_bytes_max, stamp_limit_);
+}
+
+Result<void> SlicedMerge::check_version() const { return keyspace_.check_context(version(), pass_.digests); }
+
+double SlicedMerge::share() const {
+  if (walk_->stage == Stage::merged) return 1;
+  return walk_->stage == Stage::merging ? staged_.share_up_to(walk_->cursor) : 0;
+}
+
+// ---- the slices ----
+
+Result<bool> SlicedMerge::step() {
+  if (has_overflowed()) begin_walk();
+  Walk& walk = *walk_;
+  if (walk.stage == Stage::tidying) {
+    const auto has_tidied = keyspace_.tidy_slice();
+    if (!has_tidied) return tl::unexpected(has_tidied.error());
+    if (*has_tidied) return false;
+    walk.stage = keyspace_.leaves.count() > 0 ? Stage::surveying : Stage::merging;
+  }
+  if (walk.stage == Stage::surveying) return survey().map([] { return false; });
+  // The more was written, the more a step may read. So no writer can keep the merge from ending.
+  const auto outdated = read_outdated(slice_bytes_ + 2 * (walk.outdated_bytes + walk.written_bytes));
+  if (!outdated) return tl::unexpected(outdated.error());
+  if (walk.stage == Stage::merged && !outdated->end) {
+    const auto must_restart = has_merged_lost();
+    if (must_restart && *must_restart) begin_walk();
+    return must_restart.map(std::logical_not<>());
+  }
+  auto taken_back = merge_again(*outdated);
+  if (!taken_back) return tl::unexpected(taken_back.error());
+  if (walk.stage == Stage::merging && !outdated->end)
+    if (const auto merged = merge_slice(); !merged) return tl::unexpected(merged.error());
+  hide_edits(std::move(*taken_back));
+  return false;
+}
+
+Result<void> SlicedMerge::survey() {
+  Walk& walk = *walk_;
+  const auto slice = staged_.read(walk.cursor, 2 * slice_bytes_);
+  if (!slice) return tl::unexpected(slice.error());
+  for (const StagedLeaves::Copy& copy : slice->copies)
+    for_each_live_in(copy.value, [&](const IndexedLive& live) {
+      if (keyspace_.version().contains(live.dot)) walk.live.add(live.dot);
+    });
+  walk.cursor = slice->end.value_or(std::string());
+  if (!slice->end) walk.stage = Stage::merging;
+  return {};
+}
+
+Result<void> SlicedMerge::merge_slice() {
+  Walk& walk = *walk_;
+  auto slice = staged_.read(walk.cursor, slice_bytes_);
+  if (!slice) return tl::unexpected(slice.error());
+  std::vector<bool> is_equal(slice->copies.size());
+  const auto absent = pass_.full ? read_own(*slice, is_equal) : std::vector<std::string>();
+  if (!absent) return tl::unexpected(absent.error());
+  for (const std::string& leaf : *absent)
+    if (auto merged = merge(leaf, {}, staged_.chunk_covering(leaf)); !merged) return merged;
+  std::size_t replaced_bytes = 0;  // A short copy may replace or remove a long value.
+  for (std::size_t i = 0; i < slice->copies.size(); ++i) {
+    const StagedLeaves::Copy& copy = slice->copies[i];
+    if (auto noted = note_sent(copy); !noted) return noted;
+    if (is_equal[i]) continue;
+    const std::size_t edits = walk.merging.edits.size();
+    if (auto merged = merge(copy.leaf, copy.value, copy.chunk); !merged) return merged;
+    if (walk.merging.edits.size() > edits) replaced_bytes += walk.merging.edits.back().before.size();
+    if (pass_.full || replaced_bytes <= slice_bytes_) continue;
+    slice->end = copy.leaf;
+    break;
+  }
+  walk.cursor = slice->end.value_or(std::string());
+  if (!slice->end) walk.stage = Stage::merged;
+  return {};
+}
+
+// Compares a slice of a full pass with our leaves. Returns those that the pass lacks, and marks the copies
+// that equal ours. Shortens the slice if we have much more in its range.
+Result<std::vector<std::string>> SlicedMerge::read_own(StagedLeaves::Slice& slice,
+                                                       std::vector<bool>& is_equal) {
+  std::vector<StagedLeaves::Copy>& copies = slice.copies;
+  std::vector<std::string> absent;
+  std::size_t size = 0;
+  std::size_t at = 0;
+  const std::string from = walk_->cursor.empty() ? std::string() : walk_->cursor + '\0';
+  const auto scanned = keyspace_.leaves.scan_sound(from, [&](std::string_view leaf, std::string_view value) {
+    if (slice.end && leaf > *slice.end) return false;
+    while (at < copies.size() && copies[at].leaf < leaf) ++at;
+    if (at < copies.size() && copies[at].leaf == leaf) {
+      is_equal[at] = copies[at].value == value;
+      ++at;
+    } else {
+      absent.emplace_back(leaf);
+    }
+    size += leaf.size() + value.size() + sizeof(std::string);
+    if (size <= slice_bytes_) return true;
+    slice.end = leaf;
+    copies.resize(at);
+    return false;
+  });
+  if (!scanned) return tl::unexpected(scanned.error());
+  return absent;
+}
+
+// Adds a leaf of the pass to the sums that check the pass. Call it once for each.
+Result<void> SlicedMerge::note_sent(const StagedLeaves::Copy& copy) {
+  Walk& walk = *walk_;
+  walk.ahead.add(copy.leaf, copy.value, keyspace_.version());
+  if (!pass_.full && pass_.basis == nullptr) return {};
+  const LeafHash hash(copy.leaf);
+  walk.sent += keyspace_.leaf_digests.hash_value(hash, copy.value);
+  if (pass_.basis == nullptr) return {};
+  const auto touched = pass_.basis->touched.find(copy.leaf);
+  const auto then = touched != pass_.basis->touched.end() ? FoundLeaf{touched->second, {}}
+                                                          : keyspace_.leaves.find_for_write(copy.leaf);
+  if (!then) return tl::unexpected(then.error());
+  walk.replaced += keyspace_.leaf_digests.hash_value(hash, then->value);
+  return {};
+}
+
+// Appends to the edits if the leaf changes.
+Result<void> SlicedMerge::merge(std::string_view leaf, std::string_view theirs, std::size_t chunk) {
+  const auto version = staged_.version_of(chunk);
+  if (!version) return tl::unexpected(version.error());
+  auto merged = keyspace_.merge_leaf(walk_->merging, leaf, theirs, **version);
+  // If reading found that the leaf is lost, finish() handles it.
+  return !merged && keyspace_.leaves.lost().waits(leaf) ? Result<void>() : merged;
+}
+
+// Turns the edits into hidden leaves, and deletes the hidden leaves with these keys.
+void SlicedMerge::hide_edits(std::vector<std::string> taken_back) {
+  std::vector<Merging::Edit> edits = std::exchange(walk_->merging.edits, {});
+  if (edits.empty() && taken_back.empty()) return;
+  const auto by_leaf = [](const Merging::Edit& a, const Merging::Edit& b) { return a.leaf < b.leaf; };
+  if (!std::is_sorted(edits.begin(), edits.end(), by_leaf)) std::sort(edits.begin(), edits.end(), by_leaf);
+  StagingArea& area = keyspace_.await_staging();
+  auto gone = taken_back.begin();
+  for (Merging::Edit& edit : edits) {
+    while (gone != taken_back.end() && *gone < edit.leaf) area.put(std::move(*gone++), std::nullopt);
+    const LeafHash hash(edit.leaf);
+    count(hash, keyspace_.leaf_digests.difference(hash, edit.before, edit.merged), !edit.before.empty(),
+          !edit.merged.empty());
+    area.put(std::move(edit.leaf), std::move(edit.merged));
+  }
+  while (gone != taken_back.end()) area.put(std::move(*gone++), std::nullopt);
+}
+
+void SlicedMerge::count(const LeafHash& leaf, const Digest& change, bool was_there, bool is_there) {
+  walk_->ranges[RangeDigests::range_of(leaf.hash)] += change;
+  walk_->count += static_cast<int>(is_there) - static_cast<int>(was_there);
+}
+
+// ---- leaves that are written meanwhile ----
+
+void SlicedMerge::touch(std::string_view leaf, std::string_view before) {
+  constexpr std::size_t entry_bytes = 128;
+  Walk& walk = *walk_;
+  const bool was_merged =
+      walk.stage == Stage::merged || (walk.stage == Stage::merging && leaf <= walk.cursor);
+  if (!was_merged || has_overflowed() || walk.outdated.contains(leaf)) return;
+  walk.outdated.emplace(leaf, Outdated{keyspace_.leaf_digests.hash_value(leaf, before), !before.empty()});
+  walk.outdated_bytes += leaf.size() + entry_bytes;
+  walk.written_bytes += before.size();
+}
+
+// Returns whether more was written between two steps than touch() may remember.
+bool SlicedMerge::has_overflowed() const {
+  return walk_->outdated_bytes > std::max(4 * keyspace_.pass_room().memory_bytes(), bookkeeping_bytes_min);
+}
+
+Result<StagedLeaves::Slice> SlicedMerge::read_outdated(std::size_t bytes) {
+  std::vector<std::string> leaves;
+  leaves.reserve(walk_->outdated.size());
+  for (const auto& [leaf, was] : walk_->outdated) leaves.push_back(leaf);
+  return staged_.find(leaves, bytes);
+}
+
+// Forgets the results of the outdated leaves that the slice covers, and merges these leaves again. Returns
+// those that have a hidden leaf and need none any more, sorted.
+Result<std::vector<std::string>> SlicedMerge::merge_again(const StagedLeaves::Slice& slice) {
+  Walk& walk = *walk_;
+  std::vector<std::string> taken_back;
+  if (walk.outdated.empty()) return taken_back;
+  const auto end = slice.end ? walk.outdated.upper_bound(*slice.end) : walk.outdated.end();
+  const auto is_covered = [&](const std::string& leaf) {
+    return walk.outdated.contains(leaf) && (!slice.end || leaf <= *slice.end);
+  };
+  KeyspaceState::Merged& outcome = walk.merging.outcome;
+  std::erase_if(outcome.resurrected, [&](const auto& dot) { return is_covered(dot.first); });
+  std::erase_if(outcome.only_here, [&](const KeyspaceState::OnlyHere& dot) { return is_covered(dot.leaf); });
+  walk.merging.removed_by_log.reset();
+  auto copy = slice.copies.begin();
+  for (auto at = walk.outdated.begin(); at != end; ++at) {
+    const auto& [leaf, was] = *at;
+    const auto hidden = keyspace_.leaves.staging_area()->find_merged(leaf);
+    if (!hidden) return tl::unexpected(hidden.error());
+    if (*hidden) {
+      const LeafHash hash(leaf);
+      Digest back = was.digest;
+      count(hash, back -= keyspace_.leaf_digests.hash_value(hash, **hidden), !(*hidden)->empty(),
+            was.was_there);
+    }
+    const std::size_t edits = walk.merging.edits.size();
+    Result<void> merged;
+    if (copy != slice.copies.end() && copy->leaf == leaf) {
+      merged = merge(leaf, copy->value, copy->chunk);
+      ++copy;
+    } else if (pass_.full) {
+      merged = merge(leaf, {}, staged_.chunk_covering(leaf));
+    }
+    if (!merged) return tl::unexpected(merged.error());
+    if (*hidden && walk.merging.edits.size() == edits) taken_back.push_back(leaf);
+  }
+  walk.outdated.erase(walk.outdated.begin(), end);
+  if (walk.outdated.empty()) walk.outdated_bytes = walk.written_bytes = 0;
+  return taken_back;
+}
+
+// Returns whether a leaf was lost after it got a hidden one. It is then unknown what that changes.
+Result<bool> SlicedMerge::has_merged_lost() {
+  for (const std::string& leaf : keyspace_.leaves.lost().list()) {
+    const auto hidden = keyspace_.leaves.staging_area()->find_merged(leaf);
+    if (!hidden) return tl::unexpected(hidden.error());
+    if (*hidden) return true;
+  }
+  return false;
+}
+
+// ---- the end ----
+
+// Like KeyspaceState::check_digests() and basis_agrees().
+Result<bool> SlicedMerge::adds_up() const {
+  if (pass_.full && walk_->sent != pass_.digests.state) {
+    if (pass_.has_other_senders) return false;  // Their states may differ at one version.
+    return failure(Errc::malformed, "a full pass that doesn't add up to its digest");
+  }
+  if (pass_.basis == nullptr) return true;
+  Digest state = pass_.basis->state;
+  (state -= walk_->replaced) += walk_->sent;
+  return !pass_.basis->overflowed && state == pass_.digests.state;
+}
+
+// Like KeyspaceState::merge_touched().
+Result<void> SlicedMerge::merge_touched() {
+  std::vector<std::string> touched;
+  for (const auto& [leaf, value] : pass_.basis->touched) touched.push_back(leaf);
+  for (std::span<const std::string> rest = touched; !rest.empty();) {
+    const auto slice = staged_.find(rest, slice_bytes_);
+    if (!slice) return tl::unexpected(slice.error());
+    for (; !rest.empty() && (!slice->end || rest.front() <= *slice->end); rest = rest.subspan(1)) {
+      if (has_copy_of(*slice, rest.front())) continue;
+      auto merged = merge(rest.front(), pass_.basis->touched.at(rest.front()), staged_.closing_chunk());
+      if (!merged) return merged;
+    }
+  }
+  return {};
+}
+
+// Returns what KeyspaceState::mend() needs. It refers to `summary_`.
+Result<std::unique_ptr<SlicedMerge::Merging>> SlicedMerge::prepare_mending() {
+  for (;;) {
+    const std::vector<std::string> lost = keyspace_.leaves.lost().list();
+    auto slice = staged_.find(lost, any_size);
+    if (!slice) return tl::unexpected(slice.error());
+    auto& told = summary_.chunks.front().leaves;
+    told.clear();
+    for (StagedLeaves::Copy& copy : slice->copies)
+      told.emplace_back(std::move(copy.leaf), std::move(copy.value));
+    auto mending = std::make_unique<Merging>(summary_);
+    if (const auto prepared = keyspace_.prepare_mending(*mending); !prepared)
+      return tl::unexpected(prepared.error());
+    // Otherwise that found more damage, and took those leaves for absent at the sender.
+    if (keyspace_.leaves.lost().waiting() == lost.size()) return mending;
+  }
+}
+
+// Returns the present values of the leaves that hidden ones are about to cover, for watchers. Leaves out the
+// edits and `taken_back`, which finish() writes in the usual way.
+Result<std::vector<ChangedLeaf>> SlicedMerge::read_covered(const std::vector<std::string>& taken_back) {
+  absl::flat_hash_set<std::string_view> written(taken_back.begin(), taken_back.end());
+  for (const Merging::Edit& edit : walk_->merging.edits) written.insert(edit.leaf);
+  std::vector<ChangedLeaf> covered;
+  const auto scanned =
+      keyspace_.leaves.staging_area()->scan_merged({}, [&](std::string_view leaf, std::string_view) {
+        if (!written.contains(leaf)) covered.push_back({std::string(leaf), {}});
+        return true;
+      });
+  if (!scanned) return tl::unexpected(scanned.error());
+  if (keyspace_.leaves.count() == 0) return covered;
+  for (ChangedLeaf& leaf : covered) {
+    const auto found = keyspace_.leaves.find_for_write(leaf.leaf);
+    if (!found) return tl::unexpected(found.error());
+    leaf.before = found->value;
+  }
+  return covered;
+}
+
+// Reads everything before it writes anything. Leaves that were written since the last step are written in the
+// usual way, because readers can't see a hidden leaf before it is on disk.
+Result<KeyspaceState::Merged> SlicedMerge::finish() {
+  KeyspaceState& keyspace = keyspace_;
+  Merging& merging = walk_->merging;
+  const auto agrees = adds_up();
+  if (!agrees) return tl::unexpected(agrees.error());
+  if (!*agrees) return KeyspaceState::Merged{.disagrees = true};
+  const auto taken_back = read_outdated(any_size).and_then(
+      [this](const StagedLeaves::Slice& slice) { return merge_again(slice); });
+  if (!taken_back) return tl::unexpected(taken_back.error());
+  if (pass_.basis != nullptr)
+    if (const auto merged = merge_touched(); !merged) return tl::unexpected(merged.error());
+  std::vector<std::string> kept;  // Our values of `taken_back`.
+  for (const std::string& leaf : *taken_back) {
+    const auto found = keyspace.leaves.find_for_write(leaf);
+    if (!found) return tl::unexpected(found.error());
+    kept.emplace_back(found->value);
+  }
+  const bool restores = keyspace.leaf_digests.is_distrusted() && pass_.is_repair();
+  if (restores)
+    if (const auto begun = keyspace.begin_repair(); !begun) return tl::unexpected(begun.error());
+  const auto mending = prepare_mending();
+  if (!mending) return tl::unexpected(mending.error());
+  const auto is_spoilt = has_merged_lost();
+  if (!is_spoilt) return tl::unexpected(is_spoilt.error());
+  if (*is_spoilt) return failure(Errc::storage, "a leaf was found damaged while a pass was merged");
+  auto covered = keyspace.feed.is_watched() ? read_covered(*taken_back) : std::vector<ChangedLeaf>();
+  if (!covered) return tl::unexpected(covered.error());
+
+  const Digest sum_before = keyspace.leaf_digests.sum();
+  keyspace.feed.begin(keyspace.name, {}, 0, false);
+  for (ChangedLeaf& leaf : std::exchange(*covered, {})) {
+    const ChangedLeaf moved = std::move(leaf);  // Frees each as soon as the feed has it.
+    keyspace.feed.add_leaf(moved.leaf, moved.before);
+  }
+  keyspace.await_staging().show();
+  keyspace.leaf_digests.count_ranges(walk_->ranges);
+  keyspace.leaves.set_count(keyspace.leaves.count() + static_cast<std::size_t>(walk_->count));
+  keyspace.indexes().forget(keyspace);
+  for (std::size_t i = 0; i < kept.size(); ++i) keyspace.leaves.put((*taken_back)[i], {kept[i], {}}, kept[i]);
+  for (const Merging::Edit& edit : merging.edits)
+    keyspace.write_merged(edit.leaf, {edit.before, {}}, edit.merged);
+  keyspace.mend(**mending);
+  merging.outcome.mended = (*mending)->outcome.mended;
+  if (restores) keyspace.leaf_digests.handle_repaired(sum_before, version().includes(keyspace.version()));
+  return keyspace.end_merge(merging, pass_.frontier);
+}
+
+}  // namespace syncline

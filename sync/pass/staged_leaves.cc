@@ -1,0 +1,145 @@
+#include "sync/pass/staged_leaves.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace syncline {
+namespace {
+
+using Copies = std::vector<StagedLeaves::Copy>;
+
+std::size_t size_of_copy(const StagedLeaves::Copy& copy) {
+  return copy.leaf.size() + copy.value.size() + sizeof copy;
+}
+
+// Adds sorted copies to sorted copies. Of two with one key, keeps that of the later chunk. Updates `size`.
+void add_copies(Copies& all, Copies more, std::size_t& size) {
+  if (more.empty()) return;
+  const auto is_before = [&](const StagedLeaves::Copy& copy) { return copy.leaf < more.front().leaf; };
+  const auto overlap = std::partition_point(all.begin(), all.end(), is_before);
+  Copies rest(std::make_move_iterator(overlap), std::make_move_iterator(all.end()));
+  all.erase(overlap, all.end());
+  auto old = rest.begin();
+  for (StagedLeaves::Copy& copy : more) {
+    while (old != rest.end() && old->leaf < copy.leaf) all.push_back(std::move(*old++));
+    if (old != rest.end() && old->leaf == copy.leaf) {
+      if (old->chunk > copy.chunk) continue;
+      size -= size_of_copy(*old++);
+    }
+    size += size_of_copy(copy);
+    all.push_back(std::move(copy));
+  }
+  all.insert(all.end(), std::make_move_iterator(old), std::make_move_iterator(rest.end()));
+}
+
+}  // namespace
+
+StagedLeaves::StagedLeaves(const std::string& keyspace, ActorTable& actors, PassStaging& staging,
+                           const StagedPass& pass, StagedChunk closing)
+    : keyspace_(keyspace),
+      staging_(staging),
+      pass_(pass),
+      closing_(std::move(closing)),
+      indices_(pass.actors.merge_into(actors)) {
+  bool is_first_round = true;
+  const auto add = [&](std::string_view first, std::string_view last, bool new_round) {
+    is_first_round = is_first_round && (spans_.empty() || !new_round);
+    if (is_first_round) first_round_.push_back(spans_.empty() ? last : std::max(last, first_round_.back()));
+    if (!first.empty()) by_first_.push_back(spans_.size());
+    spans_.push_back({first, last});
+  };
+  for (const SpilledChunk& chunk : pass.spilled) add(chunk.first, chunk.last, chunk.new_round);
+  if (closing_.leaves.empty()) {
+    add({}, {}, closing_.new_round);
+  } else {
+    add(closing_.leaves.front().first, closing_.leaves.back().first, closing_.new_round);
+  }
+  std::sort(by_first_.begin(), by_first_.end(), [this](std::size_t a, std::size_t b) {
+    return std::pair(spans_[a].first, a) < std::pair(spans_[b].first, b);
+  });
+}
+
+Result<StagedLeaves::Slice> StagedLeaves::read(std::string_view after, std::size_t bytes) {
+  return gather(after, nullptr, bytes);
+}
+
+Result<StagedLeaves::Slice> StagedLeaves::find(std::span<const std::string> leaves, std::size_t bytes) {
+  return leaves.empty() ? Slice() : gather({}, &leaves, bytes);
+}
+
+// Reads the chunks in the order of their first keys. Whenever the slice is too large, its end moves down.
+Result<StagedLeaves::Slice> StagedLeaves::gather(std::string_view after,
+                                                 const std::span<const std::string>* only,
+                                                 std::size_t bytes) {
+  const auto wants_any = [&](std::string_view first, std::string_view last) {
+    if (only == nullptr) return last > after;
+    const auto wanted = std::lower_bound(only->begin(), only->end(), first);
+    return wanted != only->end() && *wanted <= last;
+  };
+  versions_.clear();
+  Slice slice;
+  std::size_t size = 0;
+  for (const std::size_t number : by_first_) {
+    if (slice.end && spans_[number].first > *slice.end) break;
+    if (!wants_any(spans_[number].first, spans_[number].last)) continue;
+    auto chunk = load(number);
+    if (!chunk) return tl::unexpected(chunk.error());
+    Copies more;
+    for (auto& [leaf, value] : chunk->leaves)
+      if (wants_any(leaf, leaf) && (!slice.end || leaf <= *slice.end))
+        more.push_back({std::move(leaf), std::move(value), number});
+    add_copies(slice.copies, std::move(more), size);
+    const std::size_t count = slice.copies.size();
+    for (; size > bytes && slice.copies.size() > 1; slice.copies.pop_back())
+      size -= size_of_copy(slice.copies.back());
+    if (slice.copies.size() < count) slice.end = slice.copies.back().leaf;
+  }
+  if (indices_)
+    for (Copy& copy : slice.copies) copy.value = renumbered(copy.value, pass_.actors.known(), *indices_);
+  return slice;
+}
+
+Result<StagedChunk> StagedLeaves::load(std::size_t number) {
+  Result<StagedChunk> chunk;
+  if (number == closing_chunk()) {
+    chunk = closing_;
+  } else {
+    if (rows_.empty()) {
+      auto rows = staging_.staged_rows(keyspace_);
+      if (!rows) return tl::unexpected(rows.error());
+      if (rows->size() != spans_.size()) return failure(Errc::damaged, "a staged pass lacks chunks");
+      rows_ = std::move(*rows);
+    }
+    const auto row = staging_.staged_row(keyspace_, rows_[number + 1]);
+    if (!row) return tl::unexpected(row.error());
+    chunk = StagedChunk::read_again(*row, pass_.actors);
+    if (!chunk) return chunk;
+  }
+  LocalVersion version =
+      indices_ ? renumbered(chunk->version, pass_.actors.known(), *indices_) : std::move(chunk->version);
+  // Most chunks have the version of the one before, and copies share their memory.
+  if (const auto before = versions_.find(number - 1); before != versions_.end() && before->second == version)
+    version = before->second;
+  versions_[number] = std::move(version);
+  return chunk;
+}
+
+Result<const LocalVersion*> StagedLeaves::version_of(std::size_t chunk) {
+  if (!versions_.contains(chunk))
+    if (const auto loaded = load(chunk); !loaded) return tl::unexpected(loaded.error());
+  return &versions_[chunk];
+}
+
+std::size_t StagedLeaves::chunk_covering(std::string_view leaf) const {
+  const auto covering = std::lower_bound(first_round_.begin(), first_round_.end() - 1, leaf);
+  return static_cast<std::size_t>(covering - first_round_.begin());
+}
+
+double StagedLeaves::share_up_to(std::string_view leaf) const {
+  const auto is_done = [&](const KeySpan& span) { return span.last <= leaf; };
+  return static_cast<double>(std::count_if(spans_.begin(), spans_.end(), is_done)) /
+         static_cast<double>(spans_.size());
+}
+
+}  // namespace syncline
