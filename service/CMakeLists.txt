@@ -56,6 +56,7 @@ add_library(syncline_service STATIC
   events/journal.cc events/journal.h
   events/journals.cc events/journals.h
   status/census.cc status/census.h
+  status/passes.cc status/passes.h
   status/voters.cc status/voters.h
   status/findings.cc status/findings.h)
 target_link_libraries(syncline_service

@@ -7,6 +7,7 @@
 #include "net/keys.h"
 #include "service/access/file_findings.h"
 #include "service/api/call.h"
+#include "service/status/passes.h"
 
 namespace syncline::service {
 namespace {
@@ -91,6 +92,29 @@ Json agreed_to_json(const std::vector<VoterReport>& reports) {
   return agreed;
 }
 
+std::vector<PassProgress> passes_for(const Call& call) {
+  const std::string prefix = call.request.parameter("prefix").value_or("");
+  std::vector<PassProgress> passes = call.daemon.replica.passes();
+  std::erase_if(passes, [&](const PassProgress& pass) {
+    return !pass.keyspace.starts_with(prefix) || !call.caller.may(Access::read, pass.keyspace);
+  });
+  return passes;
+}
+
+Json passes_to_json(const std::vector<PassProgress>& passes) {
+  Json all = Json::array();
+  for (const PassProgress& pass : std::span(passes).first(std::min(passes.size(), Census::keyspaces_max))) {
+    Json& json = all.emplace_back(Json{{"keyspace", pass.keyspace},
+                                       {"stage", stage_name(pass.stage)},
+                                       {"bytes", pass.bytes},
+                                       {"bytes_per_second", pass.bytes_per_second},
+                                       {"text", progress_text(pass)}});
+    if (pass.share) json["share"] = *pass.share;
+    if (pass.stage == PassProgress::Stage::paused) json["retry_ms"] = pass.retry_in.count();
+  }
+  return all;
+}
+
 std::optional<milliseconds> expiry_of(const Security& security) {
   std::ostringstream text;
   text << std::ifstream(security.token.empty() ? security.certificate : security.token).rdbuf();
@@ -132,8 +156,9 @@ std::deque<RecentNotices::Dated> notices_for(const Call& call) {
 }
 
 Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& symptoms,
-                      const std::vector<VoterReport>& voters) {
+                      const std::vector<VoterReport>& voters, const std::vector<PassProgress>& passes) {
   std::vector<Finding> found = diagnose(survey, symptoms);
+  diagnose_passes(passes, found);
   for (const VoterReport& report : voters) report.diagnose(found);
   diagnose_stranded_votes(call.daemon.replica, *call.daemon.node, voters, found);
   Json findings = Json::array();
@@ -145,6 +170,8 @@ Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& sy
         finding_to_json({LogLevel::warning, "This new replica hasn't received its cluster's data yet",
                          "Wait until it is equal to a peer."}));
   std::set<Notice::Kind> kinds;
+  for (const PassProgress& pass : passes)  // Its own finding says more than the failed commit.
+    if (pass.problem && pass.problem->code == Errc::disk_full) kinds.insert(Notice::Kind::commit_failed);
   for (const auto& [time, notice] : notices_for(call)) {
     const Finding finding = explain(notice);
     if (finding.level > LogLevel::info && time > symptoms.now - notice_lifetime &&
@@ -203,6 +230,7 @@ Response get_status(Call& call) {
   const Survey survey = call.survey(Census::devices_max);
   const Symptoms symptoms = symptoms_of(daemon);
   const std::vector<VoterReport> voters = call.voters();
+  const std::vector<PassProgress> passes = passes_for(call);
   const auto is_equal = [](const Survey::Peer& peer) { return peer.overall.state == Standing::State::equal; };
   Json store = health_to_json(symptoms.health);
   store["id"] = daemon.replica.member_id();
@@ -219,9 +247,10 @@ Response get_status(Call& call) {
        {"keyspaces_total", survey.keyspaces_total},
        {"peers", peers_to_json(survey, daemon.replica.now())},
        {"peers_total", survey.peers.size()},
+       {"passes", passes_to_json(passes)},
        {"store", store},
        {"agreed", agreed_to_json(voters)},
-       {"findings", findings_to_json(call, survey, symptoms, voters)}});
+       {"findings", findings_to_json(call, survey, symptoms, voters, passes)}});
 }
 
 Response get_notices(Call& call) {

@@ -47,6 +47,7 @@ std::string status_text(const Json& status) {
   if (status.at("keyspaces_total") > keyspaces.size())
     text += fmt::format("These are {} of {} keyspaces; --prefix shows others.\n", keyspaces.size(),
                         status["keyspaces_total"].dump());
+  for (const Json& pass : status.value("passes", Json::array())) text += printable(pass.at("text")) + ".\n";
   for (const Json& each : status.value("agreed", Json::array()))
     if (!each.at("can_decide"))
       text += "No change of " + printable(each.at("keyspace")) + " can be decided: see syncline doctor.\n";

@@ -139,6 +139,12 @@ function findingItem({ level, what, advice, time, keyspace }) {
     element('strong', { class: level }, `${level}: `), `${what}. `, element('div', { class: 'hint' }, advice));
 }
 
+function passItem({text, share}) {
+  return element(
+      'li', {}, `${text}. `,
+      share === undefined ? [] : element('progress', {value: share, 'aria-label': 'Done'}));
+}
+
 // A screen reader only hears when the verdict changes, because the numbers change every second.
 function showSummary(sentence, verdict) {
   if ($('summary').className !== verdict) fill($('announcement'), sentence);
@@ -151,7 +157,7 @@ async function refreshStatus() {
     const [status, { notices }] = await Promise.all([askJson('v1/status'), askJson('v1/notices')]);
     showSummary(`${status.summary}.`, status.equal ? 'equal' : 'behind');
     fill($('node'), `${status.cluster} · ${status.address || 'device'}`);
-    fill($('findings'), status.findings.map(findingItem));
+    fill($('findings'), [...status.passes.map(passItem), ...status.findings.map(findingItem)]);
     fill($('notices'), notices.length ? notices.map(findingItem) : element('li', { class: 'hint' }, 'Nothing unusual has happened.'));
     fill($('keyspaces'), status.keyspaces.map(({ name }) => element('option', { value: name })));
     showGrid(status);

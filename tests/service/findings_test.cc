@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "service/status/passes.h"
+
 namespace syncline::service {
 namespace {
 
@@ -36,6 +38,24 @@ TEST(Findings, EachTroubleHasWordsAndAdvice) {
                          "2 pages of the store are damaged", "2 values are damaged and in quarantine",
                          "This node's certificate or token expires in 2 d 4 h",
                          "stuck lacks 1 change since 5 min", "The member typo has never answered"));
+}
+
+TEST(Findings, APassShowsItsBytesShareAndRate) {
+  PassProgress pass{
+      .keyspace = "orders", .bytes = 1'240'000'000, .bytes_per_second = 48'000'000, .share = 0.315};
+  EXPECT_EQ(progress_text(pass), "Receiving orders: 1.2 GB, 31%, 48 MB/s");
+  pass.share.reset();
+  EXPECT_EQ(progress_text(pass), "Receiving orders: 1.2 GB, 48 MB/s");
+}
+
+TEST(Findings, PassesWithoutRoomGiveOneFinding) {
+  const Error full{Errc::disk_full, "the disk is full"};
+  std::vector<Finding> findings;
+  diagnose_passes({{.keyspace = "a"}, {.keyspace = "b", .problem = full}, {.keyspace = "c", .problem = full}},
+                  findings);
+  ASSERT_EQ(findings.size(), 1U);
+  EXPECT_EQ(findings[0].what, "The state of b and 1 more can't be received: the disk is full");
+  EXPECT_THAT(findings[0].advice, testing::StartsWith("Make room"));
 }
 
 }  // namespace
