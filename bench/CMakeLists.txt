@@ -42,6 +42,8 @@ syncline_bench(waits_bench SOURCES record.h waits_bench.cc
 
 syncline_bench(join_bench SOURCES data.h join_bench.cc record.h LINKS syncline::net syncline_dep::fmt)
 
+syncline_bench(large_bench SOURCES large_bench.cc record.h LINKS syncline::net syncline_dep::fmt syncline_dep::sqlite)
+
 syncline_bench(types_bench SOURCES data.h home.h links.h record.h types_bench.cc
   LINKS syncline::store syncline_dep::fmt benchmark::benchmark)
 
