@@ -37,7 +37,7 @@ std::span<const Command> all_commands() {
        run_rejoin},
       {"adopt", "NAMES KEYSPACE", "Take back from devices what the hubs have lost", asks, run_adopt},
       {"backup", "FILE", "Copy the store to a new file while it is in use", asks, run_backup},
-      {"purge", "", "Remove erased and overwritten values from the store's files", asks, run_purge},
+      {"purge", "", "Remove erased and overwritten values from the files of the store", asks, run_purge},
       {"scrub", "", "Check the whole store for damage", asks, run_scrub},
       {"reload", "", "Read certificates, tokens and the policy again", asks, run_reload},
       {"completion", "bash|zsh", "Print the script by which a shell completes commands", "", run_completion},
