@@ -1,4 +1,4 @@
-# The data. Pure: the standard library and tl::expected, nothing else.
+# The data. Pure: the standard library, tl::expected, and utf8proc for the tables of Unicode.
 syncline_library(crdt UMBRELLA
   HEADERS
     asking.h
@@ -47,6 +47,7 @@ syncline_library(crdt UMBRELLA
     sequence/editor.h
     sequence/elements.h
     sequence/garbage.h
+    sequence/graphemes.h
     sequence/index.h
     sequence/index_cache.h
     sequence/item_tree.h
@@ -86,6 +87,7 @@ syncline_library(crdt UMBRELLA
     sequence/difference.cc
     sequence/elements.cc
     sequence/garbage.cc
+    sequence/graphemes.cc
     sequence/index.cc
     sequence/item_tree.cc
     sequence/moved_sequences.cc
@@ -99,4 +101,6 @@ syncline_library(crdt UMBRELLA
     value.cc
     version.cc
   LINKS
-    syncline_dep::expected)
+    syncline_dep::expected
+  PRIVATE_LINKS
+    syncline_dep::utf8proc)

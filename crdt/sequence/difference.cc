@@ -4,6 +4,7 @@
 #include <optional>
 #include <unordered_map>
 
+#include "crdt/sequence/graphemes.h"
 #include "crdt/sequence/utf8.h"
 
 namespace syncline::sequence {
@@ -36,32 +37,38 @@ std::vector<Hunk> trace_back(const Reach& reach, std::size_t deletions) {
   return hunks;
 }
 
-// A word consists of letters, digits, and characters of two bytes. Each other character is a token by itself,
-// because many scripts with longer characters have no spaces.
+// A word consists of letters, digits, and characters of two bytes. Each other visible character is a token
+// by itself, because many scripts with longer characters have no spaces.
 std::vector<std::string_view> words_of(std::string_view text) {
   const auto is_letter = [](char c) {
     return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || unit_size(c) == 2;
   };
   std::vector<std::string_view> words;
   for (std::size_t size = 0; !text.empty(); text.remove_prefix(size)) {
-    size = unit_size(text.front());
+    size = grapheme_size(text);
     while (is_letter(text.front()) && size < text.size() && is_letter(text[size]))
-      size += unit_size(text[size]);
+      size += grapheme_size(text.substr(size));
     words.push_back(text.substr(0, size));
   }
   return words;
 }
 
-// Removes the characters that both texts begin with, and those that both end with.
+// Removes the visible characters that both texts begin with, and those that both end with.
 void trim_equal(std::string_view& a, std::string_view& b) {
   auto same =
       static_cast<std::size_t>(std::mismatch(a.begin(), a.end(), b.begin(), b.end()).first - a.begin());
-  while (same < a.size() && continues_character(a[same])) --same;
+  same = std::min(grapheme_floor(a, same), grapheme_floor(b, same));
   a.remove_prefix(same), b.remove_prefix(same);
   same =
       static_cast<std::size_t>(std::mismatch(a.rbegin(), a.rend(), b.rbegin(), b.rend()).first - a.rbegin());
-  while (same > 0 && continues_character(a[a.size() - same])) --same;
-  a.remove_suffix(same), b.remove_suffix(same);
+  // Equal bytes can have different boundaries, as in a row of flags. So look for one that both texts have.
+  std::string_view a_end = a.substr(grapheme_floor(a, a.size() - same));
+  std::string_view b_end = b.substr(grapheme_floor(b, b.size() - same));
+  while (a_end.size() != b_end.size() || a_end.size() > same) {
+    std::string_view& longer = a_end.size() > b_end.size() ? a_end : b_end;
+    longer.remove_prefix(grapheme_size(longer));
+  }
+  a.remove_suffix(a_end.size()), b.remove_suffix(b_end.size());
 }
 
 std::string_view text_of(std::string_view text, Tokens words, TextRange range) {
@@ -165,6 +172,9 @@ class TextComparison {
   }
   void replace(std::string_view erased, std::string_view inserted) {
     trim_equal(erased, inserted);
+    // A line feed that gets a carriage return stays. Otherwise two such conversions would double each line.
+    if (erased.ends_with('\n') && inserted.ends_with("\r\n") && !erased.ends_with("\r\n"))
+      erased.remove_suffix(1), inserted.remove_suffix(1);
     if (erased.empty() && inserted.empty()) return;
     position_ += measure({counted_, static_cast<std::size_t>(inserted.data() - counted_)}).characters;
     counted_ = inserted.data();

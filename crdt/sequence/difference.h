@@ -32,6 +32,7 @@ inline std::vector<Hunk> hunks_between(const std::vector<std::string>& from,
 // Returns edits to apply in this order. Both texts must be valid UTF-8. Compares whole words first: a new
 // word that kept scattered letters of the old one would merge badly with concurrent edits. If more than
 // 1,000 words differ, compares lines before words. Returns one edit if it would need more than 20,000.
+// No edit splits a visible character (graphemes.h).
 SYNCLINE_EXPORT std::vector<TextEdit> edits_between(std::string_view from, std::string_view to);
 
 }  // namespace syncline::sequence

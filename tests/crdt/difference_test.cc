@@ -8,6 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "crdt/sequence/graphemes.h"
+#include "crdt/sequence/utf8.h"
+
 namespace syncline::sequence {
 namespace {
 
@@ -72,6 +75,53 @@ TEST(LargeDifference, EditsTurnAnyTextIntoAnyOther) {
     const auto draw = [&](auto) { return std::to_string(rng() % words) + " \n\t;"[rng() % 4]; };
     const std::string from = text_of_lines(2'000, draw), to = text_of_lines(1'500, draw);
     EXPECT_GT(erased_between(from, to), 0U);
+  }
+}
+
+TEST(VisibleCharacters, AreReplacedAsAWhole) {
+  const std::pair<std::string, std::string> changes[] = {{"🇩🇪", "🇩🇰"},
+                                                         {"🇩🇪", "🇧🇪"},
+                                                         {"👍🏽", "👍🏿"},
+                                                         {"👍", "👍🏽"},
+                                                         {"👩‍🚀", "👩‍🚒"},
+                                                         {"👩‍🚀", "👨‍🚀"},
+                                                         {"e\u0301", "e"},
+                                                         {"\r\n", "\n"},
+                                                         {"❤️", "❤"},
+                                                         {"e\u0301", "a\u0301"},
+                                                         {"\u1100\u1161", "\u1100\u1162"}};
+  for (const auto& [from, to] : changes) {
+    EXPECT_THAT(edits_between("a " + from + " b", "a " + to + " b"),
+                testing::ElementsAre(TextEdit{2, measure(from).characters, to}));
+  }
+}
+
+TEST(VisibleCharacters, ARowOfFlagsIsReadInPairs) {
+  EXPECT_THAT(edits_between("🇩🇪🇪🇸", "🇩🇪🇪🇪🇪🇸"), testing::ElementsAre(TextEdit{2, 0, "🇪🇪"}));
+}
+
+TEST(VisibleCharacters, NoEditSplitsOne) {
+  std::mt19937 rng(1);
+  constexpr const char* pieces[] = {"a", " ", "\r\n", "🇩", "🇪", "👩", "🏽", "\u200d", "\u0301", "字"};
+  const auto is_boundary = [](std::string_view text, std::size_t at) {
+    std::size_t next = 0;
+    while (next < at) next += grapheme_size(text.substr(next));
+    return next == at;
+  };
+  for (int run = 0; run < 2'000; ++run) {
+    const auto draw = [&](auto) { return pieces[rng() % std::size(pieces)]; };
+    const std::string from = text_of_lines(run == 0 ? 3'000 : run % 9, draw);
+    const std::string to = text_of_lines(run == 0 ? 3'000 : run % 7, draw);
+    std::string text = from;
+    for (const auto& [at, erased, inserted] : edits_between(from, to)) {
+      const std::size_t begin = units_size(text, at);
+      const std::size_t end = units_size(text, at + erased);
+      const std::size_t old_end = from.size() - (text.size() - end);
+      ASSERT_TRUE(is_boundary(from, old_end - (end - begin)) && is_boundary(from, old_end)) << from << to;
+      ASSERT_TRUE(is_boundary(to, begin) && is_boundary(to, begin + inserted.size())) << from << to;
+      text.replace(begin, end - begin, inserted);
+    }
+    ASSERT_EQ(text, to);
   }
 }
 

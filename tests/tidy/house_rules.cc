@@ -179,7 +179,8 @@ class Checker {
     }
     check_owner(name);
     const bool own = include.quoted && (its || aside || target.empty());
-    if (folder_ == "crdt" && !own && !is_standard(name) && name != "tl/expected.hpp") {
+    const bool has_unicode = path_ == "crdt/sequence/graphemes.cc" && name == "utf8proc.h";
+    if (folder_ == "crdt" && !own && !is_standard(name) && name != "tl/expected.hpp" && !has_unicode) {
       report("crdt/ may include only the standard library and tl/expected: " + std::string(name));
     }
     if (path_ == "bindings/syncline.h" && !is_one_of(name, {"stddef.h", "stdint.h", "string.h"}))

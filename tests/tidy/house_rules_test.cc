@@ -103,6 +103,7 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"crdt/dot.h", "#include <fmt/core.h>", "only the standard library"},
         Planted{"crdt/dot.h", "#include <absl/container/btree_map.h>", "only the standard library"},
         Planted{"crdt/dot.h", "#include \"absl/hash/hash.h\"", "only the standard library"},
+        Planted{"crdt/text.h", "#include <utf8proc.h>", "only the standard library"},
         Planted{"crdt/hlc.h", "#include <random>", "may not use threads"},
         Planted{"sync/engine.h", "#include <mutex>", "may not use threads"},
         Planted{"sync/engine.cc", "#include <unistd.h>", "may not use threads"},
