@@ -42,16 +42,20 @@ syncline_library(crdt UMBRELLA
     row.h
     run.h
     rw_set.h
+    sequence/anchor_line.h
     sequence/bunches.h
     sequence/difference.h
     sequence/editor.h
     sequence/elements.h
+    sequence/format_history.h
     sequence/garbage.h
     sequence/graphemes.h
     sequence/index.h
     sequence/index_cache.h
     sequence/item_tree.h
     sequence/list_logic.h
+    sequence/mark_index.h
+    sequence/mark_tree.h
     sequence/moved_sequences.h
     sequence/order.h
     sequence/pages.h
@@ -83,13 +87,17 @@ syncline_library(crdt UMBRELLA
     leaf_map.cc
     moved_totals.cc
     operation.cc
+    sequence/anchor_line.cc
     sequence/bunches.cc
     sequence/difference.cc
     sequence/elements.cc
+    sequence/format_history.cc
     sequence/garbage.cc
     sequence/graphemes.cc
     sequence/index.cc
     sequence/item_tree.cc
+    sequence/mark_index.cc
+    sequence/mark_tree.cc
     sequence/moved_sequences.cc
     sequence/order.cc
     sequence/order_builder.cc

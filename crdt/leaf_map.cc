@@ -73,7 +73,7 @@ void LeafMap::merge(const LeafMap& other) {
     const auto found = leaves_.find(key);
     const LiveDots& mine = found == leaves_.end() ? absent : found->second;
     if (mine == theirs) return;
-    if (indexes_.contains(sequence::object_of_page(key))) indexed.emplace(key, mine);
+    if (indexes_.contains(sequence::object_of_any_page(key))) indexed.emplace(key, mine);
     replace(key, syncline::merge(
                      mine, [this](const Dot& dot) { return covers(dot); }, theirs,
                      [&other](const Dot& dot) { return other.covers(dot); }));
@@ -94,13 +94,13 @@ sequence::Index& LeafMap::open_index(std::string_view object) const {
 }
 
 void LeafMap::forget_index(std::string_view leaf) {
-  if (!indexes_.empty()) indexes_.erase(std::string(sequence::object_of_page(leaf)));
+  if (!indexes_.empty()) indexes_.erase(std::string(sequence::object_of_any_page(leaf)));
 }
 
 void LeafMap::follow(const Leaves& before) {
   std::map<std::string_view, std::vector<sequence::PageChange>> objects;
   for (const auto& [leaf, dots] : before) {
-    sequence::PageChange& page = objects[sequence::object_of_page(leaf)].emplace_back();
+    sequence::PageChange& page = objects[sequence::object_of_any_page(leaf)].emplace_back();
     page.leaf = leaf;
     for (const LiveDot& live : dots)
       page.before.push_back({live.dot, {live.payload.stamp, live.payload.bytes}});

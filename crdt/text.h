@@ -98,19 +98,25 @@ class BasicTextWriter : public BasicTextView<WriteHome<A>> {
     return sequence::text_splice(this->home_.access(), this->home_.place(), at, erased, inserted);
   }
   // Makes the text read as given. Writes only what differs, so concurrent edits elsewhere stay in place.
-  // Returns whether anything differed. O(size).
+  // Never splits a visible character, such as a flag. Returns whether anything differed. O(size).
   bool assign(std::string_view text) {
     return sequence::text_assign(this->home_.access(), this->home_.place(), text);
   }
 
   // Gives the characters a format, such as mark({0, 5}, "bold", true). The format also covers what others
-  // insert between them. Of concurrent values for one attribute, the later one wins. O(marks · log size).
+  // insert between them. Of concurrent values for one attribute, the later one wins. A format ends with
+  // its last character: text that is typed in its place doesn't get it. O(log marks · log size), after a
+  // first call that reads all marks.
   void mark(TextRange range, std::string_view attribute, const Value& value, Expand expand = Expand::after) {
     sequence::text_mark(this->home_.access(), this->home_.place(), range, attribute, value, expand);
   }
   // Takes a format away.
   void unmark(TextRange range, std::string_view attribute, Expand expand = Expand::after) {
     mark(range, attribute, Value(), expand);
+  }
+  // Like spans(), but returns only the parts in this range, of one attribute or of all, and how they expand.
+  std::vector<TextFormat> formats(TextRange range, std::optional<std::string_view> attribute = {}) const {
+    return sequence::text_formats(this->home_.access(), this->home_.place(), range, attribute);
   }
 };
 

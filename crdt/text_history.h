@@ -5,13 +5,16 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <variant>
 #include <vector>
 
+#include "crdt/sequence/format_history.h"
 #include "crdt/text.h"
 
 namespace syncline {
 
-// Remembers the edits that are made through it, and undoes only these. What others wrote meanwhile stays.
+// Remembers the edits and formats that are made through it, and undoes only these. What others wrote
+// meanwhile stays. Restored characters get their formats back.
 //
 //   pad.update([&](Update& tx) { history.splice(tx.text("note"), 0, 0, "hello"); });
 //   pad.update([&](Update& tx) { history.undo(tx.text("note")); });
@@ -29,6 +32,21 @@ class TextHistory {
     if (erased == 0 && inserted.empty()) return;
     if (!std::exchange(is_in_step_, true)) begin_step();
     record(text, {at, erased, std::string(inserted)}, done_.back());
+  }
+  // Like splice(), but call text.mark() and text.unmark(). Undo leaves the characters to which others have
+  // given another value since.
+  template <LeafAccess A>
+  void mark(BasicTextWriter<A> text, TextRange range, std::string_view attribute, const Value& value,
+            Expand expand = Expand::after) {
+    if (range.begin >= range.end || range.end > text.size())
+      return text.mark(range, attribute, value, expand);
+    if (!std::exchange(is_in_step_, true)) begin_step();
+    record_mark(text, {range, std::string(attribute), value, expand}, done_.back());
+  }
+  template <LeafAccess A>
+  void unmark(BasicTextWriter<A> text, TextRange range, std::string_view attribute,
+              Expand expand = Expand::after) {
+    mark(text, range, attribute, Value(), expand);
   }
   // Ends the current step, for example after a word or a pause.
   void end_step() { is_in_step_ = false; }
@@ -51,8 +69,15 @@ class TextHistory {
     Anchor before, after;  // The neighbours of the erased characters.
     std::string erased_text;
     std::vector<Anchor> erased, inserted;  // One before each character.
+    sequence::ErasedFormats erased_formats{};
   };
-  using Step = std::vector<Edit>;
+  // Characters that had one value of an attribute, and got another.
+  struct Formatting {
+    Anchor begin, end;
+    TextFormat before;  // Its range isn't used.
+    Value value;
+  };
+  using Step = std::vector<std::variant<Edit, Formatting>>;
 
   // Restored characters have new dots. Returns the anchor at the newest copy of its character.
   Anchor current(Anchor anchor, Side side) const {
@@ -67,7 +92,13 @@ class TextHistory {
     done_.emplace_back();
     if (copies_.empty()) return;
     for (Step& step : done_) {
-      for (Edit& edit : step) {
+      for (auto& entry : step) {
+        if (auto* const formatting = std::get_if<Formatting>(&entry)) {
+          formatting->begin = current(formatting->begin, formatting->begin.side);
+          formatting->end = current(formatting->end, formatting->end.side);
+          continue;
+        }
+        Edit& edit = std::get<Edit>(entry);
         edit.before = current(edit.before, Side::left);
         edit.after = current(edit.after, Side::right);
         for (Anchor& each : edit.inserted) each = current(each, Side::right);
@@ -89,10 +120,59 @@ class TextHistory {
               {},
               {}};
     edit.erased = anchors(edit.erased_text);
+    if (made.erased > 0)
+      edit.erased_formats = {text.formats({made.at, made.at + made.erased}), made.at,
+                             neighbours_of(text, edit)};
     if (!text.splice(made.at, made.erased, made.inserted)) return false;
     edit.inserted = anchors(made.inserted);
-    step.push_back(std::move(edit));
+    step.emplace_back(std::move(edit));
     return true;
+  }
+
+  template <class Writer>
+  sequence::ErasedFormats::Neighbours neighbours_of(Writer& text, const Edit& edit) const {
+    const auto formats_at = [&](const Anchor& neighbour) -> std::optional<std::vector<TextFormat>> {
+      const TextRange range{text.find(current(neighbour, Side::right)),
+                            text.find(current(neighbour, Side::left))};
+      return range.end == range.begin + 1 ? std::optional(text.formats(range)) : std::nullopt;
+    };
+    const Anchor& left = edit.before.character.counter != 0 ? edit.before : edit.after;
+    const Anchor& right = edit.after.character.counter != 0 ? edit.after : edit.before;
+    auto of_left = formats_at(left);
+    auto of_right = formats_at(right);
+    if (!of_left || !of_right) return std::nullopt;
+    return std::pair(std::move(*of_left), std::move(*of_right));
+  }
+
+  // Returns the values of one attribute over the range, from left to right.
+  template <class Writer>
+  static std::vector<TextFormat> values_in(Writer& text, TextRange range, std::string_view attribute,
+                                           Expand expand) {
+    return sequence::values_over(range, attribute, text.formats(range, attribute), expand);
+  }
+
+  // At its outer edges, the undo also takes what the format will have grown by.
+  template <class Writer>
+  static void record_mark(Writer& text, const TextFormat& made, Step& step) {
+    for (TextFormat& before : values_in(text, made.range, made.attribute, made.expand)) {
+      if (before.value == made.value) continue;
+      const auto [begin, end] = before.range;
+      step.emplace_back(Formatting{
+          text.anchor(begin, begin == made.range.begin ? sequence::begin_side(made.expand) : Side::right),
+          text.anchor(end, end == made.range.end ? sequence::end_side(made.expand) : Side::right),
+          std::move(before), made.value});
+    }
+    text.mark(made.range, made.attribute, made.value, made.expand);
+  }
+
+  template <class Writer>
+  void restore_format(Writer& text, const Formatting& made, Step& reverse) {
+    const TextRange range{text.find(current(made.begin, made.begin.side)),
+                          text.find(current(made.end, made.end.side))};
+    for (const TextFormat& now : values_in(text, range, made.before.attribute, made.before.expand)) {
+      if (now.value == made.value)
+        record_mark(text, {now.range, now.attribute, made.before.value, made.before.expand}, reverse);
+    }
   }
 
   template <class Writer>
@@ -100,13 +180,19 @@ class TextHistory {
     end_step();
     Step reverse;
     for (; reverse.empty() && !from.empty(); from.pop_back()) {
-      for (auto edit = from.back().rbegin(); edit != from.back().rend(); ++edit) {
-        erase_inserted(text, *edit, reverse);
-        restore_erased(text, *edit, reverse);
+      for (auto entry = from.back().rbegin(); entry != from.back().rend(); ++entry) {
+        if (const Edit* const edit = std::get_if<Edit>(&*entry)) {
+          erase_inserted(text, *edit, reverse);
+          restore_erased(text, *edit, reverse);
+        } else {
+          restore_format(text, std::get<Formatting>(*entry), reverse);
+        }
       }
     }
     if (reverse.empty()) return std::nullopt;
-    return text.find(to.emplace_back(std::move(reverse)).back().after);
+    const auto& last = to.emplace_back(std::move(reverse)).back();
+    const Edit* const edit = std::get_if<Edit>(&last);
+    return text.find(edit != nullptr ? edit->after : std::get<Formatting>(last).end);
   }
 
   template <class Writer>
@@ -133,8 +219,12 @@ class TextHistory {
     for (const auto& [position, count] : counts) {
       const std::string_view piece = rest.substr(0, units_size(rest, count));
       rest.remove_prefix(piece.size());
-      if (!record(text, {position + restored, 0, std::string(piece)}, reverse)) return;
-      for (const Anchor& copy : reverse.back().inserted) {
+      const TextRange copies{position + restored, position + restored + count};
+      if (!record(text, {copies.begin, 0, std::string(piece)}, reverse)) return;
+      for (const auto& [range, attribute, value, expand] :
+           edit.erased_formats.to_restore(restored, copies, text.formats(copies), neighbours_of(text, edit)))
+        text.mark(range, attribute, value, expand);
+      for (const Anchor& copy : std::get<Edit>(reverse.back()).inserted) {
         copies_[edit.erased[restored++].character] = copy;
         copies_.erase(copy.character);  // A failed update may have used this dot before.
       }

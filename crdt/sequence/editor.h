@@ -10,11 +10,6 @@
 
 namespace syncline::sequence {
 
-// Returns a stamp that beats `seen`, unless a peer used the greatest possible one.
-constexpr std::uint64_t stamp_above(std::uint64_t stamp, std::uint64_t seen) {
-  return std::max({stamp, seen, seen + 1});
-}
-
 // Valid until the access uses another index, or writes the object's leaves in another way. Callers check
 // positions first, with has().
 template <LeafAccess A>
@@ -42,6 +37,12 @@ class Editor {
     if (index_.order.type_on(at, next(), text) || make_room(at, text, count))
       append(LeafKind::content, {0, text}, count);
   }
+  // Like insert(), and keeps the formats of erased characters off the new ones. A key that continues the last
+  // one has the formats of its neighbour, so it needs no look at the marks.
+  void type(std::size_t at, std::string_view text, std::size_t count) {
+    if (index_.order.type_on(at, next(), text)) return append(LeafKind::content, {0, text}, count);
+    insert_and_mend_formats(at, text, count);
+  }
   void erase(std::size_t at, std::size_t count) {
     while (count > 0) {
       const DotRun erased = index_.order.erase(at, count);
@@ -49,8 +50,26 @@ class Editor {
       count -= erased.count;
     }
   }
-  void add(const Mark& mark) { append(LeafKind::spans, {mark.stamp, mark.to_payload()}, 1); }
-  void remove(const Mark& mark) { remove(LeafKind::spans, {mark.dot, {}}); }
+  // Returns the marks. The first call for an index reads them all.
+  const MarkIndex& marks() {
+    if (!index_.marks) index_.read_marks_from(scan_of(access_));
+    return *index_.marks;
+  }
+  // Adds the mark under a new dot.
+  void add(Mark mark) {
+    mark.dot = next();
+    append(LeafKind::spans, {mark.stamp, mark.to_payload()}, 1);
+    index_.order.stop_typing();
+    if (index_.marks) index_.marks->add(std::move(mark), index_.order);
+  }
+  void remove(const Mark& mark) {
+    remove(LeafKind::spans, {mark.dot, {}});
+    if (index_.marks) index_.marks->remove(mark.dot);
+  }
+  void apply(MarkEdits edits) {
+    for (const Mark& mark : edits.removed) remove(mark);
+    for (Mark& mark : edits.added) add(std::move(mark));
+  }
 
   // ---- list ----
   // Gives a position to an element that has none. An object needs its presence first.
@@ -91,6 +110,11 @@ class Editor {
     if (const auto header = index_.order.insert(at, first, text))
       append(LeafKind::content, {0, to_payload(*header)}, 1);
     return true;
+  }
+  [[gnu::noinline]] void insert_and_mend_formats(std::size_t at, std::string_view text, std::size_t count) {
+    if (!make_room(at, text, count)) return;
+    append(LeafKind::content, {0, text}, count);
+    if (!marks().empty()) apply(marks().after_insertion({at, at + count}, index_.order));
   }
   void add(ElementDot dot) {
     dot.dot = next();

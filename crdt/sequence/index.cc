@@ -121,7 +121,27 @@ void add_edits_between(const Index& from, const Index& to, Edits& edits) {
   }
 }
 
+void follow_marks(MarkIndex& marks, std::span<const PageChange> pages, const Order& order) {
+  std::vector<DotRun> before;
+  std::vector<DotRun> after;
+  for (const PageChange& page : pages) {
+    align_runs(own_dots(page.leaf, LeafKind::spans, page.before, before),
+               own_dots(page.leaf, LeafKind::spans, page.after, after),
+               [&](const DotRun* was, const DotRun* is) {
+                 if (was != nullptr && is != nullptr && was->payload == is->payload) return;
+                 if (was != nullptr) marks.remove(was->dot);
+                 if (auto mark = is != nullptr ? Mark::from(*is) : std::nullopt)
+                   marks.add(std::move(*mark), order);
+               });
+  }
+}
+
 }  // namespace
+
+void Index::read_marks_from(const PageScan& scan) {
+  marks.emplace();
+  for (Mark& mark : read_marks(object, scan)) marks->add(std::move(mark), order);
+}
 
 Index Index::build(std::string_view object, const PageScan& scan) {
   Index index{std::string(object), {}, {}};
@@ -148,7 +168,11 @@ void Index::follow(std::span<const PageChange> pages, const PageScan& scan, Edit
                             order.add(difference.added_headers) &&
                             (type_of(object) == Type::text ? follow_text(order, difference, made.text)
                                                            : follow_list(*this, difference, made.list));
-  if (has_followed) return;
+  if (has_followed) {
+    if (marks && !marks->has_placed_all() && !difference.added_headers.empty()) marks.reset();
+    if (marks) follow_marks(*marks, pages, order);
+    return;
+  }
   Index fresh = build(object, scan);
   if (edits != nullptr) add_edits_between(*this, fresh, *edits);
   *this = std::move(fresh);

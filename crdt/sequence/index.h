@@ -1,6 +1,6 @@
 // The index of one text or list, which turns positions into dots and back.
 //
-// It is a cache: it follows from the object's content pages, and can be dropped at any time.
+// It is a cache: it follows from the object's pages, and can be dropped at any time.
 #pragma once
 
 #include <span>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "crdt/sequence/elements.h"
+#include "crdt/sequence/mark_index.h"
 #include "crdt/sequence/order.h"
 
 namespace syncline::sequence {
@@ -15,7 +16,7 @@ namespace syncline::sequence {
 // The character that stands for an element in the order of a list.
 inline constexpr std::string_view element_character = ".";
 
-// Two states of a content page, each sorted by dot.
+// Two states of a page, each sorted by dot.
 struct PageChange {
   std::string_view leaf;
   std::vector<DotRun> before;
@@ -35,6 +36,8 @@ struct SYNCLINE_EXPORT Index {
   // Brings the index up to date after pages have changed. `pages` must be sorted, and `scan` must read the
   // new state. Usually takes O(changed dots · log items), but builds the index again if a header was removed.
   void follow(std::span<const PageChange> pages, const PageScan& scan, Edits* edits = nullptr);
+  // Sets `marks`. From then on, follow() must also get the pages with formats that changed.
+  void read_marks_from(const PageScan& scan);
 
   std::size_t size() const { return order.size(); }
   std::string text() const { return order.tree().text(0, size()); }
@@ -46,6 +49,7 @@ struct SYNCLINE_EXPORT Index {
   Order order;
   Elements elements;  // Empty for a text.
   LastPage last_page{};
+  std::optional<MarkIndex> marks{};  // Of a text, once a writer has needed them.
 };
 
 // Returns whether this leaf shows that its text or list isn't empty.
@@ -65,7 +69,13 @@ auto with_index(R& reader, Place place, Type type, Fn&& fn) {
 // Returns whether the text or list has any content. Needs no index.
 template <LeafReader R>
 bool has_content(R& reader, Place place, Type type) {
-  const std::string pages = leaves_of(leaf_prefix(place, type), LeafKind::content);
+  const std::string object = leaf_prefix(place, type);
+  // After many moves or erasures, the scan would pass many pages that have only headers.
+  if constexpr (requires { reader.written_index(object); }) {
+    if (const Index* const index = reader.written_index(object); index != nullptr && index->size() > 0)
+      return true;
+  }
+  const std::string pages = leaves_of(object, LeafKind::content);
   bool found = false;
   reader.scan(std::string_view(pages),
               [&found](std::string_view leaf, std::span<const LiveDotView> live) -> bool {

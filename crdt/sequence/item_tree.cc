@@ -112,6 +112,15 @@ std::size_t ItemTree::position_of(const Cursor& cursor) const {
   return position;
 }
 
+// All leaves have the same depth.
+bool ItemTree::is_before(const Cursor& a, const Cursor& b) {
+  if (a.node == b.node) return std::pair(a.item, a.offset) < std::pair(b.item, b.offset);
+  const Node* left = a.node;
+  const Node* right = b.node;
+  while (left->parent != right->parent) left = left->parent, right = right->parent;
+  return place_in_parent(left) < place_in_parent(right);
+}
+
 Length ItemTree::prefix(std::size_t Length::*unit, std::size_t count) const {
   if (count >= length().*unit) return length();
   Length before;

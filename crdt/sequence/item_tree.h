@@ -71,6 +71,8 @@ class SYNCLINE_EXPORT ItemTree {
   Found floor(Id id) const;
   // Returns how many characters are before the place.
   std::size_t position_of(const Cursor& cursor) const;
+  // Returns whether the place `a` is before `b`. Both must come from floor() or seek().
+  static bool is_before(const Cursor& a, const Cursor& b);
   // Returns the length of the longest start of the text that has at most `count` of this unit.
   Length prefix(std::size_t Length::*unit, std::size_t count) const;
   // Returns the characters in [begin, end), which must exist.

@@ -51,6 +51,46 @@ std::optional<std::size_t> Order::find(const Anchor& anchor) const {
   return tree_.position_of(locate({start_slot, anchor.character.actor}));
 }
 
+// The start and the end count as live.
+bool Order::is_live(const Anchor& anchor) const {
+  if (anchor.character.counter == 0) return true;
+  const auto id = bunches_.find(anchor.character);
+  return id && has(*id) && bunches_.of(*id).header != *id;
+}
+
+// Compares two deleted characters. If no item is between them, one's bunch hangs below the other's, and ends
+// before it.
+bool Order::deleted_precedes(Id a, Id b) const {
+  const Bunch of_a = bunches_.of(a);
+  const Bunch of_b = bunches_.of(b);
+  if (of_a.has(b) || !has(of_a.header) || !has(of_b.header)) return a < b;
+  const Cursor at_a = locate({slot_of(a)});
+  const Cursor at_b = locate({slot_of(b)});
+  if (ItemTree::is_before(at_a, at_b)) return true;
+  if (ItemTree::is_before(at_b, at_a)) return false;
+  for (Id above_a = a, above_b = b; above_a != 0 || above_b != 0;) {
+    above_a = id_at(bunches_.of(above_a).parent);
+    above_b = id_at(bunches_.of(above_b).parent);
+    if (of_b.has(above_a) || of_a.has(above_b)) return of_b.has(above_a);
+  }
+  return a < b;
+}
+
+// At one position, the anchor behind the live character comes first. Those at deleted characters follow, and
+// then the anchor before the next live character.
+bool Order::precedes(const Anchor& a, const Anchor& b) const {
+  if (a.character == b.character && a.character.counter != 0)
+    return a.side == Side::right && b.side == Side::left;
+  if (const auto at_a = find(a), at_b = find(b); at_a != at_b) return at_a < at_b;
+  const auto rank = [this](const Anchor& anchor) {
+    return !is_live(anchor) ? 0 : anchor.side == Side::left ? -1 : 1;
+  };
+  if (const int of_a = rank(a), of_b = rank(b); of_a != 0 || of_b != 0) return of_a < of_b;
+  const auto id_a = bunches_.find(a.character);
+  const auto id_b = bunches_.find(b.character);
+  return id_a && id_b ? deleted_precedes(*id_a, *id_b) : a.character < b.character;
+}
+
 std::size_t Order::memory_bytes() const {
   constexpr std::size_t child_bytes = sizeof(Child) + 48;
   return tree_.memory_bytes() + bunches_.memory_bytes() + (children_ ? children_->size() * child_bytes : 0);
@@ -67,6 +107,9 @@ bool Order::continues(std::optional<Item> item, const Bunch& bunch, Slot from) c
 }
 
 namespace {
+
+// Beyond this many headers between two characters, searching is faster than stepping over them.
+constexpr std::size_t passed_headers_max = 64;
 
 // Returns whether the header stands between the cursor and the next character.
 bool has_header(ItemTree::Cursor cursor, Id header) {
@@ -95,7 +138,10 @@ Order::Plan Order::plan(std::size_t position, Id next) const {
 
   const Cursor gap = cursor;
   Id last = 0;  // The last header before the next character.
-  for (; item && item->is_header(); item = ItemTree::next(behind)) last = item->id, cursor = behind;
+  for (std::size_t passed = 0; item && item->is_header(); item = ItemTree::next(behind), ++headers_passed_) {
+    if (++passed > passed_headers_max) return plan_by_search(position, next);
+    last = item->id, cursor = behind;
+  }
   if (!item) return {right, behind_right_siblings(gap, new_child(right, next))};  // c
   if (last == newest.header && !newest.has(item->id)) return {{}, cursor};        // d
   const Bunch of_next = bunches_.of(item->id);
@@ -103,6 +149,23 @@ Order::Plan Order::plan(std::size_t position, Id next) const {
     return {right, behind_right_siblings(gap, new_child(right, next))};  // f
   const Slot left = slot_beside(item->id, Side::left);
   return {left, behind_left_siblings(gap, new_child(left, next))};  // e
+}
+
+// Decides the cases c to f like plan(), without a look at each header between the two characters.
+Order::Plan Order::plan_by_search(std::size_t position, Id next) const {
+  const auto hang_at = [&](Slot slot) { return Plan{slot, locate(new_child(slot, next))}; };
+  const Id before = tree_.seek(position).id;
+  if (position == size()) return hang_at(slot_beside(before, Side::right));
+  const Id following = tree_.seek(position + 1).id;
+  const Bunch newest = bunches_.newest(next);
+  if (const ItemTree::Found own = tree_.floor(newest.header);
+      own.id == newest.header && !newest.has(following)) {
+    const std::optional<Item> item = ItemTree::peek(own.behind);
+    if (item && item->id == following) return {{}, own.behind};
+  }
+  const Bunch its = bunches_.of(following);
+  const bool hangs_left = its.has(before) || tree_.position_of(tree_.floor(its.header).behind) == position;
+  return hang_at(hangs_left ? slot_beside(following, Side::left) : slot_beside(before, Side::right));
 }
 
 // Returns where a right child of the character before `gap` belongs: behind its lesser siblings, and all that

@@ -33,6 +33,8 @@ class SYNCLINE_EXPORT Order {
   Anchor anchor(std::size_t position, Side side) const;
   // Returns the anchor's position, or nothing if its character and its header are both missing.
   std::optional<std::size_t> find(const Anchor& anchor) const;
+  // Returns whether `a` stands before `b`, even if both are at one position. No edit changes the answer.
+  bool precedes(const Anchor& a, const Anchor& b) const;
 
   // ---- what this replica writes ----
   // Returns whether insert() can take `count` dots from `next` on.
@@ -52,6 +54,8 @@ class SYNCLINE_EXPORT Order {
     ++typing_.position;
     return true;
   }
+  // Makes the next type_on() return false.
+  void stop_typing() { typing_.next = 0; }
   // Erases the character at this position, and perhaps further ones, at most `count`. Returns their dots.
   DotRun erase(std::size_t position, std::size_t count);
   // Returns whether the order must be built again, because a peer had named a dot before insert() made it.
@@ -65,6 +69,8 @@ class SYNCLINE_EXPORT Order {
   [[nodiscard]] bool remove(const DotRun& characters, const Report& report);
 
   std::size_t memory_bytes() const;
+  // Returns how many headers insert() has stepped over, to test its cost.
+  std::uint64_t headers_passed() const { return headers_passed_; }
 
  private:
   using Cursor = ItemTree::Cursor;
@@ -89,6 +95,9 @@ class SYNCLINE_EXPORT Order {
   };
 
   Plan plan(std::size_t position, Id next) const;
+  Plan plan_by_search(std::size_t position, Id next) const;
+  bool is_live(const Anchor& anchor) const;
+  bool deleted_precedes(Id a, Id b) const;
   std::optional<Header> begin_typing(std::size_t position, const Dot& next);
   bool continues(std::optional<Item> item, const Bunch& bunch, Slot from) const;
   Child child_of(const Bunch& bunch) const {
@@ -110,6 +119,7 @@ class SYNCLINE_EXPORT Order {
   mutable std::optional<std::set<Child>> children_;  // All headers in the tree. Built on first use.
   Typing typing_;
   bool is_outdated_ = false;
+  mutable std::uint64_t headers_passed_ = 0;
 };
 
 // Builds an order from all live dots at once, in O(bytes + runs + bunches) if there is one writer.

@@ -60,6 +60,16 @@ struct TextSpan {
   friend bool operator==(const TextSpan&, const TextSpan&) = default;
 };
 
+// Like TextSpan, but with all that mark() needs to write the format again.
+struct TextFormat {
+  TextRange range;
+  std::string attribute;
+  Value value;
+  Expand expand = Expand::after;
+
+  friend bool operator==(const TextFormat&, const TextFormat&) = default;
+};
+
 // An element of a list: a value, or an object such as a map.
 struct ListItem {
   std::string id;            // 16 hexadecimal digits. Equal on all replicas; moves and set() keep it.

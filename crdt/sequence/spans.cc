@@ -56,7 +56,7 @@ std::vector<Mark> read_marks(std::string_view object, const PageScan& scan) {
 }
 
 // Sweeps over the edges of all marks of each attribute.
-std::vector<TextSpan> spans_of(const std::vector<Mark>& marks, const Order& order) {
+std::vector<TextFormat> formats_shown(const std::vector<Mark>& marks, const Order& order) {
   std::vector<std::tuple<std::string_view, std::size_t, const Mark*>> edges;
   for (const Mark& mark : marks) {
     const auto range = mark.range(order);
@@ -65,22 +65,44 @@ std::vector<TextSpan> spans_of(const std::vector<Mark>& marks, const Order& orde
     edges.emplace_back(mark.attribute, range->end, &mark);
   }
   std::sort(edges.begin(), edges.end());
-  std::vector<TextSpan> spans;
-  std::map<std::pair<std::uint64_t, Dot>, const Value*> open;
+  std::vector<TextFormat> spans;
+  std::map<std::pair<std::uint64_t, Dot>, const Mark*> open;
   std::size_t from = 0;
   for (const auto& [attribute, position, mark] : edges) {
-    if (!open.empty() && from < position && !open.rbegin()->second->is_null()) {
-      const Value& value = *open.rbegin()->second;
+    if (!open.empty() && from < position && !open.rbegin()->second->value.is_null()) {
+      const Mark& shown = *open.rbegin()->second;
       const bool continues = !spans.empty() && spans.back().range.end == from &&
-                             spans.back().attribute == attribute && spans.back().value == value;
-      if (!continues) spans.push_back({{from, from}, std::string(attribute), value});
+                             spans.back().attribute == attribute && spans.back().value == shown.value;
+      const bool before =
+          continues ? expands(spans.back().expand, Expand::before) : shown.begin.side == Side::left;
+      if (!continues) spans.push_back({{from, from}, std::string(attribute), shown.value});
+      spans.back().expand = expand_at(before, shown.end.side == Side::right);
       spans.back().range.end = position;
     }
     from = position;
-    const auto [entry, begins] = open.try_emplace({mark->stamp, mark->dot}, &mark->value);
+    const auto [entry, begins] = open.try_emplace({mark->stamp, mark->dot}, mark);
     if (!begins) open.erase(entry);
   }
   return spans;
+}
+
+std::vector<TextSpan> spans_of(const std::vector<Mark>& marks, const Order& order) {
+  std::vector<TextSpan> spans;
+  for (TextFormat& format : formats_shown(marks, order))
+    spans.push_back({format.range, std::move(format.attribute), std::move(format.value)});
+  return spans;
+}
+
+std::vector<TextFormat> formats_within(const std::vector<TextFormat>& formats, TextRange range) {
+  std::vector<TextFormat> parts;
+  for (const auto& [whole, attribute, value, expand] : formats) {
+    const TextRange part{std::max(whole.begin, range.begin), std::min(whole.end, range.end)};
+    if (part.begin >= part.end) continue;
+    parts.push_back({part, attribute, value,
+                     expand_at(expands(expand, Expand::before) || whole.begin < part.begin,
+                               expands(expand, Expand::after) || part.end < whole.end)});
+  }
+  return parts;
 }
 
 }  // namespace syncline::sequence

@@ -33,7 +33,7 @@ bool text_splice(A& access, Place place, std::size_t at, std::size_t erased, std
   const auto count = checked_length(editor, inserted);
   if (!count || !editor.has(at, erased)) return false;
   editor.erase(at, erased);
-  if (*count > 0) editor.insert(at, inserted, *count);
+  if (*count > 0) editor.type(at, inserted, *count);
   return true;
 }
 
@@ -46,7 +46,7 @@ bool text_assign(A& access, Place place, std::string_view text) {
   return !edits.empty();
 }
 
-// An edge that expands stays beside the character outside. Removes the marks that can never show again.
+// Removes the marks that can never show again.
 template <LeafAccess A>
 void text_mark(A& access, Place place, TextRange range, std::string_view attribute, const Value& value,
                Expand expand) {
@@ -54,30 +54,21 @@ void text_mark(A& access, Place place, TextRange range, std::string_view attribu
   if (range.begin > range.end) editor.refuse(Errc::invalid_argument, "the range ends before it begins");
   if (!editor.has(range.end, 0) || range.begin >= range.end) return;
   const Order& order = editor.index().order;
-  const auto expands = [expand](Expand edge) { return expand == edge || expand == Expand::both; };
   Mark mark{.dot = {},
             .stamp = access.hlc(),
-            .begin = order.anchor(range.begin, expands(Expand::before) ? Side::left : Side::right),
-            .end = order.anchor(range.end, expands(Expand::after) ? Side::right : Side::left),
+            .begin = order.anchor(range.begin, begin_side(expand)),
+            .end = order.anchor(range.end, end_side(expand)),
             .attribute = std::string(attribute),
             .value = value};
-  const std::uint64_t limit = stamp_limit(access);
-  std::vector<Mark> staying;
-  for (Mark& seen : read_marks(editor.index().object, scan_of(access))) {
-    if (seen.attribute != attribute) continue;
-    if (seen.stamp <= limit) mark.stamp = stamp_above(mark.stamp, seen.stamp);
-    if (mark.covers(seen, order)) {
-      editor.remove(seen);
-    } else {
-      staying.push_back(std::move(seen));
-    }
-  }
-  for (const Mark& lowered : restamped(std::move(staying), range, limit, order)) {
-    editor.remove(lowered);
-    editor.add(lowered);
-    mark.stamp = stamp_above(mark.stamp, lowered.stamp);
-  }
-  editor.add(mark);
+  editor.apply(editor.marks().to_write(std::move(mark), range, stamp_limit(access), order));
+}
+
+template <LeafAccess A>
+std::vector<TextFormat> text_formats(A& access, Place place, TextRange range,
+                                     std::optional<std::string_view> attribute) {
+  Editor editor(access, place, Type::text);
+  const Order& order = editor.index().order;
+  return editor.marks().formats({range.begin, std::min(range.end, order.size())}, attribute, order);
 }
 
 }  // namespace syncline::sequence

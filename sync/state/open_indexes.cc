@@ -9,7 +9,7 @@
 namespace syncline {
 
 OpenIndexes::Entry* OpenIndexes::entry_of_page(const KeyspaceState& keyspace, std::string_view leaf) {
-  const std::string_view object = sequence::object_of_page(leaf);
+  const std::string_view object = sequence::object_of_any_page(leaf);
   return object.empty() ? nullptr : cache_.find(&keyspace, object);
 }
 

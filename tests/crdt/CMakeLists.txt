@@ -25,6 +25,7 @@ syncline_test(crdt_types_test
   SOURCES
     catalogue_test.cc
     encode_state.h
+    formats_test.cc
     lifetime_test.cc
     sequences_test.cc
     difference_test.cc

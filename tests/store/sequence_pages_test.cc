@@ -45,6 +45,7 @@ TEST_F(SequencePages, Text) {
   sync();
   adas.update([&](Update& tx) { history.undo(tx.text("note")); });
   EXPECT_EQ(*adas.text("note").str(), "oatmeal milk!");
+  EXPECT_EQ(*adas.text("note").spans(), (std::vector<TextSpan>{{{0, 12}, "bold", true}}));
 
   EXPECT_EQ(shown, "oatmeal milk!");
 }
