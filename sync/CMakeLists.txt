@@ -104,6 +104,7 @@ syncline_library(sync
     record.cc
     access_rules.cc
     run_edits.cc
+    empty_ranges.h
     run_edits.h
     seed.cc
     seed_id.cc

@@ -28,6 +28,76 @@ void each_in_order(std::string_view value, const ActorTable& actors,
   });
 }
 
+// One scan of the stored leaves with a transaction's writes on top.
+class MergedScan {
+ public:
+  using Stored = absl::FunctionRef<bool(std::string_view, std::string_view)>;
+  using Pending = absl::FunctionRef<bool(const Op&)>;
+
+  MergedScan(TransactionScratch& scratch, std::string_view prefix, Stored stored, Pending pending)
+      : scratch_(scratch), prefix_(prefix), stored_(stored), pending_(pending) {}
+
+  Result<void> run(const LeafStore& leaves, std::string_view from) {
+    Result<void> scanned = run_to_jump(leaves, from);
+    while (scanned && jump_) scanned = run_to_jump(leaves, *std::exchange(jump_, std::nullopt));
+    end_empty_stretch();
+    return scanned;
+  }
+
+ private:
+  // To note fewer empty leaves, and to start the scan again behind them, costs more than to pass them.
+  static constexpr std::size_t noted_min = 8;
+
+  Result<void> run_to_jump(const LeafStore& leaves, std::string_view from) {
+    auto next = scratch_.by_leaf.lower_bound(from);
+    const auto has_opened = [&] {
+      return next != scratch_.by_leaf.end() && next->first.starts_with(prefix_);
+    };
+    bool going = true;
+    const auto visit_opened = [&] { going = visit(scratch_.ops[next++->second]); };
+    Result<void> scanned = leaves.scan(from, [&](std::string_view leaf, std::string_view value) {
+      if (!leaf.starts_with(prefix_)) return false;
+      while (going && has_opened() && next->first < leaf) visit_opened();
+      if (going && has_opened() && next->first == leaf) {
+        visit_opened();
+      } else if (going) {
+        going = visit_value(leaf, value);
+      }
+      return going;
+    });
+    while (going && has_opened()) visit_opened();
+    return scanned;
+  }
+
+  // These return false if the scan ends or jumps.
+  bool visit(const Op& op) {
+    if (op.write == Write::put) return end_empty_stretch(), pending_(op);
+    if (op.write == Write::edit) return visit_value(op.leaf, scratch_.edits.value(op.edit, op.known.value));
+    return visit_value(op.leaf, op.write == Write::none ? op.known.value : std::string_view());
+  }
+  bool visit_value(std::string_view leaf, std::string_view value) {
+    if (!value.empty()) return end_empty_stretch(), stored_(leaf, value);
+    if (empty_count_++ == 0) first_empty_ = leaf;
+    last_empty_ = leaf;
+    jump_ = scratch_.empty_ranges.end_of(leaf);
+    if (jump_) empty_count_ += noted_min;  // So the range grows by its empty neighbours.
+    return !jump_;
+  }
+  void end_empty_stretch() {
+    if (std::exchange(empty_count_, 0) >= noted_min) scratch_.empty_ranges.add(first_empty_, last_empty_);
+  }
+
+  TransactionScratch& scratch_;
+  std::string_view prefix_;
+  Stored stored_;
+  Pending pending_;
+  std::optional<std::string> jump_;  // Where the scan goes on, behind a range that is known to be empty.
+  // The empty leaves that were passed since the last live one. Their keys are in the arena.
+  std::string_view first_empty_;
+  std::string_view last_empty_;
+  std::size_t empty_count_ = 0;
+};
+
 }  // namespace
 
 Transaction::Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, const ActorId& self,
@@ -105,6 +175,7 @@ void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
   Op& op = scratch_->ops[slot.index];
   if (op.write == Write::edit)
     return fail({Errc::invalid_argument, "put() can't follow append() at one leaf"});
+  if (!scratch_->empty_ranges.empty()) scratch_->empty_ranges.remove(op.leaf);
   op.write = Write::put;
   op.stamp = stamp;
   if (bytes.size() <= op.payload_capacity) {
@@ -163,6 +234,7 @@ inline bool Transaction::begin_edit(Slot slot, bool is_valid) {
 
 [[gnu::flatten]] void Transaction::append(Slot slot, const PayloadView& payloads, std::uint64_t count) {
   if (!begin_edit(slot, is_run(payloads, count))) return;
+  if (!scratch_->empty_ranges.empty()) scratch_->empty_ranges.remove(scratch_->ops[slot.index].leaf);
   scratch_->edits.append(scratch_->ops[slot.index].edit, {keyspace_->self(), next_counter_}, payloads, count);
   next_counter_ += count;
 }
@@ -179,6 +251,10 @@ void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
 sequence::Index& Transaction::index(std::string_view object) {
   sequence::Index* const last = keyspace_->indexes().write_again(*keyspace_, object);
   return last != nullptr ? *last : open_index(object);
+}
+
+const sequence::Index* Transaction::written_index(std::string_view object) const {
+  return keyspace_->indexes().written(*keyspace_, object);
 }
 
 [[gnu::noinline]] sequence::Index& Transaction::open_index(std::string_view object) {
@@ -246,33 +322,11 @@ void Transaction::scan_values(std::string_view prefix, std::string_view from,
   auto& by_leaf = scratch_->by_leaf;
   for (auto i = static_cast<std::uint32_t>(by_leaf.size()); i < scratch_->ops.size(); ++i)
     by_leaf.emplace(scratch_->ops[i].leaf, i);
-  auto next = by_leaf.lower_bound(from);
-  // Moves `next` to the first leaf that this transaction wrote. Returns false if none is left to visit.
-  const auto has_written = [&] {
-    for (; next != by_leaf.end() && next->first.starts_with(prefix); ++next)
-      if (scratch_->ops[next->second].write != Write::none) return true;
-    return false;
+  const auto put = [&](const Op& op) {
+    return pending(op.leaf, {{self_, pending_counter}, op.stamp, op.payload});
   };
-  bool going = true;
-  const auto visit_written = [&] {
-    const Op& op = scratch_->ops[next++->second];
-    if (op.write == Write::put) going = pending(op.leaf, {{self_, pending_counter}, op.stamp, op.payload});
-    if (op.write != Write::edit) return;
-    const std::string value = scratch_->edits.value(op.edit, op.known.value);
-    going = value.empty() || stored(op.leaf, value);
-  };
-  const auto scanned = keyspace_->leaves.scan(from, [&](std::string_view leaf, std::string_view value) {
-    if (!leaf.starts_with(prefix)) return false;
-    while (going && has_written() && next->first < leaf) visit_written();
-    if (going && has_written() && next->first == leaf) {
-      visit_written();
-    } else if (going) {
-      going = stored(leaf, value);
-    }
-    return going;
-  });
+  const auto scanned = MergedScan(*scratch_, prefix, stored, put).run(keyspace_->leaves, from);
   if (!scanned && !scratch_->error) scratch_->error = scanned.error();
-  while (going && has_written()) visit_written();
 }
 
 }  // namespace syncline

@@ -73,6 +73,8 @@ class SYNCLINE_EXPORT Transaction {
   void append(Slot slot, const PayloadView& payloads, std::uint64_t count);
   void remove(Slot slot, const Dot& first, std::uint64_t count);
   sequence::Index& index(std::string_view object);
+  // Like index(), but returns null unless this transaction has used the index already.
+  const sequence::Index* written_index(std::string_view object) const;
 
   // Calls `visit` for each leaf whose key starts with `prefix`, in key order, until it returns false.
   // Includes this transaction's writes. `visit` must not write.

@@ -15,6 +15,7 @@
 #include "crdt/error.h"
 #include "sync/agreed/request.h"
 #include "sync/arena.h"
+#include "sync/empty_ranges.h"
 #include "sync/run_edits.h"
 #include "sync/state/keyspace_state.h"
 
@@ -48,6 +49,7 @@ struct TransactionScratch {
   RunEdits edits;
   absl::flat_hash_map<std::string_view, std::uint32_t> index;  // Places in `ops`, once there are many.
   std::map<std::string_view, std::uint32_t> by_leaf;           // Places in `ops`, sorted. Only scans fill it.
+  EmptyRanges empty_ranges;
   std::optional<Error> error;
   std::optional<ReadSet> reads;           // What was read without open(), if that is recorded.
   std::optional<ActorPrefix> removes_of;  // Set by Transaction::remove_only_of().
@@ -69,7 +71,7 @@ struct TransactionScratch {
     constexpr std::size_t kept_max = 4096;
     if (index.size() > kept_max) index.clear();
     if (!index.empty()) index.erase(index.begin(), index.end());
-    if (!by_leaf.empty()) by_leaf.clear();
+    if (!by_leaf.empty()) by_leaf.clear(), empty_ranges.clear();
     error.reset();
     reads.reset();
     removes_of.reset();

@@ -31,6 +31,11 @@ class OpenIndexes {
       return nullptr;
     return &begin_writing(*entry);
   }
+  // Returns the object's index if the open transaction has used it, and else null. Builds nothing.
+  const sequence::Index* written(const KeyspaceState& keyspace, std::string_view object) {
+    const Entry* const entry = cache_.find(&keyspace, object);
+    return entry != nullptr && entry->index && entry->change == change_ ? &*entry->index : nullptr;
+  }
   // Ends the open transaction. Unless its writes were applied, drops the indexes that it used.
   void end_change(bool is_applied) {
     if (!std::exchange(is_change_open_, false)) return;

@@ -87,6 +87,7 @@ syncline_test(file_test
     record_store_test.cc
     sample_store.h
     scan_cost_test.cc
+    sequence_cost_test.cc
   LINKS syncline::store syncline_dep::sqlite)
 target_compile_definitions(file_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Replicas that went back in time: by their store, or by their clock.
