@@ -102,7 +102,7 @@ sl_code sl_member(sl_replica* replica, sl_text id, sl_text label, int listed);
 // Opens a keyspace, and creates it if it is new.
 sl_code sl_keyspace_open(sl_replica* replica, sl_text name, sl_keyspace** keyspace);
 void sl_keyspace_free(sl_keyspace* keyspace);
-// Removes a keyspace from this replica, and ends all links. Other replicas keep the keyspace.
+// Removes a keyspace from this replica. Other replicas keep it. Only links to older versions may end.
 sl_code sl_keyspace_drop(sl_replica* replica, sl_text name);
 
 // ---- writing ----

@@ -256,7 +256,9 @@ class HubQuestion {
  private:
   void ask(absl::FunctionRef<bool(const Session&)> is_ready) {
     if (question_.members.size() > AskCount::members_max) return;
-    std::erase_if(asked_, [](const auto& each) { return !each.first->session; });
+    std::erase_if(asked_, [](const auto& each) {
+      return !each.first->session || !each.first->session->counts().has(each.second);
+    });
     for (const auto& link : state_.links.all()) {
       if (!link->session || !link->session->is_to_active_hub() || asked_.contains(link) ||
           !is_ready(*link->session))
@@ -322,7 +324,7 @@ class DeviceWaits::Wait {
   }
 
  private:
-  // The keyspace exists, because dropping it ends all sessions.
+  // The keyspace exists, because dropping it ends the questions about it.
   static Version on_disk(const ReplicaState& state, const CountTalk::Open& open) {
     return state.engine->persisted_version(*state.engine->find_keyspace(open.keyspace));
   }

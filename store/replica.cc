@@ -155,10 +155,7 @@ Result<void> drop(ReplicaState& state, std::string_view name) {
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
   if (auto noted = state.recovery.doubt(state, name); !noted) return noted;
   const Error why{Errc::closed, "the keyspace was dropped"};
-  // Sessions refer to the keyspace.
-  if (state.engine->find_keyspace(name) != nullptr) state.links.end_sessions(why);
-  if (auto dropped = state.engine->drop_keyspace(name); !dropped) return dropped;
-  state.links.follow(state.engine->generation(), why);
+  if (auto dropped = state.links.drop_keyspace(*state.engine, name, why); !dropped) return dropped;
   if (is_agreed(name)) state.agreed.forget(name);
   if (const auto found = state.slots.find(name); found != state.slots.end()) {
     KeyspaceSlot& slot = found->second;

@@ -133,9 +133,9 @@ class SYNCLINE_EXPORT Replica {
   // Returns all names, sorted.
   std::vector<std::string> keyspaces() const;
   // Removes the keyspace here; other replicas keep it. Handles on it fail with `closed` until keyspace()
-  // creates it again. All links end (Link::error()), and their peers connect again. Fails with
-  // `invalid_argument` if there is no such keyspace. ReplicaOptions::hold doesn't bring it back while this
-  // replica is open.
+  // creates it again. Links go on, except those to peers of older versions that know of the keyspace: these
+  // end (Link::error()), and their peers connect again. Fails with `invalid_argument` if there is no such
+  // keyspace. ReplicaOptions::hold doesn't bring it back while this replica is open.
   Result<void> drop_keyspace(std::string_view name);
   // Returns what this device has in a keyspace and its active hub lacks, as a JSON object. It has the whole
   // value of each key that differs so, or null if the key was removed here. Removals are found only as far as
@@ -148,8 +148,8 @@ class SYNCLINE_EXPORT Replica {
   // the moment before, and keeps no copy of that. Use it if the hubs can't accept the device's changes; see
   // docs/operations.md.
   //
-  // All links end, and the device connects again. Handles on the keyspace stay valid. Fails like only_here(),
-  // and nothing changes then. Also fails like drop_keyspace().
+  // Links go on as after drop_keyspace(). Handles on the keyspace stay valid. Fails like only_here(), and
+  // nothing changes then. Also fails like drop_keyspace().
   Result<std::string> start_over(std::string_view name);
 
   // Returns the names of keyspaces that connected peers have and this replica doesn't, sorted. To get the
@@ -207,7 +207,7 @@ class SYNCLINE_EXPORT Replica {
   // each replica with the wrong order after the keyspace was founded twice, and on a device whose requests no
   // hub accepts. Returns the data that it gave up, like Keyspace::to_json() with all types.
   //
-  // All links end, and their peers connect again. Handles stay valid. Watchers hear of no removals, but
+  // Links go on as after drop_keyspace(). Handles stay valid. Watchers hear of no removals, but
   // Keyspace::repairs() grows. The replica gets a new voter_id().
   //
   // Fails with `no_peer` unless a linked peer has the keyspace, and with `denied` on a voter unless a linked

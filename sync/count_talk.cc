@@ -51,6 +51,13 @@ void CountTalk::give_answer(const Counted& count) {
   if (open_.erase(count.number) != 0) answers_.push_back(count);
 }
 
+void CountTalk::forget(std::uint32_t mine, const std::string& keyspace) {
+  std::erase_if(
+      own_, [&](const auto& each) { return each.second.question.keyspace == mine && !each.second.answer; });
+  std::erase_if(withdrawals_, [&](const AskCount& each) { return each.keyspace == mine; });
+  std::erase_if(open_, [&](const auto& each) { return each.second.keyspace == keyspace; });
+}
+
 std::optional<Message> CountTalk::poll_message() {
   const auto take_last = [](auto& list) {
     std::optional<Message> last(std::move(list.back()));

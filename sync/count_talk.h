@@ -30,6 +30,8 @@ class SYNCLINE_EXPORT CountTalk {
   std::optional<std::uint64_t> ask(AskCount question);
   // Returns how many members the hub counted, or nothing if it hasn't answered.
   std::optional<std::size_t> answer(std::uint64_t number) const;
+  // Returns false once a question was withdrawn, or has ended with its keyspace.
+  bool has(std::uint64_t number) const { return own_.contains(number); }
   // Ends a question. Call it for each one, also after its answer.
   void withdraw(std::uint64_t number);
   // Takes an answer. Ignores it if its question was withdrawn.
@@ -45,6 +47,10 @@ class SYNCLINE_EXPORT CountTalk {
   // Returns the questions without an answer, by number.
   const std::map<std::uint64_t, Open>& open() const { return open_; }
   void give_answer(const Counted& count);
+
+  // Ends the unanswered questions about a keyspace that is no longer shared, without a message. `mine` is
+  // its index in our list.
+  void forget(std::uint32_t mine, const std::string& keyspace);
 
   // Returns the next message for the peer, or nothing.
   std::optional<Message> poll_message();

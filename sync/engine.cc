@@ -364,6 +364,7 @@ std::vector<std::string> Engine::keyspace_names() const {
 Result<void> Engine::drop_keyspace(std::string_view name) {
   KeyspaceState* const keyspace = impl_->keyspaces.find(name);
   if (keyspace == nullptr) return failure(Errc::invalid_argument, "no keyspace of that name");
+  for (KeyspaceUser* const session : impl_->sessions) session->let_go(*keyspace);
   if (impl_->source != nullptr) impl_->records.dropped.push_back(keyspace->name);
   impl_->work.forget(*keyspace, keyspace->leaves);
   for (PendingRecords::InFlight& record : impl_->records.in_flight) std::erase(record.keyspaces, keyspace);
@@ -371,7 +372,7 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
   impl_->keyspaces.remove(*keyspace);
   // This replica no longer has what it acknowledged, so it must count as another member from now on.
   if (KeyspaceState* list = find_keyspace(members_keyspace)) list->forget_self();
-  impl_->begin_sessions_anew();  // Sessions point to keyspaces.
+  ++impl_->drops;
   return {};
 }
 
@@ -518,7 +519,7 @@ std::vector<std::string> Engine::lost_leaves(const KeyspaceState& keyspace) cons
 }
 
 void Engine::set_read_only(bool on) { impl_->read_only = on; }
-std::uint64_t Engine::generation() const { return impl_->generation; }
+std::uint64_t Engine::generation() const { return impl_->generation + impl_->drops; }
 void Engine::hold(std::vector<std::string> prefixes, std::size_t keyspaces_max) {
   impl_->admission.holding = HeldKeyspaces(std::move(prefixes), keyspaces_max);
 }

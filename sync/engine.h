@@ -177,7 +177,8 @@ class SYNCLINE_EXPORT Engine {
   // Returns the names of all keyspaces, sorted.
   std::vector<std::string> keyspace_names() const;
   // Deletes this replica's copy of the keyspace. Peers keep theirs. If it is opened again, it writes under a
-  // fresh actor. All sessions become invalid, see generation().
+  // fresh actor. Sessions tell their peers and go on. A session closes instead if it has named the keyspace
+  // to a peer of an older version.
   Result<void> drop_keyspace(std::string_view name);
 
   // Begins a change, and takes its timestamp from `now.wall`. Until it is committed or destroyed, call
@@ -339,8 +340,9 @@ class SYNCLINE_EXPORT Engine {
   // while the store can't write. Later passes bring what was dropped. The caller must refuse local changes
   // itself.
   void set_read_only(bool on);
-  // Returns a number that grows whenever all sessions become invalid: when a commit fails, a keyspace is
-  // dropped, or own changes move to a fresh actor. Destroy the sessions that were created before.
+  // Returns a number that grows whenever data is taken back: when a commit fails, own changes move to a fresh
+  // actor, or a keyspace is dropped. Except after a drop, all sessions that were created before are invalid
+  // then; destroy them.
   std::uint64_t generation() const;
   // Returns whether own changes have moved to a fresh actor and the record of the move isn't on disk yet.
   // Commit it at once, for sessions send nothing until then.
@@ -377,6 +379,7 @@ class SYNCLINE_EXPORT Engine {
   friend class Council;
   friend class Seed;
   friend class Session;
+  friend struct LinkContext;
   struct Impl;
   explicit Engine(std::unique_ptr<Impl> impl);
   // Begins a change by this actor, without a limit for its size. End it with apply().

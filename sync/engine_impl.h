@@ -2,12 +2,11 @@
 #pragma once
 
 #include <deque>
+#include <list>
 #include <memory>
 #include <set>
 #include <string>
 #include <string_view>
-#include <type_traits>
-#include <utility>
 
 #include "crdt/hlc.h"
 #include "sync/engine.h"
@@ -49,13 +48,18 @@ struct PendingRecords {
 
 inline bool is_keyspace_name(std::string_view name) { return !name.empty() && name.size() <= 1024; }
 
-// Returns the inside of an engine.
-inline auto& core_of(Engine& engine);
+// A session, as the engine sees it.
+class KeyspaceUser {
+ public:
+  // Gives up all references to a keyspace that is about to be destroyed. Then the engine's last keyspace
+  // moves to its place.
+  virtual void let_go(KeyspaceState& keyspace) = 0;
+
+ protected:
+  ~KeyspaceUser() = default;
+};
 
 struct Engine::Impl {
-  static Impl& of(Engine& engine) { return *engine.impl_; }
-  friend auto& core_of(Engine& engine) { return of(engine); }
-
   Impl(EngineOptions options, LeafSource* source);
   Result<void> restore(Head head);
 
@@ -149,12 +153,11 @@ struct Engine::Impl {
   EventQueue events;
   EngineMetrics metrics;
   bool read_only = false;
-  std::uint64_t generation = 0;  // See Engine::generation().
+  std::list<KeyspaceUser*> sessions;
+  std::uint64_t generation = 0;  // Grows whenever all sessions become invalid.
+  std::uint64_t drops = 0;       // How many keyspaces were dropped.
   std::size_t moves = 0;         // How many moves of own changes to a fresh actor aren't on disk yet.
   std::uint64_t news = 0;        // See Engine::news().
 };
-
-// The name of Engine::Impl for the parts of a session, which are no friends of Engine.
-using EngineCore = std::remove_reference_t<decltype(core_of(std::declval<Engine&>()))>;
 
 }  // namespace syncline

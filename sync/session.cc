@@ -32,8 +32,7 @@ void Session::handle_timeout(Time now) {
 
 std::optional<std::string> Session::poll_frame(Time now) {
   Impl& impl = *impl_;
-  if (impl.link.engine.generation() != impl.link.generation || impl.link.engine.is_moving())
-    return std::nullopt;
+  if (impl.link.is_outdated()) return std::nullopt;
   if (impl.link.outbox.frames() == 0 && (!impl.is_open() || !impl.send_next(now))) return std::nullopt;
   std::optional<std::string> frame = impl.link.outbox.poll_frame();
   ++impl.link.metrics.frames_out;
@@ -150,10 +149,10 @@ std::optional<std::uint64_t> Session::ask_count(std::string_view keyspace, const
   if (!each->keyspace().believes()) return std::nullopt;
   AskCount addressed = question;
   addressed.keyspace = each->keyspace().terms.mine;
-  return impl.counts.ask(std::move(addressed));
+  return impl.link.counts.ask(std::move(addressed));
 }
 
-CountTalk& Session::counts() { return impl_->counts; }
+CountTalk& Session::counts() { return impl_->link.counts; }
 
 bool Session::send_proposal(const EarlyVote& proposal) {
   Impl& impl = *impl_;
@@ -175,7 +174,7 @@ bool Session::established() const { return impl_->is_open() && !impl_->is_void()
 bool Session::in_sync() const {
   if (!established() || !impl_->shared.is_ticking() || impl_->announcer.lacks_offer()) return false;
   impl_->shared.look_for_changes();
-  return impl_->shared.are_equal() && !impl_->announcer.has_news();
+  return impl_->shared.are_equal() && !impl_->announcer.has_news() && !impl_->announcer.awaits_answer();
 }
 
 std::vector<std::string> Session::offered() const {

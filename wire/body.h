@@ -69,6 +69,11 @@ class KeyspaceStreams {
   KeyspaceStream& operator[](std::uint32_t keyspace) {
     return pages_[keyspace / page_size][keyspace % page_size];
   }
+  // Frees the state of an index that the sender has withdrawn.
+  void forget(std::uint32_t keyspace) {
+    if (const auto page = pages_.find(keyspace / page_size); page != pages_.end())
+      page->second[keyspace % page_size] = {};
+  }
 
  private:
   static constexpr std::size_t page_size = 64;

@@ -112,7 +112,7 @@ struct Decoder::State {
       case MessageType::hello:
         return take(reader.getRoot<schema::Hello>(), message.emplace<Hello>());
       case MessageType::keyspaces:
-        return take(reader.getRoot<schema::KeyspacesWithAccess>(), message.emplace<Keyspaces>());
+        return take(reader.getRoot<schema::KeyspacesWithDrop>(), message.emplace<Keyspaces>());
       case MessageType::tick: {
         const auto root = reader.getRoot<schema::Tick>();
         message = Tick{.hash = {root.getLow(), root.getHigh()}};
@@ -216,7 +216,14 @@ struct Decoder::State {
   }
 
   // Fields that a message or an older peer leaves out read as empty.
-  Result<void> take(schema::KeyspacesWithAccess::Reader root, Keyspaces& keyspaces) const {
+  Result<void> take(schema::KeyspacesWithDrop::Reader root, Keyspaces& keyspaces) {
+    keyspaces.answers_drop = root.getAnswersDrop();
+    Keyspaces::Withdrawn withdrawn{.index = root.getWithdrawnIndex()};
+    if (auto ok = take_text(root.getWithdrawnName(), withdrawn.name, limits.text_bytes_max); !ok) return ok;
+    if (!withdrawn.name.empty()) {
+      streams.forget(withdrawn.index);
+      keyspaces.withdrawn = std::move(withdrawn);
+    }
     if (auto ok = take_texts(root.getNames(), keyspaces.names, limits, limits.keyspaces_max); !ok) return ok;
     const std::string_view access = view(root.getAccess());
     if (!access.empty() && access.size() != keyspaces.names.size())

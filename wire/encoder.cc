@@ -114,11 +114,32 @@ struct Encoder::State {
   }
 
   std::vector<std::string> encode(const Keyspaces& keyspaces) {
+    if (keyspaces.withdrawn || keyspaces.answers_drop) return encode_with_drop(keyspaces);
     if (!keyspaces.access.empty()) return encode_with_access(keyspaces);
     if (!keyspaces.hashes.empty()) return encode_with_hashes(keyspaces);
     return build<schema::Keyspaces>(
         MessageType::keyspaces, list_words(keyspaces.names), [&](schema::Keyspaces::Builder root) {
           fill(root.initNames(static_cast<unsigned>(keyspaces.names.size())), keyspaces.names);
+        });
+  }
+
+  std::vector<std::string> encode_with_drop(const Keyspaces& keyspaces) {
+    for (const Digest& hash : keyspaces.hashes) put_digest(body, hash);
+    std::string access;
+    for (const Access each : keyspaces.access) access.push_back(static_cast<char>(each));
+    const Keyspaces::Withdrawn withdrawn = keyspaces.withdrawn.value_or(Keyspaces::Withdrawn());
+    if (keyspaces.withdrawn) streams.forget(withdrawn.index);
+    return build<schema::KeyspacesWithDrop>(
+        MessageType::keyspaces,
+        list_words(keyspaces.names) + words_for(body.size()) + words_for(access.size()) +
+            words_for(withdrawn.name.size()),
+        [&](schema::KeyspacesWithDrop::Builder root) {
+          fill(root.initNames(static_cast<unsigned>(keyspaces.names.size())), keyspaces.names);
+          root.setHashes(as_data(body));
+          root.setAccess(as_data(access));
+          root.setWithdrawnName(as_data(withdrawn.name));
+          root.setWithdrawnIndex(withdrawn.index);
+          root.setAnswersDrop(keyspaces.answers_drop);
         });
   }
 

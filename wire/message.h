@@ -140,6 +140,7 @@ struct Hello {
   static constexpr std::uint16_t reads_offers = 128;         // Offers and receipts in Prints.
   static constexpr std::uint16_t reads_headers_apart = 256;  // Chunks with the headers of texts at their end.
   static constexpr std::uint16_t reads_seeds = 512;          // Seeds from a device that may only write.
+  static constexpr std::uint16_t reads_drops = 1024;         // Keyspaces that withdraw a name.
 
   std::uint16_t protocol = 1;
   std::uint16_t reads = 0;
@@ -174,6 +175,16 @@ struct Keyspaces {
   std::vector<Digest> hashes;
   // What the receiver may do in each keyspace. Empty if it may do everything.
   std::vector<Access> access;
+
+  // The rest is only for peers with Hello::reads_drops.
+  struct Withdrawn {
+    std::uint32_t index = 0;  // Its place in the sender's list, which is never used again.
+    std::string name;
+  };
+  // Takes a name off the list, before `names` are added.
+  std::optional<Withdrawn> withdrawn{};
+  // Answers the receiver's oldest message that withdrew a name and was no answer itself.
+  bool answers_drop = false;
 };
 
 // One hash over the digest pairs of all keyspaces that both peers serve (layer L0).

@@ -39,6 +39,16 @@ struct KeyspacesWithAccess {
   access @2 :Data;  # One byte for each name, an Access. Empty stands for full access.
 }
 
+# Extends KeyspacesWithAccess. Only sent to peers that read drops.
+struct KeyspacesWithDrop {
+  names @0 :List(Data);
+  hashes @1 :Data;
+  access @2 :Data;
+  withdrawnName @3 :Data;  # Empty if none is withdrawn.
+  withdrawnIndex @4 :UInt32;
+  answersDrop @5 :Bool;
+}
+
 struct Tick {
   low @0 :UInt64;
   high @1 :UInt64;

@@ -42,4 +42,17 @@ void Links::follow(std::uint64_t generation, const Error& why) {
   if (std::exchange(generation_, generation) != generation) end_sessions(why);
 }
 
+Result<void> Links::drop_keyspace(Engine& engine, std::string_view name, const Error& why) {
+  follow(engine.generation(), why);
+  std::vector<LinkState*> established;
+  for (const auto& link : all_)
+    if (link->session && link->session->established()) established.push_back(link.get());
+  if (auto dropped = engine.drop_keyspace(name); !dropped) return dropped;
+  generation_ = engine.generation();
+  for (LinkState* const link : established)
+    if (!link->session->established()) link->end_session(why);
+  wake_later();
+  return {};
+}
+
 }  // namespace syncline

@@ -68,6 +68,8 @@ class Links {
   // Engine::generation().
   void follow(std::uint64_t generation, const Error& why);
   bool follows(std::uint64_t generation) const { return generation == generation_; }
+  // Drops a keyspace from the engine. Ends only the sessions whose peers are too old to hear of that.
+  Result<void> drop_keyspace(Engine& engine, std::string_view name, const Error& why);
 
  private:
   std::vector<std::shared_ptr<LinkState>> all_;

@@ -26,20 +26,27 @@ bool KeyspaceAnnouncer::is_served(const std::string& name) const {
 
 void KeyspaceAnnouncer::announce_news() {
   std::vector<KeyspaceState*> fresh;
-  const auto all = link_.core.keyspaces.all();
-  for (; keyspaces_seen_ < all.size(); ++keyspaces_seen_) {
-    KeyspaceState* const each = all[keyspaces_seen_].get();
-    if (link_.peer.rules().needs_answer(each->name)) {
-      access_questions_.push_back(each->name);
-    } else if (is_served(each->name)) {
-      fresh.push_back(each);
+  const auto look_at = [&](KeyspaceState& each) {
+    if (link_.peer.rules().needs_answer(each.name)) {
+      access_questions_.push_back(each.name);
+    } else if (is_served(each.name)) {
+      fresh.push_back(&each);
     }
+  };
+  for (const std::string& name : std::exchange(skipped_, {})) {
+    KeyspaceState* const each = link_.engine.find_keyspace(name);
+    if (each != nullptr && each->place < keyspaces_seen_) look_at(*each);
   }
+  const auto all = link_.core.keyspaces.all();
+  for (; keyspaces_seen_ < all.size(); ++keyspaces_seen_) look_at(*all[keyspaces_seen_]);
   announce(std::move(fresh));
 }
 
 // Sends the names of these keyspaces, sorted.
 void KeyspaceAnnouncer::announce(std::vector<KeyspaceState*> fresh) {
+  std::erase_if(fresh, [this](const KeyspaceState* each) {
+    return withdrawn_.contains(each->name) || shared_.lists().has_announced(each->place);
+  });
   std::sort(fresh.begin(), fresh.end(),
             [](const KeyspaceState* a, const KeyspaceState* b) { return a->name < b->name; });
   // The peer compares when the first message arrives, so all names should fit into it.
@@ -52,15 +59,63 @@ void KeyspaceAnnouncer::announce(std::vector<KeyspaceState*> fresh) {
       bytes = 0;
     }
     bytes += keyspace->name.size() + name_bytes;
-    message.names.push_back(keyspace->name);
-    message.hashes.push_back(tick_part(*keyspace));
-    if (link_.peer.rules().is_limited()) message.access.push_back(link_.peer.rules().of(keyspace->name));
+    add_name(*keyspace, message);
   }
   if (shared_.lists().announced() == 0 || !message.names.empty()) link_.outbox.send(message);
   for (KeyspaceState* const keyspace : fresh) shared_.list_here(*keyspace);
 }
 
+void KeyspaceAnnouncer::add_name(const KeyspaceState& keyspace, Keyspaces& message) const {
+  message.names.push_back(keyspace.name);
+  message.hashes.push_back(tick_part(keyspace));
+  if (link_.peer.rules().is_limited()) message.access.push_back(link_.peer.rules().of(keyspace.name));
+}
+
+bool KeyspaceAnnouncer::withdraw(const KeyspaceState& dropped) {
+  const std::uint32_t index = shared_.unlist_here(dropped);
+  const KeyspaceState& last = *link_.core.keyspaces.all().back();
+  shared_.move_last(last.place, dropped.place);
+  if (last.place >= keyspaces_seen_ && dropped.place < keyspaces_seen_) skipped_.insert(last.name);
+  keyspaces_seen_ = std::min<std::size_t>(keyspaces_seen_, last.place);
+  if (index == KeyspaceLists::none) return true;
+  if (!link_.peer.reads(Hello::reads_drops)) return false;
+  unanswered_.push_back(dropped.name);
+  withdrawn_.insert(dropped.name);
+  link_.outbox.send(Keyspaces{.withdrawn = {{index, dropped.name}}});
+  return true;
+}
+
+// Answers a withdrawal of the peer. If the keyspace was shared, the answer also lists it under a new index.
+// One message does both, so that the peer never thinks that we lack the keyspace.
+Result<void> KeyspaceAnnouncer::handle_drop(const Keyspaces::Withdrawn& withdrawn) {
+  const bool was_shared = shared_.number_of(withdrawn.name) != KeyspaceLists::none;
+  KeyspaceState* const here = was_shared ? link_.engine.find_keyspace(withdrawn.name) : nullptr;
+  Keyspaces answer{.answers_drop = true};
+  if (here != nullptr) {
+    answer.withdrawn = {shared_.unlist_here(*here), here->name};
+    add_name(*here, answer);
+  }
+  if (auto unlisted = shared_.unlist_there(withdrawn); !unlisted) return unlisted;
+  link_.outbox.send(answer);
+  if (here != nullptr) shared_.list_here(*here);
+  return {};
+}
+
+Result<void> KeyspaceAnnouncer::handle_answer(const Keyspaces& answer) {
+  if (unanswered_.empty()) return failure(Errc::malformed, "an answer without a withdrawal");
+  skipped_.insert(withdrawn_.extract(unanswered_.front()));
+  unanswered_.pop_front();
+  return answer.withdrawn ? shared_.unlist_there(*answer.withdrawn) : Result<void>();
+}
+
 Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
+  // Each withdrawal leaves an unused slot behind.
+  if (keyspaces.withdrawn && ++withdrawals_heard_ > link_.options.limits.list_entries_max)
+    return failure(Errc::limit, "too many keyspaces were dropped on one link: connect again");
+  if (keyspaces.answers_drop || keyspaces.withdrawn) {
+    auto handled = keyspaces.answers_drop ? handle_answer(keyspaces) : handle_drop(*keyspaces.withdrawn);
+    if (!handled) return handled;
+  }
   if (shared_.lists().heard() + keyspaces.names.size() > link_.options.limits.keyspaces_max)
     return failure(Errc::limit, "too many keyspaces");
   shared_.expect(keyspaces.names.size());

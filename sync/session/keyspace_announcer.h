@@ -1,10 +1,20 @@
 // Tells the peer which keyspaces it may sync, and takes the peer's list. Opens what only the peer has, if
 // this replica holds such keyspaces.
 //
+// A keyspace that is dropped goes through these states:
+//
+//   listed -> withdrawn -> answered -> listed again, under a new index, if it is opened again
+//
+// Until the peer answers, its messages may still be about the old copy. So they are ignored, and the name
+// isn't listed again. With its answer, the peer moves its own entry to a new index, so that both ends begin
+// with empty dictionaries.
+//
 // Internal to sync/.
 #pragma once
 
 #include <cstddef>
+#include <deque>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,12 +32,17 @@ class KeyspaceAnnouncer {
   // Returns whether the peer may learn of this keyspace.
   bool is_served(const std::string& name) const;
   // Returns whether keyspaces were opened since announce_news().
-  bool has_news() const { return keyspaces_seen_ != link_.core.keyspaces.size(); }
+  bool has_news() const { return keyspaces_seen_ != link_.core.keyspaces.size() || !skipped_.empty(); }
   // Announces these keyspaces. The first call sends a list even if it is empty.
   void announce_news();
+  // Takes a keyspace off the list before the engine destroys it. Returns false if the peer must hear of that
+  // and can't read the message.
+  [[nodiscard]] bool withdraw(const KeyspaceState& dropped);
+  // Returns whether the peer hasn't answered a withdrawal yet.
+  bool awaits_answer() const { return !unanswered_.empty(); }
 
   // ---- the peer's list ----
-  // Fails if the list is too long, or has an impossible or a repeated name.
+  // Fails if the list is too long, has an impossible or a repeated name, or lacks one that is withdrawn.
   Result<void> handle(const Keyspaces& keyspaces, Time now);
   // Returns whether there was no room for a keyspace from the peer's list that should be held.
   bool lacks_offer() const { return lacks_offer_; }
@@ -42,12 +57,19 @@ class KeyspaceAnnouncer {
 
  private:
   void announce(std::vector<KeyspaceState*> fresh);
+  void add_name(const KeyspaceState& keyspace, Keyspaces& message) const;
+  Result<void> handle_drop(const Keyspaces::Withdrawn& withdrawn);
+  Result<void> handle_answer(const Keyspaces& answer);
   bool take_offer(const std::string& name, Time now);
 
   LinkContext& link_;
   SharedKeyspaces& shared_;
 
-  std::size_t keyspaces_seen_ = 0;  // How many of the engine's keyspaces were announced or skipped.
+  std::size_t keyspaces_seen_ = 0;      // How many of the engine's keyspaces were announced or skipped.
+  std::set<std::string> skipped_;       // Keyspaces among those that need another look.
+  std::deque<std::string> unanswered_;  // Names that we withdrew, in that order...
+  std::set<std::string> withdrawn_;     // ...and the same ones, sorted.
+  std::size_t withdrawals_heard_ = 0;
   std::vector<std::string> access_questions_;
   bool lacks_offer_ = false;
 };

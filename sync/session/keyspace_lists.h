@@ -2,7 +2,7 @@
 //
 // Each end appends to its own list as it opens keyspaces. A keyspace on both lists is shared, and gets a
 // number on this link. A name that only the peer has listed is an offer, for this replica may open the
-// keyspace later.
+// keyspace later. An end may withdraw a name, but never uses its index or number again.
 //
 // Internal to sync/.
 #pragma once
@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -67,6 +68,33 @@ class KeyspaceLists {
     offered_bytes_ += name.size();
     theirs_.push_back(none);
     return std::optional<Match>();
+  }
+
+  // Takes our keyspace at this place off our list. Returns the index that it had, or `none`. If it is shared,
+  // call unmatch() first.
+  std::uint32_t withdraw(std::uint32_t place) {
+    return place < mine_.size() ? std::exchange(mine_[place], {}).index : none;
+  }
+  // Turns the peer's entry for a shared keyspace into an offer again.
+  void unmatch(std::string_view name, const Offer& offered) {
+    theirs_[offered.index] = none;
+    offers_.emplace(std::string(name), offered);
+    offered_bytes_ += name.size();
+  }
+  // Takes an offer off the peer's list. Fails as `malformed` if the list has no such entry.
+  Result<void> withdraw_offer(std::string_view name, std::uint32_t index) {
+    const auto offer = offers_.find(name);
+    if (offer == offers_.end() || offer->second.index != index)
+      return failure(Errc::malformed, "the peer withdrew a keyspace that it hadn't listed");
+    offered_bytes_ -= name.size();
+    offers_.erase(offer);
+    return {};
+  }
+  // Notes that the engine moves its last keyspace to the place of one that was withdrawn.
+  void move_last(std::uint32_t last, std::uint32_t place) {
+    if (last >= mine_.size()) return;
+    mine_[place] = mine_[last];
+    mine_.resize(last);
   }
 
   // Makes room for more names on the peer's list.

@@ -14,18 +14,20 @@
 #include "sync/session/agenda.h"
 #include "sync/session/change_translator.h"
 #include "sync/session/outbox.h"
+#include "sync/session/request_queue.h"
 #include "sync/session/session_peer.h"
 #include "sync/session/version_questions.h"
 
 namespace syncline {
 
 struct LinkContext {
-  LinkContext(Engine& of, SessionOptions chosen)
+  LinkContext(Engine& of, SessionOptions chosen, Time now = {})
       : engine(of),
-        core(core_of(of)),
+        core(*of.impl_),
         options(sorted(std::move(chosen))),
-        generation(of.generation()),
+        generation(core.generation),
         outbox(options.limits),
+        requests(now.monotonic),
         borrower(options.pass_timeout) {}
 
   // Returns whether the engine has taken back changes that the peer may have heard of. Then the session must
@@ -33,7 +35,7 @@ struct LinkContext {
   bool is_outdated() const { return core.generation != generation || core.moves > 0; }
 
   Engine& engine;
-  EngineCore& core;
+  Engine::Impl& core;
   const SessionOptions options;    // With sorted `keyspaces`.
   const std::uint64_t generation;  // The engine's, when the link began.
 
@@ -41,6 +43,8 @@ struct LinkContext {
   Outbox outbox;
   Agenda agenda;               // Which keyspaces to look at, by number.
   VersionQuestions questions;  // About keyspaces, by number.
+  CountTalk counts;
+  RequestQueue requests;
   PassBorrower borrower;
   ChangeTranslator translator;
   std::size_t stranger_total = 0;  // Kept by Strangers. At most SessionOptions::strangers_max.

@@ -12,7 +12,11 @@ namespace syncline {
 template <class AboutKeyspace>
 Result<void> Session::Impl::route(const AboutKeyspace& message, Time now) {
   KeyspaceSession* const each = shared.find_listed(message.keyspace);
-  if (each == nullptr) return failure(Errc::malformed, "a keyspace that isn't shared");
+  if (each == nullptr) {
+    // The peer may have sent it before it heard of a drop.
+    if (announcer.awaits_answer() && message.keyspace < shared.lists().heard()) return {};
+    return failure(Errc::malformed, "a keyspace that isn't shared");
+  }
   each->meet_strangers();
   Result<void> handled;
   if constexpr (requires { message.definitions; }) handled = each->define(message.definitions);
@@ -41,11 +45,11 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const Status& status, Time
 }
 
 Result<void> Session::Impl::on(KeyspaceSession& each, const AskCount& ask, Time) {
-  return counts.handle(each.keyspace().state.name, ask);
+  return link.counts.handle(each.keyspace().state.name, ask);
 }
 
 Result<void> Session::Impl::on(const Counted& count, Time) {
-  counts.handle(count);
+  link.counts.handle(count);
   return {};
 }
 

@@ -35,6 +35,10 @@ class RequestQueue {
   bool empty() const { return waiting_.empty(); }
   const Waiting& front() const { return waiting_.front(); }
   void pop() { waiting_.pop_front(); }
+  // Drops the requests about a keyspace that is no longer shared.
+  void forget(std::uint32_t number) {
+    std::erase_if(waiting_, [number](const Waiting& each) { return each.number == number; });
+  }
 
   // ---- the peer's requests ----
   // Counts a request of the peer. Returns false if too many came.

@@ -19,18 +19,18 @@ bool Session::Impl::ask(std::string_view keyspace, std::string_view leaf, std::s
   KeyspaceState& asked = each->keyspace().state;
   Ask fresh{each->keyspace().terms.mine, asked.actors[link.core.writer(asked)], std::string(leaf),
             std::string(request)};
-  return requests.add(each->number(), std::move(fresh));
+  return link.requests.add(each->number(), std::move(fresh));
 }
 
 bool Session::Impl::send_ask(Time now) {
-  if (requests.empty()) return false;
+  if (link.requests.empty()) return false;
   // Sends our changes first. The peer decides by the data that it has, and without them the request may look
   // unnecessary.
-  KeyspaceSession& each = shared.open(requests.front().number);
+  KeyspaceSession& each = shared.open(link.requests.front().number);
   each.meet_strangers();
   if (each.send_push(now)) return true;
-  link.outbox.send(requests.front().ask);
-  requests.pop();
+  link.outbox.send(link.requests.front().ask);
+  link.requests.pop();
   ++link.metrics.asks_out;
   return true;
 }
@@ -38,7 +38,7 @@ bool Session::Impl::send_ask(Time now) {
 Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) {
   ++link.metrics.asks_in;
   const bool may_ask = each.keyspace().terms.peer >= Access::write && link.peer.rules().covers(ask.asker);
-  const bool taken = may_ask && requests.admit(now.monotonic) && !link.core.read_only &&
+  const bool taken = may_ask && link.requests.admit(now.monotonic) && !link.core.read_only &&
                      link.core.events.add(Asked{each.keyspace().state.name, ask.asker, ask.leaf, ask.bytes});
   if (!taken) ++link.metrics.asks_dropped;
   return {};

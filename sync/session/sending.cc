@@ -6,25 +6,31 @@
 namespace syncline {
 
 Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
-    : link(engine, std::move(options)),
+    : link(engine, std::move(options), now),
       decoder(link.options.limits),
       shared(link),
       announcer(link, shared),
-      requests(now.monotonic) {
+      in_engine(link.core.sessions.insert(link.core.sessions.end(), this)) {
   Hello hello;
   hello.cluster = link.options.cluster;
   hello.node = link.options.node;
   hello.address = link.options.address;
   hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
                 Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
-                Hello::reads_headers_apart | Hello::reads_seeds;
+                Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops;
   hello.attached = link.options.attached;
   link.outbox.send(hello);
 }
 
 Session::Impl::~Impl() {
-  // After the engine started a new generation, the keyspaces may be gone.
+  link.core.sessions.erase(in_engine);
+  // A new generation has reset what the keyspaces know of links, and let_go() no longer follows them.
   if (link.core.generation == link.generation) shared.end();
+}
+
+void Session::Impl::let_go(KeyspaceState& keyspace) {
+  if (link.core.generation != link.generation || announcer.withdraw(keyspace)) return;
+  static_cast<void>(close(Errc::closed, "a keyspace was dropped: connect again"));
 }
 
 Result<void> Session::Impl::close(Errc code, std::string reason) {
@@ -45,7 +51,7 @@ bool Session::Impl::send_next(Time now) {
   }
   shared.look_for_changes();
   if (send_ask(now)) return true;
-  if (const auto message = counts.poll_message()) {
+  if (const auto message = link.counts.poll_message()) {
     link.outbox.send(*message);
     return true;
   }

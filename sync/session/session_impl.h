@@ -1,6 +1,6 @@
 // The inside of a session. It routes the peer's messages and orders the senders; its parts do the work.
 //
-//   Session::Impl         the greeting, the end, and requests about single objects
+//   Session::Impl         the greeting, the end, and routing
 //     KeyspaceAnnouncer   which keyspaces both ends serve
 //     SharedKeyspaces     which keyspaces need attention; ticks
 //       KeyspaceSession   one busy keyspace, with a part for each role
@@ -11,23 +11,25 @@
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <string>
 #include <string_view>
 
 #include "sync/session.h"
 #include "sync/session/keyspace_announcer.h"
 #include "sync/session/link_context.h"
-#include "sync/session/request_queue.h"
 #include "sync/session/shared_keyspaces.h"
 
 namespace syncline {
 
-struct Session::Impl {
+struct Session::Impl final : KeyspaceUser {
   // greeting -> open -> closed, or greeting -> closed
   enum class State : std::uint8_t { greeting, open, closed };
 
   Impl(Engine& engine, SessionOptions options, Time now);
   ~Impl();
+
+  void let_go(KeyspaceState& keyspace) override;
 
   bool is_closed() const { return state == State::closed; }
   bool is_open() const { return state == State::open; }
@@ -73,8 +75,7 @@ struct Session::Impl {
   Decoder decoder;
   SharedKeyspaces shared;
   KeyspaceAnnouncer announcer;
-  RequestQueue requests;
-  CountTalk counts;
+  std::list<KeyspaceUser*>::iterator in_engine;  // Its entry in the engine's sessions.
 };
 
 }  // namespace syncline

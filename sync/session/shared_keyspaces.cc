@@ -13,11 +13,15 @@ SharedKeyspaces::SharedKeyspaces(LinkContext& link)
       ticks_(link.options.tick_interval) {}
 
 void SharedKeyspaces::end() {
-  for (const Slot& slot : slots_) {
-    if (slot.state == Slot::State::open) slot.session->end();
-    if (slot.state == Slot::State::resting) slot.keyspace->own_work.close_link();
-    if (slot.terms.peer < Access::carry) slot.keyspace->safe.remove_device();
-  }
+  for (const Slot& slot : slots_)
+    if (slot.state != Slot::State::dropped) leave(slot);
+}
+
+// Tells the keyspace that this link no longer serves it.
+void SharedKeyspaces::leave(const Slot& slot) {
+  if (slot.state == Slot::State::open) slot.session->end();
+  if (slot.state == Slot::State::resting) slot.keyspace->own_work.close_link();
+  if (slot.terms.peer < Access::carry) slot.keyspace->safe.remove_device();
 }
 
 // ---- the lists of both ends ----
@@ -37,6 +41,7 @@ Result<void> SharedKeyspaces::list_there(std::string_view name, KeyspaceState* h
 void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& match) {
   Slot& slot = slots_.emplace_back();
   slot.keyspace = &state;
+  slot.theirs = match.theirs;
   slot.terms = {match.number, match.mine, link_.peer.rules().of(state.name), match.access};
   if (slot.terms.peer < Access::carry) {
     state.safe.add_device();
@@ -48,6 +53,8 @@ void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& ma
   ++unmet_;
   ++unequal_;
   count(slot);
+  // Callers may still wait for an answer, and the new one covers their questions.
+  if (to_ask_again_.erase(state.name) != 0) link_.questions.ask(match.number);
   // If this store has changes that no peer acknowledged, they must be compared with the peer's first
   // (own_work_gate.h).
   if (match.hash == slot.counted && state.own_work.all_sent()) {
@@ -60,6 +67,34 @@ void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& ma
     each.ask_for_status();
     look_at(each);
   }
+}
+
+std::uint32_t SharedKeyspaces::unlist_here(const KeyspaceState& state) {
+  if (const std::uint32_t number = lists_.at_place(state.place); number != KeyspaceLists::none)
+    unshare(slots_[number]);
+  return lists_.withdraw(state.place);
+}
+
+void SharedKeyspaces::unshare(Slot& slot) {
+  collect_expired();
+  leave(slot);
+  const std::string& name = slot.keyspace->name;
+  const std::uint32_t number = slot.terms.number;
+  lists_.unmatch(name, {.index = slot.theirs, .access = slot.terms.here});
+
+  if (link_.questions.forget(number)) to_ask_again_.insert(name);
+  link_.counts.forget(slot.terms.mine, name);
+  link_.requests.forget(number);
+  link_.peer.end_adoption(name);
+  link_.agenda.set_due(number, Agenda::never);
+
+  const bool is_unmet = slot.state == Slot::State::unmet;
+  if (is_unmet) --unmet_;
+  if (is_unmet || (slot.state == Slot::State::open && !slot.session->is_equal())) --unequal_;
+  restless_.erase(number);
+  tick_sum_ -= slot.counted;
+  ++dropped_;
+  slot = {.state = Slot::State::dropped};
 }
 
 // ---- one keyspace ----
@@ -221,6 +256,10 @@ SharedKeyspaces::Millis SharedKeyspaces::due() {
 bool SharedKeyspaces::send_next(Time now) {
   Agenda& agenda = link_.agenda;
   while (!agenda.empty() || meet_next()) {
+    if (is_dropped(agenda.front())) {
+      agenda.finish_front();
+      continue;
+    }
     KeyspaceSession& each = open(agenda.front());
     ++link_.metrics.keyspaces_looked_at;
     const bool sent = each.send_next(now);

@@ -12,6 +12,8 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "absl/container/btree_set.h"
@@ -41,8 +43,16 @@ class SharedKeyspaces {
   // KeyspaceLists::offer().
   Result<void> list_there(std::string_view name, KeyspaceState* here, const std::optional<Digest>& hash,
                           Access access);
+  // Takes a keyspace off our list. If it is shared, ends that and keeps the peer's entry as an offer. Returns
+  // the index that it had, or KeyspaceLists::none.
+  std::uint32_t unlist_here(const KeyspaceState& state);
+  // Takes a name that isn't shared off the peer's list. Fails like KeyspaceLists::withdraw_offer().
+  Result<void> unlist_there(const Keyspaces::Withdrawn& withdrawn) {
+    return lists_.withdraw_offer(withdrawn.name, withdrawn.index);
+  }
+  void move_last(std::uint32_t last, std::uint32_t place) { lists_.move_last(last, place); }
   void expect(std::size_t names) { lists_.expect(names); }
-  bool empty() const { return slots_.empty(); }
+  bool empty() const { return slots_.size() == dropped_; }
 
   // ---- one keyspace ----
   KeyspaceSession& open(std::uint32_t number);
@@ -94,15 +104,17 @@ class SharedKeyspaces {
   static constexpr std::size_t silent_ticks_max = 5;
 
   struct Slot {
-    // unmet -> open -> resting -> open ...
+    // unmet -> open -> resting -> open ..., and from each of them -> dropped
     enum class State : std::uint8_t {
       unmet,    // It wasn't compared yet.
       open,     // It has a session.
       resting,  // Both sides are equal, and there is nothing to do.
+      dropped,  // One side withdrew it. If it is shared again, it gets a new slot.
     };
 
     KeyspaceState* keyspace = nullptr;
     KeyspaceTerms terms;
+    std::uint32_t theirs = 0;  // Its index in the peer's list.
     State state = State::unmet;
     Digest counted;                            // Its part of `tick_sum_`.
     std::unique_ptr<KeyspaceSession> session;  // Null unless open.
@@ -110,6 +122,9 @@ class SharedKeyspaces {
   };
 
   void share(KeyspaceState& state, const KeyspaceLists::Match& match);
+  void unshare(Slot& slot);
+  static void leave(const Slot& slot);
+  bool is_dropped(std::uint32_t number) const { return slots_[number].state == Slot::State::dropped; }
   KeyspaceSession& open_slot(Slot& slot);
   KeyspaceSession* find_number(std::uint32_t number);
   const KeyspaceSession* find_open(const KeyspaceState* state) const;
@@ -129,6 +144,8 @@ class SharedKeyspaces {
   absl::btree_set<std::uint32_t> restless_;  // Those that aren't at rest. Looked at with each tick.
   std::size_t unequal_ = 0;                  // How many aren't known to be equal.
   std::size_t unmet_ = 0;                    // How many weren't compared yet.
+  std::size_t dropped_ = 0;                  // How many slots are out of use.
+  std::set<std::string> to_ask_again_;       // Dropped keyspaces about whose version we had asked.
   std::uint64_t changes_seen_;               // Place in the engine's KeyspaceWork::changes.
   std::uint64_t members_seen_;               // ListedMembers::revision when the list was last looked at.
 

@@ -93,8 +93,10 @@ void SharedKeyspaces::doubt(bool silent) {
   // The next keyspaces follow at the next silent tick.
   silent_ticks_ = silent_ticks_max - 1;
   for (std::size_t left = std::min(meets_max, slots_.size()); left > 0; --left) {
-    open(next_doubted_).ask_for_status();
-    link_.agenda.call(next_doubted_);
+    if (!is_dropped(next_doubted_)) {
+      open(next_doubted_).ask_for_status();
+      link_.agenda.call(next_doubted_);
+    }
     next_doubted_ = static_cast<std::uint32_t>((next_doubted_ + 1) % slots_.size());
   }
 }

@@ -81,6 +81,14 @@ class VersionQuestions {
     return std::any_of(all_.begin(), all_.end(), [](const auto& each) { return each.second.owed != 0; });
   }
 
+  // Forgets a keyspace that is no longer shared. Returns whether we had asked about it.
+  bool forget(std::uint32_t keyspace) {
+    const Talk* const talk = find(keyspace);
+    const bool has_asked = talk != nullptr && (talk->due != 0 || talk->sent != 0);
+    all_.erase(keyspace);
+    return has_asked;
+  }
+
   // Returns whether nothing is left to send about the keyspace.
   bool is_idle(std::uint32_t keyspace) const {
     const auto talk = all_.find(keyspace);

@@ -54,6 +54,7 @@ syncline_test(link_test
     agreed_test.cc
     child.h
     copies.h
+    drop_test.cc
     file_fixture.h
     harness.h
     link_test.cc

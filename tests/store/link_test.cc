@@ -371,13 +371,13 @@ TEST_F(LinkTest, AStoreBelongsToTheClusterItWasBoundTo) {
   EXPECT_FALSE(ada.connect(options, nullptr)->error());
 }
 
-TEST_F(LinkTest, DroppedKeyspacesEndLinksAndComeBackFromPeers) {
+TEST_F(LinkTest, DroppedKeyspacesComeBackFromPeers) {
   must(adas.update([](auto& tx) { tx.reg("r").set(1); }));
   {
     Wire wire(clock, ada, bob);
     ASSERT_TRUE(wire.sync());
     must(ada.drop_keyspace("shop"));
-    ASSERT_TRUE(wire.a().error());
+    ASSERT_FALSE(wire.a().error());
   }
   EXPECT_EQ(code_of(adas.reg("r").value()), "closed");
   EXPECT_EQ(code_of(adas.update([](auto&) {})), "closed");

@@ -49,7 +49,7 @@ TEST_F(StartOver, ReturnsWhatOnlyTheDeviceHadAndTakesTheStateOfTheHub_R_AE_5) {
   EXPECT_EQ(must(till.only_here("shop")), only_here);
 
   EXPECT_EQ(must(till.start_over("shop")), only_here);
-  ASSERT_TRUE(up->error());
+  ASSERT_FALSE(up->error());
   connect();
   EXPECT_EQ(must(shop.to_json()), R"({"cake":3,"tea":2})");
   EXPECT_EQ(must(till.only_here("shop")), "{}");

@@ -104,6 +104,41 @@ TEST(Engine, ADroppedKeyspaceComesBackUnderAFreshActor) {
   EXPECT_EQ(b.content().size(), 2U);
 }
 
+TEST(Engine, AQuestionIsAnsweredAfterThePeerDroppedTheKeyspaceAndOpenedItAgain) {
+  TestClock clock;
+  Peer a(1), b(2);
+  a.put(clock, {k});
+  Link link(clock, a, b);
+  link.run(milliseconds(300));
+  const std::uint64_t question = link.session(0).ask_version("shop").value();
+  link.collect(0);
+  ASSERT_TRUE(b.engine->drop_keyspace("shop").has_value());
+  link.run(milliseconds(300));
+  EXPECT_EQ(link.session(0).answer("shop", question), std::nullopt);
+  EXPECT_FALSE(link.session(0).peer_has("shop", a.version()));
+  EXPECT_FALSE(link.session(0).peer_lists("shop"));
+  b.shop = *b.engine->open_keyspace("shop");
+  link.run(milliseconds(300));
+  EXPECT_EQ(link.session(0).answer("shop", question), a.version());
+}
+
+TEST(Engine, ADropEndsQuestionsAboutMembersOnBothSides) {
+  for (const std::size_t dropping : {0U, 1U}) {
+    TestClock clock;
+    Peer hub(1), device(2);
+    Link link(clock, hub, device, {}, true);
+    link.run(milliseconds(300));
+    const AskCount question{.kind = AskCount::Kind::have_all, .needed = 1, .members = {7}};
+    const std::uint64_t number = link.session(1).ask_count("shop", question).value();
+    link.settle();
+    ASSERT_EQ(link.session(0).counts().open().size(), 1U);
+    ASSERT_TRUE((dropping == 0 ? hub : device).engine->drop_keyspace("shop").has_value());
+    link.settle();
+    EXPECT_TRUE(link.session(0).counts().open().empty());
+    EXPECT_FALSE(link.session(1).counts().has(number));
+  }
+}
+
 TEST(Engine, AKnownChangeIsADuplicate) {
   TestClock clock;
   Peer a(1), b(2), c(3);

@@ -18,6 +18,7 @@ struct SessionInspector {
     Digest sum;
     std::size_t unequal = 0;
     for (std::uint32_t number = 0; number < shared.slots_.size(); ++number) {
+      if (shared.is_dropped(number)) continue;
       const KeyspaceState& state = *shared.slots_[number].keyspace;
       sum += tick_part(state);
       if (shared.slots_[number].state == SharedKeyspaces::Slot::State::unmet) {

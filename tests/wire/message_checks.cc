@@ -98,6 +98,8 @@ class Describer {
   void operator()(const Keyspaces& keyspaces) {
     list("keyspaces", keyspaces.names);
     for (const Digest& hash : keyspaces.hashes) add("hash", hash.low, hash.high);
+    if (keyspaces.withdrawn) add("withdrawn", keyspaces.withdrawn->index, keyspaces.withdrawn->name);
+    if (keyspaces.answers_drop) add("answers a drop");
   }
   void operator()(const Tick& tick) { add("tick", tick.hash.low, tick.hash.high); }
   void operator()(const Status& status) {

@@ -1,0 +1,143 @@
+// Dropping a keyspace while links are in use.
+#include <array>
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/store/harness.h"
+#include "tests/support/random.h"
+
+namespace syncline {
+namespace {
+
+class Dropping : public TwoReplicas {
+ protected:
+  static void count(Replica& replica, std::string_view keyspace) {
+    must(replica.keyspace(keyspace).update([](Update& tx) { tx.counter("n").add(1); }));
+  }
+  static std::int64_t total(Replica& replica, std::string_view keyspace) {
+    return must(replica.keyspace(keyspace).counter("n").total());
+  }
+};
+
+TEST_F(Dropping, LeavesTheLinkAndOtherKeyspacesAlone) {
+  count(ada, "shop"), count(ada, "notes"), count(bob, "notes");
+  Wire wire(clock, ada, bob);
+  ASSERT_TRUE(wire.sync());
+  must(ada.drop_keyspace("shop"));
+  EXPECT_THAT(ada.offered(), testing::ElementsAre("shop"));
+  count(bob, "shop"), count(bob, "notes");
+  ASSERT_TRUE(wire.drain());
+  EXPECT_EQ(total(ada, "notes"), 3) << "A push brings it, without a tick.";
+  EXPECT_TRUE(wire.sync());
+  EXPECT_THAT(ada.keyspaces(), testing::ElementsAre("notes"));
+  EXPECT_THAT(ada.offered(), testing::ElementsAre("shop"));
+}
+
+TEST_F(Dropping, AKeyspaceThatIsOpenedAgainComesBackOverTheSameLink) {
+  Wire wire(clock, ada, bob);
+  for (int round = 1; round <= 3; ++round) {
+    count(ada, "shop");
+    ASSERT_TRUE(wire.sync());
+    must(ada.drop_keyspace("shop"));
+    EXPECT_EQ(total(ada, "shop"), 0);
+    EXPECT_FALSE(wire.a().in_sync());
+    ASSERT_TRUE(wire.sync());
+    EXPECT_EQ(total(ada, "shop"), round);
+  }
+}
+
+TEST_F(Dropping, ThePeerNoLongerOffersIt) {
+  count(ada, "notes");
+  Wire wire(clock, ada, bob);
+  ASSERT_TRUE(wire.sync());
+  ASSERT_THAT(bob.offered(), testing::ElementsAre("notes"));
+  must(ada.drop_keyspace("notes"));
+  ASSERT_TRUE(wire.sync());
+  EXPECT_THAT(bob.offered(), testing::IsEmpty());
+}
+
+TEST_F(Dropping, EndsALinkToAnOlderPeerOnlyIfThatKnowsOfTheKeyspace) {
+  count(ada, "private");
+  Wire wire(clock, ada, bob, {.keyspaces = {"shop"}});
+  Hello hello = std::get<Hello>(Decoder().decode(*wire.b().send()).value()->message);
+  hello.reads ^= Hello::reads_drops;
+  must(wire.a().receive(Encoder().encode(hello).front()));
+  ASSERT_TRUE(wire.sync());
+  must(ada.drop_keyspace("private"));
+  EXPECT_TRUE(wire.sync());
+  must(ada.drop_keyspace("shop"));
+  ASSERT_TRUE(wire.a().error());
+  EXPECT_EQ(wire.a().error()->code, Errc::closed);
+  EXPECT_EQ(wire.a().send(), std::nullopt);
+}
+
+TEST_F(Dropping, AWithdrawalOrAnswerThatFitsNothingEndsTheLink) {
+  const std::array<Keyspaces, 4> wrong{{{.withdrawn = {{0, "notes"}}},
+                                        {.withdrawn = {{7, "shop"}}},
+                                        {.answers_drop = true},
+                                        {.withdrawn = {{0, "shop"}}, .answers_drop = true}}};
+  for (const Keyspaces& message : wrong) {
+    Wire wire(clock, ada, bob);
+    ASSERT_TRUE(wire.sync());
+    EXPECT_EQ(code_of(wire.a().receive(Encoder().encode(message).front())), "malformed");
+  }
+}
+
+TEST_F(Dropping, ALinkTakesALimitedNumberOfDrops) {
+  SessionOptions options;
+  options.limits.list_entries_max = 3;
+  Wire wire(clock, ada, bob, options);
+  for (int drops = 0; drops <= 3; ++drops) {
+    count(ada, "shop");
+    ASSERT_TRUE(wire.sync());
+    must(ada.drop_keyspace("shop"));
+  }
+  EXPECT_FALSE(wire.drain());
+  ASSERT_TRUE(wire.b().error());
+  EXPECT_EQ(wire.b().error()->code, Errc::limit);
+}
+
+// Both ends write, drop and open while frames are on their way. Small chunks keep passes going meanwhile.
+TEST_F(Dropping, AnyOrderOfDropsAndFramesEndsInSync) {
+  const std::array<std::string, 3> names{"a", "b", "c"};
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    SCOPED_TRACE(seed);
+    Random random(seed);
+    std::array<Replica, 2> ends{open_replica(clock, 2 * seed + 10), open_replica(clock, 2 * seed + 11)};
+    Wire wire(clock, ends[0], ends[1], {.chunk_bytes = 16});
+    const std::array<Replica::Link*, 2> links{&wire.a(), &wire.b()};
+    std::array<std::deque<std::string>, 2> under_way;
+    for (int step = 0; step < 300; ++step) {
+      const std::size_t at = random.below(2);
+      const std::string& name = names.at(random.below(names.size()));
+      const std::uint64_t action = random.below(20);
+      if (action == 0) {
+        static_cast<void>(ends.at(at).drop_keyspace(name));  // It may not be open.
+      } else if (action <= 3) {
+        must(ends.at(at).keyspace(name).update([&](Update& tx) { tx.set("steps").insert(step); }));
+      } else if (action == 4) {
+        clock.advance(300ms);
+        links.at(at)->run();
+      } else if (action <= 12) {
+        if (auto frame = links.at(at)->send()) under_way.at(at).push_back(std::move(*frame));
+      } else if (!under_way.at(at).empty()) {
+        must(links.at(1 - at)->receive(under_way.at(at).front()));
+        under_way.at(at).pop_front();
+      }
+    }
+    for (const std::size_t from : {0U, 1U})
+      for (const std::string& frame : under_way.at(from)) must(links.at(1 - from)->receive(frame));
+    for (const std::string& name : names) count(ends[0], name), count(ends[1], name);
+    ASSERT_TRUE(wire.sync());
+    for (const std::string& name : names) {
+      EXPECT_EQ(must(ends[0].keyspace(name).to_json()), must(ends[1].keyspace(name).to_json()));
+      EXPECT_EQ(total(ends[0], name), 2);
+    }
+    EXPECT_EQ(ends[0].metrics().divergence_detected + ends[1].metrics().divergence_detected, 0U);
+  }
+}
+
+}  // namespace
+}  // namespace syncline
