@@ -135,4 +135,18 @@ sl_code sl_watch(sl_keyspace* keyspace, sl_text prefix, sl_text since, sl_watche
   });
 }
 
+sl_code sl_watch_drop(sl_keyspace* keyspace, sl_watcher notify, void* context,
+                      sl_subscription** subscription) {
+  return call([&] {
+    sl_subscription*& out = required(subscription, "subscription");
+    required(notify, "notify");
+    Subscription watch = unwrap(keyspace).watch_drop([notify, context] {
+      constexpr std::string_view json = R"({"dropped":true})";
+      notify(context, {json.data(), json.size()});
+    });
+    take(unwrap(keyspace).read([](Reader&) {}));  // Reports a keyspace that is closed or dropped already.
+    out = new sl_subscription{std::move(watch)};
+  });
+}
+
 void sl_unwatch(sl_subscription* subscription) { delete subscription; }

@@ -194,6 +194,10 @@ typedef void (*sl_watcher)(void* context, sl_text json);
 // empty, first reports what changed after that version. Then it can fail with sl_version_too_old.
 sl_code sl_watch(sl_keyspace* keyspace, sl_text prefix, sl_text since, sl_watcher notify, void* context,
                  sl_subscription** subscription);
+// Calls `notify` with {"dropped":true} each time this replica drops the keyspace. All its data is gone then,
+// but sl_watch() reports no removals. The call comes in order with those of sl_watch().
+sl_code sl_watch_drop(sl_keyspace* keyspace, sl_watcher notify, void* context,
+                      sl_subscription** subscription);
 // Ends the watch. If the watcher is running on another thread, waits for it.
 void sl_unwatch(sl_subscription* subscription);
 

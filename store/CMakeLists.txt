@@ -30,6 +30,7 @@ syncline_library(store UMBRELLA
     collecting.cc
     catching_up.cc
     confirming.cc
+    drops.cc
     elected_job.cc
     erasing.cc
     guarded.h

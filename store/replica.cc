@@ -162,6 +162,7 @@ Result<void> drop(ReplicaState& state, std::string_view name) {
     slot.keyspace = nullptr;
     slot.problem = why;
     slot.watchers.forget_version();
+    state.watch_queue.add_drop(slot.watchers);
     state.watched_indexes.drop(&slot);
     slot.life = state.writer.tokens().begin_life();
     state.writer.tokens().drop_unsaved(name);

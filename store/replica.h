@@ -208,7 +208,8 @@ class SYNCLINE_EXPORT Replica {
   // hub accepts. Returns the data that it gave up, like Keyspace::to_json() with all types.
   //
   // Links go on as after drop_keyspace(). Handles stay valid. Watchers hear of no removals, but
-  // Keyspace::repairs() grows. The replica gets a new voter_id().
+  // Keyspace::watch_drop() reports the drop, and Keyspace::repairs() grows. The replica gets a new
+  // voter_id().
   //
   // Fails with `no_peer` unless a linked peer has the keyspace, and with `denied` on a voter unless a linked
   // peer follows another order. Nothing changes then. Also fails like drop_keyspace().

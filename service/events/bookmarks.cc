@@ -78,9 +78,13 @@ void Bookmarks::add(const Cursor& cursor, const Version& version) {
 
 bool Bookmarks::follow_repairs(std::uint64_t repairs) {
   if (std::exchange(repairs_, repairs) == repairs) return false;
+  clear();
+  return true;
+}
+
+void Bookmarks::clear() {
   marks_.clear();
   save();
-  return true;
 }
 
 std::optional<Version> Bookmarks::find(const Cursor& cursor) const {

@@ -34,6 +34,8 @@ class Bookmarks {
   void add(const Cursor& cursor, const Version& version);
   // Drops all bookmarks if they have another number of repairs. Returns whether the number differed.
   bool follow_repairs(std::uint64_t repairs);
+  // Drops all bookmarks.
+  void clear();
   // Returns a version whose changes the reader with this cursor has all received. Returns nothing if there is
   // none, or if the reader has seen data that the store has lost.
   std::optional<Version> find(const Cursor& cursor) const;

@@ -159,11 +159,14 @@ std::string EventStream::part_of(Copying& copying) {
   }
   if (!page.members.empty()) append_item(members, page.members);
   const char* const kind = copying.after ? "change" : "snapshot";
+  const std::uint64_t drops = copying.after ? drops_told_ : journal_->drops();
+  const std::string dropped = std::exchange(drops_told_, drops) != drops ? R"(,"dropped":true)" : "";
   copying.after = page.next;
   if (!page.next) state_ = Replaying();
-  if (page.next || !owed_.empty()) return event_text(kind, no_cursor, members, more_follows);
+  if (page.next || !owed_.empty())
+    return event_text(kind, no_cursor, members, dropped + std::string(more_follows));
   state_ = Following();
-  return event_text(kind, id_line(), members, {});
+  return event_text(kind, id_line(), members, dropped);
 }
 
 // Reads present values, unless the keyspace doesn't exist yet.

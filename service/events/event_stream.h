@@ -66,6 +66,7 @@ class EventStream final : public Stream {
   Cursor cursor_;  // Where the reader is, or will be once it follows again.
   std::variant<Following, Replaying, Copying> state_;
   Moment read_at_;
+  std::uint64_t drops_told_ = journal_->drops();
   std::set<std::string> owed_;  // Keys that the reader has with an older value, or may have missed.
   milliseconds heartbeat_due_{0};
 };

@@ -91,6 +91,7 @@ std::optional<Keyspace> Journal::attach() {
   const std::lock_guard attaching(attaching_);
   std::optional<Keyspace> keyspace = replica_.find_keyspace(name_);
   if (!keyspace || watch_) return keyspace;
+  drop_watch_ = keyspace->watch_drop([this] { handle_drop(); });
   const std::uint64_t repairs = keyspace->repairs();  // Read first, so that a repair in between is noticed.
   const auto begin = [&](Reader& reader) {
     const std::lock_guard lock(mutex_);
@@ -115,6 +116,15 @@ void Journal::handle_batch(const Keyspace& keyspace, const EventBatch& batch) {
   // Not Keyspace::version(), which may include changes whose batches are still to come.
   head_.unmarked = batch.version;
   for (auto& entry : entries) append(std::move(entry));
+}
+
+// No cursor from before leads to the present state, so all readers get a snapshot.
+void Journal::handle_drop() {
+  const std::lock_guard lock(mutex_);
+  ++drops_;
+  head_.unmarked.reset();
+  bookmarks_.clear();
+  append(nullptr);
 }
 
 // Counts a change. Without an entry, all readers fall behind and read the keyspace itself.

@@ -42,6 +42,8 @@ class Journal {
   std::optional<Keyspace> attach();
   // Returns the cursor of the newest change.
   Cursor end() const;
+  // Returns how often the keyspace was dropped while the journal watched it.
+  std::uint64_t drops() const { return drops_; }
   // Returns the memory of the entries.
   std::size_t bytes() const;
   // Returns what follows the cursor. If nothing does yet, calls `wake` once when something does, unless
@@ -63,6 +65,7 @@ class Journal {
   };
 
   void handle_batch(const Keyspace& keyspace, const EventBatch& batch);
+  void handle_drop();
   void append(std::shared_ptr<const Entry> entry);
   void trim(std::size_t bytes_max);
 
@@ -79,7 +82,10 @@ class Journal {
 
   Version shown_;  // The state that a reader has after the newest entry. The replica's lock guards it.
 
-  std::mutex attaching_;               // Guards `watch_`.
+  std::atomic<std::uint64_t> drops_ = 0;
+
+  std::mutex attaching_;  // Guards the watches.
+  Subscription drop_watch_;
   std::optional<Subscription> watch_;  // Ends first.
 };
 

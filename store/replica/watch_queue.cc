@@ -53,6 +53,7 @@ void Watchers::add(std::shared_ptr<Watcher> watcher, Version now) {
 void Watchers::end() {
   for (const auto& watcher : all_) watcher->ended = true;
   all_.clear();
+  for (const auto& watcher : std::exchange(of_drops_, {})) watcher->ended = true;
 }
 
 void Watchers::forget_version() {
@@ -90,6 +91,14 @@ void WatchQueue::queue(Watchers& watchers, TypedChange change,
   if (next.hearers.empty()) return;
   next.lowered = std::exchange(watchers.lowered_, {});
   next.grown = std::exchange(watchers.untold_, {});
+  waiting_.push_back(std::move(next));
+}
+
+void WatchQueue::add_drop(const Watchers& watchers) {
+  if (watchers.of_drops_.empty()) return;
+  Delivery next{.is_drop = true};
+  for (const auto& watcher : watchers.of_drops_) next.hearers.emplace_back(watcher, std::span<const Event>());
+  events_waiting_ += next.hearers.size();
   waiting_.push_back(std::move(next));
 }
 
@@ -145,6 +154,11 @@ void WatchQueue::run(Lock& lock, const Watcher& watcher, std::size_t size, absl:
 }
 
 void WatchQueue::tell(Lock& lock, Delivery delivery, std::vector<std::string>& thrown) {
+  if (delivery.is_drop) {
+    for (const auto& hearer : delivery.hearers)
+      run(lock, *hearer.first, 1, hearer.first->notify_drop, thrown);
+    return;
+  }
   if (!delivery.offered.empty()) {
     for (const auto& hearer : delivery.hearers)
       run(

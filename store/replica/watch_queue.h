@@ -26,6 +26,7 @@ struct Watcher {
   // Instead of `notify`; see Replica::watch_offered().
   std::function<void(std::span<const std::string>)> notify_offered;
   bool ended = false;
+  std::function<void()> notify_drop{};  // Instead of `notify`; see Keyspace::watch_drop().
 };
 
 // What one commit changed in a keyspace: a batch without its version, and the growth of the version.
@@ -47,6 +48,9 @@ class Watchers {
   // Returns the watcher that was added last. There must be one.
   const std::shared_ptr<Watcher>& newest() const { return all_.back(); }
   void remove(const std::shared_ptr<Watcher>& watcher) { std::erase(all_, watcher); }
+  // Like add() and remove(), for watchers of drops. They need no events, so they don't count for empty().
+  void add_for_drops(std::shared_ptr<Watcher> watcher) { of_drops_.push_back(std::move(watcher)); }
+  void remove_for_drops(const std::shared_ptr<Watcher>& watcher) { std::erase(of_drops_, watcher); }
   // Ends all watches for good.
   void end();
   // Starts again with an empty version, because the keyspace was dropped.
@@ -55,6 +59,7 @@ class Watchers {
  private:
   friend class WatchQueue;
   std::vector<std::shared_ptr<Watcher>> all_;
+  std::vector<std::shared_ptr<Watcher>> of_drops_;
   std::shared_ptr<Version> told_ = std::make_shared<Version>();
   // What changes that concerned no watcher did to the version: it went back, and then grew.
   std::vector<Dot> lowered_;
@@ -72,6 +77,8 @@ class WatchQueue {
   void add(Watchers& watchers, TypedChange change);
   // Queues what happened before a watch began, only for this watcher.
   void replay(Watchers& watchers, const std::shared_ptr<Watcher>& watcher, TypedChange change);
+  // Queues that the keyspace was dropped.
+  void add_drop(const Watchers& watchers);
   // Begins and ends a watch for keyspaces that peers offer. end_offers() works like wait_for().
   void watch_offers(std::shared_ptr<Watcher> watcher) { offer_watchers_.push_back(std::move(watcher)); }
   void end_offers(Lock& lock, const std::shared_ptr<Watcher>& watcher);
@@ -99,6 +106,7 @@ class WatchQueue {
     std::vector<Dot> lowered;
     Version grown;
     std::vector<std::string> offered;  // Names of offered keyspaces, instead of a change.
+    bool is_drop = false;
   };
 
   void queue(Watchers& watchers, TypedChange change, std::span<const std::shared_ptr<Watcher>> hearers);

@@ -132,6 +132,17 @@ TEST(CData, WatcherGetsChangesUnderItsPrefixUntilItEnds) {
   EXPECT_EQ(events.dump(), R"([{"after":2,"before":1,"place":["price"],"type":"lww_register"}])");
 }
 
+TEST(CData, WatcherHearsOfADrop) {
+  const CReplica shop;
+  Json heard;
+  auto* watch = output_of<sl_subscription*>(sl_watch_drop, shop.keyspace, collect, &heard);
+  shop.merge(R"({"price":1})");
+  EXPECT_EQ(sl_keyspace_drop(shop.replica, "shop"_t), sl_ok);
+  sl_unwatch(watch);
+  EXPECT_EQ(heard.dump(), R"([{"dropped":true}])");
+  EXPECT_EQ(sl_watch_drop(shop.keyspace, collect, &heard, &watch), sl_closed);
+}
+
 TEST(CData, WatcherResumesAfterAVersion) {
   const CReplica shop;
   const std::string seen = shop.merge(R"({"seen":1})");

@@ -105,6 +105,22 @@ TEST_F(Reading, GetsNoEditThatItsValueHasAlready) {
   EXPECT_TRUE(has(*events.poll(), "edited"));
 }
 
+TEST_F(Reading, GetsAnEmptySnapshotAfterADrop) {
+  write("k0");
+  receive_all();
+  journals->tick();
+  wakes = 0;
+  must(replica.drop_keyspace("shop"));
+  EXPECT_EQ(wakes, 1U);
+  const std::string event = *stream->poll();
+  EXPECT_TRUE(event.starts_with("event: snapshot\n")) << event;
+  EXPECT_TRUE(event.ends_with("data: {\"keys\":{},\"dropped\":true}\n\n")) << event;
+  seen = Json::object();
+  write("k1");
+  receive_all();
+  EXPECT_EQ(seen, present());
+}
+
 TEST_F(Reading, EndsWithThePresentDataWhateverHappens) {
   write("k0");
   std::mt19937 random(1);

@@ -99,6 +99,31 @@ TEST_F(Dropping, ALinkTakesALimitedNumberOfDrops) {
   EXPECT_EQ(wire.b().error()->code, Errc::limit);
 }
 
+TEST_F(Dropping, WatchersHearOfItBetweenTheOldAndTheNewChanges) {
+  std::string heard;
+  const auto changes = adas.watch("", [&](const EventBatch&) { heard += "change "; });
+  auto drops = adas.watch_drop([&] { heard += "drop(" + code_of(adas.to_json()) + ") "; });
+  count(ada, "notes"), count(ada, "shop");
+  must(ada.drop_keyspace("notes"));
+  must(ada.drop_keyspace("shop"));
+  count(ada, "shop");
+  EXPECT_EQ(heard, "change drop(closed) change ");
+  drops.reset();
+  must(ada.drop_keyspace("shop"));
+  EXPECT_EQ(heard, "change drop(closed) change ");
+}
+
+TEST_F(Dropping, AWatchMayOutliveItsReplica) {
+  int drops = 0;
+  auto watch = adas.watch_drop([&] { ++drops; });
+  ada = open_replica(clock, 3);
+  watch.reset();
+  watch = adas.watch_drop([&] { ++drops; });
+  count(ada, "shop");
+  must(ada.drop_keyspace("shop"));
+  EXPECT_EQ(drops, 0);
+}
+
 // Both ends write, drop and open while frames are on their way. Small chunks keep passes going meanwhile.
 TEST_F(Dropping, AnyOrderOfDropsAndFramesEndsInSync) {
   const std::array<std::string, 3> names{"a", "b", "c"};
