@@ -29,10 +29,13 @@ syncline_library(store UMBRELLA
     asking.cc
     collecting.cc
     catching_up.cc
+    committing.cc
     confirming.cc
     drops.cc
     elected_job.cc
     erasing.cc
+    fair_lock.cc
+    fair_lock.h
     guarded.h
     json.cc
     json.h
@@ -72,6 +75,9 @@ syncline_library(store UMBRELLA
     file/compacting.h
     file/continuation.cc
     file/continuation.h
+    file/deferred_io.cc
+    file/deferred_io.h
+    file/former_leaves.h
     file/gathered_writes.h
     file/head_sum.h
     file/leaf_cache.cc
@@ -130,10 +136,13 @@ syncline_library(store UMBRELLA
     replica/collecting_schedule.h
     replica/collecting_walk.cc
     replica/collecting_walk.h
+    replica/commit_queue.cc
+    replica/commit_queue.h
     replica/commit_schedule.cc
     replica/commit_schedule.h
     replica/commit_window.h
     replica/device_waits.h
+    replica/disk_flight.h
     replica/links.cc
     replica/links.h
     replica/log_budget.cc

@@ -12,6 +12,9 @@ Result<void> Replica::write_as(const ActorPrefix& prefix, std::vector<ActorPrefi
   Turn turn(state_);
   if (turn->closed()) return turn.fail({Errc::closed, "the replica was closed"});
   if (auto logs = turn->need_logs(); !logs) return turn.fail(logs.error());
+  if (turn->writer.is_busy())
+    if (const auto earlier = turn->drain_engine(ReplicaState::Commit::now); !earlier)
+      return turn.fail(earlier.error());
   const auto moved = turn->engine->write_as(prefix, turn->now(), std::move(former), votes_to_keep(*turn));
   const auto stored = turn->drain_engine(ReplicaState::Commit::now);
   return turn.finish(moved ? stored : moved);

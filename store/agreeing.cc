@@ -30,9 +30,13 @@ Result<void> spread(ReplicaState& state) {
 
 // Lets the council vote or publish requests. Others hear of it once it is on disk.
 Result<void> speak(ReplicaState& state) {
-  Result<void> stored = state.drain_engine(ReplicaState::Commit::with_next_vote);
-  while (stored && state.schedule.take_look())
-    stored = state.drain_engine(ReplicaState::Commit::with_next_vote);
+  constexpr auto when = ReplicaState::Commit::with_next_vote;
+  // A caller that waits for a commit lets the council act for all.
+  if (state.writer.is_busy() && state.callers.has_members()) return state.commit_soon(when);
+  Result<void> stored = state.share_commit(when);
+  while (stored && !state.closed() && !state.writer.is_busy() && !state.callers.has_members() &&
+         state.schedule.take_look())
+    stored = state.share_commit(when);
   return stored;
 }
 

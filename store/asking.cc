@@ -18,7 +18,7 @@ Result<void> ask_peers(ReplicaState& state, KeyspaceSlot& slot, std::string_view
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
   state.engine->reserve_actor(*keyspace);  // Peers will give rights to this id, so it must survive a restart.
   // Peers must know what was spent before, and may only see what is on disk.
-  if (const auto stored = state.drain_engine(ReplicaState::Commit::now); !stored) return stored;
+  if (const auto stored = state.share_commit(ReplicaState::Commit::now); !stored) return stored;
   bool asked = false;
   for (const auto& link : state.links.all())
     if (link->session) asked = link->session->ask(slot.name, leaf, request) || asked;

@@ -29,7 +29,7 @@ class FreshRead {
                    "there are no members to ask: add some with Replica::add_member()"};
     state_->recovery.tend(*state_, nullptr);
     if (*has_changed) round_ = std::make_unique<MajorityRound>(*state_, keyspace_, members_.all());
-    const Version version = state_->engine->version(*state_->engine->find_keyspace(keyspace_));
+    const Version version = readable_version();
     // The list of members in an older copy may be too short, so the store must catch up there first.
     const bool knows_members =
         !members_.has_self() || state_->engine->doubts().extent() != Doubts::Extent::everything;
@@ -39,6 +39,11 @@ class FreshRead {
   bool is_listed(std::string_view keyspace) const { return members_.know_of(state_->links, keyspace); }
 
  private:
+  Version readable_version() const {
+    const PersistedView view(*state_->engine, !state_->schedule.gathers());
+    return state_->engine->version(*state_->engine->find_keyspace(keyspace_));
+  }
+
   ReplicaState* state_;
   std::string keyspace_;
   MemberWatch members_;

@@ -37,7 +37,7 @@ Result<Collected> ReplicaState::collect(KeyspaceSlot& slot, std::size_t leaves_m
     removed += sequence::remove_garbage(transaction, object, garbage);
   if (const auto written = engine->commit(std::move(transaction)); !written)
     return tl::unexpected(written.error());
-  const Result<void> stored = drain_engine();
+  const Result<void> stored = share_commit();
   links.wake_later();
   if (!stored) return tl::unexpected(stored.error());
   return Collected{removed, finished};

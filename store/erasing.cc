@@ -22,7 +22,7 @@ Result<std::size_t> Keyspace::erase_by(const ActorPrefix& writers) {
     const std::size_t more = erasing.write(transaction);
     if (const auto written = turn->engine->commit(std::move(transaction)); !written)
       return turn.fail(written.error());
-    if (const auto stored = turn->drain_engine(); !stored) return turn.fail(stored.error());
+    if (const auto stored = turn->share_commit(); !stored) return turn.fail(stored.error());
     erased += more;
     turn->links.wake_later();
     turn.finish();

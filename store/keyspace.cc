@@ -85,25 +85,37 @@ Result<Version> write_in_memory(ReplicaState& state, KeyspaceState& keyspace,
   return written;
 }
 
-// Like run_update(), but also remembers the token, if there is one, and commits.
-[[gnu::noinline]] Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot,
-                                           const std::string_view* token,
-                                           absl::FunctionRef<void(Update&)> write) {
-  KeyspaceState* const keyspace = state.find(slot);
-  if (keyspace == nullptr) return tl::unexpected(slot.problem);
-  UpdateTokens& tokens = state.writer.tokens();
-  if (token != nullptr && tokens.knows(slot.life, *token)) return state.engine->version(*keyspace);
-  if (const auto refused = state.refusal()) return tl::unexpected(*refused);
-
-  const std::size_t before = state.engine->leaf_memory_bytes(*keyspace);
-  Result<Version> written = run_update(state, *keyspace, write);
+// Like run_update(), but also remembers the token, if there is one.
+Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::string_view* token,
+                         absl::FunctionRef<void(Update&)> write) {
+  const FairLock::Pausing pausing(state.mutex.base());
+  const std::size_t before = state.engine->leaf_memory_bytes(*slot.keyspace);
+  Result<Version> written = run_update(state, *slot.keyspace, write);
   if (written && token != nullptr) {
+    UpdateTokens& tokens = state.writer.tokens();
     tokens.remember(slot.life, *token);
-    if (state.writer.store() != nullptr) tokens.store_later(slot.life, slot.name, std::string(*token));
+    if (state.has_store) tokens.store_later(slot.life, slot.name, std::string(*token));
   }
-  state.schedule.add(std::max(state.engine->leaf_memory_bytes(*keyspace), before) - before);
-  const Result<void> stored = state.drain_engine();
-  if (written && !stored) return tl::unexpected(stored.error());
+  state.schedule.add(std::max(state.engine->leaf_memory_bytes(*slot.keyspace), before) - before);
+  return written;
+}
+
+// Writes, commits, and ends the turn.
+[[gnu::noinline]] Result<Version> write_and_commit(Turn& turn, KeyspaceSlot& slot,
+                                                   const std::string_view* token,
+                                                   absl::FunctionRef<void(Update&)> write) {
+  if (turn->has_store) turn->callers.arrive();
+  if (turn->find(slot) == nullptr) return turn.fail(slot.problem);
+  const bool is_repeated = token != nullptr && turn->writer.tokens().knows(slot.life, *token);
+  if (is_repeated && turn->schedule.gathers())
+    return turn.finish(Result<Version>(turn->engine->version(*slot.keyspace)));
+  if (!is_repeated)
+    if (const auto refused = turn->refusal()) return turn.fail(*refused);
+  Result<Version> written =
+      is_repeated ? turn->engine->version(*slot.keyspace) : write_to(*turn, slot, token, write);
+  // Even an update that wrote nothing waits, because its result may rest on changes that aren't on disk yet.
+  const Result<void> stored = turn.finish_update();
+  if (!stored) return tl::unexpected(stored.error());
   return written;
 }
 
@@ -118,10 +130,11 @@ Result<Version> write_in_memory(ReplicaState& state, KeyspaceState& keyspace,
 Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef<void(Update&)> write) {
   if (state_->mutex.is_inside() || slot_->name == members_keyspace || has_votes(slot_->name))
     return refuse_write(*state_, *slot_);
+  if (state_->has_store) state_->callers.announce();
   Turn turn(state_);
-  const bool is_plain = token == nullptr && turn->writer.store() == nullptr && slot_->keyspace != nullptr;
-  Result<Version> written =
-      is_plain ? write_in_memory(*turn, *slot_->keyspace, write) : write_to(*turn, *slot_, token, write);
+  if (token != nullptr || turn->has_store || slot_->keyspace == nullptr)
+    return write_and_commit(turn, *slot_, token, write);
+  Result<Version> written = write_in_memory(*turn, *slot_->keyspace, write);
   turn.finish();
   return written;
 }
@@ -133,9 +146,10 @@ template <class Fn>
 auto Keyspace::look(Fn&& fn) const {
   using Answer = std::invoke_result_t<Fn, Reader&>;
   if (state_->mutex.is_inside()) return Result<Answer>(tl::unexpected(inside_error()));
-  const auto lock = state_->mutex.lock();
+  const auto lock = state_->mutex.lock_to_read(slot_->shows_persisted);
   KeyspaceState* keyspace = state_->find(*slot_);
   if (keyspace == nullptr) return Result<Answer>(tl::unexpected(slot_->problem));
+  const PersistedView view(*state_->engine, slot_->shows_persisted);
   Reader reader(*state_->engine, *keyspace);
   const auto see_to_damage = [&] {
     if (reader.error() && reader.error()->code == Errc::damaged) state_->scrub_soon();
@@ -209,7 +223,7 @@ Subscription Keyspace::watch(std::string_view prefix, std::function<void(const E
   if (turn->closed()) return turn.finish(Subscription());
   KeyspaceState* const keyspace = turn->find(*slot_);
   // On error, flush() and the links report it.
-  static_cast<void>(turn->drain_engine(ReplicaState::Commit::now));
+  static_cast<void>(turn->commit_keyspace(keyspace));
   return turn.finish(begin_watch(state_, *slot_, keyspace, prefix, std::move(notify)));
 }
 
@@ -220,8 +234,7 @@ Result<Subscription> Keyspace::watch(std::string_view prefix, const Version& sin
   KeyspaceState* const keyspace = turn->find(*slot_);
   if (keyspace == nullptr) return turn.fail(slot_->problem);
   if (const auto logs = turn->need_logs(); !logs) return turn.fail(logs.error());
-  if (const auto stored = turn->drain_engine(ReplicaState::Commit::now); !stored)
-    return turn.fail(stored.error());
+  if (const auto stored = turn->commit_keyspace(keyspace); !stored) return turn.fail(stored.error());
   if (!turn->engine->version(*keyspace).includes(since)) {
     return turn.fail(
         {Errc::invalid_argument,
@@ -244,8 +257,7 @@ Result<Subscription> Keyspace::read_and_watch(std::string_view prefix,
   Turn turn(state_);
   KeyspaceState* const keyspace = turn->find(*slot_);
   if (keyspace == nullptr) return turn.fail(slot_->problem);
-  if (const auto stored = turn->drain_engine(ReplicaState::Commit::now); !stored)
-    return turn.fail(stored.error());
+  if (const auto stored = turn->commit_keyspace(keyspace); !stored) return turn.fail(stored.error());
   Reader reader(*turn->engine, *keyspace);
   {
     const Inside inside(turn->mutex);
@@ -278,7 +290,10 @@ Result<void> Keyspace::wait(std::chrono::milliseconds timeout,
       outcome = tl::unexpected(slot_->problem);
       break;
     }
-    auto reason = why_not(keyspace);
+    auto reason = [&] {
+      const PersistedView view(*state_->engine, slot_->shows_persisted);
+      return why_not(keyspace);
+    }();
     if (!reason) break;
     if (late) {
       outcome = tl::unexpected(std::move(*reason));
@@ -323,21 +338,27 @@ Result<std::vector<std::string>> Reader::changes_since(const Version& version) c
 }
 
 std::uint64_t Keyspace::repairs() const {
-  const auto lock = state_->mutex.lock();
+  const auto lock = state_->mutex.lock_to_read(slot_->shows_persisted);
   const KeyspaceState* keyspace = state_->find(*slot_);
-  return keyspace == nullptr ? 0 : state_->engine->repairs(*keyspace);
+  if (keyspace == nullptr) return 0;
+  const PersistedView view(*state_->engine, slot_->shows_persisted);
+  return state_->engine->repairs(*keyspace);
 }
 
 Version Keyspace::version() const {
-  const auto lock = state_->mutex.lock();
+  const auto lock = state_->mutex.lock_to_read(slot_->shows_persisted);
   const KeyspaceState* keyspace = state_->find(*slot_);
-  return keyspace == nullptr ? Version{} : state_->engine->version(*keyspace);
+  if (keyspace == nullptr) return {};
+  const PersistedView view(*state_->engine, slot_->shows_persisted);
+  return state_->engine->version(*keyspace);
 }
 
 DigestPair Keyspace::digests() const {
-  const auto lock = state_->mutex.lock();
+  const auto lock = state_->mutex.lock_to_read(slot_->shows_persisted);
   const KeyspaceState* keyspace = state_->find(*slot_);
-  return keyspace == nullptr ? DigestPair{} : state_->engine->digests(*keyspace);
+  if (keyspace == nullptr) return {};
+  const PersistedView view(*state_->engine, slot_->shows_persisted);
+  return state_->engine->digests(*keyspace);
 }
 
 std::optional<ActorId> Keyspace::actor() const {
@@ -353,7 +374,7 @@ Result<ActorId> Keyspace::reserve_actor() {
   if (keyspace == nullptr) return turn.fail(slot_->problem);
   if (const auto refused = turn->refusal()) return turn.fail(*refused);
   const ActorId actor = turn->engine->reserve_actor(*keyspace);
-  const auto stored = turn->drain_engine(ReplicaState::Commit::now);
+  const auto stored = turn->share_commit(ReplicaState::Commit::now);
   return turn.finish(stored ? Result<ActorId>(actor) : tl::unexpected(stored.error()));
 }
 
@@ -373,13 +394,13 @@ Result<void> Keyspace::flush() {
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
   Turn turn(state_);
   if (turn->find(*slot_) == nullptr) return turn.fail(slot_->problem);
-  if (const auto done = turn->drain_engine(ReplicaState::Commit::now); !done) return turn.fail(done.error());
+  if (const auto done = turn->share_commit(ReplicaState::Commit::now); !done) return turn.fail(done.error());
   if (const auto undone = std::exchange(slot_->undone, std::nullopt)) return turn.fail(*undone);
   return turn.finish(Result<void>());
 }
 
 bool Keyspace::durable(const Version& version) const {
-  const auto lock = state_->mutex.lock();
+  const auto lock = state_->mutex.lock_to_read();
   const KeyspaceState* keyspace = state_->find(*slot_);
   return keyspace != nullptr && state_->engine->persisted_version(*keyspace).includes(version);
 }

@@ -62,7 +62,7 @@ using TextView = Text::View<KeyspaceHome>;
 using ListView = List::View<KeyspaceHome>;
 
 // A handle on one keyspace. It is cheap to copy. Any thread may use it; each call takes the replica's only
-// lock. Reads are local and see every write made here.
+// lock. Reads are local, see every update that has returned, and don't wait for a commit.
 //
 // Calls fail with `storage` or `damaged` if the disk does, and with `closed` after the Replica was destroyed
 // or the keyspace dropped. Calls that return no Result then behave as if the keyspace were empty.
@@ -81,7 +81,8 @@ class SYNCLINE_EXPORT Keyspace {
 
   // Runs `write` and commits what it wrote as one change. Returns a version that covers the change. By then
   // the change is on disk, unless there is a ReplicaOptions::commit_window. An update that writes nothing
-  // makes no change.
+  // makes no change. Concurrent updates share commits, so `write` may read changes that aren't on disk yet.
+  // If their commit fails, this update fails, too.
   //
   // On error, nothing was written. Fails with the first error that `write` met, `too_large` (EngineOptions
   // has the limits), `storage` or `disk_full`. If `write` throws, nothing was written either, and the caller

@@ -61,8 +61,8 @@ Result<void> Replica::bind_cluster(std::string_view cluster) {
   if (!known.name) {
     Record record;
     record.cluster = cluster;
-    if (RecordStore* const store = state_->writer.store())
-      if (auto bound = store->commit(record); !bound) return bound;
+    if (state_->writer.store() != nullptr)
+      if (auto bound = state_->commit_facts(record); !bound) return bound;
     known.name = cluster;
   }
   if (*known.name == cluster) return {};
@@ -92,10 +92,10 @@ std::vector<NodeAddress> updated(std::vector<NodeAddress> known, const std::vect
 
 Result<void> store_addresses(ReplicaState& state, std::vector<NodeAddress> addresses) {
   if (addresses == state.cluster.addresses) return {};
-  if (RecordStore* const store = state.writer.store()) {
+  if (state.writer.store() != nullptr) {
     Record record;
     record.addresses = addresses;
-    if (auto kept = store->commit(record); !kept) return kept;
+    if (auto kept = state.commit_facts(record); !kept) return kept;
   }
   state.cluster.addresses = std::move(addresses);
   return {};

@@ -16,7 +16,7 @@ Result<void> write_members(ReplicaState& state, absl::FunctionRef<void(Update&)>
   Update update(transaction);
   write(update);
   const auto written = state.engine->commit(std::move(transaction));
-  auto stored = state.drain_engine(ReplicaState::Commit::now);
+  auto stored = state.share_commit(ReplicaState::Commit::now);
   state.links.wake_later();
   if (!written) return tl::unexpected(written.error());
   return stored;
@@ -42,7 +42,7 @@ void ReplicaState::tend_members() {
     if (!*must_announce) break;
     if (writer.refusal()) return;
     // On error, everything was undone, and the next call tries again.
-    if (members.announce(*engine, *list, now())) static_cast<void>(commit());
+    if (members.announce(*engine, *list, now())) static_cast<void>(commit(Hold::keep));
   }
   if (members.settle(*engine, *list)) links.wake_later();
 }
@@ -68,6 +68,7 @@ Result<void> Replica::remove_member(std::string_view id) {
 Result<std::vector<Member>> Replica::members() const {
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
   const auto lock = state_->mutex.lock();
+  const PersistedView view(*state_->engine);
   return state_->members.read(*state_->engine);
 }
 

@@ -299,7 +299,7 @@ Result<void> Ordering::apply(std::uint64_t position, const std::string& decision
   Result<void> applied;
   if (before && before->decided + 1 == position)
     applied = council.apply_outside(slot_.name, decision, is_own, turn->now());
-  const auto stored = turn->drain_engine(ReplicaState::Commit::now);
+  const auto stored = turn->share_commit(ReplicaState::Commit::now);
   turn->links.wake_later();
   return turn.finish(applied ? stored : applied);
 }

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -16,6 +15,7 @@
 #include "absl/functional/function_ref.h"
 #include "crdt/error.h"
 #include "store/order.h"
+#include "store/replica/replica_mutex.h"
 #include "store/replica_state.h"
 #include "store/update.h"
 #include "sync/agreed/attempt.h"
@@ -35,7 +35,7 @@ struct OutsideOrder {
   // ---- guarded by the replica's lock ----
   std::map<std::uint64_t, Request> waiting;  // By number.
   bool is_asking = false;                    // Whether a thread asks `order`.
-  std::condition_variable changed;           // One of the above did.
+  ReplicaSignal changed;                     // One of the above did.
 
   // ---- for the thread that asks ----
   std::string proposal;       // The newest one of this replica.

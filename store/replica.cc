@@ -43,7 +43,7 @@ Result<void> restore(ReplicaState& state, const EngineOptions& options, std::sha
   auto engine = Engine::restore(options, *store, std::move(head));
   if (!engine) return tl::unexpected(engine.error());
   state.engine = std::move(*engine);
-  state.writer.open(std::move(store));
+  state.writer.open(std::move(store), &state.mutex.base());
   state.recovery.begin(state, std::move(doubts), stored_doubts);
   state.file.report_damage(*state.engine, state.log);
   if (const KeyspaceState* list = state.engine->find_keyspace(members_keyspace))
@@ -148,10 +148,17 @@ Result<void> create(ReplicaState& state, const KeyspaceSlot& slot) {
 void open_slot(ReplicaState& state, KeyspaceSlot& slot) {
   if (auto created = create(state, slot); !created) slot.problem = std::move(created.error());
   state.find(slot);
+}
+
+// Like open_slot(), and commits without releasing the lock.
+void open_again(ReplicaState& state, KeyspaceSlot& slot) {
+  open_slot(state, slot);
   static_cast<void>(state.drain_engine());
 }
 
 Result<void> drop(ReplicaState& state, std::string_view name) {
+  // A running commit may have the keyspace's tokens. If it fails, its own callers report that.
+  if (state.writer.is_busy()) static_cast<void>(state.drain_engine(ReplicaState::Commit::now));
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
   if (auto noted = state.recovery.doubt(state, name); !noted) return noted;
   const Error why{Errc::closed, "the keyspace was dropped"};
@@ -175,14 +182,18 @@ Result<void> drop(ReplicaState& state, std::string_view name) {
 }  // namespace
 
 Keyspace Replica::keyspace(std::string_view name) {
+  if (auto found = find_keyspace(name)) return std::move(*found);  // Doesn't wait for a long write.
   Turn turn(state_);
   KeyspaceSlot& slot = turn->slot(name);
-  if (turn->find(slot) == nullptr) open_slot(*turn, slot);
+  if (turn->find(slot) == nullptr) {
+    open_slot(*turn, slot);
+    static_cast<void>(turn->commit_soon(ReplicaState::Commit::when_due));
+  }
   return turn.finish(Keyspace(state_, slot));
 }
 
 std::optional<Keyspace> Replica::find_keyspace(std::string_view name) {
-  const auto lock = state_->mutex.lock();
+  const auto lock = state_->mutex.lock_to_read();
   if (state_->engine->find_keyspace(name) == nullptr) return std::nullopt;
   return Keyspace(state_, state_->slot(name));
 }
@@ -215,7 +226,7 @@ Result<std::string> Replica::start_over(std::string_view name) {
   auto given_up = read_only_here(*turn, name);
   if (!given_up) return turn.fail(given_up.error());
   if (const auto dropped = drop(*turn, name); !dropped) return turn.fail(dropped.error());
-  open_slot(*turn, turn->slot(name));
+  open_again(*turn, turn->slot(name));
   return turn.finish(std::move(given_up));
 }
 
@@ -233,7 +244,7 @@ Result<std::string> Replica::rejoin(std::string_view name) {
   for (const std::string& each : names) {
     if (turn->engine->find_keyspace(each) == nullptr) continue;
     if (const auto dropped = drop(*turn, each); !dropped) return turn.fail(dropped.error());
-    open_slot(*turn, turn->slot(each));
+    open_again(*turn, turn->slot(each));
   }
   if (KeyspaceState* const empty = turn->engine->find_keyspace(name))
     turn->engine->note_replaced(*empty, repairs);
@@ -269,7 +280,7 @@ std::vector<Notice> Replica::notices() {
 }
 
 Time Replica::now() const {
-  const auto lock = state_->mutex.lock();
+  const auto lock = state_->mutex.lock_to_read();
   return state_->now();
 }
 
@@ -308,7 +319,7 @@ namespace {
 
 // Copies a replica a step at a time, releasing the lock between steps. `begin` makes the copy's Backup.
 template <class Begin>
-Result<void> back_up(const std::shared_ptr<ReplicaState>& state, Begin&& begin) {
+Result<void> back_up(const std::shared_ptr<ReplicaState>& state, bool copies_file, Begin&& begin) {
   typename std::invoke_result_t<Begin, ReplicaState&>::value_type backup;
   const auto step = [&](ReplicaState& now) -> Result<bool> {
     if (now.closed()) return failure(Errc::closed, "the replica was closed");
@@ -317,6 +328,8 @@ Result<void> back_up(const std::shared_ptr<ReplicaState>& state, Begin&& begin) 
       now.log.add(LogLevel::error, "the backup lacks any changes that wait for a hub",
                   {{"detail", logs.error().detail}});
     if (auto done = now.drain_engine(ReplicaState::Commit::now); !done) return tl::unexpected(done.error());
+    if (copies_file && now.file.store()->hides_commit())
+      return failure(Errc::storage, "a commit failed during the backup: make the backup again");
     if (!backup) {
       auto begun = begin(now);
       if (!begun) return tl::unexpected(begun.error());
@@ -345,13 +358,14 @@ Result<void> Replica::backup(const std::string& path) {
   bool in_file = false;
   {
     const auto lock = state_->mutex.lock();
-    in_file = state_->file.store() != nullptr;
+    // After a failed sync, the file's pages have a commit that was undone.
+    in_file = state_->file.store() != nullptr && !state_->file.store()->hides_commit();
   }
   if (in_file)
-    return back_up(state_, [&](ReplicaState& state) {
+    return back_up(state_, true, [&](ReplicaState& state) {
       return SqliteBackup::begin(state.file.store(), *state.engine, path);
     });
-  return back_up(state_, [&](ReplicaState& state) { return RecordBackup::begin(state, path); });
+  return back_up(state_, false, [&](ReplicaState& state) { return RecordBackup::begin(state, path); });
 }
 
 }  // namespace syncline

@@ -2,8 +2,8 @@
 //
 // It owns an engine and a store. A Node (net/node.h) or your own transport connects it to peers.
 //
-// Any thread may call it; one lock guards each call. Watchers, the log hook and the `wake` functions of links
-// run without the lock, so they may call the replica.
+// Any thread may call it; one lock guards each call. Updates release it while the file is synced. Watchers,
+// the log hook and the `wake` functions of links run without the lock, so they may call the replica.
 #pragma once
 
 #include <chrono>
@@ -68,9 +68,9 @@ struct ReplicaOptions {
   // watchers. A change takes five times its size while it is written. So does a pass, up to a sixteenth of
   // this limit; a larger one is staged on disk (EngineOptions::pass_memory_bytes).
   std::size_t memory_bytes = std::size_t{256} << 20;
-  // With zero, each update waits for its own commit. Otherwise, the replica gathers updates for this long,
-  // and update() returns at once. Then flush() waits until they are on disk, and durable() checks it. If much
-  // is waiting, the commit comes earlier.
+  // With zero, each update waits for a commit, which concurrent updates share. Otherwise, the replica gathers
+  // updates for this long, and update() returns at once. Then flush() waits until they are on disk, and
+  // durable() checks it. If much is waiting, the commit comes earlier.
   std::chrono::milliseconds commit_window{0};
   // While a replica in a file is open, it checks the whole file for damage once in this time, a little at a
   // time; see health(). With zero, only scrub() does so.
@@ -332,6 +332,10 @@ class SYNCLINE_EXPORT Replica::Link {
   // Takes bytes from the stream: any number of frames, or parts of one. On error, send() may still return
   // frames that tell the peer the reason. Send them, then close the connection.
   Result<void> receive(std::string_view bytes);
+  // Like receive(), for a transport that serves many links on one thread. Doesn't wait for the commit of
+  // another thread, unless 4 MiB are waiting. Returns true if it left the commit to run(): call that when the
+  // other links have got their bytes, so that they all share one commit.
+  Result<bool> hand_in(std::string_view bytes);
   // Returns the next frame for the peer, or nothing. Call it only while the transport has room. Frames are
   // created when you ask for them, so no queue builds up here.
   std::optional<std::string> send();

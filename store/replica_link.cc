@@ -9,7 +9,27 @@ namespace {
 
 // Wakes all other links if the engine has changed since `before`.
 void wake_for_news(ReplicaState& state, std::uint64_t before) {
-  if (state.engine->news() != before) state.links.wake_later();
+  if (!state.closed() && state.engine->news() != before) state.links.wake_later();
+}
+
+// How much the engine has taken from peers.
+struct Received {
+  std::uint64_t changes = 0;
+  std::uint64_t passes = 0;
+
+  bool operator==(const Received&) const = default;
+};
+
+Received received_by(const ReplicaState& state) {
+  const EngineMetrics& metrics = state.engine->metrics();
+  return {metrics.changes_remote, metrics.passes_merged};
+}
+
+// Returns whether changes that just arrived can wait until the transport has read its other connections.
+bool can_wait_for_other_links(const ReplicaState& state) {
+  return state.writer.state() == RecordWriter::State::writing && !state.schedule.gathers() &&
+         !state.schedule.is_overfull() && !state.engine->is_moving() &&
+         state.links.follows(state.engine->generation()) && !state.agreed.council->can_commit_later();
 }
 
 bool is_sending_proposal(const ReplicaState& state) {
@@ -18,7 +38,7 @@ bool is_sending_proposal(const ReplicaState& state) {
 
 // Commits this replica's proposal, which has left. On error, all links end and report it.
 void commit_proposal(ReplicaState& state) {
-  if (!state.closed()) static_cast<void>(state.drain_engine(ReplicaState::Commit::now));
+  if (!state.closed()) static_cast<void>(state.commit_soon(ReplicaState::Commit::now));
 }
 
 }  // namespace
@@ -39,6 +59,8 @@ struct Replica::Link::Impl {
         state->agreed.council->handle_proposal(*proposal);
     }
   }
+  // Takes bytes, and commits what they bring. With `may_put_off`, returns true instead if that can wait.
+  Result<bool> receive(std::string_view bytes, bool may_put_off) const;
   // Returns the result of fn(const Session&), or `otherwise` after the session's end.
   template <class Answer, class Fn>
   Answer ask(Answer otherwise, Fn&& fn) const {
@@ -75,29 +97,45 @@ Replica::Link::~Link() {
   turn.finish();
 }
 
-Result<void> Replica::Link::receive(std::string_view bytes) {
-  if (impl_->state->mutex.is_inside()) return tl::unexpected(inside_error());
-  LinkState& link = *impl_->link;
-  Turn turn(impl_->state, &link);
+Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_off) const {
+  if (state->mutex.is_inside()) return tl::unexpected(inside_error());
+  Turn turn(state, link.get());
   // These bytes may be the answer, so don't wait for slower links.
-  if (is_sending_proposal(*turn) && !link.holds_proposal) commit_proposal(*turn);
-  if (link.error) return turn.fail(*link.error);
+  if (is_sending_proposal(*turn) && !link->holds_proposal) commit_proposal(*turn);
+  if (link->error) return turn.fail(*link->error);
   const std::uint64_t news_before = turn->engine->news();
+  const Received before = received_by(*turn);
   turn->schedule.add(bytes.size());
-  const Result<void> handled = impl_->handle(bytes, turn->now());
+  const Result<void> handled = handle(bytes, turn->now());
+  const Received after = received_by(*turn);
+  // A peer that asks what is on disk here waits for the answer.
+  const bool is_asked = link->session && link->session->must_answer();
+  const auto when = is_asked ? ReplicaState::Commit::when_due : ReplicaState::Commit::with_next_vote;
+  const bool puts_off = may_put_off && handled && !is_asked && after.changes != before.changes &&
+                        after.passes == before.passes && can_wait_for_other_links(*turn);
   // Commits everything that arrived at once. If the session reported an error, this still happens. An error
   // of the store comes first, because it can end all sessions.
-  // A peer that asks what is on disk here waits for the answer.
-  const bool is_asked = link.session && link.session->must_answer();
-  const Result<void> stored =
-      turn->drain_engine(is_asked ? ReplicaState::Commit::when_due : ReplicaState::Commit::with_next_vote);
-  if (!turn->schedule.holds_news()) wake_for_news(*turn, news_before);
-  if (stored && !handled) link.error = handled.error();
-  turn->recovery.tend(*turn, &link);
-  turn->links.device_waits().take_questions(*turn, impl_->link);
-  turn->links.device_waits().tend(*turn, &link);
-  return turn.finish(stored ? handled : stored);
+  Result<void> stored;
+  if (puts_off) {
+    turn->commit_later();
+  } else {
+    stored = may_put_off || after == before ? turn->commit_soon(when) : turn->share_commit(when);
+    if (!turn->schedule.holds_news()) wake_for_news(*turn, news_before);
+  }
+  if (stored && !handled) link->error = handled.error();
+  turn->recovery.tend(*turn, link.get());
+  turn->links.device_waits().take_questions(*turn, link);
+  turn->links.device_waits().tend(*turn, link.get());
+  if (!stored || !handled) return turn.fail(stored ? handled.error() : stored.error());
+  return turn.finish(puts_off);
 }
+
+Result<void> Replica::Link::receive(std::string_view bytes) {
+  const Result<bool> received = impl_->receive(bytes, false);
+  return received ? Result<void>() : tl::unexpected(received.error());
+}
+
+Result<bool> Replica::Link::hand_in(std::string_view bytes) { return impl_->receive(bytes, true); }
 
 std::optional<std::string> Replica::Link::send() {
   LinkState& link = *impl_->link;
@@ -107,9 +145,9 @@ std::optional<std::string> Replica::Link::send() {
   if (is_sending_proposal(*turn) && !turn->links.holds_proposal()) commit_proposal(*turn);
   std::optional<std::string> frame;
   if (link.session) frame = link.session->poll_frame(turn->now());
-  if (!frame && turn->schedule.take_look()) {
+  if (!frame && !turn->closed() && !turn->writer.is_busy() && turn->schedule.take_look()) {
     static_cast<void>(
-        turn->drain_engine(ReplicaState::Commit::with_next_vote));  // On error, error() returns it.
+        turn->commit_soon(ReplicaState::Commit::with_next_vote));  // On error, error() returns it.
     if (link.session) frame = link.session->poll_frame(turn->now());
   }
   if (!frame) link.holds_proposal = false;
@@ -126,7 +164,7 @@ void Replica::Link::run() {
     link.session->handle_timeout(turn->now());
     turn->collect_in_time();
     // On error, this session was ended like all others, and error() returns the reason.
-    static_cast<void>(turn->drain_engine(ReplicaState::Commit::with_next_vote));
+    if (!turn->closed()) static_cast<void>(turn->commit_soon(ReplicaState::Commit::with_next_vote));
     wake_for_news(*turn, news_before);
     turn->recovery.tend(*turn, &link);
     turn->links.device_waits().tend(*turn, &link);
@@ -164,7 +202,8 @@ Result<void> Replica::Link::set_access(std::string_view keyspace, Access access)
   if (turn->closed() || !impl_->link->session) return turn.finish(Result<void>());
   const std::uint64_t news_before = turn->engine->news();
   impl_->link->session->set_access(keyspace, access, turn->now());
-  const Result<void> stored = turn->drain_engine();  // A keyspace may have been opened.
+  const Result<void> stored =
+      turn->commit_soon(ReplicaState::Commit::when_due);  // A keyspace may have been opened.
   wake_for_news(*turn, news_before);
   return turn.finish(stored);
 }
@@ -173,7 +212,8 @@ void Replica::Link::adopt(std::string_view keyspace) {
   Turn turn(impl_->state, impl_->link.get());
   if (!turn->closed() && impl_->link->session) {
     impl_->link->session->adopt(keyspace, turn->now());
-    static_cast<void>(turn->drain_engine());  // If the store fails, the link's next call reports it.
+    // If the store fails, the link's next call reports it.
+    static_cast<void>(turn->commit_soon(ReplicaState::Commit::when_due));
   }
   turn.finish();
 }

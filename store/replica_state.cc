@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "store/file/sqlite_store.h"
+#include "sync/agreed/names.h"
 
 namespace syncline {
 namespace {
@@ -16,7 +17,8 @@ std::size_t logs_bytes_max(const ReplicaOptions& options) {
 }  // namespace
 
 ReplicaState::ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore> store, const NodeId& id)
-    : keeper(std::move(options.clock), options.host_runs),
+    : has_store(options.store != nullptr),
+      keeper(std::move(options.clock), options.host_runs),
       log(std::move(options.log)),
       give_rights(std::move(options.give_rights)),
       schedule(options.commit_window),
@@ -40,79 +42,12 @@ KeyspaceSlot& ReplicaState::slot(std::string_view name) {
   if (found != slots.end()) return found->second;
   KeyspaceSlot& made = slots[std::string(name)];
   made.name = name;
+  made.shows_persisted = has_store && !schedule.gathers() && !is_agreed(name) && !has_votes(name);
   made.life = writer.tokens().begin_life();
   return made;
 }
 
-// ---- commits ----
-
-Result<void> ReplicaState::drain_engine(Commit when) {
-  Result<void> first;
-  for (std::optional<Commit> next = when; next;) {
-    const CommitSchedule::Plan plan = schedule.plan(step_council(*next));
-    const Result<void> done = carry_out(plan.action);
-    const bool has_answered = engine->has_events() && handle_events();
-    const CommitSchedule::Sequel sequel = schedule.follow_up(plan, {!done, has_answered});
-    if (sequel.wakes_links) links.wake_later();
-    if (sequel.patience) commit_within(*sequel.patience);
-    if (first) first = done;
-    next = sequel.again;
-  }
-  return first;
-}
-
-// The council acts before the commit, so that the commit takes its votes along.
-CommitSchedule::Situation ReplicaState::step_council(Commit when) {
-  const Council::Step step =
-      writer.refusal() ? Council::Step::none : agreed.council->step([this] { return now(); });
-  const bool can_write = writer.state() == RecordWriter::State::writing;
-  return {.urgency = engine->awaits_slice() ? Commit::now : when,
-          .step = step,
-          .can_write = can_write,
-          .is_moving = engine->is_moving(),
-          .has_only_votes = when == Commit::with_next_vote && agreed.council->can_commit_later(),
-          .sends_proposal = step == Council::Step::proposed && can_write &&
-                            links.propose(agreed.council->take_proposals())};
-}
-
-Result<void> ReplicaState::carry_out(CommitSchedule::Action action) {
-  if (action == CommitSchedule::Action::await_vote) return {};
-  if (action == CommitSchedule::Action::gather && schedule.gather(keeper.chore_time())) keeper.reconsider();
-  Result<void> done = action == CommitSchedule::Action::commit ? commit() : Result<void>();
-  if (engine->is_untidy()) keeper.reconsider(tidying.due());
-  tend_members();
-  file.report_damage(*engine, log);
-  if (!links.follows(engine->generation()))
-    links.follow(engine->generation(), Error{Errc::closed, "this replica undid changes: see its notices"});
-  return done;
-}
-
-void ReplicaState::commit_within(std::chrono::milliseconds patience) {
-  const std::chrono::milliseconds time = keeper.chore_time();
-  if (schedule.commit_within(time, patience)) keeper.reconsider(time + patience);
-}
-
-// Commits the engine's records.
-Result<void> ReplicaState::commit() {
-  if (writer.state() != RecordWriter::State::writing) return {};
-  const bool gathered = schedule.begin_commit();
-  Result<void> done = writer.commit(*engine);
-  if (!done) fail_commit(done.error());
-  // Links were woken when the changes were made, but couldn't send them before they were on disk (I4).
-  if (gathered) links.wake_later();
-  if (gathered) links.device_waits().tend(*this, nullptr);
-  return done;
-}
-
-void ReplicaState::fail_commit(const Error& error) {
-  links.end_sessions(error);
-  engine->handle_failed(error);
-  links.follow(engine->generation(), error);
-  if (schedule.gathers())
-    for (auto& [name, slot] : slots) slot.undone = error;
-  writer.refuse(error);
-  static_cast<void>(refusal());  // The store may be able to continue at once.
-}
+// ---- writing ----
 
 std::optional<Error> ReplicaState::refusal() {
   if (writer.refusal() && writer.ask_again(now().monotonic)) {
@@ -156,6 +91,7 @@ bool ReplicaState::handle_events() {
 }
 
 void ReplicaState::queue_changes(std::vector<LeavesChanged> changes) {
+  const PersistedView view(*engine);  // The engine may have newer changes, which wait for the next commit.
   std::stable_sort(changes.begin(), changes.end(),
                    [](const LeavesChanged& a, const LeavesChanged& b) { return a.keyspace < b.keyspace; });
   for (auto begin = changes.begin(); begin != changes.end();) {
@@ -181,20 +117,21 @@ std::chrono::milliseconds ReplicaState::next_chore() const {
 void ReplicaState::do_chores() {
   const std::chrono::milliseconds time = keeper.chore_time();
   if (schedule.due() && *schedule.due() <= time)
-    static_cast<void>(drain_engine(Commit::now));  // On error, flush() and the links report it.
-  if (file.due() && *file.due() <= time) {
+    static_cast<void>(share_commit(Commit::now));  // On error, flush() and the links report it.
+  if (!closed() && file.due() && *file.due() <= time) {
     static_cast<void>(scrub());  // On error, the next read or write reports it.
     file.schedule(keeper.chore_time());
   }
   if (!closed() && engine->is_untidy() && tidying.due() <= time) {
-    const bool has_worked = !refusal() && engine->tidy() && drain_engine(Commit::now);
+    const bool has_worked = !refusal() && engine->tidy() && share_commit(Commit::now);
     tidying.note_slice(has_worked, keeper.chore_time());
   }
 }
 
 Result<bool> ReplicaState::scrub() {
   auto more = file.check_slice();
-  static_cast<void>(drain_engine());  // If the store has failed, the next write reports it, too.
+  static_cast<void>(
+      commit_soon(Commit::when_due));  // If the store has failed, the next write reports it, too.
   return more;
 }
 
@@ -209,6 +146,7 @@ void ReplicaState::close(ReplicaMutex::Lock& lock) {
   links.end_sessions(why);
   recovery.close(*this);
   close_store();
+  callers.end_commit(tl::unexpected(why));
   keeper.stop();
   for (auto& [name, slot] : slots) {
     slot.keyspace = nullptr;
@@ -235,6 +173,7 @@ void ReplicaState::close_store() {
 }
 
 void Turn::finish() {
+  call_leader();
   state_->mutex.notify_change();
   state_->agreed.notify();
   if (state_->log.has_lines()) state_->log.write(lock_);

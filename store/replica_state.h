@@ -25,6 +25,7 @@
 #include "store/replica/agreements.h"
 #include "store/replica/collecting_schedule.h"
 #include "store/replica/collecting_walk.h"
+#include "store/replica/commit_queue.h"
 #include "store/replica/commit_schedule.h"
 #include "store/replica/links.h"
 #include "store/replica/members.h"
@@ -43,6 +44,9 @@ namespace syncline {
 // One name of a keyspace. Handles point to it. Lives as long as the ReplicaState.
 struct KeyspaceSlot {
   std::string name;
+  // Whether reads show only what is on disk. They see newer data with a commit window, and where voters have
+  // stored it. Never changes, so a reader may check it without the lock.
+  bool shows_persisted = false;
   // The engine's keyspace, or null with the reason in `problem`.
   KeyspaceState* keyspace = nullptr;
   Error problem{Errc::closed, "the keyspace isn't open"};
@@ -59,11 +63,13 @@ struct ReplicaState {
   // Takes what it needs from `options`. `store` is null unless the replica is in a file. Set `engine` next.
   ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore> store, const NodeId& id);
 
+  const bool has_store;
   ReplicaMutex mutex;  // Guards everything below.
   Timekeeper keeper;
   ReplicaLog log;
   std::function<std::int64_t(const RightsAsked&)> give_rights;
   CommitSchedule schedule;
+  CommitQueue callers;
   RecordWriter writer;
   ScrubbedFile file;
   Tidying tidying;
@@ -89,8 +95,23 @@ struct ReplicaState {
   // Commits what the engine wants on disk, or schedules the commit, and handles the engine's events. Call it
   // after each call that may have changed the engine. On error, the engine has undone everything that wasn't
   // on disk, and all links are unusable.
+  //
+  // Only readers get in meanwhile, so the caller's view of the state stays valid. Prefer share_commit().
   using Commit = CommitSchedule::Urgency;
   Result<void> drain_engine(Commit commit = Commit::when_due);
+  // Like drain_engine(), but releases the lock while it waits, and shares the commit with other callers.
+  // Afterwards anything may have changed, and the replica may be closed.
+  Result<void> share_commit(Commit commit = Commit::when_due);
+  // Like share_commit(), but if another thread waits for the disk, leaves the work to a later call.
+  Result<void> commit_soon(Commit commit);
+  // Makes sure that a commit follows soon, even if no call asks for one.
+  void commit_later();
+  // Like drain_engine(Commit::now), but doesn't wait for commits of other keyspaces. `keyspace` may be null.
+  Result<void> commit_keyspace(const KeyspaceState* keyspace);
+  // Commits a record without keyspaces. Only readers get in meanwhile.
+  Result<void> commit_facts(const Record& record);
+  // Waits with other callers for the next commit; see CommitQueue::wait().
+  std::optional<Result<void>> await_commit();
   // Returns why nothing can be written now, or nothing. Asks the store again from time to time.
   std::optional<Error> refusal();
   // Loads the recent logs, unless that was done before. Call it before writing, connecting to peers, or
@@ -115,10 +136,17 @@ struct ReplicaState {
   void close(ReplicaMutex::Lock& lock);
 
  private:
+  // What a commit does with the lock while it waits for the disk.
+  enum class Hold { keep, release };
+
+  Result<void> drain(Commit when, Hold hold);
   CommitSchedule::Situation step_council(Commit when);
-  Result<void> carry_out(CommitSchedule::Action action);
+  Result<void> carry_out(CommitSchedule::Action action, Hold hold);
+  void report_problems();
   void commit_within(std::chrono::milliseconds patience);
-  Result<void> commit();
+  Result<void> commit(Hold hold);
+  Result<void> complete(Hold hold);
+  void end_commit(const Result<void>& done, bool has_waited);
   void fail_commit(const Error& error);
   bool handle_events();
   void queue_changes(std::vector<LeavesChanged> changes);
@@ -136,6 +164,22 @@ inline Error system_error() {
                "the list of members is changed by Replica::add_member() and remove_member() only"};
 }
 
+// While this exists and `is_on`, the engine shows only what is on disk.
+class PersistedView {
+ public:
+  explicit PersistedView(Engine& engine, bool is_on = true) : engine_(is_on ? &engine : nullptr) {
+    if (engine_ != nullptr) engine_->show_persisted(true);
+  }
+  ~PersistedView() {
+    if (engine_ != nullptr) engine_->show_persisted(false);
+  }
+  PersistedView(const PersistedView&) = delete;
+  PersistedView& operator=(const PersistedView&) = delete;
+
+ private:
+  Engine* engine_;
+};
+
 // A call that may change something. Holds the lock until finish().
 class Turn {
  public:
@@ -143,7 +187,11 @@ class Turn {
   explicit Turn(std::shared_ptr<ReplicaState> state, const LinkState* caller = nullptr)
       : state_(std::move(state)), caller_(caller), lock_(state_->mutex.lock()) {}
   // Each call must end with finish(), unless a function of the application has thrown.
-  ~Turn() { SYNCLINE_ASSERT(!lock_.owns_lock() || std::uncaught_exceptions() > 0); }
+  ~Turn() {
+    if (!lock_.owns_lock()) return;
+    SYNCLINE_ASSERT(std::uncaught_exceptions() > 0);
+    call_leader();
+  }
   Turn(const Turn&) = delete;
   Turn& operator=(const Turn&) = delete;
 
@@ -165,8 +213,14 @@ class Turn {
     finish();
     return tl::unexpected(why);
   }
+  // Like share_commit() and then finish(). Leaves the commit to a writer that waits for the lock, if any.
+  Result<void> finish_update();
 
  private:
+  void call_leader() {
+    if (!state_->writer.is_busy()) state_->callers.call_leader();
+  }
+
   std::shared_ptr<ReplicaState> state_;
   const LinkState* caller_;
   ReplicaMutex::Lock lock_;

@@ -25,9 +25,12 @@ Result<Version> Keyspace::seed(absl::FunctionRef<void(Update&)> write) {
     const Result<Version> applied = turn->engine->seed(*keyspace, *seed);
     turn->schedule.add(std::max(turn->engine->leaf_memory_bytes(*keyspace), before) - before);
     turn->links.wake_later();
-    const Result<void> stored = turn->drain_engine();
+    const Result<void> stored = turn->share_commit();
     if (!applied) return turn.fail(applied.error());
     if (!stored) return turn.fail(stored.error());
+  } else if (!turn->engine->persisted_version(*keyspace).includes(seed->version())) {
+    // Another caller or a peer brought the seed, and it isn't on disk yet.
+    if (const Result<void> stored = turn->share_commit(); !stored) return turn.fail(stored.error());
   }
   return turn.finish(seed->version());
 }

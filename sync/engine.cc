@@ -378,14 +378,15 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
 
 Result<std::optional<std::string_view>> Engine::find(const KeyspaceState& keyspace,
                                                      std::string_view leaf) const {
-  auto found = keyspace.leaves.find(leaf);
+  auto found = impl_->persisted.is_on ? keyspace.leaves.find_persisted(leaf) : keyspace.leaves.find(leaf);
   if (!found) impl_->report_lost(keyspace);
   return found;
 }
 
 Result<void> Engine::scan(const KeyspaceState& keyspace, std::string_view from,
                           absl::FunctionRef<bool(std::string_view, std::string_view)> visit) const {
-  auto scanned = keyspace.leaves.scan(from, visit);
+  auto scanned = impl_->persisted.is_on ? keyspace.leaves.scan_persisted(from, visit)
+                                        : keyspace.leaves.scan(from, visit);
   if (!scanned) impl_->report_lost(keyspace);
   return scanned;
 }
@@ -398,12 +399,14 @@ void Engine::for_each_live(const KeyspaceState& keyspace, std::string_view value
 }
 
 Version Engine::version(const KeyspaceState& keyspace) const {
-  return to_version(keyspace, keyspace.version());
+  return to_version(keyspace, impl_->persisted.is_on ? keyspace.persisted_version() : keyspace.version());
 }
 Version Engine::persisted_version(const KeyspaceState& keyspace) const {
   return to_version(keyspace, keyspace.persisted_version());
 }
-DigestPair Engine::digests(const KeyspaceState& keyspace) const { return keyspace.digests(); }
+DigestPair Engine::digests(const KeyspaceState& keyspace) const {
+  return impl_->persisted.is_on ? keyspace.persisted_digests() : keyspace.digests();
+}
 DigestPair Engine::persisted_digests(const KeyspaceState& keyspace) const {
   return keyspace.persisted_digests();
 }
@@ -447,12 +450,13 @@ std::optional<std::uint64_t> Engine::made_at(const KeyspaceState& keyspace, cons
 
 Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keyspace,
                                                        const Version& since) const {
+  const LocalVersion& last = impl_->persisted.is_on ? keyspace.persisted_version() : keyspace.version();
   std::vector<std::string> leaves;
   for (std::uint32_t actor = 0; actor < keyspace.actors.size(); ++actor) {
     const std::uint64_t from = since.counter(keyspace.actors[actor]);
-    if (!keyspace.log.covers(actor, from + 1, keyspace.version()[actor]))
+    if (!keyspace.log.covers(actor, from + 1, last[actor]))
       return failure(Errc::version_too_old, "the log doesn't reach back to that version: read all keys");
-    keyspace.log.for_each_name(actor, from + 1, keyspace.version()[actor],
+    keyspace.log.for_each_name(actor, from + 1, last[actor],
                                [&](const RowName& name) { leaves.emplace_back(name.leaf); });
   }
   std::sort(leaves.begin(), leaves.end());
@@ -479,7 +483,9 @@ Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) cons
   return pair;
 }
 
-std::uint64_t Engine::repairs(const KeyspaceState& keyspace) const { return keyspace.passes.repairs; }
+std::uint64_t Engine::repairs(const KeyspaceState& keyspace) const {
+  return impl_->persisted.is_on ? keyspace.persisted_repairs() : keyspace.passes.repairs;
+}
 void Engine::note_replaced(KeyspaceState& keyspace, std::uint64_t repairs) {
   keyspace.passes.repairs = repairs + 1;
 }

@@ -206,6 +206,13 @@ class SYNCLINE_EXPORT Engine {
   // change.
   Result<const sequence::Index*> index(const KeyspaceState& keyspace, std::string_view object) const;
 
+  // While `on`, find(), scan(), index(), version(), digests(), touched_since() and repairs() show only what
+  // is on disk. They may then also be called while a transaction waits for LeafSource::find(). Write nothing
+  // meanwhile.
+  void show_persisted(bool on);
+  // Returns whether all changes of the keyspace are on disk.
+  bool is_persisted(const KeyspaceState& keyspace) const;
+
   // version() and digests() include changes that aren't on disk yet. The persisted ones don't.
   Version version(const KeyspaceState& keyspace) const;
   Version persisted_version(const KeyspaceState& keyspace) const;
@@ -329,6 +336,8 @@ class SYNCLINE_EXPORT Engine {
   // Returns the lost leaves that wait for repair, sorted.
   std::vector<std::string> lost_leaves(const KeyspaceState& keyspace) const;
 
+  // Returns whether poll_record() would return a record.
+  bool has_record() const;
   // Returns the next transaction for the store, or nothing. Commit records in this order.
   std::optional<Record> poll_record();
   // Reports that a record is durable. From now on, sessions may send what it contains.

@@ -4,11 +4,13 @@
 #include <deque>
 #include <list>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "crdt/hlc.h"
+#include "crdt/sequence/index_cache.h"
 #include "sync/engine.h"
 #include "sync/event_queue.h"
 #include "sync/holding.h"
@@ -44,6 +46,15 @@ struct PendingRecords {
   std::deque<InFlight> in_flight;
   std::vector<std::string> dropped;  // Dropped keyspaces that the next record must name.
   std::uint64_t sequence = 0;        // Of the newest record.
+};
+
+// What Engine::show_persisted() needs.
+struct PersistedReads {
+  bool is_on = false;
+  // The index of one text or list as it is on disk, because the shared indexes follow newer changes.
+  const KeyspaceState* keyspace = nullptr;
+  std::string object;
+  std::optional<sequence::Index> index;
 };
 
 inline bool is_keyspace_name(std::string_view name) { return !name.empty() && name.size() <= 1024; }
@@ -146,6 +157,7 @@ struct Engine::Impl {
   KeyspaceWork work;
   KeyspaceTable keyspaces;
   PendingRecords records;
+  PersistedReads persisted;
   TransactionScratch scratch;
   ListedMembers members;
   Doubts doubts;

@@ -12,6 +12,20 @@ bool precedes(const KeyspaceState* a, const KeyspaceState* b) { return a->name <
 
 }  // namespace
 
+bool Engine::has_record() const {
+  const std::vector<KeyspaceState*>& parts = impl_->work.unrecorded;
+  return !impl_->records.dropped.empty() ||
+         std::any_of(parts.begin(), parts.end(),
+                     [](const KeyspaceState* part) { return part->has_record(); });
+}
+
+bool Engine::is_persisted(const KeyspaceState& keyspace) const { return !keyspace.has_unpersisted(); }
+
+void Engine::show_persisted(bool on) {
+  impl_->persisted.is_on = on;
+  impl_->persisted.index.reset();
+}
+
 std::optional<Record> Engine::poll_record() {
   Impl& impl = *impl_;
   std::vector<KeyspaceState*> parts = std::exchange(impl.work.unrecorded, {});

@@ -28,6 +28,7 @@ struct CheckedFilesCalls {
   static sqlite3_vfs* below(sqlite3_vfs* vfs) { return owner_of(vfs).base_; }
   static Handle& handle_of(sqlite3_file* file) { return *reinterpret_cast<Handle*>(file); }
   static sqlite3_file* below(sqlite3_file* file) { return handle_of(file).below(); }
+  static DeferredIo& io_of(sqlite3_file* file) { return handle_of(file).owner->deferred_; }
 
   static constexpr std::size_t looked_at_max = 4'096;
 
@@ -38,6 +39,10 @@ struct CheckedFilesCalls {
   static std::uint64_t checksum(std::string_view page, sqlite3_int64 offset) {
     page.remove_suffix(CheckedFiles::checksum_bytes);
     return hash_bytes(page, static_cast<std::uint64_t>(offset));
+  }
+  static void seal(std::string& page, std::int64_t offset) {
+    const std::uint64_t sum = checksum(page, offset);
+    std::memcpy(page.data() + page.size() - sizeof sum, &sum, sizeof sum);
   }
   static std::uint64_t stored(std::string_view page) {
     std::uint64_t sum = 0;
@@ -68,8 +73,7 @@ struct CheckedFilesCalls {
     if (mend(bytes, size, offset)) {
       ++owner.mended_pages_;
       // Writing the page back changes only one bit, so a power failure in between does no harm.
-      static_cast<void>(
-          handle.below()->pMethods->xWrite(handle.below(), bytes, static_cast<int>(size), offset));
+      static_cast<void>(owner.deferred_.write_back(handle.below(), {bytes, size}, offset));
       return;
     }
     const auto leaves = leaves_on_page({bytes, size}, size - CheckedFiles::checksum_bytes);
@@ -89,17 +93,19 @@ struct CheckedFilesCalls {
     handle.has_pages = (flags & SQLITE_OPEN_MAIN_DB) != 0;
     const int code = below(vfs)->xOpen(below(vfs), name, handle.below(), flags, out_flags);
     if (handle.below()->pMethods != nullptr) handle.base.pMethods = &methods;
+    if (code == SQLITE_OK) io_of(file).handle_opened(handle.below(), flags);
     // Unless overwriting is safe, SQLite writes the rest of a commit's padding after the sync.
     const bool gathers = code == SQLITE_OK && (flags & SQLITE_OPEN_WAL) != 0 &&
                          handle.owner->syncs_commits_ &&
                          (traits(file) & SQLITE_IOCAP_POWERSAFE_OVERWRITE) != 0;
-    const auto write_below = [to = handle.below()](std::string_view bytes, std::int64_t offset) {
-      return to->pMethods->xWrite(to, bytes.data(), static_cast<int>(bytes.size()), offset);
+    const auto write_below = [file](std::string_view bytes, std::int64_t offset) {
+      return io_of(file).write(below(file), bytes, offset);
     };
     handle.gathered = gathers ? new GatheredWrites(write_below) : nullptr;
     return code;
   }
   static int remove(sqlite3_vfs* vfs, const char* name, int sync) {
+    if (owner_of(vfs).deferred_.needs_log()) return SQLITE_IOERR_DELETE;
     return below(vfs)->xDelete(below(vfs), name, sync);
   }
   static int access(sqlite3_vfs* vfs, const char* name, int flags, int* out) {
@@ -122,12 +128,13 @@ struct CheckedFilesCalls {
   }
   static int close(sqlite3_file* file) {
     delete handle_of(file).gathered;  // Bytes that still wait belong to no commit.
+    io_of(file).handle_closing(below(file));
     return below(file)->pMethods->xClose(below(file));
   }
   static int read(sqlite3_file* file, void* out, int size, sqlite3_int64 offset) {
     Handle& handle = handle_of(file);
     int code = handle.gathered != nullptr ? handle.gathered->flush_for_read(offset, size) : SQLITE_OK;
-    if (code == SQLITE_OK) code = below(file)->pMethods->xRead(below(file), out, size, offset);
+    if (code == SQLITE_OK) code = io_of(file).read(below(file), out, size, offset);
     if (code != SQLITE_OK || !is_page(handle, size, offset)) return code;
     auto* const page = static_cast<char*>(out);
     const std::string_view view(page, static_cast<std::size_t>(size));
@@ -138,26 +145,27 @@ struct CheckedFilesCalls {
     Handle& handle = handle_of(file);
     if (handle.gathered != nullptr)
       return handle.gathered->add({static_cast<const char*>(data), static_cast<std::size_t>(size)}, offset);
+    if (io_of(file).is_merging(below(file))) return io_of(file).copy_later(data, offset);
     if (is_page(handle, size, offset)) {
       std::string& page = handle.owner->page_;
       page.assign(static_cast<const char*>(data), static_cast<std::size_t>(size));
-      const std::uint64_t sum = checksum(page, offset);
-      std::memcpy(page.data() + page.size() - sizeof sum, &sum, sizeof sum);
+      seal(page, offset);
       data = page.data();
     }
-    return below(file)->pMethods->xWrite(below(file), data, size, offset);
+    return io_of(file).write(below(file), {static_cast<const char*>(data), static_cast<std::size_t>(size)},
+                             offset);
   }
   static int truncate(sqlite3_file* file, sqlite3_int64 size) {
     const int code = flush(file);
-    return code != SQLITE_OK ? code : below(file)->pMethods->xTruncate(below(file), size);
+    return code != SQLITE_OK ? code : io_of(file).truncate(below(file), size);
   }
   static int sync(sqlite3_file* file, int flags) {
     const int code = flush(file);
-    return code != SQLITE_OK ? code : below(file)->pMethods->xSync(below(file), flags);
+    return code != SQLITE_OK ? code : io_of(file).sync(below(file), flags);
   }
   static int file_size(sqlite3_file* file, sqlite3_int64* out) {
     const int code = flush(file);
-    return code != SQLITE_OK ? code : below(file)->pMethods->xFileSize(below(file), out);
+    return code != SQLITE_OK ? code : io_of(file).file_size(below(file), out);
   }
   static int lock(sqlite3_file* file, int level) { return below(file)->pMethods->xLock(below(file), level); }
   static int unlock(sqlite3_file* file, int level) {
@@ -201,7 +209,8 @@ const sqlite3_io_methods CheckedFilesCalls::methods = {
 CheckedFiles::CheckedFiles(const std::string& base, bool syncs_commits)
     : base_(sqlite3_vfs_find(base.empty() ? nullptr : base.c_str())),
       name_(fmt::format("syncline-{}", static_cast<const void*>(this))),
-      syncs_commits_(syncs_commits) {
+      syncs_commits_(syncs_commits),
+      deferred_(CheckedFilesCalls::seal) {
   SYNCLINE_ASSERT(base_ != nullptr);
   static_assert(sizeof(CheckedFilesCalls::Handle) % sizeof(void*) == 0);  // Aligns the file behind it.
   vfs_.iVersion = 1;
@@ -222,7 +231,7 @@ CheckedFiles::CheckedFiles(const std::string& base, bool syncs_commits)
 
 int CheckedFiles::read_page(sqlite3_file* file, std::string& page, std::int64_t offset) {
   sqlite3_file* const below = CheckedFilesCalls::below(file);
-  return below->pMethods->xRead(below, page.data(), static_cast<int>(page.size()), offset);
+  return CheckedFilesCalls::io_of(file).read(below, page.data(), static_cast<int>(page.size()), offset);
 }
 
 bool CheckedFiles::is_whole(const std::string& page, std::int64_t offset) {

@@ -18,6 +18,8 @@
 #include <utility>
 #include <vector>
 
+#include "store/file/deferred_io.h"
+
 namespace syncline {
 
 class CheckedFiles {
@@ -39,6 +41,7 @@ class CheckedFiles {
 
   // Returns the name of the VFS with which to open a database.
   const std::string& vfs() const { return name_; }
+  DeferredIo& deferred() { return deferred_; }
   // Returns how many pages failed their checksum and have unknown content.
   std::uint64_t damaged_pages() const { return damaged_pages_; }
   // Returns how many pages had one flipped bit and were repaired.
@@ -58,6 +61,7 @@ class CheckedFiles {
   sqlite3_vfs vfs_{};
   std::string name_;
   bool syncs_commits_;
+  DeferredIo deferred_;
   std::string page_;  // Buffer for a page with its checksum.
   std::uint64_t damaged_pages_ = 0;
   std::uint64_t mended_pages_ = 0;

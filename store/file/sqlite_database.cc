@@ -132,6 +132,21 @@ Result<void> SqliteDatabase::merge_log(int mode) {
   return tl::unexpected(sqlite_error(connection_.get(), "merging the write-ahead log"));
 }
 
+Result<void> SqliteDatabase::begin_merge() {
+  files_->deferred().begin(DeferredIo::Mode::merge);
+  auto begun = merge_log(SQLITE_CHECKPOINT_TRUNCATE);
+  files_->deferred().end(begun.has_value());
+  log_pages_ = 0;
+  return begun;
+}
+
+Result<void> SqliteDatabase::finish_deferred() {
+  const int code = files_->deferred().run();
+  if (code == SQLITE_OK) return {};
+  return failure(code == SQLITE_FULL ? Errc::disk_full : Errc::storage,
+                 fmt::format("the store: {}", sqlite3_errstr(code)));
+}
+
 void SqliteDatabase::keep_log() {
   sqlite3_db_config(connection_.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
 }

@@ -56,6 +56,8 @@ class SqliteDatabase {
   Result<void> end_reading();
   Result<void> begin_writing();
   Result<void> commit() { return statements_[Sql::commit].bind().run(); }
+  // Returns false outside a transaction for writes. SQLite may end one when a read fails.
+  bool is_writing() const { return sqlite3_txn_state(connection_.get(), nullptr) == SQLITE_TXN_WRITE; }
   // Undoes the transaction if there is one.
   void roll_back();
   // Runs `read` with a small page cache, because these pages are read only once.
@@ -66,6 +68,11 @@ class SqliteDatabase {
   // Merges the log into the file. `mode` is SQLITE_CHECKPOINT_PASSIVE, or _TRUNCATE to free the log's space,
   // too.
   Result<void> merge_log(int mode);
+  // Like merge_log(), but leaves all reading and writing to finish_deferred().
+  Result<void> begin_merge();
+  // Does what DeferredIo has put off. Any thread may call it. Fails with `disk_full` if a later call may
+  // work, and otherwise with `storage`.
+  Result<void> finish_deferred();
   // Keeps the log when the database is closed, because it is unknown how much of it is on disk.
   void keep_log();
 

@@ -11,6 +11,7 @@ constexpr std::array<const char*, static_cast<std::size_t>(Sql::count)> texts{
     "COMMIT",
     "INSERT OR REPLACE INTO meta VALUES (?, ?)",
     "INSERT OR REPLACE INTO leaves VALUES (?, ?, ?, ?)",
+    "INSERT OR IGNORE INTO leaves VALUES (?, ?, ?, ?)",
     "DELETE FROM leaves WHERE keyspace = ? AND leaf = ?",
     "SELECT value, checksum FROM leaves WHERE keyspace = ? AND leaf = ?",
     "INSERT INTO keyspaces (hlc, writer, leaves, context, state, frontier, unsent, checksum, id, name)"

@@ -16,6 +16,7 @@ enum class Sql : std::size_t {
   commit,
   put_meta,
   put_leaf,
+  add_leaf,
   erase_leaf,
   find_leaf,
   put_keyspace,

@@ -48,6 +48,7 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions option
 
 Result<void> SqliteStore::close() {
   if (state_ == State::stopped) return tl::unexpected(failure_);
+  if (auto idle = await_disk(); !idle) return idle;
   if (auto ended = database_->end_reading(); !ended) return ended;
   if (database_->options().relaxed)
     if (auto done = database_->connection().execute("PRAGMA synchronous=FULL"); !done) return done;
@@ -224,7 +225,35 @@ Result<void> SqliteStore::forget_log(const std::vector<std::int64_t>& numbers) {
 
 // ---- writing ----
 
+// Waits for a sync or a merge that another thread runs. If the disk was too full for a merge, the next write
+// tries again.
+Result<void> SqliteStore::await_disk() {
+  const Result<void> synced = sync();
+  return synced || synced.error().code == Errc::disk_full ? Result<void>() : synced;
+}
+
 Result<void> SqliteStore::transact(absl::FunctionRef<Result<void>()> write) {
+  Result<void> done = await_disk();
+  if (done) done = write_transaction(write);
+  return done ? proven_.confirm() : done;
+}
+
+// Like transact(), but leaves the sync and the proof to sync().
+Result<void> SqliteStore::transact_later(absl::FunctionRef<Result<void>()> write) {
+  const bool had_hidden = leaves_.has_hidden();  // By an earlier record, if this one has no keyspaces.
+  DeferredIo& deferred = database_->files().deferred();
+  deferred.begin(DeferredIo::Mode::commit);
+  leaves_.hide_writes(true);
+  Result<void> done = write_transaction(write);
+  leaves_.hide_writes(false);
+  deferred.end(done.has_value());
+  if (!done && !had_hidden) leaves_.show_written();
+  const std::lock_guard lock(syncing_);
+  if (done) owed_ = Owed::commit;
+  return done;
+}
+
+Result<void> SqliteStore::write_transaction(absl::FunctionRef<Result<void>()> write) {
   Result<void> done = database_->begin_writing();
   if (done) done = write();
   if (done) done = leaves_.check_pages();
@@ -239,10 +268,39 @@ Result<void> SqliteStore::transact(absl::FunctionRef<Result<void>()> write) {
     return done;
   }
   leaves_.quarantine().note_saved();
-  return proven_.confirm();
+  return {};
 }
 
 Result<void> SqliteStore::commit(const Record& record) {
+  Result<void> done = put_record(record, Sync::now);
+  if (!done) return done;
+  note(record);
+  merge_log_if_due();
+  return done;
+}
+
+Result<void> SqliteStore::write(const Record& record) { return put_record(record, Sync::later); }
+
+Result<void> SqliteStore::sync() {
+  const std::lock_guard lock(syncing_);
+  const Owed owed = std::exchange(owed_, Owed::nothing);
+  if (owed != Owed::nothing) synced_ = database_->finish_deferred();
+  if (owed == Owed::commit && synced_) synced_ = proven_.confirm();
+  return synced_;
+}
+
+Result<void> SqliteStore::finish(const Record& record, Result<void> synced) {
+  if (!synced) {
+    synced.error().code = Errc::storage;  // SQLite can't take the commit back, even if the disk is only full.
+    stop(synced.error());
+    return synced;
+  }
+  note(record);
+  if (!record.keyspaces.empty()) leaves_.show_written();
+  return synced;
+}
+
+Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
   if (state_ == State::stopped) return tl::unexpected(failure_);
   const auto write = [&] { return write_record(record, numbers_, *database_, leaves_, proven_); };
   const auto make_room = [&] { return database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE).has_value(); };
@@ -252,15 +310,16 @@ Result<void> SqliteStore::commit(const Record& record) {
   const bool lists =
       std::any_of(record.keyspaces.begin(), record.keyspaces.end(), is_own_list<KeyspaceRecord>);
   const auto attempt = [&] {
+    if (auto idle = await_disk(); !idle) return idle;
     if (auto opened = finish_opening(); !opened) return opened;
     const Result<void> sealed = votes || lists ? begin_seal() : Result<void>();
-    return sealed ? transact(write) : sealed;
+    if (!sealed) return sealed;
+    return sync == Sync::now ? transact(write) : transact_later(write);
   };
   Result<void> done = attempt();
   if (!done && done.error().code == Errc::disk_full && make_room()) done = attempt();
   if (done) {
-    note(record);
-    merge_log_if_due(votes);
+    has_voted_ = votes;
   } else if (done.error().code == Errc::disk_full) {
     state_ = State::full;
   } else {
@@ -283,11 +342,29 @@ void SqliteStore::note(const Record& record) {
 // While the log's file grows, each commit also waits for the file system's journal. After a merge, commits
 // overwrite the file instead. Votes change the same few pages again and again, so an early merge costs
 // little.
-void SqliteStore::merge_log_if_due(bool after_vote) {
-  if (database_->log_pages() < database_->options().checkpoint_pages / (after_vote ? 8 : 1)) return;
-  const auto done = database_->merge_log(SQLITE_CHECKPOINT_PASSIVE);
+bool SqliteStore::is_merge_due() const {
+  const int pages = database_->log_pages();
+  return pages > 0 && pages >= database_->options().checkpoint_pages / (has_voted_ ? 8 : 1);
+}
+
+void SqliteStore::merge_log_if_due() {
+  if (is_merge_due()) finish_merge(database_->merge_log(SQLITE_CHECKPOINT_PASSIVE));
+}
+
+bool SqliteStore::begin_merge() {
+  if (state_ != State::writing || !is_merge_due() || !database_->finish_deferred()) return false;
+  if (const auto begun = database_->begin_merge(); !begun) {
+    finish_merge(begun);
+    return false;
+  }
+  const std::lock_guard lock(syncing_);
+  owed_ = Owed::merge;
+  return true;
+}
+
+void SqliteStore::finish_merge(const Result<void>& synced) {
   // If the disk is full, everything stays in the log, and a later call tries again.
-  if (!done && done.error().code != Errc::disk_full) stop(done.error());
+  if (!synced && synced.error().code != Errc::disk_full) stop(synced.error());
 }
 
 bool SqliteStore::ready() {
@@ -316,6 +393,7 @@ void SqliteStore::stop(const Error& error) {
 // ---- reading ----
 
 Result<std::optional<std::string_view>> SqliteStore::find(std::string_view keyspace, std::string_view leaf) {
+  leaves_.pause();  // No earlier result is valid any more, so readers may use the store now.
   const auto* const known = numbers_.find(keyspace);
   if (known == nullptr) return std::nullopt;
   return leaves_.find({known->id, keyspace}, leaf);

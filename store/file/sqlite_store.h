@@ -5,12 +5,13 @@
 // else stays usable. If the content of a damaged page is unknown, the store still reads undamaged records but
 // writes nothing more. docs/protocol/store.md describes every table.
 //
-// Internal to store/. Call it under the replica's lock.
+// Internal to store/. Call it under the replica's lock, except for sync().
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -51,6 +52,26 @@ class SqliteStore final : public RecordStore {
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
   PassStaging* staging() override { return &staging_; }
 
+  // ---- commit() in three steps, so that the caller can release its lock for the slow one ----
+  // Writes a record, and fails like commit(). Until finish(), find() and scan() don't show it, and only
+  // records without keyspaces may be written.
+  Result<void> write(const Record& record);
+  // Returns whether sync() will wait for the disk.
+  bool must_sync() const { return database_->files().deferred().has_work(); }
+  // Waits until the last record or merge is on disk. Any thread may call it, while another one uses the
+  // store.
+  Result<void> sync();
+  // Ends the commit with the result of sync(). On error, the store stops, and the record stays hidden.
+  Result<void> finish(const Record& record, Result<void> synced);
+  // Returns whether the database has leaves of a commit that failed.
+  bool hides_commit() const { return state_ == State::stopped && leaves_.has_hidden(); }
+  // Begins to merge the write-ahead log into the file, if that is due. Returns whether it did. Then call
+  // sync(), and pass its result to finish_merge().
+  bool begin_merge();
+  void finish_merge(const Result<void>& synced);
+  // Lets the readers of `lock` in while a long write reads and writes leaves. `lock` may be null.
+  void pause_on(FairLock* lock) { leaves_.pause_on(lock); }
+
   // Returns the leaves that can't be read, sorted.
   std::vector<QuarantinedLeaf> quarantined() const;
   // Returns the leaves that were quarantined since the last call. Stores them, too, if the disk allows it.
@@ -78,9 +99,17 @@ class SqliteStore final : public RecordStore {
 
   explicit SqliteStore(std::unique_ptr<SqliteDatabase> database);
 
+  enum class Sync { now, later };
+  enum class Owed { nothing, commit, merge };  // What sync() has to finish.
+
+  Result<void> await_disk();
+  Result<void> write_transaction(absl::FunctionRef<Result<void>()> write);
+  Result<void> transact_later(absl::FunctionRef<Result<void>()> write);
+  Result<void> put_record(const Record& record, Sync sync);
+  bool is_merge_due() const;
   Result<void> transact(absl::FunctionRef<Result<void>()> write);
   void note(const Record& record);
-  void merge_log_if_due(bool after_vote);
+  void merge_log_if_due();
   Result<void> begin_seal();
   void stop(const Error& error);
   Result<void> load_head(Head& head);
@@ -106,6 +135,11 @@ class SqliteStore final : public RecordStore {
   State state_ = State::writing;
   Error failure_{Errc::storage, {}};  // Why the store stopped.
   std::int64_t tries_ = 0;            // How often ready() has tried to write to a full disk.
+  bool has_voted_ = false;            // The last record had a vote.
+
+  std::mutex syncing_;  // Guards the next two fields, and `proven_` while sync() is owed.
+  Owed owed_ = Owed::nothing;
+  Result<void> synced_;  // The result of the last sync.
 };
 
 }  // namespace syncline

@@ -40,6 +40,7 @@ Result<StoredLeaves::Found> StoredLeaves::look_up(std::int64_t keyspace, std::st
 
 Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keyspace, std::string_view leaf) {
   if (const auto kept = cache_.find(keyspace.id, leaf)) return kept;
+  if (const auto* const former = former_.find(keyspace.id, leaf)) return find_former(keyspace, leaf, *former);
   if (auto begun = database_.begin_reading(); !begun) return tl::unexpected(begun.error());
   const auto found = look_up(keyspace.id, leaf, found_);
   // The code isn't `damaged`, because peers can't repair a page.
@@ -57,6 +58,15 @@ Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keysp
   return std::nullopt;
 }
 
+Result<std::optional<std::string_view>> StoredLeaves::find_former(const Keyspace& keyspace,
+                                                                  std::string_view leaf,
+                                                                  const FormerLeaves::Leaf& former) const {
+  if (former.state == FormerLeaves::State::whole) return former.value;
+  if (former.state == FormerLeaves::State::damaged || quarantine_.may_be(StoredPlace(keyspace.id, leaf)))
+    return tl::unexpected(damaged_leaf(keyspace.name, leaf));
+  return std::nullopt;
+}
+
 Result<void> StoredLeaves::scan(
     const Keyspace& keyspace, std::string_view from,
     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) {
@@ -65,11 +75,24 @@ Result<void> StoredLeaves::scan(
   if (!rows) return tl::unexpected(rows.error());
   const absl::Cleanup give_back = [&] { database_.statements().give_back_scan(std::move(*rows)); };
   rows->bind(keyspace.id, from);
+  const FormerLeaves::Leaves& hidden = former_.of(keyspace.id);
+  auto former = hidden.lower_bound(from);
   for (;;) {
     const auto row = rows->step();
     if (!row) return tl::unexpected(row.error());
-    if (auto checked = check_pages(); !checked || !*row) return checked;
-    const std::string_view leaf = rows->bytes(0), value = rows->bytes(1);
+    if (auto checked = check_pages(); !checked) return checked;
+    const std::string_view leaf = *row ? rows->bytes(0) : std::string_view();
+    bool is_hidden = false;
+    for (; former != hidden.end() && (!*row || former->first <= leaf); ++former) {
+      const auto& [key, was] = *former;
+      is_hidden = key == leaf;
+      if (was.state == FormerLeaves::State::damaged && !quarantine_.is_reported({keyspace.id, key}))
+        return tl::unexpected(damaged_leaf(keyspace.name, key));
+      if (was.state == FormerLeaves::State::whole && !visit(key, was.value)) return {};
+    }
+    if (!*row) return {};
+    if (is_hidden) continue;
+    const std::string_view value = rows->bytes(1);
     if (rows->integer(2) != leaf_checksum(keyspace.id, leaf, value)) {
       StoredPlace place(keyspace.id, leaf);
       if (quarantine_.is_reported(place)) continue;  // The engine knows of it.
@@ -86,16 +109,44 @@ Result<void> StoredLeaves::scan(
 Result<void> StoredLeaves::write(std::int64_t keyspace, const KeyspaceRecord& part) {
   for (const auto& [leaf, value] : part.leaves) {
     const std::string_view key = leaf;
-    const std::string_view dots = value;
-    auto done =
-        value.empty()
-            ? database_[Sql::erase_leaf].bind(keyspace, key).run()
-            : database_[Sql::put_leaf].bind(keyspace, key, dots, leaf_checksum(keyspace, key, dots)).run();
+    auto done = hides_writes_ ? write_hidden(keyspace, key, value) : write_leaf(keyspace, key, value);
     if (done && quarantine_.contains({keyspace, leaf}))
       done = database_[Sql::release_quarantined].bind(keyspace, key).run();
     if (!done) return done;
   }
   return {};
+}
+
+Result<void> StoredLeaves::write_leaf(std::int64_t keyspace, std::string_view leaf, std::string_view value) {
+  if (value.empty()) return database_[Sql::erase_leaf].bind(keyspace, leaf).run();
+  return database_[Sql::put_leaf].bind(keyspace, leaf, value, leaf_checksum(keyspace, leaf, value)).run();
+}
+
+// A leaf that an update replaces is in the cache, and a new one needs no search. So most take one statement.
+Result<void> StoredLeaves::write_hidden(std::int64_t keyspace, std::string_view leaf,
+                                        std::string_view value) {
+  pause();
+  if (!database_.is_writing()) return failure(Errc::storage, "the store: a failed read ended the commit");
+  if (const auto kept = cache_.find(keyspace, leaf)) {
+    former_.keep(keyspace, leaf, {FormerLeaves::State::whole, std::string(*kept)});
+    return write_leaf(keyspace, leaf, value);
+  }
+  if (!value.empty()) {
+    const std::int64_t checksum = leaf_checksum(keyspace, leaf, value);
+    if (auto added = database_[Sql::add_leaf].bind(keyspace, leaf, value, checksum).run(); !added)
+      return added;
+    if (sqlite3_changes(database_.connection().get()) > 0) {
+      former_.keep(keyspace, leaf, {});
+      return {};
+    }
+  }
+  FormerLeaves::Leaf former;
+  const auto found = look_up(keyspace, leaf, former.value);
+  if (!found) return tl::unexpected(found.error());
+  if (*found == Found::whole) former.state = FormerLeaves::State::whole;
+  if (*found == Found::damaged) former = {FormerLeaves::State::damaged, {}};
+  former_.keep(keyspace, leaf, std::move(former));
+  return write_leaf(keyspace, leaf, value);
 }
 
 void StoredLeaves::note(std::int64_t keyspace, const KeyspaceRecord& part) {

@@ -13,6 +13,8 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
+#include "store/fair_lock.h"
+#include "store/file/former_leaves.h"
 #include "store/file/leaf_cache.h"
 #include "store/file/quarantine.h"
 #include "store/file/sqlite_database.h"
@@ -39,6 +41,15 @@ class StoredLeaves {
   // Writes the leaves of a record in the running transaction. Call note() once it is committed.
   Result<void> write(std::int64_t keyspace, const KeyspaceRecord& part);
   void note(std::int64_t keyspace, const KeyspaceRecord& part);
+  // While `on`, write() hides its leaves: find() and scan() answer as before, until show_written().
+  void hide_writes(bool on) { hides_writes_ = on; }
+  void show_written() { former_.clear(); }
+  bool has_hidden() const { return !former_.empty(); }
+  // Makes pause() call FairLock::pause(), as each hidden write does. `lock` may be null.
+  void pause_on(FairLock* lock) { lock_ = lock; }
+  void pause() {
+    if (lock_ != nullptr) lock_->pause();
+  }
   // Adds new damage to the store's list of damaged leaves, in the running transaction.
   Result<void> save_quarantine();
 
@@ -55,6 +66,10 @@ class StoredLeaves {
   enum class Found { absent, whole, damaged };
 
   Result<Found> look_up(std::int64_t keyspace, std::string_view leaf, std::string& value);
+  Result<void> write_leaf(std::int64_t keyspace, std::string_view leaf, std::string_view value);
+  Result<void> write_hidden(std::int64_t keyspace, std::string_view leaf, std::string_view value);
+  Result<std::optional<std::string_view>> find_former(const Keyspace& keyspace, std::string_view leaf,
+                                                      const FormerLeaves::Leaf& former) const;
   Result<void> judge(const CheckedFiles::Suspect& suspect);
   Result<Quarantine::Gap> gap_around(const StoredPlace& place);
   Result<void> add_damaged(StoredPlace place, std::optional<Quarantine::Gap> gap);
@@ -62,6 +77,9 @@ class StoredLeaves {
   SqliteDatabase& database_;
   LeafCache cache_;
   Quarantine quarantine_;
+  FormerLeaves former_;
+  bool hides_writes_ = false;
+  FairLock* lock_ = nullptr;
   std::string found_;  // The storage of the value that find() returned.
 };
 

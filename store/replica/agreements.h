@@ -5,7 +5,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -70,7 +69,7 @@ struct Agreements {
   };
 
   std::map<std::string, Undecided, std::less<>> undecided_;  // By keyspace.
-  std::condition_variable decided_;
+  ReplicaSignal decided_;
   std::uint64_t seen_ = 0;
 };
 

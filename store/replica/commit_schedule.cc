@@ -12,6 +12,7 @@ constexpr std::chrono::milliseconds vote_patience_if_awaited{1};
 
 CommitSchedule::Plan CommitSchedule::plan(const Situation& situation) {
   Plan plan{.action = Action::nothing, .urgency = situation.urgency, .step = situation.step};
+  is_put_off_ = false;
   if (plan.step == Council::Step::proposed) {
     if (situation.sends_proposal) {
       wait_ = Wait::for_links;

@@ -78,8 +78,10 @@ class CommitSchedule {
   }
   // Notes that all changes are being committed. Returns whether some of them had waited.
   bool begin_commit();
+  // Notes that a round was left out, because the disk was busy. The next round makes up for it.
+  void put_off() { is_put_off_ = true; }
   // Returns whether a round is owed, and leaves it to the caller. Call it when a link has sent its frames.
-  bool take_look() { return std::exchange(owes_look_, false); }
+  bool take_look() { return std::exchange(owes_look_, false) || std::exchange(is_put_off_, false); }
 
   // ---- queries ----
   State state() const;
@@ -87,6 +89,10 @@ class CommitSchedule {
   bool holds_news() const { return wait_ != Wait::none; }
   // Returns whether updates return before their commit.
   bool gathers() const { return window_.gathers(); }
+  // Returns whether an update can return now, before its commit.
+  bool can_gather() const { return !window_.is_full(); }
+  // Returns whether so much data waits that callers must wait for its commit.
+  bool is_overfull() const { return window_.is_overfull(); }
   // Returns when to commit the changes that wait, or nothing.
   std::optional<std::chrono::milliseconds> due() const { return window_.due(); }
 
@@ -96,6 +102,7 @@ class CommitSchedule {
   CommitWindow window_;
   Wait wait_ = Wait::none;
   bool owes_look_ = false;  // Outlasts the states that begin before a link has sent its frames.
+  bool is_put_off_ = false;
 };
 
 }  // namespace syncline

@@ -21,7 +21,9 @@ class CommitWindow {
   // Counts data that isn't committed yet.
   void add(std::size_t bytes) { bytes_ += bytes; }
   // Returns whether the next commit can't wait.
-  bool is_full() const { return !gathers() || bytes_ >= bytes_max; }
+  bool is_full() const { return !gathers() || is_overfull(); }
+  // Returns whether so much data waits that no more may be added before a commit.
+  bool is_overfull() const { return bytes_ >= bytes_max; }
   // Starts to gather updates. Returns false if the next commit is due by then anyway.
   bool open(std::chrono::milliseconds now) { return open(now, length_); }
   // Makes the next commit due after `length`, unless it is due earlier. Returns whether it did.

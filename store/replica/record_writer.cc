@@ -1,5 +1,8 @@
 #include "store/replica/record_writer.h"
 
+#include "store/file/sqlite_store.h"
+#include "store/replica/disk_flight.h"
+
 namespace syncline {
 namespace {
 
@@ -7,25 +10,80 @@ constexpr std::chrono::milliseconds ask_interval = std::chrono::seconds(1);
 
 }  // namespace
 
+void RecordWriter::open(std::shared_ptr<RecordStore> store, FairLock* lock) {
+  store_ = std::move(store);
+  file_ = dynamic_cast<SqliteStore*>(store_.get());
+  if (file_ != nullptr) file_->pause_on(lock);
+}
+
+void RecordWriter::release_store() {
+  if (file_ != nullptr) std::exchange(file_, nullptr)->pause_on(nullptr);
+  store_.reset();
+}
+
 RecordWriter::State RecordWriter::state() const {
   if (!store_) return State::in_memory;
   return refusal_ ? State::refusing : State::writing;
 }
 
-Result<void> RecordWriter::commit(Engine& engine) {
-  while (auto record = engine.poll_record()) {
-    record->tokens = tokens_.unsaved();
+Result<void> RecordWriter::begin_commit(Engine& engine, FairLock& lock, bool has_waited) {
+  while (auto record = next_record(engine)) {
+    if (file_ != nullptr) {
+      const FairLock::Pausing pausing(lock);
+      auto written = file_->write(*record);
+      if (written) flight_ = std::make_shared<DiskFlight>(*file_, std::move(record), has_waited);
+      return written;
+    }
     if (auto committed = store_->commit(*record); !committed) return committed;
-    tokens_.note_saved();
-    engine.handle_persisted(record->sequence);
-    logs_.add(*record, engine);
+    note_committed(*record, engine);
   }
-  Record record;
-  record.tokens = tokens_.unsaved();
-  if (record.tokens.empty()) return {};
-  auto committed = store_->commit(record);
-  if (committed) tokens_.note_saved();
-  return committed;
+  return {};
+}
+
+bool RecordWriter::begin_merge() {
+  if (file_ == nullptr || refusal_ || !file_->begin_merge()) return false;
+  flight_ = std::make_shared<DiskFlight>(*file_, std::nullopt, false);
+  return true;
+}
+
+Result<void> RecordWriter::finish(Engine& engine) {
+  const std::shared_ptr<DiskFlight> flight = std::exchange(flight_, nullptr);
+  const std::optional<Record>& record = flight->record();
+  if (!record) {
+    file_->finish_merge(flight->run());
+    return {};
+  }
+  flight->end(file_->finish(*record, flight->run()));
+  if (!flight->result()) return flight->result();
+  const bool had_record = engine.has_record();
+  note_committed(*record, engine);
+  if (!had_record && engine.has_record()) flight->note_sequel();
+  return {};
+}
+
+Result<void> RecordWriter::commit_facts(const Record& record, FairLock& lock) {
+  if (file_ == nullptr) return store_->commit(record);
+  if (flight_) lock.lend_for([this] { flight_->run(); });  // If it fails, so does the next line.
+  if (auto written = file_->write(record); !written) return written;
+  Result<void> synced;
+  lock.lend_for([&] { synced = file_->sync(); });
+  return file_->finish(record, synced);
+}
+
+// Updates that wrote nothing may still have tokens. Their record has the sequence number 0.
+std::optional<Record> RecordWriter::next_record(Engine& engine) const {
+  std::optional<Record> record = engine.poll_record();
+  std::vector<TokenRecord> tokens = tokens_.unsaved();
+  if (!record && !tokens.empty()) record.emplace();
+  if (record) record->tokens = std::move(tokens);
+  return record;
+}
+
+void RecordWriter::note_committed(const Record& record, Engine& engine) {
+  tokens_.note_saved(record.tokens.size());
+  if (record.sequence == 0) return;
+  engine.handle_persisted(record.sequence);
+  logs_.add(record, engine);
 }
 
 void RecordWriter::refuse(const Error& error) {

@@ -10,12 +10,16 @@
 #include <optional>
 #include <utility>
 
+#include "store/fair_lock.h"
 #include "store/record_store.h"
 #include "store/replica/log_budget.h"
 #include "store/replica/update_tokens.h"
 #include "sync/engine.h"
 
 namespace syncline {
+
+class DiskFlight;
+class SqliteStore;
 
 class RecordWriter {
  public:
@@ -26,13 +30,13 @@ class RecordWriter {
   // `logs_bytes_max` limits the recent logs of all keyspaces together; see LogBudget.
   explicit RecordWriter(std::size_t logs_bytes_max) : logs_(logs_bytes_max) {}
 
-  // Begins to write to this store.
-  void open(std::shared_ptr<RecordStore> store) { store_ = std::move(store); }
+  // Begins to write to this store. A file lets the readers of `lock` in during long writes.
+  void open(std::shared_ptr<RecordStore> store, FairLock* lock = nullptr);
   // Closes the store after the last commit. Fails like the store, or with the reason why nothing can be
   // written.
   Result<void> close() { return refusal_ ? tl::unexpected(*refusal_) : store_->close(); }
   // Lets go of the store. Call it when the engine, which reads from the store, is gone.
-  void release_store() { store_.reset(); }
+  void release_store();
 
   State state() const;
   // Returns null in memory.
@@ -41,9 +45,17 @@ class RecordWriter {
   const UpdateTokens& tokens() const { return tokens_; }
   LogBudget& logs() { return logs_; }
 
-  // Commits all records of the engine, and the tokens of updates that wrote nothing. On error, the caller
-  // must undo what isn't on disk, and call refuse().
-  Result<void> commit(Engine& engine);
+  // Commits the engine's changes and the tokens of updates. A file only begins to: then flight() has the
+  // commit, until finish(). On error, the caller must undo what isn't on disk, and call refuse().
+  Result<void> begin_commit(Engine& engine, FairLock& lock, bool has_waited);
+  // Begins to merge the file's write-ahead log if that is due. Returns whether flight() has that merge.
+  bool begin_merge();
+  bool is_busy() const { return flight_ != nullptr; }
+  const std::shared_ptr<DiskFlight>& flight() const { return flight_; }
+  // Ends the flight. Waits for the disk unless DiskFlight::run() has returned. Fails like begin_commit().
+  Result<void> finish(Engine& engine);
+  // Commits a record without keyspaces, even while is_busy(). Lends `lock` while a file waits for the disk.
+  Result<void> commit_facts(const Record& record, FairLock& lock);
   // A commit failed, and the engine undid what wasn't on disk. Nothing is written until ask_again() succeeds.
   void refuse(const Error& error);
   // While refusing, asks the store once a second whether it can write again. Returns whether it was asked
@@ -53,7 +65,12 @@ class RecordWriter {
   const std::optional<Error>& refusal() const { return refusal_; }
 
  private:
+  std::optional<Record> next_record(Engine& engine) const;
+  void note_committed(const Record& record, Engine& engine);
+
   std::shared_ptr<RecordStore> store_;
+  SqliteStore* file_ = nullptr;  // The store, if it is a file. Other stores commit under the lock.
+  std::shared_ptr<DiskFlight> flight_;
   UpdateTokens tokens_;
   LogBudget logs_;
   std::optional<Error> refusal_;

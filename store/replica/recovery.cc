@@ -155,13 +155,12 @@ bool Recovery::end_rounds(ReplicaState& state) {
 }
 
 Result<void> Recovery::save(ReplicaState& state) {
-  RecordStore* const store = state.writer.store();
   save_at_.reset();
-  if (store == nullptr) return {};
+  if (state.writer.store() == nullptr) return {};
   Record record;
   record.doubts = state.engine->doubts().to_bytes();
   const std::optional<Error>& refused = state.writer.refusal();
-  Result<void> saved = refused ? tl::unexpected(*refused) : store->commit(record);
+  Result<void> saved = refused ? tl::unexpected(*refused) : state.commit_facts(record);
   if (!saved) save_at_ = state.now().monotonic + patience;
   return saved;
 }

@@ -11,12 +11,49 @@
 #include <thread>
 
 #include "crdt/error.h"
+#include "store/fair_lock.h"
 
 namespace syncline {
 
+// A condition variable for the replica's lock. Call everything under that lock.
+class ReplicaSignal {
+ public:
+  using Lock = std::unique_lock<FairLock>;
+  using Deadline = std::chrono::steady_clock::time_point;
+
+  void wait(Lock& lock) {
+    ++waiting_;
+    changed_.wait(lock);
+    --waiting_;
+  }
+  template <class IsMet>
+  void wait(Lock& lock, IsMet is_met) {
+    while (!is_met()) wait(lock);
+  }
+  std::cv_status wait_until(Lock& lock, Deadline deadline) {
+    ++waiting_;
+    const std::cv_status woken = changed_.wait_until(lock, deadline);
+    --waiting_;
+    return woken;
+  }
+  template <class IsMet>
+  bool wait_until(Lock& lock, Deadline deadline, IsMet is_met) {
+    while (!is_met())
+      if (wait_until(lock, deadline) == std::cv_status::timeout) return is_met();
+    return true;
+  }
+  void notify_all() {
+    if (waiting_ > 0) changed_.notify_all();
+  }
+
+ private:
+  std::condition_variable_any changed_;
+  std::size_t waiting_ = 0;
+};
+
 class ReplicaMutex {
  public:
-  using Lock = std::unique_lock<std::mutex>;
+  using Lock = ReplicaSignal::Lock;
 
   // Takes the lock. Inside a function that the replica called under the lock, this would be a deadlock, so it
   // ends the process.
@@ -24,42 +61,45 @@ class ReplicaMutex {
     SYNCLINE_ASSERT(!is_inside() && "no call on the replica inside an update, a read or a visit");
     return Lock(mutex_);
   }
+  // Like lock(). With `may_borrow`, it also gets in while the holder waits for the disk or pauses in a long
+  // write. The caller may then only read what is on disk, and look up keyspaces.
+  FairLock::Reading lock_to_read(bool may_borrow = true) {
+    SYNCLINE_ASSERT(!is_inside() && "no call on the replica inside an update, a read or a visit");
+    return FairLock::Reading(mutex_, may_borrow);
+  }
+  FairLock& base() { return mutex_; }
   // Returns whether this thread is running a function that the replica called under the lock.
   bool is_inside() const { return inside_.load(std::memory_order_relaxed) == std::this_thread::get_id(); }
 
   // Releases the lock until notify_change() is called. Returns false if `deadline` came first.
   bool wait_for_change(Lock& lock, std::chrono::steady_clock::time_point deadline) {
-    ++waiting_;
-    const auto woken = changed_.wait_until(lock, deadline);
-    --waiting_;
-    return woken == std::cv_status::no_timeout;
+    return changed_.wait_until(lock, deadline) == std::cv_status::no_timeout;
   }
   // Wakes the threads in wait_for_change(). Call it under the lock.
-  void notify_change() {
-    if (waiting_ > 0) changed_.notify_all();
-  }
+  void notify_change() { changed_.notify_all(); }
 
  private:
   friend class Inside;
 
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::size_t waiting_ = 0;                // Threads in wait_for_change().
+  FairLock mutex_;
+  ReplicaSignal changed_;
   std::atomic<std::thread::id> inside_{};  // The thread that runs the application's function, if any.
 };
 
 // Exists while a function of the application runs under the lock.
 class Inside {
  public:
-  explicit Inside(ReplicaMutex& mutex) : mutex_(mutex) {
+  explicit Inside(ReplicaMutex& mutex)
+      : mutex_(mutex), lender_(mutex.inside_.load(std::memory_order_relaxed)) {
     mutex_.inside_.store(std::this_thread::get_id(), std::memory_order_relaxed);
   }
-  ~Inside() { mutex_.inside_.store(std::thread::id{}, std::memory_order_relaxed); }
+  ~Inside() { mutex_.inside_.store(lender_, std::memory_order_relaxed); }
   Inside(const Inside&) = delete;
   Inside& operator=(const Inside&) = delete;
 
  private:
   ReplicaMutex& mutex_;
+  std::thread::id lender_;  // The thread whose function has paused for this one, if any.
 };
 
 }  // namespace syncline

@@ -7,7 +7,6 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <thread>
 #include <utility>
@@ -53,7 +52,7 @@ class Timekeeper {
   bool host_runs_;
   bool stopped_ = false;
   std::chrono::milliseconds wakes_at_ = never;  // When the waiting thread looks for chores again.
-  std::condition_variable changed_;
+  ReplicaSignal changed_;
   std::thread thread_;
 };
 

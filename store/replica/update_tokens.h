@@ -6,6 +6,7 @@
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <set>
@@ -38,9 +39,13 @@ class UpdateTokens {
   std::vector<TokenRecord> unsaved() const;
   // The record with unsaved() is on disk.
   void note_saved() { unsaved_.clear(); }
+  // A record with the first `count` of unsaved() is on disk.
+  void note_saved(std::size_t count) {
+    unsaved_.erase(unsaved_.begin(), unsaved_.begin() + static_cast<std::ptrdiff_t>(count));
+  }
   // The updates with the tokens in unsaved() were undone: forgets these tokens.
   void undo_unsaved();
-  // The keyspace was dropped: stores none of its tokens.
+  // The keyspace was dropped: stores none of its tokens. No record may be on its way.
   void drop_unsaved(std::string_view keyspace);
 
   // Calls `visit` for each token, the oldest first. Includes tokens of dropped keyspaces.

@@ -4,7 +4,6 @@
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
-#include <condition_variable>
 #include <functional>
 #include <thread>
 #include <utility>
@@ -35,7 +34,7 @@ class Waker {
   std::thread::id thread_;  // The thread that runs `wake`, unless idle.
   bool knows_ = false;      // call() came after the last rest().
   bool ended_ = false;
-  std::condition_variable returned_;  // `wake` has returned.
+  ReplicaSignal returned_;  // `wake` has returned.
 };
 
 }  // namespace syncline

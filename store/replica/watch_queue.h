@@ -3,7 +3,6 @@
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
-#include <condition_variable>
 #include <cstddef>
 #include <deque>
 #include <functional>
@@ -124,7 +123,7 @@ class WatchQueue {
   bool delivering_ = false;  // Whether `deliverer_` is calling watchers.
   std::thread::id deliverer_;
   const Watcher* running_ = nullptr;  // The one that it is calling.
-  std::condition_variable changed_;   // A watcher returned, or there is room again.
+  ReplicaSignal changed_;             // A watcher returned, or there is room again.
 };
 
 }  // namespace syncline

@@ -273,6 +273,9 @@ class KeyspaceState : public ChangeOrder::Item {
   }
   // Like IncomingPasses::merged, but counts only what is on disk.
   std::uint64_t persisted_passes() const { return in_memory() ? passes.merged : records_.persisted().passes; }
+  std::uint64_t persisted_repairs() const {
+    return in_memory() ? passes.repairs : records_.persisted().repairs;
+  }
   // Returns the digest pair that this replica had on disk at this context digest. Remembers the last 64.
   std::optional<DigestPair> persisted_pair_at(const Digest& context) const;
 

@@ -85,6 +85,12 @@ class LeafStore {
   // has for the leaf: while `kept` stays equal, the leaf reads equal. All other leaves read as the source has
   // them. In memory, any leaf may have changed; then returns false and calls nothing.
   bool for_each_pending(absl::FunctionRef<void(std::string_view leaf, std::string_view kept)> fn) const;
+  // Returns whether a leaf that starts with `prefix` was written and isn't on disk yet.
+  bool has_pending(std::string_view prefix) const {
+    if (in_memory()) return false;
+    const auto first = table_.lower_bound(prefix);
+    return first.valid() && first.key().starts_with(prefix);
+  }
 
   // ---- writing ----
   // Replaces the value of a leaf that was found. An empty value erases it.

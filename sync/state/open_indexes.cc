@@ -2,7 +2,7 @@
 
 #include <deque>
 
-#include "sync/engine.h"
+#include "sync/engine_impl.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/live_views.h"
 
@@ -78,6 +78,16 @@ Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std:
       return true;
     });
   };
+  PersistedReads& reads = impl_->persisted;
+  if (reads.is_on &&
+      (impl_->scratch.open || keyspace.leaves.has_pending(object) || keyspace.is_showing_pass())) {
+    if (!reads.index || reads.keyspace != &keyspace || reads.object != object)
+      reads.index = sequence::Index::build(object, std::cref(scan_pages));
+    reads.keyspace = scanned ? &keyspace : nullptr;
+    reads.object = object;
+    if (scanned) return &*reads.index;
+    return tl::unexpected(scanned.error());
+  }
   const sequence::Index& found = keyspace.indexes().read(keyspace, object, std::cref(scan_pages));
   if (scanned) return &found;
   keyspace.indexes().forget(keyspace);

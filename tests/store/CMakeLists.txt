@@ -101,6 +101,17 @@ syncline_test(disk_faults_test SOURCES faulty_disk.cc faulty_disk.h harness.h di
 syncline_test(large_pass_test SOURCES child.h faulty_disk.cc faulty_disk.h harness.h large_pass_test.cc
   LINKS syncline::store syncline_dep::sqlite syncline_dep::absl DEEP)
 target_compile_definitions(large_pass_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+# Many threads on one file. CI also runs it under the thread sanitizer, so keep it short.
+syncline_test(shared_commits_test
+  SOURCES
+    fair_lock_test.cc
+    faulty_disk.cc
+    faulty_disk.h
+    harness.h
+    held_disk.h
+    many_writers_test.cc
+    shared_commits_test.cc
+  LINKS syncline::store syncline_dep::sqlite)
 # Inner types, each by itself.
 syncline_test(store_parts_test
   SOURCES

@@ -181,6 +181,14 @@ bool cuts_log(const Record& record) {
                      [](const KeyspaceRecord& part) { return !part.log_cut.empty(); });
 }
 
+// Commits as a replica does, which waits for the disk without its lock.
+Result<void> commit_in_steps(SqliteStore& store, const Record& record) {
+  if (auto written = store.write(record); !written) return written;
+  auto done = store.finish(record, store.sync());
+  if (done && store.begin_merge()) store.finish_merge(store.sync());
+  return done;
+}
+
 // Commits batches until one fails.
 Ran run(SqliteStore& store, const Workload& work) {
   Ran ran;
@@ -190,7 +198,7 @@ Ran run(SqliteStore& store, const Workload& work) {
     if (!has_logs && cuts_log(record) && !store.load_logs()) break;
     has_logs = has_logs || cuts_log(record);
     ++ran.tried;
-    if (!store.commit(record)) break;
+    if (!(ran.tried % 4 == 0 ? store.commit(record) : commit_in_steps(store, record))) break;
     ++ran.acknowledged;
   }
   return ran;

@@ -67,6 +67,7 @@ struct FaultyDiskCalls {
   static int close(sqlite3_file*) { return SQLITE_OK; }
   static int read(sqlite3_file* file, void* out, int size, sqlite3_int64 offset) {
     Handle& handle = handle_of(file);
+    const std::lock_guard lock(handle.disk->mutex_);
     if (const int code = handle.disk->enter(FileCall::read); code != SQLITE_OK) return code;
     const std::string& bytes = handle.file->now;
     const auto at = std::min(static_cast<std::size_t>(offset), bytes.size());
@@ -78,6 +79,7 @@ struct FaultyDiskCalls {
   }
   static int write(sqlite3_file* file, const void* data, int size, sqlite3_int64 offset) {
     Handle& handle = handle_of(file);
+    const std::lock_guard lock(handle.disk->mutex_);
     const int code = handle.disk->enter(FileCall::write);
     std::string_view bytes(static_cast<const char*>(data), static_cast<std::size_t>(size));
     if (code != SQLITE_OK) {
@@ -91,6 +93,7 @@ struct FaultyDiskCalls {
   }
   static int truncate(sqlite3_file* file, sqlite3_int64 size) {
     Handle& handle = handle_of(file);
+    const std::lock_guard lock(handle.disk->mutex_);
     if (const int code = handle.disk->enter(FileCall::truncate); code != SQLITE_OK) return code;
     handle.file->now.resize(static_cast<std::size_t>(size));
     handle.file->since.push_back({static_cast<std::size_t>(size), {}, true});
@@ -98,6 +101,15 @@ struct FaultyDiskCalls {
   }
   static int sync(sqlite3_file* file, int) {
     Handle& handle = handle_of(file);
+    FaultyDisk& disk = *handle.disk;
+    std::unique_lock lock(disk.mutex_);
+    ++disk.syncs_;
+    disk.is_sync_held_ = true;
+    disk.changed_.notify_all();
+    disk.changed_.wait(lock, [&] { return !disk.holds_syncs_ || disk.verdict_; });
+    disk.is_sync_held_ = false;
+    if (const int code = std::exchange(disk.verdict_, std::nullopt).value_or(SQLITE_OK); code != SQLITE_OK)
+      return code;
     if (const int code = handle.disk->enter(FileCall::sync); code != SQLITE_OK) return code;
     handle.file->synced = handle.file->now;
     handle.file->since.clear();
@@ -105,6 +117,7 @@ struct FaultyDiskCalls {
   }
   static int size(sqlite3_file* file, sqlite3_int64* out) {
     Handle& handle = handle_of(file);
+    const std::lock_guard lock(handle.disk->mutex_);
     if (const int code = handle.disk->enter(FileCall::size); code != SQLITE_OK) return code;
     *out = static_cast<sqlite3_int64>(handle.file->now.size());
     return SQLITE_OK;
@@ -183,6 +196,33 @@ void FaultyDisk::fail(std::size_t number, Fault fault, bool sticky) {
   sticky_ = sticky;
 }
 
+void FaultyDisk::hold_syncs() {
+  const std::lock_guard lock(mutex_);
+  holds_syncs_ = true;
+}
+
+void FaultyDisk::await_held_sync() {
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, [this] { return is_sync_held_ && !verdict_; });
+}
+
+void FaultyDisk::let_one_sync(bool fails) {
+  const std::lock_guard lock(mutex_);
+  verdict_ = fails ? SQLITE_IOERR_FSYNC : SQLITE_OK;
+  changed_.notify_all();
+}
+
+void FaultyDisk::release_syncs() {
+  const std::lock_guard lock(mutex_);
+  holds_syncs_ = false;
+  changed_.notify_all();
+}
+
+std::size_t FaultyDisk::syncs() const {
+  const std::lock_guard lock(mutex_);
+  return syncs_;
+}
+
 int FaultyDisk::enter(FileCall call) {
   static constexpr int codes[] = {SQLITE_CANTOPEN,    SQLITE_IOERR_DELETE,   SQLITE_IOERR_READ,
                                   SQLITE_IOERR_WRITE, SQLITE_IOERR_TRUNCATE, SQLITE_IOERR_FSYNC,
@@ -200,6 +240,7 @@ int FaultyDisk::enter(FileCall call) {
 }
 
 FaultyDisk::Image FaultyDisk::after_power_cut(Damage damage, Random& random) const {
+  const std::lock_guard lock(mutex_);
   Image image;
   for (const auto& [name, file] : files_) {
     std::vector<Write> writes;

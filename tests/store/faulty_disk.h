@@ -4,9 +4,12 @@
 
 #include <sqlite3.h>
 
+#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -68,6 +71,17 @@ class FaultyDisk {
   // Returns whether any call failed.
   bool failed() const { return failed_; }
 
+  // ---- for several threads, which may also read, write and call after_power_cut() ----
+  // Makes each sync wait until it is let through.
+  void hold_syncs();
+  // Waits until a sync is held.
+  void await_held_sync();
+  // Lets the sync go on that is held, or the next one. With `fails`, it fails.
+  void let_one_sync(bool fails = false);
+  void release_syncs();
+  // Returns how many syncs have begun.
+  std::size_t syncs() const;
+
  private:
   friend struct FaultyDiskCalls;
   struct Write {
@@ -94,6 +108,13 @@ class FaultyDisk {
   bool crashed_ = false;
   bool failed_ = false;
   bool short_ = false;  // The failing write does half of its work.
+
+  mutable std::mutex mutex_;
+  std::condition_variable changed_;
+  bool holds_syncs_ = false;
+  bool is_sync_held_ = false;
+  std::optional<int> verdict_;  // What let_one_sync() decided.
+  std::size_t syncs_ = 0;
 };
 
 }  // namespace syncline

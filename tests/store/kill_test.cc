@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <fstream>
 #include <set>
+#include <thread>
 
 #include "tests/store/child.h"
 #include "tests/store/harness.h"
@@ -125,6 +126,39 @@ TEST_F(KillTest, WhatWasAcknowledgedIsThereAndNoDotIsUsedTwice_R_DUR_1_R_ID_1) {
   for (std::uint64_t round = 1; round <= rounds && !HasFailure(); ++round) {
     start_over();
     run_cycles(round, test_scale() == Scale::small ? 20 : 500);
+  }
+}
+
+TEST_F(KillTest, ManyWritersThatShareCommitsLoseNothing_R_DUR_1_R_ID_1) {
+  const auto write_on = [](Keyspace shop, std::int64_t value, int pipe) {
+    for (;; ++value) {
+      const auto written = shop.update([&](auto& tx) {
+        tx.set("s").insert(value);
+        tx.counter("c").add(1);
+      });
+      if (!written) ::_exit(1);
+      const Acknowledged told{value, *shop.actor(), written->counter(*shop.actor())};
+      if (::write(pipe, &told, sizeof told) != sizeof told) ::_exit(1);
+    }
+  };
+  Random random(1);
+  const std::int64_t cycles = test_scale() == Scale::small ? 6 : 30;
+  for (std::int64_t cycle = 1; cycle <= cycles && !HasFailure(); ++cycle) {
+    Child child([&](int pipe) {
+      Replica replica = open(static_cast<std::uint64_t>(cycle));
+      std::vector<std::jthread> writers;
+      for (std::int64_t writer = 0; writer < 16; ++writer)
+        writers.emplace_back(write_on, replica.keyspace("shop"), (cycle * 100 + writer) * 1'000'000, pipe);
+      return 0;
+    });
+    Acknowledged told;
+    for (std::uint64_t left = 20 + random.below(60); left > 0; --left) {
+      ASSERT_TRUE(child.read(told));
+      learn(told);
+    }
+    child.end(SIGKILL);
+    while (child.read(told)) learn(told);
+    check(static_cast<std::uint64_t>(1'000 + cycle));
   }
 }
 

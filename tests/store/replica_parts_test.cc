@@ -91,6 +91,7 @@ TEST(RecordWriter, RefusesAfterAFailureUntilTheStoreIsReady) {
   const auto store = std::make_shared<FullStore>();
   auto engine = *Engine::restore({}, *store, *store->load());
   RecordWriter writer(0);
+  FairLock lock;
   EXPECT_EQ(writer.state(), RecordWriter::State::in_memory);
   writer.open(store);
   EXPECT_EQ(writer.state(), RecordWriter::State::writing);
@@ -98,7 +99,7 @@ TEST(RecordWriter, RefusesAfterAFailureUntilTheStoreIsReady) {
   writer.tokens().remember(life, "order-1");
   writer.tokens().store_later(life, "shop", "order-1");
   store->fail_next(1);
-  EXPECT_EQ(code_of(writer.commit(*engine)), "storage");
+  EXPECT_EQ(code_of(writer.begin_commit(*engine, lock, false)), "storage");
   writer.refuse({Errc::storage, "no space left"});
   EXPECT_EQ(writer.state(), RecordWriter::State::refusing);
   EXPECT_FALSE(writer.tokens().knows(life, "order-1")) << "its update was undone";
@@ -109,7 +110,7 @@ TEST(RecordWriter, RefusesAfterAFailureUntilTheStoreIsReady) {
   EXPECT_TRUE(writer.ask_again(1s));
   EXPECT_EQ(store->asked, 2);
   EXPECT_EQ(writer.refusal(), std::nullopt);
-  must(writer.commit(*engine));
+  must(writer.begin_commit(*engine, lock, false));
 }
 
 }  // namespace

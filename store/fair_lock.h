@@ -1,0 +1,122 @@
+// A lock that starves no thread, and that its holder can lend to readers.
+//
+// A free lock goes to any thread that asks, which keeps a busy thread fast. A waiting thread that has lost
+// that race and has waited for a while gets the lock handed over.
+//
+// Internal to store/.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <mutex>
+
+#include "absl/functional/function_ref.h"
+
+#if __has_include(<sys/single_threaded.h>)
+#include <sys/single_threaded.h>
+#endif
+
+namespace syncline {
+
+class FairLock {
+ public:
+  // Holds the lock, or borrows it. Its thread may only read what a lender keeps consistent.
+  class Reading {
+   public:
+    // Without `may_borrow`, waits like any other thread.
+    explicit Reading(FairLock& lock, bool may_borrow = true)
+        : lock_(lock), is_borrowed_(!lock.try_lock() && lock.wait_for_turn(may_borrow)) {}
+    ~Reading() { is_borrowed_ ? lock_.give_back() : lock_.unlock(); }
+    Reading(const Reading&) = delete;
+    Reading& operator=(const Reading&) = delete;
+
+   private:
+    FairLock& lock_;
+    bool is_borrowed_;
+  };
+
+  // While this exists, pause() lets readers in. The holder makes it.
+  class Pausing {
+   public:
+    explicit Pausing(FairLock& lock) : lock_(lock) { lock_.steps_to_pause_ = steps_between_pauses; }
+    ~Pausing() { lock_.steps_to_pause_ = 0; }
+    Pausing(const Pausing&) = delete;
+    Pausing& operator=(const Pausing&) = delete;
+
+   private:
+    FairLock& lock_;
+  };
+
+  void lock() {
+    if (!try_lock()) wait_for_turn(false);
+  }
+  void unlock() {
+    unsigned expected = locked;
+    if (is_only_thread()) {
+      state_.store(0, std::memory_order_relaxed);
+    } else if (!state_.compare_exchange_strong(expected, 0, std::memory_order_release)) {
+      pass_on();
+    }
+  }
+
+  // ---- for the holder ----
+  // Runs `work` without the lock.
+  void leave_for(absl::FunctionRef<void()> work);
+  // Runs `work` while readers borrow the lock, one at a time. All other threads keep waiting.
+  void lend_for(absl::FunctionRef<void()> work);
+  // Marks a step of a long piece of work. Under a Pausing, lends the lock to the waiting readers, at most
+  // once in a millisecond.
+  void pause() {
+    if (steps_to_pause_ != 0 && --steps_to_pause_ == 0) let_readers_in();
+  }
+
+  // Returns how many threads wait for the lock.
+  std::size_t waiting() const;
+
+ private:
+  struct Waiter;
+
+  static constexpr unsigned locked = 1;
+  static constexpr unsigned must_wake = 2;  // unlock() must look at the queue.
+  static constexpr std::size_t steps_between_pauses = 64;
+
+  // Like the system's mutex, a process with one thread needs no atomic instruction.
+  static bool is_only_thread() {
+#if __has_include(<sys/single_threaded.h>)
+    return __libc_single_threaded != 0;
+#else
+    return false;
+#endif
+  }
+  bool try_lock() {
+    if (!is_only_thread()) return (state_.fetch_or(locked, std::memory_order_acquire) & locked) == 0;
+    state_.store(locked, std::memory_order_relaxed);
+    return true;
+  }
+  // Returns whether the lock is only borrowed.
+  bool wait_for_turn(bool may_borrow);
+  bool take_or_mark();
+  void pass_on();
+  void let_readers_in();
+  void lend_to_next();
+  void give_back();
+  void take_back(std::unique_lock<std::mutex>& guard);
+
+  std::atomic<unsigned> state_ = 0;
+
+  // ---- guarded by the lock itself ----
+  std::size_t steps_to_pause_ = 0;  // Zero without a Pausing, and during a loan.
+  std::chrono::steady_clock::time_point paused_at_;
+
+  mutable std::mutex guard_;  // Guards everything below.
+  std::deque<std::shared_ptr<Waiter>> queue_;
+  std::size_t loans_left_ = 0;  // How many more readers may borrow the lock.
+  bool is_borrowed_ = false;
+  std::condition_variable returned_;  // No reader has the lock any more.
+};
+
+}  // namespace syncline
