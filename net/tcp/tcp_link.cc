@@ -57,7 +57,9 @@ void TcpLink::start() {
 }
 
 void TcpLink::handle_wake() {
-  if (woken_->exchange(false)) send_frames();
+  if (!woken_->exchange(false)) return;
+  if (std::exchange(owes_commit_, false) && !ended()) link_->run();
+  send_frames();
 }
 
 void TcpLink::handle_bytes(std::string_view bytes) {
@@ -172,7 +174,12 @@ void TcpLink::receive_greeting(std::string_view& bytes) {
 }
 
 bool TcpLink::receive(std::string_view bytes) {
-  const auto received = link_->receive(bytes);
+  const auto received = link_->hand_in(bytes);
+  // The loop first reads the other sockets, so that their changes share the commit.
+  if (received && *received) {
+    owes_commit_ = true;
+    if (!woken_->exchange(true)) shared_.mailbox->ring();
+  }
   answer_questions();
   drain_events();
   if (ended()) return false;

@@ -152,6 +152,7 @@ class TcpLink final : private Socket::User {
   std::size_t greeting_bytes_ = 0;  // Read for the handshake of TLS, and then for the greeting.
   std::string token_;               // What has arrived of the peer's token.
   bool in_sync_ = false;
+  bool owes_commit_ = false;                  // See Replica::Link::hand_in().
   std::optional<Milliseconds> finish_until_;  // Set by finish().
   std::optional<Milliseconds> paused_until_;  // Set by slow_down().
   bool leaves_ = false;                       // Set by leave().
