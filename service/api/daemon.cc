@@ -68,6 +68,8 @@ Result<void> Daemon::reload() {
 void Daemon::stop() {
   server->stop();
   disk_workers.stop();
+  read_workers.stop();
+  write_workers.stop();
   journals.tick();
   waiting_workers.stop();
   key_workers.stop();

@@ -39,6 +39,8 @@ struct Daemon {
   // Separate groups keep long waits from holding up short ones. Callers that wait for a key must not hold up
   // its release.
   Workers disk_workers{4, 1'024};
+  Workers read_workers{4, 1'024};
+  Workers write_workers{128, 1'024};  // For small writes. Each waits for a commit, which they share.
   Workers waiting_workers{256, 256};
   Workers key_workers{256, 256};
 };

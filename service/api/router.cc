@@ -19,7 +19,10 @@ enum class Needs {
 };
 
 // How a handler waits, which decides about its thread.
-enum class Waits { never, for_disk, for_long, for_key };
+enum class Waits { never, for_lock, for_commit, for_disk, for_long, for_key };
+
+// Larger writes go to the few workers for the disk, because their parsed bodies take much memory.
+constexpr std::size_t small_write_bytes = 16 * 1'024;
 
 struct Route {
   std::string_view method, path;
@@ -67,7 +70,7 @@ constexpr Route routes[] = {
     {"POST", "/v1/backup", Needs::local_socket, Waits::for_long, post_backup},
     {"POST", "/v1/purge", Needs::operating, Waits::for_long, post_purge},
     {"GET", "/livez", Needs::nothing, Waits::never, get_live},
-    {"GET", "/readyz", Needs::nothing, Waits::never, get_ready},
+    {"GET", "/readyz", Needs::nothing, Waits::for_lock, get_ready},
     {"GET", "/", Needs::nothing, Waits::never, get_page},
     {"GET", "/dashboard.css", Needs::nothing, Waits::never, get_style},
     {"GET", "/dashboard.js", Needs::nothing, Waits::never, get_script},
@@ -126,8 +129,22 @@ Waits waits_of(const Route& route, const Call& call) {
   if (route.handle == post_hold) return call.has("lease") ? Waits::never : route.waits;
   const bool asks_voters = route.needs == Needs::write && is_agreed(call.required("keyspace"));
   if (asks_voters || call.has("confirm") || call.has("fresh")) return Waits::for_long;
-  // Reading one key is faster than handing it to another thread.
-  return route.handle == get_data && call.has("key") && !call.has("writes") ? Waits::never : route.waits;
+  if (route.needs == Needs::write && route.waits == Waits::for_disk)
+    return call.request.body.size() <= small_write_bytes ? Waits::for_commit : route.waits;
+  if (route.handle != get_data || !call.has("key") || call.has("writes")) return route.waits;
+  // Reading one key is faster than handing it to another thread. But while a worker may hold the replica's
+  // lock, the read could hold up the server's thread, and with it all other requests.
+  const Daemon& daemon = call.daemon;
+  const bool is_alone =
+      daemon.write_workers.is_idle() && daemon.disk_workers.is_idle() && daemon.waiting_workers.is_idle();
+  return is_alone ? Waits::never : Waits::for_lock;
+}
+
+Workers& workers_for(Daemon& daemon, Waits waits) {
+  if (waits == Waits::for_lock) return daemon.read_workers;
+  if (waits == Waits::for_commit) return daemon.write_workers;
+  if (waits == Waits::for_disk) return daemon.disk_workers;
+  return waits == Waits::for_key ? daemon.key_workers : daemon.waiting_workers;
 }
 
 Response response_to(const Refusal& refusal, const Request& request) {
@@ -178,9 +195,7 @@ void dispatch(const Route& route, Call call, Reply reply) {
   if (waits == Waits::never) return reply(answer(route, call));
   Daemon& daemon = call.daemon;
   const auto job = std::make_shared<std::pair<Call, Reply>>(std::move(call), std::move(reply));
-  Workers& workers = waits == Waits::for_disk  ? daemon.disk_workers
-                     : waits == Waits::for_key ? daemon.key_workers
-                                               : daemon.waiting_workers;
+  Workers& workers = workers_for(daemon, waits);
   if (workers.run([&route, job] { job->second(answer(route, job->first)); })) return;
   const Request& request = job->first.request;
   job->second(for_browsers(response_to({Errc::limit, "too many requests are waiting: try again"}, request),

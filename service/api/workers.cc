@@ -39,6 +39,11 @@ void Workers::stop() {
   for (std::thread& thread : threads) thread.join();
 }
 
+bool Workers::is_idle() const {
+  const std::lock_guard lock(mutex_);
+  return jobs_ == 0;
+}
+
 std::uint64_t Workers::refused() const {
   const std::lock_guard lock(mutex_);
   return refused_;

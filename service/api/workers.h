@@ -22,6 +22,8 @@ class Workers {
   [[nodiscard]] bool run(std::function<void()> job);
   // Waits until all jobs are done.
   void stop();
+  // Returns whether no job is running or waiting.
+  bool is_idle() const;
   // Returns how many jobs had no room.
   std::uint64_t refused() const;
 
