@@ -6,7 +6,7 @@ JOBS ?= $(shell nproc)
 MINUTES ?= 60
 SEED ?= 1000000
 
-.PHONY: help demo syncline peer pad picture test test-full asan tsan clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace lint tidy format clean deps deps-test deps-clang deps-lint
+.PHONY: help demo syncline peer pad picture test test-full asan tsan tsan-quick clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace lint tidy format clean deps deps-test deps-clang deps-lint
 
 help:
 	@echo "make demo       peers gossip this repository's history to agreement (ARGS=--help)"
@@ -17,6 +17,7 @@ help:
 	@echo "make test-full  what make test leaves out: all repetitions, the searches, the installed package"
 	@echo "make test-all   release and asan, with g++ and clang; shared libraries"
 	@echo "make asan|tsan|clang|asan-clang|shared   one of them"
+	@echo "make tsan-quick one short test with many threads, under the thread sanitizer"
 	@echo "make bench      benchmarks;  make deep, make soak (MINUTES=60): hours of searching"
 	@echo "make fuzz       random inputs for everything that reads bytes from outside (MINUTES=60)"
 	@echo "make mutants    do the tests notice small defects? (ARGS=--help)"
@@ -60,6 +61,12 @@ asan: deps build/asan/build.ninja
 	$(call preset-test,asan)
 tsan: deps build/tsan/build.ninja
 	$(call preset-test,tsan)
+# The sanitizer of clang 14 can't start where the kernel places memory very randomly, so setarch turns that off.
+tsan-quick: deps-clang
+	@cmake --preset tsan-quick
+	@cmake --build build/tsan-quick -j $(JOBS) --target shared_commits_test
+	@SYNCLINE_TEST_SCALE=small $$(setarch -R true 2>/dev/null && echo setarch -R) \
+	  ctest --test-dir build/tsan-quick -R '^shared_commits_test$$' --output-on-failure --no-tests=error
 shared: deps build/shared/build.ninja
 	$(call preset-test,shared)
 clang: deps-clang build/release-clang/build.ninja

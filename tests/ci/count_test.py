@@ -19,6 +19,7 @@ class Count(ScratchCase):
         self.copy(".ci/run")
         for program in ("cmake/install-packages", "bin/cmake", "bin/ninja", "bin/micromamba", "steps/lint"):
             self.write(program, "#!/bin/sh\n")
+        self.write("steps/tsan-quick", "#!/bin/sh\n")
         self.write("bin/make", '#!/bin/sh\nexec "steps/$1"\n')
         for step in ("test", "test-full", "asan-clang"):
             self.give_tests(step, "passes")
@@ -53,6 +54,7 @@ class Count(ScratchCase):
             "steps/test": 2,
             "steps/test-full": 2,
             "steps/asan-clang": 2,
+            "steps/tsan-quick": 3,
             "steps/lint": 3,
         }
         for program, passed in passed_despite.items():
