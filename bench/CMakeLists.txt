@@ -50,6 +50,17 @@ syncline_bench(types_bench SOURCES data.h home.h links.h record.h types_bench.cc
 syncline_bench(store_bench SOURCES data.h record.h store_bench.cc
   LINKS syncline::store syncline_dep::fmt syncline_dep::sqlite)
 
+syncline_bench(busy_bench SOURCES busy_bench.cc record.h
+  LINKS syncline::store syncline_dep::absl syncline_dep::fmt syncline_dep::sqlite)
+# Optional, and only a baseline (Debian: apt-get install librocksdb-dev).
+find_library(SYNCLINE_ROCKSDB_LIBRARY rocksdb)
+find_path(SYNCLINE_ROCKSDB_INCLUDE rocksdb/c.h)
+if(SYNCLINE_ROCKSDB_LIBRARY AND SYNCLINE_ROCKSDB_INCLUDE)
+  target_compile_definitions(busy_bench PRIVATE SYNCLINE_BENCH_ROCKSDB)
+  target_include_directories(busy_bench SYSTEM PRIVATE "${SYNCLINE_ROCKSDB_INCLUDE}")
+  target_link_libraries(busy_bench PRIVATE "${SYNCLINE_ROCKSDB_LIBRARY}")
+endif()
+
 syncline_bench(huge_bench SOURCES data.h huge_bench.cc record.h LINKS syncline::store syncline_dep::fmt)
 
 syncline_bench(hub_bench SOURCES hub_bench.cc links.h record.h LINKS syncline::net syncline_dep::fmt syncline_dep::uv)
