@@ -117,6 +117,8 @@ void KeyspaceState::pause_passes(Error why, std::chrono::milliseconds now) {
 Result<void> Engine::Impl::stage_chunk(KeyspaceState& keyspace, StagedPass& pass, StagedChunk chunk,
                                        bool is_closing, Time now) {
   constexpr std::size_t removed_leaf_bytes = 1'024;  // A guess.
+  if (pass.merge != nullptr && is_closing && pass.merge->fits(chunk)) return pass.merge->check_version();
+  pass.merge.reset();
   PassRoom& room = work.passes;
   const std::size_t bytes = pass.bytes + chunk.memory_bytes();
   pass.counted = room.count(pass.is_spilled() ? 0 : bytes);
@@ -151,6 +153,7 @@ Result<void> Engine::Impl::begin_slices(KeyspaceState& keyspace, StagedPass& pas
     keyspace.actors.truncate(actors_before);
     return checked;
   }
+  if (keyspace.passes.slot.parked() != nullptr) keyspace.stage_for_record({}, true);  // It may have a merge.
   pass.merge = std::move(merge);
   keyspace.await_staging();  // The slices read the chunks from disk.
   return {};

@@ -2,6 +2,8 @@
 
 #include <limits>
 
+#include "sync/pass/sliced_merge.h"
+
 namespace syncline {
 
 PassSlot::Ticket PassSlot::lend(std::unique_ptr<StagedPass> pass, PassBorrower& borrower,
@@ -33,7 +35,7 @@ bool PassSlot::vacate(Chunks chunks) {
   const bool can_continue =
       (pass->kind == PassKind::catch_up && pass->basis == nullptr) || pass->continues_anywhere();
   if (chunks == Chunks::drop || !can_continue) return true;
-  pass->merge.reset();  // The next sender closes the pass again.
+  if (pass->merge != nullptr && !pass->merge->has_begun()) pass->merge.reset();
   park(std::move(pass));
   return false;
 }

@@ -80,8 +80,12 @@ class PassSlot {
   bool expire(Millis now);
   // Returns what a digest pass must remember of leaves that change, or null if there is no such pass.
   PassBasis* basis() const { return is_free() ? nullptr : loan_->pass->basis.get(); }
-  // Returns the merge that must hear of leaves that change, or null if no pass is merged in slices.
-  SlicedMerge* merge() const { return is_free() ? nullptr : loan_->pass->merge.get(); }
+  // Returns the merge that must hear of leaves that change, or null if no pass is merged in slices. That of
+  // the parked pass counts, too.
+  SlicedMerge* merge() const {
+    if (!is_free() && loan_->pass->merge != nullptr) return loan_->pass->merge.get();
+    return parked_ == nullptr ? nullptr : parked_->merge.get();
+  }
   // Returns null while the slot is free.
   const StagedPass* current() const { return is_free() ? nullptr : loan_->pass.get(); }
   // Returns when any pass last made progress here.

@@ -38,6 +38,13 @@ class SlicedMerge {
   // Fails as `malformed` if that version doesn't match the sender's digest.
   Result<void> check_version() const;
 
+  // Returns whether the merge is past tidying. Only then is it worth keeping when its link ends.
+  bool has_begun() const { return walk_->stage != Stage::tidying; }
+  // Returns whether a pass that continued has ended as before, so that this merge is still right for it.
+  bool fits(const StagedChunk& closing) const {
+    return summary_.kind == pass_.kind && staged_.is_closed_by(closing);
+  }
+
   // Does the next slice. Call it only while the StagingArea isn't waiting. Returns true, and writes nothing,
   // if finish() may follow now. Fails as `storage` or `damaged` if the disk does; then drop the pass.
   Result<bool> step();

@@ -50,6 +50,10 @@ class StagedLeaves {
   std::size_t closing_chunk() const { return spans_.size() - 1; }
   // Returns the closing chunk's version with the pass's numbers.
   const LocalVersion& closing_version() const { return closing_.version; }
+  bool is_closed_by(const StagedChunk& chunk) const {
+    return chunk.new_round == closing_.new_round && chunk.version == closing_.version &&
+           chunk.leaves == closing_.leaves;
+  }
   // Returns the chunk of the first round that would have brought this leaf if the sender had it.
   std::size_t chunk_covering(std::string_view leaf) const;
   // Returns which share of the chunks ends at this key or before it.

@@ -194,6 +194,7 @@ Result<StagedChunk> StagedChunk::read_again(std::string_view bytes, const PassAc
 }
 
 void StagedPass::clear() {
+  merge.reset();
   chunks.clear();
   spilled.clear();
   bytes = 0;

@@ -185,6 +185,21 @@ TEST_F(LargePass, ContinuesAfterAPartitionAndAfterARestart) {
   EXPECT_EQ(count_orders(*replica, 'a'), orders);
 }
 
+TEST_F(LargePass, EndsAlthoughNoLinkLastsForAllItsSlices) {
+  Replica replica = open(path);
+  ASSERT_TRUE(Download(clock, hub, replica).until([&] { return stage_of(replica) == Stage::merging; }));
+  int links = 0;
+  for (; links < 20 && count_orders(replica, 'a') == 0; ++links) {
+    Wire wire(clock, hub, replica, {.chunk_bytes = 1'000});
+    for (int slices = 0; slices < 2 && wire.drain(); ++slices) {
+      clock.advance(20ms);
+      wire.b().run();
+    }
+  }
+  EXPECT_GT(links, 2);
+  EXPECT_EQ(count_orders(replica, 'a'), orders);
+}
+
 TEST_F(LargePass, ContinuesWithAnotherPeer) {
   Replica second = open_replica(clock, 5);
   second.keyspace("shop");

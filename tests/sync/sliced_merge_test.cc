@@ -388,6 +388,25 @@ TEST_F(SlicedMergeOfKnownData, AWriterThatNeverRestsDoesNotKeepTheMergeFromEndin
   EXPECT_TRUE(taker.version().includes(sent.version));
 }
 
+TEST_F(SlicedMergeOfKnownData, WritesCountWhileTheMergeWaitsForALink) {
+  giver.put(clock, items(0, 20), "later");
+  ASSERT_TRUE(receive());
+  while (taker.engine->passes(clock.now).front().share < 0.5) run_slices(1);
+  link.reset();
+  taker.put(clock, {item(1)}, "mine");
+  taker.remove(clock, {item(2)});
+  State expected(taker);
+  expected.merge(State(giver));
+
+  connect();
+  link->operate_on(1, [](const Message& message) { return !std::holds_alternative<Push>(message); });
+  link->settle();
+  EXPECT_GE(taker.engine->passes(clock.now).front().share, 0.5);
+  run_slices(100);
+
+  expect_state(expected);
+}
+
 TEST_F(SlicedMergeOfKnownData, WatchersGetOneEventWithTheFormerValues) {
   giver.put(clock, {item(1), item(25)}, "later");
   giver.remove(clock, {item(2), item(3)});
