@@ -68,7 +68,7 @@ Result<void> MergedBlocks::scan(std::string_view from, Visit visit) {
 
 // An edit belongs to the first block that doesn't end before its key. Edits after the last block make new
 // ones.
-Result<void> MergedBlocks::write(std::span<const Edit> edits) {
+Result<void> MergedBlocks::write(std::span<const Edit> edits, See replaced) {
   if (!exist_in(connection_))
     if (auto made = connection_.execute(store_schema_merged); !made) return made;
   auto find = prepare_reading();
@@ -80,7 +80,7 @@ Result<void> MergedBlocks::write(std::span<const Edit> edits) {
   while (!edits.empty()) {
     const auto has_block = find->bind(keyspace_, std::string_view(edits.front().first)).step();
     if (!has_block) return tl::unexpected(has_block.error());
-    if (!*has_block) return replace({}, edits, *insert);
+    if (!*has_block) return replace({}, edits, *insert, replaced);
     const auto stored = block_in(*find);
     if (!stored) return tl::unexpected(stored.error());
     const std::string block(*stored);
@@ -102,13 +102,14 @@ Result<void> MergedBlocks::write(std::span<const Edit> edits) {
     if (!parsed) return tl::unexpected(parsed.error());
     if (!changes) continue;
     if (auto erased = erase->bind(keyspace_, std::string_view(last)).run(); !erased) return erased;
-    if (auto replaced = replace(block, own, *insert); !replaced) return replaced;
+    if (auto done = replace(block, own, *insert, replaced); !done) return done;
   }
   return {};
 }
 
 // Inserts the leaves of a block that was deleted, with the edits applied.
-Result<void> MergedBlocks::replace(std::string_view block, std::span<const Edit> edits, Statement& insert) {
+Result<void> MergedBlocks::replace(std::string_view block, std::span<const Edit> edits, Statement& insert,
+                                   See replaced) {
   Result<void> done;
   std::string made;
   std::string_view last;
@@ -132,7 +133,12 @@ Result<void> MergedBlocks::replace(std::string_view block, std::span<const Edit>
   };
   const auto parsed = parse(block, [&](std::string_view leaf, std::string_view value) {
     while (next != edits.end() && next->first < leaf) add_next();
-    next != edits.end() && next->first == leaf ? add_next() : add(leaf, value);
+    if (next != edits.end() && next->first == leaf) {
+      replaced(leaf, value);
+      add_next();
+    } else {
+      add(leaf, value);
+    }
     return true;
   });
   if (!parsed) return tl::unexpected(parsed.error());

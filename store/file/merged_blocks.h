@@ -19,6 +19,7 @@ namespace syncline {
 class MergedBlocks {
  public:
   using Visit = absl::FunctionRef<bool(std::string_view leaf, std::string_view value)>;
+  using See = absl::FunctionRef<void(std::string_view leaf, std::string_view value)>;
   using Edit = std::pair<std::string, std::optional<std::string>>;
 
   // Returns whether the file has the table.
@@ -32,15 +33,16 @@ class MergedBlocks {
 
   // Like PassStaging::scan_merged().
   Result<void> scan(std::string_view from, Visit visit);
-  // Applies KeyspaceRecord::merged in the running transaction.
-  Result<void> write(std::span<const Edit> edits);
+  // Applies KeyspaceRecord::merged in the running transaction. Calls `replaced` with each leaf that is
+  // overwritten or deleted.
+  Result<void> write(std::span<const Edit> edits, See replaced);
   // Deletes all leaves in the running transaction.
   Result<void> clear();
 
  private:
   Result<Statement> prepare_reading();
   Result<std::string_view> block_in(const Statement& row) const;
-  Result<void> replace(std::string_view block, std::span<const Edit> edits, Statement& insert);
+  Result<void> replace(std::string_view block, std::span<const Edit> edits, Statement& insert, See replaced);
 
   Connection& connection_;
   std::int64_t keyspace_;

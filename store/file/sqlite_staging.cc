@@ -67,6 +67,18 @@ Result<void> set_shows_merged(SqliteDatabase& database, std::int64_t keyspace, b
       fmt::format("PRAGMA user_version={}", store_format + (*showing > 0 ? store_shows_merged : 0)));
 }
 
+// A shown leaf leaves its table at once. Readers must find it among the leaves until the commit is on disk.
+Result<void> write_merged_leaves(SqliteDatabase& database, StoredLeaves& leaves, std::int64_t keyspace,
+                                 const KeyspaceRecord& part) {
+  const auto are_shown =
+      database.connection().integer(fmt::format("SELECT 1 FROM meta WHERE name = 'shows {}'", keyspace));
+  if (!are_shown) return tl::unexpected(are_shown.error());
+  const auto keep = [&](std::string_view leaf, std::string_view value) {
+    if (*are_shown != 0) leaves.keep_former(keyspace, leaf, value);
+  };
+  return MergedBlocks(database.connection(), keyspace).write(part.merged, keep);
+}
+
 // The rows of one keyspace after its last mark.
 struct StoredPass {
   std::vector<std::int64_t> rows;
@@ -186,14 +198,15 @@ Result<void> load_staging(SqliteDatabase& database, absl::FunctionRef<KeyspaceHe
 
 // ---- writing ----
 
-Result<void> write_staging(SqliteDatabase& database, std::int64_t keyspace, const KeyspaceRecord& part) {
+Result<void> write_staging(SqliteDatabase& database, StoredLeaves& leaves, std::int64_t keyspace,
+                           const KeyspaceRecord& part) {
   Result<void> done;
   if (part.staged_cleared) done = drop_staged_rows(database, keyspace);
   if (done && part.sweeps_staged) done = sweep_staged_rows(database, keyspace);
   for (const std::string_view chunk : part.staged)
     if (done)
       done = database[Sql::append_staged].bind(keyspace, chunk, record_checksum(chunk, keyspace)).run();
-  if (done && !part.merged.empty()) done = MergedBlocks(database.connection(), keyspace).write(part.merged);
+  if (done && !part.merged.empty()) done = write_merged_leaves(database, leaves, keyspace, part);
   if (done && part.shows_merged) done = set_shows_merged(database, keyspace, *part.shows_merged);
   return done;
 }

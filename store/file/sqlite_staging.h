@@ -42,7 +42,8 @@ class SqliteStaging final : public PassStaging {
 // the rows of a loaded pass if one fails its checksum, so that it starts over.
 Result<void> load_staging(SqliteDatabase& database, absl::FunctionRef<KeyspaceHead*(std::int64_t)> head_of);
 // Write a record's staged rows and merged leaves, or delete a keyspace's, in the running transaction.
-Result<void> write_staging(SqliteDatabase& database, std::int64_t keyspace, const KeyspaceRecord& part);
+Result<void> write_staging(SqliteDatabase& database, StoredLeaves& leaves, std::int64_t keyspace,
+                           const KeyspaceRecord& part);
 Result<void> drop_staging(SqliteDatabase& database, std::int64_t keyspace);
 // Moves all shown leaves into place and deletes all hidden ones, in the running transaction. Use it only on
 // a copy that no engine reads.

@@ -171,7 +171,8 @@ Result<void> write_record(const Record& record, const RowNumbers& numbers, Sqlit
     if (done) done = write_repairs(database, known.id, part);
     if (done) done = write_prints(database, known.id, part);
     if (done)
-      done = write_staging(database, known.id, part);  // First, because it frees pages for the leaves.
+      done =
+          write_staging(database, leaves, known.id, part);  // First, because it frees pages for the leaves.
     if (done) done = leaves.write(known.id, part);
     if (done) done = write_log(database, known, part, log_number);
     if (!done) return done;

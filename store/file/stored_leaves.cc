@@ -149,6 +149,13 @@ Result<void> StoredLeaves::write_hidden(std::int64_t keyspace, std::string_view 
   return write_leaf(keyspace, leaf, value);
 }
 
+void StoredLeaves::keep_former(std::int64_t keyspace, std::string_view leaf, std::string_view value) {
+  if (!hides_writes_) return;
+  cache_.update(keyspace, leaf, {});
+  const auto state = value.empty() ? FormerLeaves::State::absent : FormerLeaves::State::whole;
+  former_.keep(keyspace, leaf, {state, std::string(value)});
+}
+
 void StoredLeaves::note(std::int64_t keyspace, const KeyspaceRecord& part) {
   for (const auto& [leaf, value] : part.leaves) {
     cache_.update(keyspace, leaf, value);

@@ -43,6 +43,8 @@ class StoredLeaves {
   void note(std::int64_t keyspace, const KeyspaceRecord& part);
   // While `on`, write() hides its leaves: find() and scan() answer as before, until show_written().
   void hide_writes(bool on) { hides_writes_ = on; }
+  // While writes are hidden, makes the leaf read as this value, whatever its row has. Empty means absent.
+  void keep_former(std::int64_t keyspace, std::string_view leaf, std::string_view value);
   void show_written() { former_.clear(); }
   bool has_hidden() const { return !former_.empty(); }
   // Makes pause() call FairLock::pause(), as each hidden write does. `lock` may be null.

@@ -136,9 +136,9 @@ class PassReceiver {
   ChunkReader reader_;
   State state_ = State::idle;  // Counts only while the slot honours the ticket.
   PassSlot::Ticket ticket_ = PassSlot::Ticket::none;
-  std::uint32_t id_ = 0;      // The number in our last Want.
-  std::uint32_t chunks_ = 0;  // How many chunks came for it.
-  std::uint64_t salt_ = 0;    // Key of the hashes in a digest pass.
+  std::uint32_t id_ = 0;               // The number in our last Want.
+  std::uint32_t chunks_ = 0;           // How many chunks came for it.
+  std::uint64_t salt_ = 0;             // Key of the hashes in a digest pass.
   std::vector<Prints::Known> prints_;  // What the peer offered with the closing chunk.
 };
 

@@ -431,6 +431,30 @@ TEST_F(LargePass, IsWholeOrAbsentAfterAKillAndStillEnds) {
   EXPECT_TRUE(Download(clock, hub, replica).finish());
 }
 
+// The merged leaves are deleted at once, so the older rows below them must not show through.
+TEST_F(LargePass, StaysShownWhileTheCommitThatMovesItWaitsForTheDisk) {
+  const auto store = must(SqliteStore::open({.path = path, .side_files = false}));
+  ASSERT_TRUE(store->load());
+  const auto record_of = [](KeyspaceRecord part) {
+    part.name = "shop";
+    return Record{.keyspaces = {std::move(part)}};
+  };
+  const auto read = [&](std::string_view leaf) {
+    return std::string(must(store->find("shop", leaf)).value_or("-"));
+  };
+  must(store->commit(record_of({.leaves = {{"a", "old"}, {"b", "old"}}})));
+  must(store->commit(
+      record_of({.merged = {{"a", "merged"}, {"b", ""}, {"c", "merged"}}, .shows_merged = true})));
+  ASSERT_EQ(read("a"), "old");  // Now it is in the cache.
+  const Record moves = record_of({.leaves = {{"a", "new"}, {"b", ""}, {"c", "merged"}},
+                                  .merged = {{"a", std::nullopt}, {"b", std::nullopt}, {"c", std::nullopt}}});
+
+  must(store->write(moves));
+  EXPECT_THAT((std::array{read("a"), read("b"), read("c")}), ::testing::ElementsAre("merged", "-", "merged"));
+  must(store->finish(moves, store->sync()));
+  EXPECT_THAT((std::array{read("a"), read("b"), read("c")}), ::testing::ElementsAre("new", "-", "merged"));
+}
+
 TEST(MergedBlocks, ActLikeAMap) {
   Random random(1);
   auto connection = Connection::open(":memory:", {});
@@ -444,7 +468,7 @@ TEST(MergedBlocks, ActLikeAMap) {
       edits[some_key()] =
           random.chance(1, 3) ? std::nullopt : std::optional(std::string(random.below(4) * 900, 'v'));
     for (const auto& [key, value] : edits) value ? void(expected[key] = *value) : void(expected.erase(key));
-    must(blocks.write(std::vector<MergedBlocks::Edit>(edits.begin(), edits.end())));
+    must(blocks.write(std::vector<MergedBlocks::Edit>(edits.begin(), edits.end()), [](auto, auto) {}));
 
     const std::string from = some_key();
     std::vector<std::pair<const std::string, std::string>> found;
