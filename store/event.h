@@ -4,10 +4,13 @@
 #include <chrono>
 #include <concepts>
 #include <cstddef>
+#include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -51,6 +54,9 @@ struct Event {
   std::vector<TextEdit> text{};
   std::vector<ListEdit> list{};
   bool has_new_spans = false;  // Formats of the text were added or removed: read its spans() again.
+  // Only `key` and `type` are set, because no watcher needed more; see WatchOptions. What readers see under
+  // the key may be the same as before.
+  bool lacks_details = false;
 };
 
 // The events of a batch. Owns its data, so that a batch can be copied and kept.
@@ -94,7 +100,8 @@ class Events {
   std::span<const Event> shown_;
 };
 
-// The effect of one change, made here or by a peer, on the keys that the watcher watches. Never empty.
+// The effect of one change, made here or by a peer, on the keys that the watcher watches. It has
+// events unless it `is_too_large`.
 //
 // A replica that is new or far behind gets state from a peer instead of changes. This comes as one batch with
 // the effect of many changes by many replicas. So the batch has no origin and no time, but its events may.
@@ -109,6 +116,20 @@ struct EventBatch {
   // none beyond it. A program that passes events on can store it to know how far it came.
   Version version;
   Events events;  // Sorted by key. Each place comes once.
+  // The batch has no events, because of WatchOptions::leaves_max. Any watched key may have changed.
+  bool is_too_large = false;
+};
+
+// Lets a watcher do without events that are expensive to make. It may still get them if another watcher of
+// the keyspace needs them.
+struct WatchOptions {
+  // A change or a peer's state that touches more leaves comes as a batch that `is_too_large`, and takes no
+  // memory for events. Changes that were committed with it may do so, too. A leaf is a value, an element of a
+  // set, a field, or a page of a text or list. Use 0 if the watcher only needs to wake up.
+  std::size_t leaves_max = std::numeric_limits<std::size_t>::max();
+  // If it is set and returns false for a key, that key's events have `lacks_details`. It runs under the
+  // replica's lock, so it must not call the replica or throw.
+  std::function<bool(std::string_view key)> needs_details{};
 };
 
 // Keeps a watch alive. Destroying or resetting it ends the watch: then the watcher isn't running and won't be

@@ -171,6 +171,9 @@ class SYNCLINE_EXPORT Keyspace {
   // batches to it and return; so does an update inside a watcher. If more than ReplicaOptions::events_max
   // events wait, commits of other threads wait, too. If `notify` throws, the exception is logged and dropped.
   Subscription watch(std::string_view prefix, std::function<void(const EventBatch&)> notify);
+  // Like watch(), for a watcher that can do without some events.
+  Subscription watch(std::string_view prefix, std::function<void(const EventBatch&)> notify,
+                     WatchOptions options);
   // Watches like watch(), but starts after `since`, such as the version of the last batch that the program
   // handled before it ended. `notify` misses nothing and gets nothing twice.
   //
@@ -189,6 +192,8 @@ class SYNCLINE_EXPORT Keyspace {
   // then nothing is watched.
   Result<Subscription> read_and_watch(std::string_view prefix, absl::FunctionRef<void(Reader&)> look,
                                       std::function<void(const EventBatch&)> notify);
+  Result<Subscription> read_and_watch(std::string_view prefix, absl::FunctionRef<void(Reader&)> look,
+                                      std::function<void(const EventBatch&)> notify, WatchOptions options);
   // Calls `notify` each time this replica drops the keyspace, also in Replica::start_over() and rejoin(). All
   // data is gone then, but other watchers get no events for that. So clear what you mirror. `notify` runs
   // like them: after all batches from before the drop, and before all later ones. Ends with the Subscription,

@@ -19,14 +19,10 @@ class Past {
 
   // Goes back to the state before this change. Call it for the newest change first. Refers to the leaves of
   // `change`.
-  void undo(const LeavesChanged& change) {
-    for (const ChangedLeaf& leaf : change.leaves) {
-      const auto [at, is_new] = was_.try_emplace(leaf.leaf, leaf.before);
-      covered_.push_back(is_new ? std::nullopt : std::optional(std::exchange(at->second, leaf.before)));
-    }
-  }
+  void undo(const LeavesChanged& change) { unread_.push_back(&change); }
   // Reverses the last undo(), which was for this change.
   void redo(const LeavesChanged& change) {
+    if (!unread_.empty()) return unread_.pop_back();
     for (auto leaf = change.leaves.rbegin(); leaf != change.leaves.rend(); ++leaf, covered_.pop_back()) {
       if (covered_.back()) {
         was_[leaf->leaf] = *covered_.back();
@@ -38,6 +34,7 @@ class Past {
 
   // Returns the stored value of a leaf, which is empty if the leaf is absent. It lives until the next read.
   std::string_view value(std::string_view leaf) {
+    read_undone();
     if (const auto at = was_.find(leaf); at != was_.end()) return at->second;
     const auto found = engine_.find(keyspace_, leaf);
     if (!found) error_ = found.error();
@@ -89,8 +86,19 @@ class Past {
   }
 
  private:
+  // Waits for the first read, because the events of most types need only the old value of each changed leaf.
+  void read_undone() {
+    for (const LeavesChanged* const change : unread_) {
+      for (const ChangedLeaf& leaf : change->leaves) {
+        const auto [at, is_new] = was_.try_emplace(leaf.leaf, leaf.before);
+        covered_.push_back(is_new ? std::nullopt : std::optional(std::exchange(at->second, leaf.before)));
+      }
+    }
+    unread_.clear();
+  }
   void scan_values(std::string_view prefix, std::string_view from,
                    absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) {
+    read_undone();
     auto next = was_.lower_bound(from);
     bool going = true;
     const auto tell = [&](std::string_view leaf, std::string_view stored) {
@@ -109,6 +117,7 @@ class Past {
 
   const Engine& engine_;
   const KeyspaceState& keyspace_;
+  std::vector<const LeavesChanged*> unread_;  // Undone, but not in `was_` yet.
   absl::btree_map<std::string_view, std::string_view> was_;
   std::vector<std::optional<std::string_view>> covered_;  // What each undone leaf replaced in `was_`.
   std::vector<LiveDotView> live_;

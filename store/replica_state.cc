@@ -32,7 +32,8 @@ ReplicaState::ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore>
 KeyspaceState* ReplicaState::find(KeyspaceSlot& slot) const {
   if (slot.keyspace == nullptr && engine) {
     slot.keyspace = engine->find_keyspace(slot.name);
-    if (slot.keyspace != nullptr && !slot.watchers.empty()) engine->watch(*slot.keyspace, true);
+    if (slot.keyspace != nullptr && !slot.watchers.empty())
+      engine->watch_only(*slot.keyspace, slot.watchers.leaves());
   }
   return slot.keyspace;
 }

@@ -21,6 +21,7 @@ struct EventBasis {
   WatchedIndexes* indexes = nullptr;
   const void* owner = nullptr;  // Of the keyspace's entries in `indexes`.
   const Version* since = nullptr;
+  const Watchers* watchers = nullptr;
 };
 
 // Creates the events of one change, object by object.
@@ -31,6 +32,7 @@ class Teller {
   Teller(const LeavesChanged& change, Past& before, Past& after, const EventBasis& basis)
       : change_(change), before_(before), after_(after), basis_(basis) {
     if (change.origin) from_change_ = {change.origin, Hlc::to_wall(change.hlc)};
+    events_.reserve(change.leaves.size());  // To grow would take twice the memory of a first sync's events.
   }
 
   // Adds the events of one object. `leaves` are those of its leaves that changed.
@@ -56,6 +58,17 @@ class Teller {
     events_.push_back(event_at(group.key, group.type, from_change_));
   }
 
+  // Adds an event without details. The indexes of these leaves' texts and lists miss the change.
+  void tell_key(const LeafGroup& group, std::span<const ChangedLeaf> leaves) {
+    events_.push_back(event_at(group.key, group.type, {}));
+    events_.back().lacks_details = true;
+    for (const ChangedLeaf& leaf : leaves) {
+      const std::string_view object = sequence::object_of_page(leaf.leaf);
+      if (auto* const index = object.empty() ? nullptr : basis_.indexes->find(basis_.owner, object))
+        index->reset();
+    }
+  }
+
   // Returns the events. After a failure of the disk there are no further ones, so watchers only get the next
   // change.
   std::vector<Event> take() { return std::move(events_); }
@@ -79,19 +92,29 @@ class Teller {
   // all.
   void attribute(Event& event, std::span<const ChangedLeaf> leaves) {
     if (change_.origin) return;
-    const LiveDotView* newest = nullptr;
-    bool one = true;
     live_.clear();
     for (const ChangedLeaf& leaf : leaves) {
-      std::vector<Dot> known;
-      before_.each(leaf.before, [&](const LiveDotView& dot) { known.push_back(dot.dot); });
-      after_.for_each_live(std::string_view(leaf.leaf), [&](const LiveDotView& dot) {
-        const bool was_there = basis_.since != nullptr
-                                   ? basis_.since->contains(dot.dot)
-                                   : std::find(known.begin(), known.end(), dot.dot) != known.end();
-        if (!was_there) live_.push_back(dot);
-      });
+      const std::size_t first = live_.size();
+      after_.for_each_live(std::string_view(leaf.leaf),
+                           [this](const LiveDotView& dot) { live_.push_back(dot); });
+      keep_new(leaf, first);
     }
+    attribute_to_live(event);
+  }
+  // Removes the dots that the leaf had before from `live_`, from number `first` on.
+  void keep_new(const ChangedLeaf& leaf, std::size_t first) {
+    std::vector<Dot> known;
+    before_.each(leaf.before, [&](const LiveDotView& dot) { known.push_back(dot.dot); });
+    const auto was_there = [&](const LiveDotView& dot) {
+      return basis_.since != nullptr ? basis_.since->contains(dot.dot)
+                                     : std::find(known.begin(), known.end(), dot.dot) != known.end();
+    };
+    live_.erase(std::remove_if(live_.begin() + static_cast<std::ptrdiff_t>(first), live_.end(), was_there),
+                live_.end());
+  }
+  void attribute_to_live(Event& event) {
+    const LiveDotView* newest = nullptr;
+    bool one = true;
     for (const LiveDotView& dot : live_) {
       one = one && dot.dot.actor == live_.front().dot.actor;
       if (newest == nullptr || newest->dot.counter < dot.dot.counter) newest = &dot;
@@ -112,22 +135,13 @@ class Teller {
         Event event = event_at(names.key, type, from_change_);
         event.path = path;
         event.element = name;
-        event.before = there(has_any(before_, map, type, name));
-        event.after = there(has_any(after_, map, type, name));
+        event.before = there(!types_at(before_, Place::at(child)).empty());
+        event.after = there(!types_at(after_, Place::at(child)).empty());
         add(std::move(event));
       }
       path.push_back(name);
       map = child;
     }
-  }
-  template <class R>
-  static bool has_any(R& reader, std::string_view map, Type type, std::string_view name) {
-    bool found = false;
-    for_each_child(reader, Place::at(map), type, name, [&](std::string_view child, Type) {
-      found = child == name;
-      return false;
-    });
-    return found;
   }
 
   void tell_sequence(Event event, std::string_view object, std::span<const ChangedLeaf> leaves) {
@@ -145,9 +159,12 @@ class Teller {
   void tell_leaf(Event event, const ObjectLeaf& object, const ChangedLeaf& leaf) {
     std::string_view element;
     if (!flat_element(leaf.leaf, object.prefix_size(), buffer_, element)) return;
-    attribute(event, {&leaf, 1});
-    const std::vector<Value> before = shown(before_, object.type, element, leaf.leaf);
-    const std::vector<Value> after = shown(after_, object.type, element, leaf.leaf);
+    const std::vector<Value> before = shown(object.type, element, leaf.before);
+    const std::vector<Value> after = shown(object.type, element, after_.value(leaf.leaf));
+    if (!change_.origin) {
+      keep_new(leaf, 0);
+      attribute_to_live(event);
+    }
     if (shape_of(object.type) == Shape::elements) {
       if (basis_.since != nullptr) tell_gone(event, element, after);
       for (const Value& value : before) tell_element(event, value, value, after);
@@ -174,10 +191,10 @@ class Teller {
     event.element = element;
     add(std::move(event));
   }
-  template <class R>
-  std::vector<Value> shown(R& reader, Type type, std::string_view element, std::string_view leaf) {
+  // Leaves the dots of the stored value in `live_`.
+  std::vector<Value> shown(Type type, std::string_view element, std::string_view stored) {
     live_.clear();
-    reader.for_each_live(leaf, [this](const LiveDotView& dot) { live_.push_back(dot); });
+    after_.each(stored, [this](const LiveDotView& dot) { live_.push_back(dot); });
     return leaf_reading(type, element, live_);
   }
 
@@ -209,9 +226,17 @@ std::vector<Event> events_of(const LeavesChanged& change, Past& before, Past& af
   Teller teller(change, before, after, basis);
   for (std::size_t begin = 0; begin < leaves.size();) {
     const std::string_view first = leaves[begin].leaf;
+    LeafGroup group;
+    if (const std::size_t size = basis.watchers != nullptr ? parse_group(first, group) : 0;
+        size != 0 && !basis.watchers->needs_details(group.key)) {
+      std::size_t end = begin + 1;
+      while (end < leaves.size() && leaves[end].leaf.starts_with(first.substr(0, size))) ++end;
+      teller.tell_key(group, std::span<const ChangedLeaf>(leaves).subspan(begin, end - begin));
+      begin = end;
+      continue;
+    }
     const auto object = object_leaf(first);
     const bool known = object && is_known(object->type) && !is_map(object->type);
-    LeafGroup group;
     const std::size_t prefix_size = known ? object->prefix_size() : parse_group(first, group);
     std::size_t end = begin + 1;
     const auto belongs = [&](std::string_view leaf) {
@@ -232,14 +257,23 @@ std::vector<Event> events_of(const LeavesChanged& change, Past& before, Past& af
 
 }  // namespace
 
-// Undoes all changes, and then goes through them in their order.
+// Undoes all changes, and then goes through them in their order. A change that is too large can't be undone,
+// so those before it get no events either.
 std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceSlot& slot,
                                        std::span<LeavesChanged> changes, WatchedIndexes& indexes) {
+  bool is_too_large = false;
+  for (auto change = changes.rbegin(); change != changes.rend(); ++change) {
+    is_too_large = is_too_large || change->is_too_large;
+    if (is_too_large && !change->leaves.empty()) change->is_too_large = true, change->leaves.clear();
+  }
+  if (is_too_large) indexes.drop(&slot);
   Past before(engine, *slot.keyspace);
   Past after(engine, *slot.keyspace);
   for (std::size_t i = changes.size(); i-- > 0;) {
-    std::sort(changes[i].leaves.begin(), changes[i].leaves.end(),
-              [](const ChangedLeaf& a, const ChangedLeaf& b) { return a.leaf < b.leaf; });
+    std::vector<ChangedLeaf>& leaves = changes[i].leaves;
+    const auto by_leaf = [](const ChangedLeaf& a, const ChangedLeaf& b) { return a.leaf < b.leaf; };
+    if (!std::is_sorted(leaves.begin(), leaves.end(), by_leaf))
+      std::sort(leaves.begin(), leaves.end(), by_leaf);
     before.undo(changes[i]);
     if (i > 0) after.undo(changes[i]);
   }
@@ -251,7 +285,8 @@ std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceSlot&
     typed.batch.origin = change.origin;
     if (change.origin) typed.batch.time = Hlc::to_wall(change.hlc);
     typed.batch.local = change.local;
-    typed.events = events_of(change, before, after, {&indexes, &slot});
+    typed.batch.is_too_large = change.is_too_large;
+    typed.events = events_of(change, before, after, {&indexes, &slot, nullptr, &slot.watchers});
     typed.lowered = std::move(change.lowered);
     typed.raised = std::move(change.raised);
   }

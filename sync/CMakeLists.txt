@@ -9,7 +9,9 @@ syncline_library(sync
     member_list.h
     pass_progress.h
     pass_staging.h
+    prefix_map.h
     record.h
+    watched_leaves.h
     access_rules.h
     count_talk.h
     doubts.h

@@ -116,7 +116,8 @@ void Engine::Impl::queue_events(KeyspaceState& keyspace) {
   if (!work.losing.empty()) report_lost(keyspace);
   if (keyspace.feed.is_watched()) {
     for (LeavesChanged& touched : keyspace.feed.take())
-      if (!touched.leaves.empty() || !touched.raised.empty() || !touched.lowered.empty())
+      if (!touched.leaves.empty() || !touched.raised.empty() || !touched.lowered.empty() ||
+          touched.is_too_large)
         events.add(std::move(touched));
   }
   // Cuts a little more than needed, so that a full log isn't cut again for each change.
@@ -499,6 +500,9 @@ void Engine::cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unse
                  keeps_unsent ? std::max(bytes, impl_->options.log_unsent_bytes_max) : bytes);
 }
 void Engine::watch(KeyspaceState& keyspace, bool on) { keyspace.feed.watch(on); }
+void Engine::watch_only(KeyspaceState& keyspace, std::shared_ptr<const WatchedLeaves> leaves) {
+  keyspace.feed.watch(true, std::move(leaves));
+}
 
 Result<bool> Engine::distrust(KeyspaceState& keyspace, std::string_view leaf) {
   if (!is_leaf_key(leaf)) return failure(Errc::invalid_argument, "not a leaf key");

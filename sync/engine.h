@@ -43,6 +43,7 @@
 namespace syncline {
 
 class KeyspaceState;
+class WatchedLeaves;
 class Seed;
 enum class Origin : std::uint8_t;
 
@@ -307,6 +308,9 @@ class SYNCLINE_EXPORT Engine {
 
   // Sets whether changes of this keyspace raise LeavesChanged events.
   void watch(KeyspaceState& keyspace, bool on);
+  // Like watch(keyspace, true), but the events name only these leaves. The caller may change them between
+  // calls of the engine.
+  void watch_only(KeyspaceState& keyspace, std::shared_ptr<const WatchedLeaves> leaves);
 
   // Reports that the store can't read a leaf, or reads something that was never written (R-DUR-6). The engine
   // notices it by itself if LeafSource::find() fails as `damaged`, or returns bytes that can't be a leaf. A

@@ -32,6 +32,7 @@ struct LeavesChanged {
   // If own changes moved to a fresh actor, the version first went back to these counters...
   std::vector<Dot> lowered;
   std::vector<Dot> raised;  // ...and then it grew to these.
+  bool is_too_large = false;  // It touched more leaves than any watcher needs, so `leaves` is empty.
 };
 
 // A peer asks for a change that this replica may be able to make, see Session::ask(). The code of the data

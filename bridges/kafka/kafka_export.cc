@@ -61,9 +61,9 @@ Result<KafkaExport> KafkaExport::start(Replica& replica, KafkaExportOptions opti
                                                options.keyspace + " that it exports: set another `places`");
   auto impl = std::make_unique<Impl>(replica, std::move(options));
   Impl& export_ = *impl;
-  export_.changes = replica.keyspace(export_.options.keyspace).watch({}, [&export_](const EventBatch&) {
-    export_.worker.wake();
-  });
+  export_.changes =
+      replica.keyspace(export_.options.keyspace)
+          .watch({}, [&export_](const EventBatch&) { export_.worker.wake(); }, {.leaves_max = 0});
   export_.worker.start([&export_] { export_.run(); });
   return KafkaExport(std::move(impl));
 }

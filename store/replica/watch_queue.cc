@@ -47,13 +47,31 @@ void Watchers::add(std::shared_ptr<Watcher> watcher, Version now) {
     lowered_.clear();
     untold_ = {};
   }
+  if (leaves_ == nullptr) leaves_ = std::make_shared<WatchedLeaves>();
+  leaves_->add(watcher->prefix, watcher->options.leaves_max);
+  if (watcher->options.needs_details) ++choosy_;
   all_.push_back(std::move(watcher));
+}
+
+void Watchers::remove(const std::shared_ptr<Watcher>& watcher) {
+  if (std::erase(all_, watcher) == 0) return;
+  leaves_->remove(watcher->prefix, watcher->options.leaves_max);
+  if (watcher->options.needs_details) --choosy_;
+}
+
+bool Watchers::needs_details(std::string_view key) const {
+  return choosy_ == 0 || std::any_of(all_.begin(), all_.end(), [key](const auto& watcher) {
+           return key.starts_with(watcher->prefix) &&
+                  (!watcher->options.needs_details || watcher->options.needs_details(key));
+         });
 }
 
 void Watchers::end() {
   for (const auto& watcher : all_) watcher->ended = true;
   all_.clear();
   for (const auto& watcher : std::exchange(of_drops_, {})) watcher->ended = true;
+  leaves_.reset();
+  choosy_ = 0;
 }
 
 void Watchers::forget_version() {
@@ -84,7 +102,8 @@ void WatchQueue::queue(Watchers& watchers, TypedChange change,
                 {}};
   for (const auto& watcher : hearers) {
     const std::span<const Event> events = heard(*next.events, watcher->prefix);
-    if (events.empty()) continue;
+    // Only a watcher that began after the change can have a higher limit than the change had.
+    if (events.empty() && !(next.batch.is_too_large && watcher->options.leaves_max != SIZE_MAX)) continue;
     next.hearers.emplace_back(watcher, events);
     events_waiting_ += events.size();
   }

@@ -16,6 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "store/event.h"
 #include "store/replica/replica_mutex.h"
+#include "sync/watched_leaves.h"
 
 namespace syncline {
 
@@ -26,6 +27,7 @@ struct Watcher {
   std::function<void(std::span<const std::string>)> notify_offered;
   bool ended = false;
   std::function<void()> notify_drop{};  // Instead of `notify`; see Keyspace::watch_drop().
+  WatchOptions options{};
 };
 
 // What one commit changed in a keyspace: a batch without its version, and the growth of the version.
@@ -46,10 +48,14 @@ class Watchers {
   void add(std::shared_ptr<Watcher> watcher, Version now);
   // Returns the watcher that was added last. There must be one.
   const std::shared_ptr<Watcher>& newest() const { return all_.back(); }
-  void remove(const std::shared_ptr<Watcher>& watcher) { std::erase(all_, watcher); }
+  void remove(const std::shared_ptr<Watcher>& watcher);
   // Like add() and remove(), for watchers of drops. They need no events, so they don't count for empty().
   void add_for_drops(std::shared_ptr<Watcher> watcher) { of_drops_.push_back(std::move(watcher)); }
   void remove_for_drops(const std::shared_ptr<Watcher>& watcher) { std::erase(of_drops_, watcher); }
+  // Returns the leaves that the watchers need. It follows as they come and go.
+  std::shared_ptr<const WatchedLeaves> leaves() const { return leaves_; }
+  // Returns false if the events of this key may lack their details.
+  bool needs_details(std::string_view key) const;
   // Ends all watches for good.
   void end();
   // Starts again with an empty version, because the keyspace was dropped.
@@ -59,6 +65,8 @@ class Watchers {
   friend class WatchQueue;
   std::vector<std::shared_ptr<Watcher>> all_;
   std::vector<std::shared_ptr<Watcher>> of_drops_;
+  std::shared_ptr<WatchedLeaves> leaves_;  // Null until the first watcher comes.
+  std::size_t choosy_ = 0;                 // How many watchers have WatchOptions::needs_details.
   std::shared_ptr<Version> told_ = std::make_shared<Version>();
   // What changes that concerned no watcher did to the version: it went back, and then grew.
   std::vector<Dot> lowered_;

@@ -329,11 +329,11 @@ Result<std::vector<ChangedLeaf>> SlicedMerge::read_covered(const std::vector<std
   absl::flat_hash_set<std::string_view> written(taken_back.begin(), taken_back.end());
   for (const Merging::Edit& edit : walk_->merging.edits) written.insert(edit.leaf);
   std::vector<ChangedLeaf> covered;
-  const auto scanned =
-      keyspace_.leaves.staging_area()->scan_merged({}, [&](std::string_view leaf, std::string_view) {
-        if (!written.contains(leaf)) covered.push_back({std::string(leaf), {}});
-        return true;
-      });
+  const auto scanned = keyspace_.leaves.staging_area()->scan_merged({}, [&](std::string_view leaf,
+                                                                            std::string_view) {
+    if (!written.contains(leaf) && keyspace_.feed.wants(leaf)) covered.push_back({std::string(leaf), {}});
+    return covered.size() <= keyspace_.feed.leaves_max();  // One more tells the feed that they are too many.
+  });
   if (!scanned) return tl::unexpected(scanned.error());
   if (keyspace_.leaves.count() == 0) return covered;
   for (ChangedLeaf& leaf : covered) {

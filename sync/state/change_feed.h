@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,18 +16,27 @@
 
 namespace syncline {
 
+class WatchedLeaves;
+
 class ChangeFeed {
  public:
-  // While nobody watches, there are no new events.
-  void watch(bool on) { watched_ = on; }
+  // While nobody watches, there are no new events. With `only`, events name no other leaves.
+  void watch(bool on, std::shared_ptr<const WatchedLeaves> only = nullptr) {
+    watched_ = on;
+    only_ = std::move(only);
+  }
+  // Returns whether an event would name this leaf, unless its change has too many.
+  bool wants(std::string_view leaf) const;
+  // Returns beyond how many leaves an event names none.
+  std::size_t leaves_max() const;
   bool is_watched() const { return watched_; }
 
   // Begins the event of a change. What follows is added to it.
   void begin(const std::string& keyspace, std::optional<ActorId> origin, std::uint64_t hlc, bool own) {
-    if (watched_) events_.push_back({keyspace, origin, hlc, own, {}, {}});
+    if (watched_) events_.push_back({keyspace, origin, hlc, own, {}, {}, {}});
   }
   void add_leaf(std::string_view leaf, std::string_view before) {
-    if (watched_) events_.back().leaves.push_back({std::string(leaf), std::string(before)});
+    if (watched_) add_watched(leaf, before);
   }
   void add_raised(const Dot& last) {
     if (watched_ && !events_.empty()) events_.back().raised.push_back(last);
@@ -52,7 +62,10 @@ class ChangeFeed {
   void undo();
 
  private:
+  void add_watched(std::string_view leaf, std::string_view before);
+
   bool watched_ = false;
+  std::shared_ptr<const WatchedLeaves> only_;
   std::vector<LeavesChanged> events_;  // In the order of writing.
   std::size_t recorded_ = 0;           // So many of them belong to a record...
   std::size_t persisted_ = 0;          // ...and so many are on disk.

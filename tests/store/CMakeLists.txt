@@ -27,6 +27,7 @@ syncline_test(watch_test
     device_waits_test.cc
     harness.h
     threads_test.cc
+    watch_cost_test.cc
     watch_delivery_test.cc
     watch_fixture.h
     watch_history_test.cc

@@ -6,6 +6,7 @@
 
 #include <set>
 
+#include "sync/watched_leaves.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"
 #include "tests/sync/peers.h"
@@ -426,6 +427,21 @@ TEST_F(SlicedMergeOfKnownData, WatchersGetOneEventWithTheFormerValues) {
   EXPECT_EQ(batches[0].size(), 4U);
   EXPECT_EQ(batches[0].at(item(2)), former);
   EXPECT_EQ(batches[0].at(item(25)), "");
+}
+
+TEST_F(SlicedMergeOfKnownData, WatchersWithALimitGetAnEventWithoutLeaves) {
+  giver.put(clock, {item(1), item(2), item(25)}, "later");
+  const auto watched = std::make_shared<WatchedLeaves>();
+  watched->add("", 2);
+  taker.engine->watch_only(*taker.shop, watched);
+  ASSERT_TRUE(receive());
+  finish();
+
+  std::vector<LeavesChanged> changes;
+  while (const auto event = taker.engine->poll_event())
+    if (const auto* const changed = std::get_if<LeavesChanged>(&*event)) changes.push_back(*changed);
+  ASSERT_EQ(changes.size(), 1U);
+  EXPECT_TRUE(changes[0].is_too_large && changes[0].leaves.empty());
 }
 
 TEST_F(SlicedMergeOfKnownData, ARepairBringsBackWhatTheDiskLostAndRemovesNothing) {
