@@ -54,7 +54,9 @@ add_library(syncline_service STATIC
   events/cursor.h
   events/event_stream.cc events/event_stream.h
   events/journal.cc events/journal.h
+  events/journal_entry.cc events/journal_entry.h
   events/journals.cc events/journals.h
+  events/listeners.cc events/listeners.h
   status/census.cc status/census.h
   status/passes.cc status/passes.h
   status/voters.cc status/voters.h

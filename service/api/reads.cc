@@ -111,6 +111,7 @@ Response get_events(Call& call) {
   if (cursor.empty()) cursor = call.request.parameter("from").value_or("");
   EventStream::Options options{call.request.parameter("prefix").value_or(""), cursor,
                                daemon.gate.watch(call.caller)};
+  options.takes_edits = call.has("edits");
   return {.type = "text/event-stream",
           .stream = std::make_shared<EventStream>(
               daemon.replica, daemon.journals.open(call.required("keyspace")), std::move(options))};

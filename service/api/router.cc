@@ -51,7 +51,7 @@ constexpr Route routes[] = {
     {"PATCH", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
     {"DELETE", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
     {"POST", "/v1/update", Needs::write, Waits::for_disk, post_update, "keyspace once confirm timeout seed"},
-    {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from"},
+    {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from edits"},
     {"POST", "/v1/hold", Needs::write, Waits::for_key, post_hold, "keyspace key value ttl timeout lease"},
     {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},
     {"GET", "/v1/peer", Needs::nothing, Waits::never, get_peer},  // The token comes over the WebSocket.

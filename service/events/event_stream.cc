@@ -4,6 +4,7 @@
 
 #include "service/data/key_form.h"
 #include "service/data/refusal.h"
+#include "service/events/journals.h"
 
 namespace syncline::service {
 namespace {
@@ -20,11 +21,15 @@ constexpr std::string_view no_cursor = "id: partial\n";
 }  // namespace
 
 EventStream::EventStream(Replica& replica, std::shared_ptr<Journal> journal, Options options)
-    : replica_(replica),
-      journal_(std::move(journal)),
-      options_(std::move(options)),
-      cursor_(options_.cursor == "now" ? journal_->end()
-                                       : Cursor::parse(options_.cursor).value_or(Cursor())) {}
+    : replica_(replica), journal_(std::move(journal)), options_(std::move(options)) {
+  journal_->listeners().join(options_.prefix, need());
+  cursor_ = options_.cursor == "now" ? journal_->end() : Cursor::parse(options_.cursor).value_or(Cursor());
+}
+
+EventStream::~EventStream() {
+  journal_->forget(wake_);
+  journal_->listeners().leave(options_.prefix, need(), replica_.now().monotonic + Journals::linger);
+}
 
 std::optional<std::string> EventStream::poll() {
   if (!options_.is_allowed()) return std::nullopt;
@@ -50,38 +55,45 @@ std::string EventStream::part_of(Following&) {
       return events + next_part();
     }
     if (!next.entry) break;
+    // A reader of edits goes from change to change, and so it needs no values ahead of their changes.
+    const std::uint64_t dots = options_.takes_edits ? next.entry->change_dots : next.entry->dots;
     // The reader may have a newer state than the entry, from a snapshot. It must not go back.
-    const bool is_stale = next.entry->dots < cursor_.dots;
+    const bool is_stale = dots < cursor_.dots;
     if (is_stale && was_undone()) {
       start_over();
       return events + next_part();
     }
+    const Cursor had = cursor_;
     ++cursor_.number;
-    if (is_stale) continue;
-    const std::string rest = edits_of(*next.entry) + next.entry->about;
-    const std::string members = members_of(*next.entry);
-    if (!members.empty()) events += event_text("change", id_line(), members, rest);
+    if (is_stale || (options_.takes_edits && dots == 0)) continue;
+    const std::optional<std::string> event = event_of(*next.entry, dots);
+    if (!event) {
+      cursor_ = had;
+      catch_up();
+      return events + next_part();
+    }
+    events += *event;
   }
   return events;
 }
 
-// Returns the member "edited", unless the reader's values may have these edits already. Call it before
-// members_of(), which advances the cursor.
-std::string EventStream::edits_of(const Journal::Entry& entry) const {
-  if (cursor_.dots >= entry.dots) return {};
-  std::string edits;
-  for (const auto& [key, json] : entry.edits)
-    if (key.starts_with(options_.prefix)) append_item(edits, json);
-  return edits.empty() ? edits : fmt::format(R"(,"edited":[{}])", edits);
-}
-
-std::string EventStream::members_of(const Journal::Entry& entry) {
-  cursor_.dots = entry.dots;
+// Brings the reader to the state with so many dots. Returns an empty text if none of its keys changed, and
+// nothing if the entry lacks a value that it needs.
+std::optional<std::string> EventStream::event_of(const Journal::Entry& entry, std::uint64_t dots) {
+  // Otherwise the reader's values may have these edits already.
+  const bool gets_edits = cursor_.dots < dots && dots == entry.change_dots;
   std::string members;
-  auto key = std::lower_bound(entry.keys.begin(), entry.keys.end(), options_.prefix);
-  for (; key != entry.keys.end() && key->starts_with(options_.prefix); ++key)
-    append_item(members, entry.members[static_cast<std::size_t>(key - entry.keys.begin())]);
-  return members;
+  std::string edits;
+  for (const JournalEntry::Key& key : entry.keys_with(options_.prefix)) {
+    if (gets_edits && !key.edits.empty()) append_item(edits, key.edits);
+    if (options_.takes_edits && key.is_edited_only) continue;
+    if (key.member.empty() || dots != entry.dots) return std::nullopt;
+    append_item(members, key.member);
+  }
+  cursor_.dots = dots;
+  if (members.empty() && edits.empty()) return members;
+  return event_text("change", id_line(), members,
+                    (edits.empty() ? edits : fmt::format(R"(,"edited":[{}])", edits)) + entry.about);
 }
 
 // Returns whether the keyspace has lost changes that the reader got.

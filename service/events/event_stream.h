@@ -24,10 +24,11 @@ class EventStream final : public Stream {
     std::size_t part_bytes = 64 * 1024;  // Snapshots come in parts of about this size.
     // A part also has up to this much of what changed since the part before. Later parts bring the rest.
     std::size_t changed_bytes_max = std::size_t{4} << 20;
+    bool takes_edits = false;  // Leaves out the value of a key if edits describe its change.
   };
 
   EventStream(Replica& replica, std::shared_ptr<Journal> journal, Options options);
-  ~EventStream() override { journal_->forget(wake_); }
+  ~EventStream() override;
 
   void start(std::function<void()> wake) override { wake_ = std::move(wake); }
   std::optional<std::string> poll() override;
@@ -54,8 +55,10 @@ class EventStream final : public Stream {
   void start_over();
   bool was_undone();
   bool add_changed(Reader& reader, const std::optional<std::string>& last, std::string& members);
-  std::string edits_of(const Journal::Entry& entry) const;
-  std::string members_of(const Journal::Entry& entry);
+  Listeners::Need need() const {
+    return options_.takes_edits ? Listeners::Need::edits : Listeners::Need::value;
+  }
+  std::optional<std::string> event_of(const Journal::Entry& entry, std::uint64_t dots);
   void read(absl::FunctionRef<void(Reader&)> look);
   std::string id_line() const { return "id: " + cursor_.text() + "\n"; }
 

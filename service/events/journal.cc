@@ -1,82 +1,13 @@
 #include "service/events/journal.h"
 
-#include <algorithm>
-#include <iterator>
 #include <random>
-
-#include "service/data/key_form.h"
-#include "store/operations/json.h"
+#include <utility>
 
 namespace syncline::service {
 namespace {
 
-constexpr std::size_t overhead_bytes = 128;  // Of an entry, and of each key in it.
-// Each reader copies an entry to send it. So a larger change goes out in parts, like a snapshot.
-constexpr std::size_t entry_bytes_max = 256 * 1024;
-// Each batch looks at the changes after it. Beyond this many dots, one entry takes them all instead.
-constexpr std::uint64_t dots_behind_max = 32;
-
-// Adds the edits of all texts and lists to the entry, or none if they don't fit.
-void keep_edits(const EventBatch& batch, Journal::Entry& entry) {
-  std::vector<std::pair<std::string, std::string>> edits;
-  std::size_t bytes = entry.bytes;
-  for (const Event& event : batch.events) {
-    if (!is_sequence(event.type)) continue;
-    Json json = operations::event_to_json(event, operations::Dialect::http);
-    edits.emplace_back(event.key, json_text(for_javascript(std::move(json))));
-    bytes += event.key.size() + edits.back().second.size() + overhead_bytes;
-    if (bytes > entry_bytes_max) return;
-  }
-  entry.edits = std::move(edits);
-  entry.bytes = bytes;
-}
-
-// Returns an entry with the present values of these keys, or null if it would be too large.
-std::shared_ptr<Journal::Entry> entry_of(Reader& reader, std::vector<std::string> keys, std::uint64_t dots) {
-  auto entry = std::make_shared<Journal::Entry>(
-      Journal::Entry{.keys = std::move(keys), .dots = dots, .bytes = overhead_bytes});
-  for (const std::string& key : entry->keys) {
-    entry->members.push_back(key_member(reader, key));
-    entry->bytes += key.size() + entry->members.back().size() + overhead_bytes;
-    if (entry->bytes > entry_bytes_max) return nullptr;
-  }
-  return entry;
-}
-
-using Entries = std::vector<std::shared_ptr<const Journal::Entry>>;
-
-// Returns the entries that bring a reader from the state of `shown` to one with the batch, and moves `shown`
-// there. A null entry says that readers must read the keyspace themselves.
-//
-// The keyspace may have later changes, whose own batches are still to come. If they touch the batch's keys,
-// those keys show a part of them. So an entry with all of their keys comes first.
-Entries entries_of(Reader& reader, const EventBatch& batch, Version& shown) {
-  const Version now = reader.version();
-  shown.merge(batch.version);
-  std::vector<std::string> keys;
-  for (const Event& event : batch.events)
-    if (keys.empty() || keys.back() != event.key) keys.push_back(event.key);
-  Entries entries;
-  if (shown != now) {
-    const auto later = reader.changes_since(shown);
-    if (!later || !now.includes(shown)) {  // The log is too short, or changes were undone.
-      shown = now;
-      return {nullptr};
-    }
-    std::vector<std::string> all;
-    std::set_union(keys.begin(), keys.end(), later->begin(), later->end(), std::back_inserter(all));
-    if (all.size() < keys.size() + later->size() || now.size() - shown.size() > dots_behind_max) {
-      shown = now;
-      if (all.size() > keys.size()) entries.push_back(entry_of(reader, std::move(all), now.size()));
-    }
-  }
-  const auto entry = entry_of(reader, std::move(keys), shown.size());
-  if (entry && batch.origin && batch.time)
-    entry->about = fmt::format(R"(,"writer":"{}","time":{})", to_string(*batch.origin), batch.time->count());
-  if (entry && batch.origin && entry->dots == batch.version.size()) keep_edits(batch, *entry);
-  entries.push_back(entry);
-  return entries;
-}
+// A change with more leaves, such as a first sync, makes no events. Readers read the keyspace instead.
+constexpr std::size_t event_leaves_max = 16'384;
 
 }  // namespace
 
@@ -102,15 +33,17 @@ std::optional<Keyspace> Journal::attach() {
     shown_ = version;
   };
   auto watch = keyspace->read_and_watch(
-      {}, begin, [this, watched = *keyspace](const EventBatch& batch) { handle_batch(watched, batch); });
+      {}, begin, [this, watched = *keyspace](const EventBatch& batch) { handle_batch(watched, batch); },
+      {event_leaves_max,
+       [this](std::string_view key) { return listeners_.need_of(key) != Listeners::Need::nothing; }});
   if (watch) watch_ = std::move(*watch);  // Otherwise the disk failed, and the next call tries again.
   return keyspace;
 }
 
 void Journal::handle_batch(const Keyspace& keyspace, const EventBatch& batch) {
-  Entries entries;
+  std::vector<std::shared_ptr<const Entry>> entries;
   const Result<void> read =
-      keyspace.read([&](Reader& reader) { entries = entries_of(reader, batch, shown_); });
+      keyspace.read([&](Reader& reader) { entries = entries_of(reader, batch, listeners_, shown_); });
   if (!read) entries = {nullptr};
   const std::lock_guard lock(mutex_);
   // Not Keyspace::version(), which may include changes whose batches are still to come.
@@ -179,6 +112,7 @@ std::optional<std::vector<std::string>> Journal::keys_after(const Cursor& cursor
 }
 
 void Journal::bookmark() {
+  listeners_.expire(replica_.now().monotonic);
   const std::optional<Keyspace> keyspace = replica_.find_keyspace(name_);
   const std::uint64_t repairs = keyspace ? keyspace->repairs() : 0;
   const std::lock_guard lock(mutex_);

@@ -1,4 +1,5 @@
-// The newest changes of one keyspace, numbered and encoded once for all readers. Any thread may call it.
+// The newest changes of one keyspace, numbered and encoded once for the readers that need them. Any thread
+// may call it.
 //
 // Each entry leads from one state that the keyspace had to a later one, or to the same.
 #pragma once
@@ -14,20 +15,14 @@
 #include <vector>
 
 #include "service/events/bookmarks.h"
+#include "service/events/journal_entry.h"
+#include "service/events/listeners.h"
 
 namespace syncline::service {
 
 class Journal {
  public:
-  struct Entry {
-    std::vector<std::string> keys;     // Sorted.
-    std::vector<std::string> members;  // What key_member() returned for each key, soon after the change.
-    // The edits of texts and lists as JSON, each with its key. Empty if `members` also show later changes.
-    std::vector<std::pair<std::string, std::string>> edits;
-    std::string about;       // Members of a JSON object that name the writer and the time.
-    std::uint64_t dots = 0;  // The size of the version from which `members` was read.
-    std::size_t bytes = 0;
-  };
+  using Entry = JournalEntry;
   // What comes after a cursor.
   struct Next {
     std::shared_ptr<const Entry> entry;  // Null if there is none.
@@ -40,6 +35,8 @@ class Journal {
 
   // Returns the keyspace, and watches it from now on. Returns nothing while it doesn't exist.
   std::optional<Keyspace> attach();
+  // Readers must join these, or else the entries lack their values.
+  Listeners& listeners() { return listeners_; }
   // Returns the cursor of the newest change.
   Cursor end() const;
   // Returns how often the keyspace was dropped while the journal watched it.
@@ -72,6 +69,7 @@ class Journal {
   Replica& replica_;
   const std::string name_;
   const std::atomic<std::size_t>& bytes_max_;
+  Listeners listeners_;
 
   mutable std::mutex mutex_;  // Guards the next five.
   Head head_;

@@ -1,6 +1,6 @@
 # Tests of service/: first its parts, then the real program as its callers see it.
 syncline_test(service_parts_test
-  SOURCES caller_test.cc event_stream_test.cc findings_test.cc limits_test.cc whole_events_test.cc
+  SOURCES caller_test.cc edit_readers_test.cc event_stream_test.cc findings_test.cc limits_test.cc whole_events_test.cc
   LINKS syncline_service)
 
 if(NOT SYNCLINE_TOOLS)

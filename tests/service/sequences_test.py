@@ -114,6 +114,13 @@ class Sequences(Case):
         replayed = next(self.daemon.events(prefix="k", **{"from": cursor}))
         self.assertEqual((replayed["keys"]["k"]["value"], replayed.get("edited")), ("tea", None))
 
+    def test_a_reader_may_ask_for_edits_without_the_value(self):
+        self.daemon.update(splice("k", insert="Buy tea"))
+        next(events := self.daemon.events(edits=""))
+        self.daemon.update(splice("k", at=0, erase=4))
+        event = next(events)
+        self.assertEqual((event["keys"], event["edited"][0]["edits"]), ({}, [{"at": 0, "erase": 4, "insert": ""}]))
+
     def test_a_large_edit_comes_only_as_a_value(self):
         self.daemon.update(splice("k", insert="x"))
         next(events := self.daemon.events())

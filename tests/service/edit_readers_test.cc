@@ -1,0 +1,170 @@
+// The journal works only for the readers that it has, and readers may take edits instead of values.
+#include <absl/strings/str_split.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "service/data/key_form.h"
+#include "service/events/event_stream.h"
+#include "service/events/journals.h"
+#include "tests/store/harness.h"
+#include "tests/support/random.h"
+
+namespace syncline::service {
+namespace {
+
+// Ada writes, and the readers follow Bob. A reader has the value of each text and register.
+class EditReaders : public TwoReplicas {
+ protected:
+  EditReaders() { EXPECT_TRUE(wire.sync()); }
+
+  std::unique_ptr<EventStream> open(const std::string& prefix, bool takes_edits,
+                                    const std::string& from = "") {
+    auto stream = std::make_unique<EventStream>(
+        bob, journals.open("shop"),
+        EventStream::Options{
+            .prefix = prefix, .cursor = from, .is_allowed = [] { return true; }, .takes_edits = takes_edits});
+    stream->start([] {});
+    return stream;
+  }
+  // Bob commits all changes together, so each batch finds the later ones applied.
+  void deliver() {
+    std::string frames;
+    while (const auto frame = wire.a().send()) frames += *frame;
+    must(wire.b().receive(frames));
+    ASSERT_TRUE(wire.drain());
+  }
+  std::vector<Json> receive(EventStream& stream) {
+    std::vector<Json> events;
+    for (std::string part; !(part = stream.poll().value_or("")).empty();) {
+      for (const std::string& line : std::vector<std::string>(absl::StrSplit(part, '\n'))) {
+        if (line.starts_with("id: ")) cursor = line.substr(4);
+        if (line.starts_with("data: {\"")) events.push_back(Json::parse(line.substr(6)));
+      }
+    }
+    return events;
+  }
+  static void apply(const Json& event, Json& values) {
+    for (const auto& [key, form] : event["keys"].items()) values[key] = form["value"];
+    for (const Json& edited : event.value("edited", Json::array())) {
+      const std::string key = edited["key"];
+      if (event["keys"].contains(key)) continue;
+      std::string text = values.value(key, "");
+      for (const Json& edit : edited["edits"])
+        text.replace(edit["at"].get<std::size_t>(), edit["erase"].get<std::size_t>(),
+                     edit["insert"].get<std::string>());
+      values[key] = text;
+    }
+  }
+  void append_to_list(int count) {
+    must(bobs.update([count](Update& tx) {
+      for (int i = 0; i < count; ++i) tx.list("list").push_back(i);
+    }));
+  }
+
+  Wire wire{clock, ada, bob};
+  Journals journals{bob, {}};
+  std::string cursor;
+};
+
+TEST_F(EditReaders, AnEditOfALongListIsEncodedWholeOnlyForAPresentReaderOfValues) {
+  append_to_list(2'000);
+  const auto bytes_of_edit = [&] {
+    const std::size_t before = journals.bytes();
+    append_to_list(1);
+    return journals.bytes() - before;
+  };
+  const auto other = open("other", false);
+  const std::size_t for_nobody = bytes_of_edit();
+  EXPECT_LT(for_nobody, 300U);
+  auto reader = open("li", true);
+  EXPECT_LT(bytes_of_edit(), 600U);
+  reader = open("li", false);
+  EXPECT_GT(bytes_of_edit(), 8'000U);
+  reader.reset();
+  EXPECT_LT(bytes_of_edit(), 600U);
+  clock.advance(2 * Journals::linger);
+  journals.tick();
+  EXPECT_EQ(bytes_of_edit(), for_nobody);
+}
+
+TEST_F(EditReaders, AReaderThatReturnsGetsTheValueThatWasNotKept) {
+  append_to_list(2'000);
+  receive(*open("list", false));
+  append_to_list(1);
+  EXPECT_EQ(receive(*open("list", false, cursor)).at(0)["keys"]["list"]["value"].size(), 2'001U);
+}
+
+TEST_F(EditReaders, ChangesThatArriveTogetherStillComeAsEdits) {
+  const auto reader = open("", true);
+  receive(*reader);
+  for (const char* key : {"a", "a", "b"})
+    must(adas.update([key](Update& tx) { tx.text(key).insert(0, "x"); }));
+  deliver();
+  const std::vector<Json> events = receive(*reader);
+  ASSERT_EQ(events.size(), 3U);
+  for (const Json& event : events) EXPECT_TRUE(event["keys"].empty() && event["edited"].size() == 1) << event;
+}
+
+TEST_F(EditReaders, AnInsertedObjectComesWithTheValue) {
+  const auto reader = open("", true);
+  receive(*reader);
+  must(bobs.update([](Update& tx) { tx.list("list").insert<OrMap>(0); }));
+  EXPECT_TRUE(receive(*reader).at(0)["keys"].contains("list"));
+}
+
+TEST_F(EditReaders, AReaderOfEditsHoldsOnlyStatesThatTheKeyspaceHad) {
+  Random random(1);
+  std::set<std::string> states{"{}"};
+  Json written = Json::object();
+  Json held = Json::object();
+  std::unique_ptr<EventStream> reader = open("", true);
+  std::size_t edited = 0;
+  for (int step = 0; step < 600; ++step) {
+    const std::size_t kind = random.below(12);
+    if (kind < 6) {
+      must(adas.update([&](Update& tx) {
+        const char* const key = random.chance(1, 2) ? "a" : "b";
+        tx.text(key).insert(random.below(tx.text(key).size() + 1), std::to_string(step % 10));
+        written[key] = tx.text(key).str();
+        if (kind == 0) tx.reg("r").set(step), written["r"] = step;
+      }));
+      states.insert(written.dump());
+    }
+    if (kind == 6) reader.reset(), reader = open("", true, cursor);
+    if (kind == 7) journals.tick();
+    if (kind == 8 || kind == 9 || step == 599) deliver();
+    if (kind < 10 && step < 599) continue;
+    for (const Json& event : receive(*reader)) {
+      apply(event, held);
+      edited += event["keys"].empty() ? 1 : 0;
+      ASSERT_TRUE(event.contains("more") || states.contains(held.dump())) << "step " << step << ": " << event;
+    }
+  }
+  EXPECT_EQ(held, written);
+  EXPECT_GT(edited, 50U);
+}
+
+TEST(Listeners, AKeyNeedsTheMostThatAnyOfItsPrefixesNeeds) {
+  using Need = Listeners::Need;
+  Listeners listeners;
+  listeners.join("a", Need::value);
+  listeners.join("ab", Need::edits);
+  listeners.join("b", Need::edits);
+  listeners.join("ba", Need::value);
+  EXPECT_EQ(listeners.need_of("abc"), Need::value);
+  EXPECT_EQ(listeners.need_of("bb"), Need::edits);
+  EXPECT_EQ(listeners.need_of("c"), Need::nothing);
+  for (std::size_t i = 0; i <= Listeners::left_max; ++i) {
+    const std::string prefix = std::to_string(i) + '/';
+    listeners.join(prefix, Need::value);
+    listeners.leave(prefix, Need::value, {});
+    EXPECT_EQ(listeners.need_of(prefix), i < Listeners::left_max ? Need::little : Need::nothing);
+  }
+}
+
+}  // namespace
+}  // namespace syncline::service
