@@ -13,6 +13,15 @@ syncline_library(crdt UMBRELLA
     crdt.h
     deprecated.h
     distribution.h
+    document.h
+    document/calls.h
+    document/differences.h
+    document/garbage.h
+    document/json_scalars.h
+    document/json_tree.h
+    document/leaves.h
+    document/parts.h
+    document/pointer.h
     dot.h
     error.h
     export.h
@@ -56,6 +65,7 @@ syncline_library(crdt UMBRELLA
     sequence/list_logic.h
     sequence/mark_index.h
     sequence/mark_tree.h
+    sequence/matching.h
     sequence/moved_sequences.h
     sequence/order.h
     sequence/pages.h
@@ -81,6 +91,29 @@ syncline_library(crdt UMBRELLA
   SOURCES
     causal_context.cc
     distribution.cc
+    document/array_update.cc
+    document/calls.cc
+    document/creating.cc
+    document/creating.h
+    document/differences.cc
+    document/editor.cc
+    document/editor.h
+    document/fresh_list.cc
+    document/fresh_list.h
+    document/garbage.cc
+    document/json_scalars.cc
+    document/json_tree.cc
+    document/layout.cc
+    document/layout.h
+    document/patches.cc
+    document/pointer.cc
+    document/rendering.cc
+    document/rendering.h
+    document/snapshot.cc
+    document/snapshot.h
+    document/text_update.cc
+    document/updating.cc
+    document/updating.h
     dot.cc
     error.cc
     leaf_key.cc
@@ -98,6 +131,7 @@ syncline_library(crdt UMBRELLA
     sequence/item_tree.cc
     sequence/mark_index.cc
     sequence/mark_tree.cc
+    sequence/matching.cc
     sequence/moved_sequences.cc
     sequence/order.cc
     sequence/order_builder.cc

@@ -5,6 +5,7 @@
 #include "crdt/causal_context.h"
 #include "crdt/counter.h"
 #include "crdt/distribution.h"
+#include "crdt/document.h"
 #include "crdt/dot.h"
 #include "crdt/error.h"
 #include "crdt/flag.h"

@@ -18,7 +18,11 @@ class Erasure {
   // Adds a leaf. Returns false if this program can't remove it. refused() then says why.
   bool see(std::string_view leaf, std::span<const LiveDotView> live) {
     const auto object = object_leaf(leaf);
-    if (!object || !is_known(object->type) || is_map(object->type)) {
+    if (const auto document =
+            enclosing_document(leaf)) {  // Its counters never come back, so they need no reset.
+      shown_ = shown_ || (object && object->depth == document->depth);
+      leaves_.emplace_back(leaf);
+    } else if (!object || !is_known(object->type) || is_map(object->type)) {
       refused_ = Error{Errc::unknown_type, "a type there is newer than this program"};
     } else if (object->type == Type::bounded_counter) {
       refused_ =

@@ -116,8 +116,18 @@ std::optional<ObjectLeaf> object_leaf(std::string_view leaf) {
     const std::size_t size = escaped_size(leaf, at + 1);
     if (size == 0) return std::nullopt;
     if (at + 1 + size == leaf.size()) return ObjectLeaf{leaf.substr(0, at), type, depth};
-    if (!is_map(type) && type != Type::list) return std::nullopt;
+    if (!is_map(type) && type != Type::list && type != Type::document) return std::nullopt;
     at += 1 + size;
+  }
+  return std::nullopt;
+}
+
+std::optional<ObjectLeaf> enclosing_document(std::string_view leaf) {
+  for (std::size_t at = escaped_size(leaf, 0), depth = 1; at != 0 && at < leaf.size(); ++depth) {
+    const Type type{static_cast<std::uint8_t>(leaf[at])};
+    if (type == Type::document) return ObjectLeaf{leaf.substr(0, at), type, depth};
+    const std::size_t size = is_map(type) || type == Type::list ? escaped_size(leaf, at + 1) : 0;
+    at = size == 0 ? 0 : at + 1 + size;
   }
   return std::nullopt;
 }

@@ -44,6 +44,7 @@ enum class Type : std::uint8_t {
   histogram = 17,
   text = 18,
   list = 19,
+  document = 20,
 };
 
 // Returns whether objects of this type hold other objects by name.
@@ -188,13 +189,16 @@ struct ObjectLeaf {
 
   std::size_t prefix_size() const { return place.size() + 1; }  // The size of leaf_prefix().
 };
-// Splits a leaf key. Returns nothing if something other than maps and lists is around the object. Borrows
-// `leaf`.
+// Splits a leaf key. Returns nothing if something other than maps, lists and documents is around the
+// object. Borrows `leaf`.
 SYNCLINE_EXPORT std::optional<ObjectLeaf> object_leaf(std::string_view leaf);
 template <std::same_as<std::string> Text>
 [[deprecated("give the string a name first")]] std::optional<ObjectLeaf> object_leaf(Text&& leaf) {
   return object_leaf(std::string_view(leaf));
 }
+
+// Returns the document that has this leaf, even in one of its arrays, texts or counters. Borrows `leaf`.
+SYNCLINE_EXPORT std::optional<ObjectLeaf> enclosing_document(std::string_view leaf);
 
 // Returns how many bytes of `leaf` name a map's child and the child's type, or 0 if it has none. The first
 // `map_prefix` bytes are the map's leaf_prefix().

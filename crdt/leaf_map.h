@@ -164,6 +164,7 @@ class SYNCLINE_EXPORT LeafEdit {
     if (!error_) error_ = std::move(error);
   }
 
+  bool failed() const { return error_.has_value(); }
   const std::optional<Error>& error() const { return error_; }
   LeafMap take_delta() { return std::move(delta_); }
   // Undoes everything that was written.

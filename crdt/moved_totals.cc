@@ -48,7 +48,7 @@ bool MovedTotals::concern(std::string_view leaf) {
   const std::size_t end = find_zero(leaf);
   if (end + 2 < leaf.size() && leaf[end + 1] == '\1') {
     const Type outer{static_cast<std::uint8_t>(leaf[end + 2])};
-    if (!has_totals(outer) && !is_map(outer) && outer != Type::list) return false;
+    if (!has_totals(outer) && !is_map(outer) && outer != Type::list && outer != Type::document) return false;
   }
   return is_in_object_with_totals(leaf);
 }

@@ -49,6 +49,7 @@ const char* operation_of(Type type, std::string_view element, bool put, std::str
       return put ? "add to" : "erase";
     case Type::text:
     case Type::list:
+    case Type::document:
       return "edit";
     case Type::or_map:
     case Type::g_map:
@@ -87,6 +88,8 @@ std::string operation_text(std::string_view operation, Type type, Place place) {
 }
 
 std::string write_text(std::string_view leaf, bool put, std::string_view payload) {
+  if (const auto document = enclosing_document(leaf))
+    return operation_text("edit", Type::document, Place::at(document->place));
   if (const auto object = object_leaf(leaf)) {
     const Place place = Place::at(object->place);
     std::string buffer;

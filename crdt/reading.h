@@ -8,6 +8,7 @@
 
 #include "crdt/bounded_logic.h"
 #include "crdt/counter_logic.h"
+#include "crdt/document/calls.h"
 #include "crdt/flag_logic.h"
 #include "crdt/histogram_logic.h"
 #include "crdt/leaf_access.h"
@@ -28,6 +29,7 @@ enum class Shape {
   fields,    // A value for each field name.
   children,  // Objects by name.
   items,     // Values and objects in an order.
+  document,  // Any JSON.
 };
 
 constexpr Shape shape_of(Type type) {
@@ -46,6 +48,8 @@ constexpr Shape shape_of(Type type) {
       return Shape::scalar;
     case Type::list:
       return Shape::items;
+    case Type::document:
+      return Shape::document;
     case Type::g_set:
     case Type::or_set:
     case Type::rw_set:
@@ -71,15 +75,15 @@ constexpr bool is_summary(Type type) { return type == Type::uniques || type == T
 // Returns whether each leaf can be read without the object's other leaves.
 constexpr bool is_leafwise(Type type) {
   return is_known(type) && !is_map(type) && !is_resettable_counter(type) && type != Type::bounded_counter &&
-         !is_summary(type) && !is_sequence(type);
+         !is_summary(type) && !is_sequence(type) && type != Type::document;
 }
 
 // Returns the type's name as it appears in JSON. If only newer code knows type 77, this is "type_77".
 inline std::string type_name(Type type) {
   constexpr const char* names[] = {
-      "g_counter",       "pn_counter",   "or_set",    "lww_register", "lww_map", "or_map", "mv_register",
-      "max_register",    "min_register", "ew_flag",   "dw_flag",      "g_set",   "g_map",  "rw_set",
-      "bounded_counter", "uniques",      "histogram", "text",         "list"};
+      "g_counter",       "pn_counter",   "or_set",    "lww_register", "lww_map", "or_map",  "mv_register",
+      "max_register",    "min_register", "ew_flag",   "dw_flag",      "g_set",   "g_map",   "rw_set",
+      "bounded_counter", "uniques",      "histogram", "text",         "list",    "document"};
   const auto number = static_cast<unsigned>(type);
   return is_known(type) ? names[number - 1] : "type_" + std::to_string(number);
 }
@@ -127,6 +131,7 @@ inline std::vector<Value> leaf_reading(Type type, std::string_view element,
     case Type::histogram:
     case Type::text:
     case Type::list:
+    case Type::document:
       break;
   }
   return shown;
@@ -238,6 +243,10 @@ bool object_exists(R& reader, Place place, Type type) {
         return false;
       });
       return exists;
+    case Shape::document: {
+      document::SourceOf<R> source(reader);
+      return document::Reading(source, place).exists();
+    }
     case Shape::unknown:
       break;
   }

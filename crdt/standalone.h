@@ -96,7 +96,7 @@ class Standalone {
   static Result<void> check_leaf(std::string_view key, const LiveDots& leaf) {
     const std::string prefix = leaf_prefix({}, Derived::type);
     if (!key.starts_with(prefix)) return failure(Errc::malformed, "state: a leaf of another type");
-    if constexpr (is_map(Derived::type) || is_sequence(Derived::type)) {
+    if constexpr (is_map(Derived::type) || is_sequence(Derived::type) || Derived::type == Type::document) {
       if (!parse_leaf_key(key)) return failure(Errc::malformed, "state: an invalid leaf key");
     } else {
       std::string buffer;

@@ -31,6 +31,8 @@ syncline_library(store UMBRELLA
     catching_up.cc
     committing.cc
     confirming.cc
+    document_events.cc
+    document_events.h
     drops.cc
     elected_job.cc
     erasing.cc
@@ -40,6 +42,8 @@ syncline_library(store UMBRELLA
     json.cc
     json.h
     json_numbers.cc
+    json_outline.cc
+    json_text.cc
     json_values.cc
     json_writer.cc
     keyspace.cc
@@ -48,8 +52,6 @@ syncline_library(store UMBRELLA
     leaf_group.cc
     leaf_group.h
     lease.cc
-    list_matching.cc
-    list_matching.h
     membership.cc
     memory_order.cc
     offers.cc
@@ -66,6 +68,7 @@ syncline_library(store UMBRELLA
     seeding.cc
     sequence_events.cc
     sequence_events.h
+    untyped_json.cc
     update.cc
     voting.cc
     watching.cc

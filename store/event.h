@@ -33,6 +33,7 @@ namespace syncline {
 //   OrMap, GMap                 one for each name that appeared (`true`) or disappeared, before those of
 //                               the objects under it
 //   Text, List                  one, with edits instead of values
+//   Document                    one, with a patch instead of values
 struct Event {
   // In a replayed batch, a text or list has one edit, which erases this much and inserts what is there now.
   static constexpr std::size_t everything = std::string::npos;
@@ -57,6 +58,9 @@ struct Event {
   // Only `key` and `type` are set, because no watcher needed more; see WatchOptions. What readers see under
   // the key may be the same as before.
   bool lacks_details = false;
+  // A JSON Patch (RFC 6902) that turns the document as it was after the previous event into what it is now.
+  // A new or replayed document has one "add" with the path "", and an erased one has one "remove".
+  std::string patch{};
 };
 
 // The events of a batch. Owns its data, so that a batch can be copied and kept.

@@ -76,6 +76,10 @@ Json json_of_object(R& reader, Place place, Type type, JsonTypes types) {
       return children_to_json(reader, place, type, types);
     case Shape::items:
       return items_to_json(reader, place, types);
+    case Shape::document: {
+      document::SourceOf<R> source(reader);
+      return raw_json(document::Reading(source, place).json().value_or("null"));
+    }
     case Shape::unknown:
       break;
   }
@@ -122,7 +126,7 @@ std::string to_json(Reader& reader, std::string_view prefix, JsonTypes types) {
     return true;
   });
   add_key();
-  return all.dump();
+  return dump_json(all);
 }
 
 namespace {
@@ -142,7 +146,7 @@ std::vector<LeafGroup> groups_of(Reader& reader, std::string_view key) {
 
 std::optional<std::string> key_to_json(Reader& reader, std::string_view key, JsonTypes types) {
   const std::vector<LeafGroup> groups = groups_of(reader, key);
-  return groups.empty() ? std::nullopt : std::optional(groups_to_json(reader, groups, types).dump());
+  return groups.empty() ? std::nullopt : std::optional(dump_json(groups_to_json(reader, groups, types)));
 }
 
 std::string keys_to_json(Reader& reader, const std::set<std::string>& keys) {
@@ -151,7 +155,7 @@ std::string keys_to_json(Reader& reader, const std::set<std::string>& keys) {
     const std::vector<LeafGroup> groups = groups_of(reader, key);
     all[member_name(key)] = groups.empty() ? Json() : groups_to_json(reader, groups, JsonTypes::where_needed);
   }
-  return all.dump();
+  return dump_json(all);
 }
 
 }  // namespace syncline

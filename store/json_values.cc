@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "crdt/document/json_scalars.h"
 #include "store/json.h"
 
 namespace syncline {
@@ -47,6 +48,7 @@ std::optional<std::string> from_base64(const Json& json) {
 }
 
 std::optional<Value> real_from(const Json& json) {
+  if (const auto raw = raw_text(json)) return real_from(Json::parse(*raw, nullptr, false));
   if (json.is_number()) return Value(json.get<double>());
   if (json == "-0") return Value(-0.0);
   if (json == "NaN") return Value(std::nan(""));
@@ -97,6 +99,10 @@ std::optional<std::string> name_of(const std::string& member) {
 }
 
 std::optional<Value> value_from(const Json& json) {
+  if (const auto raw = raw_text(json)) {
+    const bool is_number = document::number_size(*raw) == raw->size() && check_integers(*raw);
+    return is_number ? value_from(Json::parse(*raw, nullptr, false)) : std::nullopt;
+  }
   if (json.is_null()) return Value();
   if (json.is_boolean()) return Value(json.get<bool>());
   if (json.is_number_unsigned() && json.get<std::uint64_t>() >> 63 != 0) return std::nullopt;

@@ -5,10 +5,11 @@
 #include "crdt/key_logic.h"
 #include "store/json.h"
 #include "store/leaf_group.h"
-#include "store/list_matching.h"
 
 namespace syncline {
 namespace {
+
+using sequence::ElementMatches;
 
 // Writes JSON into a transaction. Makes the transaction fail if something can't be written.
 class JsonWriter {
@@ -43,7 +44,7 @@ class JsonWriter {
       objects.emplace_back(*type, &json);
       if (mode_ == JsonWrite::patch) remove_other_shapes(place, *type, json);
     } else {
-      return fail(place, "a number of more than 64 bits");
+      return refuse_number(place, json);
     }
     for (const Type there : replaces() ? types_at(transaction_, place) : std::vector<Type>()) {
       const auto is_there = [&](const auto& object) { return object.first == there; };
@@ -61,12 +62,27 @@ class JsonWriter {
   }
 
   std::optional<Type> type_for(Place place, const Json& json) {
+    if (is_document(place, json)) return Type::document;
     if (value_from(json)) return type_there(place, Shape::scalar).value_or(Type::lww_register);
     if (json.is_array() && object_exists(transaction_, place, Type::list)) return Type::list;
     if (json.is_array()) return type_there(place, Shape::elements).value_or(Type::or_set);
     if (!json.is_object()) return std::nullopt;
     if (const auto map = type_there(place, Shape::children)) return map;
     return type_there(place, Shape::fields).value_or(Type::or_map);
+  }
+
+  // Untyped JSON goes to a document that is alone at its place. Only a key, not a child of a map, becomes a
+  // new one.
+  bool is_document(Place place, const Json& json) {
+    if (object_exists(transaction_, place, Type::document)) return types_at(transaction_, place).size() == 1;
+    return path_depth(place.path()) == 0 && needs_document(json, place, transaction_.leaf_limits()) &&
+           types_at(transaction_, place).empty();
+  }
+
+  void write_document(Place place, const Json& json) {
+    DocumentWriter document(WriteHome(transaction_, place));
+    mode_ == JsonWrite::patch&& document.exists() ? document.merge(dump_json(json))
+                                                  : document.put(dump_json(json));
   }
 
   void write_object(Place place, Type type, const Json& json) {
@@ -88,6 +104,8 @@ class JsonWriter {
       case Shape::items:
         if (!json.is_array()) break;
         return write_items(place, json);
+      case Shape::document:
+        return write_document(place, json);
       case Shape::unknown:
         break;
     }
@@ -127,20 +145,21 @@ class JsonWriter {
   void write_items(Place place, const Json& json) {
     std::vector<ListItem> wanted;
     std::vector<const Json*> contents;
-    std::vector<ElementOutline> from, to;
+    std::vector<sequence::ElementOutline> from, to;
     for (const Json& element : json) {
       const Json* content = &element;
       const auto item = item_from(content);
-      if (element.is_number() && !value_from(element)) return fail(place, "a number of more than 64 bits");
+      if (element.is_primitive() && !value_from(element)) return refuse_number(place, element);
       if (!item) return fail(place, "an element of a list must have one known type");
       wanted.push_back(*item);
       contents.push_back(content);
     }
     const std::vector<ListItem> present = sequence::list_items(transaction_, place);
-    for (const ListItem& item : present) from.emplace_back(item.type, content_of(place, item));
+    for (const ListItem& item : present) from.push_back(outline_of(item.type, content_of(place, item)));
     for (std::size_t at = 0; at < wanted.size() && !present.empty(); ++at)
-      to.emplace_back(wanted[at].type, *contents[at]);
-    const ElementMatches matches = present.empty() ? ElementMatches(wanted.size()) : match_elements(from, to);
+      to.push_back(outline_of(wanted[at].type, *contents[at]));
+    const ElementMatches matches =
+        present.empty() ? ElementMatches(wanted.size()) : sequence::match_elements(from, to);
     arrange_items(place, present, wanted, matches);
     for (std::size_t at = 0; at < wanted.size() && !transaction_.failed(); ++at) {
       if (wanted[at].type) {
@@ -163,7 +182,7 @@ class JsonWriter {
     std::vector<bool> is_kept(present.size()), stays(wanted.size());
     for (const auto& old : matches)
       if (old) is_kept[*old] = true;
-    for (const std::size_t at : staying_elements(matches)) stays[at] = true;
+    for (const std::size_t at : sequence::staying_elements(matches)) stays[at] = true;
     for (std::size_t old = 0, at = 0; old < present.size(); ++old)
       is_kept[old] ? void(++at) : sequence::list_erase(transaction_, place, at, 1);
     std::size_t next = 0;  // The position behind the predecessor.
@@ -188,7 +207,7 @@ class JsonWriter {
     const WriteHome item =
         WriteHome(transaction_, list).below(Type::list, sequence::list_id(transaction_, list, at, type));
     if (transaction_.failed()) return;
-    if (!json.is_null())
+    if (!json.is_null() || type == Type::document)
       return JsonWriter(transaction_, JsonWrite::replace).write_object(item.place(), type, json);
     erase_place(transaction_, item.place());
   }
@@ -244,7 +263,12 @@ class JsonWriter {
   template <class Fn>
   void with_value(Place place, const Json& json, Fn&& fn) {
     if (const auto value = value_from(json)) return fn(*value);
-    fail(place, "JSON where a value must be");
+    json.is_primitive() ? refuse_number(place, json) : fail(place, "JSON where a value must be");
+  }
+
+  void refuse_number(Place place, const Json& json) {
+    const auto checked = check_integers(dump_json(json));
+    fail(place, checked ? "a number of more than 64 bits" : checked.error().detail);
   }
 
   std::optional<Type> type_there(Place place, Shape shape) {
@@ -269,12 +293,12 @@ class JsonWriter {
 }  // namespace
 
 void Update::write_json(std::string_view json, JsonWrite mode) {
-  const Json all = Json::parse(json, nullptr, false);
-  if (!all.is_object()) {
-    return fail(Error{Errc::invalid_argument, "write_json: no JSON object"});
-  }
-  if (const auto checked = check_integers(json); !checked)
-    return fail({checked.error().code, "write_json: " + checked.error().detail});
+  // Maps and the names of their types may stand around a document.
+  const auto tree = document::JsonTree::parse(
+      json, {document::JsonLimits().levels_max + 3 * leaf_depth_max, document::JsonTree::bytes_max});
+  if (!tree) return fail({tree.error().code, "write_json: no JSON object: " + tree.error().detail});
+  if (!tree->root().is_object()) return fail(Error{Errc::invalid_argument, "write_json: no JSON object"});
+  const Json all = exact_json(tree->root());
   JsonWriter(transaction_, mode).write_members(all, [](const std::string& key) { return Place(key).path(); });
 }
 

@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "crdt/reading.h"
+#include "store/document_events.h"
 #include "store/leaf_group.h"
 #include "store/replica_state.h"
 #include "sync/agreed/names.h"
@@ -201,8 +202,13 @@ Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {
   if (auto logs = need_logs(*state_); !logs) return tl::unexpected(logs.error());
   return look([&](Reader& reader) {
     std::vector<LiveWrite> all;
+    std::vector<std::string> documents;
     std::string buffer;
     reader.scan(Place(key).path(), [&](std::string_view leaf, std::span<const LiveDotView> live) {
+      if (const auto document = enclosing_document(leaf)) {
+        if (documents.empty() || documents.back() != document->place) documents.emplace_back(document->place);
+        return true;
+      }
       const auto object = object_leaf(leaf);
       std::string_view element;
       if (!object || !flat_element(leaf, object->prefix_size(), buffer, element)) return true;
@@ -222,6 +228,7 @@ Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {
       }
       return true;
     });
+    for (const std::string& path : documents) add_document_writes(reader, Place::at(path), all);
     return all;
   });
 }

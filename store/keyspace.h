@@ -1,7 +1,6 @@
 // Handles through which an application reads and writes one keyspace.
 //
-// Start with Keyspace::update() and its views counter(), set(), map() and reg(). docs/guide.md explains them
-// step by step.
+// Start with Keyspace::update() and doc(). docs/guide.md explains them, and the other types, step by step.
 #pragma once
 
 #include <chrono>
@@ -54,6 +53,7 @@ struct LiveWrite {
 class KeyspaceHome;
 
 // Views read one place. They own what they need, so you can keep them as long as you like.
+using DocumentView = Document::View<KeyspaceHome>;
 using CounterView = PnCounter::View<KeyspaceHome>;
 using SetView = OrSet<Value>::View<KeyspaceHome>;
 using MapView = LwwMap<Value>::View<KeyspaceHome>;
@@ -135,6 +135,7 @@ class SYNCLINE_EXPORT Keyspace {
                      std::chrono::milliseconds timeout);
 
   // ---- reads: each call sees one moment ----
+  DocumentView doc(std::string_view key) const;
   CounterView counter(std::string_view key) const;
   SetView set(std::string_view key) const;
   MapView map(std::string_view key) const;
@@ -159,6 +160,9 @@ class SYNCLINE_EXPORT Keyspace {
   Result<std::string> to_json(std::string_view prefix = {}, JsonTypes types = JsonTypes::where_needed) const;
   // Returns the live writes under the key with their writers, in the order of leaves and dots. This includes
   // concurrent writes. O(dots under the key).
+  //
+  // Documents come last, with the writes of their members and of replaced elements. There the `element` is a
+  // JSON Pointer, and the value is JSON text.
   Result<std::vector<LiveWrite>> describe(std::string_view key) const;
 
   // ---- watching and waiting ----
@@ -368,6 +372,7 @@ typename T::template View<KeyspaceHome> Keyspace::at(std::string_view key) const
   return typename T::template View<KeyspaceHome>(KeyspaceHome(*this, key));
 }
 
+inline DocumentView Keyspace::doc(std::string_view key) const { return at<Document>(key); }
 inline CounterView Keyspace::counter(std::string_view key) const { return at<PnCounter>(key); }
 inline SetView Keyspace::set(std::string_view key) const { return at<OrSet<Value>>(key); }
 inline MapView Keyspace::map(std::string_view key) const { return at<LwwMap<Value>>(key); }

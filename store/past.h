@@ -66,6 +66,14 @@ class Past {
     };
   }
 
+  // Returns the engine's index of a text or list whose content is the same now, and else null.
+  const sequence::Index* present_index(std::string_view object) {
+    const std::string pages = sequence::leaves_of(object, sequence::LeafKind::content);
+    const auto changed = was_.lower_bound(pages);
+    if (changed != was_.end() && changed->first.starts_with(pages)) return nullptr;
+    return engine_.index(keyspace_, object).value_or(nullptr);
+  }
+
   // Returns why a read failed, or nothing.
   const std::optional<Error>& error() const { return error_; }
 

@@ -26,6 +26,7 @@ class Reader {
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
+  View<Document> doc(std::string_view key) { return at<Document>(key); }
   View<PnCounter> counter(std::string_view key) { return at<PnCounter>(key); }
   View<OrSet<Value>> set(std::string_view key) { return at<OrSet<Value>>(key); }
   View<LwwMap<Value>> map(std::string_view key) { return at<LwwMap<Value>>(key); }

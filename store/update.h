@@ -21,6 +21,7 @@
 
 namespace syncline {
 
+using DocumentWriter = Document::Writer<Transaction>;
 using CounterWriter = PnCounter::Writer<Transaction>;
 using SetWriter = OrSet<Value>::Writer<Transaction>;
 using MapWriter = LwwMap<Value>::Writer<Transaction>;
@@ -41,6 +42,7 @@ class SYNCLINE_EXPORT Update {
  public:
   explicit Update(Transaction& transaction) : transaction_(transaction) {}
 
+  DocumentWriter doc(std::string_view key) { return at<Document>(key); }
   CounterWriter counter(std::string_view key) { return at<PnCounter>(key); }
   SetWriter set(std::string_view key) { return at<OrSet<Value>>(key); }
   MapWriter map(std::string_view key) { return at<LwwMap<Value>>(key); }
@@ -67,6 +69,8 @@ class SYNCLINE_EXPORT Update {
   // then has
   //   these values and no others.
   // - An object's members are written to the existing LwwMap, or else as children of an OrMap.
+  // - An existing document takes the JSON by put(), or by merge() with JsonWrite::patch. A new key becomes a
+  //   document if no other type can hold its JSON, such as an array of objects.
   // - {"$types":{"pn_counter":3}} names the type.
   // Fails the update with `invalid_argument` if something doesn't fit. docs/guide.md has the mapping.
   //

@@ -9,6 +9,7 @@
 
 #include "crdt/hlc.h"
 #include "crdt/reading.h"
+#include "store/document_events.h"
 #include "store/leaf_group.h"
 #include "store/past.h"
 #include "store/replica_state.h"
@@ -43,6 +44,8 @@ class Teller {
     for (auto& [map, name] : names.names) event.path.push_back(std::move(name));
     if (is_leafwise(object.type)) {
       for (const ChangedLeaf& leaf : leaves) tell_leaf(event, object, leaf);
+    } else if (object.type == Type::document) {
+      tell_document(std::move(event), Place::at(object.place), leaves);
     } else if (is_sequence(object.type)) {
       tell_sequence(std::move(event), std::string_view(leaves.front().leaf).substr(0, object.prefix_size()),
                     leaves);
@@ -156,6 +159,14 @@ class Teller {
     if (has_news && !before_.error() && !after_.error()) events_.push_back(std::move(event));
   }
 
+  void tell_document(Event event, Place place, std::span<const ChangedLeaf> leaves) {
+    attribute(event, leaves);
+    event.patch = basis_.since != nullptr
+                      ? whole_document_patch(place, after_)
+                      : document_patch(place, leaves, before_, after_, change_.origin.has_value());
+    if (!event.patch.empty() && !before_.error() && !after_.error()) events_.push_back(std::move(event));
+  }
+
   void tell_leaf(Event event, const ObjectLeaf& object, const ChangedLeaf& leaf) {
     std::string_view element;
     if (!flat_element(leaf.leaf, object.prefix_size(), buffer_, element)) return;
@@ -235,7 +246,8 @@ std::vector<Event> events_of(const LeavesChanged& change, Past& before, Past& af
       begin = end;
       continue;
     }
-    const auto object = object_leaf(first);
+    const auto document = enclosing_document(first);
+    const auto object = document ? document : object_leaf(first);
     const bool known = object && is_known(object->type) && !is_map(object->type);
     const std::size_t prefix_size = known ? object->prefix_size() : parse_group(first, group);
     std::size_t end = begin + 1;

@@ -113,6 +113,8 @@ Transaction::Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, c
 }
 
 std::chrono::milliseconds Transaction::drift_max() const { return scratch_->drift_max; }
+const LeafLimits& Transaction::leaf_limits() const { return scratch_->leaf_limits; }
+bool Transaction::can_append() const { return !scratch_->reads; }
 
 [[gnu::flatten]] void Transaction::end() {
   std::exchange(scratch_, nullptr)->clear();

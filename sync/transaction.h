@@ -33,6 +33,13 @@ struct ActorPrefix;
 struct FoundLeaf;
 struct TransactionScratch;
 
+// The limits of EngineOptions for one leaf.
+struct LeafLimits {
+  std::size_t key_bytes_max = 0;
+  std::size_t value_bytes_max = 0;
+  std::size_t path_depth_max = 0;
+};
+
 class SYNCLINE_EXPORT Transaction {
  public:
   // A leaf that is open for writing. Valid as long as the transaction.
@@ -51,6 +58,7 @@ class SYNCLINE_EXPORT Transaction {
   std::uint64_t hlc() const { return hlc_; }
   // Returns EngineOptions::drift_max; see stamp_limit().
   std::chrono::milliseconds drift_max() const;
+  const LeafLimits& leaf_limits() const;
 
   // Opens a leaf for writing. If the leaf can't be read, the transaction fails.
   Slot open(std::string_view leaf);
@@ -69,6 +77,7 @@ class SYNCLINE_EXPORT Transaction {
   void remove_only_of(const ActorPrefix& writers);
   // Work on some of a leaf's dots, as LeafAccess describes. In an agreed keyspace, they fail the transaction
   // as `unsupported`, because only the decision gives the dots their counters.
+  bool can_append() const;
   std::uint64_t next_counter() const { return next_counter_; }
   void append(Slot slot, const PayloadView& payloads, std::uint64_t count);
   void remove(Slot slot, const Dot& first, std::uint64_t count);

@@ -18,6 +18,7 @@
 #include "sync/empty_ranges.h"
 #include "sync/run_edits.h"
 #include "sync/state/keyspace_state.h"
+#include "sync/transaction.h"
 
 namespace syncline {
 
@@ -55,6 +56,7 @@ struct TransactionScratch {
   std::optional<ActorPrefix> removes_of;  // Set by Transaction::remove_only_of().
   std::string key_buffer;
   std::chrono::milliseconds drift_max{0};  // The engine sets it once.
+  LeafLimits leaf_limits;                  // The engine sets them once.
   bool open = false;
 
   // Buffers for Engine::commit().

@@ -9,15 +9,14 @@ namespace {
 
 constexpr std::size_t name_digits = 2 * sizeof(ElementId);
 
-// Mixes a number into a hash, by the last step of Steele, Lea and Flood's SplitMix.
-std::uint64_t mix(std::uint64_t hash, std::uint64_t number) {
+}  // namespace
+
+std::uint64_t stir(std::uint64_t hash, std::uint64_t number) {
   hash += number + 0x9e37'79b9'7f4a'7c15;
   hash = (hash ^ hash >> 30) * 0xbf58'476d'1ce4'e5b9;
   hash = (hash ^ hash >> 27) * 0x94d0'49bb'1331'11eb;
   return hash ^ hash >> 31;
 }
-
-}  // namespace
 
 std::string element_name(ElementId id) {
   std::string name(name_digits, '0');
@@ -32,9 +31,9 @@ std::optional<ElementId> element_named(std::string_view name) {
 }
 
 ElementDot ElementDot::make(const Dot& next, std::uint64_t hlc, Kind kind, std::string content) {
-  ElementId id = mix(mix(0, hlc), next.counter);
+  ElementId id = stir(stir(0, hlc), next.counter);
   for (const std::string_view bytes : {next.actor.view(), std::string_view(content)})
-    for (const char byte : bytes) id = mix(id, static_cast<std::uint8_t>(byte));
+    for (const char byte : bytes) id = stir(id, static_cast<std::uint8_t>(byte));
   return {next, kind, id, 0, std::move(content)};
 }
 

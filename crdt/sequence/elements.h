@@ -23,6 +23,9 @@ namespace syncline::sequence {
 
 using ElementId = std::uint64_t;
 
+// Mixes a number into a hash, by the last step of Steele, Lea and Flood's SplitMix.
+std::uint64_t stir(std::uint64_t hash, std::uint64_t number);
+
 // Convert between an id and ListItem::id.
 SYNCLINE_EXPORT std::string element_name(ElementId id);
 SYNCLINE_EXPORT std::optional<ElementId> element_named(std::string_view name);

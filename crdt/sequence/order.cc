@@ -91,6 +91,12 @@ bool Order::precedes(const Anchor& a, const Anchor& b) const {
   return id_a && id_b ? deleted_precedes(*id_a, *id_b) : a.character < b.character;
 }
 
+std::optional<std::size_t> Order::place_of(const Dot& character) const {
+  const auto id = bunches_.find(character);
+  if (!id) return std::nullopt;
+  return find({.character = character, .header = bunches_.of(*id).header % counter_end, .side = Side::right});
+}
+
 std::size_t Order::memory_bytes() const {
   constexpr std::size_t child_bytes = sizeof(Child) + 48;
   return tree_.memory_bytes() + bunches_.memory_bytes() + (children_ ? children_->size() * child_bytes : 0);

@@ -35,6 +35,8 @@ class SYNCLINE_EXPORT Order {
   std::optional<std::size_t> find(const Anchor& anchor) const;
   // Returns whether `a` stands before `b`, even if both are at one position. No edit changes the answer.
   bool precedes(const Anchor& a, const Anchor& b) const;
+  // Returns where a character stands or stood, if its header is here.
+  std::optional<std::size_t> place_of(const Dot& character) const;
 
   // ---- what this replica writes ----
   // Returns whether insert() can take `count` dots from `next` on.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "crdt/collecting.h"
+#include "crdt/document/garbage.h"
 #include "store/past.h"
 
 namespace syncline {
@@ -53,17 +54,28 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
   };
   std::size_t seen = 0;
   std::string next;
+  std::vector<std::string> of_documents;
   Past reader(engine, keyspace);
   reader.scan_from({}, from_, [&](std::string_view leaf, std::span<const LiveDotView> live) {
     if (seen == leaves_max) next = leaf;
     if (seen++ == leaves_max) return false;
     if (is_collectable(leaf, live, stable_, collects)) due.leaves.emplace_back(leaf);
+    const auto is_ours = [&](const LiveDotView& each) { return collects(each.dot); };
+    if (enclosing_document(leaf) && std::any_of(live.begin(), live.end(), is_ours))
+      of_documents.emplace_back(leaf);
     const std::string_view object = sequence::object_of_page(leaf);
     if (!object.empty() && object != sequence_)
       due.sequences.emplace_back(sequence_ = object, sequence::Garbage());
     return true;
   });
-  for (auto& [object, garbage] : due.sequences) garbage = due_in(object, engine, keyspace, reader);
+  document::SourceOf source(reader);
+  document::GarbageFinder documents(source);
+  for (std::string& leaf : of_documents)
+    if (documents.is_garbage(leaf)) due.leaves.push_back(std::move(leaf));
+  for (auto& [object, garbage] : due.sequences) {
+    const std::string any_leaf = leaf_key(sequence::place_of(object), sequence::type_of(object), {});
+    if (!documents.is_garbage(any_leaf)) garbage = due_in(object, engine, keyspace, reader);
+  }
   std::erase_if(due.sequences, [](const SequenceGarbage& each) { return each.second.empty(); });
   if (reader.error()) return tl::unexpected(*reader.error());
   walking_ = !next.empty();

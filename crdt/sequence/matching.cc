@@ -1,7 +1,6 @@
-#include "store/list_matching.h"
+#include "crdt/sequence/matching.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <string_view>
 #include <tuple>
@@ -9,27 +8,8 @@
 
 #include "crdt/sequence/difference.h"
 
-namespace syncline {
+namespace syncline::sequence {
 namespace {
-
-// Returns the JSON in one spelling: without names of types, and without the empty objects that no reader
-// sees.
-Json plain_json(const Json& json) {
-  if (const auto value = value_from(json)) return value_to_json(*value);
-  if (!json.is_structured()) return json;
-  if (const auto typed = json.find("$types"); typed != json.end() && typed->is_object() && typed->size() == 1)
-    return plain_json(typed->front());
-  Json plain = json.is_array() ? Json::array() : Json::object();
-  for (const auto& member : json.items()) {
-    Json inner = plain_json(member.value());
-    if (json.is_array()) {
-      plain.push_back(std::move(inner));
-    } else if (!inner.is_structured() || !inner.empty()) {
-      plain[member.key()] = std::move(inner);
-    }
-  }
-  return plain;
-}
 
 using Outlines = std::vector<ElementOutline>;
 using Positions = std::vector<std::size_t>;
@@ -102,10 +82,10 @@ class ElementMatcher {
     std::vector<std::string_view> old_texts, new_texts;
     for (std::size_t i = same; i < olds.size(); ++i) old_texts.emplace_back(from_[olds[i]].content());
     for (std::size_t i = same; i < news.size(); ++i) new_texts.emplace_back(to_[news[i]].content());
-    std::vector<sequence::Hunk> hunks = sequence::hunks_between(old_texts, new_texts);
+    std::vector<Hunk> hunks = hunks_between(old_texts, new_texts);
     hunks.push_back({{old_texts.size(), old_texts.size()}, {new_texts.size(), new_texts.size()}});
     std::size_t x = 0, y = 0;
-    for (const sequence::Hunk& hunk : hunks) {
+    for (const Hunk& hunk : hunks) {
       while (x < hunk.from.begin) match(olds[same + x++], news[same + y++]);
       x = hunk.from.end, y = hunk.to.end;
     }
@@ -171,14 +151,9 @@ class ElementMatcher {
 
 }  // namespace
 
-ElementOutline::ElementOutline(std::optional<Type> type, const Json& content) : type_(type) {
-  const Json plain = plain_json(content);
-  content_ = (type ? type_name(*type) : "") + ':' + plain.dump();
-  if (!type || !plain.is_structured()) return;
-  if (const auto id = plain.find("id"); id != plain.end() && !id->is_null()) id_ = id->dump();
-  for (const auto& member : plain.items())
-    parts_.push_back(
-        std::hash<std::string>()((plain.is_object() ? member.key() : "") + ':' + member.value().dump()));
+ElementOutline::ElementOutline(std::optional<Type> type, std::string content, std::string id,
+                               std::vector<std::size_t> parts)
+    : type_(type), content_(std::move(content)), id_(std::move(id)), parts_(std::move(parts)) {
   std::sort(parts_.begin(), parts_.end());
   parts_.erase(std::unique(parts_.begin(), parts_.end()), parts_.end());
 }
@@ -191,8 +166,8 @@ Positions staying_elements(const ElementMatches& matches) {
   Positions old_positions, new_positions, staying;
   for (std::size_t i = 0; i < matches.size(); ++i)
     if (matches[i]) old_positions.push_back(*matches[i]), new_positions.push_back(i);
-  for (const std::size_t i : sequence::longest_rising(old_positions)) staying.push_back(new_positions[i]);
+  for (const std::size_t i : longest_rising(old_positions)) staying.push_back(new_positions[i]);
   return staying;
 }
 
-}  // namespace syncline
+}  // namespace syncline::sequence

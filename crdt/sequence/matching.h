@@ -1,7 +1,5 @@
 // Finds out which elements of a list a new JSON array still has. JSON has no ids of elements, but concurrent
 // edits must stay with their element.
-//
-// Internal to store/.
 #pragma once
 
 #include <cstddef>
@@ -10,15 +8,16 @@
 #include <utility>
 #include <vector>
 
-#include "store/json.h"
+#include "crdt/leaf_key.h"
 
-namespace syncline {
+namespace syncline::sequence {
 
 // What the matching knows about an element.
-class ElementOutline {
+class SYNCLINE_EXPORT ElementOutline {
  public:
-  // `type` is empty for a value. It makes no difference whether `content` names the types inside it.
-  ElementOutline(std::optional<Type> type, const Json& content);
+  // Only elements of equal types match. `parts` needn't be sorted.
+  ElementOutline(std::optional<Type> type, std::string content, std::string id = {},
+                 std::vector<std::size_t> parts = {});
 
   const std::optional<Type>& type() const { return type_; }
   // Returns a text that is equal for equal elements.
@@ -44,9 +43,10 @@ using ElementMatches = std::vector<std::optional<std::size_t>>;
 // 3. the most similar objects within a stretch that has changed;
 // 4. elements that are replaced in place.
 // Objects with different unique ids never match. O(1,000 · elements) at most.
-ElementMatches match_elements(const std::vector<ElementOutline>& from, const std::vector<ElementOutline>& to);
+SYNCLINE_EXPORT ElementMatches match_elements(const std::vector<ElementOutline>& from,
+                                              const std::vector<ElementOutline>& to);
 
 // Returns the new positions of the matched elements that need no move, ascending. As many as possible stay.
-std::vector<std::size_t> staying_elements(const ElementMatches& matches);
+SYNCLINE_EXPORT std::vector<std::size_t> staying_elements(const ElementMatches& matches);
 
-}  // namespace syncline
+}  // namespace syncline::sequence

@@ -1,0 +1,206 @@
+// JSON that several people edit at once: Document.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "crdt/counter.h"
+#include "crdt/document/calls.h"
+#include "crdt/home.h"
+#include "crdt/standalone.h"
+#include "crdt/text.h"
+
+namespace syncline {
+
+// The home of a text in a document (crdt/home.h). It follows its pointer at each read. A plain string reads
+// like a text without formats, and any other value like an empty text.
+template <class Home>
+class DocumentTextHome {
+ public:
+  template <class T>
+  using Answer = typename Home::template Answer<T>;
+
+  DocumentTextHome(Home home, std::string pointer) : home_(std::move(home)), pointer_(std::move(pointer)) {}
+
+  template <class Fn>
+  auto look(Fn&& fn) const {
+    return home_.look([&](auto& reader, Place document) {
+      document::SourceOf source(reader);
+      const document::Reading reading(source, document, pointer_);
+      if (const auto path = reading.text_path()) return fn(reader, Place::at(*path));
+      Text plain;
+      static_cast<void>(plain.splice({}, 0, 0, reading.value().value_or(Value()).text().value_or("")));
+      return fn(plain.state(), Place());
+    });
+  }
+
+ private:
+  Home home_;
+  std::string pointer_;
+};
+
+// Reads a document, or one place in it.
+template <class Home>
+class BasicDocumentView {
+  template <class T>
+  using Answer = typename Home::template Answer<T>;
+
+ public:
+  explicit BasicDocumentView(Home&& home, std::string pointer = {})
+      : home_(std::move(home)), pointer_(std::move(pointer)) {}
+
+  // Returns the place that a JSON Pointer (RFC 6901) names from here, such as "/lines/0/item". The place
+  // needn't exist. An invalid pointer reads as absent, and makes a write fail.
+  BasicDocumentView at(std::string_view pointer) const {
+    return BasicDocumentView(Home(home_), below(pointer));
+  }
+
+  // Returns the JSON without white space, with members in byte order, or nothing if the place is absent.
+  // O(size of the JSON).
+  Answer<std::optional<std::string>> json() const { return read(&document::Reading::json); }
+  // Returns a string, a number, a boolean or null. Returns nothing if the place is absent, an array or an
+  // object. A number that doesn't fit a Value is rounded; json() has all its digits.
+  Answer<std::optional<Value>> value() const { return read(&document::Reading::value); }
+  Answer<bool> exists() const { return read(&document::Reading::exists); }
+  // Returns the number of elements of an array, and 0 for anything else.
+  Answer<std::size_t> size() const { return read(&document::Reading::size); }
+  // Returns a view of a text, for its formats and anchors.
+  BasicTextView<DocumentTextHome<Home>> text() const {
+    return BasicTextView<DocumentTextHome<Home>>({home_, pointer_});
+  }
+
+  // Returns the values here and below that lost against a concurrent write. They stay until their place is
+  // written again. O(size of the JSON).
+  Answer<std::vector<DocumentConflict>> conflicts() const { return read(&document::Reading::conflicts); }
+  // Returns the texts and counters here and below. O(size of the JSON).
+  Answer<std::vector<TypedPlace>> typed_places() const { return read(&document::Reading::typed_places); }
+
+ protected:
+  const Home& home() const { return home_; }
+  const std::string& pointer() const { return pointer_; }
+  std::string below(std::string_view pointer) const {
+    return pointer.empty() || pointer.front() == '/' ? std::string(pointer_).append(pointer)
+                                                     : std::string(pointer);
+  }
+
+ private:
+  template <class T>
+  Answer<T> read(T (document::Reading::*call)() const) const {
+    return home_.look([&](auto& reader, Place place) {
+      document::SourceOf source(reader);
+      return (document::Reading(source, place, pointer_).*call)();
+    });
+  }
+
+  Home home_;
+  std::string pointer_;
+};
+
+// Writes a document, or one place in it, within a change. All JSON is text in UTF-8.
+//
+// A place can be written if its parent exists. That is never created on the way, so an edit of an erased
+// record can't leave a part of one. In an array, the last step "-" means a new last element.
+//
+// A call fails the change with `invalid_argument` for invalid JSON, an invalid pointer or a missing parent,
+// with `wrong_type` if the place holds another kind of value than the call needs, and with `too_large` for
+// more than 512 levels.
+template <LeafAccess A>
+class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
+ public:
+  using BasicDocumentView<WriteHome<A>>::BasicDocumentView;  // Takes a WriteHome<A>.
+
+  BasicDocumentWriter at(std::string_view pointer) const {
+    return BasicDocumentWriter(WriteHome<A>(this->home()), this->below(pointer));
+  }
+
+  // Makes the place read as given. Writes only what differs, so concurrent edits of the rest survive.
+  // Elements keep their identity, and texts and counters their kind. O(size of the old and the new JSON).
+  void put(std::string_view json) { Call(*this)->put(json); }
+  // Writes only what differs from `base`, which the caller read earlier. What peers have changed since then
+  // stays, as if both had written at the same time.
+  void put(std::string_view json, std::string_view base) { Call(*this)->put(json, base); }
+  // Like put(), for a string, a number, a boolean or null. It writes even if the place has this value
+  // already, which ends a conflict there.
+  void set(const Value& value) { Call(*this)->set(value); }
+  // Applies a JSON Merge Patch (RFC 7396): objects merge by member, and null erases one.
+  void merge(std::string_view patch) { Call(*this)->merge(patch); }
+  // Applies a JSON Patch (RFC 6902), whose paths begin here. A failed `test` fails the change with `aborted`.
+  void patch(std::string_view operations) { Call(*this)->patch(operations); }
+  // Removes the place. Returns whether it existed.
+  bool erase() { return Call(*this)->erase(); }
+
+  // Insert an element into an array. They create the array if the place is absent.
+  void insert(std::size_t position, std::string_view json) { Call(*this)->insert(position, json); }
+  void push_back(std::string_view json) { Call(*this)->insert(std::nullopt, json); }
+  // Moves an element of an array, so that its position is `to` afterwards.
+  void move(std::size_t from, std::size_t to) { Call(*this)->move(from, to); }
+
+  // Make a string a Text, or an integer a counter, unless it is one already. Then concurrent edits all count.
+  // An absent place or a null begins empty, or at 0. If two replicas convert one place at the same time, one
+  // of them wins with its edits. So convert a place in the change that creates it.
+  BasicTextWriter<A> text() { return writer<BasicTextWriter<A>>(Call(*this)->make_text()); }
+  PnCounter::Writer<A> counter() { return writer<PnCounter::Writer<A>>(Call(*this)->make_counter()); }
+
+ private:
+  // Lives for one call.
+  class Call {
+   public:
+    explicit Call(const BasicDocumentWriter& writer)
+        : sink_(writer.home().access()), writing_(sink_, writer.home().place(), writer.pointer()) {}
+    const document::Writing* operator->() const { return &writing_; }
+
+   private:
+    document::SinkOf<A> sink_;
+    document::Writing writing_;
+  };
+
+  template <class Writer>
+  Writer writer(const std::string& path) const {
+    return Writer(WriteHome<A>(this->home().access(), Place::at(path)));
+  }
+};
+
+// Any JSON value. It reads back as it was put, with all digits of its numbers, and concurrent edits merge.
+//
+//   The order is {"status":"open","lines":["tea"]}. Ada pays it and adds jam, while Bob adds milk.
+//   After both merged, it is paid, and has tea, jam and milk.
+//
+//   at the same time                 result
+//   edits of different places        both take effect
+//   two values for one place         the later one wins; conflicts() has the other
+//   erase, and an edit inside        it is erased
+//   two new objects for one place    they merge by member
+//   two new arrays for one place     the later one wins whole
+//   edits of one array               they merge as in a List
+//
+// Some arrays and objects are one value, which the later write replaces whole: points in an array, such as
+// [151.2,-33.9]; what is nested deeper than 30 objects or 15 arrays; and arrays in an agreed keyspace.
+//
+// Memory: a leaf for each member, and one for 16 values in an array. docs/types/document.md has more.
+class Document : public Standalone<Document> {
+ public:
+  static constexpr Type type = Type::document;
+  template <class Home>
+  using View = BasicDocumentView<Home>;
+  template <LeafAccess A>
+  using Writer = BasicDocumentWriter<A>;
+
+  // Calls `write` with a Writer<LeafEdit> and returns the delta of all that it wrote. `now` is the time of an
+  // Hlc. On error nothing changed.
+  template <class Fn>
+  [[nodiscard]] Result<Document> update(const ActorId& actor, std::uint64_t now, Fn&& write) {
+    return write_with<Writer<LeafEdit>>(actor, now, write);
+  }
+
+  // A view is valid as long as the document.
+  View<AloneHome> view() const& { return View<AloneHome>(home()); }
+  View<AloneHome> view() const&& = delete;
+  // Returns the JSON, or nothing before the first write and after an erasure.
+  std::optional<std::string> json() const { return view().json(); }
+};
+
+}  // namespace syncline

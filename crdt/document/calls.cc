@@ -1,0 +1,148 @@
+#include "crdt/document/calls.h"
+
+#include "crdt/document/editor.h"
+#include "crdt/document/json_scalars.h"
+#include "crdt/document/rendering.h"
+#include "crdt/operation.h"
+
+namespace syncline::document {
+namespace {
+
+using StepList = std::vector<std::string>;
+
+std::optional<Reach> reach_pointer(Source& source, Place document, const Result<StepList>& steps) {
+  return steps ? std::optional(reach(source, document, *steps)) : std::nullopt;
+}
+
+// A place inside a value has the writes of that value.
+Survey survey_at(Source& source, Place document, std::string_view pointer) {
+  const auto steps = parse_pointer(pointer);
+  const auto reached = reach_pointer(source, document, steps);
+  if (!reached || (!reached->rest.empty() && !json_at(source, document, *steps))) return {};
+  return survey(source, reached->spot, pointer_of(Steps(*steps).first(steps->size() - reached->rest.size())));
+}
+
+}  // namespace
+
+std::optional<std::string> Reading::json() const {
+  const auto steps = parse_pointer(pointer_);
+  return steps ? json_at(source_, document_, *steps) : std::nullopt;
+}
+
+std::optional<Value> Reading::value() const {
+  const auto text = json();
+  return text ? value_of(*text) : std::nullopt;
+}
+
+bool Reading::exists() const {
+  const auto steps = parse_pointer(pointer_);
+  const auto reached = reach_pointer(source_, document_, steps);
+  return reached && (reached->rest.empty() ? reached->spot.form() != Form::absent : json().has_value());
+}
+
+std::size_t Reading::size() const {
+  const auto steps = parse_pointer(pointer_);
+  return steps ? array_size_at(source_, document_, *steps).value_or(0) : 0;
+}
+
+std::vector<Write> Reading::writes() const { return survey_at(source_, document_, pointer_).writes; }
+
+std::vector<DocumentConflict> Reading::conflicts() const {
+  std::vector<DocumentConflict> lost;
+  for (Write& write : writes())
+    if (write.is_lost)
+      lost.push_back({std::move(write.pointer), std::move(write.json), write.dot.actor, write.time});
+  return lost;
+}
+
+std::vector<TypedPlace> Reading::typed_places() const {
+  return survey_at(source_, document_, pointer_).typed_places;
+}
+
+std::optional<std::string> Reading::text_path() const {
+  const auto steps = parse_pointer(pointer_);
+  const auto reached = reach_pointer(source_, document_, steps);
+  if (!reached || !reached->rest.empty() || reached->spot.form() != Form::text) return std::nullopt;
+  return reached->spot.content();
+}
+
+// Calls fn(Editor&, StepList&), unless the change has failed or the pointer is invalid.
+template <class Fn>
+void Writing::edit(std::string_view operation, const Fn& fn) const {
+  Editor editor(sink_, document_, operation);
+  auto steps = parse_pointer(pointer_);
+  if (!steps)
+    return editor.refuse(steps.error().code, {}, place_text(pointer_) + ": " + steps.error().detail);
+  if (!editor.failed()) fn(editor, *steps);
+}
+
+void Writing::put(std::string_view json) const {
+  edit("put", [json](Editor& editor, Steps steps) {
+    if (const auto tree = editor.parse(json)) editor.put(steps, tree->root());
+  });
+}
+
+void Writing::put(std::string_view json, std::string_view base) const {
+  edit("put", [json, base](Editor& editor, Steps steps) {
+    const auto tree = editor.parse(json), base_tree = editor.parse(base, "the base, ");
+    if (tree && base_tree) editor.put(steps, tree->root(), base_tree->root());
+  });
+}
+
+void Writing::set(const Value& value) const {
+  edit("set in", [&value](Editor& editor, Steps steps) {
+    const auto json = json_of(value);
+    if (!json)
+      return editor.refuse(Errc::invalid_argument, steps,
+                           "JSON has no blobs, NaN or infinity, and its text is UTF-8");
+    if (const auto tree = editor.parse(*json)) editor.assign(steps, tree->root());
+  });
+}
+
+void Writing::merge(std::string_view patch) const {
+  edit("merge into", [patch](Editor& editor, StepList& steps) {
+    if (const auto tree = editor.parse(patch)) apply_merge_patch(editor, steps, tree->root());
+  });
+}
+
+void Writing::patch(std::string_view operations) const {
+  edit("patch", [operations](Editor& editor, Steps steps) {
+    if (const auto tree = editor.parse(operations)) apply_patch(editor, steps, tree->root());
+  });
+}
+
+bool Writing::erase() const {
+  bool existed = false;
+  edit("erase in", [&existed](Editor& editor, Steps steps) { existed = editor.erase(steps); });
+  return existed;
+}
+
+void Writing::insert(std::optional<std::size_t> position, std::string_view json) const {
+  edit("insert into", [position, json](Editor& editor, StepList& steps) {
+    const auto tree = editor.parse(json);
+    const auto kind = editor.kind(steps);
+    if (!tree) return;
+    if (kind && kind != JsonKind::array) return editor.refuse(Errc::wrong_type, steps, "there is no array");
+    if (const auto empty = kind ? std::nullopt : editor.parse("[]")) editor.put(steps, empty->root());
+    steps.push_back(position ? std::to_string(*position) : "-");
+    editor.add(steps, tree->root());
+  });
+}
+
+void Writing::move(std::size_t from, std::size_t to) const {
+  edit("move in", [from, to](Editor& editor, Steps steps) { editor.move(steps, from, to); });
+}
+
+std::string Writing::make_text() const {
+  std::string path = Place().path();
+  edit("edit a text in", [&path](Editor& editor, Steps steps) { path = editor.convert(steps, Form::text); });
+  return path;
+}
+
+std::string Writing::make_counter() const {
+  std::string path = Place().path();
+  edit("count in", [&path](Editor& editor, Steps steps) { path = editor.convert(steps, Form::counter); });
+  return path;
+}
+
+}  // namespace syncline::document

@@ -1,0 +1,66 @@
+// The calls of Document, for any home. crdt/document.h describes each.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "crdt/document/leaves.h"
+#include "crdt/document/parts.h"
+#include "crdt/value.h"
+
+namespace syncline::document {
+
+// Reads one place of a document. It borrows its arguments. An invalid pointer leads nowhere.
+class SYNCLINE_EXPORT Reading {
+ public:
+  Reading(Source& source, Place document, std::string_view pointer = {})
+      : source_(source), document_(document), pointer_(pointer) {}
+
+  std::optional<std::string> json() const;
+  std::optional<Value> value() const;
+  bool exists() const;
+  std::size_t size() const;
+  std::vector<Write> writes() const;
+  std::vector<DocumentConflict> conflicts() const;
+  std::vector<TypedPlace> typed_places() const;
+  // Returns the path of a text's leaves, or nothing if the place isn't a text.
+  std::optional<std::string> text_path() const;
+
+ private:
+  Source& source_;
+  Place document_;
+  std::string_view pointer_;
+};
+
+// Writes one place of a document. It borrows its arguments.
+class SYNCLINE_EXPORT Writing {
+ public:
+  Writing(Sink& sink, Place document, std::string_view pointer = {})
+      : sink_(sink), document_(document), pointer_(pointer) {}
+
+  void put(std::string_view json) const;
+  void put(std::string_view json, std::string_view base) const;
+  void set(const Value& value) const;
+  void merge(std::string_view patch) const;
+  void patch(std::string_view operations) const;
+  bool erase() const;
+  // Appends without a position.
+  void insert(std::optional<std::size_t> position, std::string_view json) const;
+  void move(std::size_t from, std::size_t to) const;
+  // Return the path of the leaves.
+  std::string make_text() const;
+  std::string make_counter() const;
+
+ private:
+  template <class Fn>
+  void edit(std::string_view operation, const Fn& fn) const;
+
+  Sink& sink_;
+  Place document_;
+  std::string_view pointer_;
+};
+
+}  // namespace syncline::document

@@ -1,0 +1,183 @@
+#include "crdt/document/differences.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "crdt/document/json_scalars.h"
+#include "crdt/document/rendering.h"
+
+namespace syncline::document {
+namespace {
+
+using Keys = std::span<const std::string_view>;
+using sequence::ElementDot;
+
+// Returns the keys that begin with `prefix`.
+Keys keys_below(Keys keys, std::string_view prefix) {
+  const auto begin = std::lower_bound(keys.begin(), keys.end(), prefix);
+  return {begin, std::partition_point(begin, keys.end(),
+                                      [prefix](std::string_view key) { return key.starts_with(prefix); })};
+}
+
+// Calls fn(step, keys) for each path element behind `path` that some keys have.
+template <class Fn>
+void for_each_step(Keys keys, std::string_view path, const Fn& fn) {
+  for (keys = keys_below(keys, path); !keys.empty();) {
+    const auto step = PathStep::at(keys.front(), path.size());
+    const Keys its = step ? keys_below(keys, keys.front().substr(0, step->end)) : keys.first(1);
+    if (step) fn(*step, its);
+    keys = keys.subspan(its.size());
+  }
+}
+
+// The elements that left a position of an array, and those that took one.
+struct Shifts {
+  struct Shift {
+    std::size_t at = 0;     // In the new array.
+    bool is_added = false;  // At one position, removals come first.
+    friend auto operator<=>(const Shift&, const Shift&) = default;
+  };
+  std::vector<Shift> sorted;
+  std::set<sequence::ElementId> added;
+};
+
+// Finds the shifts from the pages that changed and the new index, so the cost doesn't grow with the array.
+class ShiftFinder {
+ public:
+  ShiftFinder(const Difference& difference, Keys pages) {
+    for (const std::string_view page : pages) {
+      read(difference.before, page, removed_);
+      read(difference.after, page, added_);
+    }
+    std::erase_if(removed_, [this](const auto& each) { return added_.erase(each.first) != 0; });
+  }
+
+  // Returns nothing if the old position of an element can't be found.
+  std::optional<Shifts> find(const sequence::Index& index) const {
+    std::map<sequence::ElementId, sequence::Elements> old_dots;
+    for (const auto& [dot, element] : added_)
+      if (element) old_dots[element->id];
+    bool lost_header = false;
+    for (const auto& [dot, element] : removed_)
+      element ? old_dots[element->id].add(*element) : void(lost_header = true);
+    Shifts shifts;
+    for (auto& [id, dots] : old_dots) {
+      for (const ElementDot* const each : index.elements.dots_of(id))
+        if (!added_.contains(each->dot)) dots.add(*each);
+      const ElementDot *const was = dots.shown(id), *const is = index.elements.shown(id);
+      if (was != nullptr && is != nullptr && was->dot == is->dot) continue;
+      const auto gap = was != nullptr && !lost_header ? index.order.place_of(was->dot) : std::nullopt;
+      if (was != nullptr && !gap) return std::nullopt;
+      if (gap) shifts.sorted.push_back({*gap, false});
+      if (const auto at = index.position_of(id))
+        shifts.sorted.push_back({*at, true}), shifts.added.insert(id);
+    }
+    std::sort(shifts.sorted.begin(), shifts.sorted.end());
+    return shifts;
+  }
+
+ private:
+  using Dots = std::map<Dot, std::optional<ElementDot>>;  // A header has no element.
+
+  static void read(Source& source, std::string_view page, Dots& dots) {
+    std::vector<DotRun> kept;
+    source.for_each_live(page, [&](const LiveDotView& live) {
+      const DotRun run{live.dot, {live.stamp, live.bytes}};
+      if (!sequence::own_dots(page, sequence::LeafKind::content, {&run, 1}, kept).empty())
+        dots.emplace(live.dot, ElementDot::from(run));
+    });
+  }
+
+  Dots removed_, added_;
+};
+
+void append_operation(std::string& patch, std::string_view op, std::string_view pointer,
+                      const std::optional<std::string>& json) {
+  patch.append(patch.empty() ? "[" : ",").append(R"({"op":")").append(op).append(R"(","path":)");
+  append_string(patch, pointer);
+  if (json) patch.append(R"(,"value":)").append(*json);
+  patch.push_back('}');
+}
+
+class PatchWriter {
+ public:
+  explicit PatchWriter(const Difference& difference)
+      : difference_(difference), before_(difference.before), after_(difference.after) {}
+
+  std::string take() && { return patch_.empty() ? std::string() : std::move(patch_) + ']'; }
+
+  void compare(const Spot& was, const Spot& is, const std::string& pointer, Keys keys) {
+    const bool is_same = was.form() == is.form() && was.held().bytes == is.held().bytes;
+    if (is_same && is.form() == Form::object) return compare_members(was, is, pointer, keys);
+    if (is_same && is.form() == Form::array && compare_elements(is, pointer, keys)) return;
+    const auto json = render(after_, is);
+    if (was.form() == Form::absent || !json) {
+      if (!is_same) append_operation(patch_, json ? "add" : "remove", pointer, json);
+    } else if (json != render(before_, was)) {
+      append_operation(patch_, "replace", pointer, json);
+    }
+  }
+
+ private:
+  static std::string below(std::string pointer, std::string_view step) {
+    append_step(pointer, step);
+    return pointer;
+  }
+
+  void compare_members(const Spot& was, const Spot& is, const std::string& pointer, Keys keys) {
+    for_each_step(keys, is.path(), [&](const PathStep& step, Keys its) {
+      if (const auto name = step.member_name())
+        compare(was.member(before_, *name), is.member(after_, *name), below(pointer, *name), its);
+    });
+  }
+
+  // Returns false, and writes nothing, if the array must be compared as a whole.
+  bool compare_elements(const Spot& array, const std::string& pointer, Keys keys) {
+    const std::string content = array.content();
+    const Keys pages = keys_below(
+        keys, sequence::leaves_of(content + static_cast<char>(Type::list), sequence::LeafKind::content));
+    if (!pages.empty() && !difference_.is_one_change) return false;
+    const ShiftFinder finder(difference_, pages);
+    const auto shifts = finder.find(array.elements(after_));
+    if (!shifts) return false;
+    for (const auto& [at, is_added] : shifts->sorted)
+      append_operation(patch_, is_added ? "add" : "remove", below(pointer, std::to_string(at)),
+                       is_added ? render(after_, array.element(after_, at)) : std::nullopt);
+    for_each_step(keys, content, [&](const PathStep& step, Keys its) {
+      const auto id = step.type == Type::list ? sequence::element_named(step.name) : std::nullopt;
+      const auto at =
+          id && !shifts->added.contains(*id) ? array.elements(after_).position_of(*id) : std::nullopt;
+      if (!at) return;
+      const ElementDot position = array.elements(after_).element_at(*at);
+      compare(array.element(before_, position), array.element(after_, position),
+              below(pointer, std::to_string(*at)), its);
+    });
+    return true;
+  }
+
+  const Difference& difference_;
+  Source& before_;
+  Source& after_;
+  std::string patch_;
+};
+
+}  // namespace
+
+std::string patch_between(Place document, const Difference& difference) {
+  PatchWriter writer(difference);
+  writer.compare(Spot::root(difference.before, document), Spot::root(difference.after, document), "",
+                 difference.leaves);
+  return std::move(writer).take();
+}
+
+std::string patch_to_whole(Source& source, Place document) {
+  const auto json = render(source, leaf_key(document, Type::document, {}));
+  std::string patch;
+  append_operation(patch, json ? "add" : "remove", "", json);
+  return patch + ']';
+}
+
+}  // namespace syncline::document

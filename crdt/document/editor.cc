@@ -1,0 +1,237 @@
+#include "crdt/document/editor.h"
+
+#include "crdt/counter_logic.h"
+#include "crdt/document/creating.h"
+#include "crdt/document/json_scalars.h"
+#include "crdt/document/rendering.h"
+#include "crdt/document/updating.h"
+#include "crdt/sequence/text_logic.h"
+
+namespace syncline::document {
+namespace {
+
+// Returns the tree of what a place reads. A document that grew by edits may exceed the limits for input.
+std::optional<JsonTree> tree_of(const std::optional<std::string>& json) {
+  if (!json) return std::nullopt;
+  constexpr JsonLimits stored{.levels_max = JsonLimits().levels_max + leaf_depth_max,
+                              .values_max = JsonTree::bytes_max};
+  auto tree = JsonTree::parse(*json, stored);
+  return tree ? std::optional(std::move(*tree)) : std::nullopt;
+}
+
+const JsonNode* root_of(const std::optional<JsonTree>& tree) { return tree ? &tree->root() : nullptr; }
+
+bool is_one_value(const Spot& spot) { return spot.form() == Form::value || spot.form() == Form::pieces; }
+
+// Returns the text of an array or object, with one child replaced, inserted or, without `json`, left out.
+std::string with_child(const JsonNode& parent, std::size_t at, bool replaces, std::string_view name,
+                       std::string_view json) {
+  std::string text(1, parent.text().front());
+  const auto add = [&](std::string_view its_name, std::string_view its_json) {
+    if (text.size() > 1) text.push_back(',');
+    if (parent.is_object()) append_string(text, its_name), text.push_back(':');
+    text.append(its_json);
+  };
+  for (const JsonNode& child : parent.children().first(at)) add(child.name(), child.text());
+  if (!json.empty()) add(name, json);
+  for (const JsonNode& child : parent.children().subspan(replaces ? at + 1 : at))
+    add(child.name(), child.text());
+  return text + parent.text().back();
+}
+
+}  // namespace
+
+std::optional<std::string> json_at(Source& source, Place document, Steps steps) {
+  if (steps.empty()) return render(source, leaf_key(document, Type::document, {}));
+  const Reach reached = reach(source, document, steps);
+  if (reached.rest.empty()) return render(source, reached.spot);
+  const auto tree = is_one_value(reached.spot) ? tree_of(render(source, reached.spot)) : std::nullopt;
+  const JsonNode* const node = tree ? follow(tree->root(), reached.rest) : nullptr;
+  return node != nullptr ? std::optional<std::string>(node->text()) : std::nullopt;
+}
+
+std::optional<std::size_t> array_size_at(Source& source, Place document, Steps steps) {
+  const Reach reached = reach(source, document, steps);
+  if (reached.rest.empty() && reached.spot.form() == Form::array) return reached.spot.elements(source).size();
+  const auto tree = is_one_value(reached.spot) ? tree_of(json_at(source, document, steps)) : std::nullopt;
+  return tree && tree->root().is_array() ? std::optional(tree->root().children().size()) : std::nullopt;
+}
+
+std::optional<JsonKind> Editor::kind(Steps steps) const {
+  const Reach reached = reach(sink_, document_, steps);
+  if (reached.rest.empty() && reached.spot.form() == Form::object) return JsonKind::object;
+  if (reached.rest.empty() && reached.spot.form() == Form::array) return JsonKind::array;
+  const auto tree = tree_of(json(steps));
+  return tree ? std::optional(tree->root().kind()) : std::nullopt;
+}
+
+void Editor::put(Steps steps, const JsonNode& json) {
+  if (!check_levels(steps, json)) return;
+  const Reach reached = reach(sink_, document_, steps);
+  reached.rest.empty() ? put_at(reached.spot, json) : void(edit_beyond(reached, steps, Edit::put, &json));
+}
+
+void Editor::put(Steps steps, const JsonNode& json, const JsonNode& base) {
+  if (!check_levels(steps, json) || json.text() == base.text()) return;
+  const Reach reached = reach(sink_, document_, steps);
+  if (reached.rest.empty()) return put_at(reached.spot, json, &base);
+  const auto current = tree_of(this->json(steps));
+  if (const auto merged = tree_of(updated_json({root_of(current), &base, &json}))) put(steps, merged->root());
+}
+
+void Editor::assign(Steps steps, const JsonNode& json) {
+  const Reach reached = reach(sink_, document_, steps);
+  reached.rest.empty() && is_one_value(reached.spot) ? overwrite(sink_, reached.spot, json)
+                                                     : put(steps, json);
+}
+
+void Editor::add(Steps steps, const JsonNode& json) {
+  if (steps.empty()) return put(steps, json);
+  Reach parent = reach(sink_, document_, steps.first(steps.size() - 1));
+  if (parent.rest.empty() && parent.spot.form() == Form::object) return put(steps, json);
+  parent.rest = steps.last(parent.rest.size() + 1);
+  if (check_levels(steps, json)) edit_beyond(parent, steps, Edit::add, &json);
+}
+
+bool Editor::erase(Steps steps) {
+  const Reach reached = reach(sink_, document_, steps);
+  if (!reached.rest.empty()) return json(steps) && edit_beyond(reached, steps, Edit::erase, nullptr);
+  if (reached.spot.is_element()) {
+    erase_element(sink_, reach(sink_, document_, steps.first(steps.size() - 1)).spot,
+                  position_of(steps.back(), 0).value_or(0));
+  } else {
+    erase_spot(sink_, reached.spot);
+  }
+  return reached.spot.form() != Form::absent;
+}
+
+void Editor::move(Steps steps, std::size_t from, std::size_t to) {
+  const auto size = array_size(steps);
+  if (!size) return refuse(Errc::wrong_type, steps, "there is no array");
+  if (std::max(from, to) >= *size)
+    return refuse(
+        Errc::invalid_argument, steps,
+        "position " + std::to_string(std::max(from, to)) + " is beyond its size, " + std::to_string(*size));
+  const Reach reached = reach(sink_, document_, steps);
+  if (reached.spot.form() == Form::array) return move_element(sink_, reached.spot, from, to);
+  const auto value = tree_of(json(steps));
+  if (!value || from == to) return;
+  std::vector<std::string> element(steps.begin(), steps.end());
+  element.push_back(std::to_string(from));
+  erase(element);
+  element.back() = std::to_string(to);
+  add(element, value->root().children()[from]);
+}
+
+std::string Editor::convert(Steps steps, Form form) {
+  const Reach reached = reach(sink_, document_, steps);
+  const Spot& spot = reached.spot;
+  if (reached.rest.empty() && spot.form() == form) return spot.content();
+  const auto old = tree_of(json(steps));
+  const JsonNode* const value = root_of(old);
+  if (!reached.rest.empty() && value == nullptr && !is_one_value(spot)) {
+    refuse_missing(steps, steps.size() - reached.rest.size());
+  } else if (!reached.rest.empty()) {
+    refuse(Errc::unsupported, steps, "this place is inside a value that is only written as a whole");
+  } else if (value != nullptr && value->kind() != JsonKind::null &&
+             (form == Form::text ? value->kind() != JsonKind::string : !value->integer())) {
+    refuse(Errc::wrong_type, steps,
+           form == Form::text ? "there is no string" : "there is no integer of 64 bits");
+  } else {
+    std::string content = overwrite_with_marker(sink_, spot, form, value != nullptr ? value->text() : "");
+    if (value != nullptr && form == Form::text)
+      sequence::text_splice(sink_, Place::at(content), 0, 0, value->string());
+    if (value != nullptr && form == Form::counter)
+      counter_add(sink_, Type::pn_counter, Place::at(content), value->integer().value_or(0));
+    return content;
+  }
+  return spot.path();
+}
+
+void Editor::refuse(Errc code, Steps steps, std::string_view why) {
+  std::string where;
+  if (!steps.empty()) {
+    const std::string pointer = pointer_of(steps);
+    where = "at " + place_text(pointer) + ", ";
+  }
+  sink_.fail(refused(code, operation_, Type::document, document_, where.append(why)));
+}
+
+std::optional<JsonTree> Editor::parse(std::string_view json, std::string_view what) {
+  auto tree = JsonTree::parse(json);
+  if (tree) return std::move(*tree);
+  refuse(tree.error().code, {}, std::string(what) + tree.error().detail);
+  return std::nullopt;
+}
+
+bool Editor::check_levels(Steps steps, const JsonNode& json) {
+  constexpr std::size_t levels_max = JsonLimits().levels_max;
+  if (steps.size() + json.levels() > levels_max)
+    refuse(Errc::too_large, steps, "a document has at most " + std::to_string(levels_max) + " levels");
+  return !failed();
+}
+
+void Editor::put_at(const Spot& spot, const JsonNode& json, const JsonNode* base) {
+  if (base == nullptr && (spot.form() == Form::absent || spot.form() == Form::value)) {
+    if (spot.held().bytes != json.text()) overwrite(sink_, spot, json);
+    return;
+  }
+  const std::optional<std::string> text = render(sink_, spot);
+  if (base == nullptr && text == json.text()) return;
+  const auto current = tree_of(text);
+  update(sink_, spot, {root_of(current), base != nullptr ? base : root_of(current), &json});
+}
+
+// Handles steps that go beyond the places with leaves: to a new element, into a value, or nowhere.
+bool Editor::edit_beyond(const Reach& reached, Steps steps, Edit edit, const JsonNode* json) {
+  const std::size_t first = steps.size() - reached.rest.size();
+  if (reached.spot.form() == Form::array) {
+    const std::size_t size = reached.spot.elements(sink_).size();
+    const auto position = position_of(reached.rest.front(), size);
+    if (reached.rest.size() > 1 || !position || *position > size ||
+        (edit != Edit::add && reached.rest.front() != "-"))
+      return refuse_missing(steps, first, size), false;
+    return insert_element(sink_, reached.spot, *position, *json), true;
+  }
+  const auto value = tree_of(render(sink_, reached.spot));
+  if (!value)
+    return refuse(Errc::invalid_argument, steps.first(first),
+                  "there is nothing; put an object or an array there first"),
+           false;
+  const auto edited =
+      tree_of(spliced(value->root(), steps, first, edit, json != nullptr ? json->text() : ""));
+  if (edited) put_at(reached.spot, edited->root());
+  return edited.has_value();
+}
+
+// Returns the text of `value` after an edit inside it. The steps from `first` on lead from `value` to the
+// place.
+std::optional<std::string> Editor::spliced(const JsonNode& value, Steps steps, std::size_t first, Edit edit,
+                                           std::string_view json) {
+  const JsonNode* parent = &value;
+  for (; first + 1 < steps.size(); ++first) {
+    const JsonNode* const child = follow(*parent, steps.subspan(first, 1));
+    if (child == nullptr) break;
+    parent = child;
+  }
+  const std::size_t size = parent->children().size();
+  const JsonNode* const child = follow(*parent, steps.subspan(first, 1));
+  const auto at = child != nullptr ? static_cast<std::size_t>(child - parent->children().data()) : size;
+  const bool appends = steps.back() == "-" || (edit == Edit::add && position_of(steps.back(), size) == size);
+  if (first + 1 < steps.size() ||
+      !(child != nullptr || parent->is_object() || (parent->is_array() && appends)))
+    return refuse_missing(steps, first, parent->is_array() ? std::optional(size) : std::nullopt),
+           std::nullopt;
+  const bool replaces = child != nullptr && (parent->is_object() || edit != Edit::add);
+  return std::string(value.text())
+      .replace(static_cast<std::size_t>(parent->text().data() - value.text().data()), parent->text().size(),
+               with_child(*parent, at, replaces, steps.back(), json));
+}
+
+void Editor::refuse_missing(Steps steps, std::size_t existing, std::optional<std::size_t> array_size) {
+  refuse(Errc::invalid_argument, steps.first(existing + 1),
+         array_size ? "there is no element: the array's size is " + std::to_string(*array_size)
+                    : "there is no such place");
+}
+
+}  // namespace syncline::document

@@ -1,0 +1,70 @@
+// Edits the places of one document by their steps, whether they have leaves or lie inside a value.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "crdt/document/layout.h"
+
+namespace syncline::document {
+
+// These read a place for the Editor and for views.
+std::optional<std::string> json_at(Source& source, Place document, Steps steps);
+std::optional<std::size_t> array_size_at(Source& source, Place document, Steps steps);
+
+// A call that can't be done fails the change, with an error that names the operation and the place.
+class Editor {
+ public:
+  // `document` and `operation` must outlive the editor.
+  Editor(Sink& sink, Place document, std::string_view operation)
+      : sink_(sink), document_(document), operation_(operation) {}
+
+  // Returns the JSON at a place, or nothing.
+  std::optional<std::string> json(Steps steps) const { return json_at(sink_, document_, steps); }
+  // Returns the kind of value at a place, or nothing. Unlike json(), it doesn't read what is below.
+  std::optional<JsonKind> kind(Steps steps) const;
+  // Returns the number of elements, or nothing if the place isn't an array.
+  std::optional<std::size_t> array_size(Steps steps) const { return array_size_at(sink_, document_, steps); }
+
+  // Makes a place read as given. It may be a new member, or "-" for a new last element.
+  void put(Steps steps, const JsonNode& json);
+  // Like put(), but writes only what differs from `base`.
+  void put(Steps steps, const JsonNode& json, const JsonNode& base);
+  // Like put(), but writes a plain value even if it is there already.
+  void assign(Steps steps, const JsonNode& json);
+  // Like put(), but inserts if the place is in an array.
+  void add(Steps steps, const JsonNode& json);
+  // Returns false if there was nothing.
+  bool erase(Steps steps);
+  // Moves an element of the array at `steps`.
+  void move(Steps steps, std::size_t from, std::size_t to);
+  // Makes a place a text or a counter unless it is one. Returns the path of its content.
+  std::string convert(Steps steps, Form form);
+
+  void refuse(Errc code, Steps steps, std::string_view why);
+  // Fails the change and returns nothing unless the text is JSON.
+  std::optional<JsonTree> parse(std::string_view json, std::string_view what = {});
+  bool failed() const { return sink_.failed(); }
+
+ private:
+  enum class Edit { put, add, erase };
+
+  bool check_levels(Steps steps, const JsonNode& json);
+  void put_at(const Spot& spot, const JsonNode& json, const JsonNode* base = nullptr);
+  bool edit_beyond(const Reach& reached, Steps steps, Edit edit, const JsonNode* json);
+  std::optional<std::string> spliced(const JsonNode& value, Steps steps, std::size_t first, Edit edit,
+                                     std::string_view json);
+  void refuse_missing(Steps steps, std::size_t existing, std::optional<std::size_t> array_size = {});
+
+  Sink& sink_;
+  Place document_;
+  std::string_view operation_;
+};
+
+// Apply a JSON Merge Patch (RFC 7396) or a JSON Patch (RFC 6902) to the place at `steps`.
+void apply_merge_patch(Editor& editor, std::vector<std::string>& steps, const JsonNode& patch);
+void apply_patch(Editor& editor, Steps steps, const JsonNode& patch);
+
+}  // namespace syncline::document

@@ -1,0 +1,131 @@
+#include "crdt/document/layout.h"
+
+#include <utility>
+
+#include "crdt/document/fresh_list.h"
+
+namespace syncline::document {
+
+Held Held::from(std::string_view payload) {
+  if (payload.empty()) return {};
+  const Form marker{payload.front()};
+  if (marker < Form::object || marker > Form::pieces)
+    return is_canonical(payload) ? Held{Form::value, payload} : Held();
+  const std::string_view id = payload.substr(1);
+  const bool fits =
+      id.size() == (marker == Form::object ? 0 : content_id_bytes) && find_zero(id) == id.size();
+  return fits ? Held{marker, id} : Held();
+}
+
+Held Held::from(const sequence::ElementDot& position) {
+  return element_held(position.kind, position.content).value_or(Held{Form::value, "null"});
+}
+
+const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held) {
+  const LiveDotView* winner = nullptr;
+  for (const LiveDotView& dot : live) {
+    if (winner != nullptr && register_less(dot, *winner)) continue;
+    if (const Held read = Held::from(dot.bytes); read.form != Form::absent) winner = &dot, held = read;
+  }
+  return winner;
+}
+
+Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise)
+    : path_(std::move(path)),
+      depth_(depth),
+      bytes_(otherwise.bytes),
+      form_(otherwise.form),
+      is_element_(otherwise.form != Form::absent) {
+  std::optional<LiveDotView> winner;
+  source.for_each_live(path_, [&](const LiveDotView& dot) {
+    has_losers_ = winner.has_value();
+    if (winner && register_less(dot, *winner)) return;
+    const Held read = Held::from(dot.bytes);
+    if (read.form == Form::absent) return;
+    winner = dot;
+    form_ = read.form;
+    bytes_ = read.bytes;
+  });
+}
+
+Spot Spot::root(Source& source, Place document) {
+  std::string path = leaf_key(document, Type::document, {});
+  const std::size_t depth = path_depth(path);
+  return {source, std::move(path), depth, {}};
+}
+
+Spot Spot::member(Source& source, std::string_view name) const {
+  return {source, child_path(Place::at(path_), Type::document, name), depth_ + 1, {}};
+}
+
+Spot Spot::element(Source& source, const sequence::ElementDot& position) const {
+  std::string path = content();
+  append_element(path, position.id);
+  return {source, std::move(path), content_depth() + 1, Held::from(position)};
+}
+
+Spot Spot::element(Source& source, std::size_t position) const {
+  return element(source, elements(source).element_at(position));
+}
+
+std::string Spot::content() const {
+  constexpr std::size_t two_steps_bytes = 32;
+  std::string path;
+  path.reserve(path_.size() + two_steps_bytes);
+  append_content(path.append(path_), bytes_);
+  return path;
+}
+
+const sequence::Index& Spot::elements(Source& source) const {
+  return source.index(content() + static_cast<char>(Type::list));
+}
+
+void append_member(std::string& path, std::string_view name) {
+  path.push_back(static_cast<char>(Type::document));
+  append_escaped(path, name);
+}
+
+// An element that began as an array has no id, because its own is fresh.
+void append_content(std::string& path, std::string_view id) {
+  if (!id.empty()) append_escaped(path.append({static_cast<char>(Type::document), content_mark}), id);
+}
+
+void append_element(std::string& path, sequence::ElementId id) {
+  path.push_back(static_cast<char>(Type::list));
+  append_escaped(path, sequence::element_name(id));
+}
+
+std::optional<PathStep> PathStep::at(std::string_view leaf, std::size_t at) {
+  for (std::size_t end = at + 1; end + 1 < leaf.size(); ++end) {
+    if (leaf[end] == '\0' && leaf[end + 1] == '\1')
+      return PathStep{Type{static_cast<std::uint8_t>(leaf[at])}, leaf.substr(at + 1, end - at - 1), end + 2};
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> PathStep::member_name() const {
+  std::string plain;
+  for (std::size_t at = 0; at < name.size(); at += name[at] == '\0' ? 2U : 1U) plain.push_back(name[at]);
+  if (!is_member() || sequence::measure(plain).utf8 != plain.size()) return std::nullopt;
+  return plain;
+}
+
+Reach reach(Source& source, Place document, Steps steps) {
+  Spot spot = Spot::root(source, document);
+  for (; !steps.empty(); steps = steps.subspan(1)) {
+    if (spot.form() == Form::object && spot.depth() < place_depth_max &&
+        has_room(spot.path().size(), steps.front())) {
+      spot = spot.member(source, steps.front());
+    } else if (spot.form() == Form::array) {
+      const sequence::Index& elements = spot.elements(source);
+      const auto position = position_of(steps.front(), elements.size());
+      if (!position || *position >= elements.size()) break;
+      spot = spot.element(source, elements.element_at(*position));
+    } else {
+      break;
+    }
+  }
+  return {std::move(spot), steps};
+}
+
+}  // namespace syncline::document

@@ -1,0 +1,123 @@
+// How a document lies in leaves. docs/internals/documents.md has the rules and their reasons.
+//
+// Each place is a last-writer-wins register, whose leaf key is the place's *path*. The paths of everything
+// below the place begin with it:
+//
+//   the document            <place> document ""
+//   a member                <path> document <name>
+//   a marker's content      <path> document 0xff <id>    a list, a text, a counter or pieces are there
+//   an element              <content> list <element's id>
+//
+// A register holds the canonical JSON of a value, or a marker. An element needs no register until it is
+// replaced: the list has its first value, or says that it is an object or an array.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "crdt/document/leaves.h"
+#include "crdt/document/pointer.h"
+
+namespace syncline::document {
+
+// What a place holds. The numbers of markers are the first byte of their payloads, and never change.
+enum class Form : char {
+  object = 1,
+  array = 2,
+  text = 3,
+  counter = 4,
+  pieces = 5,  // A value that is too long for one payload.
+  value,       // A scalar, or an array or object that is replaced as a whole.
+  absent,
+};
+
+inline constexpr std::size_t content_id_bytes = 8;
+inline constexpr char content_mark = '\xff';  // No name begins with it, because names are UTF-8.
+inline constexpr std::size_t piece_bytes_max = std::size_t{16} * 1024;
+// A place this deep still has room for the leaves of a text.
+inline constexpr std::size_t place_depth_max = leaf_depth_max - 2;
+inline constexpr std::size_t path_bytes_max = std::size_t{12} * 1024;
+
+// A payload of a register. It borrows its bytes.
+struct Held {
+  Form form = Form::absent;
+  std::string_view bytes;  // The JSON of a value, or the id of a marker's content.
+
+  // Returns `absent` for bytes that no writer makes.
+  static Held from(std::string_view payload);
+  // Returns what an element holds while it has no register.
+  static Held from(const sequence::ElementDot& position);
+};
+
+// Returns the dot that readers see, or null.
+const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held);
+
+// A place in a document, and what it held when it was read.
+class Spot {
+ public:
+  static Spot root(Source& source, Place document);
+  Spot member(Source& source, std::string_view name) const;
+  // Returns the element of this array that has this position dot.
+  Spot element(Source& source, const sequence::ElementDot& position) const;
+  Spot element(Source& source, std::size_t position) const;
+
+  const std::string& path() const { return path_; }
+  // Returns the number of elements in path().
+  std::size_t depth() const { return depth_; }
+  bool is_element() const { return is_element_; }
+  Form form() const { return form_; }
+  Held held() const { return {form_, bytes_}; }
+  // Returns whether the register has writes besides the one that readers see.
+  bool has_losers() const { return has_losers_; }
+
+  // Returns the path of a marker's content, and its depth.
+  std::string content() const;
+  std::size_t content_depth() const { return bytes_.empty() ? depth_ : depth_ + 1; }
+  // Returns the index of an array. It is valid until the source uses another.
+  const sequence::Index& elements(Source& source) const;
+
+ private:
+  Spot(Source& source, std::string path, std::size_t depth, Held otherwise);
+
+  std::string path_;
+  std::size_t depth_;
+  std::string bytes_;
+  Form form_;
+  bool is_element_;
+  bool has_losers_ = false;
+};
+
+// Append one path element.
+void append_member(std::string& path, std::string_view name);
+void append_content(std::string& path, std::string_view id);
+void append_element(std::string& path, sequence::ElementId id);
+
+// Returns whether a member's path is short enough for a leaf.
+constexpr bool has_room(std::size_t path_bytes, std::string_view name) {
+  return path_bytes + 1 + escaped_bytes_max(name.size()) <= path_bytes_max;
+}
+
+// One path element of a leaf key, as it is stored.
+struct PathStep {
+  Type type{};
+  std::string_view name;  // Escaped.
+  std::size_t end = 0;    // Where the next element begins.
+
+  // Returns the element that begins at `at`, or nothing at the end of the key.
+  static std::optional<PathStep> at(std::string_view leaf, std::size_t at);
+  bool is_member() const { return type == Type::document && !name.starts_with(content_mark); }
+  // Returns a member's name, unless it isn't UTF-8.
+  std::optional<std::string> member_name() const;
+};
+
+// How far steps lead through the places that have leaves.
+struct Reach {
+  Spot spot;
+  Steps rest;  // Lead into a value, or nowhere.
+};
+Reach reach(Source& source, Place document, Steps steps);
+
+}  // namespace syncline::document

@@ -1,0 +1,152 @@
+// The leaves of any home, behind virtual functions. So the rules of documents are compiled once, and not into
+// each program that includes them.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "crdt/hlc.h"
+#include "crdt/leaf_access.h"
+#include "crdt/sequence/index.h"
+
+namespace syncline::document {
+
+// A LeafReader.
+class SYNCLINE_EXPORT Source {
+ public:
+  using See = std::function<void(const LiveDotView&)>;
+  using Visit = std::function<bool(std::string_view, std::span<const LiveDotView>)>;
+
+  Source() = default;
+  Source(const Source&) = delete;
+  Source& operator=(const Source&) = delete;
+  virtual ~Source() = default;
+
+  template <class Fn>
+  void for_each_live(std::string_view leaf, Fn&& see) {
+    each_live(leaf, std::ref(see));
+  }
+  template <class Fn>
+  void scan(std::string_view prefix, Fn&& visit) {
+    each_leaf(prefix, prefix, std::ref(visit));
+  }
+  template <class Fn>
+  void scan_from(std::string_view prefix, std::string_view from, Fn&& visit) {
+    each_leaf(prefix, from, std::ref(visit));
+  }
+  // Returns the index of a text or list. It is valid until the next call.
+  virtual const sequence::Index& index(std::string_view object) = 0;
+
+ private:
+  virtual void each_live(std::string_view leaf, const See& see) = 0;
+  virtual void each_leaf(std::string_view prefix, std::string_view from, const Visit& visit) = 0;
+};
+
+// A SequenceAccess.
+class SYNCLINE_EXPORT Sink : public Source {
+ public:
+  struct Slot {
+    std::string leaf;
+  };
+
+  virtual ActorId self() const = 0;
+  virtual std::uint64_t hlc() const = 0;
+  virtual std::chrono::milliseconds drift_max() const = 0;
+  virtual std::uint64_t next_counter() const = 0;
+  // Returns false in an agreed keyspace, which can't hold texts and lists.
+  virtual bool can_append() const = 0;
+  virtual std::string& key_buffer() = 0;
+  sequence::Index& index(std::string_view object) override = 0;
+  virtual void fail(Error error) = 0;
+  virtual bool failed() const = 0;
+
+  virtual void put(std::string_view leaf, std::uint64_t stamp, std::string_view bytes) = 0;
+  virtual bool remove(std::string_view leaf) = 0;
+  virtual void append(std::string_view leaf, const PayloadView& payloads, std::uint64_t count) = 0;
+  virtual void remove(std::string_view leaf, const Dot& first, std::uint64_t count) = 0;
+
+  static Slot open(std::string_view leaf) { return {std::string(leaf)}; }
+  using Source::for_each_live;
+  template <class Fn>
+  void for_each_live(const Slot& slot, Fn&& see) {
+    for_each_live(std::string_view(slot.leaf), see);
+  }
+  void put(const Slot& slot, std::uint64_t stamp, std::string_view bytes) { put(slot.leaf, stamp, bytes); }
+  bool remove(const Slot& slot) { return remove(slot.leaf); }
+  void append(const Slot& slot, const PayloadView& payloads, std::uint64_t count) {
+    append(slot.leaf, payloads, count);
+  }
+  void remove(const Slot& slot, const Dot& first, std::uint64_t count) { remove(slot.leaf, first, count); }
+};
+
+static_assert(LeafReader<Source> && SequenceAccess<Sink>);
+
+template <LeafReader R>
+class SourceOf : public Source {
+ public:
+  explicit SourceOf(R& reader) : reader_(reader) {}
+
+  const sequence::Index& index(std::string_view object) override {
+    if constexpr (requires { reader_.index(object); }) {
+      return reader_.index(object);
+    } else {
+      built_ = std::make_unique<sequence::Index>(sequence::Index::build(object, sequence::scan_of(reader_)));
+      return *built_;
+    }
+  }
+
+ private:
+  void each_live(std::string_view leaf, const See& see) override { reader_.for_each_live(leaf, see); }
+  void each_leaf(std::string_view prefix, std::string_view from, const Visit& visit) override {
+    reader_.scan_from(prefix, from, visit);
+  }
+
+  R& reader_;
+  std::unique_ptr<sequence::Index> built_;
+};
+
+template <SequenceAccess A>
+class SinkOf final : public Sink {
+ public:
+  explicit SinkOf(A& access) : access_(access) {}
+
+  ActorId self() const override { return access_.self(); }
+  std::uint64_t hlc() const override { return access_.hlc(); }
+  std::chrono::milliseconds drift_max() const override {
+    if constexpr (requires { access_.drift_max(); }) return access_.drift_max();
+    return Hlc::default_drift_max;
+  }
+  std::uint64_t next_counter() const override { return access_.next_counter(); }
+  bool can_append() const override {
+    if constexpr (requires { access_.can_append(); }) return access_.can_append();
+    return true;
+  }
+  std::string& key_buffer() override { return access_.key_buffer(); }
+  sequence::Index& index(std::string_view object) override { return access_.index(object); }
+  void fail(Error error) override { access_.fail(std::move(error)); }
+  bool failed() const override { return access_.failed(); }
+
+ private:
+  void put(std::string_view leaf, std::uint64_t stamp, std::string_view bytes) override {
+    access_.put(access_.open(leaf), stamp, bytes);
+  }
+  bool remove(std::string_view leaf) override { return access_.remove(access_.open(leaf)); }
+  void append(std::string_view leaf, const PayloadView& payloads, std::uint64_t count) override {
+    access_.append(access_.open(leaf), payloads, count);
+  }
+  void remove(std::string_view leaf, const Dot& first, std::uint64_t count) override {
+    access_.remove(access_.open(leaf), first, count);
+  }
+  void each_live(std::string_view leaf, const See& see) override { access_.for_each_live(leaf, see); }
+  void each_leaf(std::string_view prefix, std::string_view from, const Visit& visit) override {
+    access_.scan_from(prefix, from, visit);
+  }
+
+  A& access_;
+};
+
+}  // namespace syncline::document

@@ -1,0 +1,44 @@
+// The values that the calls of Document return.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "crdt/dot.h"
+#include "crdt/leaf_key.h"
+
+namespace syncline {
+
+// A value that readers don't see, because a concurrent write to its place won.
+struct DocumentConflict {
+  std::string pointer;  // The place, from the document's root.
+  std::string json;     // The value that lost.
+  ActorId writer;
+  std::optional<std::chrono::milliseconds> time;  // Since 1970, on the writer's clock. Empty for a seed.
+
+  friend bool operator==(const DocumentConflict&, const DocumentConflict&) = default;
+};
+
+// A string that is a Text, or a number that is a counter.
+struct TypedPlace {
+  std::string pointer;  // From the document's root.
+  Type type{};          // Type::text or Type::pn_counter.
+  std::string path;     // Its leaves are at Place::at(path).
+
+  friend bool operator==(const TypedPlace&, const TypedPlace&) = default;
+};
+
+namespace document {
+
+// A live dot of a place's register.
+struct Write {
+  std::string pointer;
+  Dot dot;
+  std::optional<std::chrono::milliseconds> time;
+  std::string json;  // Empty for the marker that readers see.
+  bool is_lost = false;
+};
+
+}  // namespace document
+}  // namespace syncline

@@ -1,0 +1,31 @@
+// Turns the leaves of a document into JSON.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "crdt/document/layout.h"
+#include "crdt/document/parts.h"
+
+namespace syncline::document {
+
+// Returns the canonical JSON of a place, or nothing if it is absent. `otherwise` is what the place holds
+// without a register. O(leaves there).
+std::optional<std::string> render(Source& source, std::string_view path, Held otherwise = {});
+inline std::optional<std::string> render(Source& source, const Spot& spot) {
+  if (spot.form() == Form::absent) return std::nullopt;
+  return spot.form() == Form::value ? std::string(spot.held().bytes)
+                                    : render(source, spot.path(), spot.held());
+}
+
+// What JSON doesn't show, at the places that readers see.
+struct Survey {
+  std::vector<Write> writes;  // The live dots of the registers.
+  std::vector<TypedPlace> typed_places;
+};
+// Surveys a place and all below it. `pointer` leads to the place.
+Survey survey(Source& source, const Spot& spot, std::string_view pointer);
+
+}  // namespace syncline::document

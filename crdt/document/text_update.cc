@@ -1,0 +1,76 @@
+// Repeats the edits that a caller made to an older state of a text.
+#include <algorithm>
+#include <vector>
+
+#include "crdt/document/updating.h"
+#include "crdt/sequence/text_logic.h"
+
+namespace syncline::document {
+namespace {
+
+// Returns the edits with their positions in `base`, ascending.
+std::vector<TextEdit> edits_of_base(std::string_view base, std::string_view later) {
+  std::vector<TextEdit> edits = sequence::edits_between(base, later);
+  std::size_t inserted = 0, erased = 0;
+  for (TextEdit& edit : edits) {
+    edit.at = edit.at + erased - inserted;
+    inserted += sequence::measure(edit.inserted).characters;
+    erased += edit.erased;
+  }
+  return edits;
+}
+
+// Characters of the base that the current text still has.
+struct Stretch {
+  TextRange in_base;
+  std::size_t at = 0;  // Where it begins in the current text.
+};
+
+// The last stretch has no end.
+std::vector<Stretch> stretches_around(const std::vector<TextEdit>& edits) {
+  std::vector<Stretch> kept{{{0, std::string::npos}, 0}};
+  for (const TextEdit& edit : edits) {
+    kept.back().in_base.end = edit.at;
+    const std::size_t end = kept.back().at + edit.at - kept.back().in_base.begin;
+    kept.push_back(
+        {{edit.at + edit.erased, std::string::npos}, end + sequence::measure(edit.inserted).characters});
+  }
+  return kept;
+}
+
+// Erases only what is left of the base, so that what a peer typed in between stays.
+void repeat(Sink& sink, Place text, const TextEdit& edit, const std::vector<Stretch>& kept) {
+  const auto first = std::partition_point(kept.begin(), kept.end(),
+                                          [&](const Stretch& each) { return each.in_base.end <= edit.at; });
+  const auto clamped = [](const Stretch& stretch, std::size_t at) {
+    return stretch.at + std::clamp(at, stretch.in_base.begin, stretch.in_base.end) - stretch.in_base.begin;
+  };
+  const std::size_t end = edit.at + edit.erased;
+  for (auto each = std::partition_point(first, kept.end(),
+                                        [end](const Stretch& one) { return one.in_base.begin < end; });
+       each != first;) {
+    const std::size_t from = clamped(*--each, edit.at);
+    sequence::text_splice(sink, text, from, clamped(*each, end) - from, {});
+  }
+  sequence::text_splice(sink, text, clamped(*first, edit.at), 0, edit.inserted);
+}
+
+}  // namespace
+
+void update_text(Sink& sink, Place text, const Revision& revision) {
+  if (revision.base->text() == revision.current->text()) {
+    sequence::text_assign(sink, text, revision.wanted->string());
+    return;
+  }
+  const std::string base = revision.base->string();
+  const std::vector<TextEdit> theirs = edits_of_base(base, revision.current->string());
+  const std::vector<TextEdit> mine = edits_of_base(base, revision.wanted->string());
+  const std::vector<Stretch> kept = stretches_around(theirs);
+  for (auto edit = mine.rbegin(); edit != mine.rend(); ++edit) {
+    const auto twin = std::partition_point(theirs.begin(), theirs.end(),
+                                           [&](const TextEdit& each) { return each.at < edit->at; });
+    if (twin == theirs.end() || *twin != *edit) repeat(sink, text, *edit, kept);
+  }
+}
+
+}  // namespace syncline::document

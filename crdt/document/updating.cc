@@ -1,0 +1,95 @@
+#include "crdt/document/updating.h"
+
+#include "crdt/counter_logic.h"
+#include "crdt/document/creating.h"
+#include "crdt/document/rendering.h"
+#include "crdt/leaf_map.h"
+
+namespace syncline::document {
+namespace {
+
+bool are_same(const JsonNode* a, const JsonNode* b) {
+  return a == b || (a != nullptr && b != nullptr && a->text() == b->text());
+}
+
+bool is_like(const JsonNode* node, const JsonNode& other) {
+  return node != nullptr && node->kind() == other.kind();
+}
+
+// Returns whether the caller edited inside an array or object that a peer has erased or replaced since.
+bool is_edit_of_erased(const Revision& revision) {
+  const JsonNode& wanted = *revision.wanted;
+  return wanted.levels() > 0 && is_like(revision.base, wanted) && !is_like(revision.current, wanted);
+}
+
+// Without a base, the caller has created the object while a peer did. Such objects merge by member.
+void update_object(Sink& sink, const Spot& object, const Revision& revision) {
+  const auto [current, base, wanted] = revision;
+  if (is_like(base, *wanted)) {
+    for (const JsonNode& member : base->children())
+      if (wanted->member(member.name()) == nullptr && current->member(member.name()) != nullptr)
+        erase_spot(sink, object.member(sink, member.name()));
+  }
+  for (const JsonNode& member : wanted->children()) {
+    const JsonNode* const was = base != nullptr ? base->member(member.name()) : nullptr;
+    if (are_same(was, &member)) continue;
+    update(sink, object.member(sink, member.name()), {current->member(member.name()), was, &member});
+  }
+}
+
+// Returns false unless the new value is an integer, and so is its difference.
+bool update_counter(Sink& sink, const Spot& counter, const Revision& revision) {
+  const bool has_base = revision.base != nullptr && revision.base->integer();
+  const auto from = (has_base ? revision.base : revision.current)->integer(), to = revision.wanted->integer();
+  std::int64_t by = 0;
+  if (!from || !to || __builtin_sub_overflow(*to, *from, &by)) return false;
+  const std::string content = counter.content();
+  counter_add(sink, Type::pn_counter, Place::at(content), by);
+  return true;
+}
+
+// Returns false if the place can't keep its form.
+bool update_inside(Sink& sink, const Spot& spot, Revision revision) {
+  const JsonNode& wanted = *revision.wanted;
+  if (!is_like(revision.current, wanted)) return false;
+  if (spot.form() == Form::counter) return update_counter(sink, spot, revision);
+  if (spot.form() == Form::object && members_fit(wanted, spot.path().size(), spot.depth()))
+    return update_object(sink, spot, revision), true;
+  if (!is_like(revision.base, wanted)) revision.base = revision.current;
+  if (spot.form() == Form::array) return update_array(sink, spot, revision), true;
+  if (spot.form() != Form::text) return false;
+  const std::string content = spot.content();
+  return update_text(sink, Place::at(content), revision), true;
+}
+
+}  // namespace
+
+void update(Sink& sink, const Spot& spot, const Revision& revision) {
+  if (sink.failed() || are_same(revision.base, revision.wanted) || is_edit_of_erased(revision) ||
+      update_inside(sink, spot, revision) || are_same(revision.current, revision.wanted))
+    return;
+  const bool has_edits_of_peer = revision.wanted->levels() > 0 && is_like(revision.base, *revision.wanted) &&
+                                 !are_same(revision.base, revision.current);
+  if (!has_edits_of_peer) return overwrite(sink, spot, *revision.wanted);
+  if (const auto merged = JsonTree::parse(updated_json(revision).value_or("")))
+    overwrite(sink, spot, merged->root());
+}
+
+// Does the update in a document of its own, where the value has leaves.
+std::optional<std::string> updated_json(const Revision& revision) {
+  const auto text_of = [](const JsonNode* node) {
+    return node != nullptr ? std::optional<std::string>(node->text()) : std::nullopt;
+  };
+  if (are_same(revision.base, revision.wanted) || is_edit_of_erased(revision))
+    return text_of(revision.current);
+  if (revision.wanted->levels() == 0 || !is_like(revision.current, *revision.wanted))
+    return text_of(revision.wanted);
+  LeafMap leaves;
+  LeafEdit edit(leaves, ActorId());
+  SinkOf<LeafEdit> scratch(edit);
+  overwrite(scratch, Spot::root(scratch, {}), *revision.current);
+  const Spot root = Spot::root(scratch, {});
+  return update_inside(scratch, root, revision) ? render(scratch, root.path()) : text_of(revision.wanted);
+}
+
+}  // namespace syncline::document

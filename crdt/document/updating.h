@@ -1,0 +1,24 @@
+// Changes a place of a document as little as needed, so that concurrent edits of the rest survive.
+#pragma once
+
+#include "crdt/document/layout.h"
+
+namespace syncline::document {
+
+// Three states of one place. A null means that the place is absent.
+struct Revision {
+  const JsonNode* current = nullptr;  // What the place holds.
+  const JsonNode* base = nullptr;     // What the caller started from. Without a base, that is `current`.
+  const JsonNode* wanted = nullptr;   // What the caller made of it. Never null.
+};
+
+// Writes what differs between `base` and `wanted`. What else differs in `current` stays.
+void update(Sink& sink, const Spot& spot, const Revision& revision);
+// These do it for an array and for a text. All three states have the kind of the place.
+void update_array(Sink& sink, const Spot& array, const Revision& revision);
+void update_text(Sink& sink, Place text, const Revision& revision);
+
+// Returns what a place would read after update(). This serves places inside a value, which have no leaves.
+std::optional<std::string> updated_json(const Revision& revision);
+
+}  // namespace syncline::document

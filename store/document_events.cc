@@ -1,0 +1,58 @@
+#include "store/document_events.h"
+
+#include <vector>
+
+#include "crdt/document/differences.h"
+#include "store/past.h"
+
+namespace syncline {
+namespace {
+
+// Uses the engine's index of an array that hasn't changed since, and else builds one.
+class PastSource final : public document::SourceOf<Past> {
+ public:
+  explicit PastSource(Past& past) : SourceOf(past), past_(past) {}
+
+  const sequence::Index& index(std::string_view object) override {
+    if (const sequence::Index* const present = past_.present_index(object)) return *present;
+    if (!built_ || built_->object != object) built_ = sequence::Index::build(object, past_.page_scan());
+    return *built_;
+  }
+
+ private:
+  Past& past_;
+  std::optional<sequence::Index> built_;
+};
+
+}  // namespace
+
+std::string document_patch(Place document, std::span<const ChangedLeaf> leaves, Past& before, Past& after,
+                           bool is_one_change) {
+  std::vector<std::string_view> keys;
+  keys.reserve(leaves.size());
+  for (const ChangedLeaf& leaf : leaves) keys.emplace_back(leaf.leaf);
+  PastSource old_state(before), new_state(after);
+  return document::patch_between(document, {old_state, new_state, keys, is_one_change});
+}
+
+std::string whole_document_patch(Place document, Past& now) {
+  PastSource state(now);
+  return document::patch_to_whole(state, document);
+}
+
+void add_document_writes(Reader& reader, Place document, std::vector<LiveWrite>& writes) {
+  LiveWrite write;
+  for (auto& [map, name] : path_names(document.path()).names) write.path.push_back(std::move(name));
+  write.type = Type::document;
+  document::SourceOf source(reader);
+  for (document::Write& each : document::Reading(source, document).writes()) {
+    write.element = std::move(each.pointer);
+    write.dot = each.dot;
+    write.time = each.time;
+    write.values.assign(each.json.empty() ? 0 : 1, Value(each.json));
+    write.lost = each.is_lost;
+    writes.push_back(write);
+  }
+}
+
+}  // namespace syncline

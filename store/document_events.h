@@ -1,0 +1,23 @@
+// Describes the changes and the writes of a document. Internal to store/.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "crdt/leaf_key.h"
+#include "store/keyspace.h"
+
+namespace syncline {
+
+class Past;
+
+// Returns the JSON Patch for these changed leaves of a document, or an empty text if it reads as before.
+std::string document_patch(Place document, std::span<const ChangedLeaf> leaves, Past& before, Past& after,
+                           bool is_one_change);
+// Returns the JSON Patch that gives a replayed document what it has now.
+std::string whole_document_patch(Place document, Past& now);
+
+// Appends what Keyspace::describe() says about a document.
+void add_document_writes(Reader& reader, Place document, std::vector<LiveWrite>& writes);
+
+}  // namespace syncline

@@ -1,0 +1,58 @@
+// Converts between JSON text and Json, without losing a digit.
+#include "store/json.h"
+
+namespace syncline {
+namespace {
+
+void append_json(std::string& out, const Json& json) {
+  if (const auto raw = raw_text(json)) {
+    out.append(*raw);
+  } else if (json.is_structured()) {
+    out.push_back(json.is_object() ? '{' : '[');
+    for (auto each = json.begin(); each != json.end(); ++each) {
+      if (each != json.begin()) out.push_back(',');
+      if (json.is_object()) out.append(Json(each.key()).dump()).push_back(':');
+      append_json(out, *each);
+    }
+    out.push_back(json.is_object() ? '}' : ']');
+  } else {
+    out.append(json.dump());
+  }
+}
+
+bool has_raw_text(const Json& json) {
+  return json.is_binary() || (json.is_structured() && std::any_of(json.begin(), json.end(), has_raw_text));
+}
+
+}  // namespace
+
+Json raw_json(std::string_view text) { return Json::binary({text.begin(), text.end()}); }
+
+std::optional<std::string_view> raw_text(const Json& json) {
+  if (!json.is_binary()) return std::nullopt;
+  return std::string_view(reinterpret_cast<const char*>(json.get_binary().data()), json.get_binary().size());
+}
+
+std::string dump_json(const Json& json) {
+  if (!has_raw_text(json)) return json.dump();
+  std::string text;
+  append_json(text, json);
+  return text;
+}
+
+Json exact_json(const document::JsonNode& node) {
+  using document::JsonKind;
+  if (node.kind() == JsonKind::null) return nullptr;
+  if (node.kind() == JsonKind::boolean) return node.text() == "true";
+  if (node.kind() == JsonKind::string) return node.string();
+  if (node.kind() == JsonKind::number) {
+    const auto integer = node.integer();
+    return integer ? Json(*integer) : raw_json(node.text());
+  }
+  Json json = node.is_object() ? Json::object() : Json::array();
+  for (const document::JsonNode& child : node.children())
+    (node.is_object() ? json[std::string(child.name())] : json.emplace_back()) = exact_json(child);
+  return json;
+}
+
+}  // namespace syncline
