@@ -8,7 +8,7 @@ import shutil
 import threading
 import unittest
 
-from harness import IS_SMALL, Case, Daemon, apply, read_line
+from harness import IS_SMALL, Case, Daemon, apply, eventually, read_line
 
 
 class Events(Case):
@@ -71,6 +71,18 @@ class Events(Case):
         while not seen:
             apply(seen, next(events))
         self.assertEqual(seen, {"cart/42": {"type": "or_set", "value": ["apples"]}})
+
+    def test_a_reader_gets_a_state_that_the_daemon_had_to_stage_on_disk(self):
+        a, b = Daemon(self, "a"), Daemon(self, "b", "--memory-mib", "8")
+        a.update(*({"reg": f"k{i}", "set": f"{i:30000}"} for i in range(40)))
+        b.update({"reg": "mine", "set": 0})
+        events, seen = b.events(), {}
+        apply(seen, next(events))
+        b.cli("join", a.address)
+        while len(seen) < 41:
+            apply(seen, next(events))
+        self.assertTrue(seen == b.keys())
+        eventually(lambda: b.ask("GET", "/v1/status").body["passes"] == [])
 
     def test_a_reader_that_does_not_read_holds_up_no_writer(self):
         daemon = Daemon(self, "a")
