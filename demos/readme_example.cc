@@ -13,12 +13,12 @@ int main() {
 
   // Both write with no network.
   on_phone.update([](auto& tx) {
-    tx.counter("stock/apples").add(-2);
-    tx.set("cart/42").insert("apples");
+    tx.doc("order/7").put(R"({"lines":[{"item":"tea"},{"item":"jam"}],"place":[151.2,-33.9]})");
+    tx.counter("stock/tea").add(-1);
   });
   at_till.update([](auto& tx) {
-    tx.counter("stock/apples").add(10);
-    tx.set("cart/42").insert("bread");
+    tx.doc("order/7").merge(R"({"paid":true})");
+    tx.counter("stock/tea").add(10);
   });
 
   // Now they connect, and both hold the same.
@@ -26,6 +26,7 @@ int main() {
   if (!a) return 1;
   auto b = syncline::Node::start(*phone, {.cluster = "corner-shop", .join = {a->address()}});
   if (!b || !b->wait_until_synced(std::chrono::seconds(5))) return 1;
-  std::puts(on_phone.to_json().value_or("?").c_str());  // {"cart/42":["apples","bread"],"stock/apples":8}
+  std::puts(on_phone.to_json().value_or("?").c_str());
+  // {"order/7":{"lines":[{"item":"tea"},{"item":"jam"}],"paid":true,"place":[151.2,-33.9]},"stock/tea":9}
   return *on_phone.to_json() == *at_till.to_json() ? 0 : 1;
 }

@@ -132,3 +132,4 @@ syncline_test(kill_test SOURCES child.h harness.h kill_test.cc LINKS syncline::s
 add_executable(sample_store sample_store.cc sample_store.h)
 target_link_libraries(sample_store PRIVATE syncline::store)
 syncline_private_flags(sample_store)
+syncline_test(stored_document_test SOURCES document_page_test.cc document_test.cc harness.h LINKS syncline::store)

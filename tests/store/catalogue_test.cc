@@ -268,11 +268,11 @@ TEST_F(CatalogueTest, JsonThatCannotBeWrittenWritesNothing) {
   for (const char* json :
        {"", "[1]", "{", R"({"x":1,"up":4})", R"({"x":1,"seats":-1})", R"({"x":1,"up":true})",
         R"({"x":1,"y":{"$types":{"no_type":1}}})", R"({"x":1,"y":{"$types":{"or_set":1}}})",
-        R"({"x":1,"$y":1})", R"({"x":1,"y":[[1]]})", R"({"x":18446744073709551615})",
+        R"({"x":1,"$y":1})", R"({"x":1,"up":[[1]]})", R"({"up":18446744073709551615})",
         R"({"x":1,"y":{"$types":{"lww_map":{"f":[1]}}}})"}) {
     EXPECT_EQ(code_of(ada.update([&](Update& tx) { tx.write_json(json); })), "invalid_argument") << json;
   }
-  std::string deep = "1";
+  std::string deep = R"({"$types":{"lww_register":1}})";
   for (int i = 0; i < 40; ++i) deep = R"({"x":)" + deep + "}";
   EXPECT_EQ(code_of(ada.update([&](Update& tx) { tx.write_json(deep); })), "too_large");
   EXPECT_EQ(ada.digests(), before);

@@ -36,6 +36,17 @@ TEST(Guide, DoesWhatItSays) {
   if (!replica) return report(replica.error());
   syncline::Keyspace shop = replica->keyspace("shop");
 
+  auto saved_order = shop.update([](auto& tx) {
+    tx.doc("order/7").put(R"({"status":"open","lines":[{"id":1,"item":"tea"}]})");
+  });
+  if (!saved_order) return report(saved_order.error());
+  shop.update([](auto& tx) { tx.doc("order/7").at("/lines/0/item").set("jam"); });
+
+  auto record = shop.doc("order/7").json();  // Result<std::optional<std::string>>
+  if (record && *record) std::cout << **record << '\n';
+  EXPECT_EQ(printed(), R"({"lines":[{"id":1,"item":"jam"}],"status":"open"})"
+                       "\n");
+
   auto written = shop.update([](auto& tx) {
     tx.counter("stock/apples").add(12);
     tx.set("cart/42").insert("apples");
@@ -71,7 +82,7 @@ TEST(Guide, DoesWhatItSays) {
     const bool sells = reader.counter("stock/apples").total() > 0 && reader.set("cart/42").contains("apples");
     std::cout << (sells ? "sells" : "waits") << " at " << reader.version().size() << '\n';
   });
-  EXPECT_EQ(printed(), "sells at 5\n");
+  EXPECT_EQ(printed(), "sells at 14\n");
 
   auto json = shop.to_json("c");  // Keys that begin with "c"; all without.
   if (json) std::cout << *json << '\n';

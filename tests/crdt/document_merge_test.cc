@@ -1,0 +1,128 @@
+// What copies of a document read after concurrent writes.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "crdt/document.h"
+#include "tests/crdt/writers.h"
+
+namespace syncline {
+namespace {
+
+using testing::AnyOf;
+using DocumentEdit = std::function<void(Document::Writer<LeafEdit>&)>;
+
+DocumentEdit puts(const std::string& json) {
+  return [json](auto& doc) { doc.put(json); };
+}
+
+// Both begin with `first`. Ada writes, and Bob writes later, while they are apart.
+Document merged_document(const DocumentEdit& first, const DocumentEdit& of_ada, const DocumentEdit& of_bob) {
+  Document ada, bob;
+  bob.merge(ada.update(a, 1, first).value());
+  const Document hers = ada.update(a, 10, of_ada).value(), his = bob.update(b, 20, of_bob).value();
+  ada.merge(his), bob.merge(hers);
+  EXPECT_EQ(ada.json(), bob.json());
+  return ada;
+}
+
+std::string merged(const std::string& base, const std::string& of_ada, const std::string& of_bob) {
+  return merged_document(puts(base), puts(of_ada), puts(of_bob)).json().value_or("absent");
+}
+
+// The document has become `current` since the caller read `base`.
+std::string rebased(
+    const std::string& base, const std::string& current, const std::string& wanted,
+    const DocumentEdit& convert = [](auto&) {}) {
+  Document document;
+  EXPECT_TRUE(document.update(a, 1, [&](auto& doc) {
+    doc.put(base);
+    convert(doc);
+    doc.put(current);
+    doc.put(wanted, base);
+  }));
+  return document.json().value_or("absent");
+}
+
+TEST(DocumentMerge, EditsOfDifferentPlacesBothCount) {
+  EXPECT_EQ(merged(R"({"a":1,"b":{"c":1}})", R"({"a":2,"b":{"c":1}})", R"({"a":1,"b":{"d":1}})"),
+            R"({"a":2,"b":{"d":1}})");
+}
+
+TEST(DocumentMerge, ErasingWinsAgainstAnEditInside) {
+  EXPECT_EQ(merged(R"({"a":{"x":1,"y":1}})", "{}", R"({"a":{"x":2,"y":1}})"), "{}");
+  EXPECT_EQ(merged(R"([{"x":1,"y":1}])", "[]", R"([{"x":2,"y":1}])"), "[]");
+  EXPECT_EQ(merged_document(
+                puts(R"({"x":1})"), [](auto& doc) { doc.erase(); }, puts(R"({"x":2})"))
+                .json(),
+            std::nullopt);
+}
+
+TEST(DocumentMerge, NewObjectsMergeButNewArraysDont) {
+  EXPECT_EQ(merged("null", R"({"a":1,"l":[1,2]})", R"({"b":1,"l":[1,2]})"), R"({"a":1,"b":1,"l":[1,2]})");
+}
+
+TEST(DocumentMerge, AppendsAllStay) {
+  EXPECT_THAT(merged("[1]", "[1,2,3]", "[1,4,5]"), AnyOf("[1,2,3,4,5]", "[1,4,5,2,3]"));
+  EXPECT_THAT(merged("[[]]", "[[1]]", "[[1,1]]"), "[[1,1,1]]");
+}
+
+TEST(DocumentMerge, AnEditFollowsItsElement) {
+  EXPECT_EQ(merged(R"([{"id":1},{"id":2}])", R"([{"id":2,"n":1},{"id":1}])", R"([{"id":1,"m":1},{"id":2}])"),
+            R"([{"id":2,"n":1},{"id":1,"m":1}])");
+  EXPECT_EQ(merged(R"([{"t":"a"},{"t":"b"}])", R"([{"t":"b"}])", R"([{"t":"a"},{"done":true,"t":"b"}])"),
+            R"([{"done":true,"t":"b"}])");
+}
+
+TEST(DocumentMerge, AnElementThatBothReplaceStaysOne) {
+  EXPECT_EQ(merged("[1,2]", R"([{"a":1},2])", "[[3],2]"), "[[3],2]");
+  EXPECT_EQ(merged("[0,0,1,0]", "[1,0,1,1]", "[0,2,1,0]"), "[1,2,1,1]");
+  EXPECT_EQ(merged("[[1.5,2.5]]", "[[1.6,2.5]]", "[[1.5,2.6]]"), "[[1.5,2.6]]");
+}
+
+TEST(DocumentMerge, TextsAndCountersTakeAllEdits) {
+  const auto first = [](auto& doc) {
+    doc.put(R"({"body":"tea","likes":1})");
+    doc.at("/body").text(), doc.at("/likes").counter();
+  };
+  EXPECT_EQ(merged_document(first, puts(R"({"body":"green tea","likes":2})"),
+                            puts(R"({"body":"tea time","likes":2})"))
+                .json(),
+            R"({"body":"green tea time","likes":3})");
+}
+
+TEST(DocumentMerge, ConflictsNameTheLosersUntilThePlaceIsWritten) {
+  Document both = merged_document(puts("{}"), puts(R"({"a":{"x":1},"l":[1],"same":[1]})"),
+                                  puts(R"({"a":2,"l":[2],"same":[1]})"));
+  EXPECT_THAT(both.view().conflicts(), testing::ElementsAre(DocumentConflict{"/a", R"({"x":1})", a, {}},
+                                                            DocumentConflict{"/l", "[1]", a, {}}));
+  ASSERT_TRUE(both.update(a, 30, [](auto& doc) { doc.at("/a").set(2); }));
+  EXPECT_THAT(both.view().at("/a").conflicts(), testing::IsEmpty());
+  EXPECT_EQ(both.view().conflicts().size(), 1U);
+}
+
+TEST(DocumentBase, WhatPeersChangedStays) {
+  EXPECT_EQ(rebased(R"({"a":1,"b":1,"c":1})", R"({"a":2,"b":1,"c":1,"d":1})", R"({"a":1,"b":2})"),
+            R"({"a":2,"b":2,"d":1})");
+  EXPECT_EQ(rebased(R"({"a":{"x":1,"y":1}})", "{}", R"({"a":{"x":2,"y":1}})"), "{}");
+  EXPECT_EQ(rebased("[[1.5,2.5]]", "[[1.6,2.5]]", "[[1.5,2.6]]"), "[[1.6,2.6]]");
+}
+
+TEST(DocumentBase, ArraysTakeBothSidesEdits) {
+  EXPECT_EQ(rebased("[1]", "[1,2]", "[1,3]"), "[1,2,3]");
+  EXPECT_EQ(rebased("[1]", "[1,2]", "[1,2,3]"), "[1,2,3]");
+  EXPECT_EQ(rebased("[1,2,3]", "[0,1,3]", "[3,1,2]"), "[3,0,1]");
+  EXPECT_EQ(rebased("[1,2]", "[1,9]", "[1]"), "[1,9]");
+  EXPECT_EQ(rebased(R"([{"id":1},{"id":2}])", R"([{"id":2,"n":1}])", R"([{"id":1,"m":1},{"id":2,"m":2}])"),
+            R"([{"id":2,"m":2,"n":1}])");
+}
+
+TEST(DocumentBase, TextsAndCountersTakeBothSidesEdits) {
+  const auto text = [](auto& doc) { doc.text(); };
+  EXPECT_EQ(rebased("5", "6", "6", [](auto& doc) { doc.counter(); }), "7");
+  EXPECT_EQ(rebased(R"("Hello")", R"("Hello world")", R"("Hi")", text), R"("Hi world")");
+  EXPECT_EQ(rebased(R"("a:b-c;d")", R"("é a:b-x+c;d")", R"("a:;d e")", text), R"("é a:x+;d e")");
+  EXPECT_EQ(rebased(R"("a")", R"("a b")", R"("a b")", text), R"("a b")");
+}
+
+}  // namespace
+}  // namespace syncline
