@@ -83,6 +83,7 @@ syncline_library(store UMBRELLA
     file/former_leaves.h
     file/gathered_writes.h
     file/head_sum.h
+    file/known_gaps.h
     file/leaf_cache.cc
     file/leaf_cache.h
     file/leaf_page.cc

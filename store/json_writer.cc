@@ -272,10 +272,8 @@ class JsonWriter {
   }
 
   std::optional<Type> type_there(Place place, Shape shape) {
-    for (std::uint8_t number = 1; is_known(Type{number}); ++number) {
-      if (shape_of(Type{number}) == shape && object_exists(transaction_, place, Type{number}))
-        return Type{number};
-    }
+    for (const Type type : types_at(transaction_, place))
+      if (is_known(type) && shape_of(type) == shape) return type;
     return std::nullopt;
   }
 

@@ -33,6 +33,7 @@ class Quarantine {
   // Adds a leaf that the store has on its list of damaged leaves.
   void load(StoredPlace place);
 
+  bool empty() const { return leaves_.empty(); }
   bool contains(const StoredPlace& place) const { return leaves_.contains(place); }
   // Returns whether a leaf that SQLite doesn't find may be a damaged one.
   bool may_be(const StoredPlace& place) const;

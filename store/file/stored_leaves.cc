@@ -41,6 +41,7 @@ Result<StoredLeaves::Found> StoredLeaves::look_up(std::int64_t keyspace, std::st
 Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keyspace, std::string_view leaf) {
   if (const auto kept = cache_.find(keyspace.id, leaf)) return kept;
   if (const auto* const former = former_.find(keyspace.id, leaf)) return find_former(keyspace, leaf, *former);
+  if (gap_at(keyspace.id, leaf)) return std::nullopt;
   if (auto begun = database_.begin_reading(); !begun) return tl::unexpected(begun.error());
   const auto found = look_up(keyspace.id, leaf, found_);
   // The code isn't `damaged`, because peers can't repair a page.
@@ -67,7 +68,31 @@ Result<std::optional<std::string_view>> StoredLeaves::find_former(const Keyspace
   return std::nullopt;
 }
 
+// Where there is damage, a leaf that SQLite doesn't find may not be absent.
+std::shared_ptr<const KnownGaps::Gap> StoredLeaves::gap_at(std::int64_t keyspace,
+                                                           std::string_view key) const {
+  return quarantine_.empty() && database_.files().damaged_pages() == 0 ? gaps_.find(keyspace, key) : nullptr;
+}
+
 Result<void> StoredLeaves::scan(
+    const Keyspace& keyspace, std::string_view from,
+    absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) {
+  if (const auto gap = gap_at(keyspace.id, from)) {
+    if (gap->next.empty() || !visit(gap->next, gap->value)) return {};
+    return scan_rows(keyspace, gap->next + '\0', visit);
+  }
+  bool is_first = true;
+  auto scanned = scan_rows(keyspace, from, [&](std::string_view leaf, std::string_view value) {
+    const bool goes_on = visit(leaf, value);
+    if (std::exchange(is_first, false) && !goes_on && !leaf.empty())
+      gaps_.add(keyspace.id, from, leaf, value);
+    return goes_on;
+  });
+  if (scanned && is_first) gaps_.add(keyspace.id, from, {}, {});
+  return scanned;
+}
+
+Result<void> StoredLeaves::scan_rows(
     const Keyspace& keyspace, std::string_view from,
     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) {
   if (auto begun = database_.begin_reading(); !begun) return begun;
@@ -107,6 +132,7 @@ Result<void> StoredLeaves::scan(
 // ---- writing ----
 
 Result<void> StoredLeaves::write(std::int64_t keyspace, const KeyspaceRecord& part) {
+  gaps_.clear();
   for (const auto& [leaf, value] : part.leaves) {
     const std::string_view key = leaf;
     auto done = hides_writes_ ? write_hidden(keyspace, key, value) : write_leaf(keyspace, key, value);
@@ -157,6 +183,7 @@ void StoredLeaves::keep_former(std::int64_t keyspace, std::string_view leaf, std
 }
 
 void StoredLeaves::note(std::int64_t keyspace, const KeyspaceRecord& part) {
+  gaps_.clear();
   for (const auto& [leaf, value] : part.leaves) {
     cache_.update(keyspace, leaf, value);
     quarantine_.release({keyspace, leaf}, value.empty());

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "store/fair_lock.h"
 #include "store/file/former_leaves.h"
+#include "store/file/known_gaps.h"
 #include "store/file/leaf_cache.h"
 #include "store/file/quarantine.h"
 #include "store/file/sqlite_database.h"
@@ -45,7 +47,10 @@ class StoredLeaves {
   void hide_writes(bool on) { hides_writes_ = on; }
   // While writes are hidden, makes the leaf read as this value, whatever its row has. Empty means absent.
   void keep_former(std::int64_t keyspace, std::string_view leaf, std::string_view value);
-  void show_written() { former_.clear(); }
+  void show_written() {
+    former_.clear();
+    gaps_.clear();
+  }
   bool has_hidden() const { return !former_.empty(); }
   // Makes pause() call FairLock::pause(), as each hidden write does. `lock` may be null.
   void pause_on(FairLock* lock) { lock_ = lock; }
@@ -68,6 +73,9 @@ class StoredLeaves {
   enum class Found { absent, whole, damaged };
 
   Result<Found> look_up(std::int64_t keyspace, std::string_view leaf, std::string& value);
+  std::shared_ptr<const KnownGaps::Gap> gap_at(std::int64_t keyspace, std::string_view key) const;
+  Result<void> scan_rows(const Keyspace& keyspace, std::string_view from,
+                         absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit);
   Result<void> write_leaf(std::int64_t keyspace, std::string_view leaf, std::string_view value);
   Result<void> write_hidden(std::int64_t keyspace, std::string_view leaf, std::string_view value);
   Result<std::optional<std::string_view>> find_former(const Keyspace& keyspace, std::string_view leaf,
@@ -80,6 +88,7 @@ class StoredLeaves {
   LeafCache cache_;
   Quarantine quarantine_;
   FormerLeaves former_;
+  KnownGaps gaps_;
   bool hides_writes_ = false;
   FairLock* lock_ = nullptr;
   std::string found_;  // The storage of the value that find() returned.

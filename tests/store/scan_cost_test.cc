@@ -9,13 +9,14 @@
 namespace syncline {
 namespace {
 
-// Counts the queries that SQLite compiles.
+// Counts the queries that SQLite compiles, and the statements that it runs.
 class ScanCost : public FileTest {
  protected:
   ScanCost() { sqlite3_auto_extension(reinterpret_cast<void (*)()>(handle_open)); }
   ~ScanCost() override { sqlite3_cancel_auto_extension(reinterpret_cast<void (*)()>(handle_open)); }
 
   static inline std::atomic<int> compiled = 0;
+  static inline std::atomic<int> run = 0;
 
  private:
   static int handle_open(sqlite3* db, char**, const sqlite3_api_routines*) {
@@ -23,6 +24,8 @@ class ScanCost : public FileTest {
       if (action == SQLITE_SELECT) ++compiled;
       return SQLITE_OK;
     };
+    const auto count_run = [](unsigned, void*, void*, void*) { return ++run, 0; };
+    sqlite3_trace_v2(db, SQLITE_TRACE_STMT, count_run, nullptr);
     return sqlite3_set_authorizer(db, count, nullptr);
   }
 };
@@ -41,6 +44,25 @@ TEST_F(ScanCost, NestedScansOfAFileCompileTheirQueriesOnce) {
   }
   EXPECT_EQ(pairs, 10 * 3 * 3);
   EXPECT_EQ(compiled, 2);
+}
+
+TEST_F(ScanCost, ANewRecordTakesOneSearchAndAStatementForEachRow) {
+  Replica replica = open(path);
+  Keyspace shop = replica.keyspace("shop");
+  const auto put = [&](const std::string& key) {
+    must(shop.update([&](Update& tx) {
+      tx.write_json(R"({")" + key + R"(":{"a":1,"b":2,"c":3,"d":4,"e":5,"f":6,"g":7,"h":8}})",
+                    JsonWrite::replace);
+    }));
+  };
+  put("first"), put("last");
+  for (const char* const key : {"between", "zebra"}) {
+    run = 0;
+    put(key);
+    // Nine rows are the record's own. The others are the search, two transactions, the head and the version.
+    EXPECT_LE(run, 9 + 8) << key;
+    EXPECT_EQ(must(shop.to_json(key)).size(), std::string(key).size() + 54);
+  }
 }
 
 // An import reads each key before it writes it.
