@@ -1,5 +1,8 @@
-// A library for LD_PRELOAD. While the file in SYNCLINE_FULL_DISK exists, SQLite finds no room for its log.
+// A library for LD_PRELOAD that fills the disk or holds its syncs. While the file in SYNCLINE_FULL_DISK
+// exists, SQLite finds no room for its log.
 #include <dlfcn.h>
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <array>
@@ -27,4 +30,15 @@ extern "C" [[gnu::visibility("default")]] ssize_t pwrite64(int descriptor, const
   if (!has_no_room(descriptor)) return real(descriptor, bytes, size, place);
   errno = ENOSPC;
   return -1;
+}
+
+// If SYNCLINE_HELD_DISK names a file, each sync appends a byte to it, and waits while a test has locked it.
+extern "C" [[gnu::visibility("default")]] int fdatasync(int descriptor) {
+  static auto* const real = reinterpret_cast<decltype(&fdatasync)>(::dlsym(RTLD_NEXT, "fdatasync"));
+  if (const char* const path = std::getenv("SYNCLINE_HELD_DISK")) {
+    const int gate = ::open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    if (::write(gate, "s", 1) == 1) ::flock(gate, LOCK_SH);
+    ::close(gate);
+  }
+  return real(descriptor);
 }

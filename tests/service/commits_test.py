@@ -1,0 +1,47 @@
+"""A daemon whose disk takes its time: requests share commits, and reads and probes answer meanwhile."""
+
+import fcntl
+import os
+import re
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from unittest import mock
+
+from harness import BUILD, Case, Daemon, eventually
+
+
+class SlowDisk(Case):
+    def test_many_writes_wait_for_one_sync_while_reads_and_probes_answer(self):
+        syncs = Path("syncs").resolve()
+        syncs.touch()
+        preload = str(BUILD / "tests/service/libfull_disk.so")
+        with mock.patch.dict(os.environ, LD_PRELOAD=preload, SYNCLINE_HELD_DISK=str(syncs)):
+            daemon = Daemon(self, "a")
+
+        def put(key):
+            return daemon.ask("PUT", "/v1/data", {"value": 1}, key=key).status
+
+        def changes():
+            return int(re.search(r'changes_total\{origin="local"\} (\d+)', daemon.ask("GET", "/metrics").body)[1])
+
+        self.assertEqual(put("old"), 200)
+        syncs_before, changes_before = syncs.stat().st_size, changes()
+        with ThreadPoolExecutor(32) as callers, syncs.open() as gate:
+            fcntl.flock(gate, fcntl.LOCK_EX)
+            writes = [callers.submit(put, f"new/{number}") for number in range(32)]
+            eventually(lambda: changes() == changes_before + 32)
+
+            for probe in ("/livez", "/readyz"):
+                self.assertEqual(daemon.ask("GET", probe).status, 200)
+            self.assertEqual(daemon.value("old"), 1)
+            self.assertEqual(list(daemon.keys()), ["old"])
+            self.assertFalse(any(write.done() for write in writes))
+
+        self.assertEqual([write.result() for write in writes], [200] * 32)
+        self.assertLessEqual(syncs.stat().st_size - syncs_before, 2)
+        self.assertEqual(len(daemon.keys()), 33)
+
+
+if __name__ == "__main__":
+    unittest.main()
