@@ -177,6 +177,8 @@ syncline_library(store UMBRELLA
     replica/waker.h
     replica/watch_queue.cc
     replica/watch_queue.h
+    operations/document_actions.cc
+    operations/document_actions.h
     operations/json.cc
     operations/json.h
     operations/operation.cc

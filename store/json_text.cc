@@ -4,6 +4,9 @@
 namespace syncline {
 namespace {
 
+// Data is always UTF-8, but the text of an error may not be.
+std::string plain_text(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
+
 void append_json(std::string& out, const Json& json) {
   if (const auto raw = raw_text(json)) {
     out.append(*raw);
@@ -11,12 +14,12 @@ void append_json(std::string& out, const Json& json) {
     out.push_back(json.is_object() ? '{' : '[');
     for (auto each = json.begin(); each != json.end(); ++each) {
       if (each != json.begin()) out.push_back(',');
-      if (json.is_object()) out.append(Json(each.key()).dump()).push_back(':');
+      if (json.is_object()) out.append(plain_text(each.key())).push_back(':');
       append_json(out, *each);
     }
     out.push_back(json.is_object() ? '}' : ']');
   } else {
-    out.append(json.dump());
+    out.append(plain_text(json));
   }
 }
 
@@ -34,7 +37,7 @@ std::optional<std::string_view> raw_text(const Json& json) {
 }
 
 std::string dump_json(const Json& json) {
-  if (!has_raw_text(json)) return json.dump();
+  if (!has_raw_text(json)) return plain_text(json);
   std::string text;
   append_json(text, json);
   return text;

@@ -21,6 +21,8 @@ void add_edits_to_json(const Event& event, Json& json) {
   if (event.has_new_spans) json["new_spans"] = true;
 }
 
+const char* time_member(Dialect dialect) { return dialect == Dialect::http ? "time" : "time_ms"; }
+
 // Returns the type and the place of an Event or a LiveWrite.
 template <class Write>
 Json place_to_json(std::string_view key, const Write& write, Dialect dialect) {
@@ -74,11 +76,9 @@ Json read_items(Reader& reader, const Path& path) {
   return place ? items_to_json(sequence::list_items(reader, Place::at(*place))) : Json::array();
 }
 
-Json read_spans(Reader& reader, const Path& path) {
+Json spans_to_json(const std::vector<TextSpan>& spans) {
   Json all = Json::array();
-  const auto place = path.to_read(reader);
-  if (!place) return all;
-  for (const TextSpan& span : Reader::View<Text>(ReadHome<Reader>(reader, *place)).spans()) {
+  for (const TextSpan& span : spans) {
     all.push_back({{"begin", span.range.begin},
                    {"end", span.range.end},
                    {"attribute", value_to_json(span.attribute)},
@@ -87,9 +87,26 @@ Json read_spans(Reader& reader, const Path& path) {
   return all;
 }
 
+Json read_spans(Reader& reader, const Path& path) {
+  const auto place = path.to_read(reader);
+  return place ? spans_to_json(Reader::View<Text>(ReadHome<Reader>(reader, *place)).spans()) : Json::array();
+}
+
+Json conflicts_to_json(const std::vector<DocumentConflict>& conflicts, Dialect dialect) {
+  Json all = Json::array();
+  for (const DocumentConflict& conflict : conflicts) {
+    all.push_back({{"pointer", conflict.pointer},
+                   {"value", raw_json(conflict.json)},
+                   {"writer", to_string(conflict.writer)}});
+    if (conflict.time) all.back()[time_member(dialect)] = conflict.time->count();
+  }
+  return all;
+}
+
 Json event_to_json(const Event& event, Dialect dialect) {
   Json json = place_to_json(event.key, event, dialect);
   if (is_sequence(event.type)) add_edits_to_json(event, json);
+  if (!event.patch.empty()) json["patch"] = raw_json(event.patch);
   if (dialect == Dialect::http) {
     json["key"] = member_name(event.key);
     return json;
@@ -97,14 +114,14 @@ Json event_to_json(const Event& event, Dialect dialect) {
   if (event.before) json["before"] = value_to_json(*event.before);
   if (event.after) json["after"] = value_to_json(*event.after);
   if (event.origin) json["writer"] = to_string(*event.origin);
-  if (event.time) json["time_ms"] = event.time->count();
+  if (event.time) json[time_member(dialect)] = event.time->count();
   return json;
 }
 
 Json write_to_json(std::string_view key, const LiveWrite& write, Dialect dialect) {
   Json json = place_to_json(key, write, dialect);
   json["writer"] = to_string(write.dot.actor);
-  if (write.time) json[dialect == Dialect::http ? "time" : "time_ms"] = write.time->count();
+  if (write.time) json[time_member(dialect)] = write.time->count();
   if (dialect == Dialect::library) return json;
   json.update({{"counter", write.dot.counter}, {"lost", write.lost}, {"values", Json::array()}});
   for (const Value& value : write.values) json["values"].push_back(value_to_json(value));

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "crdt/document/parts.h"
 #include "crdt/export.h"
 #include "store/json.h"
 #include "store/operations/path.h"
@@ -31,10 +32,14 @@ SYNCLINE_EXPORT Json item_to_json(const ListItem& item);
 SYNCLINE_EXPORT Json items_to_json(const std::vector<ListItem>& items);
 // Returns the elements of the list at the path.
 SYNCLINE_EXPORT Json read_items(Reader& reader, const Path& path);
+SYNCLINE_EXPORT Json spans_to_json(const std::vector<TextSpan>& spans);
 // Returns the formats of the text at the path.
 SYNCLINE_EXPORT Json read_spans(Reader& reader, const Path& path);
 
-// Returns an event. Over HTTP it has only its place and its edits, because values come with the whole key.
+// Returns the values of a document that lost, each with "pointer", "value", "writer" and a time.
+SYNCLINE_EXPORT Json conflicts_to_json(const std::vector<DocumentConflict>& conflicts, Dialect dialect);
+
+// Returns an event. Over HTTP it has only its place and its edits or patch, because values come with the key.
 SYNCLINE_EXPORT Json event_to_json(const Event& event, Dialect dialect);
 // Returns a live write under `key`.
 SYNCLINE_EXPORT Json write_to_json(std::string_view key, const LiveWrite& write, Dialect dialect);

@@ -3,6 +3,7 @@
 #include <limits>
 
 #include "crdt/reading.h"
+#include "store/operations/document_actions.h"
 #include "store/update.h"
 
 namespace syncline::operations {
@@ -108,6 +109,11 @@ class ObjectWriter {
       sequence::list_move(transaction_, place_, position_of(move.element), move.to);
   }
 
+  template <class ForDocument>
+  void operator()(const ForDocument& /*action*/) const {
+    refuse("edit", "this operation is for a document");
+  }
+
  private:
   WriteHome<Transaction> home() const { return {transaction_, place_}; }
   std::size_t position_of(const ElementName& element) const { return element.position(transaction_, place_); }
@@ -132,8 +138,10 @@ void apply(Transaction& transaction, const Operation& operation) {
   if (operation.types.empty()) transaction.fail({Errc::invalid_argument, "an operation must name a type"});
   if (transaction.failed()) return;
   const Path::Target target = operation.path.to_write(transaction, operation.types, operation.others);
-  if (!transaction.failed())
-    std::visit(ObjectWriter(transaction, Place::at(target.place), target.type), operation.action);
+  if (transaction.failed()) return;
+  const Place place = Place::at(target.place);
+  if (target.type == Type::document) return apply_to_document(transaction, place, operation);
+  std::visit(ObjectWriter(transaction, place, target.type), operation.action);
 }
 
 }  // namespace syncline::operations

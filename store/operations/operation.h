@@ -77,14 +77,41 @@ struct MoveItem {
   std::size_t to = 0;
 };
 
-using Action = std::variant<Add, SetValue, CountValue, InsertElement, EraseElement, SetFields, EraseName,
-                            SpliceText, AssignText, MarkText, InsertItem, EraseItem, SetItem, MoveItem>;
+// These change a document. All JSON is text, so that numbers keep their digits. A document also takes Add and
+// the actions of a text, which first make the place a counter or a text.
+struct PutJson {
+  std::string json;
+  std::optional<std::string> base;  // If set, writes only what differs from this JSON.
+};
+struct MergeJson {
+  std::string json;  // A JSON Merge Patch (RFC 7396).
+};
+struct PatchJson {
+  std::string json;  // A JSON Patch (RFC 6902).
+};
+struct EraseJson {};
+struct InsertJson {
+  std::optional<std::size_t> at;  // Empty for the end.
+  std::string json;
+};
+struct MoveJson {
+  std::size_t from = 0;
+  std::size_t to = 0;
+};
+struct MakeText {};
+struct MakeCounter {};
+
+using Action =
+    std::variant<Add, SetValue, CountValue, InsertElement, EraseElement, SetFields, EraseName, SpliceText,
+                 AssignText, MarkText, InsertItem, EraseItem, SetItem, MoveItem, PutJson, MergeJson,
+                 PatchJson, EraseJson, InsertJson, MoveJson, MakeText, MakeCounter>;
 
 struct Operation {
   Path path;
   std::vector<Type> types;  // The types that the object may have. A new object gets the first one.
   Action action;
   OtherTypes others = OtherTypes::refuse;
+  std::string pointer{};  // A place in a document, as a JSON Pointer (RFC 6901). Other types ignore it.
 };
 
 // Writes the operation into an open change, unless the change has failed. Fails the change with `wrong_type`

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "crdt/key_logic.h"
 #include "crdt/reading.h"
 #include "fmt/core.h"
 #include "store/leaf_group.h"
@@ -116,8 +117,9 @@ std::optional<std::string> Path::to_read(Transaction& transaction) const {
 
 Path::Target Path::to_write(Transaction& transaction, std::span<const Type> types, OtherTypes others) const {
   const auto type_at = [&](Place place, std::span<const Type> wanted) {
-    return others == OtherTypes::refuse ? only_type(transaction, place, wanted)
-                                        : existing_type(transaction, place, wanted);
+    const bool is_last = wanted.data() == types.data();
+    const bool accepts_others = others == OtherTypes::ignore || (others == OtherTypes::replace && is_last);
+    return accepts_others ? existing_type(transaction, place, wanted) : only_type(transaction, place, wanted);
   };
   const auto enter = [&](const ElementName& element, Place list, std::span<const Type> wanted) {
     std::optional<ListItem> item = element.item(transaction, list);
@@ -131,6 +133,11 @@ Path::Target Path::to_write(Transaction& transaction, std::span<const Type> type
     target = walk_path(key_, steps_, types, type_at, enter);
   } else {
     transaction.fail({Errc::too_large, fmt::format("maps nest at most {} deep", leaf_depth_max - 1)});
+  }
+  if (target && others == OtherTypes::replace) {
+    const Place place = Place::at(target->place);
+    for (const Type there : types_at(transaction, place))
+      if (there != target->type) erase_object(transaction, place, there);
   }
   return target ? *std::move(target) : Target{Place(key_).path(), types.front()};
 }

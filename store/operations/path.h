@@ -33,8 +33,9 @@ class SYNCLINE_EXPORT ElementName {
 
 // What a write does if its place has only objects of other types.
 enum class OtherTypes {
-  refuse,  // Fails the change with `wrong_type`.
-  ignore,  // Creates an object beside them.
+  refuse,   // Fails the change with `wrong_type`.
+  ignore,   // Creates an object beside them.
+  replace,  // Erases them at the end of the path, and refuses them on the way.
 };
 
 // A key, and the steps from the key to a nested object.

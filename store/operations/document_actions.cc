@@ -1,0 +1,56 @@
+#include "store/operations/document_actions.h"
+
+#include "crdt/document.h"
+#include "crdt/reading.h"
+
+namespace syncline::operations {
+namespace {
+
+// Does each kind of action to one place in a document.
+class DocumentEditor {
+ public:
+  DocumentEditor(Transaction& transaction, Place place, std::string_view pointer)
+      : transaction_(transaction),
+        place_(place),
+        writer_(Document::Writer<Transaction>(WriteHome<Transaction>(transaction, place)).at(pointer)) {}
+
+  void operator()(const PutJson& put) { put.base ? writer_.put(put.json, *put.base) : writer_.put(put.json); }
+  void operator()(const MergeJson& merge) { writer_.merge(merge.json); }
+  void operator()(const PatchJson& patch) { writer_.patch(patch.json); }
+  void operator()(const EraseJson& /*erase*/) { writer_.erase(); }
+  void operator()(const InsertJson& insert) {
+    insert.at ? writer_.insert(*insert.at, insert.json) : writer_.push_back(insert.json);
+  }
+  void operator()(const MoveJson& move) { writer_.move(move.from, move.to); }
+
+  void operator()(const MakeText& /*make*/) { writer_.text(); }
+  void operator()(const SpliceText& splice) {
+    auto text = writer_.text();
+    text.splice(splice.at ? *splice.at : text.size(), splice.erased, splice.inserted);
+  }
+  void operator()(const AssignText& assign) { writer_.text().assign(assign.text); }
+  void operator()(const MarkText& mark) {
+    writer_.text().mark(mark.span.range, mark.span.attribute, mark.span.value, mark.expand);
+  }
+
+  void operator()(const MakeCounter& /*make*/) { writer_.counter(); }
+  void operator()(const Add& add) { writer_.counter().add(add.by); }
+
+  template <class Other>
+  void operator()(const Other& /*action*/) {
+    transaction_.fail(refused(Errc::wrong_type, "edit", Type::document, place_, "it has no such operation"));
+  }
+
+ private:
+  Transaction& transaction_;
+  Place place_;
+  Document::Writer<Transaction> writer_;
+};
+
+}  // namespace
+
+void apply_to_document(Transaction& transaction, Place place, const Operation& operation) {
+  std::visit(DocumentEditor(transaction, place, operation.pointer), operation.action);
+}
+
+}  // namespace syncline::operations
