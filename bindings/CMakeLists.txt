@@ -5,6 +5,7 @@ add_library(syncline_c SHARED
   agreeing.cc
   call.cc
   call.h
+  documents.cc
   handles.h
   json.h
   object.cc
@@ -13,6 +14,7 @@ add_library(syncline_c SHARED
   options.h
   reading.cc
   replica.cc
+  step.h
   syncing.cc
   writing.cc)
 add_library(syncline::c ALIAS syncline_c)

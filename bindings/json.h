@@ -23,8 +23,6 @@ inline Value parse_value(sl_text text) {
 
 // Replaces bytes that aren't UTF-8, as in a peer's message. Data has none, because value_to_json() encodes
 // them.
-inline std::string dump(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+inline std::string dump(const Json& json) { return dump_json(json); }
 
 }  // namespace syncline::bindings

@@ -38,6 +38,8 @@ std::string read_place(R& reader, Place place, Type type, sl_text element) {
     return item ? dump(operations::item_to_json(*item)) : "";
   }
   expect_empty(type, element, "element");
+  if (type == Type::document)
+    return Document::View<ReadHome<R>>(ReadHome<R>(reader, place.path())).json().value_or("");
   if (shape_of(type) == Shape::scalar) return json_or_empty(scalar_reading(reader, place, type));
   if (type == Type::list) {
     const std::vector<ListItem> items = sequence::list_items(reader, place);
@@ -92,11 +94,21 @@ operations::ElementName parse_element(sl_text element) {
   return *name;
 }
 
+operations::MarkText parse_mark(TextRange range, sl_text attribute, sl_text value, sl_text expand) {
+  const auto edges = operations::expand_named(view(expand));
+  if (!edges) refuse_text(expand, operations::expand_names);
+  const TextSpan span{range, std::string(view(attribute)), parse_value(value)};
+  return {span, *edges};
+}
+
 void Object::put(sl_text element, sl_text value) const {
   if (type_ == Type::lww_map) {
     apply(operations::SetFields{{{parse_name(element), parse_value(value)}}});
   } else if (type_ == Type::list && element.size != 0) {
     apply(operations::SetItem{parse_element(element), parse_value(value)});
+  } else if (type_ == Type::document) {
+    expect_empty(type_, element, "element");
+    apply(operations::PutJson{std::string(view(value)), std::nullopt});
   } else if (operations::is_set(type_)) {
     expect_empty(type_, value, "value");
     apply(operations::InsertElement{parse_value(element)});
@@ -134,7 +146,8 @@ operations::Action Object::put_action(const Value& value) const {
 
 void Object::add(std::int64_t by) const {
   if (!is_resettable_counter(type_) && type_ != Type::bounded_counter)
-    refuse_type("add to", "it isn't a counter, so use sl_put()");
+    refuse_type("add to",
+                type_ == Type::document ? "use sl_doc_add()" : "it isn't a counter, so use sl_put()");
   if (type_ == Type::bounded_counter && by == std::numeric_limits<std::int64_t>::min())
     refuse_type("spend from", "spend at most 2^63 - 1 at once", Errc::overflow);
   apply(operations::Add{by});

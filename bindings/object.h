@@ -12,6 +12,7 @@ namespace syncline::bindings {
 operations::Path parse_place(sl_text place);
 Type parse_type(sl_text name);
 operations::ElementName parse_element(sl_text element);
+operations::MarkText parse_mark(TextRange range, sl_text attribute, sl_text value, sl_text expand);
 
 // An object that a C function writes. Each function implements the C function of its name, and throws
 // `wrong_type` if the type has no such operation. Errors of the write itself make the transaction fail.

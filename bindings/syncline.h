@@ -152,6 +152,51 @@ sl_code sl_merge_json(sl_update* update, sl_text json);
 // Like sl_get(), but sees the writes of this update.
 sl_code sl_peek(sl_update* update, sl_text place, sl_text type, sl_text element, sl_bytes* json);
 
+// ---- documents ----
+// A document is any JSON value under a key, which is plain text. It reads back as it was put, with all digits
+// of its numbers. `pointer` is empty for the whole document, or a JSON Pointer such as /lines/0/item.
+//
+// A write fails the update with sl_invalid_argument if its JSON is malformed or its place has no parent. It
+// fails it with sl_wrong_type if the place holds another kind of value than the function needs.
+
+// Returns the JSON at a place, or 0 bytes if there is none.
+sl_code sl_doc_get(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json);
+// Like sl_doc_get(), but sees the writes of this update.
+sl_code sl_doc_peek(sl_update* update, sl_text key, sl_text pointer, sl_bytes* json);
+// Returns a JSON array of the values that lost against a concurrent write. Each has "pointer", "value" and
+// "writer", and may have "time_ms".
+sl_code sl_doc_conflicts(sl_keyspace* keyspace, sl_text key, sl_bytes* json);
+// Like sl_spans(), but for a text in a document.
+sl_code sl_doc_spans(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json);
+
+// Makes a place read as `json`. Writes only the difference, so concurrent edits of the rest survive.
+sl_code sl_doc_put(sl_update* update, sl_text key, sl_text pointer, sl_text json);
+// Writes only what differs from `base`, which the caller read earlier. What peers changed since then stays.
+sl_code sl_doc_put_with_base(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base);
+// Applies a JSON Merge Patch (RFC 7396).
+sl_code sl_doc_merge(sl_update* update, sl_text key, sl_text pointer, sl_text json);
+// Applies a JSON Patch (RFC 6902), whose paths begin at `pointer`. A failed test fails the update with
+// sl_aborted.
+sl_code sl_doc_patch(sl_update* update, sl_text key, sl_text pointer, sl_text json);
+// Removes a place, if it exists. This wins against concurrent edits inside the place.
+sl_code sl_doc_erase(sl_update* update, sl_text key, sl_text pointer);
+// Inserts `json` into an array. If `at` is SIZE_MAX, appends it.
+sl_code sl_doc_insert(sl_update* update, sl_text key, sl_text pointer, size_t at, sl_text json);
+// Moves an element of an array, so that its position is `to` afterwards.
+sl_code sl_doc_move(sl_update* update, sl_text key, sl_text pointer, size_t from, size_t to);
+// Makes a string a text, or an integer a counter, so that concurrent edits all count. `kind` is text or
+// counter. The next three functions also do this. If two replicas convert one place at the same time, only
+// one's edits stay. So convert a place in the update that creates it.
+sl_code sl_doc_make(sl_update* update, sl_text key, sl_text pointer, sl_text kind);
+// Like sl_splice(), but for a text in a document. If `at` is SIZE_MAX, appends.
+sl_code sl_doc_splice(sl_update* update, sl_text key, sl_text pointer, size_t at, size_t erased,
+                      sl_text inserted);
+// Like sl_mark(), but for a text in a document.
+sl_code sl_doc_mark(sl_update* update, sl_text key, sl_text pointer, size_t begin, size_t end,
+                    sl_text attribute, sl_text value, sl_text expand);
+// Adds to a counter in a document.
+sl_code sl_doc_add(sl_update* update, sl_text key, sl_text pointer, int64_t by);
+
 // ---- reading ----
 
 // Returns the value of an object, or 0 bytes if there is none. A set or mv_register reads as an array. With

@@ -3,7 +3,7 @@
 #include "bindings/handles.h"
 #include "bindings/json.h"
 #include "bindings/object.h"
-#include "store/operations/json.h"
+#include "bindings/step.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -12,20 +12,7 @@ struct sl_update {
   Transaction& transaction;
 };
 
-namespace {
-
-// Returns the application's writer as a function for Keyspace::update() and Keyspace::agree().
-auto adapt_writer(sl_writer write, void* context) {
-  required(write, "write");
-  return [write, context](Update& tx) {
-    sl_update update{tx.leaves()};
-    if (!run_writer(write, context, update)) tx.abort();
-  };
-}
-
-// Runs one step of an update. Any error fails the whole update, so a writer that ignores codes can't commit a
-// part of its change.
-sl_code step(sl_update* update, absl::FunctionRef<void(Transaction&)> body) {
+sl_code syncline::bindings::step(sl_update* update, absl::FunctionRef<void(Transaction&)> body) {
   return catch_errors([&] {
     Transaction& transaction = required(update, "update").transaction;
     try {
@@ -40,6 +27,17 @@ sl_code step(sl_update* update, absl::FunctionRef<void(Transaction&)> body) {
     if (transaction.failed())
       throw Error{Errc::aborted, "the update has failed: sl_write() or sl_agree() returns the reason"};
   });
+}
+
+namespace {
+
+// Returns the application's writer as a function for Keyspace::update() and Keyspace::agree().
+auto adapt_writer(sl_writer write, void* context) {
+  required(write, "write");
+  return [write, context](Update& tx) {
+    sl_update update{tx.leaves()};
+    if (!run_writer(write, context, update)) tx.abort();
+  };
 }
 
 // Like step(), but does what `parse` returns to an object of this type.
@@ -102,10 +100,7 @@ sl_code sl_splice(sl_update* update, sl_text place, size_t at, size_t erased, sl
 sl_code sl_mark(sl_update* update, sl_text place, size_t begin, size_t end, sl_text attribute, sl_text value,
                 sl_text expand) {
   return step_at(update, place, Type::text, [&] {
-    const auto edges = operations::expand_named(view(expand));
-    if (!edges) refuse_text(expand, operations::expand_names);
-    const TextSpan span{{begin, end}, std::string(view(attribute)), parse_value(value)};
-    return operations::MarkText{span, *edges};
+    return parse_mark({begin, end}, attribute, value, expand);
   });
 }
 

@@ -1,7 +1,7 @@
 # These tests see only syncline.h and the shared library.
 find_package(nlohmann_json 3.11 REQUIRED CONFIG)
 syncline_test(bindings_test
-  SOURCES c_replica.h data_test.cc misuse_test.cc sequences_test.cc syncing_test.cc
+  SOURCES c_replica.h data_test.cc documents_test.cc misuse_test.cc sequences_test.cc syncing_test.cc
   LINKS syncline::c nlohmann_json::nlohmann_json)
 
 add_test(NAME c_exports_test
@@ -9,17 +9,24 @@ add_test(NAME c_exports_test
     "${PROJECT_SOURCE_DIR}/bindings/syncline.h" "$<TARGET_FILE_DIR:syncline_c>/libsyncline.so.0")
 
 set(examples "${PROJECT_SOURCE_DIR}/bindings/examples")
-add_executable(c_example "${examples}/shop.c")
-target_link_libraries(c_example PRIVATE syncline::c)
-target_compile_options(c_example PRIVATE
-  -Wall -Wextra -Wpedantic -Wstrict-prototypes $<$<BOOL:${SYNCLINE_WERROR}>:-Werror>)
-# It is linked like C++, because only the flags for C++ name the sanitizers.
-set_target_properties(c_example PROPERTIES C_STANDARD 99 C_EXTENSIONS OFF LINKER_LANGUAGE CXX)
+function(c_example target source)
+  add_executable(${target} "${examples}/${source}")
+  target_link_libraries(${target} PRIVATE syncline::c)
+  target_compile_options(${target} PRIVATE
+    -Wall -Wextra -Wpedantic -Wstrict-prototypes $<$<BOOL:${SYNCLINE_WERROR}>:-Werror>)
+  # It is linked like C++, because only the flags for C++ name the sanitizers.
+  set_target_properties(${target} PROPERTIES C_STANDARD 99 C_EXTENSIONS OFF LINKER_LANGUAGE CXX)
+endfunction()
+c_example(c_example shop.c)
+c_example(c_document_example order.c)
 # With PASS_REGULAR_EXPRESSION, CTest ignores the exit status. So a failure must show in the output.
 set(telling_status sh -c [["$0" "$@" || echo "it ended with status $?"]])
 add_test(NAME c_example_test COMMAND ${telling_status} $<TARGET_FILE:c_example>)
 set_tests_properties(c_example_test PROPERTIES
   TIMEOUT 60 PASS_REGULAR_EXPRESSION [[^{"cart":."apples".,"sold":2}.$]])
+add_test(NAME c_document_example_test COMMAND ${telling_status} $<TARGET_FILE:c_document_example>)
+set_tests_properties(c_document_example_test PROPERTIES
+  TIMEOUT 60 PASS_REGULAR_EXPRESSION [[^{"lines":."tea","jam".,"status":"open"}.$]])
 
 find_package(Python3 3.10 COMPONENTS Interpreter)
 if(Python3_FOUND)

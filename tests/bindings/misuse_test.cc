@@ -23,7 +23,9 @@ TEST(CMisuse, EachFunctionRefusesNull) {
       sl_remove, sl_erase, sl_merge_json, sl_peek, sl_get, sl_json, sl_describe, sl_digest, sl_changes_since,
       sl_wait, sl_catch_up, sl_watch, sl_found, sl_voters, sl_set_voters, sl_agree, sl_hold, sl_fence,
       sl_require, sl_node_start, sl_node_peers, sl_connect, sl_receive, sl_send, sl_run, sl_splice, sl_mark,
-      sl_insert, sl_move, sl_spans, sl_repairs, sl_purge);
+      sl_insert, sl_move, sl_spans, sl_repairs, sl_purge, sl_doc_get, sl_doc_peek, sl_doc_conflicts,
+      sl_doc_spans, sl_doc_put, sl_doc_put_with_base, sl_doc_merge, sl_doc_patch, sl_doc_erase, sl_doc_insert,
+      sl_doc_move, sl_doc_make, sl_doc_splice, sl_doc_mark, sl_doc_add);
   EXPECT_THAT(codes, ::testing::Each(sl_invalid_argument));
 }
 

@@ -1,0 +1,150 @@
+// Writes, reads and watches documents through the C interface.
+#include <cstdint>
+#include <string>
+
+#include "tests/bindings/c_replica.h"
+#include "tests/support/eventually.h"
+
+namespace syncline::test {
+namespace {
+
+constexpr sl_text order = "order/7"_t;
+
+// Makes an update of one step on the order.
+template <class Function, class... Arguments>
+sl_code edit_order(const CReplica& shop, Function function, Arguments... arguments) {
+  return shop.write([&](sl_update* tx) { function(tx, order, arguments...); });
+}
+
+std::string order_in(const CReplica& shop, sl_text pointer = none) {
+  return fetch(sl_doc_get, shop.keyspace, order, pointer);
+}
+
+// Connects two replicas until they read the same order.
+void exchange_orders(const CReplica& one, const CReplica& other) {
+  auto* const there = output_of<sl_link*>(sl_connect, one.replica, none, nullptr, nullptr);
+  auto* const back = output_of<sl_link*>(sl_connect, other.replica, none, nullptr, nullptr);
+  const auto pass_on = [](sl_link* from, sl_link* to) {
+    EXPECT_EQ(sl_run(from, nullptr), sl_ok);
+    for (std::string frame; !(frame = fetch(sl_send, from)).empty();)
+      EXPECT_EQ(sl_receive(to, text(frame)), sl_ok);
+  };
+  EXPECT_TRUE(eventually([&] {
+    pass_on(there, back);
+    pass_on(back, there);
+    return fetch(sl_digest, one.keyspace, nullptr) == fetch(sl_digest, other.keyspace, nullptr);
+  }));
+  sl_disconnect(there);
+  sl_disconnect(back);
+}
+
+TEST(CDocuments, EachCallKeepsAllDigits) {
+  const CReplica shop;
+  const std::string json =
+      R"({"":[[],{}],"$ref":0.10000000000000000001,"serial":123456789012345678901234567890})";
+  std::string batch;
+  const auto keep = [](void* last, sl_text event) {
+    static_cast<std::string*>(last)->assign(event.data, event.size);
+  };
+  auto* const watch = output_of<sl_subscription*>(sl_watch, shop.keyspace, none, none, keep, &batch);
+  EXPECT_EQ(edit_order(shop, sl_doc_put, none, text(json)), sl_ok);
+  sl_unwatch(watch);
+  EXPECT_EQ(order_in(shop), json);
+  EXPECT_EQ(order_in(shop, "/serial"_t), "123456789012345678901234567890");
+  EXPECT_EQ(fetch(sl_get, shop.keyspace, R"(["order/7"])"_t, "document"_t, none), json);
+  EXPECT_THAT(shop.json(), HasSubstr(json));
+  EXPECT_THAT(batch, HasSubstr(json));
+}
+
+TEST(CDocuments, StepsOfOneUpdateSeeEachOther) {
+  const CReplica shop;
+  const sl_code code = shop.write([](sl_update* tx) {
+    sl_put(tx, R"(["order/7"])"_t, "document"_t, none, R"({"lines":["tea"],"old":1,"tip":2})"_t);
+    sl_doc_insert(tx, order, "/lines"_t, SIZE_MAX, R"({"item":"jam"})"_t);
+    sl_doc_insert(tx, order, "/lines"_t, 0, "0"_t);
+    sl_doc_move(tx, order, "/lines"_t, 2, 0);
+    sl_doc_merge(tx, order, none, R"({"old":null,"paid":true})"_t);
+    sl_doc_patch(tx, order, "/lines"_t, R"([{"op":"remove","path":"/1"}])"_t);
+    sl_doc_erase(tx, order, "/tip"_t);
+    EXPECT_EQ(fetch(sl_doc_peek, tx, order, "/lines/0/item"_t), R"("jam")");
+  });
+  EXPECT_EQ(code, sl_ok) << sl_last_error();
+  EXPECT_EQ(order_in(shop), R"({"lines":[{"item":"jam"},"tea"],"paid":true})");
+  EXPECT_EQ(order_in(shop, "/tip"_t), "");
+  EXPECT_EQ(edit_order(shop, sl_doc_erase, none), sl_ok);
+  EXPECT_EQ(shop.json(), "{}");
+}
+
+TEST(CDocuments, PutWithABaseKeepsWhatChangedSince) {
+  const CReplica shop;
+  EXPECT_EQ(edit_order(shop, sl_doc_put, none, R"({"a":1,"b":5})"_t), sl_ok);
+  EXPECT_EQ(edit_order(shop, sl_doc_put_with_base, none, R"({"a":2,"b":1})"_t, R"({"a":1,"b":1})"_t), sl_ok);
+  EXPECT_EQ(order_in(shop), R"({"a":2,"b":5})");
+}
+
+TEST(CDocuments, ConcurrentEditsOfTextsAndCountersAllCount) {
+  const CReplica ada;
+  const CReplica bob;
+  EXPECT_EQ(edit_order(ada, sl_doc_put, none, R"({"likes":1,"note":"tea"})"_t), sl_ok);
+  EXPECT_EQ(edit_order(ada, sl_doc_make, "/likes"_t, "counter"_t), sl_ok);
+  EXPECT_EQ(edit_order(ada, sl_doc_make, "/note"_t, "text"_t), sl_ok);
+  exchange_orders(ada, bob);
+  EXPECT_EQ(edit_order(ada, sl_doc_add, "/likes"_t, 2), sl_ok);
+  EXPECT_EQ(edit_order(bob, sl_doc_add, "/likes"_t, 3), sl_ok);
+  EXPECT_EQ(edit_order(ada, sl_doc_splice, "/note"_t, 0U, 0U, "hot "_t), sl_ok);
+  EXPECT_EQ(edit_order(bob, sl_doc_splice, "/note"_t, SIZE_MAX, 0U, "!"_t), sl_ok);
+  EXPECT_EQ(edit_order(bob, sl_doc_mark, "/note"_t, 0U, 3U, "bold"_t, "true"_t, "none"_t), sl_ok);
+  exchange_orders(ada, bob);
+  EXPECT_EQ(order_in(ada), R"({"likes":6,"note":"hot tea!"})");
+  EXPECT_EQ(fetch(sl_doc_spans, ada.keyspace, order, "/note"_t),
+            R"([{"attribute":"bold","begin":4,"end":7,"value":true}])");
+}
+
+TEST(CDocuments, ConflictsHaveTheValueThatLost) {
+  const CReplica ada;
+  const CReplica bob;
+  EXPECT_EQ(edit_order(ada, sl_doc_put, none, R"({"tip":1})"_t), sl_ok);
+  EXPECT_EQ(fetch(sl_doc_conflicts, ada.keyspace, order), "[]");
+  EXPECT_EQ(edit_order(bob, sl_doc_put, none, R"({"tip":2})"_t), sl_ok);
+  exchange_orders(ada, bob);
+  const Json conflicts = Json::parse(fetch(sl_doc_conflicts, ada.keyspace, order));
+  ASSERT_EQ(conflicts.size(), 1U);
+  EXPECT_EQ(conflicts[0]["pointer"], "/tip");
+  EXPECT_EQ(conflicts[0]["value"], order_in(ada, "/tip"_t) == "1" ? 2 : 1);
+  EXPECT_TRUE(conflicts[0].contains("writer") && conflicts[0].contains("time_ms"));
+}
+
+TEST(CDocuments, EventHasAPatch) {
+  const CReplica shop;
+  EXPECT_EQ(edit_order(shop, sl_doc_put, none, R"({"paid":false,"tip":1})"_t), sl_ok);
+  const Json before = Json::parse(order_in(shop));
+  Json batches;
+  auto* const watch = output_of<sl_subscription*>(sl_watch, shop.keyspace, none, none, collect, &batches);
+  EXPECT_EQ(edit_order(shop, sl_doc_merge, none, R"({"paid":true})"_t), sl_ok);
+  sl_unwatch(watch);
+  const Json event = batches.at(0).at("events").at(0);
+  EXPECT_EQ(event["place"], Json::array({"order/7"}));
+  EXPECT_EQ(event["type"], "document");
+  EXPECT_EQ(event["patch"].at(0)["path"], "/paid");
+  EXPECT_EQ(before.patch(event["patch"]), Json::parse(order_in(shop)));
+}
+
+TEST(CDocuments, WrongStepChangesNothing) {
+  const CReplica shop;
+  EXPECT_EQ(edit_order(shop, sl_doc_put, none, R"({"a":"x"})"_t), sl_ok);
+  EXPECT_EQ(edit_order(shop, sl_doc_put, none, "{"_t), sl_invalid_argument);
+  EXPECT_EQ(edit_order(shop, sl_doc_put, none, sl_text{nullptr, 1}), sl_invalid_argument);
+  EXPECT_EQ(edit_order(shop, sl_doc_put, "a"_t, "1"_t), sl_invalid_argument);
+  EXPECT_EQ(edit_order(shop, sl_doc_put, "/b/c"_t, "1"_t), sl_invalid_argument);
+  EXPECT_EQ(edit_order(shop, sl_doc_make, "/a"_t, "set"_t), sl_invalid_argument);
+  EXPECT_EQ(edit_order(shop, sl_doc_add, "/a"_t, 1), sl_wrong_type);
+  EXPECT_EQ(edit_order(shop, sl_doc_patch, none, R"([{"op":"test","path":"/a","value":1}])"_t), sl_aborted);
+  EXPECT_EQ(edit_order(shop, sl_doc_put, none, text(std::string(513, '[') + std::string(513, ']'))),
+            sl_too_large);
+  sl_bytes json{};
+  EXPECT_EQ(sl_doc_get(shop.keyspace, order, "a"_t, &json), sl_invalid_argument);
+  EXPECT_EQ(order_in(shop), R"({"a":"x"})");
+}
+
+}  // namespace
+}  // namespace syncline::test
