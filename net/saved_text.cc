@@ -17,6 +17,7 @@ namespace syncline {
 namespace {
 
 enum class Encoding { utf8, utf16_little, utf16_big };
+enum class Separators { end_lines, stay };  // What U+2028 and U+2029 do.
 
 constexpr std::string_view utf8_mark = "\xef\xbb\xbf";
 
@@ -87,6 +88,31 @@ std::size_t line_break_size(std::string_view text) {
   return 0;
 }
 
+Result<std::string> decode_lines(std::string_view bytes, Separators separators) {
+  const Encoding encoding = encoding_of(bytes);
+  const std::string converted = encoding == Encoding::utf8 ? std::string() : from_utf16(bytes, encoding);
+  std::string_view rest = encoding == Encoding::utf8 ? bytes : converted;
+  while (rest.starts_with(utf8_mark)) rest.remove_prefix(utf8_mark.size());
+  while (rest.ends_with('\x1a')) rest.remove_suffix(1);  // The `copy` of Windows appends Ctrl-Z.
+  std::string text;
+  text.reserve(rest.size());
+  while (!rest.empty()) {
+    if (rest.front() == '\0') {
+      return failure(
+          Errc::invalid_argument,
+          fmt::format("line {}: this isn't text, or its encoding changes here: save the whole file "
+                      "as UTF-8",
+                      1 + std::count(text.begin(), text.end(), '\n')));
+    }
+    const bool stays = (rest.front() >= ' ' && rest.front() <= '~') ||
+                       (separators == Separators::stay && rest.front() != '\r');
+    const std::size_t size = stays ? 0 : line_break_size(rest);
+    text += size > 0 ? '\n' : rest.front();
+    rest.remove_prefix(std::max<std::size_t>(size, 1));
+  }
+  return text;
+}
+
 }  // namespace
 
 Result<std::string> read_saved(std::string_view what, const std::string& file) {
@@ -112,26 +138,11 @@ Result<std::string> read_saved(std::string_view what, const std::string& file) {
 }
 
 Result<std::string> decode_saved(std::string_view bytes) {
-  const Encoding encoding = encoding_of(bytes);
-  const std::string converted = encoding == Encoding::utf8 ? std::string() : from_utf16(bytes, encoding);
-  std::string_view rest = encoding == Encoding::utf8 ? bytes : converted;
-  while (rest.starts_with(utf8_mark)) rest.remove_prefix(utf8_mark.size());
-  while (rest.ends_with('\x1a')) rest.remove_suffix(1);  // The `copy` of Windows appends Ctrl-Z.
-  std::string text;
-  text.reserve(rest.size());
-  while (!rest.empty()) {
-    if (rest.front() == '\0') {
-      return failure(
-          Errc::invalid_argument,
-          fmt::format("line {}: this isn't text, or its encoding changes here: save the whole file "
-                      "as UTF-8",
-                      1 + std::count(text.begin(), text.end(), '\n')));
-    }
-    const std::size_t size = rest.front() >= ' ' && rest.front() <= '~' ? 0 : line_break_size(rest);
-    text += size > 0 ? '\n' : rest.front();
-    rest.remove_prefix(std::max<std::size_t>(size, 1));
-  }
-  return text;
+  return decode_lines(bytes, Separators::end_lines);
+}
+
+Result<std::string> decode_saved_json(std::string_view bytes) {
+  return decode_lines(bytes, Separators::stay);
 }
 
 std::size_t character_size(std::string_view text) {

@@ -21,6 +21,8 @@ SYNCLINE_EXPORT Result<std::string> read_saved(std::string_view what, const std:
 // of both byte orders, with or without a mark. Other bytes stay as they are, because the name of a keyspace
 // may have any. Fails with `invalid_argument`, which names the line, if the text has no single encoding.
 SYNCLINE_EXPORT Result<std::string> decode_saved(std::string_view bytes);
+// Like decode_saved(), but keeps the separators U+2028 and U+2029, which a string of JSON may contain.
+SYNCLINE_EXPORT Result<std::string> decode_saved_json(std::string_view bytes);
 
 // Returns the size of the first character if it shows as a gap or not at all, and otherwise 0.
 SYNCLINE_EXPORT std::size_t blank_size(std::string_view text);

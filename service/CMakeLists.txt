@@ -29,23 +29,26 @@ set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc" PRO
 add_library(syncline_service STATIC
   api/call.h
   api/daemon.cc api/daemon.h
+  api/documents.cc
   api/lent_leases.cc api/lent_leases.h
   api/metrics.cc
   api/operating.cc
-  api/reads.cc
+  api/reads.cc api/reads.h
   api/reports.cc
   api/router.cc api/router.h
   api/seeding.cc api/seeding.h
   api/web_peer.cc
   api/workers.cc api/workers.h
-  api/writes.cc
+  api/writes.cc api/writes.h
   service.cc service.h
   access/file_findings.h
   access/gate.cc access/gate.h
   access/write_quotas.h
   dashboard/files.h "${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc"
   data/action.h
+  data/document_operations.cc data/document_operations.h
   data/duration.h
+  data/exact_json.cc data/exact_json.h
   data/key_form.cc data/key_form.h
   data/operations.cc data/operations.h
   data/refusal.h
@@ -70,12 +73,14 @@ add_executable(syncline_program
   cli/command_line.cc cli/command_line.h
   cli/commands.cc cli/commands.h
   cli/data_commands.cc
+  cli/document_commands.cc
   cli/hold.cc
   cli/manual.cc
   cli/operator_commands.cc
   cli/output.h
   cli/serve.cc
   cli/status.cc
+  cli/updates.cc cli/updates.h
   cli/watch.cc
   main.cc)
 set_target_properties(syncline_program PROPERTIES OUTPUT_NAME syncline)

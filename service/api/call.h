@@ -10,6 +10,9 @@
 
 namespace syncline::service {
 
+inline constexpr std::string_view merge_patch_type = "application/merge-patch+json";
+inline constexpr std::string_view json_patch_type = "application/json-patch+json";
+
 struct Call {
   static constexpr milliseconds wait_max = std::chrono::minutes(10);
 
@@ -62,6 +65,9 @@ inline std::string digest_text(const Digest& digest) {
 
 // The handlers, by the files that have them. router.cc says which request each one gets.
 
+// documents.cc
+Response get_documents(Call& call);
+Response write_document(Call& call);
 // reads.cc
 Response get_data(Call& call);
 Response get_events(Call& call);

@@ -1,7 +1,8 @@
 // Handles the requests that read data.
+#include "service/api/reads.h"
+
 #include "crdt/reading.h"
 #include "net/tls/identity.h"
-#include "service/api/call.h"
 #include "service/data/sequence_actions.h"
 #include "service/events/event_stream.h"
 #include "store/operations/json.h"
@@ -14,13 +15,6 @@ constexpr std::size_t writes_max = 1'000;
 
 JsonTypes types_asked(const Call& call) {
   return call.has("types") ? JsonTypes::always : JsonTypes::where_needed;
-}
-
-// Answers with 304 if the caller has this state already.
-Response tagged(const Call& call, const std::string& tag, absl::FunctionRef<std::string()> body) {
-  const std::string quoted = '"' + tag + '"';
-  if (call.request.header("if-none-match") == quoted) return {.status = 304, .headers = {{"ETag", quoted}}};
-  return {.body = body() + "\n", .headers = {{"ETag", quoted}}};
 }
 
 // Adds the live writes under a key to its form.
@@ -69,21 +63,6 @@ Response get_key(const Call& call, const Keyspace& keyspace, const std::string& 
   return tagged(call, read.tag, [&] { return json_text(read.form); });
 }
 
-Response get_keys(const Call& call, const Keyspace& keyspace) {
-  PageQuery query{.prefix = call.request.parameter("prefix").value_or(""),
-                  .bytes_max = page_bytes_max,
-                  .types = types_asked(call)};
-  if (const auto after = call.request.parameter("after")) query.after = name_of(*after).value_or(*after);
-  if (call.has("limit")) query.keys_max = call.count_of("limit");
-  // The digest is read first. If a change comes between, the caller's next request gets the data again.
-  return tagged(call, digest_text(keyspace.digests().state), [&] {
-    KeyPage page;
-    or_refuse(keyspace.read([&](Reader& reader) { page = read_page(reader, query); }));
-    return fmt::format(R"({{"keys":{{{}}},"next":{}}})", page.members,
-                       page.next ? json_text(member_name(*page.next)) : "null");
-  });
-}
-
 // Returns the keyspace after catching up. Answers with 404 only after the members have said that there is
 // none.
 Keyspace fresh_keyspace(const Call& call) {
@@ -98,10 +77,40 @@ Keyspace fresh_keyspace(const Call& call) {
 
 }  // namespace
 
+Keyspace keyspace_to_read(const Call& call) {
+  return call.has("fresh") ? fresh_keyspace(call) : call.keyspace();
+}
+
+bool has_tag(const Call& call, const std::string& tag) {
+  return call.request.header("if-none-match") == '"' + tag + '"';
+}
+
+Response tagged(const Call& call, const std::string& tag, absl::FunctionRef<std::string()> body) {
+  const std::string quoted = '"' + tag + '"';
+  if (has_tag(call, tag)) return {.status = 304, .headers = {{"ETag", quoted}}};
+  return {.body = body() + "\n", .headers = {{"ETag", quoted}}};
+}
+
+Response get_page_of(const Call& call, const Keyspace& keyspace, PageOf content) {
+  PageQuery query{.prefix = call.request.parameter("prefix").value_or(""),
+                  .bytes_max = page_bytes_max,
+                  .types = types_asked(call),
+                  .content = content};
+  if (const auto after = call.request.parameter("after")) query.after = name_of(*after).value_or(*after);
+  if (call.has("limit")) query.keys_max = call.count_of("limit");
+  // The digest is read first. If a change comes between, the caller's next request gets the data again.
+  return tagged(call, digest_text(keyspace.digests().state), [&] {
+    KeyPage page;
+    or_refuse(keyspace.read([&](Reader& reader) { page = read_page(reader, query); }));
+    return fmt::format(R"({{"{}":{{{}}},"next":{}}})", content == PageOf::keys ? "keys" : "documents",
+                       page.members, page.next ? json_text(member_name(*page.next)) : "null");
+  });
+}
+
 Response get_data(Call& call) {
-  const Keyspace keyspace = call.has("fresh") ? fresh_keyspace(call) : call.keyspace();
+  const Keyspace keyspace = keyspace_to_read(call);
   const auto key = call.request.parameter("key");
-  return key ? get_key(call, keyspace, *key) : get_keys(call, keyspace);
+  return key ? get_key(call, keyspace, *key) : get_page_of(call, keyspace, PageOf::keys);
 }
 
 Response get_events(Call& call) {

@@ -44,7 +44,14 @@ Response get_ready(Call& call) {
 }
 
 constexpr const char* of_key_writes = "keyspace key once confirm timeout";
+constexpr const char* of_document_writes = "keyspace key pointer once confirm timeout";
 constexpr Route routes[] = {
+    {"GET", "/v1/documents", Needs::read, Waits::for_disk, get_documents,
+     "keyspace key pointer conflicts spans prefix after limit fresh"},
+    {"PUT", "/v1/documents", Needs::write, Waits::for_disk, write_document,
+     "keyspace key pointer base once confirm timeout"},
+    {"PATCH", "/v1/documents", Needs::write, Waits::for_disk, write_document, of_document_writes},
+    {"DELETE", "/v1/documents", Needs::write, Waits::for_disk, write_document, of_document_writes},
     {"GET", "/v1/data", Needs::read, Waits::for_disk, get_data,
      "keyspace key prefix after limit types writes spans items fresh"},
     {"PUT", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
@@ -152,6 +159,8 @@ Response response_to(const Refusal& refusal, const Request& request) {
   response.status = refusal.status;
   if (refusal.status == 401) response.headers.emplace_back("WWW-Authenticate", "Bearer");
   if (refusal.status == 405) response.headers.emplace_back("Allow", methods_of(request.path));
+  if (refusal.status == 415)
+    response.headers.emplace_back("Accept-Patch", fmt::format("{}, {}", merge_patch_type, json_patch_type));
   if (refusal.status == 429 || refusal.status == 503) response.headers.emplace_back("Retry-After", "1");
   return response;
 }

@@ -1,26 +1,13 @@
 // Handles the requests that write data or hold keys.
-#include "service/api/call.h"
+#include "service/api/writes.h"
+
 #include "service/api/seeding.h"
-#include "service/data/operations.h"
+#include "service/data/exact_json.h"
 
 namespace syncline::service {
 namespace {
 
 constexpr std::size_t once_bytes_max = 128;
-constexpr std::size_t body_values_max = 250'000;
-
-// Counts a write towards the caller's quota. Call it first, so that requests that fail count, too.
-void admit(const Call& call) {
-  Daemon& daemon = call.daemon;
-  const std::string name = call.required("keyspace");
-  // The router judged the header, but a caller can take days to send the body.
-  if (!daemon.gate.watch(call.caller)())
-    throw Refusal(Errc::denied, "the token or its access has changed meanwhile: try again");
-  const bool creates = !is_agreed(name) && !daemon.replica.find_keyspace(name);
-  if (!call.caller.may(Access::carry, name))
-    daemon.quotas.take_write(call.caller.proof.name, call.request.body.size(), creates,
-                             daemon.replica.now().monotonic);
-}
 
 // Returns the keyspace of a write. Creates it if it is new, unless a condition needs a key in it.
 Keyspace keyspace_to_write(const Call& call, const Operations& operations) {
@@ -59,6 +46,51 @@ std::optional<Quorum> quorum_of(const Call& call) {
       fmt::format("confirm={} needs more than the {} members: see syncline members", *text, members));
 }
 
+// Refuses a misspelt member. Accepts those that a GET returns, so that a caller can write back what it read.
+void check_members(const Json& form) {
+  constexpr std::string_view known[] = {"value", "type", "spans", "items", "writes", "writes_total"};
+  if (!form.contains("value")) return;  // Operations::write() has advice for that.
+  for (const auto& member : form.items())
+    if (std::find(std::begin(known), std::end(known), member.key()) == std::end(known))
+      throw invalid(fmt::format(R"(there is no member {:.100}: the JSON takes "value" and "type")",
+                                json_text(member.key())));
+}
+
+Refusal lost_lease() { return not_found("such lease: it was released or lost"); }
+
+// Returns the id of the lease that the request names. The router has judged only the keyspace in the query.
+std::string lease_of(const Call& call) {
+  std::string id = call.required("lease");
+  const auto keyspace = call.daemon.leases.keyspace_of(id);
+  if (keyspace && !call.caller.may(Access::write, *keyspace)) throw lost_lease();
+  return id;
+}
+
+}  // namespace
+
+void admit(const Call& call) {
+  Daemon& daemon = call.daemon;
+  const std::string name = call.required("keyspace");
+  // The router judged the header, but a caller can take days to send the body.
+  if (!daemon.gate.watch(call.caller)())
+    throw Refusal(Errc::denied, "the token or its access has changed meanwhile: try again");
+  const bool creates = !is_agreed(name) && !daemon.replica.find_keyspace(name);
+  if (!call.caller.may(Access::carry, name))
+    daemon.quotas.take_write(call.caller.proof.name, call.request.body.size(), creates,
+                             daemon.replica.now().monotonic);
+}
+
+Operations conditions_of(const Call& call, const std::string& key) {
+  const Request& request = call.request;
+  Operations operations;
+  if (request.headers.contains("if-match")) operations.expect(key, std::string(request.header("if-match")));
+  if (request.headers.contains("if-none-match")) {
+    if (request.header("if-none-match") != "*") throw invalid("a write only takes If-None-Match: *");
+    operations.expect(key, "");
+  }
+  return operations;
+}
+
 Response commit(const Call& call, const Operations& operations) {
   const auto token = token_of(call);
   const auto quorum = quorum_of(call);
@@ -88,43 +120,16 @@ Response commit(const Call& call, const Operations& operations) {
   return json_response(answer);
 }
 
-// Refuses a misspelt member. Accepts those that a GET returns, so that a caller can write back what it read.
-void check_members(const Json& form) {
-  constexpr std::string_view known[] = {"value", "type", "spans", "items", "writes", "writes_total"};
-  if (!form.contains("value")) return;  // Operations::write() has advice for that.
-  for (const auto& member : form.items())
-    if (std::find(std::begin(known), std::end(known), member.key()) == std::end(known))
-      throw invalid(fmt::format(R"(there is no member {:.100}: the JSON takes "value" and "type")",
-                                json_text(member.key())));
-}
-
-Refusal lost_lease() { return not_found("such lease: it was released or lost"); }
-
-// Returns the id of the lease that the request names. The router has judged only the keyspace in the query.
-std::string lease_of(const Call& call) {
-  std::string id = call.required("lease");
-  const auto keyspace = call.daemon.leases.keyspace_of(id);
-  if (keyspace && !call.caller.may(Access::write, *keyspace)) throw lost_lease();
-  return id;
-}
-
-}  // namespace
-
 Response write_key(Call& call) {
   admit(call);
   const Request& request = call.request;
   const std::string key = call.required("key");
-  Operations operations;
-  if (request.headers.contains("if-match")) operations.expect(key, std::string(request.header("if-match")));
-  if (request.headers.contains("if-none-match")) {
-    if (request.header("if-none-match") != "*") throw invalid("a write only takes If-None-Match: *");
-    operations.expect(key, "");
-  }
+  Operations operations = conditions_of(call, key);
   if (request.method == "DELETE") {
     call.keyspace();  // A removal creates no keyspace.
     operations.erase(key);
   } else {
-    const Json form = parse_json(request.body, body_values_max);
+    const Json form = parse_writes(request.body);
     check_members(form);
     operations.write(key, form, request.method == "PUT" ? JsonWrite::replace : JsonWrite::patch);
   }
@@ -133,7 +138,7 @@ Response write_key(Call& call) {
 
 Response post_update(Call& call) {
   admit(call);
-  return commit(call, Operations::parse(parse_json(call.request.body, body_values_max)));
+  return commit(call, Operations::parse(parse_writes(call.request.body)));
 }
 
 Response post_hold(Call& call) {

@@ -7,6 +7,7 @@
 #include "net/tls/pem_text.h"
 #include "net/tls/tokens.h"
 #include "net/words.h"
+#include "service/data/exact_json.h"
 
 namespace syncline::service {
 namespace {
@@ -95,7 +96,7 @@ void Client::stream(const Ask& ask, absl::FunctionRef<void(std::string_view)> ta
 Json Client::ask(const Ask& ask) {
   std::string body;
   stream(ask, [&](std::string_view bytes) { body += bytes; });
-  return parse_json(body);
+  return parse_exact(body);
 }
 
 Failure Client::unreachable(const Error& error, Method method) const {

@@ -36,6 +36,13 @@ std::vector<const Option*> Command::options() const {
   return found;
 }
 
+std::vector<const Command*> commands_in_group(std::string_view word) {
+  std::vector<const Command*> found;
+  for (const Command& command : all_commands())
+    if (command.name.starts_with(std::string(word) + " ")) found.push_back(&command);
+  return found;
+}
+
 const Command& command_named(std::string_view name) {
   for (const Command& command : all_commands())
     if (command.name == name) return command;
@@ -57,15 +64,17 @@ CommandLine::CommandLine(std::span<const std::string> words) {
 }
 
 void CommandLine::read_words(std::span<const std::string> words) {
+  std::string group;  // The first word of a command with two.
   for (auto word = words.begin(); word != words.end(); ++word) {
     if (*word == "--") {
       arguments_.insert(arguments_.end(), word + 1, words.end());
-      return;
+      break;
     }
     if (*word == "--help" || *word == "-h" || *word == "--version") {
       arguments_.clear();
       options_.clear();
       if (command_ != nullptr && *word != "--version") arguments_.emplace_back(command_->name);
+      if (command_ == nullptr && !group.empty() && *word != "--version") arguments_.push_back(group);
       command_ = &command_named(*word == "--version" ? "version" : "help");
       return;
     }
@@ -79,12 +88,16 @@ void CommandLine::read_words(std::span<const std::string> words) {
       options_[option.name].push_back(has_value              ? word->substr(equals + 1)
                                       : option.value.empty() ? ""
                                                              : *word);
-    } else if (command_ == nullptr) {
-      command_ = &command_named(*word);
-    } else {
+    } else if (command_ != nullptr) {
       arguments_.push_back(*word);
+    } else if (group.empty() && !commands_in_group(*word).empty()) {
+      group = *word;
+    } else {
+      command_ = &command_named(group.empty() ? *word : group + " " + *word);
     }
   }
+  if (command_ == nullptr && !group.empty())
+    throw invalid(fmt::format("{0} needs a second word: see syncline help {0}", group));
 }
 
 void CommandLine::check() const {

@@ -29,7 +29,7 @@ struct Option {
 class CommandLine;
 
 struct Command {
-  std::string_view name;
+  std::string_view name;       // One word, or the word of a group and a second one, such as "doc get".
   std::string_view arguments;  // As the help shows them. Those in [] may be missing, and "..." allows more.
   std::string_view help;
   std::string option_names;  // With spaces between.
@@ -64,6 +64,8 @@ class CommandLine {
   std::map<std::string_view, std::vector<std::string>> options_;
 };
 
+// Returns the commands whose names have this first word and a second one.
+std::vector<const Command*> commands_in_group(std::string_view word);
 // Returns the command with this name. Throws a Refusal.
 const Command& command_named(std::string_view name);
 

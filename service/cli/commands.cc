@@ -12,6 +12,12 @@ std::span<const Command> all_commands() {
        run_serve},
       {"status", "", "Show which peer lacks what", "wait-equal ready prefix" + asks, run_status},
       {"doctor", "", "Say what is wrong, and what to do", asks, run_doctor},
+      {"doc get", "KEYSPACE KEY", "Print a JSON document", "pointer conflicts fresh" + asks, run_doc_get},
+      {"doc put", "KEYSPACE KEY [JSON]", "Store any JSON as a document, by writing what differs",
+       "file pointer base if-absent" + writes, run_doc_put},
+      {"doc patch", "KEYSPACE KEY [JSON]", "Merge an object into a document, or apply a JSON Patch",
+       "file pointer" + writes, run_doc_patch},
+      {"doc list", "KEYSPACE [PREFIX]", "List documents", "fresh" + asks, run_doc_list},
       {"get", "KEYSPACE KEY", "Print a value as JSON", "writes fresh" + asks, run_get},
       {"list", "KEYSPACE [PREFIX]", "List keys with their types and values", "fresh" + asks, run_list},
       {"put", "KEYSPACE KEY JSON", "Give a key this value, by writing what differs",
@@ -43,7 +49,7 @@ std::span<const Command> all_commands() {
       {"completion", "bash|zsh", "Print the script by which a shell completes commands", "", run_completion},
       {"manual", "", "Print the source of the manual page", "", run_manual},
       {"version", "", "Print the version", "", run_version},
-      {"help", "[COMMAND]", "Explain a command and its options", "", run_help}};
+      {"help", "[COMMAND...]", "Explain a command and its options", "", run_help}};
   return commands;
 }
 
@@ -76,6 +82,10 @@ std::span<const Option> all_options() {
       {"writes", "", "Show who wrote each part, and which concurrent write won"},
       {"fresh", "DURATION", "First catch up with a majority of the members, in this time"},
       {"type", "TYPE", "The data type, like pn_counter, lww_map or mv_register"},
+      {"file", "FILE", "Read the JSON from this file (default standard input)"},
+      {"pointer", "POINTER", "One place in the document, like /lines/0/item"},
+      {"base", "FILE", "Write only what differs from this JSON, which you read earlier"},
+      {"conflicts", "", "Show the values that lost against concurrent writes"},
       {"if-absent", "", "Write only if the key does not exist"},
       {"seed", "", "Write defaults, which exist once however many daemons write them"},
       {"once", "TOKEN", "Ignore repetitions of the write that have this token"},

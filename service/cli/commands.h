@@ -27,6 +27,11 @@ int run_erase(const CommandLine& line);
 int run_update(const CommandLine& line);
 int run_export(const CommandLine& line);
 int run_import(const CommandLine& line);
+// document_commands.cc
+int run_doc_get(const CommandLine& line);
+int run_doc_put(const CommandLine& line);
+int run_doc_patch(const CommandLine& line);
+int run_doc_list(const CommandLine& line);
 // watch.cc
 int run_watch(const CommandLine& line);
 // hold.cc

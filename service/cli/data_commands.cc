@@ -4,9 +4,10 @@
 #include <ctime>
 #include <iostream>
 #include <sstream>
-#include <thread>
 
 #include "service/cli/output.h"
+#include "service/cli/updates.h"
+#include "service/data/exact_json.h"
 
 namespace syncline::service {
 namespace {
@@ -18,44 +19,7 @@ Json read_input() {
     fmt::print(stderr, "syncline: reading JSON from the terminal; Ctrl-D ends it\n");
   std::ostringstream text;
   text << std::cin.rdbuf();
-  return parse_json(text.str());
-}
-
-Json send_update(Client& client, const CommandLine& line, std::string operations) {
-  const Fields query =
-      with_options({{"keyspace", line.argument(0)}}, line, {"once", "confirm", "timeout", "seed"});
-  const Client::Ask ask{Client::Method::post, "/v1/update", query, std::move(operations)};
-  for (int tries = 1;; ++tries) {
-    try {
-      return client.ask(ask);
-    } catch (const Failure& failure) {  // After `limit`, nothing has changed, and a quota soon allows more.
-      if (failure.error != "limit" || tries == 20) throw;
-    }
-    std::this_thread::sleep_for(std::chrono::seconds(1));
-  }
-}
-
-int show_write(const CommandLine& line, const Json& answer) {
-  const Json differing = answer.value("reads_as", Json::object());
-  for (const auto& key : differing.items())
-    fmt::print(stderr,
-               "syncline: warning: {} reads as {:.200}. Without a type, an array becomes a sorted set, and "
-               "empty arrays and objects vanish. The type list keeps the order.\n",
-               printable(json_text(key.key())), printable(json_text(key.value())));
-  std::string text = answer.at("repeated") ? "This write was made before.\n" : "";
-  if (answer.contains("held_by"))
-    text += fmt::format("{} of {} members have it on disk.\n", answer["held_by"].dump(), answer["of"].dump());
-  return show(line, answer, text);
-}
-
-// Writes the key of the command line by one operation. `object` is the member that names the key.
-int write_one(const CommandLine& line, const char* object, Json operation) {
-  operation[object] = member_name(line.argument(1));
-  if (line.has("type")) operation["type"] = line.option("type");
-  Json operations = Json::array({operation});
-  if (line.has("if-absent")) operations.push_back({{"expect", operation[object]}, {"tag", nullptr}});
-  Client client(line);
-  return show_write(line, send_update(client, line, json_text(operations)));
+  return parse_exact(text.str());
 }
 
 // Calls `take` with each page of the keys that the command line asks for.
@@ -117,7 +81,7 @@ int run_list(const CommandLine& line) {
 int run_put(const CommandLine& line) {
   if (!Json::accept(line.argument(2)))
     throw invalid(fmt::format("{} isn't JSON: text needs quotes, like '\"Ada\"'", line.argument(2)));
-  return write_one(line, "put", {{"value", parse_json(line.argument(2))}});
+  return write_one(line, "put", {{"value", parse_exact(line.argument(2))}});
 }
 
 int run_add(const CommandLine& line) {
@@ -134,7 +98,7 @@ int run_erase(const CommandLine& line) {
 
 int run_update(const CommandLine& line) {
   Client client(line);
-  return show_write(line, send_update(client, line, json_text(read_input())));
+  return show_write(line, send_update(client, line, json_text(read_json_input())));
 }
 
 int run_export(const CommandLine& line) {

@@ -1,6 +1,9 @@
 // The commands that explain the program: to people, to `man` and to shells.
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_replace.h>
 #include <fmt/core.h>
+
+#include <map>
 
 #include "service/cli/commands.h"
 #include "service/data/refusal.h"
@@ -10,8 +13,8 @@ namespace {
 
 constexpr std::string_view purpose = "keep data in sync between machines, online or not";
 constexpr std::string_view first_steps = R"(  syncline serve &
-  syncline put shop cart/42 '["apples"]'
-  syncline get shop cart/42
+  syncline doc put shop order/7 '{"status":"open","lines":["tea"]}'
+  syncline doc get shop order/7
 )";
 constexpr std::string_view exit_statuses = R"(  0  done
   1  no: the key is missing or has changed, a peer is behind, or doctor found something
@@ -33,20 +36,42 @@ std::string option_words(const Command& command) {
   return words + "--help";
 }
 
+// Returns the first word of each group of commands, with its commands.
+std::map<std::string_view, std::vector<const Command*>> command_groups() {
+  std::map<std::string_view, std::vector<const Command*>> groups;
+  for (const Command& command : all_commands())
+    if (const std::size_t gap = command.name.find(' '); gap != std::string_view::npos)
+      groups[command.name.substr(0, gap)].push_back(&command);
+  return groups;
+}
+
+bool is_one_word(const Command& command) { return command.name.find(' ') == std::string_view::npos; }
+
+void print_summary(const Command& command) {
+  fmt::print("  {:33}{}\n", fmt::format("{} {}", command.name, command.arguments), command.help);
+}
+
 void print_bash_completion() {
   std::string names, cases, with_values;
+  for (const auto& [group, commands] : command_groups()) {
+    std::string words;
+    for (const Command* const each : commands)
+      words += fmt::format("{} ", each->name.substr(group.size() + 1));
+    names += fmt::format("{} ", group);
+    cases += fmt::format("      {0}) words='{1}--help' group='{0} ' ;;\n", group, words);
+  }
   for (const Command& command : all_commands()) {
-    names += fmt::format("{} ", command.name);
-    cases += fmt::format("      {}) words='{}'; break ;;\n", command.name, option_words(command));
+    if (is_one_word(command)) names += fmt::format("{} ", command.name);
+    cases += fmt::format("      '{}') words='{}'; break ;;\n", command.name, option_words(command));
   }
   for (const Option& option : all_options())
     if (!option.value.empty()) with_values += fmt::format("--{}|", option.name);
   fmt::print(R"(# Completes the commands and options of syncline in bash.
 _syncline() {{
-  local word words='{}--data --url'
+  local word group= words='{}--data --url'
   case $3 in {}--) return ;; esac
   for word in "${{COMP_WORDS[@]:1:COMP_CWORD-1}}"; do
-    case $word in
+    case $group$word in
 {}    esac
   done
   mapfile -t COMPREPLY < <(compgen -W "$words" -- "$2")
@@ -56,13 +81,31 @@ complete -o default -F _syncline syncline
              names, with_values, cases);
 }
 
+// Returns the text as it must stand between single quotes in a shell.
+std::string in_quotes(std::string_view text) {
+  return absl::StrReplaceAll(std::string(text), {{"'", R"('\'')"}});
+}
+
 void print_zsh_completion() {
-  std::string names, cases;
+  std::string names, groups, cases;
+  for (const auto& [group, commands] : command_groups()) {
+    std::string words;
+    for (const Command* const each : commands)
+      words += fmt::format("    '{}:{}'\n", each->name.substr(group.size() + 1), in_quotes(each->help));
+    names += fmt::format("  '{0}:See syncline help {0}'\n", group);
+    groups += fmt::format(R"(if [[ $state:$words[1] == argument:{0} ]]; then
+  names=(
+{1}  )
+  if (( CURRENT == 2 )); then state=command; else words[1,2]=("{0} $words[2]"); (( CURRENT-- )); fi
+fi
+)",
+                          group, words);
+  }
   for (const Command& command : all_commands()) {
-    names += fmt::format("  '{}:{}'\n", command.name, command.help);
-    cases += fmt::format("  *:{}) _arguments", command.name);
+    if (is_one_word(command)) names += fmt::format("  '{}:{}'\n", command.name, in_quotes(command.help));
+    cases += fmt::format("  *:'{}') _arguments", command.name);
     for (const Option* const option : command.options())
-      cases += fmt::format(" '--{}[{}]{}'", option->name, option->help,
+      cases += fmt::format(" '--{}[{}]{}'", option->name, in_quotes(option->help),
                            option->value.empty() ? "" : ":value:_files");
     cases += " '*:argument:_files' ;;\n";
   }
@@ -71,11 +114,11 @@ local state line curcontext=$curcontext
 local -a names=(
 {})
 _arguments -C '--data:folder:_files' '--url:url:' '1:command:->command' '*::argument:->argument'
-case $state:$words[1] in
+{}case $state:$words[1] in
   command:*) _describe command names ;;
 {}esac
 )",
-             names, cases);
+             names, groups, cases);
 }
 
 }  // namespace
@@ -83,12 +126,17 @@ case $state:$words[1] in
 int run_help(const CommandLine& line) {
   if (line.arguments().empty()) {
     fmt::print("syncline: {}\n\n{}\ncommands\n", purpose, first_steps);
-    for (const Command& each : all_commands())
-      fmt::print("  {:33}{}\n", fmt::format("{} {}", each.name, each.arguments), each.help);
+    for (const Command& each : all_commands()) print_summary(each);
     fmt::print("\nexit status\n{}\n{}", exit_statuses, environment);
     return done;
   }
-  const Command& command = command_named(line.argument(0));
+  const std::string name = absl::StrJoin(line.arguments(), " ");
+  if (const auto group = commands_in_group(name); !group.empty()) {
+    fmt::print("usage: syncline {} COMMAND\n\ncommands\n", name);
+    for (const Command* const each : group) print_summary(*each);
+    return done;
+  }
+  const Command& command = command_named(name);
   fmt::print("usage: syncline {} {}\n\n{}.\n\n", command.name, command.arguments, command.help);
   for (const Option* const each : command.options())
     fmt::print("  --{:25}{}\n", fmt::format("{} {}", each->name, each->value), each->help);

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "service/cli/output.h"
+#include "service/data/exact_json.h"
 
 namespace syncline::service {
 namespace {
@@ -44,7 +45,7 @@ class EventParser {
       if (line_.empty()) take(std::exchange(event_, {}));
       if (line_.starts_with("event: ")) event_["event"] = line_.substr(7);
       if (line_.starts_with("id: ")) event_["cursor"] = line_.substr(4);
-      if (line_.starts_with("data: ")) event_.update(parse_json(line_.substr(6)));
+      if (line_.starts_with("data: ")) event_.update(parse_exact(line_.substr(6)));
       line_.clear();
     }
   }

@@ -24,6 +24,12 @@ inline Value value_in(const Json& json) {
   return std::move(*value);
 }
 
+inline Action add_to_counter(const Json& json) {
+  const std::optional<std::int64_t> amount = value_in(json).integer();
+  if (!amount || *amount == INT64_MIN) throw invalid("a counter takes integers, not " + json_text(json));
+  return operations::Add{*amount};
+}
+
 // Returns whether the object has all `needed` members, and no others than the `allowed` ones.
 inline bool has_members(const Json& object, std::initializer_list<const char*> needed,
                         std::initializer_list<const char*> allowed = {}) {

@@ -12,8 +12,6 @@
 namespace syncline::service {
 namespace {
 
-// Maps nest 32 deep, and each takes three levels if it names the types of its children.
-constexpr int json_depth_max = 128;
 constexpr std::int64_t exact_integer_max = (std::int64_t{1} << 53) - 1;
 // The type in the form of a key that holds objects of several types.
 constexpr const char* several_types = "several";
@@ -91,6 +89,10 @@ Json form_of(Reader& reader, std::string_view key, std::map<Type, KeySurvey::Obj
   return form;
 }
 
+std::string document_member(Reader& reader, std::string_view key) {
+  return json_text(member_name(key)) + ":" + reader.doc(key).json().value_or("null");
+}
+
 }  // namespace
 
 Json parse_json(std::string_view text, std::size_t values_max) {
@@ -105,7 +107,7 @@ Json parse_json(std::string_view text, std::size_t values_max) {
   }
 }
 
-std::string json_text(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
+std::string json_text(const Json& json) { return dump_json(json); }
 
 Json for_javascript(Json json) {
   if (json.is_structured()) {
@@ -146,6 +148,8 @@ std::string key_tag(Update& update, std::string_view key) {
   return survey_of(update.leaves(), key, false).tag;
 }
 
+std::string key_tag(Reader& reader, std::string_view key) { return survey_of(reader, key, false).tag; }
+
 TaggedForm tagged_form(Reader& reader, std::string_view key, JsonTypes types) {
   KeySurvey survey = survey_of(reader, key, true);
   return {form_of(reader, key, std::move(survey.objects), types), std::move(survey.tag)};
@@ -156,12 +160,14 @@ KeyPage read_page(Reader& reader, const PageQuery& query) {
   std::optional<std::string> last = query.after;
   std::size_t keys = 0;
   const auto visit = [&](const LeafGroup& group) {
+    if (query.content == PageOf::documents && group.type != Type::document) return true;
     if (group.key == last || !object_exists(reader, group.key, group.type)) return true;
     if (keys++ == query.keys_max || page.members.size() >= query.bytes_max) {
       page.next = last;
       return false;
     }
-    append_item(page.members, key_member(reader, group.key, query.types));
+    append_item(page.members, query.content == PageOf::keys ? key_member(reader, group.key, query.types)
+                                                            : document_member(reader, group.key));
     last = group.key;
     return true;
   };

@@ -12,10 +12,14 @@
 
 namespace syncline::service {
 
+// Maps nest 32 deep, and each takes three levels if it names the types of its children.
+inline constexpr int json_depth_max = 128;
+
 // Parses JSON from outside. Throws a Refusal if it is malformed, too large, or nested too deeply for
 // recursive code.
 Json parse_json(std::string_view text, std::size_t values_max = SIZE_MAX);
-// Returns JSON as one line. Replaces bytes that aren't UTF-8, which the text of an error may have.
+// Returns JSON as one line, with raw nodes as they are. Replaces bytes that aren't UTF-8, which the text of
+// an error may have.
 std::string json_text(const Json& json);
 // Wraps the numbers that JavaScript would change: large integers, and doubles without a fraction.
 Json for_javascript(Json json);
@@ -29,6 +33,7 @@ std::string writing_of(std::string_view key, const Json& form);
 
 // Returns a hash of all live dots under a key, which changes with each write. Empty if nothing is there.
 std::string key_tag(Update& update, std::string_view key);
+std::string key_tag(Reader& reader, std::string_view key);
 
 struct TaggedForm {
   Json form;
@@ -37,6 +42,10 @@ struct TaggedForm {
 // Returns what key_form() and key_tag() would, but looks for the key's types only once.
 TaggedForm tagged_form(Reader& reader, std::string_view key, JsonTypes types);
 
+enum class PageOf {
+  keys,       // Each key, with its form.
+  documents,  // Only keys with a document, with its JSON.
+};
 // Which keys to read.
 struct PageQuery {
   std::string prefix;
@@ -44,6 +53,7 @@ struct PageQuery {
   std::size_t keys_max = SIZE_MAX;
   std::size_t bytes_max = 0;  // The page ends after the key that reaches this size.
   JsonTypes types = JsonTypes::where_needed;
+  PageOf content = PageOf::keys;
 };
 struct KeyPage {
   std::string members;              // Those of key_member(), with commas between them.

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "crdt/reading.h"
+#include "service/data/document_operations.h"
 #include "service/data/key_form.h"
 #include "service/data/refusal.h"
 #include "service/data/sequence_actions.h"
@@ -10,12 +11,6 @@
 
 namespace syncline::service {
 namespace {
-
-Action add_to_counter(const Json& json) {
-  const std::optional<std::int64_t> amount = value_in(json).integer();
-  if (!amount || *amount == INT64_MIN) throw invalid("a counter takes integers, not " + json_text(json));
-  return operations::Add{*amount};
-}
 
 Action insert_element(const Json& json) { return operations::InsertElement{value_in(json)}; }
 Action erase_element(const Json& json) { return operations::EraseElement{value_in(json)}; }
@@ -75,11 +70,6 @@ std::vector<Type> types_of(const Verb& verb, const Json& operation) {
   throw invalid(fmt::format("{} isn't a type of \"{}\"", json_text(operation["type"]), verb.object));
 }
 
-operations::Path path_of(const char* object, const Json& operation) {
-  std::string key = name_in(operation[object]);
-  return operations::Path(std::move(key), path_in(operation.value("path", Json::array())));
-}
-
 operations::Operation operation_of(const Verb& verb, const Json& json) {
   operations::Path path = path_of(verb.object, json);
   std::vector<Type> types = types_of(verb, json);
@@ -120,6 +110,7 @@ Operations Operations::parse(const Json& list) {
 }
 
 void Operations::add(const Json& operation) {
+  if (operation.contains("document")) return edit(document_operation(operation));
   if (has_members(operation, {"expect", "tag"}))
     return expect(name_in(operation["expect"]), operation["tag"].is_null() ? "" : name_in(operation["tag"]));
   if (has_members(operation, {"put", "value"}, {"type"}))
@@ -127,7 +118,7 @@ void Operations::add(const Json& operation) {
   if (has_members(operation, {"patch", "value"}, {"type"}))
     return write(name_in(operation["patch"]), operation, JsonWrite::patch);
   if (has_members(operation, {"erase"})) return erase(name_in(operation["erase"]));
-  std::string known = "expect + tag, put + value, patch + value, erase";
+  std::string known = "expect + tag, put + value, patch + value, erase, document + a verb";
   for (const Verb& verb : verbs())
     if (has_members(operation, {verb.object, verb.verb}, {"type", "path"}))
       return edit(operation_of(verb, operation));
@@ -141,11 +132,21 @@ void Operations::expect(std::string key, std::string tag) {
 }
 
 void Operations::write(std::string_view key, const Json& form, JsonWrite mode) {
+  if (form.contains("value") && form.value("type", "") == "document") {
+    std::string json = json_text(form["value"]);
+    return edit(document_operation(operations::Path(std::string(key)), {},
+                                   mode == JsonWrite::replace
+                                       ? Action(operations::PutJson{std::move(json), std::nullopt})
+                                       : operations::MergeJson{std::move(json)}));
+  }
   steps_.emplace_back(
       [json = writing_of(key, form), mode](Update& update) { update.write_json(json, mode); });
   untyped_.erase(std::string(key));
-  if (mode == JsonWrite::replace && !form.contains("type") && may_read_differently(form["value"]))
-    untyped_.emplace(key, form["value"]);
+  if (mode != JsonWrite::replace || form.contains("type")) return;
+  const std::string text = json_text(form["value"]);
+  if (text.find_first_of("[{") == std::string::npos) return;
+  if (Json given = Json::parse(text, nullptr, false); may_read_differently(given))
+    untyped_.emplace(key, std::move(given));
 }
 
 void Operations::edit(operations::Operation operation) {
@@ -180,6 +181,7 @@ Json Operations::differing_keys(Update& update) const {
   Json differing = Json::object();
   for (const auto& [key, given] : untyped_) {
     const std::vector<Type> types = types_at(update.leaves(), key);
+    if (std::ranges::count(types, Type::document) > 0) continue;  // It reads as given.
     Json read =
         types.empty() ? Json() : object_to_json(update.leaves(), key, types.front(), JsonTypes::where_needed);
     if (!reads_as_given(given, read)) differing[member_name(key)] = for_javascript(std::move(read));

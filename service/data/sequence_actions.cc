@@ -11,11 +11,6 @@ Refusal not_like(const Json& json, const char* expected) {
   return invalid(fmt::format("{} must be {}", json_text(json).substr(0, 100), expected));
 }
 
-std::size_t position_in(const Json& json) {
-  if (!json.is_number_unsigned()) throw not_like(json, "an integer, and at least 0");
-  return json.get<std::size_t>();
-}
-
 std::string string_in(const Json& json) {
   if (!json.is_string()) throw not_like(json, "a string");
   return json.get<std::string>();
@@ -34,6 +29,11 @@ operations::ElementName element_in(const Json& json) {
 
 }  // namespace
 
+std::size_t position_in(const Json& json) {
+  if (!json.is_number_unsigned()) throw not_like(json, "an integer, and at least 0");
+  return json.get<std::size_t>();
+}
+
 std::vector<operations::Path::Step> path_in(const Json& json) {
   if (!json.is_array()) throw not_like(json, R"(a path like ["tasks",0,"title"])");
   if (json.size() >= leaf_depth_max)
@@ -42,6 +42,11 @@ std::vector<operations::Path::Step> path_in(const Json& json) {
   for (const Json& step : json)
     step.is_string() ? steps.emplace_back(name_in(step)) : steps.emplace_back(element_in(step));
   return steps;
+}
+
+operations::Path path_of(const char* object, const Json& operation) {
+  std::string key = name_in(operation[object]);
+  return operations::Path(std::move(key), path_in(operation.value("path", Json::array())));
 }
 
 Action splice_text(const Json& json) {

@@ -34,7 +34,9 @@ bool is_small_key(Reader& reader, std::string_view key) {
   return is_small();
 }
 
-bool has_edits(const Event& event) { return is_sequence(event.type) && !event.lacks_details; }
+bool has_edits(const Event& event) {
+  return (is_sequence(event.type) || event.type == Type::document) && !event.lacks_details;
+}
 
 // A value has no ids of elements, and an edit doesn't have the content of an object that it inserts.
 bool edits_say_all(const Event& event) {

@@ -241,7 +241,12 @@ class Surroundings(Case):
             self.assertRegex(page.stdout, rf"\n +{name} [A-Z]")
 
     def test_bash_completes(self):
-        for words, completed in [("--data a doc", "doctor"), ("status --wa", "--wait-equal")]:
+        for words, completed in [
+            ("--data a doct", "doctor"),
+            ("status --wa", "--wait-equal"),
+            ("doc p", "put patch"),
+            ("doc put --ba", "--base"),
+        ]:
             *_, previous, last = words.split()
             script = (
                 f"COMP_WORDS=(syncline {words}) COMP_CWORD={len(words.split())}; _syncline syncline {last} {previous}"
@@ -254,11 +259,10 @@ class Surroundings(Case):
         Path("_syncline").write_text(syncline("completion", "zsh").stdout)
         script = r"""zmodload zsh/zpty; zpty shell zsh -f
             zpty -w shell 'fpath+=$PWD; autoload compinit; compinit -u -D; syncline() { echo "got $* $((6 * 7))" }'
-            zpty -w shell $'syncline stat\t--wa\t'; zpty -w shell exit; zpty -r shell; true"""
-        self.assertIn(
-            b"got status --wait-equal 42",
-            subprocess.check_output(["zsh", "-fc", script], timeout=PATIENCE, env=os.environ | {"TERM": "xterm"}),
-        )
+            zpty -w shell $'syncline stat\t--wa\t; syncline doc pu\t--ba\t'; zpty -w shell exit; zpty -r shell; true"""
+        shown = subprocess.check_output(["zsh", "-fc", script], timeout=PATIENCE, env=os.environ | {"TERM": "xterm"})
+        self.assertIn(b"got status --wait-equal 42", shown)
+        self.assertIn(b"got doc put --base 42", shown)
 
 
 unittest.main()

@@ -24,13 +24,16 @@ class ExactWrites(Case):
         self.assertEqual(self.daemon.value("k"), 7)
 
     def test_a_long_integer_is_never_rounded(self):
+        self.write({"value": 1})
         for number in (123456789012345678901234567890, -(2**63) - 1, 2**64 - 1, 2**64 + 1):
             for body in ({"value": number}, {"value": {"a": [number]}}, {"type": "list", "value": [number]}):
                 answer = self.write(body)
                 self.assertEqual(answer.status, 400, body)
             self.assertEqual(self.daemon.ask("POST", "/v1/update", [{"reg": "k", "set": number}]).status, 400)
+            self.daemon.update({"put": str(number), "value": number})
+            self.assertEqual(self.daemon.keys()[str(number)], {"type": "document", "value": number})
         self.assertIn("would be rounded", syncline("--data", "a", "put", "shop", "k", "1" * 30).stderr)
-        self.assertEqual(self.daemon.keys(), {})
+        self.assertEqual(self.daemon.value("k"), 1)
 
     def test_a_real_number_may_be_written_with_all_its_digits(self):
         for digits in ("100000000000000000000", "123456789012345680000", str(2**70), "0." + "1" * 30):

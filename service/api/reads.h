@@ -1,0 +1,20 @@
+// The steps that the handlers of reads share. Each function throws a Refusal if the request doesn't fit.
+#pragma once
+
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "service/api/call.h"
+
+namespace syncline::service {
+
+// Returns the keyspace that the request names. With the parameter `fresh`, catches up first.
+Keyspace keyspace_to_read(const Call& call);
+// Returns whether the caller has the state with this tag already.
+bool has_tag(const Call& call, const std::string& tag);
+// Answers with the body and its ETag, or with 304 if the caller has this state already.
+Response tagged(const Call& call, const std::string& tag, absl::FunctionRef<std::string()> body);
+// Answers with the page that the parameters `prefix`, `after` and `limit` name.
+Response get_page_of(const Call& call, const Keyspace& keyspace, PageOf content);
+
+}  // namespace syncline::service

@@ -1,0 +1,87 @@
+// `syncline doc`: the commands that read and write documents.
+#include <string>
+#include <utility>
+
+#include "service/cli/output.h"
+#include "service/cli/updates.h"
+#include "service/data/exact_json.h"
+
+namespace syncline::service {
+namespace {
+
+// Returns the JSON in the third argument, in --file, or on standard input.
+Json given_json(const CommandLine& line) {
+  const bool has_argument = line.arguments().size() > 2;
+  if (has_argument && line.has("file")) throw invalid("give the JSON either as an argument or with --file");
+  const std::string source = has_argument ? line.argument(2) : line.option("file", "-");
+  if (source == "-" && line.option("base") == "-")
+    throw invalid("standard input can't hold both the JSON and --base: put one of them into a file");
+  if (!has_argument || source == "-") return read_json_input(source);
+  try {
+    return parse_exact(source);
+  } catch (const Refusal& refusal) {
+    throw Refusal(
+        refusal.status, refusal.error,
+        fmt::format("{}. Text needs quotes, like '\"Ada\"', and a file needs --file", refusal.what()));
+  }
+}
+
+int write_document(const CommandLine& line, Json operation) {
+  if (line.has("pointer")) {
+    operation["pointer"] = value_to_json(line.option("pointer"));
+    if (!operation["pointer"].is_string()) throw invalid("--pointer must be text in UTF-8");
+  }
+  return write_one(line, "document", std::move(operation));
+}
+
+std::string conflicts_text(const Json& conflicts) {
+  Table table = {{"POINTER", "WRITER", "LOST VALUE"}};
+  for (const Json& conflict : conflicts)
+    table.push_back({json_text(conflict.at("pointer")), conflict.value("writer", "").substr(0, 8),
+                     json_text(conflict.at("value"))});
+  return table_text(table);
+}
+
+}  // namespace
+
+int run_doc_get(const CommandLine& line) {
+  Fields query = with_options({{"keyspace", line.argument(0)}, {"key", line.argument(1)}}, line,
+                              {"pointer", "conflicts", "fresh"});
+  const Json answer = Client(line).ask({Client::Method::get, "/v1/documents", std::move(query)});
+  return show(line, answer,
+              line.has("conflicts") ? conflicts_text(answer.at("conflicts")) : json_text(answer) + "\n");
+}
+
+int run_doc_put(const CommandLine& line) {
+  Json operation;
+  operation["put"] = given_json(line);
+  if (line.has("base")) operation["base"] = read_json_input(line.option("base"));
+  return write_document(line, std::move(operation));
+}
+
+int run_doc_patch(const CommandLine& line) {
+  Json patch = given_json(line);
+  // As a merge patch, any other value would replace the document.
+  if (!patch.is_array() && !patch.is_object())
+    throw invalid(
+        "a patch is an object to merge, or an array of JSON Patch operations: see syncline doc put");
+  Json operation;
+  Json& argument = operation[patch.is_array() ? "patch" : "merge"];
+  argument = std::move(patch);
+  return write_document(line, std::move(operation));
+}
+
+int run_doc_list(const CommandLine& line) {
+  Fields query =
+      with_options({{"keyspace", line.argument(0)}, {"prefix", line.argument(1)}}, line, {"fresh"});
+  for (Client client(line);;) {
+    const Json page = client.ask({Client::Method::get, "/v1/documents", query});
+    Table table = {{"KEY", "DOCUMENT"}};
+    for (const auto& [key, json] : page.at("documents").items()) table.push_back({key, json_text(json)});
+    show(line, page, table_text(table));
+    if (page.at("next").is_null()) return done;
+    query["after"] = page["next"];
+  }
+}
+
+}  // namespace syncline::service

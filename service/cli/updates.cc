@@ -1,0 +1,79 @@
+#include "service/cli/updates.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <cstdio>
+#include <thread>
+#include <utility>
+
+#include "net/saved_text.h"
+#include "service/cli/output.h"
+#include "service/data/exact_json.h"
+
+namespace syncline::service {
+namespace {
+
+std::string read_standard_input() {
+  if (::isatty(STDIN_FILENO) != 0)
+    fmt::print(stderr, "syncline: reading JSON from the terminal; Ctrl-D ends it\n");
+  std::string bytes;
+  std::array<char, 16'384> part{};
+  while (const std::size_t size = std::fread(part.data(), 1, part.size(), stdin)) {
+    if (bytes.size() + size > saved_bytes_max)
+      throw Refusal(Errc::too_large, fmt::format("the input has more than {} MiB", saved_bytes_max >> 20));
+    bytes.append(part.data(), size);
+  }
+  if (std::ferror(stdin) != 0) throw invalid("standard input can't be read");
+  return bytes;
+}
+
+}  // namespace
+
+Json read_json_input(const std::string& file) {
+  const std::string bytes = file == "-" ? read_standard_input() : or_refuse(read_saved("the JSON", file));
+  try {
+    return parse_exact(or_refuse(decode_saved_json(bytes)));
+  } catch (const Refusal& refusal) {
+    throw Refusal(refusal.status, refusal.error,
+                  fmt::format("{}: {}", file == "-" ? "standard input" : file, refusal.what()));
+  }
+}
+
+Json send_update(Client& client, const CommandLine& line, std::string operations) {
+  const Fields query =
+      with_options({{"keyspace", line.argument(0)}}, line, {"once", "confirm", "timeout", "seed"});
+  const Client::Ask ask{Client::Method::post, "/v1/update", query, std::move(operations)};
+  for (int tries = 1;; ++tries) {
+    try {
+      return client.ask(ask);
+    } catch (const Failure& failure) {  // After `limit`, nothing has changed, and a quota soon allows more.
+      if (failure.error != "limit" || tries == 20) throw;
+    }
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+}
+
+int show_write(const CommandLine& line, const Json& answer) {
+  const Json differing = answer.value("reads_as", Json::object());
+  for (const auto& key : differing.items())
+    fmt::print(stderr,
+               "syncline: warning: {} reads as {:.200}. Without a type, an array becomes a sorted set, and "
+               "empty arrays and objects vanish. To keep the JSON as it is, use syncline doc put.\n",
+               printable(json_text(key.key())), printable(json_text(key.value())));
+  std::string text = answer.at("repeated") ? "This write was made before.\n" : "";
+  if (answer.contains("held_by"))
+    text += fmt::format("{} of {} members have it on disk.\n", answer["held_by"].dump(), answer["of"].dump());
+  return show(line, answer, text);
+}
+
+int write_one(const CommandLine& line, const char* object, Json operation) {
+  operation[object] = member_name(line.argument(1));
+  if (line.has("type")) operation["type"] = line.option("type");
+  Json operations = Json::array({operation});
+  if (line.has("if-absent")) operations.push_back({{"expect", operation[object]}, {"tag", nullptr}});
+  Client client(line);
+  return show_write(line, send_update(client, line, json_text(operations)));
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,95 @@
+#include "service/data/document_operations.h"
+
+#include <fmt/core.h>
+
+#include <array>
+#include <utility>
+
+#include "crdt/document/pointer.h"
+#include "service/data/exact_json.h"
+#include "service/data/sequence_actions.h"
+
+namespace syncline::service {
+namespace {
+
+Action put_json(const Json& json) { return operations::PutJson{json_text(json), std::nullopt}; }
+Action merge_json(const Json& json) { return operations::MergeJson{json_text(json)}; }
+Action patch_json(const Json& json) { return operations::PatchJson{json_text(json)}; }
+
+Action erase_json(const Json& json) {
+  if (json != true) throw invalid(R"("erase" of a document takes true, and "pointer" names the place)");
+  return operations::EraseJson{};
+}
+
+Action insert_json(const Json& json) {
+  const document::JsonTree tree = parse_document(json_text(json));
+  const document::JsonNode* const value = tree.root().member("value");
+  const document::JsonNode* const at = tree.root().member("at");
+  if (value == nullptr || tree.root().children().size() != (at == nullptr ? 1 : 2))
+    throw invalid(R"("insert" must be like {"at":0,"value":"tea"})");
+  return operations::InsertJson{
+      at == nullptr ? std::nullopt : std::optional(position_in(parse_json(at->text()))),
+      std::string(value->text())};
+}
+
+Action move_json(const Json& json) {
+  if (!has_members(json, {"from", "to"})) throw invalid(R"("move" must be like {"from":2,"to":0})");
+  return operations::MoveJson{position_in(json["from"]), position_in(json["to"])};
+}
+
+Action make_typed(const Json& json) {
+  if (json == "text") return operations::MakeText{};
+  if (json == "counter") return operations::MakeCounter{};
+  throw invalid(R"("make" takes "text" or "counter")");
+}
+
+struct DocumentVerb {
+  const char* name;
+  Action (*parse)(const Json& argument);
+};
+
+constexpr std::array<DocumentVerb, 11> document_verbs = {{{"put", put_json},
+                                                          {"merge", merge_json},
+                                                          {"patch", patch_json},
+                                                          {"erase", erase_json},
+                                                          {"insert", insert_json},
+                                                          {"move", move_json},
+                                                          {"make", make_typed},
+                                                          {"splice", splice_text},
+                                                          {"assign", assign_text},
+                                                          {"mark", mark_text},
+                                                          {"add", add_to_counter}}};
+
+Action document_action(const Json& json) {
+  if (has_members(json, {"document", "put", "base"}, {"pointer", "path"}))
+    return operations::PutJson{json_text(json["put"]), json_text(json["base"])};
+  std::string known;
+  for (const DocumentVerb& verb : document_verbs) {
+    if (has_members(json, {"document", verb.name}, {"pointer", "path"})) return verb.parse(json[verb.name]);
+    known += fmt::format("{}, ", verb.name);
+  }
+  throw invalid(
+      fmt::format(R"(beside "document" and "pointer", it needs one of these: {}put + base)", known));
+}
+
+}  // namespace
+
+operations::Operation document_operation(operations::Path path, std::string pointer, Action action) {
+  or_refuse(document::parse_pointer(pointer));
+  const auto* const put = std::get_if<operations::PutJson>(&action);
+  const bool replaces = put != nullptr && !put->base && pointer.empty();
+  return {std::move(path),
+          {Type::document},
+          std::move(action),
+          replaces ? operations::OtherTypes::replace : operations::OtherTypes::refuse,
+          std::move(pointer)};
+}
+
+operations::Operation document_operation(const Json& json) {
+  Action action = document_action(json);
+  const Json pointer = json.value("pointer", Json(""));
+  if (!pointer.is_string()) throw invalid(R"("pointer" must be a string like "/lines/0")");
+  return document_operation(path_of("document", json), pointer.get<std::string>(), std::move(action));
+}
+
+}  // namespace syncline::service
