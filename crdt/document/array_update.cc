@@ -87,7 +87,8 @@ class ArrayUpdate {
         base_now_(base_.size()),
         in_current_(wanted_.size()) {
     const sequence::Index& elements = array.elements(sink);
-    SYNCLINE_ASSERT(elements.size() == current_.size() || sink.failed());
+    if (elements.size() != current_.size())
+      sink.fail({Errc::damaged, "an array of the document can't be read"});
     for (std::size_t at = 0; at < elements.size(); ++at) ids_.push_back(elements.element_at(at).id);
   }
 

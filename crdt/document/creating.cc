@@ -201,7 +201,7 @@ void overwrite(Sink& sink, const Spot& spot, const JsonNode& json) {
 
 std::string overwrite_with_marker(Sink& sink, const Spot& spot, Form form, std::string_view first_json) {
   std::string content = spot.path();
-  if (!check_depth(sink, spot.depth())) return content;
+  if (!check_depth(sink, spot.depth())) return Place().path();
   const std::string marker = marker_for(form, fresh_number(sink, first_json));
   replace_register(sink, spot, marker, form);
   append_content(content, std::string_view(marker).substr(1));
@@ -214,6 +214,7 @@ void erase_spot(Sink& sink, const Spot& spot) {
 }
 
 void insert_element(Sink& sink, const Spot& array, std::size_t position, const JsonNode& json) {
+  if (!check_depth(sink, array.content_depth() + 1)) return;
   const std::string content = array.content();
   Creator creator(sink, content, array.content_depth());
   const Form form = creator.element_form(json);

@@ -126,7 +126,7 @@ void Editor::move(Steps steps, std::size_t from, std::size_t to) {
 std::string Editor::convert(Steps steps, Form form) {
   const Reach reached = reach(sink_, document_, steps);
   const Spot& spot = reached.spot;
-  if (reached.rest.empty() && spot.form() == form) return spot.content();
+  if (reached.rest.empty() && spot.form() == form && spot.depth() <= place_depth_max) return spot.content();
   const auto old = tree_of(json(steps));
   const JsonNode* const value = root_of(old);
   if (!reached.rest.empty() && value == nullptr && !is_one_value(spot)) {

@@ -51,7 +51,7 @@ bool update_counter(Sink& sink, const Spot& counter, const Revision& revision) {
 // Returns false if the place can't keep its form.
 bool update_inside(Sink& sink, const Spot& spot, Revision revision) {
   const JsonNode& wanted = *revision.wanted;
-  if (!is_like(revision.current, wanted)) return false;
+  if (!is_like(revision.current, wanted) || spot.depth() > place_depth_max) return false;
   if (spot.form() == Form::counter) return update_counter(sink, spot, revision);
   if (spot.form() == Form::object && members_fit(wanted, spot.path().size(), spot.depth()))
     return update_object(sink, spot, revision), true;

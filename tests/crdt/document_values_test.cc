@@ -77,6 +77,21 @@ TEST_F(DocumentValues, DeepValuesWorkUpTo512Levels) {
   }
 }
 
+// Peers refuse a change with a leaf that is too deep.
+TEST_F(DocumentValues, AMarkerThatALyingPeerPutTooDeepGetsNoContent) {
+  for (const std::string marker : {"\00212345678", "\00312345678"}) {
+    LeafMap leaves;
+    LeafEdit edit(leaves, a);
+    std::string path = Place().path();
+    while (path_depth(path) + 1 < leaf_depth_max) path = child_path(Place::at(path), Type::or_map, "m");
+    edit.put(edit.open(leaf_key(Place::at(path), Type::document, {})), 1, marker);
+    Writer doc(WriteHome<LeafEdit>(edit, Place::at(path)));
+    marker.front() == '\2' ? doc.push_back("1") : doc.text().insert(0, "a");
+    EXPECT_TRUE(edit.failed());
+    for (const auto& [leaf, live] : leaves.leaves()) EXPECT_TRUE(is_leaf_key(leaf));
+  }
+}
+
 TEST_F(DocumentValues, LongStringsAndNamesAreStoredInPieces) {
   const std::string text = '"' + std::string(100'000, 'x') + '"';
   for (const std::string& json :
