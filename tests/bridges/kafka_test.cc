@@ -89,6 +89,26 @@ TEST_F(Kafka, AnEditedTextOrListIsSentWhole) {
   EXPECT_EQ(exporter->metrics().removals, 0U);
 }
 
+TEST_F(Kafka, ADocumentIsSentAsItsJsonWithAllDigits) {
+  const auto exporter = start_export();
+  ASSERT_TRUE(exporter) << to_string(exporter.error());
+  const auto written = shop.update([](Update& tx) {
+    tx.doc("order").put(R"({"$ref":[],"serial":123456789012345678901234567890})");
+    tx.doc("nothing").put("null");
+    tx.doc("gone").put("{}");
+  });
+  ASSERT_TRUE(exporter->wait_for(*written, soon));
+  const auto edited = shop.update([](Update& tx) {
+    tx.doc("order").at("/$ref").push_back("1.10");
+    tx.doc("gone").erase();
+  });
+  ASSERT_TRUE(exporter->wait_for(*edited, soon));
+  EXPECT_THAT(
+      kafka.table().values,
+      UnorderedElementsAre(Pair("order", R"({"$ref":[1.10],"serial":123456789012345678901234567890})"),
+                           Pair("nothing", "null")));
+}
+
 TEST_F(Kafka, AKeyThatWasRemovedDuringALongPauseLeavesTheTopic) {
   ASSERT_TRUE(shop.update([](Update& tx) {
     tx.counter("apples").add(3);
