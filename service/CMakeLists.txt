@@ -18,9 +18,11 @@ target_include_directories(syncline_http SYSTEM PRIVATE "${SYNCLINE_BOOST_INCLUD
 target_link_libraries(syncline_http PUBLIC syncline::crdt
   PRIVATE syncline::net syncline_dep::absl syncline_dep::fmt syncline_dep::openssl)
 
-foreach(file IN ITEMS index.html dashboard.css dashboard.js)
-  string(REGEX REPLACE ".*\\." "" kind ${file})
-  file(READ dashboard/${file} ${kind})
+set(dashboard_files "")
+foreach(file IN ITEMS index.html dashboard.css dashboard.js
+                      cluster_view.js daemon.js data_view.js document_editor.js document_tree.js page.js)
+  file(READ dashboard/${file} content)
+  string(APPEND dashboard_files "      {\"${file}\", R\"file(${content})file\"},\n")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS dashboard/${file})
 endforeach()
 configure_file(dashboard/files.cc.in dashboard_files.cc @ONLY)

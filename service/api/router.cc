@@ -32,9 +32,13 @@ struct Route {
   const char* parameters = "";  // Others are refused, so that a mistyped `once` doesn't go unnoticed.
 };
 
-Response get_page(Call&) { return {.body = std::string(dashboard_html), .type = "text/html; charset=utf-8"}; }
-Response get_style(Call&) { return {.body = std::string(dashboard_css), .type = "text/css"}; }
-Response get_script(Call&) { return {.body = std::string(dashboard_js), .type = "text/javascript"}; }
+Response get_page(Call&) {
+  return {.body = std::string(dashboard_file("index.html")), .type = "text/html; charset=utf-8"};
+}
+Response get_style(Call&) { return {.body = std::string(dashboard_file("dashboard.css")), .type = "text/css"}; }
+Response get_script(Call& call) {
+  return {.body = std::string(dashboard_file(call.request.path.substr(1))), .type = "text/javascript"};
+}
 Response get_live(Call&) { return json_response({{"live", true}}); }
 Response get_ready(Call& call) {
   // Anybody may ask, so the answer has no detail, which could name a file.
@@ -81,6 +85,12 @@ constexpr Route routes[] = {
     {"GET", "/", Needs::nothing, Waits::never, get_page},
     {"GET", "/dashboard.css", Needs::nothing, Waits::never, get_style},
     {"GET", "/dashboard.js", Needs::nothing, Waits::never, get_script},
+    {"GET", "/cluster_view.js", Needs::nothing, Waits::never, get_script},
+    {"GET", "/daemon.js", Needs::nothing, Waits::never, get_script},
+    {"GET", "/data_view.js", Needs::nothing, Waits::never, get_script},
+    {"GET", "/document_editor.js", Needs::nothing, Waits::never, get_script},
+    {"GET", "/document_tree.js", Needs::nothing, Waits::never, get_script},
+    {"GET", "/page.js", Needs::nothing, Waits::never, get_script},
 };
 
 std::string methods_of(std::string_view path) {

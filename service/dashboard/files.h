@@ -5,6 +5,7 @@
 
 namespace syncline::service {
 
-extern const std::string_view dashboard_html, dashboard_css, dashboard_js;
+// Returns the content of a file such as "index.html". It is empty for an unknown name.
+std::string_view dashboard_file(std::string_view name);
 
 }  // namespace syncline::service

@@ -84,7 +84,7 @@ class Dashboard(Case):
                 self.browser.save_screenshot(f"{folder}/{view}-{scheme}.png")
         names = [
             each.accessible_name
-            for each in self.browser.find_elements("css selector", "a, button, input, section")
+            for each in self.browser.find_elements("css selector", "a, button, input, textarea, summary, section")
             if each.is_displayed()
         ]
         self.assertTrue(names and all(names), names)
@@ -138,6 +138,82 @@ class Dashboard(Case):
         self.wait_for("#keys tbody", "^k50")
         self.find("#prefix").send_keys("k3\n")
         self.wait_for("#keys tbody", "(?s)^k30.*39$")
+
+    def put_document(self, daemon, key, text):
+        self.assertEqual(daemon.ask("PUT", "/v1/documents", text.encode(), keyspace="shop", key=key).status, 200)
+
+    def edit(self, old, new):
+        self.find("#edit").click()
+        eventually(self.find("#draft").is_displayed)
+        text = self.find("#draft").get_property("value")
+        self.assertIn(old, text)
+        self.find("#draft").clear()
+        self.find("#draft").send_keys(text.replace(old, new))
+
+    def test_a_document_is_a_tree_of_text(self):
+        daemon = Daemon(self, "a")
+        start = '{"<b>id</b>":123456789012345678901,"__proto__":{"price":1.10},"note":"<img src=x>","tags":[],"z":'
+        self.put_document(daemon, "order/7", start + f"{list(range(1000, 1150))}}}")
+        self.browser.get(daemon.url + "#data?keyspace=shop&key=order/7")
+        self.wait_for("#tree", '"<b>id</b>": 123456789012345678901 "__proto__": 1 member "price": 1.10 ')
+        self.wait_for("#tree", r'"note": "<img src=x>" "tags": \[\] "z": 150 elements$')
+        self.wait_for("#keys", "123456789012345678901")
+        self.assertEqual(self.browser.find_elements("css selector", "img, b"), [])
+        self.tab_to_and_enter('"z": 150 elements')
+        self.tab_to_and_enter("Show more of the other 50")
+        self.wait_for("#tree", "149: 1149$")
+        daemon.update({"document": "order/7", "pointer": "/z/149", "put": "last"})
+        self.wait_for("#tree", '149: "last"$')
+
+    def test_an_edit_keeps_digits_and_concurrent_changes(self):
+        daemon = Daemon(self, "a")
+        self.put_document(daemon, "order/7", '{"id":123456789012345678901,"lines":["tea"],"status":"open"}')
+        self.browser.get(daemon.url + "#data?keyspace=shop&key=order/7")
+        self.wait_for("#tree", "open")
+        self.edit('"open"', "paid")
+        self.find("#save").click()
+        self.wait_for("#outcome", "isn't JSON")
+        self.find("#discard").click()
+        self.edit("open", "paid")
+        self.find("#save").click()
+        self.wait_for("#outcome", "Saved")
+        self.edit("paid", "sent")
+        daemon.update({"document": "order/7", "pointer": "/lines/-", "put": "jam"})
+        self.find("#save").click()
+        self.wait_for("#outcome", "has changed meanwhile")
+        self.wait_for("#tree", 'jam.*"paid"')
+        self.check_that_all_can_read("document")
+        self.find("#merge").click()
+        self.wait_for("#outcome", "Saved")
+        self.assertEqual(
+            daemon.cli("get", "shop", "order/7"), '{"id":123456789012345678901,"lines":["tea","jam"],"status":"sent"}\n'
+        )
+
+    def test_links_lead_to_keyspaces_and_keys_and_back(self):
+        daemon = Daemon(self, "a")
+        daemon.update({"reg": "first", "set": 1}, keyspace="menu")
+        self.put_document(daemon, "$a&b #?%+é", '{"n":"one"}')
+        self.put_document(daemon, "other", '{"n":"two"}')
+        self.browser.get(daemon.url)
+        self.wait_for("#grid", "shop")
+        self.tab_to_and_enter("shop")
+        self.wait_for("#keys", "other")
+        self.tab_to_and_enter("$$a&b #?%+é")
+        self.wait_for("#tree", "one")
+        self.browser.refresh()
+        self.wait_for("#tree", "one")
+        self.edit("one", "draft")
+        self.browser.find_element("link text", "other").click()
+        self.wait_for("#tree", "two")
+        self.assertFalse(self.find("#editor").is_displayed())
+        self.browser.back()
+        self.wait_for("#tree", "one")
+        self.assertIn("draft", self.find("#draft").get_property("value"))
+        self.find("#discard").click()
+        self.browser.back()
+        eventually(lambda: not self.find("#detail").is_displayed())
+        self.browser.back()
+        self.wait_for("#grid", "menu")
 
     def test_a_secured_daemon_asks_for_a_token(self):
         daemon, tokens = self.secured_daemon("ada shop read", ["ada"])
