@@ -56,7 +56,7 @@ void append_code_point(std::string& text, char32_t point) {
 }
 
 // Writes a zero for what isn't UTF-16, so that the caller finds its line.
-std::string from_utf16(std::string_view bytes, Encoding encoding) {
+std::string from_utf16(std::string_view bytes, Encoding encoding, bool is_end = true) {
   const std::size_t high = encoding == Encoding::utf16_big ? 0 : 1;
   const auto unit = [&](std::size_t at) -> char32_t {
     if (at + 1 >= bytes.size()) return 0;
@@ -74,7 +74,7 @@ std::string from_utf16(std::string_view bytes, Encoding encoding) {
     }
     const bool is_half = point >> 11 == 0x1b;
     // The two bytes of " \n" or "e\n" would pass for one character, and hide the lines of appended UTF-8.
-    const bool hides_newline = point >= 0x100 && at + 2 == bytes.size() && bytes.back() == '\n';
+    const bool hides_newline = is_end && point >= 0x100 && at + 2 == bytes.size() && bytes.back() == '\n';
     append_code_point(text, is_half || hides_newline ? 0 : point);
   }
   return text;
@@ -143,6 +143,28 @@ Result<std::string> decode_saved(std::string_view bytes) {
 
 Result<std::string> decode_saved_json(std::string_view bytes) {
   return decode_lines(bytes, Separators::stay);
+}
+
+std::string SavedStream::add(std::string_view bytes) {
+  head_ += bytes.substr(0, head_bytes - head_.size());
+  held_ += bytes;
+  if (head_.size() < head_bytes) return {};
+  const Encoding encoding = encoding_of(head_);
+  if (encoding == Encoding::utf8) return std::exchange(held_, {});
+  // Holds back what may be the end of the file, and never cuts a pair of surrogates.
+  std::size_t cut = (held_.size() - 4) / 2 * 2;
+  if (cut > 0 &&
+      static_cast<std::uint8_t>(held_[cut - (encoding == Encoding::utf16_big ? 2 : 1)]) >> 2 == 0x36)
+    cut -= 2;
+  std::string text = from_utf16(std::string_view(held_).substr(0, cut), encoding, false);
+  held_.erase(0, cut);
+  return text;
+}
+
+std::string SavedStream::finish() {
+  const Encoding encoding = encoding_of(head_);
+  const std::string rest = std::exchange(held_, {});
+  return encoding == Encoding::utf8 ? rest : from_utf16(rest, encoding);
 }
 
 std::size_t character_size(std::string_view text) {

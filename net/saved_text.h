@@ -24,6 +24,22 @@ SYNCLINE_EXPORT Result<std::string> decode_saved(std::string_view bytes);
 // Like decode_saved(), but keeps the separators U+2028 and U+2029, which a string of JSON may contain.
 SYNCLINE_EXPORT Result<std::string> decode_saved_json(std::string_view bytes);
 
+// Converts a file to UTF-8 a part at a time. Takes the encodings of decode_saved(), but keeps byte order
+// marks and the ends of lines. What isn't UTF-16 in such a file becomes a zero.
+class SYNCLINE_EXPORT SavedStream {
+ public:
+  // Returns the text of the next bytes. Holds back the last few.
+  std::string add(std::string_view bytes);
+  // Returns the rest, at the end of the file.
+  std::string finish();
+
+ private:
+  static constexpr std::size_t head_bytes = 16;
+
+  std::string head_;  // The first bytes, which show the encoding.
+  std::string held_;
+};
+
 // Returns the size of the first character if it shows as a gap or not at all, and otherwise 0.
 SYNCLINE_EXPORT std::size_t blank_size(std::string_view text);
 // Returns the size of the first character, or 0 if the text doesn't begin with valid UTF-8.

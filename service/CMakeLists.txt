@@ -51,10 +51,14 @@ add_library(syncline_service STATIC
   data/document_operations.cc data/document_operations.h
   data/duration.h
   data/exact_json.cc data/exact_json.h
+  data/formats.cc data/formats.h
   data/key_form.cc data/key_form.h
   data/operations.cc data/operations.h
+  data/record_reader.cc data/record_reader.h
   data/refusal.h
+  data/restoring.cc data/restoring.h
   data/sequence_actions.cc data/sequence_actions.h
+  data/typed_path.h
   events/bookmarks.cc events/bookmarks.h
   events/cursor.h
   events/event_stream.cc events/event_stream.h
@@ -77,6 +81,10 @@ add_executable(syncline_program
   cli/data_commands.cc
   cli/document_commands.cc
   cli/hold.cc
+  cli/import.cc
+  cli/import_file.h
+  cli/importer.cc cli/importer.h
+  cli/key_pieces.cc cli/key_pieces.h
   cli/manual.cc
   cli/operator_commands.cc
   cli/output.h

@@ -3,6 +3,7 @@
 
 #include "crdt/reading.h"
 #include "net/tls/identity.h"
+#include "service/data/formats.h"
 #include "service/data/sequence_actions.h"
 #include "service/events/event_stream.h"
 #include "store/operations/json.h"
@@ -55,6 +56,7 @@ Response get_key(const Call& call, const Keyspace& keyspace, const std::string& 
   or_refuse(keyspace.read([&](Reader& reader) {
     read = tagged_form(reader, key, types_asked(call));
     if (read.form.is_null()) return;
+    if (call.has("formats")) add_formats(reader, key, read.form);
     if (text) read.form["spans"] = for_javascript(operations::read_spans(reader, *text));
     if (list) read.form["items"] = for_javascript(operations::read_items(reader, *list));
   }));
@@ -95,7 +97,8 @@ Response get_page_of(const Call& call, const Keyspace& keyspace, PageOf content)
   PageQuery query{.prefix = call.request.parameter("prefix").value_or(""),
                   .bytes_max = page_bytes_max,
                   .types = types_asked(call),
-                  .content = content};
+                  .content = content,
+                  .has_formats = call.has("formats")};
   if (const auto after = call.request.parameter("after")) query.after = name_of(*after).value_or(*after);
   if (call.has("limit")) query.keys_max = call.count_of("limit");
   // The digest is read first. If a change comes between, the caller's next request gets the data again.

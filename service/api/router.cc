@@ -57,7 +57,7 @@ constexpr Route routes[] = {
     {"PATCH", "/v1/documents", Needs::write, Waits::for_disk, write_document, of_document_writes},
     {"DELETE", "/v1/documents", Needs::write, Waits::for_disk, write_document, of_document_writes},
     {"GET", "/v1/data", Needs::read, Waits::for_disk, get_data,
-     "keyspace key prefix after limit types writes spans items fresh"},
+     "keyspace key prefix after limit types writes spans items formats fresh"},
     {"PUT", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
     {"PATCH", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
     {"DELETE", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},

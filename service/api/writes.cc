@@ -48,7 +48,8 @@ std::optional<Quorum> quorum_of(const Call& call) {
 
 // Refuses a misspelt member. Accepts those that a GET returns, so that a caller can write back what it read.
 void check_members(const Json& form) {
-  constexpr std::string_view known[] = {"value", "type", "spans", "items", "writes", "writes_total"};
+  constexpr std::string_view known[] = {"value",  "type",         "spans",   "items",
+                                        "writes", "writes_total", "formats", "places"};
   if (!form.contains("value")) return;  // Operations::write() has advice for that.
   for (const auto& member : form.items())
     if (std::find(std::begin(known), std::end(known), member.key()) == std::end(known))

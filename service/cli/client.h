@@ -19,6 +19,9 @@ struct Failure : std::runtime_error {
   std::string error;  // The word of the HTTP API, or "unreachable".
 };
 
+// How long a command waits while the daemon reads or writes a key of any size.
+inline constexpr std::chrono::minutes whole_key_patience{10};
+
 class Client {
  public:
   using Method = bridges::Http::Method;

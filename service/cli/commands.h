@@ -26,6 +26,7 @@ int run_add(const CommandLine& line);
 int run_erase(const CommandLine& line);
 int run_update(const CommandLine& line);
 int run_export(const CommandLine& line);
+// import.cc
 int run_import(const CommandLine& line);
 // document_commands.cc
 int run_doc_get(const CommandLine& line);

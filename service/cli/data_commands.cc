@@ -1,9 +1,5 @@
 // The commands that read and write keys.
-#include <unistd.h>
-
 #include <ctime>
-#include <iostream>
-#include <sstream>
 
 #include "service/cli/output.h"
 #include "service/cli/updates.h"
@@ -12,21 +8,11 @@
 namespace syncline::service {
 namespace {
 
-constexpr std::size_t import_bytes = 256 * 1024;  // An import makes one change of about this much JSON.
-
-Json read_input() {
-  if (::isatty(STDIN_FILENO) != 0)
-    fmt::print(stderr, "syncline: reading JSON from the terminal; Ctrl-D ends it\n");
-  std::ostringstream text;
-  text << std::cin.rdbuf();
-  return parse_exact(text.str());
-}
-
 // Calls `take` with each page of the keys that the command line asks for.
 void for_each_page(const CommandLine& line, Fields query, absl::FunctionRef<void(const Json&)> take) {
   query.merge(with_options({{"keyspace", line.argument(0)}, {"prefix", line.argument(1)}}, line, {"fresh"}));
   for (Client client(line);;) {
-    const Json page = client.ask({Client::Method::get, "/v1/data", query});
+    const Json page = client.ask({Client::Method::get, "/v1/data", query, {}, whole_key_patience});
     take(page);
     if (page.at("next").is_null()) return;
     query["after"] = page["next"];
@@ -103,38 +89,20 @@ int run_update(const CommandLine& line) {
 
 int run_export(const CommandLine& line) {
   std::size_t keys = 0;
-  for_each_page(line, {{"types", ""}}, [&](const Json& page) {
+  const auto print_page = [&](const Json& page) {
     for (const auto& [key, form] : page.at("keys").items())
       fmt::print("{}\n{}:{}", keys++ == 0 ? '{' : ',', json_text(key), json_text(form));
-  });
+  };
+  try {
+    for_each_page(line, {{"types", ""}, {"formats", ""}}, print_page);
+  } catch (const Failure& failure) {
+    if (keys > 0 || !std::string_view(failure.what()).starts_with(R"(there is no parameter "formats")"))
+      throw;
+    fmt::print(stderr, "syncline: warning: this daemon is older, and exports no formats of texts\n");
+    for_each_page(line, {{"types", ""}}, print_page);
+  }
   fmt::print("{}}}\n", keys == 0 ? '{' : '\n');
   return done;
-}
-
-int run_import(const CommandLine& line) {
-  Json all = read_input();
-  if (!all.is_object() ||
-      !std::all_of(all.begin(), all.end(), [](const Json& form) { return form.contains("value"); }))
-    throw invalid(R"(an import must look like an export: {"cart/42":{"type":"or_set","value":["apples"]}})");
-  Client client(line);
-  std::string batch;
-  std::size_t taken = 0, written = 0;
-  for (const auto& [key, form] : all.items()) {
-    form["put"] = key;
-    append_item(batch, json_text(form));
-    if (++taken < all.size() && batch.size() < import_bytes) continue;
-    try {
-      send_update(client, line, "[" + std::exchange(batch, {}) + "]");
-    } catch (const Failure& failure) {
-      if (written == 0) throw;
-      throw Failure(uncertain, failure.error,
-                    fmt::format("{}; {} keys were imported, and the import is safe to repeat", failure.what(),
-                                written));
-    }
-    written = taken;
-    if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "{} %\r", 100 * written / all.size());
-  }
-  return show(line, {{"keys", written}}, fmt::format("Imported {} keys.\n", written));
 }
 
 }  // namespace syncline::service

@@ -40,10 +40,10 @@ Json read_json_input(const std::string& file) {
   }
 }
 
-Json send_update(Client& client, const CommandLine& line, std::string operations) {
+Json send_update(Client& client, const CommandLine& line, std::string operations, milliseconds patience) {
   const Fields query =
       with_options({{"keyspace", line.argument(0)}}, line, {"once", "confirm", "timeout", "seed"});
-  const Client::Ask ask{Client::Method::post, "/v1/update", query, std::move(operations)};
+  const Client::Ask ask{Client::Method::post, "/v1/update", query, std::move(operations), patience};
   for (int tries = 1;; ++tries) {
     try {
       return client.ask(ask);

@@ -12,7 +12,8 @@ namespace syncline::service {
 Json read_json_input(const std::string& file = "-");
 
 // Sends an array of operations to the keyspace in the first argument. Waits while a quota is used up.
-Json send_update(Client& client, const CommandLine& line, std::string operations);
+Json send_update(Client& client, const CommandLine& line, std::string operations,
+                 milliseconds patience = Client::Ask().patience);
 // Prints the answer to a write, with its warnings. Returns `done`.
 int show_write(const CommandLine& line, const Json& answer);
 // Writes the key in the second argument by one operation. `object` is the member that names the key.

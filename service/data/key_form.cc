@@ -6,6 +6,7 @@
 #include <cmath>
 #include <map>
 
+#include "service/data/formats.h"
 #include "service/data/refusal.h"
 #include "store/leaf_group.h"
 
@@ -93,6 +94,13 @@ std::string document_member(Reader& reader, std::string_view key) {
   return json_text(member_name(key)) + ":" + reader.doc(key).json().value_or("null");
 }
 
+std::string page_member(Reader& reader, std::string_view key, const PageQuery& query) {
+  if (query.content == PageOf::documents) return document_member(reader, key);
+  Json form = key_form(reader, key, query.types);
+  if (query.has_formats) add_formats(reader, key, form);
+  return json_text(member_name(key)) + ":" + json_text(form);
+}
+
 }  // namespace
 
 Json parse_json(std::string_view text, std::size_t values_max) {
@@ -166,8 +174,7 @@ KeyPage read_page(Reader& reader, const PageQuery& query) {
       page.next = last;
       return false;
     }
-    append_item(page.members, query.content == PageOf::keys ? key_member(reader, group.key, query.types)
-                                                            : document_member(reader, group.key));
+    append_item(page.members, page_member(reader, group.key, query));
     last = group.key;
     return true;
   };

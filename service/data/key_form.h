@@ -54,6 +54,7 @@ struct PageQuery {
   std::size_t bytes_max = 0;  // The page ends after the key that reaches this size.
   JsonTypes types = JsonTypes::where_needed;
   PageOf content = PageOf::keys;
+  bool has_formats = false;  // See add_formats().
 };
 struct KeyPage {
   std::string members;              // Those of key_member(), with commas between them.

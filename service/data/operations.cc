@@ -4,8 +4,10 @@
 
 #include "crdt/reading.h"
 #include "service/data/document_operations.h"
+#include "service/data/formats.h"
 #include "service/data/key_form.h"
 #include "service/data/refusal.h"
+#include "service/data/restoring.h"
 #include "service/data/sequence_actions.h"
 #include "store/leaf_group.h"
 
@@ -113,10 +115,11 @@ void Operations::add(const Json& operation) {
   if (operation.contains("document")) return edit(document_operation(operation));
   if (has_members(operation, {"expect", "tag"}))
     return expect(name_in(operation["expect"]), operation["tag"].is_null() ? "" : name_in(operation["tag"]));
-  if (has_members(operation, {"put", "value"}, {"type"}))
+  if (has_members(operation, {"put", "value"}, {"type", "formats", "places"}))
     return write(name_in(operation["put"]), operation, JsonWrite::replace);
   if (has_members(operation, {"patch", "value"}, {"type"}))
     return write(name_in(operation["patch"]), operation, JsonWrite::patch);
+  if (operation.contains("restore")) return steps_.push_back(restore_step(operation));
   if (has_members(operation, {"erase"})) return erase(name_in(operation["erase"]));
   std::string known = "expect + tag, put + value, patch + value, erase, document + a verb";
   for (const Verb& verb : verbs())
@@ -132,6 +135,13 @@ void Operations::expect(std::string key, std::string tag) {
 }
 
 void Operations::write(std::string_view key, const Json& form, JsonWrite mode) {
+  write_value(key, form, mode);
+  const OtherFormats others = mode == JsonWrite::replace ? OtherFormats::remove : OtherFormats::keep;
+  if (form.contains("formats") || form.contains("places"))
+    steps_.push_back(formats_step(std::string(key), form, others));
+}
+
+void Operations::write_value(std::string_view key, const Json& form, JsonWrite mode) {
   if (form.contains("value") && form.value("type", "") == "document") {
     std::string json = json_text(form["value"]);
     return edit(document_operation(operations::Path(std::string(key)), {},

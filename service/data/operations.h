@@ -33,6 +33,7 @@ class Operations {
 
  private:
   void add(const Json& operation);
+  void write_value(std::string_view key, const Json& form, JsonWrite mode);
 
   std::vector<std::pair<std::string, std::string>> tags_;  // With their keys.
   std::vector<std::function<void(Update&)>> steps_;

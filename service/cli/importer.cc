@@ -1,0 +1,149 @@
+#include "service/cli/importer.h"
+
+#include <unistd.h>
+
+#include <utility>
+
+#include "service/cli/key_pieces.h"
+#include "service/cli/output.h"
+#include "service/cli/updates.h"
+#include "service/data/exact_json.h"
+
+namespace syncline::service {
+namespace {
+
+constexpr std::size_t import_body_bytes_max = std::size_t{16} << 20;  // The daemon reads no larger request.
+
+std::string shown_key(const std::string& key) { return fmt::format("{:.100}", printable(json_text(key))); }
+
+// Returns whether the daemon has refused what it got, and changed nothing.
+bool is_about_content(const Failure& failure) {
+  return failure.error == "too_large" || failure.error == "invalid_argument" || failure.error == "wrong_type";
+}
+
+}  // namespace
+
+void Importer::add(Entry entry, std::optional<std::size_t> percent) {
+  const std::size_t bytes = entry.key.size() + entry.form.size();
+  if (waiting_bytes_ + bytes > import_bytes) flush();
+  percent_ = percent;
+  waiting_bytes_ += bytes;
+  waiting_.push_back(std::move(entry));
+}
+
+void Importer::flush() {
+  waiting_bytes_ = 0;
+  if (!waiting_.empty()) write(std::exchange(waiting_, {}));
+}
+
+// Halves a batch that is refused, to get by the limits of a change, or to find the line of a bad record.
+void Importer::write(std::span<const Entry> entries) {
+  if (entries.size() == 1) return write_alone(entries.front());
+  try {
+    return put(entries);
+  } catch (const Failure& failure) {
+    if (source_ == Source::records ? !is_about_content(failure) : failure.error != "too_large") throw;
+  }
+  write(entries.first(entries.size() / 2));
+  write(entries.subspan(entries.size() / 2));
+}
+
+// Tries one change first, because peers then never see a part of the key.
+void Importer::write_alone(const Entry& entry) {
+  const auto where = [&](const std::exception& error) {
+    return fmt::format("line {}, key {}: {}", entry.line, shown_key(entry.key), error.what());
+  };
+  try {
+    try {
+      put({&entry, 1});
+    } catch (const Failure& failure) {
+      if (failure.error != "too_large" || !write_in_pieces(entry)) throw;
+    }
+  } catch (const Failure& failure) {
+    if (!is_about_content(failure)) throw;
+    throw Failure(failure.exit, failure.error, where(failure));
+  } catch (const Refusal& refusal) {
+    throw Failure(failed, refusal.error, where(refusal));
+  }
+}
+
+void Importer::put(std::span<const Entry> entries) {
+  std::string body = "[";
+  for (const Entry& entry : entries) {
+    body.append(entry.form, 0, entry.form.size() - 1);
+    body += fmt::format(R"(,"put":{}}},)", json_text(entry.key));
+  }
+  body.back() = ']';
+  if (body.size() > import_body_bytes_max)
+    throw Failure(failed, "too_large", "the key doesn't fit into a request");
+  send_update(client_, line_, std::move(body), whole_key_patience);
+  note_written(entries);
+}
+
+// Returns false if pieces wouldn't help, because a single value or name is too large.
+bool Importer::write_in_pieces(const Entry& entry) {
+  const Json wanted = parse_exact(entry.form);
+  Json present = present_form(entry);
+  if (!is_large_form(entry.key, wanted) && !is_large_form(entry.key, present)) return false;
+  send_pieces(entry, value_updates(entry.key, present, wanted));
+  if (wanted.contains("formats")) present = present_form(entry);  // The pieces have shifted its formats.
+  send_pieces(entry, format_updates(entry.key, present, wanted));
+  partial_key_.reset();
+  note_written({&entry, 1});
+  return true;
+}
+
+void Importer::send_pieces(const Entry& entry, std::vector<std::string> updates) {
+  for (std::size_t i = 0; i < updates.size(); ++i) {
+    show_progress(fmt::format(", and {} of {} pieces of a large key", i, updates.size()));
+    send_update(client_, line_, std::move(updates[i]), whole_key_patience);
+    partial_key_ = entry.key;
+  }
+}
+
+Json Importer::present_form(const Entry& entry) {
+  const Fields query = {{"keyspace", line_.argument(0)},
+                        {"key", name_of(entry.key).value_or(entry.key)},
+                        {"types", ""},
+                        {"formats", ""}};
+  try {
+    return client_.ask({Client::Method::get, "/v1/data", query, {}, whole_key_patience});
+  } catch (const Failure& failure) {
+    if (failure.error != "not_found") throw;
+  }
+  return nullptr;
+}
+
+void Importer::note_written(std::span<const Entry> entries) {
+  written_ += entries.size();
+  last_written_ = "the key " + shown_key(entries.back().key);
+  if (source_ == Source::records) last_written_ += fmt::format(" in line {}", entries.back().line);
+  show_progress({});
+}
+
+void Importer::show_progress(const std::string& detail) {
+  shows_progress_ = ::isatty(STDERR_FILENO) != 0;
+  if (shows_progress_)
+    fmt::print(stderr, "\r{}{} {}{}\x1b[K", percent_ ? fmt::format("{} %, ", *percent_) : "", written_,
+               source_ == Source::records ? "records" : "keys", detail);
+}
+
+void Importer::end_progress() {
+  if (std::exchange(shows_progress_, false)) fmt::print(stderr, "\r\x1b[K");
+}
+
+Failure Importer::stopped_by(const Failure& failure) {
+  end_progress();
+  const bool is_untouched = written_ == 0 && !partial_key_ && failure.exit != uncertain;
+  if (is_untouched)
+    return {failure.exit, failure.error, fmt::format("{}; nothing was imported", failure.what())};
+  std::string text = fmt::format("{}; {} {} were imported", failure.what(), written_,
+                                 source_ == Source::records ? "records" : "keys");
+  if (written_ > 0) text += ", up to " + last_written_;
+  if (failure.exit == uncertain) text += ", and perhaps some more";
+  if (partial_key_)
+    text += fmt::format("; the key {} has only a part of its new value", shown_key(*partial_key_));
+  return {uncertain, failure.error, text + "; the import is safe to repeat"};
+}
+
+}  // namespace syncline::service

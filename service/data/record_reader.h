@@ -1,0 +1,65 @@
+// Cuts a stream of JSON into records, without holding more than one of them.
+//
+// The stream is an array of records, or records one after the other as in JSON Lines. An export counts, too:
+// each of its members is a record. It may be UTF-8 or UTF-16, with a byte order mark and any line ends.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "crdt/document/json_tree.h"
+#include "net/saved_text.h"
+
+namespace syncline::service {
+
+class RecordReader {
+ public:
+  enum class Input { records, members };
+  // Returns the next bytes, or none at the end. They are valid until the next call.
+  using Source = std::function<std::string_view()>;
+  struct Record {
+    document::JsonTree json;  // Of a member: an object with only this member.
+    std::size_t line;         // Where it begins, from 1 on.
+  };
+  struct Limits {
+    std::size_t record_bytes_max = std::size_t{1} << 30;
+    std::size_t values_max = 16'000'000;
+  };
+
+  RecordReader(Source source, Input input, Limits limits)
+      : source_(std::move(source)), input_(input), limits_(limits) {}
+
+  // Returns the next record, or nothing at the end. Throws a Refusal that names the line, or what the source
+  // threw. The reader is unusable then.
+  std::optional<Record> next();
+  // Returns the first character that isn't white space, or nothing at the end. Doesn't take it.
+  std::optional<char> peek_token();
+
+ private:
+  // outside -> opened -> inside -> outside for each array, and -> closed for an export.
+  enum class State { outside, opened, inside, closed };
+
+  bool has_bytes(std::size_t count);
+  char take();
+  bool find_record();
+  std::string take_record();
+  Record parse_record();
+  [[noreturn]] void refuse(std::string_view why) const;
+
+  Source source_;
+  Input input_;
+  Limits limits_;
+  SavedStream decoder_;
+  std::string text_;  // Decoded. The reader has taken what is before `at_`.
+  std::size_t at_ = 0;
+  bool has_ended_ = false;
+  State state_ = State::outside;
+  std::size_t line_ = 1;
+  bool follows_return_ = false;  // The last character was "\r", which has ended its line.
+};
+
+}  // namespace syncline::service

@@ -1,0 +1,207 @@
+"""`syncline export` and `import` restore everything, and `import` takes the records that people have."""
+
+import json
+import os
+import pty
+import subprocess
+import unittest
+from pathlib import Path
+
+from harness import IS_SMALL, PATIENCE, Case, Daemon, syncline
+
+GOLDEN = Path(__file__).resolve().parent / "golden"
+# Each leaf repeats its key. So with this one, a few thousand values exceed the 16 MiB of a change.
+LONG = "k" * 12_000
+MANY = 1_500
+
+
+def typed(type, value):
+    return {"$types": {type: value}}
+
+
+class ImportCase(Case):
+    def setUp(self):
+        super().setUp()
+        self.daemon = Daemon(self, "a")
+        self.cli = self.daemon.cli
+
+    def run_import(self, content, *options, keyspace="shop"):
+        Path("input").write_bytes(content if isinstance(content, bytes) else content.encode())
+        return syncline("--data", "a", "import", keyspace, "input", *options)
+
+    def assertRestores(self, keys):
+        done = self.run_import(json.dumps(keys))
+        self.assertEqual((done.returncode, done.stderr[-300:]), (0, ""))
+        self.assertTrue(json.loads(self.cli("export", "shop")) == keys, "the export differs from the import")
+
+    def digest(self):
+        return self.daemon.ask("GET", "/v1/data", limit=1).headers["ETag"]
+
+
+class Exports(ImportCase):
+    def test_the_golden_export_comes_back_byte_for_byte(self):
+        golden = (GOLDEN / "export_with_formats.json").read_text()
+        self.assertEqual(self.cli("import", "shop", stdin=golden), "Imported 4 keys.\n")
+        self.assertEqual(self.cli("export", "shop"), golden)
+        before = self.digest()
+        self.cli("import", "shop", stdin=golden)
+        self.assertEqual(self.digest(), before, "importing again writes nothing")
+
+    def test_a_copy_has_formats_that_grow_like_the_original(self):
+        def mark(begin, end, attribute, value, expand):
+            span = dict(begin=begin, end=end, attribute=attribute, value=value, expand=expand)
+            return {"text": "note", "mark": span}
+
+        self.daemon.update(
+            {"text": "note", "assign": "Read the manual"},
+            mark(9, 15, "link", "/manual", "none"),
+            mark(0, 15, "bold", True, "both"),
+            mark(4, 8, "bold", None, "after"),
+        )
+        self.cli("import", "copy", stdin=self.cli("export", "shop"))
+        for keyspace in "shop", "copy":
+            typing = ({"text": "note", "splice": {"at": at, "insert": "+"}} for at in (15, 9, 8, 4, 0))
+            self.daemon.update(*typing, keyspace=keyspace)
+        self.assertIn('"link"', self.cli("export", "copy"))
+        self.assertEqual(self.cli("export", "copy"), self.cli("export", "shop"))
+
+    def test_an_import_replaces_formats_only_if_it_has_some(self):
+        bold = {"attribute": "bold", "begin": 0, "end": 3, "expand": "after", "value": True}
+        note = {"type": "text", "value": "Buy tea"}
+        self.assertRestores({"note": note | {"formats": [bold]}})
+        self.run_import(json.dumps({"note": note}))
+        form = self.daemon.ask("GET", "/v1/data", key="note", formats="").body
+        self.assertEqual(form["formats"], [bold])
+        self.assertEqual(self.daemon.ask("PUT", "/v1/data", form, key="note").status, 200)
+        self.assertRestores({"note": note | {"formats": [bold | {"begin": 2, "end": 7}]}})
+
+    def test_a_bad_export_changes_nothing(self):
+        good = '{"a":{"value":1},\n'
+        for text, message in [
+            (good, "line 2: this isn't JSON"),
+            (good + '"b":{"value":}}', "line 2: this isn't JSON"),
+            (good + '"b":2}', "line 2: an import must look like an export"),
+            (good + '"b":{"type":"text","value":"x","formats":[{"begin":0}]}}', 'each of the "formats"'),
+            ('[{"id":1}]', "--key-member"),
+            ('{"id":1}\n{"id":2}', "--key-member"),
+        ]:
+            done = self.run_import(text)
+            self.assertEqual(done.returncode, 2, text)
+            self.assertRegex(done.stderr, f"{message}.*nothing was imported")
+        self.assertEqual(self.daemon.keys(), {})
+
+
+class LargeKeys(ImportCase):
+    def all_types(self, numbers):
+        names = sorted(f"n{i:04}" for i in numbers)
+        items = [typed("or_map", {"n": typed("lww_register", i)}) for i in numbers]
+        children = {
+            "set": typed("or_set", names),
+            "fields": typed("lww_map", dict(zip(names, numbers))),
+            "map": typed("or_map", {name: typed("pn_counter", 2) for name in names}),
+            "list": typed("list", [1.5, *items]),
+            "document": typed("document", {"all": [[{"n": 10**25 + i} for i in numbers]], "none": []}),
+        }
+        return {"type": "or_map", "value": children}
+
+    def test_each_type_is_written_changed_and_replaced_in_pieces(self):
+        self.assertRestores({LONG: self.all_types(range(300))})
+        self.assertRestores({LONG: self.all_types([*range(10), *range(400, 650), 299])})
+        self.assertRestores({LONG: {"type": "lww_register", "value": 1}})
+
+    def test_a_large_text_keeps_its_formats_also_in_a_document(self):
+        bold = {"attribute": "bold", "begin": 399_990, "end": 399_999, "expand": "none", "value": True}
+        text = "tea é 🍵 x\n" * 40_000
+        self.assertRestores({LONG: {"type": "text", "value": text, "formats": [bold]}})
+        self.assertRestores({LONG: {"type": "text", "value": text.replace("é", "è"), "formats": [bold]}})
+        places = [{"pointer": "/a~1b", "type": "text"}]
+        formats = [bold | {"pointer": "/a~1b"}]
+        document = {"type": "document", "value": {"a/b": text}}
+        self.assertRestores({LONG: document | {"places": places, "formats": formats}})
+
+    def test_an_import_that_stops_within_a_key_says_so_and_can_be_repeated(self):
+        names = [f"n{i:04}" for i in range(MANY)]
+        inner = {"a": typed("g_set", names), "z": typed("lww_register", "x" * 70_000)}
+        keys = {"first": {"type": "lww_register", "value": 1}, LONG: {"type": "or_map", "value": inner}}
+        done = self.run_import(json.dumps(keys))
+        self.assertEqual(done.returncode, 3)
+        self.assertRegex(done.stderr, '1 keys were imported, up to the key "first"; ')
+        self.assertRegex(done.stderr, 'the key "k+ has only a part')
+        inner["z"] = typed("lww_register", "x")
+        self.assertRestores(keys)
+
+    def test_a_single_value_that_is_too_large_changes_nothing(self):
+        done = self.run_import(json.dumps({"k": {"type": "lww_map", "value": {"a": 1, "z": "x" * 70_000}}}))
+        self.assertEqual((done.returncode, self.daemon.keys()), (2, {}))
+
+    def test_a_piece_is_refused_if_its_positions_are_out_of_date(self):
+        self.daemon.update({"text": "note", "assign": "tea"})
+        piece = {"restore": "note", "type": "text", "how": "splice", "value": "x"}
+        piece |= {"at": 0, "erase": 0, "size": 2}
+        self.assertRefused(self.daemon.ask("POST", "/v1/update", [piece]), 412, "changed")
+        piece["how"] = "add"
+        self.assertRefused(self.daemon.ask("POST", "/v1/update", [piece]), 400, "invalid_argument")
+
+    @unittest.skipIf(IS_SMALL, "the scale is small")
+    def test_a_key_may_exceed_a_request(self):
+        self.assertRestores({"k": {"type": "or_set", "value": list(range(260_000))}})
+        self.assertRestores({"k": {"type": "lww_map", "value": {f"f{i}": "x" * 60_000 for i in range(300)}}})
+
+
+class Records(ImportCase):
+    RECORDS = ['{"id":7,"price":0.10000000000000000001,"tags":[]}', '{"id":"$a","note":"é 🍵 \u2028 ]}\\""}']
+
+    def test_arrays_and_lines_in_all_encodings_become_documents(self):
+        files = ["[\n" + ",\n".join(self.RECORDS) + "\n]\n", "\n\n".join(self.RECORDS)]
+        files += ["\ufeff" + text.replace("\n", "\r\n") for text in files]
+        encodings = "utf-8", "utf-16-le", "utf-16-be"
+        for number, content in enumerate(text.encode(encoding) for text in files for encoding in encodings):
+            done = self.run_import(content, "--key-member", "id", "--key-prefix", f"{number}/")
+            self.assertEqual((done.stdout, done.stderr), ("Imported 2 records.\n", ""), content)
+            for key, record in zip(("7", "$a"), self.RECORDS):
+                self.assertEqual(self.daemon.keys()[f"{number}/{key}"]["type"], "document")
+                self.assertEqual(self.cli("get", "shop", f"{number}/{key}"), record + "\n")
+
+    def test_a_pointer_names_a_nested_key(self):
+        self.cli("import", "shop", "--key-member", "/_id/$oid", stdin='{"_id":{"$oid":"5f"}}')
+        self.assertEqual(list(self.daemon.keys()), ["5f"])
+
+    def test_a_bad_record_is_named_and_those_before_it_are_written(self):
+        for number, (bad, message) in enumerate(
+            [
+                ('{"id":3,', "isn't JSON"),
+                ('{"id":"3}', "isn't JSON"),
+                ('{"id":3,"price":NaN}', "expected a value, near .*NaN"),
+                ('{"ID":3}', 'no member "id" for its key, but has "ID"'),
+                ('{"id":null}', "must be a number or a string"),
+                ('{"id":"1"}', 'the key "1" is also that of a record in line 1'),
+                ("3", "must be an object"),
+                ('{"id":"%s"}' % ("k" * 20_000), "key"),
+            ]
+        ):
+            text = '{"id":1}\r\n{"id":2}\r\n\r\n' + bad + '\r\n{"id":4}\r\n'
+            done = self.run_import(text, "--key-member=id", keyspace=f"k{number}")
+            self.assertEqual(done.returncode, 3, bad)
+            self.assertRegex(done.stderr, f'line 4.*{message}.*2 records were imported')
+            self.assertIn('up to the key "2" in line 2', done.stderr)
+            self.assertEqual(list(self.daemon.keys(keyspace=f"k{number}")), ["1", "2"])
+
+    def test_an_array_that_is_cut_off_is_no_success(self):
+        done = self.run_import('[{"id":1},\n{"id":2}', "--key-member=id")
+        self.assertRegex(done.stderr, r"line 2: .* ends before its closing \]; 2 records were imported")
+        self.assertEqual(self.run_import("[", "--key-member=id").returncode, 2)
+
+    def test_records_are_written_while_more_come_and_a_terminal_sees_progress(self):
+        terminal, stderr = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.addCleanup(os.close, stderr)
+        words = "syncline --data a import shop --key-member id".split()
+        process = self.spawn(*words, stdin=subprocess.PIPE, stderr=stderr)
+        for i in range(10):
+            process.stdin.write(json.dumps({"id": i, "text": "x" * 40_000}).encode() + b"\n")
+        self.assertRegex(os.read(terminal, 100), rb"\d+ records")
+        self.assertEqual(self.daemon.value("0")["id"], 0)
+        self.assertEqual(process.communicate(timeout=PATIENCE)[0], b"Imported 10 records.\n")
+
+
+unittest.main()
