@@ -23,7 +23,8 @@ class SlowDisk(Case):
             return daemon.ask("PUT", "/v1/data", {"value": 1}, key=key).status
 
         def changes():
-            return int(re.search(r'changes_total\{origin="local"\} (\d+)', daemon.ask("GET", "/metrics").body)[1])
+            metrics = daemon.ask("GET", "/metrics").body
+            return int(re.search(r'changes_total\{origin="local"\} (\d+)', metrics)[1])
 
         self.assertEqual(put("old"), 200)
         syncs_before, changes_before = syncs.stat().st_size, changes()
