@@ -47,6 +47,10 @@ syncline_bench(large_bench SOURCES large_bench.cc record.h LINKS syncline::net s
 syncline_bench(types_bench SOURCES data.h home.h links.h record.h types_bench.cc
   LINKS syncline::store syncline_dep::fmt benchmark::benchmark)
 
+syncline_bench(document_bench
+  SOURCES data.h document_bench.cc document_data.h document_report.cc document_report.h home.h links.h record.h
+  LINKS syncline::store syncline_dep::fmt)
+
 syncline_bench(store_bench SOURCES data.h record.h store_bench.cc
   LINKS syncline::store syncline_dep::fmt syncline_dep::sqlite)
 
