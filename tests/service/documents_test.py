@@ -22,7 +22,8 @@ class DocumentCase(Case):
         self.daemon = Daemon(self, "a")
 
     def ask(self, method, body=None, headers=(), **query):
-        return self.daemon.ask(method, "/v1/documents", body, headers, **{"keyspace": "shop", "key": "k"} | query)
+        query = {"keyspace": "shop", "key": "k"} | query
+        return self.daemon.ask(method, "/v1/documents", body, headers, **query)
 
     def put(self, body, **query):
         answer = self.ask("PUT", body, **query)
@@ -94,11 +95,13 @@ class Resource(DocumentCase):
             self.put([key], key=key)
         self.daemon.update({"counter": "a/2", "add": 1}, {"counter": "a/4", "add": 1})
         self.assertEqual(self.text(prefix="a/", limit=1), '{"documents":{"a/1":["a/1"]},"next":"a/1"}')
-        self.assertEqual(self.text(prefix="a/", limit=1, after="a/1"), '{"documents":{"a/3":["a/3"]},"next":null}')
+        second = self.text(prefix="a/", limit=1, after="a/1")
+        self.assertEqual(second, '{"documents":{"a/3":["a/3"]},"next":null}')
 
     def test_only_a_whole_put_replaces_another_type(self):
         self.daemon.update({"set": "k", "insert": 1})
-        for answer in (self.ask("GET"), self.ask("DELETE"), self.ask("PATCH", {}), self.ask("PUT", "1", pointer="/a")):
+        inside = self.ask("PUT", "1", pointer="/a")
+        for answer in (self.ask("GET"), self.ask("DELETE"), self.ask("PATCH", {}), inside):
             self.assertRefused(answer, 400, "wrong_type")
         self.put([2, 1])
         self.assertEqual(self.daemon.keys(), {"k": {"type": "document", "value": [2, 1]}})
@@ -144,12 +147,15 @@ class Rights(Case):
         daemon, tokens = self.secured_daemon("reader shop read\nwriter shop write\n", ["reader", "writer"])
 
         def status(name, method, body=None, keyspace="shop"):
-            return daemon.ask(method, "/v1/documents", body, token=tokens.get(name), keyspace=keyspace, key="k").status
+            token = tokens.get(name)
+            return daemon.ask(method, "/v1/documents", body, token=token, keyspace=keyspace, key="k").status
 
-        self.assertEqual([status(name, "PUT", {}) for name in ("nobody", "reader", "writer")], [401, 403, 200])
+        names = ("nobody", "reader", "writer")
+        self.assertEqual([status(name, "PUT", {}) for name in names], [401, 403, 200])
         self.assertEqual([status("reader", method) for method in ("GET", "PATCH", "DELETE")], [200, 403, 403])
         self.assertEqual(status("reader", "GET", keyspace="payroll"), 403)
-        self.assertEqual([status("writer", "PUT", body) for body in ("1" + " " * 15_000_000, "2")], [200, 429])
+        large = "1" + " " * 15_000_000
+        self.assertEqual([status("writer", "PUT", body) for body in (large, "2")], [200, 429])
 
 
 class OtherResources(DocumentCase):
@@ -208,7 +214,8 @@ class OtherResources(DocumentCase):
         self.daemon.update(*({"document": "k", "pointer": pointer} | edit for pointer, edit in edits))
         after = {"lines": [{"n": 10**30 + 1}, "tea"], "note": "hot tea!", "likes": 3, "paid": True}
         self.assertEqual((self.get(), self.get(pointer="/note", spans="")), (after, {"spans": [bold]}))
-        for wrong in ({"erase": "/note"}, {"put": 1, "merge": 1}, {"make": "set"}, {"insert": 1}, {"add": 10**30 + 1}):
+        malformed = [{"erase": "/note"}, {"put": 1, "merge": 1}, {"make": "set"}, {"insert": 1}]
+        for wrong in (*malformed, {"add": 10**30 + 1}):
             answer = self.daemon.ask("POST", "/v1/update", [{"erase": "k"}, {"document": "k"} | wrong])
             self.assertRefused(answer, 400, "invalid_argument")
         self.assertEqual(self.get(), after)
@@ -216,7 +223,8 @@ class OtherResources(DocumentCase):
     def test_an_event_has_the_patch(self):
         self.put({"a": 1, "b": 2})
         watch = self.spawn("syncline", "--data", "a", "watch", "shop", "--json")
-        self.assertEqual(json.loads(read_line(watch))["keys"], {"k": {"type": "document", "value": {"a": 1, "b": 2}}})
+        snapshot = json.loads(read_line(watch))
+        self.assertEqual(snapshot["keys"], {"k": {"type": "document", "value": {"a": 1, "b": 2}}})
         self.put(str(10**30 + 1), pointer="/a")
         event = json.loads(read_line(watch))
         self.assertEqual(event["keys"]["k"]["value"], {"a": 10**30 + 1, "b": 2})
@@ -255,7 +263,8 @@ class Commands(DocumentCase):
     def test_files_and_input_may_come_from_any_editor(self):
         value = {"name": "Zoë 😀", "lines": "a\u2028b\r\n"}
         for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"):
-            Path("saved.json").write_text(json.dumps(value, ensure_ascii=False, indent=1), encoding, newline="\r\n")
+            text = json.dumps(value, ensure_ascii=False, indent=1)
+            Path("saved.json").write_text(text, encoding, newline="\r\n")
             self.doc("put", f"file {encoding}", "--file", "saved.json")
             words = ["syncline", "--data", "a", "doc", "put", "shop", encoding]
             subprocess.run(words, input=Path("saved.json").read_bytes(), check=True, timeout=PATIENCE)
