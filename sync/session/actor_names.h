@@ -108,8 +108,13 @@ class ActorNames {
   LocalVersion unnamed_of_peer(const LinkVersion& peer) const;
   // Returns whether the peer's whole version is known.
   bool knows_peer() const { return theirs_whole_; }
-  // Notes that the peer's whole version became known in another way. The peer names what it changes later.
-  void set_knows_peer() { theirs_whole_ = true; }
+  // Returns the number of the peer's newest sum over the actors that it didn't name.
+  std::uint32_t statement_of_peer() const { return their_statement_; }
+  // Notes that the peer's whole version became known in another way, as it was while `statement` was its
+  // newest. The peer names what it changes later, unless it has made another statement since.
+  void set_knows_peer(std::uint32_t statement) {
+    theirs_whole_ = theirs_whole_ || statement == their_statement_;
+  }
   void ask_for_more() { more_due_ = true; }
 
   struct Heard {

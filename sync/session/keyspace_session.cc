@@ -239,7 +239,7 @@ Result<void> KeyspaceSession::merge_pass(Time now) {
     meet_strangers();
     // The peer has everything in the pass.
     gate_.learn({merge->version, {}});
-    keyspace_.names.set_knows_peer();
+    keyspace_.names.set_knows_peer(merge->statement);
     peer_.learn_digests(merge->digests);
     peer_.complete();
     status_.acknowledge_pass();

@@ -238,6 +238,7 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
   if (!added) give_up(PassSlot::Chunks::drop);
   if (!added || !chunk.closing) return added;
   prints_ = gate_.take_prints();
+  statement_ = keyspace_.names.statement_of_peer();
   state_ = current.merge != nullptr ? State::slicing : State::merging;
   return {};
 }
@@ -286,7 +287,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   if (whole->basis != nullptr) ++link_.metrics.digest_passes_in;
   needs_.set_merged();
   slot().drop_parked();
-  return Merge{Merge::Outcome::merged, whole->version(), whole->digests};
+  return Merge{Merge::Outcome::merged, whole->version(), whole->digests, statement_};
 }
 
 void PassReceiver::end_adoption(bool took_pass) {

@@ -44,6 +44,7 @@ class PassReceiver {
     Outcome outcome = Outcome::merged;
     LocalVersion version;  // If merged, what the peer had...
     DigestPair digests;    // ...and its digests.
+    std::uint32_t statement = 0;  // ActorNames::statement_of_peer() at the closing chunk.
   };
 
   PassReceiver(LinkedKeyspace& keyspace, const PeerKnowledge& peer, StatusSender& status, OwnWorkGate& gate)
@@ -140,6 +141,7 @@ class PassReceiver {
   std::uint32_t chunks_ = 0;           // How many chunks came for it.
   std::uint64_t salt_ = 0;             // Key of the hashes in a digest pass.
   std::vector<Prints::Known> prints_;  // What the peer offered with the closing chunk.
+  std::uint32_t statement_ = 0;        // The peer's statement then. It may make others during the slices.
 };
 
 }  // namespace syncline
