@@ -72,6 +72,43 @@ TEST_F(Seeding, ErasedDefaultsOfEachTypeStayErased) {
   EXPECT_EQ(must(bobs.to_json()), erased);
 }
 
+void write_settings(Update& tx) {
+  tx.doc("settings")
+      .put(R"({"theme":"light","folders":[{"id":1,"name":"Inbox"},"Today"],"note":"Hi","runs":0})");
+  tx.doc("settings").at("/note").text();
+  tx.doc("settings").at("/runs").counter();
+}
+
+TEST_F(Seeding, EditsOfAllDevicesLandInOneDocument) {
+  for (Keyspace* const shop : {&adas, &bobs}) {
+    must(shop->seed(write_settings));
+    must(shop->update([](Update& tx) {
+      tx.doc("settings").at("/folders").push_back("true");
+      tx.doc("settings").at("/note").text().insert(2, "!");
+      tx.doc("settings").at("/runs").counter().add(1);
+    }));
+  }
+  must(adas.update([](Update& tx) { tx.doc("settings").merge(R"({"theme":null})"); }));
+  ASSERT_TRUE(Wire(clock, ada, bob).sync());
+  EXPECT_EQ(must(bobs.doc("settings").json()),
+            R"({"folders":[{"id":1,"name":"Inbox"},"Today",true,true],"note":"Hi!!","runs":2})");
+}
+
+TEST_F(Seeding, OfTwoSeedsOfAnArrayOneWinsWhole) {
+  must(adas.seed([](Update& tx) { tx.doc("d").put(R"({"a":["x","y"],"b":1})"); }));
+  must(adas.seed([](Update& tx) { tx.doc("d").put(R"({"a":["x","y"],"c":2})"); }));
+  EXPECT_EQ(must(adas.doc("d").json()), R"({"a":["x","y"],"b":1,"c":2})");
+}
+
+// If a type writes other rows for the same calls, the defaults of every app double with its next upgrade.
+TEST_F(Seeding, IdsAreTheSameInEveryRelease) {
+  const auto id_of = [&](absl::FunctionRef<void(Update&)> write) {
+    return to_string(must(adas.seed(write)).entries().at(0).first);
+  };
+  EXPECT_EQ(id_of(write_every_type), "977289d2c28dc1200aa9431173656564");
+  EXPECT_EQ(id_of(write_settings), "34adbcb15f0178591b8881f673656564");
+}
+
 TEST_F(Seeding, SeesAnEmptyKeyspaceAndLosesAgainstEarlierWrites) {
   must(adas.update([](Update& tx) { tx.reg("theme").set("dark"); }));
   must(adas.seed([](Update& tx) {
