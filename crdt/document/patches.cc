@@ -14,11 +14,16 @@ bool erases_nothing(const JsonNode& patch) {
   });
 }
 
+// Each copy can double a document, so a short patch could fill the memory.
+constexpr std::size_t copied_bytes_max = std::size_t{4} << 20;
+
 // One operation of a JSON Patch.
 class PatchOperation {
  public:
-  PatchOperation(Editor& editor, Steps root, const JsonNode& json, std::size_t number)
-      : editor_(editor), root_(root), json_(json), number_(number) {}
+  // `copied_bytes` counts what all operations of the patch copy or move.
+  PatchOperation(Editor& editor, Steps root, const JsonNode& json, std::size_t number,
+                 std::size_t& copied_bytes)
+      : editor_(editor), root_(root), json_(json), number_(number), copied_bytes_(copied_bytes) {}
 
   void apply() {
     const JsonNode* const op = json_.member("op");
@@ -51,7 +56,11 @@ class PatchOperation {
       return;
     }
     if (moves && move_in_array(*from, path)) return;
-    const auto value = editor_.parse(editor_.json(*from).value_or(""));
+    const std::string json = editor_.json(*from).value_or("");
+    copied_bytes_ += json.size();
+    if (copied_bytes_ > copied_bytes_max)
+      return editor_.refuse(Errc::too_large, *from, numbered("a patch copies or moves at most 4 MiB"));
+    const auto value = editor_.parse(json);
     if (value && moves) editor_.erase(*from);
     if (value) editor_.add(path, value->root());
   }
@@ -88,6 +97,7 @@ class PatchOperation {
   Steps root_;
   const JsonNode& json_;
   std::size_t number_;  // From 1 on.
+  std::size_t& copied_bytes_;
 };
 
 }  // namespace
@@ -108,8 +118,9 @@ void apply_merge_patch(Editor& editor, std::vector<std::string>& steps, const Js
 void apply_patch(Editor& editor, Steps steps, const JsonNode& patch) {
   if (!patch.is_array())
     return editor.refuse(Errc::invalid_argument, {}, "a JSON Patch is an array of operations");
+  std::size_t copied_bytes = 0;
   for (std::size_t at = 0; at < patch.children().size() && !editor.failed(); ++at)
-    PatchOperation(editor, steps, patch.children()[at], at + 1).apply();
+    PatchOperation(editor, steps, patch.children()[at], at + 1, copied_bytes).apply();
 }
 
 }  // namespace syncline::document

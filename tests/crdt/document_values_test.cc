@@ -186,6 +186,14 @@ TEST_F(DocumentValues, AFailedTestUndoesTheWholePatch) {
   EXPECT_EQ(doc().json(), R"({"n":10})");
 }
 
+TEST_F(DocumentValues, AShortPatchCantFillTheMemory) {
+  put("[\"" + std::string(500'000, 'x') + "\"]");
+  std::string patch = "[";
+  for (int i = 0; i < 40; ++i) patch += R"({"op":"copy","from":"","path":"/-"},)";
+  patch.back() = ']';
+  EXPECT_THAT(after([&](Writer& doc) { doc.patch(patch); }), HasSubstr("at most 4 MiB"));
+}
+
 TEST_F(DocumentValues, TextsAndCountersKeepTheirKind) {
   after([](Writer& doc) {
     doc.put(R"({"body":"hello","likes":2,"plain":"é!"})");
