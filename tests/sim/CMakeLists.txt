@@ -3,7 +3,9 @@ add_library(syncline_simulator STATIC EXCLUDE_FROM_ALL
   calm.cc calm.h
   chaos.cc
   damage.cc damage.h
+  defaults.cc defaults.h
   defects.cc defects.h
+  document_edits.cc document_edits.h
   inspector.cc inspector.h
   kept_data.cc kept_data.h
   liar.cc liar.h

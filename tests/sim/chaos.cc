@@ -3,6 +3,7 @@
 #include <iterator>
 #include <utility>
 
+#include "tests/sim/defaults.h"
 #include "tests/sim/sim_impl.h"
 
 namespace syncline::sim {
@@ -44,8 +45,13 @@ void Sim::Impl::write(std::uint32_t r) {
   if (disk != nullptr && run.dice.strikes(Fault::read_error)) disk->fail_read(own.between(1, 4));
   read_slowly(r);
   const std::uint64_t failed_before = disk != nullptr ? disk->reads_failed() : 0;
-  found(sim::operate(*machine.engine, *keyspace.state, machine.time(), r, run.shape.operations, disk, own,
-                     run.oracles.find(name)->second, keyspace.view, run.shape.is_loose()));
+  if (run.shape.operations.has_defaults && own.one_in(8)) {
+    found(seed_defaults(machine, *keyspace.state, own));
+    if (disk != nullptr) disk->fail_read(0);
+  } else {
+    found(sim::operate(*machine.engine, *keyspace.state, machine.time(), r, run.shape.operations, disk, own,
+                       run.oracles.find(name)->second, keyspace.view, run.shape.is_loose()));
+  }
   if (disk != nullptr && disk->reads_failed() != failed_before) run.reach(Mark::transaction_failed);
   if (const auto actor = machine.engine->own_actor(*keyspace.state)) {
     const auto before = std::exchange(keyspace.wrote_as, *actor);

@@ -17,8 +17,8 @@ TEST(SimulatedDevices, DoOnlyWhatAPolicyAllowsAndLoseNothing_R_SEC_3) {
     ASSERT_TRUE(sim.run()) << replay(options) << "\n" << *sim.violation();
     marks.add(sim.counts().marks);
   }
-  for (const Mark mark :
-       {Mark::name_revoked, Mark::greeting_refused, Mark::carrier_demoted, Mark::lie_told, Mark::lie_refused})
+  for (const Mark mark : {Mark::name_revoked, Mark::greeting_refused, Mark::carrier_demoted, Mark::lie_told,
+                          Mark::lie_refused, Mark::seed_made_again})
     EXPECT_GT(marks[mark], 0U) << name(mark) << " was never reached";
 }
 

@@ -7,6 +7,7 @@
 
 #include "sync/state/keyspace_state.h"
 #include "sync/state/replayed_leaves.h"
+#include "tests/sim/document_edits.h"
 #include "tests/sim/sequence_checks.h"
 
 namespace syncline::sim {
@@ -217,8 +218,10 @@ void Machine::check(bool thorough) {
     if (keyspace.state->is_showing_pass()) keyspace.view.mirror.forget();
     Oracle& oracle = run.oracles.find(name)->second;
     run.found(oracle.check(keyspace.view, *engine, *keyspace.state, thorough, run.shape.is_loose()));
-    if (thorough && !run.violation && run.shape.operations.has_sequences)
-      run.found(check_indexes(*engine, *keyspace.state));
+    if (!thorough || run.violation) continue;
+    const OperationLimits& written = run.shape.operations;
+    if (written.has_sequences || written.has_documents) run.found(check_indexes(*engine, *keyspace.state));
+    if (written.has_documents) run.found(check_record(*engine, *keyspace.state, run.shape.is_loose()));
   }
 }
 
@@ -237,8 +240,11 @@ void Machine::check_caps() {
   for (const auto& [name, keyspace] : keyspaces) {
     // The log keeps changes that aren't on disk yet, or that no peer has. Writers and hubs keep those that
     // only one hub has.
-    const bool may_exceed = (storage && !storage->waiting.empty()) || !keyspace.state->own_work.all_sent() ||
-                            run.shape.has_writers;
+    const RecentLog& log = keyspace.state->log;
+    const bool kept_seed =
+        log.begin() < log.end() && log[log.begin()].is_own() && keyspace.state->is_seed(log[log.begin()]);
+    const bool may_exceed = kept_seed || (storage && !storage->waiting.empty()) ||
+                            !keyspace.state->own_work.all_sent() || run.shape.has_writers;
     if (!may_exceed && engine->log_bytes(*keyspace.state) > run.shape.engine.log_bytes_max)
       run.found("the recent log is larger than its budget");
   }

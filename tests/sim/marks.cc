@@ -54,6 +54,8 @@ constexpr const char* mark_names[] = {
     "lie_told",
     "lie_refused",
     "divergence_repaired",
+    "seed_repeated",
+    "seed_made_again",
     "hub_lost",
     "name_revoked",
     "greeting_refused",

@@ -57,6 +57,8 @@ enum class Mark : std::uint8_t {
   lie_told,             // A peer sent false data.
   lie_refused,          // A session ended because of false data.
   divergence_repaired,  // Equal versions with unequal states were found, and repaired in the end.
+  seed_repeated,        // A machine seeded defaults that it had already.
+  seed_made_again,      // A machine made a seed that was made before, without having it.
   hub_lost,             // A hub was lost for good.
   name_revoked,         // A hub heard that a name is revoked for good.
   greeting_refused,     // A hub refused a device without any access.

@@ -6,14 +6,12 @@
 
 #include "crdt/key_logic.h"
 #include "crdt/reading.h"
+#include "tests/sim/document_edits.h"
 #include "tests/sim/sequence_edits.h"
 
 namespace syncline::sim {
 namespace {
 
-std::string some_key(const OperationLimits& limits, Rng& rng) {
-  return "k" + std::to_string(rng.below(limits.keys));
-}
 std::string some_element(Rng& rng) { return Value(static_cast<std::int64_t>(rng.below(3))).to_bytes(); }
 std::string some_field(Rng& rng) { return std::string(1, static_cast<char>('f' + rng.below(2))); }
 // Call these functions before a call that needs two results. Compilers evaluate arguments in different
@@ -110,8 +108,8 @@ Promise write(Transaction& tx, const OperationLimits& limits, Rng& rng) {
       return {};
     }
     case 22:
-      bounded_add(tx, "bounded", 3);
-      bounded_spend(tx, "bounded", static_cast<std::int64_t>(rng.between(1, 3)));
+      bounded_add(tx, bounded_key, 3);
+      bounded_spend(tx, bounded_key, static_cast<std::int64_t>(rng.between(1, 3)));
       return {};
     case 23: {
       const std::string child = child_path(key, Type::or_map, some_field(rng));
@@ -139,16 +137,21 @@ Promise write(Transaction& tx, const OperationLimits& limits, Rng& rng) {
 }
 
 // Makes all writes of a transaction. Returns the promise of the last one.
-Promise write_some(Transaction& tx, SequenceEdits& edits, const OperationLimits& limits, Rng& rng) {
+Promise write_some(Transaction& tx, SequenceEdits& edits, DocumentEdits& documents,
+                   const OperationLimits& limits, Rng& rng) {
   if (limits.has_sequences && rng.one_in(50)) return edits.collect(some_key(limits, rng)), Promise();
   const auto write_one = [&] {
     if (limits.has_sequences && rng.one_in(3)) return edits.write(some_key(limits, rng)), Promise();
+    if (limits.has_documents && rng.one_in(2)) return documents.write(some_key(limits, rng)), Promise();
     return write(tx, limits, rng);
   };
   Promise promise = write_one();
   for (std::uint64_t more = rng.one_in(3) ? rng.between(1, 2) : 0; more != 0; --more) promise = write_one();
   return promise;
 }
+
+// A place inside a value that is only written as a whole, such as a point, can't become a text or a counter.
+bool may_refuse_a_document(Errc code) { return code == Errc::storage || code == Errc::unsupported; }
 
 Finding check_promise(const Promise& promise, const EngineReader& reader) {
   switch (promise.kind) {
@@ -173,6 +176,12 @@ Finding check_promise(const Promise& promise, const EngineReader& reader) {
 
 }  // namespace
 
+std::string some_key(const OperationLimits& limits, Rng& rng) {
+  return "k" + std::to_string(rng.below(limits.keys));
+}
+
+void write_plain_type(Transaction& tx, const OperationLimits& limits, Rng& rng) { write(tx, limits, rng); }
+
 Finding operate(Engine& engine, KeyspaceState& keyspace, Time now, std::uint32_t replica,
                 const OperationLimits& limits, Disk* disk, Rng& rng, Oracle& oracle, Oracle::View& view,
                 bool loose) {
@@ -184,7 +193,9 @@ Finding operate(Engine& engine, KeyspaceState& keyspace, Time now, std::uint32_t
   NotingTransaction tx(engine.begin(keyspace, now));
   const ActorId self = tx.self();
   SequenceEdits edits(tx, rng, loose);
-  const Promise promise = write_some(tx, edits, limits, rng);
+  DocumentEdits documents(tx, rng, loose);
+  const Promise promise = write_some(tx, edits, documents, limits, rng);
+  if (!documents.finding().empty()) return documents.finding();
   if (loose)
     set_insert(tx, Type::g_set, journal_key, Value(static_cast<std::int64_t>(rng.next() >> 2)).to_bytes());
   if (rng.one_in(50)) {
@@ -200,7 +211,8 @@ Finding operate(Engine& engine, KeyspaceState& keyspace, Time now, std::uint32_t
   if (!token) {
     if (token.error().code == Errc::damaged && !engine.lost_leaves(keyspace).empty())
       return engine.version(keyspace) == before ? Finding() : "a failed transaction grew the version";
-    const bool edit_was_refused = edits.has_failed() && token.error().code == Errc::invalid_argument;
+    const bool edit_was_refused = (edits.has_failed() && token.error().code == Errc::invalid_argument) ||
+                                  (documents.has_failed() && !may_refuse_a_document(token.error().code));
     if (edit_was_refused || (!fails && token.error().code != Errc::storage))
       return "a sound transaction failed: " + to_string(token.error());
     return nothing_happened() ? edits.check(engine, keyspace)

@@ -17,6 +17,8 @@ inline constexpr Type made_up_type{77};
 
 // If dots may be used twice, each change adds a number to this set. Nothing is removed from it.
 inline constexpr std::string_view journal_key = "journal";
+// The key of the only bounded counter.
+inline constexpr std::string_view bounded_key = "bounded";
 
 // Reads an engine's leaves for the functions of the data types.
 class EngineReader {
@@ -54,7 +56,14 @@ struct OperationLimits {
   std::uint64_t keys = 2;
   std::size_t value_bytes_max = 40;
   bool has_sequences = false;  // Some writes edit texts and lists.
+  bool has_documents = false;  // Some writes edit documents.
+  bool has_defaults = false;   // Some writes are seeds; see defaults.h.
 };
+
+// Returns one of the keys that most writes use.
+std::string some_key(const OperationLimits& limits, Rng& rng);
+// Makes one write of a type other than a text, a list or a document. It may fail the transaction.
+void write_plain_type(Transaction& tx, const OperationLimits& limits, Rng& rng);
 
 // Commits a transaction with one to three writes, and checks that they can be read. Some transactions are
 // abandoned or fail; these must leave nothing behind. Returns what is wrong, or nothing.

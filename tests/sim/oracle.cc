@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/rng.h"
+#include "sync/seed.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline::sim {
@@ -142,6 +143,28 @@ Finding Oracle::add_change(std::uint32_t replica, const ActorId& self, const Vie
   }
   actor.changes.push_back(std::move(change));
   return {};
+}
+
+bool Oracle::add_seed(const Seed& seed, bool loose) {
+  if (index_.contains(seed.actor())) return false;
+  Actor actor{.id = seed.actor(), .closed = true};
+  for (const RowView& row : seed.rows()) {
+    for (DotRun run{{actor.id, actor.rows.size() + 1}, {row.stamp, row.payload}, row.count}; run.count > 0;) {
+      const DotRun one = run.take(1);
+      const std::uint64_t hash = hash_live(hash_bytes(row.leaf), one.dot, row.stamp, one.payload.bytes);
+      actor.rows.push_back(
+          {std::string(row.leaf), {}, row.has_payload, row.stamp, std::string(one.payload.bytes), hash});
+      if (loose) made_.insert(hash);
+    }
+    bytes_made_ += row.leaf.size() + row.payload.size();
+  }
+  if (loose) return true;
+  ++changes_made_;
+  rows_ += actor.rows.size();
+  actor.changes.push_back({.first = 1, .last = actor.rows.size()});
+  index_.emplace(actor.id, static_cast<std::uint32_t>(actors_.size()));
+  actors_.push_back(std::move(actor));
+  return true;
 }
 
 void Oracle::note_made(const ActorId& self, std::uint64_t before, std::uint64_t last,

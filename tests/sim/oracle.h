@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -54,6 +55,9 @@ class Oracle {
   // of `pages` (see NotingTransaction), and then one for each other leaf.
   Finding add_change(std::uint32_t replica, const ActorId& self, const View& before, const Version& after,
                      const std::vector<std::string>& pages, const std::vector<LeafChange>& leaves);
+  // Records a seed that a replica has applied. Returns false if it was recorded before. It belongs to no
+  // replica, and must stay only while one has it. If `loose`, only notes its payloads.
+  bool add_seed(const Seed& seed, bool loose);
   // Records a change when dots may be used twice. Only notes which payloads were written.
   void note_made(const ActorId& self, std::uint64_t before, std::uint64_t last,
                  const std::vector<LeafChange>& leaves);
@@ -103,8 +107,8 @@ class Oracle {
   };
   struct Actor {
     ActorId id;
-    std::uint32_t replica = 0;
-    bool closed = false;      // Its replica went back to its disk since.
+    std::optional<std::uint32_t> replica;  // Empty for a seed.
+    bool closed = false;                   // It is a seed, or its replica went back to its disk since.
     bool may_return = false;  // After a clean restart.
     std::uint64_t kept = 0;   // For a closed actor: how many of its rows still exist.
     std::vector<Row> rows;

@@ -155,6 +155,8 @@ Shape draw_shape(Rng& rng, const SimOptions& options) {
   shape.operations.keys = rng.between(1, 4);
   shape.operations.value_bytes_max = rng.pick(std::array<std::size_t, 3>{4, 40, 3'000});
   shape.operations.has_sequences = writes_sequences(options.seed);
+  shape.operations.has_documents = defect == Defect::none && writes_documents(options.seed);
+  shape.operations.has_defaults = defect == Defect::none && seeds_defaults(options.seed);
   shape.engine.log_bytes_max = rng.pick(std::array<std::size_t, 4>{0, 1'000, 8'000, 64 << 20});
   shape.engine.early_bytes_max = rng.pick(std::array<std::size_t, 3>{0, 1'000, 4 << 20});
   shape.session.chunk_bytes = rng.pick(std::array<std::size_t, 3>{1, 200, 128 * 1024});

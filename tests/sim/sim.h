@@ -43,6 +43,9 @@ struct SimOptions {
 
 // Returns whether the machines also edit texts and lists in the run with this seed.
 constexpr bool writes_sequences(std::uint64_t seed) { return seed % 3 == 0; }
+// Return whether they edit documents, and whether they seed defaults, unless the run has a planted defect.
+constexpr bool writes_documents(std::uint64_t seed) { return seed % 3 == 2; }
+constexpr bool seeds_defaults(std::uint64_t seed) { return seed % 2 == 0; }
 
 // Counts events, to measure speed and to check that runs reach what they should.
 struct SimCounts {

@@ -54,7 +54,8 @@ TEST_P(Simulation, ConvergesThroughChaos_R_AE_3) {
   for (std::uint64_t i = 0; i < seeds; ++i) {
     SimOptions options{.seed = GetParam() * seeds + i + 1,
                        .events = test_scale() == Scale::deep ? 20'000U : 10'000U};
-    if (writes_sequences(options.seed)) options.events /= 2;  // Each event takes twice as long.
+    // Each event takes twice as long.
+    if (writes_sequences(options.seed) || writes_documents(options.seed)) options.events /= 2;
     Sim sim(options);
     const bool held = sim.run();
     total.add(sim.counts());
@@ -101,6 +102,22 @@ TEST(SimulationRun, TextsAndListsSurviveLiesAndMovesToAFreshActor) {
     }
     EXPECT_GT(marks[Mark::sequence_moved], 0U) << name(fault.first);
   }
+}
+
+// Few seeds draw documents, defaults and one of these faults.
+TEST(SimulationRun, DocumentsAndDefaultsSurviveLiesAndMovesToAFreshActor) {
+  Marks marks;
+  for (const auto& fault : {std::pair<Fault, std::uint64_t>(Fault::lie, 1), {Fault::resume, 50}}) {
+    for (std::uint64_t seed = 1; seed <= 36; ++seed) {
+      if (!writes_documents(seed) || !seeds_defaults(seed)) continue;
+      const SimOptions options{.seed = seed, .events = 2'000, .with = {fault}};
+      Sim sim(options);
+      ASSERT_TRUE(sim.run()) << describe(sim, options);
+      marks.add(sim.counts().marks);
+    }
+  }
+  for (const Mark mark : {Mark::lie_told, Mark::work_moved, Mark::seed_repeated})
+    EXPECT_GT(marks[mark], 0U) << name(mark);
 }
 
 // Leaves out snapshots, because they can take away the only other copy of the leaf.
