@@ -145,6 +145,14 @@ void measure_records() {
   run.edit(fields, "items");
 }
 
+// Automerge gets only so many records, which then fit into the processor's cache.
+void measure_few_records() {
+  constexpr std::size_t few = 1'000;
+  DocumentRun run("few_records", orders(few));
+  run.put();
+  run.read(order_count / few);
+}
+
 void measure_geo(std::string_view variant, std::size_t features) {
   DocumentRun run(variant, {districts(features)});
   run.put();
@@ -176,6 +184,7 @@ int run_document_command(const std::vector<std::string>& words) {
   const std::string command = words.empty() ? "" : words.front();
   if (command == "records") {
     measure_records();
+    measure_few_records();
   } else if (command == "geo") {
     measure_geo("geo", feature_count);
     measure_geo("small_geo", 1);

@@ -98,6 +98,11 @@ void print_speed(const DocumentFigures& figures, const char* variant, const char
 void print_targets(const DocumentFigures& figures) {
   for (const char* variant : {"records", "geo"})
     for (const char* phase : {"put", "edit", "read"}) print_speed(figures, variant, phase);
+  if (figures.has("automerge", "records")) {
+    const double few = figures.micros("syncline", "few_records", "read");
+    fmt::print("records, read, with as few records as automerge: {:.2f} microseconds, {:.2f} times as fast\n",
+               few, figures.micros("automerge", "records", "read") / few);
+  }
   const double growth =
       figures.micros("syncline", "geo", "edit") / figures.micros("syncline", "small_geo", "edit");
   fmt::print("an edit by pointer in 1 MB: {:.2f} times as long as in 1 kB (must 3, aim 1): {}\n", growth,
