@@ -33,6 +33,7 @@ class JsonWriter {
  private:
   // Writes `json` to the object at this place that it fits, or to a new object of the most common type.
   void write(Place place, const Json& json) {
+    const std::vector<Type> there = types_at(transaction_, place);
     std::vector<std::pair<Type, const Json*>> objects;
     if (json.is_object() && json.size() == 1 && json.begin().key() == "$types") {
       for (const auto& [name, inner] : json.begin()->items()) {
@@ -40,49 +41,53 @@ class JsonWriter {
         if (!type) return fail(place, "a type that isn't known here: " + name);
         objects.emplace_back(*type, &inner);
       }
-    } else if (const auto type = type_for(place, json)) {
+    } else if (const auto type = type_for(place, json, there)) {
       objects.emplace_back(*type, &json);
-      if (mode_ == JsonWrite::patch) remove_other_shapes(place, *type, json);
+      if (mode_ == JsonWrite::patch) remove_other_shapes(place, *type, json, there);
     } else {
       return refuse_number(place, json);
     }
-    for (const Type there : replaces() ? types_at(transaction_, place) : std::vector<Type>()) {
-      const auto is_there = [&](const auto& object) { return object.first == there; };
-      if (std::none_of(objects.begin(), objects.end(), is_there)) erase_object(transaction_, place, there);
+    for (const Type other : there) {
+      const auto is_other = [&](const auto& object) { return object.first == other; };
+      if (replaces() && std::none_of(objects.begin(), objects.end(), is_other))
+        erase_object(transaction_, place, other);
     }
     for (const auto& [type, inner] : objects) write_object(place, type, *inner);
   }
 
   // Removes what would otherwise stay beside a new object. An empty array or object adds nothing.
-  void remove_other_shapes(Place place, Type type, const Json& json) {
+  void remove_other_shapes(Place place, Type type, const Json& json, const std::vector<Type>& there) {
     if (json.is_structured() && json.empty()) return;
-    const std::vector<Type> there = types_at(transaction_, place);
     if (std::find(there.begin(), there.end(), type) != there.end()) return;
     for (const Type other : there) erase_object(transaction_, place, other);
   }
 
-  std::optional<Type> type_for(Place place, const Json& json) {
-    if (is_document(place, json)) return Type::document;
-    if (value_from(json)) return type_there(place, Shape::scalar).value_or(Type::lww_register);
-    if (json.is_array() && object_exists(transaction_, place, Type::list)) return Type::list;
-    if (json.is_array()) return type_there(place, Shape::elements).value_or(Type::or_set);
+  std::optional<Type> type_for(Place place, const Json& json, const std::vector<Type>& there) {
+    const auto with_shape = [&there](Shape shape) {
+      const auto found =
+          std::find_if(there.begin(), there.end(), [shape](Type type) { return shape_of(type) == shape; });
+      return found != there.end() ? std::optional(*found) : std::nullopt;
+    };
+    if (is_document(place, json, there)) return Type::document;
+    if (value_from(json)) return with_shape(Shape::scalar).value_or(Type::lww_register);
+    if (json.is_array() && with_shape(Shape::items)) return Type::list;
+    if (json.is_array()) return with_shape(Shape::elements).value_or(Type::or_set);
     if (!json.is_object()) return std::nullopt;
-    if (const auto map = type_there(place, Shape::children)) return map;
-    return type_there(place, Shape::fields).value_or(Type::or_map);
+    if (const auto map = with_shape(Shape::children)) return map;
+    return with_shape(Shape::fields).value_or(Type::or_map);
   }
 
   // Untyped JSON goes to a document that is alone at its place. Only a key, not a child of a map, becomes a
   // new one.
-  bool is_document(Place place, const Json& json) {
-    if (object_exists(transaction_, place, Type::document)) return types_at(transaction_, place).size() == 1;
-    return path_depth(place.path()) == 0 && needs_document(json, place, transaction_.leaf_limits()) &&
-           types_at(transaction_, place).empty();
+  bool is_document(Place place, const Json& json, const std::vector<Type>& there) {
+    if (!there.empty()) return there.size() == 1 && there.front() == Type::document;
+    return path_depth(place.path()) == 0 && needs_document(json, place, transaction_.leaf_limits());
   }
 
   void write_document(Place place, const Json& json) {
     DocumentWriter document(WriteHome(transaction_, place));
-    mode_ == JsonWrite::patch&& document.exists() ? document.merge(dump_json(json))
-                                                  : document.put(dump_json(json));
+    const bool merges = mode_ == JsonWrite::patch && document.exists();
+    merges ? document.merge(dump_json(json)) : document.put(dump_json(json));
   }
 
   void write_object(Place place, Type type, const Json& json) {
@@ -269,12 +274,6 @@ class JsonWriter {
   void refuse_number(Place place, const Json& json) {
     const auto checked = check_integers(dump_json(json));
     fail(place, checked ? "a number of more than 64 bits" : checked.error().detail);
-  }
-
-  std::optional<Type> type_there(Place place, Shape shape) {
-    for (const Type type : types_at(transaction_, place))
-      if (is_known(type) && shape_of(type) == shape) return type;
-    return std::nullopt;
   }
 
   void fail(Place place, const std::string& why, Errc code = Errc::invalid_argument) {

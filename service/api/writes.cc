@@ -13,8 +13,8 @@ constexpr std::size_t once_bytes_max = 128;
 Keyspace keyspace_to_write(const Call& call, const Operations& operations) {
   Daemon& daemon = call.daemon;
   const std::string name = call.required("keyspace");
-  if (is_agreed(name) || operations.expects_a_key() || daemon.replica.find_keyspace(name))
-    return call.keyspace();
+  if (is_agreed(name) || operations.expects_a_key()) return call.keyspace();
+  if (auto found = daemon.replica.find_keyspace(name)) return std::move(*found);
   Keyspace keyspace = daemon.replica.keyspace(name);
   daemon.journals.handle_created(name);
   return keyspace;
@@ -75,10 +75,10 @@ void admit(const Call& call) {
   // The router judged the header, but a caller can take days to send the body.
   if (!daemon.gate.watch(call.caller)())
     throw Refusal(Errc::denied, "the token or its access has changed meanwhile: try again");
+  if (call.caller.may(Access::carry, name)) return;
   const bool creates = !is_agreed(name) && !daemon.replica.find_keyspace(name);
-  if (!call.caller.may(Access::carry, name))
-    daemon.quotas.take_write(call.caller.proof.name, call.request.body.size(), creates,
-                             daemon.replica.now().monotonic);
+  daemon.quotas.take_write(call.caller.proof.name, call.request.body.size(), creates,
+                           daemon.replica.now().monotonic);
 }
 
 Operations conditions_of(const Call& call, const std::string& key) {
