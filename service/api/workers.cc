@@ -6,13 +6,14 @@
 namespace syncline::service {
 
 bool Workers::run(std::function<void()> job) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (stops_ || jobs_ == jobs_max_) {
     ++refused_;
     return false;
   }
   waiting_.push_back(std::move(job));
   if (threads_.size() < std::min(++jobs_, threads_max_)) threads_.emplace_back([this] { work(); });
+  lock.unlock();  // Otherwise the worker would wake up only to wait for the lock.
   changed_.notify_one();
   return true;
 }
