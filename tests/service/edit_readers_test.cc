@@ -140,7 +140,7 @@ TEST_F(EditReaders, AReaderOfEditsHoldsOnlyStatesThatTheKeyspaceHad) {
     if (kind < 10 && step < 599) continue;
     for (const Json& event : receive(*reader)) {
       apply(event, held);
-      edited += event["keys"].empty() ? 1 : 0;
+      edited += event["keys"].empty() ? 1U : 0U;
       ASSERT_TRUE(event.contains("more") || states.contains(held.dump())) << "step " << step << ": " << event;
     }
   }
