@@ -3,6 +3,18 @@
 #include <utility>
 
 namespace syncline {
+namespace {
+
+// Returns whether the peer has acknowledged our version since it sent its digests. If our digests then reach
+// the peer, it finds them equal and has no reason to send new ones.
+bool are_digests_outdated(const PeerKnowledge& peer, const KeyspaceState& state) {
+  const LocalVersion& ours = state.persisted_version();
+  const LinkVersion& theirs = peer.version();
+  return peer.digests()->context != state.persisted_digests().context && theirs.known.includes(ours) &&
+         ours.includes(theirs.known) && LocalVersion().includes(theirs.strangers);
+}
+
+}  // namespace
 
 bool StatusSender::send(Time now) {
   acks_.resume([this](std::uint32_t actor) { return has_all_of(actor); });
@@ -87,7 +99,8 @@ bool StatusSender::handle_digests() { return std::exchange(awaits_answer_, false
 
 void StatusSender::handle_unequal_tick(bool answers_come) {
   // If the peer couldn't read our sum, it may wait for a pass. But a hub takes no pass from a device.
-  const bool both_know = peer_.digests() && keyspace_.names.peer_knows_all();
+  const bool both_know =
+      peer_.digests() && keyspace_.names.peer_knows_all() && !are_digests_outdated(peer_, keyspace_.state);
   // If our status was sent and the peer's is known or on its way, both sides know what is missing.
   if (told() == Told::this_pair && (both_know || (awaits_answer_ && answers_come))) return;
   request(Reason::ask);
