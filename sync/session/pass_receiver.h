@@ -42,8 +42,8 @@ class PassReceiver {
       incomplete,  // A digest pass missed a difference. Another pass is planned.
     };
     Outcome outcome = Outcome::merged;
-    LocalVersion version;  // If merged, what the peer had...
-    DigestPair digests;    // ...and its digests.
+    LocalVersion version;         // If merged, what the peer had...
+    DigestPair digests;           // ...and its digests.
     std::uint32_t statement = 0;  // ActorNames::statement_of_peer() at the closing chunk.
   };
 
