@@ -247,6 +247,7 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
 bool PassReceiver::can_slice() const { return state() == State::slicing && gate_.may_merge(); }
 
 Result<void> PassReceiver::merge_slice(Time now) {
+  next_slice_ = now.monotonic + Millis{1};  // Also if it can't be done: the gate may open in this very call.
   if (!can_slice()) return {};
   slot().renew(ticket_, now.monotonic);
   const auto is_ready = link_.core.merge_slice(pass());
@@ -330,7 +331,7 @@ void PassReceiver::let_others_ask(Millis now) {
 // ---- schedule ----
 
 PassReceiver::Millis PassReceiver::due(bool is_apart) const {
-  if (can_slice()) return slot().renewed_at(ticket_) + Millis{1};
+  if (can_slice()) return std::max(next_slice_, slot().renewed_at(ticket_) + Millis{1});
   if (!is_idle()) return slot().expires_at(ticket_);
   if (!keyspace_.names.peer_knows_all() || !gate_.may_merge()) return Agenda::never;
   Millis next = needs_.pass_at(link_.options.pass_grace).value_or(Agenda::never);

@@ -142,6 +142,7 @@ class PassReceiver {
   std::uint64_t salt_ = 0;             // Key of the hashes in a digest pass.
   std::vector<Prints::Known> prints_;  // What the peer offered with the closing chunk.
   std::uint32_t statement_ = 0;        // The peer's statement then. It may make others during the slices.
+  Millis next_slice_{0};
 };
 
 }  // namespace syncline
