@@ -275,10 +275,10 @@ Result<void> KeyspaceSession::handle(const Proposal& proposal, Time) {
 
 void KeyspaceSession::handle_due(Time now) {
   meet_strangers();
+  merge_slice(now);  // First, because the last slice gives the others work.
+  if (link_.is_outdated()) return;
   status_.handle_due(now);
   cuts_.handle_due(now);
-  merge_slice(now);
-  if (link_.is_outdated()) return;
   receiver_.handle_due(now);
   sender_.handle_due(now);
   pusher_.tend_deliveries(now);
