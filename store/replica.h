@@ -264,7 +264,7 @@ class SYNCLINE_EXPORT Replica {
   // room for two copies. Fails with `invalid_argument` if `path` exists, and with `disk_full` or `storage`.
   Result<void> backup(const std::string& path);
   // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
-  // writes the file anew. Peers keep their own copies; docs/operations.md lists what else remains.
+  // rewrites the file. Peers keep their own copies; docs/operations.md lists what else remains.
   // Afterwards, older versions are `version_too_old`, and links may have to connect again.
   //
   // All other calls wait meanwhile. Needs room for two more copies of the data. Fails with `disk_full`,

@@ -1,4 +1,4 @@
-// Who follows which keys of one keyspace, so that its journal encodes only what a reader will get.
+// Tracks which keys of a keyspace have readers. The journal encodes changes only for these keys.
 //
 // Any thread may call it, also under the replica's lock.
 #pragma once

@@ -1,4 +1,4 @@
-// Writes the rows of a database anew, so that nothing else remains in its file.
+// Rewrites the rows of a database, so that nothing else remains in its file.
 //
 // SQLite leaves the bytes of deleted rows in free pages, between the rows of a page, and in the write-ahead
 // log. Its `secure_delete` misses the copies that remain when rows move to another page.

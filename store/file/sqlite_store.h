@@ -84,7 +84,7 @@ class SqliteStore final : public RecordStore {
   FileHealth health() const;
   FileHealth counts() const;  // Like health(), but without the number of pages and the list of leaves. O(1).
 
-  // Writes the file anew, and empties the write-ahead log, so that no deleted row remains (compacting.h).
+  // Rewrites the file, and empties the write-ahead log, so that no deleted row remains (compacting.h).
   Result<void> compact();
 
   // ---- for copies of the file ----

@@ -136,7 +136,7 @@ class LeafStore {
   // What a scan does at lost leaves. It fails at those that wait for repair, or at all whose stored record is
   // unreadable, or it leaves lost leaves out.
   enum class Lost { waiting_fail, unreadable_fail, left_out };
-  // Who reads: this replica's own users, or a peer. Peers see merged leaves only once the disk shows them.
+  // The kind of reader: a local caller or a peer. A peer sees merged leaves only after they are on disk.
   enum class For { users, peers };
   bool shows_merged(For reader) const;
   Result<void> scan_all(std::string_view from, Lost lost, Visit visit) const;
