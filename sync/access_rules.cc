@@ -43,6 +43,18 @@ Access AccessRules::of(std::string_view keyspace) const {
   return agreed == Access::none ? agreed : std::max(agreed, answer_about(keyspace));
 }
 
+bool AccessRules::allows_all_under(std::string_view prefix, Access access) const {
+  if (!is_limited_) return true;
+  const auto spans = [&](const Rule& rule) { return rule.keyspaces.ends_with('*') && rule.matches(prefix); };
+  const auto grants = [&](const Rule& rule) { return rule.access >= access && spans(rule); };
+  const auto shuts = [&](const Rule& rule) {
+    if (rule.access != Access::none || is_system(rule.keyspaces) || has_votes(rule.keyspaces)) return false;
+    return spans(rule) || rule.keyspaces.starts_with(prefix);
+  };
+  return !asks_ && std::any_of(rules_.begin(), rules_.end(), grants) &&
+         std::none_of(rules_.begin(), rules_.end(), shuts);
+}
+
 Access AccessRules::answer_about(std::string_view keyspace) const { return answers_.find(keyspace)->second; }
 
 AccessRules::Ruling AccessRules::ruling(std::string_view keyspace) const {

@@ -81,6 +81,9 @@ class SYNCLINE_EXPORT AccessRules {
   // The votes about an agreed keyspace have its access, unless a rule or an answer is about them. They are
   // shut if the keyspace is shut.
   Access of(std::string_view keyspace) const;
+  // Returns whether the peer has this access to every keyspace that begins with `prefix`, including future
+  // ones. System keyspaces and votes don't count.
+  bool allows_all_under(std::string_view prefix, Access access) const;
   // Like of(), but looks only at the rules, and treats system keyspaces like all others.
   Ruling ruling(std::string_view keyspace) const;
   bool is_limited() const { return is_limited_; }

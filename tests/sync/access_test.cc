@@ -359,6 +359,20 @@ TEST(Access, AWriterSendsOnlyItsOwn_R_SEC_3) {
   EXPECT_EQ(pushes, 1U);
 }
 
+TEST(AccessRules, AllowAllUnderAPrefixOnlyIfNoKeyspaceThereIsLeftOut) {
+  const auto allow_shops = [](std::vector<AccessRules::Rule> rules) {
+    return AccessRules(std::move(rules), {}).allows_all_under("shop/", Access::read);
+  };
+  EXPECT_TRUE(AccessRules().allows_all_under("shop/", Access::read));
+  EXPECT_TRUE(allow_shops({{"shop/*", Access::read}}));
+  EXPECT_TRUE(allow_shops({{"*", Access::write}, {"shop", Access::none}, {"staff/*", Access::none}}));
+  EXPECT_FALSE(allow_shops({{"shop/", Access::read}, {"shop/a*", Access::read}}));
+  for (const char* const shut : {"shop/", "shop/7", "shop/7*", "sh*", "*"})
+    EXPECT_FALSE(allow_shops({{"*", Access::read}, {shut, Access::none}})) << shut;
+  EXPECT_FALSE(AccessRules({{"*", Access::read}}, {}).allows_all_under("shop/", Access::write));
+  EXPECT_FALSE(AccessRules::answered({}).allows_all_under("", Access::read));
+}
+
 TEST(AccessRules, TakeTheGreatestAccessUnlessOneSaysNone_R_SEC_3) {
   const AccessRules rules({{"orders", Access::write},
                            {"ord*", Access::read},
