@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 
 #include "sync/agreed/names.h"
 #include "sync/engine.h"
@@ -43,7 +44,8 @@ class SeedHash {
     SHA256Final(hash.data(), &state_);
     ActorId id;
     for (std::size_t i = 0; i < id.bytes.size(); ++i) id.bytes[i] = std::max<std::uint8_t>(hash[i], 1);
-    std::copy(seed_mark.rbegin(), seed_mark.rend(), id.bytes.rbegin());
+    // Not by iterators: each unit has its own literal, and clang may take the two ends from different ones.
+    std::memcpy(id.bytes.data() + id.bytes.size() - seed_mark.size(), seed_mark.data(), seed_mark.size());
     return id;
   }
 
