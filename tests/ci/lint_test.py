@@ -55,6 +55,20 @@ class Lint(ScratchCase):
             self.assertRegex(output, f"{name}:.*{finding}")
         self.assertNotIn("untyped_test.py", output)
 
+    def test_sources_that_are_read_together_keep_their_own_findings(self):
+        names = [f"net/{letter}.cc" for letter in "abcde"]
+        self.write("CMakeLists.txt", f"{PROJECT}add_library(new {' '.join(names)})\n")
+        for name in names:
+            self.write(name, f"int {name[4]};\n")
+        self.assertEqual(self.must(".ci/lint"), "lint: 5 C++ and 0 Python files, clean\n")
+        self.write("net/b.cc", "int a;\n")
+        self.assertEqual(self.must(".ci/lint"), "lint: 5 C++ and 0 Python files, clean\n")
+        self.write("net/b.cc", "int b;\n")
+        self.write("net/d.cc", "int d;\n" + UNTIDY)
+        status, output = self.call(".ci/lint")
+        self.assertEqual(status, 1)
+        self.assertRegex(output, "net/d.cc:2:.*modernize-use-using")
+
     def test_checks_only_the_named_files(self):
         self.write("good.py", "NUMBER = 1\n")
         self.write("tests/bad.py", "import os\n")
