@@ -39,6 +39,7 @@ add_library(syncline_service STATIC
   api/reports.cc
   api/router.cc api/router.h
   api/seeding.cc api/seeding.h
+  api/small_writes.cc api/small_writes.h
   api/web_peer.cc
   api/workers.cc api/workers.h
   api/writes.cc api/writes.h

@@ -70,6 +70,7 @@ syncline_library(store UMBRELLA
     sequence_events.h
     untyped_json.cc
     update.cc
+    update_batch.h
     voting.cc
     watching.cc
     file/checked_files.cc

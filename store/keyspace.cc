@@ -7,6 +7,7 @@
 #include "store/document_events.h"
 #include "store/leaf_group.h"
 #include "store/replica_state.h"
+#include "store/update_batch.h"
 #include "sync/agreed/names.h"
 
 namespace syncline {
@@ -14,6 +15,8 @@ namespace {
 
 // Longer waits would overflow steady_clock.
 constexpr std::chrono::milliseconds longest_wait = std::chrono::hours(24 * 365);
+
+Result<Version> wrong_token() { return failure(Errc::invalid_argument, "a token has 1 to 256 bytes"); }
 
 Result<void> need_logs(ReplicaState& state) {
   if (state.mutex.is_inside()) return tl::unexpected(inside_error());
@@ -67,9 +70,7 @@ Result<Version> Keyspace::update(absl::FunctionRef<void(Update&)> write) {
   return this->write(nullptr, write);
 }
 Result<Version> Keyspace::update(std::string_view token, absl::FunctionRef<void(Update&)> write) {
-  if (token.empty() || token.size() > token_bytes_max) {
-    return failure(Errc::invalid_argument, "a token has 1 to 256 bytes");
-  }
+  if (token.empty() || token.size() > token_bytes_max) return wrong_token();
   return this->write(&token, write);
 }
 
@@ -136,11 +137,49 @@ Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::str
   return failure(Errc::invalid_argument, "only Keyspace::agree() writes to the votes of an agreed keyspace");
 }
 
+bool takes_updates(const ReplicaState& state, const KeyspaceSlot& slot) {
+  return !state.mutex.is_inside() && slot.name != members_keyspace && !has_votes(slot.name);
+}
+
+// Makes one update of a batch, and commits nothing.
+Result<Version> write_in_batch(ReplicaState& state, KeyspaceSlot& slot, const std::string_view* token,
+                               absl::FunctionRef<void(Update&)> write) {
+  if (token != nullptr && (token->empty() || token->size() > Keyspace::token_bytes_max)) return wrong_token();
+  if (!takes_updates(state, slot)) return refuse_write(state, slot);
+  if (state.find(slot) == nullptr) return tl::unexpected(slot.problem);
+  if (token != nullptr && state.writer.tokens().knows(slot.life, *token))
+    return state.engine->version(*slot.keyspace);
+  if (const auto refused = state.refusal()) return tl::unexpected(*refused);
+  return write_to(state, slot, token, write);
+}
+
 }  // namespace
 
+std::vector<Result<Version>> UpdateBatch::run(absl::FunctionRef<void()> before_waiting) const {
+  std::vector<Result<Version>> results;
+  if (entries_.empty()) {
+    before_waiting();
+    return results;
+  }
+  const std::shared_ptr<ReplicaState>& state = entries_.front().keyspace.state_;
+  SYNCLINE_ASSERT(!state->mutex.is_inside());
+  state->callers.announce();
+  Turn turn(state);
+  state->callers.arrive();
+  for (const Entry& entry : entries_) {
+    const std::string_view token = entry.token ? std::string_view(*entry.token) : std::string_view();
+    results.push_back(
+        write_in_batch(*turn, *entry.keyspace.slot_, entry.token ? &token : nullptr, entry.write));
+  }
+  before_waiting();
+  if (turn->closed()) return turn.finish(std::move(results));
+  if (const Result<void> stored = turn.finish_update(); !stored)
+    results.assign(results.size(), tl::unexpected(stored.error()));
+  return results;
+}
+
 Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef<void(Update&)> write) {
-  if (state_->mutex.is_inside() || slot_->name == members_keyspace || has_votes(slot_->name))
-    return refuse_write(*state_, *slot_);
+  if (!takes_updates(*state_, *slot_)) return refuse_write(*state_, *slot_);
   if (state_->has_store) state_->callers.announce();
   Turn turn(state_);
   if (token != nullptr || turn->has_store || slot_->keyspace == nullptr)

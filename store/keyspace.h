@@ -316,6 +316,7 @@ class SYNCLINE_EXPORT Keyspace {
  private:
   friend class Agreeing;
   friend class Replica;
+  friend class UpdateBatch;
   Keyspace(std::shared_ptr<ReplicaState> state, KeyspaceSlot& slot);
   template <class Fn>
   auto look(Fn&& fn) const;

@@ -4,6 +4,7 @@
 #include "service/api/daemon.h"
 #include "service/data/duration.h"
 #include "service/data/key_form.h"
+#include "service/data/operations.h"
 #include "service/data/refusal.h"
 #include "service/status/voters.h"
 #include "sync/agreed/names.h"
@@ -63,17 +64,18 @@ inline std::string digest_text(const Digest& digest) {
   return fmt::format("{:016x}{:016x}", digest.high, digest.low);
 }
 
-// The handlers, by the files that have them. router.cc says which request each one gets.
+// The handlers, by the files that have them. router.cc says which request each one gets. Those of writes
+// only return what to write.
 
 // documents.cc
 Response get_documents(Call& call);
-Response write_document(Call& call);
+Operations write_document(Call& call);
 // reads.cc
 Response get_data(Call& call);
 Response get_events(Call& call);
 // writes.cc
-Response write_key(Call& call);
-Response post_update(Call& call);
+Operations write_key(Call& call);
+Operations post_update(Call& call);
 Response post_hold(Call& call);
 Response delete_hold(Call& call);
 // reports.cc

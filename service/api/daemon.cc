@@ -69,7 +69,7 @@ void Daemon::stop() {
   server->stop();
   disk_workers.stop();
   read_workers.stop();
-  write_workers.stop();
+  small_writes.stop();
   journals.tick();
   waiting_workers.stop();
   key_workers.stop();

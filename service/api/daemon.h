@@ -4,6 +4,7 @@
 #include "service/access/gate.h"
 #include "service/access/write_quotas.h"
 #include "service/api/lent_leases.h"
+#include "service/api/small_writes.h"
 #include "service/api/workers.h"
 #include "service/events/journals.h"
 #include "service/http/server.h"
@@ -40,7 +41,7 @@ struct Daemon {
   // its release.
   Workers disk_workers{4, 1'024};
   Workers read_workers{4, 1'024};
-  Workers write_workers{128, 1'024};  // For small writes. Each waits for a commit, which they share.
+  SmallWrites small_writes;
   Workers waiting_workers{256, 256};
   Workers key_workers{256, 256};
 };

@@ -98,7 +98,7 @@ Response get_documents(Call& call) {
   return get_page_of(call, keyspace_to_read(call), PageOf::documents);
 }
 
-Response write_document(Call& call) {
+Operations write_document(Call& call) {
   admit(call);
   const std::string key = call.required("key");
   Operations operations = conditions_of(call, key);
@@ -109,7 +109,7 @@ Response write_document(Call& call) {
                                       : operations::EraseJson{};
   operations.edit(document_operation(operations::Path(key), call.request.parameter("pointer").value_or(""),
                                      std::move(action)));
-  return commit(call, operations);
+  return operations;
 }
 
 }  // namespace syncline::service

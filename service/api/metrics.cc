@@ -114,7 +114,7 @@ void expose_daemon(Exposition& out, Daemon& daemon) {
   out.metric("http_requests_total", "Requests.").is(http.requests);
   out.metric("http_overloads_total", "Connections and requests for which there was no room.")
       .is(http.overloads + daemon.disk_workers.refused() + daemon.waiting_workers.refused() +
-          daemon.key_workers.refused() + daemon.read_workers.refused() + daemon.write_workers.refused());
+          daemon.key_workers.refused() + daemon.read_workers.refused() + daemon.small_writes.refused());
   out.metric("events_bytes", "Memory of the changes that are kept for readers.").is(daemon.journals.bytes());
   out.metric("leases", "Leases that the daemon holds for callers.").is(daemon.leases.size());
 }

@@ -3,6 +3,7 @@
 #include <absl/strings/str_split.h>
 
 #include "service/api/call.h"
+#include "service/api/writes.h"
 #include "service/dashboard/files.h"
 
 namespace syncline::service {
@@ -30,7 +31,13 @@ struct Route {
   Waits waits;
   Response (*handle)(Call&);
   const char* parameters = "";  // Others are refused, so that a mistyped `once` doesn't go unnoticed.
+  Operations (*plan)(Call&) = nullptr;  // A write has this instead of `handle`.
 };
+
+constexpr Route write_route(std::string_view method, std::string_view path, Operations (*plan)(Call&),
+                            const char* parameters) {
+  return {method, path, Needs::write, Waits::for_disk, nullptr, parameters, plan};
+}
 
 Response get_page(Call&) {
   return {.body = std::string(dashboard_file("index.html")), .type = "text/html; charset=utf-8"};
@@ -52,16 +59,15 @@ constexpr const char* of_document_writes = "keyspace key pointer once confirm ti
 constexpr Route routes[] = {
     {"GET", "/v1/documents", Needs::read, Waits::for_disk, get_documents,
      "keyspace key pointer conflicts spans prefix after limit fresh"},
-    {"PUT", "/v1/documents", Needs::write, Waits::for_disk, write_document,
-     "keyspace key pointer base once confirm timeout"},
-    {"PATCH", "/v1/documents", Needs::write, Waits::for_disk, write_document, of_document_writes},
-    {"DELETE", "/v1/documents", Needs::write, Waits::for_disk, write_document, of_document_writes},
+    write_route("PUT", "/v1/documents", write_document, "keyspace key pointer base once confirm timeout"),
+    write_route("PATCH", "/v1/documents", write_document, of_document_writes),
+    write_route("DELETE", "/v1/documents", write_document, of_document_writes),
     {"GET", "/v1/data", Needs::read, Waits::for_disk, get_data,
      "keyspace key prefix after limit types writes spans items formats fresh"},
-    {"PUT", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
-    {"PATCH", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
-    {"DELETE", "/v1/data", Needs::write, Waits::for_disk, write_key, of_key_writes},
-    {"POST", "/v1/update", Needs::write, Waits::for_disk, post_update, "keyspace once confirm timeout seed"},
+    write_route("PUT", "/v1/data", write_key, of_key_writes),
+    write_route("PATCH", "/v1/data", write_key, of_key_writes),
+    write_route("DELETE", "/v1/data", write_key, of_key_writes),
+    write_route("POST", "/v1/update", post_update, "keyspace once confirm timeout seed"),
     {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from edits"},
     {"POST", "/v1/hold", Needs::write, Waits::for_key, post_hold, "keyspace key value ttl timeout lease"},
     {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},
@@ -146,20 +152,20 @@ Waits waits_of(const Route& route, const Call& call) {
   if (route.handle == post_hold) return call.has("lease") ? Waits::never : route.waits;
   const bool asks_voters = route.needs == Needs::write && is_agreed(call.required("keyspace"));
   if (asks_voters || call.has("confirm") || call.has("fresh")) return Waits::for_long;
-  if (route.needs == Needs::write && route.waits == Waits::for_disk)
-    return call.request.body.size() <= small_write_bytes ? Waits::for_commit : route.waits;
+  if (route.plan != nullptr)
+    return call.request.body.size() <= small_write_bytes && !call.has("seed") ? Waits::for_commit
+                                                                              : route.waits;
   if (route.handle != get_data || !call.has("key") || call.has("writes")) return route.waits;
   // Reading one key is faster than handing it to another thread. But while a worker may hold the replica's
   // lock, the read could hold up the server's thread, and with it all other requests.
   const Daemon& daemon = call.daemon;
   const bool is_alone =
-      daemon.write_workers.is_idle() && daemon.disk_workers.is_idle() && daemon.waiting_workers.is_idle();
+      daemon.small_writes.is_idle() && daemon.disk_workers.is_idle() && daemon.waiting_workers.is_idle();
   return is_alone ? Waits::never : Waits::for_lock;
 }
 
 Workers& workers_for(Daemon& daemon, Waits waits) {
   if (waits == Waits::for_lock) return daemon.read_workers;
-  if (waits == Waits::for_commit) return daemon.write_workers;
   if (waits == Waits::for_disk) return daemon.disk_workers;
   return waits == Waits::for_key ? daemon.key_workers : daemon.waiting_workers;
 }
@@ -192,13 +198,11 @@ Response for_browsers(Response response, const Gate& gate, const Request& reques
   return response;
 }
 
-Response answer(const Route& route, Call& call) {
+// Returns the response of `handle`, or the one for what it throws.
+Response guarded(const Call& call, absl::FunctionRef<Response()> handle) {
   Response response;
   try {
-    response = route.handle(call);
-    // A read can wait for minutes, and then has data from after a revocation.
-    if (call.has("fresh") && !call.daemon.gate.watch(call.caller)())
-      throw Refusal(Errc::denied, "the token or its access has changed meanwhile: try again");
+    response = handle();
   } catch (const Refusal& refusal) {
     response = response_to(refusal, call.request);
   } catch (const Json::exception& error) {
@@ -209,13 +213,46 @@ Response answer(const Route& route, Call& call) {
   return for_browsers(std::move(response), call.daemon.gate, call.request);
 }
 
+Response answer(const Route& route, Call& call) {
+  return guarded(call, [&] {
+    if (route.plan != nullptr) {
+      CheckedWrite write(call, route.plan(call));
+      return write.answer(write.run());
+    }
+    Response response = route.handle(call);
+    // A read can wait for minutes, and then has data from after a revocation.
+    if (call.has("fresh") && !call.daemon.gate.watch(call.caller)())
+      throw Refusal(Errc::denied, "the token or its access has changed meanwhile: try again");
+    return response;
+  });
+}
+
+SmallWrites::Job small_write(const Route& route, const std::shared_ptr<std::pair<Call, Reply>>& job) {
+  const auto write = std::make_shared<std::optional<CheckedWrite>>();
+  const auto join = [&route, job, write](UpdateBatch& batch) {
+    try {
+      write->emplace(job->first, route.plan(job->first)).join(batch);
+      return true;
+    } catch (const std::exception&) {
+      job->second(guarded(job->first, []() -> Response { throw; }));
+      return false;
+    }
+  };
+  const auto finish = [job, write](const Result<Version>& written) {
+    job->second(guarded(job->first, [&] { return (*write)->answer(written); }));
+  };
+  return {join, finish};
+}
+
 void dispatch(const Route& route, Call call, Reply reply) {
   const Waits waits = waits_of(route, call);
   if (waits == Waits::never) return reply(answer(route, call));
   Daemon& daemon = call.daemon;
   const auto job = std::make_shared<std::pair<Call, Reply>>(std::move(call), std::move(reply));
-  Workers& workers = workers_for(daemon, waits);
-  if (workers.run([&route, job] { job->second(answer(route, job->first)); })) return;
+  const auto alone = [&route, job] { job->second(answer(route, job->first)); };
+  if (waits == Waits::for_commit ? daemon.small_writes.run(small_write(route, job))
+                                 : workers_for(daemon, waits).run(alone))
+    return;
   const Request& request = job->first.request;
   job->second(for_browsers(response_to({Errc::limit, "too many requests are waiting: try again"}, request),
                            daemon.gate, request));

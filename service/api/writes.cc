@@ -92,36 +92,55 @@ Operations conditions_of(const Call& call, const std::string& key) {
   return operations;
 }
 
-Response commit(const Call& call, const Operations& operations) {
-  const auto token = token_of(call);
-  const auto quorum = quorum_of(call);
-  const milliseconds timeout = call.wait_of("timeout");
-  const bool seeds = is_seed_request(call, operations);
-  Keyspace keyspace = keyspace_to_write(call, operations);
-  bool is_repeated = true;
-  Json differing;
-  const auto write = [&](Update& update) {
-    is_repeated = false;
-    operations.apply(update);
-    if (!update.failed()) differing = operations.differing_keys(update);
-  };
-  const Result<Version> written = seeds ? write_seed(call, keyspace, write, is_repeated)
-                                  : is_agreed(keyspace.name()) ? keyspace.agree(write, timeout)
-                                  : token                      ? keyspace.update(*token, write)
-                                                               : keyspace.update(write);
+CheckedWrite::CheckedWrite(const Call& call, Operations operations)
+    : call_(call),
+      operations_(std::move(operations)),
+      token_(token_of(call)),
+      quorum_(quorum_of(call)),
+      timeout_(call.wait_of("timeout")),
+      is_seed_(is_seed_request(call, operations_)),
+      keyspace_(keyspace_to_write(call, operations_)) {}
+
+void CheckedWrite::apply(Update& update) {
+  is_repeated_ = false;
+  operations_.apply(update);
+  if (!update.failed()) differing_ = operations_.differing_keys(update);
+}
+
+Result<Version> CheckedWrite::run() {
+  const auto write = [this](Update& update) { apply(update); };
+  return is_seed_                      ? write_seed(call_, keyspace_, write, is_repeated_)
+         : is_agreed(keyspace_.name()) ? keyspace_.agree(write, timeout_)
+         : token_                      ? keyspace_.update(*token_, write)
+                                       : keyspace_.update(write);
+}
+
+void CheckedWrite::join(UpdateBatch& batch) {
+  batch.add(keyspace_, token_, [this](Update& update) {
+    try {
+      apply(update);
+    } catch (const std::exception& error) {
+      thrown_ = std::current_exception();
+      update.fail({Errc::invalid_argument, error.what()});
+    }
+  });
+}
+
+Response CheckedWrite::answer(const Result<Version>& written) {
+  if (thrown_) std::rethrow_exception(thrown_);
   if (!written && written.error().code == Errc::aborted)
     throw Refusal(412, "changed", written.error().detail);
   const Version version = or_refuse(written);
-  Json answer = {{"repeated", is_repeated}};
-  if (!differing.empty()) answer["reads_as"] = call.has("key") ? differing.front() : differing;
-  if (!quorum) return json_response(answer);
-  const auto reached = keyspace.confirm(version, *quorum, timeout);
+  Json answer = {{"repeated", is_repeated_}};
+  if (!differing_.empty()) answer["reads_as"] = call_.has("key") ? differing_.front() : differing_;
+  if (!quorum_) return json_response(answer);
+  const auto reached = keyspace_.confirm(version, *quorum_, timeout_);
   if (!reached) throw Refusal(Errc::timeout, reached.error().detail);  // Whatever failed, the write stays.
   answer.update({{"held_by", reached->held_by}, {"of", reached->of}});
   return json_response(answer);
 }
 
-Response write_key(Call& call) {
+Operations write_key(Call& call) {
   admit(call);
   const Request& request = call.request;
   const std::string key = call.required("key");
@@ -134,12 +153,12 @@ Response write_key(Call& call) {
     check_members(form);
     operations.write(key, form, request.method == "PUT" ? JsonWrite::replace : JsonWrite::patch);
   }
-  return commit(call, operations);
+  return operations;
 }
 
-Response post_update(Call& call) {
+Operations post_update(Call& call) {
   admit(call);
-  return commit(call, Operations::parse(parse_writes(call.request.body)));
+  return Operations::parse(parse_writes(call.request.body));
 }
 
 Response post_hold(Call& call) {

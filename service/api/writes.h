@@ -1,6 +1,8 @@
 // The steps that the handlers of writes share. Each function throws a Refusal if the request doesn't fit.
 #pragma once
 
+#include <exception>
+#include <optional>
 #include <string>
 
 #include "service/api/call.h"
@@ -12,7 +14,33 @@ namespace syncline::service {
 void admit(const Call& call);
 // Returns a change that has only the conditions of If-Match and If-None-Match for this key.
 Operations conditions_of(const Call& call, const std::string& key);
-// Makes the change as the parameters `once`, `confirm` and `timeout` say, and returns the answer.
-Response commit(const Call& call, const Operations& operations);
+
+// The change of a request, to be made as its parameters `once`, `seed`, `confirm` and `timeout` say.
+class CheckedWrite {
+ public:
+  // `call` must outlive it.
+  CheckedWrite(const Call& call, Operations operations);
+
+  // Makes the change, and waits for its commit.
+  Result<Version> run();
+  // Leaves that to a batch. Not for seeds and agreed keyspaces.
+  void join(UpdateBatch& batch);
+  // Returns the answer for the result of either. Waits for peers if the request has `confirm`.
+  Response answer(const Result<Version>& written);
+
+ private:
+  void apply(Update& update);
+
+  const Call& call_;
+  Operations operations_;
+  std::optional<std::string> token_;
+  std::optional<Quorum> quorum_;
+  milliseconds timeout_;
+  bool is_seed_;
+  Keyspace keyspace_;
+  bool is_repeated_ = true;
+  Json differing_;
+  std::exception_ptr thrown_;  // By apply(), within a batch.
+};
 
 }  // namespace syncline::service

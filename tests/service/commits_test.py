@@ -44,5 +44,26 @@ class SlowDisk(Case):
         self.assertEqual(len(daemon.keys()), 33)
 
 
+class ManyCallers(Case):
+    def test_each_write_of_a_batch_gets_its_own_answer(self):
+        daemon = Daemon(self, "a")
+        daemon.update({"counter": "sold", "add": 0})
+        count = {"counter": "sold", "add": 1}
+        kinds = [
+            ([count], {}, 200),
+            ([count], {"once": "the same"}, 200),
+            ([count], {"keyspace": "other"}, 200),
+            ([count, {"expect": "absent", "tag": "1"}], {}, 412),
+            ([count, {"list": "absent", "erase": 1}], {}, 400),
+            ("[{", {}, 400),
+        ] * 40
+        with ThreadPoolExecutor(32) as callers:
+            answers = callers.map(lambda kind: daemon.ask("POST", "/v1/update", kind[0], **kind[1]), kinds)
+            self.assertEqual([answer.status for answer in answers], [kind[2] for kind in kinds])
+        daemon.kill()
+        daemon.start()
+        self.assertEqual((daemon.value("sold"), daemon.value("sold", keyspace="other")), (41, 40))
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -1,9 +1,11 @@
 // Callers share commits, and readers, watchers and links neither wait for the disk nor see what it lacks.
+#include <algorithm>
 #include <future>
 #include <stdexcept>
 #include <string>
 #include <vector>
 
+#include "store/update_batch.h"
 #include "tests/store/held_disk.h"
 
 namespace syncline::shared_commits_test {
@@ -93,6 +95,45 @@ TEST_F(SharedCommits, AFailedSyncFailsAllCallersAndLeavesNothing) {
   EXPECT_EQ(must(shop.to_json()), R"({"a":1,"old":1})");
   EXPECT_EQ(json_after(Damage::none), R"({"a":1,"old":1})");
   EXPECT_EQ(code_of(shop.update([](Update& tx) { tx.reg("d").set(4); })), "storage");
+}
+
+TEST_F(SharedCommits, ABatchSyncsOnceAndEachUpdateHasItsOwnResult) {
+  const auto count = [](Update& tx) { tx.counter("c").add(1); };
+  UpdateBatch batch;
+  batch.add(shop, "order", count);
+  batch.add(shop, std::nullopt, [&](Update& tx) {
+    count(tx);
+    tx.fail({Errc::aborted, "no"});
+  });
+  batch.add(shop, "order", count);
+  batch.add(shop, "", count);
+  batch.add(replica->keyspace("syncline.members"), std::nullopt, count);
+  batch.add(shop, std::nullopt, count);
+
+  const std::size_t before = disk.syncs();
+  const std::vector<Result<Version>> results = batch.run([&] { EXPECT_EQ(disk.syncs(), before); });
+  std::vector<bool> succeeded(results.size());
+  std::transform(results.begin(), results.end(), succeeded.begin(),
+                 [](const auto& each) { return each.has_value(); });
+  EXPECT_THAT(succeeded, ElementsAre(true, false, true, false, false, true));
+  EXPECT_EQ(disk.syncs() - before, 1U);
+  EXPECT_EQ(must(shop.counter("c").total()), 2);
+  EXPECT_EQ(json_after(Damage::dropped), must(shop.to_json()));
+}
+
+TEST_F(SharedCommits, AFailedSyncFailsAWholeBatch) {
+  UpdateBatch batch;
+  for (const char* const key : {"a", "b"}) batch.add(shop, key, [key](Update& tx) { tx.reg(key).set(1); });
+  disk.hold_syncs();
+  auto running = std::async(std::launch::async, [&] { return batch.run([] {}); });
+  disk.await_held_sync();
+  disk.let_one_sync(true);
+  disk.release_syncs();
+
+  const std::vector<Result<Version>> results = running.get();
+  ASSERT_EQ(results.size(), 2U);
+  for (const Result<Version>& each : results) EXPECT_EQ(code_of(each), "storage");
+  EXPECT_EQ(must(shop.to_json()), R"({"old":1})");
 }
 
 TEST_F(SharedCommits, ARepeatedTokenAndAnEmptyUpdateWaitForWhatTheyRelyOn) {
