@@ -34,6 +34,9 @@ bool PassSlot::vacate(Chunks chunks) {
   // Other passes depend on what this replica had when it asked.
   const bool can_continue =
       (pass->kind == PassKind::catch_up && pass->basis == nullptr) || pass->continues_anywhere();
+  if (chunks == Chunks::keep && pass->basis != nullptr)
+    wasted_leaves_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(
+        wasted_leaves_ + pass->meter.round_leaves(), std::numeric_limits<std::uint32_t>::max()));
   if (chunks == Chunks::drop || !can_continue) return true;
   if (pass->merge != nullptr && !pass->merge->has_begun()) pass->merge.reset();
   park(std::move(pass));

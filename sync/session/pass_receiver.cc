@@ -84,6 +84,12 @@ void PassReceiver::handle_divergence(Time now) {
   needs_.delay_repair(now.monotonic);
 }
 
+// A digest pass starts again after each interruption, so it may never end over a bad link. A full pass does.
+bool PassReceiver::has_wasted_a_full_pass() const {
+  const KeyspaceState& state = keyspace_.state;
+  return state.pass_room().staging() != nullptr && slot().wasted_leaves() > state.leaves.count();
+}
+
 // Borrows the slot for the most urgent kind of pass. Continues a parked pass if it can.
 void PassReceiver::begin(Time now) {
   PassKind kind = PassKind::catch_up;
@@ -102,7 +108,7 @@ void PassReceiver::begin(Time now) {
   if (wanted == nullptr) {
     wanted = std::make_unique<StagedPass>();
     wanted->kind = kind;
-    wanted->full = full;
+    wanted->full = full || has_wasted_a_full_pass();
   }
   if (fits_all) wanted->kind = kind;
   wanted->peer = link_.peer.node();
@@ -288,6 +294,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   if (whole->basis != nullptr) ++link_.metrics.digest_passes_in;
   needs_.set_merged();
   slot().drop_parked();
+  slot().forget_waste();
   return Merge{Merge::Outcome::merged, whole->version(), whole->digests, statement_};
 }
 

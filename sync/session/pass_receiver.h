@@ -111,6 +111,7 @@ class PassReceiver {
   bool can_mend() const;
   bool can_slice() const;
   bool is_paused(Time now) const;
+  bool has_wasted_a_full_pass() const;
   void note_lag(Time now);
   void begin(Time now);
   void add_resume(Want& want, const LocalVersion& persisted);

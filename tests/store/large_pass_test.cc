@@ -200,6 +200,31 @@ TEST_F(LargePass, EndsAlthoughNoLinkLastsForAllItsSlices) {
   EXPECT_EQ(count_orders(replica, 'a'), orders);
 }
 
+TEST_F(LargePass, AfterALongAbsenceEndsAlthoughNoLinkLastsForADigestPass) {
+  constexpr std::size_t changed = 12;
+  Replica replica = open(path);
+  ASSERT_TRUE(Download(clock, hub, replica).finish());
+  must(hub.keyspace("shop").update([&](auto& tx) {
+    for (std::size_t i = 0; i < changed; ++i)
+      tx.reg("order/" + std::to_string(i)).set(std::string(order_bytes, 'b'));
+  }));
+  ReplicaOptions options;
+  options.engine.log_bytes_max = 1;
+  Replica forgetful = open_replica(clock, 5, std::move(options));
+  forgetful.keyspace("shop");
+  ASSERT_TRUE(Wire(clock, hub, forgetful).sync());
+
+  int links = 0;
+  for (; links < 100 && count_orders(replica, 'b') == 0; ++links) {
+    Download download(clock, forgetful, replica);
+    ASSERT_TRUE(download.until([&] { return download.leaves_in() > 5 || count_orders(replica, 'b') > 0; }));
+  }
+
+  EXPECT_GT(links, 2);
+  EXPECT_EQ(count_orders(replica, 'b'), changed);
+  EXPECT_EQ(count_orders(replica, 'a'), orders - changed);
+}
+
 TEST_F(LargePass, ContinuesWithAnotherPeer) {
   Replica second = open_replica(clock, 5);
   second.keyspace("shop");
