@@ -6,7 +6,7 @@ JOBS ?= $(shell nproc)
 MINUTES ?= 60
 SEED ?= 1000000
 
-.PHONY: help demo syncline peer pad picture test test-full asan tsan tsan-quick clang asan-clang shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace lint tidy format clean deps deps-test deps-clang deps-lint
+.PHONY: help demo syncline peer pad picture test test-full asan tsan tsan-quick clang asan-clang asan-quick shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace lint tidy format clean deps deps-test deps-clang deps-lint
 
 help:
 	@echo "make demo       peers gossip this repository's history to agreement (ARGS=--help)"
@@ -17,6 +17,7 @@ help:
 	@echo "make test-full  what make test leaves out: all repetitions, the searches, the installed package"
 	@echo "make test-all   release and asan, with g++ and clang; shared libraries"
 	@echo "make asan|tsan|clang|asan-clang|shared   one of them"
+	@echo "make asan-quick asan-clang without the exhaustive searches"
 	@echo "make tsan-quick one short test with many threads, under the thread sanitizer"
 	@echo "make bench      benchmarks;  make deep, make soak (MINUTES=60): hours of searching"
 	@echo "make fuzz       random inputs for everything that reads bytes from outside (MINUTES=60)"
@@ -73,6 +74,9 @@ clang: deps-clang build/release-clang/build.ninja
 	$(call preset-test,release-clang)
 asan-clang: deps-clang build/asan-clang/build.ninja
 	$(call preset-test,asan-clang)
+asan-quick: deps-clang build/asan-clang/build.ninja
+	@cmake --build --preset asan-clang -j $(JOBS) --target syncline_small_tests
+	@ctest --preset asan-clang -j $(JOBS) -LE '^(slow|full)$$' --no-tests=error
 test-all:
 	@$(MAKE) --no-print-directory test
 	@$(MAKE) --no-print-directory test-full

@@ -21,7 +21,7 @@ class Count(ScratchCase):
             self.write(program, "#!/bin/sh\n")
         self.write("steps/tsan-quick", "#!/bin/sh\n")
         self.write("bin/make", '#!/bin/sh\nexec "steps/$1"\n')
-        for step in ("test", "test-full", "asan-clang"):
+        for step in ("test", "test-full", "asan-quick"):
             self.give_tests(step, "passes")
 
     def give_tests(self, step, *kinds):
@@ -39,7 +39,7 @@ class Count(ScratchCase):
 
     def test_a_skipped_test_has_not_passed(self):
         self.give_tests("test", "passes", "skips", "skips")
-        self.give_tests("asan-clang", "passes", "is disabled")
+        self.give_tests("asan-quick", "passes", "is disabled")
         self.assertEqual(self.ending(), (0, "3 skipped", "3 passed, 0 failed"))
 
     def test_counts_each_failed_test_once_and_goes_on(self):
@@ -53,7 +53,7 @@ class Count(ScratchCase):
             "bin/ninja": 3,
             "steps/test": 2,
             "steps/test-full": 2,
-            "steps/asan-clang": 2,
+            "steps/asan-quick": 2,
             "steps/tsan-quick": 3,
             "steps/lint": 3,
         }
