@@ -30,6 +30,7 @@ syncline_library(store UMBRELLA
     collecting.cc
     catching_up.cc
     committing.cc
+    companion.h
     confirming.cc
     document_events.cc
     document_events.h
@@ -54,6 +55,7 @@ syncline_library(store UMBRELLA
     lease.cc
     membership.cc
     memory_order.cc
+    object_json.h
     offers.cc
     ordering.cc
     ordering.h
@@ -68,6 +70,7 @@ syncline_library(store UMBRELLA
     seeding.cc
     sequence_events.cc
     sequence_events.h
+    stale_keys.h
     untyped_json.cc
     update.cc
     update_batch.h
@@ -184,6 +187,10 @@ syncline_library(store UMBRELLA
     operations/json.h
     operations/operation.cc
     operations/path.cc
+    replica/companions.cc
+    replica/companions.h
+    replica/stale_set.cc
+    replica/stale_set.h
   LINKS
     syncline::sync
   PRIVATE_LINKS

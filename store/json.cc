@@ -4,6 +4,7 @@
 #include "crdt/reading.h"
 #include "store/key_json.h"
 #include "store/leaf_group.h"
+#include "store/object_json.h"
 #include "store/replica_state.h"
 
 namespace syncline {
@@ -112,6 +113,12 @@ Json object_to_json(Reader& reader, Place place, Type type, JsonTypes types) {
 Json object_to_json(Transaction& transaction, Place place, Type type, JsonTypes types) {
   return json_of_object(transaction, place, type, types);
 }
+
+std::string object_json(Reader& reader, Place place, Type type) {
+  return dump_json(json_of_object(reader, place, type, JsonTypes::where_needed));
+}
+
+std::string value_json(const Value& value) { return dump_json(value_to_json(value)); }
 
 std::string to_json(Reader& reader, std::string_view prefix, JsonTypes types) {
   Json all = Json::object();

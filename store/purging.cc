@@ -1,4 +1,5 @@
 // Removes erased and overwritten values from a replica's store; see docs/operations.md.
+#include "store/companion.h"
 #include "store/file/sqlite_store.h"
 #include "store/replica_state.h"
 
@@ -20,6 +21,7 @@ Result<Purged> purge_state(ReplicaState& state) {
   }
   if (done && state.file.store()) done = state.file.store()->compact();
   state.file.report_damage(*state.engine, state.log);
+  if (done) done = state.companions.remove_closed_files(state);
   if (!done) return tl::unexpected(done.error());
   return purged;
 }
@@ -29,7 +31,13 @@ Result<Purged> purge_state(ReplicaState& state) {
 Result<Purged> Replica::purge() {
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
   Turn turn(state_);
-  return turn.finish(purge_state(*turn));
+  Result<Purged> purged = purge_state(*turn);
+  const auto companions = turn.finish(turn->companions.all());
+  for (const auto& companion : companions) {
+    if (!purged) break;
+    if (const auto done = companion->purge(); !done) purged = tl::unexpected(done.error());
+  }
+  return purged;
 }
 
 void Replica::declare_hub() {

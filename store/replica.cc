@@ -6,6 +6,7 @@
 #include <array>
 #include <cstring>
 
+#include "store/companion.h"
 #include "store/file/sqlite_backup.h"
 #include "store/record_backup.h"
 #include "store/replica/only_here.h"
@@ -256,12 +257,14 @@ Result<std::string> Replica::rejoin(std::string_view name) {
 void Replica::run() {
   Turn turn(state_);
   turn->do_chores();
-  turn.finish();
+  const auto companions = turn.finish(turn->companions.all());
+  for (const auto& companion : companions) companion->run();
 }
 
 std::chrono::milliseconds Replica::deadline() const {
   const auto lock = state_->mutex.lock();
-  return state_->keeper.host_runs() ? state_->next_chore() : Timekeeper::never;
+  return state_->keeper.host_runs() ? std::min(state_->next_chore(), state_->companions.due())
+                                    : Timekeeper::never;
 }
 
 EngineMetrics Replica::metrics() const {

@@ -265,7 +265,8 @@ class SYNCLINE_EXPORT Replica {
   Result<void> backup(const std::string& path);
   // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
   // rewrites the file. Peers keep their own copies; docs/operations.md lists what else remains.
-  // Afterwards, older versions are `version_too_old`, and links may have to connect again.
+  // Afterwards, older versions are `version_too_old`, and links may have to connect again. The tables of
+  // queries are built again.
   //
   // All other calls wait meanwhile. Needs room for two more copies of the data. Fails with `disk_full`,
   // `damaged` or `storage`, and loses no data then.
@@ -309,6 +310,7 @@ class SYNCLINE_EXPORT Replica {
            const std::vector<std::pair<std::string, std::string>>& fields = {}) const;
 
  private:
+  friend class CompanionHost;
   explicit Replica(std::shared_ptr<ReplicaState> state);
   std::shared_ptr<ReplicaState> state_;
 };

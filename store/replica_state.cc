@@ -43,9 +43,13 @@ KeyspaceSlot& ReplicaState::slot(std::string_view name) {
   if (found != slots.end()) return found->second;
   KeyspaceSlot& made = slots[std::string(name)];
   made.name = name;
-  made.shows_persisted = has_store && !schedule.gathers() && !is_agreed(name) && !has_votes(name);
+  made.shows_persisted = shows_persisted(name);
   made.life = writer.tokens().begin_life();
   return made;
+}
+
+bool ReplicaState::shows_persisted(std::string_view name) const {
+  return has_store && !schedule.gathers() && !is_agreed(name) && !has_votes(name);
 }
 
 // ---- writing ----
@@ -155,6 +159,7 @@ void ReplicaState::close(ReplicaMutex::Lock& lock) {
     slot.watchers.end();
   }
   watch_queue.close();
+  companions.close();
   agreed.council.reset();
   engine.reset();
   writer.release_store();

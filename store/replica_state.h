@@ -27,6 +27,7 @@
 #include "store/replica/collecting_walk.h"
 #include "store/replica/commit_queue.h"
 #include "store/replica/commit_schedule.h"
+#include "store/replica/companions.h"
 #include "store/replica/links.h"
 #include "store/replica/members.h"
 #include "store/replica/record_writer.h"
@@ -84,6 +85,7 @@ struct ReplicaState {
   CollectingSchedule collecting;
   WatchQueue watch_queue;
   WatchedIndexes watched_indexes;  // Their owners are slots.
+  Companions companions;
 
   // ---- call all below under the lock ----
   Time now() const { return keeper.now(); }
@@ -91,6 +93,8 @@ struct ReplicaState {
   // Returns the slot's keyspace, or null if there is none. Finds it again after it was dropped and created.
   KeyspaceState* find(KeyspaceSlot& slot) const;
   KeyspaceSlot& slot(std::string_view name);
+  // Returns KeyspaceSlot::shows_persisted of a keyspace.
+  bool shows_persisted(std::string_view name) const;
 
   // Commits what the engine wants on disk, or schedules the commit, and handles the engine's events. Call it
   // after each call that may have changed the engine. On error, the engine has undone everything that wasn't

@@ -56,6 +56,7 @@ syncline_library(sync
     id_source.h
     keyspace_table.h
     keyspace_work.h
+    leaf_listener.h
     name_quotas.h
     own/deliveries.cc
     own/deliveries.h

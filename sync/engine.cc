@@ -368,6 +368,7 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
   if (keyspace == nullptr) return failure(Errc::invalid_argument, "no keyspace of that name");
   for (KeyspaceUser* const session : impl_->sessions) session->let_go(*keyspace);
   if (impl_->source != nullptr) impl_->records.dropped.push_back(keyspace->name);
+  if (impl_->work.listener != nullptr) impl_->work.listener->note_drop(keyspace->name);
   impl_->work.forget(*keyspace, keyspace->leaves);
   for (PendingRecords::InFlight& record : impl_->records.in_flight) std::erase(record.keyspaces, keyspace);
   impl_->admission.holding.note_dropped(name);
@@ -503,6 +504,18 @@ void Engine::cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unse
 void Engine::watch(KeyspaceState& keyspace, bool on) { keyspace.feed.watch(on); }
 void Engine::watch_only(KeyspaceState& keyspace, std::shared_ptr<const WatchedLeaves> leaves) {
   keyspace.feed.watch(true, std::move(leaves));
+}
+
+void Engine::listen(LeafListener* listener) { impl_->work.listener = listener; }
+
+bool Engine::for_each_unpersisted(const KeyspaceState& keyspace, std::size_t leaves_max,
+                                  absl::FunctionRef<void(std::string_view)> visit) const {
+  if (keyspace.is_showing_pass()) return false;
+  std::size_t count = 0;
+  keyspace.leaves.for_each_pending([&](std::string_view leaf, std::string_view) {
+    if (++count <= leaves_max) visit(leaf);
+  });
+  return count <= leaves_max;
 }
 
 Result<bool> Engine::distrust(KeyspaceState& keyspace, std::string_view leaf) {

@@ -43,6 +43,7 @@
 namespace syncline {
 
 class KeyspaceState;
+class LeafListener;
 class WatchedLeaves;
 class Seed;
 enum class Origin : std::uint8_t;
@@ -311,6 +312,12 @@ class SYNCLINE_EXPORT Engine {
   // Like watch(keyspace, true), but the events name only these leaves. The caller may change them between
   // calls of the engine.
   void watch_only(KeyspaceState& keyspace, std::shared_ptr<const WatchedLeaves> leaves);
+  // Reports the changed leaves of all keyspaces to `listener` from now on, or to nobody if it is null.
+  void listen(LeafListener* listener);
+  // Visits the leaves whose newest values aren't on disk, in order. Returns false if they are more than
+  // `leaves_max`, or unknown because of a large pass.
+  bool for_each_unpersisted(const KeyspaceState& keyspace, std::size_t leaves_max,
+                            absl::FunctionRef<void(std::string_view leaf)> visit) const;
 
   // Reports that the store can't read a leaf, or reads something that was never written (R-DUR-6). The engine
   // notices it by itself if LeafSource::find() fails as `damaged`, or returns bytes that can't be a leaf. A

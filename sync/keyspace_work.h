@@ -12,6 +12,7 @@
 
 #include "sync/access_rules.h"
 #include "sync/change_order.h"
+#include "sync/leaf_listener.h"
 #include "sync/own/sent_rounds.h"
 #include "sync/pass/pass_room.h"
 #include "sync/state/last_leaf.h"
@@ -37,6 +38,7 @@ struct KeyspaceWork {
   std::optional<ActorPrefix> writes_as;
   std::vector<ActorPrefix> wrote_as;  // Of its former names.
   bool is_hub = false;                // See Engine::declare_hub().
+  LeafListener* listener = nullptr;   // See Engine::listen().
 
   OpenIndexes indexes;
   SentRounds sent_rounds;

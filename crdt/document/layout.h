@@ -53,7 +53,7 @@ struct Held {
 };
 
 // Returns the dot that readers see, or null.
-const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held);
+SYNCLINE_EXPORT const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held);
 
 // A place in a document, and what it held when it was read.
 class Spot {

@@ -381,6 +381,8 @@ Result<KeyspaceState::Merged> SlicedMerge::finish() {
     keyspace.feed.add_leaf(moved.leaf, moved.before);
   }
   keyspace.await_staging().show();
+  if (LeafListener* const listener = keyspace.work_.listener)
+    listener->note_all(keyspace.name, LeafListener::View::newest);
   keyspace.leaf_digests.count_ranges(walk_->ranges);
   keyspace.leaves.set_count(keyspace.leaves.count() + static_cast<std::size_t>(walk_->count));
   keyspace.indexes().forget(keyspace);

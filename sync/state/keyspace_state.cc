@@ -98,6 +98,7 @@ void KeyspaceState::put_leaf(std::string_view leaf, const FoundLeaf& found, std:
   if (SlicedMerge* const merge = passes.slot.merge()) merge->touch(leaf, found.value);
   leaf_digests.follow_write(leaf, found.value, value);
   feed.add_leaf(leaf, found.value);
+  if (work_.listener != nullptr) work_.listener->note_leaf(name, leaf, LeafListener::View::newest);
   work_.indexes.note_write(*this, leaf, found.value);
   leaves.put(leaf, found, value);
   if (!in_memory()) note_unrecorded();

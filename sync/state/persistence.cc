@@ -99,7 +99,13 @@ std::optional<KeyspaceRecord> KeyspaceState::take_record(std::uint64_t sequence)
 bool KeyspaceState::handle_persisted(std::uint64_t sequence) {
   const auto flight = records_.handle_persisted(sequence);
   if (!flight) return false;
+  const bool was_showing_pass = is_showing_pass();
   leaves.handle_persisted(flight->leaves);
+  if (LeafListener* const listener = work_.listener) {
+    if (was_showing_pass && !is_showing_pass()) listener->note_all(name, LeafListener::View::persisted);
+    for (const std::string& leaf : flight->leaves.leaves)
+      listener->note_leaf(name, leaf, LeafListener::View::persisted);
+  }
   leaf_digests.handle_persisted(flight->range_deltas);
   feed.handle_persisted(flight->events);
   remember_pair();
@@ -107,6 +113,12 @@ bool KeyspaceState::handle_persisted(std::uint64_t sequence) {
 }
 
 void KeyspaceState::undo() {
+  if (LeafListener* const listener = work_.listener) {
+    if (is_showing_pass()) listener->note_all(name, LeafListener::View::newest);
+    leaves.for_each_pending([&](std::string_view leaf, std::string_view) {
+      listener->note_leaf(name, leaf, LeafListener::View::newest);
+    });
+  }
   records_.undo(log);
   const KeyspaceRecords::Snapshot& persisted = records_.persisted();
   actors.truncate(persisted.actor_count);  // Nothing that remains refers to later actors.

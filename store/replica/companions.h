@@ -1,0 +1,54 @@
+// The parts that stand on a replica (store/companion.h), and their sets of stale keys (store/stale_keys.h).
+//
+// Internal to store/. Use it under the replica's lock.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "crdt/error.h"
+
+namespace syncline {
+
+class Companion;
+struct ReplicaState;
+class StaleSet;
+
+class Companions {
+ public:
+  Companions();
+  Companions(const Companions&) = delete;
+  Companions& operator=(const Companions&) = delete;
+  ~Companions();
+
+  // Like the functions of CompanionHost.
+  bool attach(const std::shared_ptr<Companion>& companion, std::string file);
+  void detach(const Companion& companion);
+  // Keep the result until you have released the lock, because it may have the last reference.
+  std::vector<std::shared_ptr<Companion>> all() const;
+  // Returns when the first one is due, or milliseconds::max().
+  std::chrono::milliseconds due() const;
+  // Deletes the files of tables that no companion has open. Fails with `storage`.
+  Result<void> remove_closed_files(const ReplicaState& state) const;
+
+  // Passes the engine's changes to a set, until remove(). Call add() again after StaleSet::start().
+  void add(ReplicaState& state, StaleSet& set);
+  void remove(ReplicaState& state, StaleSet& set);
+  // Tells all sets that the replica is being closed.
+  void close();
+
+ private:
+  class Routes;
+  struct Attached {
+    const Companion* companion;
+    std::weak_ptr<Companion> owner;
+    std::string file;
+  };
+
+  std::vector<Attached> attached_;
+  std::unique_ptr<Routes> routes_;  // Null while there is no set, so that writes pay nothing.
+};
+
+}  // namespace syncline

@@ -1,0 +1,90 @@
+// The stale keys of one copy, by keyspace; see store/stale_keys.h.
+//
+// Internal to store/. Use it under the replica's lock.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "store/stale_keys.h"
+
+namespace syncline {
+
+// What the copy of one keyspace lacks. Only its StaleSet reads and changes it.
+class StaleKeyspace {
+  friend class StaleSet;
+
+  // unread, outdated -> scanning -> following <- resuming. Each state may turn into `outdated`.
+  enum class State {
+    unread,     // The copy has nothing of the keyspace.
+    outdated,   // What the copy has is void.
+    scanning,   // The copy has the keys before `from_`, except for `keys_`.
+    resuming,   // The copy lacks `keys_`, and what changed since `cursor_`.
+    following,  // The copy lacks `keys_`.
+  };
+
+  const std::string* name_ = nullptr;
+  State state_ = State::following;
+  absl::flat_hash_set<std::string> keys_;  // Their paths.
+  std::size_t bytes_ = 0;                  // Of `keys_`.
+  std::string last_;                       // The newest of `keys_`, or empty. A change has many leaves of it.
+  std::string from_;
+  std::unique_ptr<CopyCursor> cursor_;
+  bool is_queued_ = false;
+  bool has_moved_ = false;
+};
+
+class StaleSet {
+ public:
+  StaleSet(StaleKeys::Options options, StaleSigns& signs);
+
+  const StaleKeys::Options& options() const { return options_; }
+  // The reference is valid until start().
+  StaleKeyspace& keyspace(const std::string& name);
+
+  void note_leaf(StaleKeyspace& keyspace, std::string_view leaf);
+  void note_all(StaleKeyspace& keyspace);
+  // Notes that changes which the copy may already have are on disk now.
+  void note_moved(StaleKeyspace& keyspace);
+  void note_closed() { raise(signs_.has_keys); }
+
+  // Like the functions of StaleKeys. The replica must be open.
+  void start(ReplicaState& state, StaleKeys::Cursors cursors);
+  Result<StaleKeys::Progress> take(ReplicaState& state, StaleKeyReader& copy, bool renews_cursors);
+
+ private:
+  using State = StaleKeyspace::State;
+
+  void raise(std::atomic<bool>& sign) const;
+  void queue(StaleKeyspace& keyspace);
+  bool follows(std::string_view leaf) const;
+  void add(StaleKeyspace& keyspace, std::string_view path);
+  void clear(StaleKeyspace& keyspace, State state);
+
+  void resume(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState* stored);
+  bool is_most(ReplicaState& state, const KeyspaceState* stored) const;
+  Result<bool> read(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState& stored,
+                    StaleKeyReader& copy, std::size_t& room);
+  std::optional<CopyCursor> cursor_of(const ReplicaState& state, const KeyspaceState& stored,
+                                      bool shows_persisted) const;
+
+  StaleKeys::Options options_;
+  std::vector<std::string> leaf_prefixes_;
+  StaleSigns& signs_;
+  std::map<std::string, StaleKeyspace> keyspaces_;
+  std::deque<StaleKeyspace*> queued_;
+  std::vector<StaleKeyspace*> moved_;
+  std::size_t keys_ = 0;   // In all keyspaces.
+  std::size_t bytes_ = 0;  // Of those keys.
+  // How many keys became stale since a take() that left some. Empty after one that left none.
+  std::optional<std::size_t> added_;
+};
+
+}  // namespace syncline
