@@ -55,12 +55,13 @@ add_subdirectory(sync)
 add_subdirectory(store)
 add_subdirectory(net)
 add_subdirectory(sim)
+add_subdirectory(query)
 add_subdirectory(bridges)
 
 # Builds everything that is installed, and nothing else.
 add_custom_target(libraries)
 add_dependencies(libraries
-  syncline_crdt syncline_wire syncline_sync syncline_store syncline_net syncline_sim)
+  syncline_crdt syncline_wire syncline_sync syncline_store syncline_net syncline_sim syncline_query)
 foreach(bridge IN LISTS SYNCLINE_BRIDGES)
   add_dependencies(libraries syncline_${bridge})
 endforeach()

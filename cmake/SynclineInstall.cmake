@@ -33,6 +33,8 @@ file(RELATIVE_PATH SYNCLINE_PC_PREFIX
   "${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig" "${CMAKE_INSTALL_PREFIX}")
 configure_file(cmake/syncline.pc.in "${PROJECT_BINARY_DIR}/syncline.pc" @ONLY)
 configure_file(cmake/syncline-sim.pc.in "${PROJECT_BINARY_DIR}/syncline-sim.pc" @ONLY)
+configure_file(cmake/syncline-query.pc.in "${PROJECT_BINARY_DIR}/syncline-query.pc" @ONLY)
+install(FILES "${PROJECT_BINARY_DIR}/syncline-query.pc" DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 foreach(bridge IN LISTS SYNCLINE_BRIDGES)
   set(bridge_requires)
   set(bridge_libs " -lsyncline_mirror")

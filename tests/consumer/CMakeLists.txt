@@ -3,7 +3,7 @@
 set(programs types)
 get_target_property(store_type syncline_store TYPE)
 if(NOT store_type STREQUAL "INTERFACE_LIBRARY")
-  list(APPEND programs offline_app own_type under_faults)
+  list(APPEND programs offline_app open_orders own_type under_faults)
 endif()
 get_target_property(net_type syncline_net TYPE)
 if(NOT net_type STREQUAL "INTERFACE_LIBRARY")

@@ -56,6 +56,7 @@ class Embedding(unittest.TestCase):
     def test_the_other_targets_stay_available(self):
         self.configure("crdt")
         self.assertEqual(self.planned("syncline_sim"), STORE | {"sim"})
+        self.assertEqual(self.planned("syncline_query"), STORE | {"query"})
         self.assertLessEqual(STORE | {"net", "sim"}, self.planned("libraries"))
 
     def test_an_app_that_installs_syncline_builds_what_is_installed(self):

@@ -44,7 +44,7 @@ endfunction()
 
 add_custom_target(relinked)
 # All demos but gossip, which uses the daemon's parts in a static build.
-foreach(target IN ITEMS syncline_sim analytics cart feed notes pad peer readme_example registry transport_example)
+foreach(target IN ITEMS syncline_sim syncline_query analytics cart feed notes pad peer readme_example registry transport_example)
   relink(${target})
 endforeach()
 foreach(bridge IN LISTS SYNCLINE_BRIDGES)

@@ -104,8 +104,9 @@ TEST(Docs, EveryLinkLeadsSomewhere) {
 // Returns the files that may name pages. Programs of earlier releases stay as they were written.
 std::vector<std::filesystem::path> files_beside_the_docs() {
   std::vector<std::filesystem::path> files = {"CMakeLists.txt", "CMakePresets.json", "Makefile"};
-  for (const char* folder : {".ci", "bench", "bindings", "bridges", "cmake", "crdt", "demos", "net",
-                             "packaging", "service", "sim", "store", "sync", "tests", "tools", "wire"}) {
+  for (const char* folder :
+       {".ci", "bench", "bindings", "bridges", "cmake", "crdt", "demos", "net", "packaging", "query",
+        "service", "sim", "store", "sync", "tests", "tools", "wire"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root() / folder)) {
       const auto path = entry.path().lexically_relative(root());
       const bool exempt = path.generic_string().starts_with("tests/releases/") || path.extension() == ".pyc";

@@ -17,15 +17,16 @@ struct Layer {
   std::string_view folder;
   int height;
 };
-constexpr std::array<Layer, 9> layers = {{{"crdt", 0},
-                                          {"wire", 1},
-                                          {"sync", 2},
-                                          {"store", 3},
-                                          {"net", 4},
-                                          {"sim", 4},
-                                          {"bridges", 5},
-                                          {"bindings", 5},
-                                          {"service", 6}}};
+constexpr std::array<Layer, 10> layers = {{{"crdt", 0},
+                                           {"wire", 1},
+                                           {"sync", 2},
+                                           {"store", 3},
+                                           {"net", 4},
+                                           {"sim", 4},
+                                           {"query", 4},
+                                           {"bridges", 5},
+                                           {"bindings", 5},
+                                           {"service", 6}}};
 
 // The clients of other systems. Only the bridge in this folder may include them.
 struct Client {
@@ -202,8 +203,8 @@ class Checker {
     }
     if (name.starts_with("boost/") && !path_.starts_with("service/http/"))
       report("only service/http/ may include Boost: " + std::string(name));
-    if (name == "sqlite3.h" && !belongs_to(path_, "store") && !bench) {
-      report("only store/ may include sqlite3.h");
+    if (name == "sqlite3.h" && !belongs_to(path_, "store") && !belongs_to(path_, "query") && !bench) {
+      report("only store/ and query/ may include sqlite3.h");
     }
     for (const auto& [client, bridge] : clients) {
       if (!name.starts_with(client)) continue;

@@ -38,8 +38,9 @@ TEST(HouseRules, HoldInTheSourceTree) {
   const auto add = [&found](const std::vector<std::string>& broken) {
     found.insert(found.end(), broken.begin(), broken.end());
   };
-  for (const std::string top : {"crdt", "wire", "sync", "store", "net", "sim", "bridges", "service", "tests",
-                                "demos", "bench", "docs", "cmake", "tools", "bindings", "packaging"}) {
+  for (const std::string top :
+       {"crdt", "wire", "sync", "store", "net", "sim", "bridges", "service", "tests", "demos", "bench",
+        "docs", "cmake", "tools", "bindings", "packaging", "query"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / top)) {
       if (!entry.is_regular_file() || !is_text(entry.path())) continue;
       const auto path = std::filesystem::relative(entry.path(), root).generic_string();

@@ -76,8 +76,8 @@ bool is_word(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 |
 std::string code_of(std::string_view text) { return Splitter(text).run(); }
 
 bool is_in_library(std::string_view path) {
-  static constexpr std::array<std::string_view, 6> folders = {"crdt/",  "wire/", "sync/",
-                                                              "store/", "net/",  "sim/"};
+  static constexpr std::array<std::string_view, 7> folders = {"crdt/", "wire/", "sync/", "store/",
+                                                              "net/",  "sim/",  "query/"};
   return std::any_of(folders.begin(), folders.end(),
                      [path](std::string_view folder) { return path.starts_with(folder); });
 }

@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 # The package must not need any language but C++.
 project(consumer LANGUAGES CXX)
 
-find_package(syncline 0.1 CONFIG REQUIRED COMPONENTS crdt store net sim
+find_package(syncline 0.1 CONFIG REQUIRED COMPONENTS crdt store net sim query
   OPTIONAL_COMPONENTS kafka)
 
 set(needs_types syncline::crdt)
@@ -10,6 +10,7 @@ set(needs_offline_app syncline::store)
 set(needs_own_type syncline::store)
 set(needs_edge_service syncline::net)
 set(needs_under_faults syncline::sim)
+set(needs_open_orders syncline::query)
 set(needs_bridge syncline::kafka)
 string(REPLACE "," ";" programs "${PROGRAMS}")
 foreach(program IN LISTS programs)

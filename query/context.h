@@ -1,0 +1,31 @@
+// What all databases of one Tables share.
+//
+// Internal to query/.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+
+#include "query/tables.h"
+#include "query/worker.h"
+#include "store/companion.h"
+
+namespace syncline::querying {
+
+struct Context {
+  // See TablesMetrics.
+  struct Counts {
+    std::atomic<std::uint64_t> queries = 0, live_runs = 0, keys_read = 0, keyspaces_read = 0,
+                               databases_built = 0;
+  };
+
+  Context(Replica& replica, const TablesOptions& limits) : host(replica), options(limits), worker(host) {}
+
+  const CompanionHost host;
+  const TablesOptions options;
+  Worker worker;
+  std::atomic<bool> stops = false;  // Ends the running statements, because the tables are being closed.
+  Counts counts;
+};
+
+}  // namespace syncline::querying

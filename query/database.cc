@@ -1,0 +1,226 @@
+#include "query/database.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "query/schema.h"
+
+namespace syncline::querying {
+namespace {
+
+using CopyState = TableCopy::State;
+
+// After a run, a live query rests this many times as long.
+constexpr int rest_factor = 9;
+// Stale keys need fewer steps than this, unless a writer is faster than the tables.
+constexpr int updating_steps_max = 300;
+
+tl::unexpected<Error> still_building() {
+  return failure(Errc::limit, "the tables are still being built: try again");
+}
+
+tl::unexpected<Error> tables_closed() { return failure(Errc::closed, "the replica was closed"); }
+
+}  // namespace
+
+Database::Database(std::shared_ptr<Context> context, Declaration declaration, Location location)
+    : context_(std::move(context)),
+      declaration_(std::move(declaration)),
+      is_file_(location.storage == Storage::file) {
+  copy_.emplace(*context_, declaration_, std::move(location), [this] { context_->worker.schedule(*this); });
+}
+
+Database::~Database() {
+  copy_.reset();
+  context_->worker.cancel(*this);
+}
+
+// ---- callers ----
+
+Result<void> Database::open() {
+  const std::lock_guard turn(turns_);
+  return copy_ && copy_->state() == CopyState::absent ? copy_->open() : Result<void>();
+}
+
+// Calls `run` in a turn, on tables that have all earlier writes.
+template <class Run>
+Result<Rows> Database::when_current(std::chrono::milliseconds patience, const Run& run) {
+  if (!turns_.lock_unless(is_building_, patience)) return still_building();
+  const std::lock_guard turn(turns_, std::adopt_lock);
+  for (bool is_retry = false;; is_retry = true) {
+    if (auto current = catch_up(patience); !current) return tl::unexpected(std::move(current.error()));
+    Result<Rows> rows = run();
+    if (!discard_if_damaged(rows) || is_retry) return rows;
+  }
+}
+
+Result<Rows> Database::query(const QueryView& query) {
+  return when_current(context_->options.time_max, [&] { return copy_->guard().run(query); });
+}
+
+Result<void> Database::watch(const std::shared_ptr<LiveQuery>& live) {
+  const auto watched = std::make_shared<Watched>();
+  watched->live = live;
+  // FTS5 keeps some state outside its pages. There are no views, so a search names its table.
+  watched->searches = folded(live->view().sql).find(search_suffix) != std::string::npos;
+  Result<Rows> first = when_current(context_->options.time_max, [&] {
+    Result<Rows> rows = run_live(*watched);
+    if (rows) watched_.push_back(watched);
+    return rows;
+  });
+  if (!first) return tl::unexpected(std::move(first.error()));
+  live->deliver(std::move(first));
+  context_->worker.schedule(*this);
+  return {};
+}
+
+Result<void> Database::wait_built(std::chrono::milliseconds timeout) {
+  const Result<Rows> built = when_current(timeout, [] { return Rows(); });
+  if (built) return {};
+  if (built.error().code != Errc::limit) return tl::unexpected(built.error());
+  return failure(Errc::timeout, "the tables weren't built within " + std::to_string(timeout.count()) + " ms");
+}
+
+Result<void> Database::purge() {
+  const std::lock_guard turn(turns_);
+  context_->worker.schedule(*this);
+  return copy_ ? copy_->discard() : Result<void>();
+}
+
+void Database::close() {
+  std::vector<std::shared_ptr<Watched>> watched;
+  {
+    const std::lock_guard turn(turns_);
+    watched.swap(watched_);
+    for (int steps = 0; is_file_ && copy_ && steps < updating_steps_max; ++steps) {
+      const CopyState state = copy_->state();
+      const bool has_work = state == CopyState::updating || (state == CopyState::settled && steps == 0);
+      if (!has_work || !copy_->step(true)) break;
+    }
+    copy_.reset();
+  }
+  for (const auto& each : watched) each->live->end();
+}
+
+// ---- in a turn ----
+
+Result<void> Database::catch_up(std::chrono::milliseconds patience) {
+  if (!copy_) return tables_closed();
+  if (copy_->is_current()) return {};
+  const auto end = end_of_wait(patience);
+  for (int steps = 1;; ++steps) {
+    if (auto done = step(false); !done) return done;
+    if (copy_->state() == CopyState::settled) return {};
+    if ((is_building_ || steps >= updating_steps_max) && std::chrono::steady_clock::now() >= end) {
+      context_->worker.schedule(*this);
+      return still_building();
+    }
+  }
+}
+
+Result<void> Database::step(bool renews_cursors) {
+  const bool was_building = copy_->state() == CopyState::building;
+  is_building_ = was_building || copy_->state() == CopyState::absent;
+  Result<void> done = copy_->step(renews_cursors);
+  const CopyState state = copy_->state();
+  is_building_ = done && (state == CopyState::building || state == CopyState::absent);
+  is_outpaced_ = was_building && state == CopyState::absent;
+  if (!done && done.error().code == Errc::closed) copy_.reset();
+  bool has_work = !done && !watched_.empty();
+  if (done && state == CopyState::settled) {
+    const TableCopy::Changes changes = copy_->take_changes();
+    for (const auto& watched : watched_) {
+      watched->is_stale = watched->is_stale || changes.is_all || (watched->searches && changes.has_search) ||
+                          share_a_page(watched->pages, changes.pages);
+      has_work = has_work || watched->is_stale;
+    }
+  }
+  if (has_work) context_->worker.schedule(*this);
+  return done;
+}
+
+bool Database::discard_if_damaged(const Result<Rows>& rows) {
+  if (rows || rows.error().code != Errc::damaged) return false;
+  context_->host.log(LogLevel::warning, "tables are built again", rows.error().detail);
+  context_->worker.schedule(*this);
+  return copy_->discard().has_value();
+}
+
+Result<Rows> Database::run_live(Watched& watched) {
+  const Moment begin = context_->worker.now();
+  Result<Rows> rows = copy_->guard().run_live(watched.live->view(), watched.pages);
+  const Moment end = context_->worker.now();
+  watched.rests_until = end + rest_factor * (end - begin);
+  watched.is_stale = !rows;
+  return rows;
+}
+
+// Returns when the first live query has rested enough.
+Moment Database::first_awake(bool only_stale) const {
+  Moment first = never;
+  for (const auto& watched : watched_)
+    if ((watched->is_stale || !only_stale) && watched->live->has_begun() && !watched->live->has_ended())
+      first = std::min(first, watched->rests_until);
+  return first;
+}
+
+// Returns when the next step is due.
+Result<Moment> Database::step_if_due(Moment now) {
+  if (!copy_) return tables_closed();
+  const StaleSigns& signs = copy_->signs();
+  if (copy_->is_current() && !signs.has_moved) {
+    pace_.reset();
+    return never;
+  }
+  const Moment needed = is_outpaced_                           ? never
+                        : copy_->state() != CopyState::settled ? now
+                        : signs.has_keys                       ? first_awake(false)
+                                                               : never;
+  const Moment paced = pace_.due(now, signs.marks);
+  if (std::min(needed, paced) > now) return std::min(needed, paced);
+  if (paced <= now) pace_.reset();
+  if (auto done = step(paced <= now); !done) return tl::unexpected(std::move(done.error()));
+  if (!copy_->is_current()) return now;
+  if (signs.has_moved) return pace_.due(now, signs.marks);
+  pace_.reset();
+  return never;
+}
+
+// ---- the worker ----
+
+// After a failure, the next query tries again.
+Moment Database::work() {
+  std::unique_lock turn(turns_);
+  std::erase_if(watched_, [](const auto& watched) { return watched->live->has_ended(); });
+  const Moment now = context_->worker.now();
+  const Result<Moment> next = step_if_due(now);
+  std::vector<std::shared_ptr<Watched>> due;
+  for (const auto& watched : watched_)
+    if (watched->live->has_begun() && (!next || (watched->is_stale && watched->rests_until <= now)))
+      due.push_back(watched);
+  turn.unlock();
+  if (!next) {
+    if (next.error().code != Errc::closed)
+      context_->host.log(LogLevel::warning, "tables can't be updated", to_string(next.error()));
+    for (const auto& watched : due)
+      if (!context_->stops) watched->live->deliver(tl::unexpected(next.error()));
+    return never;
+  }
+  for (const auto& watched : due) refresh(watched);
+  turn.lock();
+  return copy_ && copy_->state() == CopyState::settled ? std::min(*next, first_awake(true)) : *next;
+}
+
+// Other callers get their turns between two live queries.
+void Database::refresh(const std::shared_ptr<Watched>& watched) {
+  std::unique_lock turn(turns_);
+  if (!copy_ || copy_->state() != CopyState::settled || watched->live->has_ended()) return;
+  ++context_->counts.live_runs;
+  Result<Rows> rows = run_live(*watched);
+  if (discard_if_damaged(rows) || context_->stops) return;
+  turn.unlock();
+  watched->live->deliver(std::move(rows));
+}
+
+}  // namespace syncline::querying

@@ -1,0 +1,98 @@
+// Runs the SQL of callers: one SELECT at a time, on listed tables and functions, and within the limits.
+//
+// It keeps SQL from writing and from leaving the database. It doesn't hide a row or a table inside the
+// database, because SQLite can't do that. So the database is the unit of rights.
+//
+// Internal to query/. One thread at a time may use it.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "query/connection.h"
+#include "query/tables.h"
+
+namespace syncline::querying {
+
+// A query that borrows its parts.
+struct QueryView {
+  std::string_view sql;
+  const std::vector<Value>* parameters = nullptr;
+  const std::map<std::string, Value, std::less<>>* named = nullptr;  // May be null.
+  const std::string* keyspace = nullptr;                             // May be null.
+};
+
+// Returns when a wait of this length ends if it begins now.
+std::chrono::steady_clock::time_point end_of_wait(std::chrono::milliseconds length);
+
+class Guard {
+ public:
+  // Everything must outlive the guard. While `stops` is set, all statements of the connection fail.
+  Guard(SqlConnection& connection, const Declaration& declaration, const TablesOptions& options,
+        const std::atomic<bool>& stops);
+  Guard(const Guard&) = delete;
+  Guard& operator=(const Guard&) = delete;
+  ~Guard();
+
+  // Uses each virtual table once, which needs rights that a query doesn't have. Call it when the tables
+  // exist.
+  Result<void> connect_tables();
+
+  // These fail like the functions of Tables.
+  Result<Rows> run(const QueryView& query);
+  // Like run(), but refuses results that depend on more than the pages that it read, and returns those.
+  Result<Rows> run_live(const QueryView& query, PageList& pages);
+  Result<QueryShape> describe(std::string_view sql);
+  Result<std::string> explain(const QueryView& query);
+
+ private:
+  enum class Phase { trusted, preparing, stepping };
+  class Turn;
+  struct Prepared {
+    SqlStatement statement;
+    QueryShape shape;
+    bool is_volatile = false;  // It uses chance or the current time.
+  };
+  // What the authorizer has seen.
+  struct Findings {
+    std::string refusal;
+    bool is_volatile = false;
+    bool has_dates = false;
+    std::size_t selects = 0;
+    bool is_late = false;
+  };
+
+  int authorize(int action, std::string_view first, std::string_view second);
+  int refuse(std::string why);
+  bool is_late() const { return std::chrono::steady_clock::now() > deadline_; }
+
+  Result<Prepared*> prepared(std::string_view sql);
+  Result<Prepared> prepare(std::string_view sql);
+  Result<void> bind(const Prepared& prepared, const QueryView& query, bool needs_all);
+  Result<Rows> collect(const Prepared& prepared);
+  Result<Rows> run(const QueryView& query, bool is_live);
+  tl::unexpected<Error> error(int code, const std::string& place = {}) const;
+  std::string place_of_error(std::string_view sql) const;
+
+  SqlConnection& connection_;
+  const Declaration& declaration_;
+  const TablesOptions& options_;
+  const std::atomic<bool>& stops_;
+  std::set<std::string, std::less<>> tables_;  // Those that a query may read, folded.
+
+  Phase phase_ = Phase::trusted;
+  std::chrono::steady_clock::time_point deadline_;
+  Findings findings_;
+
+  absl::flat_hash_map<std::string, Prepared> cache_;  // By their SQL.
+  std::size_t cached_bytes_ = 0;
+};
+
+}  // namespace syncline::querying

@@ -1,0 +1,228 @@
+#include "query/table_copy.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <deque>
+#include <optional>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "query/cursors.h"
+#include "query/row_writer.h"
+#include "query/schema.h"
+
+namespace syncline::querying {
+namespace {
+
+StaleKeys::Options following(const Declaration& declaration, bool has_cursors, std::function<void()> wake) {
+  StaleKeys::Options options;
+  options.keyspaces = declaration.keyspaces();
+  if (!declaration.keyspace_prefixes().empty()) {
+    options.also_covers = [&declaration](std::string_view keyspace) {
+      const std::vector<std::string>& named = declaration.keyspaces();
+      return declaration.covers(keyspace) && !std::binary_search(named.begin(), named.end(), keyspace);
+    };
+  }
+  for (const DeclaredTable& table : declaration.tables()) options.prefixes.push_back(table.prefix);
+  options.has_cursors = has_cursors;
+  options.wake = std::move(wake);
+  return options;
+}
+
+// The tables have the store's data, so a new file gets its permissions. SQLite reports a failure.
+void create_like(const std::string& path, const std::string& store) {
+  struct stat facts {};
+  const mode_t mode = ::stat(store.c_str(), &facts) == 0 ? facts.st_mode & 0666U : 0600U;
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+  if (file >= 0) ::close(file);
+}
+
+}  // namespace
+
+// An open database.
+struct TableCopy::Sql {
+  Sql(std::unique_ptr<SqlConnection> opened, Context& context, const Declaration& declaration)
+      : connection(std::move(opened)), guard(*connection, declaration, context.options, context.stops) {
+    for (const DeclaredTable& table : declaration.tables()) writers.emplace_back(*connection, table);
+  }
+
+  Result<void> run(SqlStatement& statement, const char* sql) const {
+    if (statement == nullptr) {
+      Result<SqlStatement> made = connection->prepare(sql);
+      if (!made) return tl::unexpected(made.error());
+      statement = std::move(*made);
+    }
+    return connection->finish(statement.get());
+  }
+
+  std::unique_ptr<SqlConnection> connection;
+  Guard guard;
+  std::vector<RowWriter> writers;
+  std::optional<StoredCursors> cursors;  // Only in a file.
+  SqlStatement begin, commit;
+  std::deque<std::string> missing_indexes;
+  bool is_new = false;    // It hasn't committed anything yet.
+  bool was_told = false;  // take_changes() has reported it.
+};
+
+TableCopy::TableCopy(Context& context, const Declaration& declaration, Location location,
+                     std::function<void()> wake)
+    : context_(context),
+      declaration_(declaration),
+      location_(std::move(location)),
+      reader_(declaration),
+      stale_(context.host, following(declaration, location_.storage == Storage::file, std::move(wake))) {}
+
+TableCopy::~TableCopy() = default;
+
+Guard& TableCopy::guard() { return sql_->guard; }
+
+// ---- the database ----
+
+Result<void> TableCopy::open() {
+  Result<void> done = connect();
+  if (!done && done.error().code == Errc::damaged) {
+    context_.host.log(LogLevel::info, "tables are built again", done.error().detail);
+    done = discard().and_then([this] { return connect(); });
+  }
+  if (!done) sql_.reset();
+  return done;
+}
+
+Result<void> TableCopy::connect() {
+  const bool is_file = location_.storage == Storage::file;
+  if (is_file) {
+    const std::string store = context_.host.store_path();
+    if (store.empty()) return failure(Errc::closed, "the replica was closed");
+    create_like(location_.path, store);
+  }
+  auto connection = SqlConnection::open(location_.storage, location_.path, location_.cache_bytes);
+  if (!connection) return tl::unexpected(connection.error());
+  sql_ = std::make_unique<Sql>(std::move(*connection), context_, declaration_);
+  if (is_file) {
+    sql_->cursors.emplace(*sql_->connection, context_.host.store_id() + "\n" + fingerprint_of(declaration_));
+    auto stored = sql_->cursors->load();
+    if (!stored) return tl::unexpected(stored.error());
+    if (std::optional<StaleKeys::Cursors>& cursors = *stored) {
+      if (auto connected = sql_->guard.connect_tables(); !connected) return connected;
+      stale_.start(std::move(*cursors));
+      state_ = State::settled;
+      return {};
+    }
+  }
+  const Schema schema = schema_of(declaration_);
+  Result<void> done = sql_->connection->execute("BEGIN;" + schema.tables);
+  if (done && sql_->cursors) done = sql_->cursors->create();
+  if (!done) return done;
+  sql_->missing_indexes.assign(schema.indexes.begin(), schema.indexes.end());
+  sql_->is_new = true;
+  ++context_.counts.databases_built;
+  stale_.start();
+  state_ = State::building;
+  return {};
+}
+
+// The database goes first, because it is incomplete without its log. SQLite drops a log beside an empty file.
+Result<void> TableCopy::discard() {
+  if (sql_ != nullptr)
+    sqlite3_db_config(sql_->connection->get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  sql_.reset();
+  state_ = State::absent;
+  if (location_.storage != Storage::file) return {};
+  for (const char* const end : {"", "-wal", "-journal", "-shm"})
+    if (::unlink((location_.path + end).c_str()) != 0 && errno != ENOENT)
+      return failure(Errc::storage,
+                     "the file of the tables can't be removed: " + std::generic_category().message(errno));
+  return {};
+}
+
+// Gives up the database after SQLite failed. Damage in an old one is no error, because a build repairs it.
+Result<void> TableCopy::recover(const Error& error) {
+  if (error.code == Errc::closed) {
+    sql_.reset();
+    state_ = State::absent;
+    return tl::unexpected(error);
+  }
+  const bool can_repair = error.code == Errc::damaged && !sql_->is_new;
+  context_.host.log(LogLevel::warning, "tables are built again", error.detail);
+  Result<void> discarded = discard();
+  return can_repair ? discarded : tl::unexpected(error);
+}
+
+// ---- steps ----
+
+Result<void> TableCopy::step(bool renews_cursors) {
+  using Progress = StaleKeys::Progress;
+  if (state_ == State::absent)
+    if (auto opened = open(); !opened) return opened;
+  const Result<Progress> progress = stale_.take(reader_, renews_cursors);
+  const RowReader::Slice slice = reader_.take();
+  context_.counts.keys_read += slice.stale_keys;
+  context_.counts.keyspaces_read += slice.scans;
+  if (progress && *progress == Progress::mostly_void) return discard();
+  const bool is_complete = progress && *progress == Progress::current;
+
+  Result<void> done;
+  if (state_ == State::settled && (!slice.updates.empty() || !is_complete)) {
+    done = sql_->run(sql_->begin, "BEGIN");
+    state_ = State::updating;
+  }
+  if (done) done = write(slice);
+  if (done && progress && *progress == Progress::scanning) state_ = State::building;
+  if (done && is_complete && state_ != State::settled) done = index_or_commit();
+  if (!done) return recover(done.error());
+  if (!progress) return tl::unexpected(progress.error());
+  return {};
+}
+
+Result<void> TableCopy::write(const RowReader::Slice& slice) {
+  for (const KeyspaceUpdate& update : slice.updates) {
+    Result<void> done;
+    if (update.is_void) {
+      for (RowWriter& writer : sql_->writers)
+        if (done) done = writer.erase_keyspace(update.keyspace);
+      if (done && sql_->cursors) done = sql_->cursors->erase(update.keyspace);
+    }
+    for (const RowUpdate& row : update.rows)
+      if (done) done = sql_->writers[row.table].write(update.keyspace, row);
+    if (done && update.is_finished) done = sql_->cursors->put(update.keyspace, update.cursor);
+    if (!done) return done;
+  }
+  return {};
+}
+
+// Creates the next index, and commits after the last one.
+Result<void> TableCopy::index_or_commit() {
+  std::deque<std::string>& indexes = sql_->missing_indexes;
+  if (!indexes.empty()) {
+    if (auto created = sql_->connection->execute(indexes.front()); !created) return created;
+    indexes.pop_front();
+  }
+  return indexes.empty() ? commit() : Result<void>();
+}
+
+Result<void> TableCopy::commit() {
+  Result<void> done = sql_->run(sql_->commit, "COMMIT");
+  if (done && sql_->is_new) {
+    done = sql_->guard.connect_tables();
+    if (location_.storage != Storage::file) sqlite3_db_release_memory(sql_->connection->get());
+  }
+  if (!done) return done;
+  sql_->is_new = false;
+  state_ = State::settled;
+  return {};
+}
+
+TableCopy::Changes TableCopy::take_changes() {
+  Changes changes{!std::exchange(sql_->was_told, true), false, sql_->connection->files().take_written()};
+  for (RowWriter& writer : sql_->writers)
+    changes.has_search = writer.take_search_changed() || changes.has_search;
+  return changes;
+}
+
+}  // namespace syncline::querying

@@ -1,0 +1,92 @@
+#include "query/worker.h"
+
+#include <algorithm>
+#include <system_error>
+#include <utility>
+
+namespace syncline::querying {
+
+Result<void> Worker::start(std::shared_ptr<void> owner) {
+  if (host_runs_) return {};
+  const auto keep_working = [this, kept = std::move(owner)] {
+    for (std::unique_lock lock(mutex_); !is_stopped_;) {
+      if (queue_.empty()) {
+        changed_.wait(lock);
+      } else if (const Moment due = queue_.begin()->first; due > now()) {
+        changed_.wait_until(lock, std::chrono::steady_clock::time_point(due));
+      } else {
+        lock.unlock();
+        run_due(now());
+        lock.lock();
+      }
+    }
+  };
+  try {
+    thread_ = std::thread(keep_working);
+  } catch (const std::system_error& error) {
+    return failure(Errc::limit, std::string("the thread of the tables can't be started: ") + error.what());
+  }
+  return {};
+}
+
+void Worker::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopped_ = true;
+  }
+  changed_.notify_all();
+  if (thread_.get_id() == std::this_thread::get_id()) {
+    thread_.detach();
+  } else if (thread_.joinable()) {
+    thread_.join();
+  }
+}
+
+Moment Worker::now() const {
+  if (host_runs_) return host_.now();
+  return std::chrono::duration_cast<Moment>(std::chrono::steady_clock::now().time_since_epoch());
+}
+
+void Worker::schedule(Job& job, std::optional<Moment> due) {
+  const std::lock_guard lock(mutex_);
+  const Moment time = due.value_or(last_run_);
+  if (time == never || (job.slot_ && (*job.slot_)->first <= time)) return;
+  if (job.slot_) queue_.erase(*job.slot_);
+  job.slot_ = queue_.emplace(time, &job);
+  if (job.slot_ == queue_.begin() && !is_running_) changed_.notify_one();
+}
+
+void Worker::cancel(Job& job) {
+  const std::lock_guard lock(mutex_);
+  if (job.slot_) queue_.erase(*job.slot_);
+  job.slot_.reset();
+}
+
+Moment Worker::due() const {
+  const std::lock_guard lock(mutex_);
+  return queue_.empty() || is_stopped_ ? never : queue_.begin()->first;
+}
+
+void Worker::run() {
+  if (host_runs_ && due() != never) run_due(now());
+}
+
+void Worker::run_due(Moment time) {
+  std::unique_lock lock(mutex_);
+  if (std::exchange(is_running_, true)) return;
+  last_run_ = time;
+  for (auto left = std::distance(queue_.begin(), queue_.upper_bound(time)); left > 0; --left) {
+    if (is_stopped_ || queue_.empty() || queue_.begin()->first > time) break;
+    Job& first = *queue_.begin()->second;
+    queue_.erase(queue_.begin());
+    first.slot_.reset();
+    std::shared_ptr<Job> job = first.weak_from_this().lock();  // Null if it is about to call cancel().
+    lock.unlock();
+    if (job != nullptr) schedule(*job, job->work());
+    job.reset();
+    lock.lock();
+  }
+  is_running_ = false;
+}
+
+}  // namespace syncline::querying

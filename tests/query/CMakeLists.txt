@@ -1,0 +1,13 @@
+syncline_test(query_test
+  SOURCES
+    columns_test.cc
+    declaration_test.cc
+    files_test.cc
+    fixture.h
+    freshness_test.cc
+    guard_test.cc
+    live_test.cc
+    random_test.cc
+    threads_test.cc
+  LINKS syncline::query syncline_dep::sqlite)
+target_compile_definitions(query_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
