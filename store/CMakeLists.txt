@@ -60,6 +60,7 @@ syncline_library(store UMBRELLA
     ordering.cc
     ordering.h
     past.h
+    presence.cc
     purging.cc
     record_backup.cc
     record_backup.h
@@ -161,6 +162,7 @@ syncline_library(store UMBRELLA
     replica/members.h
     replica/only_here.cc
     replica/only_here.h
+    replica/presence_watch.h
     replica/record_writer.cc
     replica/record_writer.h
     replica/recovery.cc

@@ -8,7 +8,7 @@ namespace syncline {
 
 Subscription Keyspace::watch_drop(std::function<void()> notify) {
   auto watcher = std::make_shared<Watcher>();
-  watcher->notify_drop = std::move(notify);
+  watcher->signal = std::move(notify);
   const auto lock = state_->mutex.lock();
   if (state_->closed()) return {};
   slot_->watchers.add_for_drops(watcher);

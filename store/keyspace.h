@@ -50,6 +50,15 @@ struct LiveWrite {
   std::vector<Value> values;
   bool lost = false;  // Readers don't see this write, because a concurrent one won.
 };
+
+// What another replica shows in a keyspace while it is connected; see Keyspace::set_presence().
+struct PeerPresence {
+  std::string name;   // The name that it proved to its hub. Empty if it has none.
+  ActorId id;         // Tells replicas of one name apart. Each draws a new one when it is opened.
+  std::string value;  // Its own claim, so treat it like other input from outside.
+  friend bool operator==(const PeerPresence&, const PeerPresence&) = default;
+};
+
 class KeyspaceHome;
 
 // Views read one place. They own what they need, so you can keep them as long as you like.
@@ -75,6 +84,7 @@ class SYNCLINE_EXPORT Keyspace {
   // How many tokens of updates each replica remembers; see update().
   static constexpr std::size_t tokens_max = Record::tokens_max;
   static constexpr std::size_t token_bytes_max = 256;
+  static constexpr std::size_t presence_bytes_max = 1'024;
 
   // The text lives as long as the replica or any handle on its keyspaces.
   const std::string& name() const;
@@ -280,6 +290,23 @@ class SYNCLINE_EXPORT Keyspace {
   // In an agreed keyspace, asks the voters or the outside order instead of members, and fails like agree().
   // Then reads see every change that was decided before the call, and they are linearizable.
   Result<void> catch_up(std::chrono::milliseconds timeout) const;
+
+  // ---- presence: cursors, and who is here; see docs/presence.md ----
+  // Shows `value` to all connected replicas that can read this keyspace, instead of the previous value. It is
+  // never stored. It lasts until clear_presence(), the drop of the keyspace, or the end of this replica.
+  // Call this as often as you like: a link sends at most 20 values a second, and always the newest.
+  //
+  // Others see the value only after the changes that this replica has now, so anchors in it can be found.
+  // Fails with `too_large` above `presence_bytes_max`, and with `invalid_argument` in a keyspace of Syncline
+  // itself.
+  Result<void> set_presence(std::string_view value);
+  void clear_presence();
+  // Returns what other replicas show, sorted by name and id. An entry ends with the links that brought it,
+  // or after 30 seconds without a sign of its replica.
+  std::vector<PeerPresence> others_present() const;
+  // Calls `notify` when others_present() may have changed. It runs like the function of watch(). Ends with
+  // the Subscription, which is empty if the replica is closed.
+  Subscription watch_presence(std::function<void()> notify);
 
   // ---- access; see docs/security.md ----
   // Returns what the hubs let this replica do here, as the one said that was connected last. `carry` before

@@ -171,6 +171,7 @@ Result<void> drop(ReplicaState& state, std::string_view name) {
     slot.problem = why;
     slot.watchers.forget_version();
     state.watch_queue.add_drop(slot.watchers);
+    state.presence.notify(state, name);
     state.watched_indexes.drop(&slot);
     slot.life = state.writer.tokens().begin_life();
     state.writer.tokens().drop_unsaved(name);

@@ -353,6 +353,8 @@ class SYNCLINE_EXPORT Replica::Link {
   std::optional<SessionEvent> poll_event();
   // Like Session::limit_peer(). Call it before receive().
   void limit_peer(AccessRules rules);
+  // Like Session::name_peer(). Call it before receive().
+  void name_peer(std::string name);
   // Like Session's functions. Take the questions after each receive(), and before send().
   std::vector<std::string> take_questions();
   Result<void> set_access(std::string_view keyspace, Access access);

@@ -192,6 +192,11 @@ void Replica::Link::limit_peer(AccessRules rules) {
   if (impl_->link->session) impl_->link->session->limit_peer(std::move(rules));
 }
 
+void Replica::Link::name_peer(std::string name) {
+  const auto lock = impl_->state->mutex.lock();
+  if (impl_->link->session) impl_->link->session->name_peer(std::move(name));
+}
+
 std::vector<std::string> Replica::Link::take_questions() {
   const auto lock = impl_->state->mutex.lock();
   return impl_->link->session ? impl_->link->session->take_questions() : std::vector<std::string>();

@@ -180,6 +180,7 @@ void ReplicaState::close_store() {
 
 void Turn::finish() {
   call_leader();
+  state_->presence.tend(*state_);
   state_->mutex.notify_change();
   state_->agreed.notify();
   if (state_->log.has_lines()) state_->log.write(lock_);

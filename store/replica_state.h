@@ -30,6 +30,7 @@
 #include "store/replica/companions.h"
 #include "store/replica/links.h"
 #include "store/replica/members.h"
+#include "store/replica/presence_watch.h"
 #include "store/replica/record_writer.h"
 #include "store/replica/recovery.h"
 #include "store/replica/replica_log.h"
@@ -84,6 +85,7 @@ struct ReplicaState {
   Recovery recovery;
   CollectingSchedule collecting;
   WatchQueue watch_queue;
+  PresenceWatch presence;
   WatchedIndexes watched_indexes;  // Their owners are slots.
   Companions companions;
 

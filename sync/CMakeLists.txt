@@ -42,6 +42,10 @@ syncline_library(sync
     agreed/vote_book.h
     agreed/voting.cc
     arena.h
+    beacons/beacon_table.cc
+    beacons/beacon_table.h
+    beacons/beacons.cc
+    beacons/beacons.h
     change_order.h
     count_talk.cc
     doubts.cc
@@ -117,6 +121,8 @@ syncline_library(sync
     session/actor_names.cc
     session/actor_names.h
     session/agenda.h
+    session/beacon_talk.cc
+    session/beacon_talk.h
     session/border.cc
     session/change_translator.cc
     session/change_translator.h

@@ -372,6 +372,7 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
   impl_->work.forget(*keyspace, keyspace->leaves);
   for (PendingRecords::InFlight& record : impl_->records.in_flight) std::erase(record.keyspaces, keyspace);
   impl_->admission.holding.note_dropped(name);
+  impl_->beacons.table().forget(name);
   impl_->keyspaces.remove(*keyspace);
   // This replica no longer has what it acknowledged, so it must count as another member from now on.
   if (KeyspaceState* list = find_keyspace(members_keyspace)) list->forget_self();

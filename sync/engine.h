@@ -42,6 +42,7 @@
 
 namespace syncline {
 
+class Beacons;
 class KeyspaceState;
 class LeafListener;
 class WatchedLeaves;
@@ -383,6 +384,9 @@ class SYNCLINE_EXPORT Engine {
   void hold(std::vector<std::string> prefixes, std::size_t keyspaces_max);
   // Returns whether hold() covers this name.
   bool holds(std::string_view name) const;
+
+  // Returns what replicas show each other while they are connected. For store/.
+  Beacons& beacons();
 
   // Returns a number that grows when peers brought something that other peers may lack: a change, a pass, or
   // an acknowledgement. If it grew during a call, wake the other sessions.

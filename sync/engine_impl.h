@@ -11,6 +11,7 @@
 
 #include "crdt/hlc.h"
 #include "crdt/sequence/index_cache.h"
+#include "sync/beacons/beacons.h"
 #include "sync/engine.h"
 #include "sync/event_queue.h"
 #include "sync/holding.h"
@@ -162,6 +163,7 @@ struct Engine::Impl {
   ListedMembers members;
   Doubts doubts;
   Admission admission;
+  Beacons beacons{keyspaces, work.changes, ids};
   EventQueue events;
   EngineMetrics metrics;
   bool read_only = false;

@@ -1,5 +1,6 @@
 #include "sync/session.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sync/session/session_impl.h"
@@ -28,6 +29,7 @@ Result<void> Session::handle_frame(Time now, std::string_view frame) {
 
 void Session::handle_timeout(Time now) {
   if (established()) impl_->shared.handle_timeout(now);
+  if (established()) impl_->beacons.look(now);
 }
 
 std::optional<std::string> Session::poll_frame(Time now) {
@@ -41,7 +43,7 @@ std::optional<std::string> Session::poll_frame(Time now) {
 }
 
 std::chrono::milliseconds Session::poll_deadline() const {
-  return established() ? impl_->shared.due() : Agenda::never;
+  return established() ? std::min(impl_->shared.due(), impl_->beacons.due()) : Agenda::never;
 }
 
 std::optional<SessionEvent> Session::poll_event() { return impl_->link.outbox.poll_event(); }
@@ -49,6 +51,11 @@ std::optional<SessionEvent> Session::poll_event() { return impl_->link.outbox.po
 void Session::limit_peer(AccessRules rules) {
   SYNCLINE_ASSERT(!established());
   impl_->link.peer.limit(std::move(rules));
+}
+
+void Session::name_peer(std::string name) {
+  SYNCLINE_ASSERT(!established());
+  impl_->link.peer.set_name(std::move(name));
 }
 
 std::vector<std::string> Session::take_questions() { return impl_->announcer.take_questions(); }

@@ -145,6 +145,9 @@ class SYNCLINE_EXPORT Session {
   // Limits what the peer may do. Call it before the peer's greeting arrives. Without it, the peer may do
   // everything. If the rules change later, end the session; the next one begins with the new rules.
   void limit_peer(AccessRules rules);
+  // Notes the name that the peer has proved, which its presence gets (Keyspace::set_presence()). Call it
+  // before the peer's greeting arrives. A peer whose name has more than 512 bytes shows no presence.
+  void name_peer(std::string name);
   // Returns keyspaces for which the application must say what the peer may do; see AccessRules::answered().
   // Until set_access(), the peer doesn't learn of them. A name may come twice.
   std::vector<std::string> take_questions();

@@ -4,6 +4,7 @@ syncline_library(wire
     codec.h
     message.h
   SOURCES
+    beacon_body.cc
     body.cc
     body.h
     chunk_body.cc

@@ -179,6 +179,9 @@ Result<void> take_prints(std::string_view body, Prints& prints, const WireLimits
 void put_presence(std::string& out, const Presence& presence);
 Result<void> take_presence(std::string_view body, Presence& presence);
 
+void put_beacon(std::string& out, const Beacon& beacon);
+Result<void> take_beacon(std::string_view body, Beacon& beacon, const WireLimits& limits);
+
 void put_ask_count(std::string& out, const AskCount& ask);
 Result<void> take_ask_count(std::string_view body, AskCount& ask, const WireLimits& limits);
 

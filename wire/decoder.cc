@@ -195,6 +195,9 @@ struct Decoder::State {
         message = Proposal{root.getKeyspace(), std::string(vote)};
         return {};
       }
+      case MessageType::beacon:
+        return take_beacon(view(reader.getRoot<schema::Beacon>().getBody()), message.emplace<Beacon>(),
+                           limits);
       case MessageType::count: {
         const auto root = reader.getRoot<schema::Counted>();
         message = Counted{root.getNumber(), root.getMembers()};

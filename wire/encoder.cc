@@ -345,6 +345,11 @@ struct Encoder::State {
                                    });
   }
 
+  std::vector<std::string> encode(const Beacon& beacon) {
+    put_beacon(body, beacon);
+    return build_body<schema::Beacon>(MessageType::beacon);
+  }
+
   // Sets the fields that all messages of a pass with a body share.
   template <class Builder, class Part>
   void fill_part(Builder& root, const Part& part) const {

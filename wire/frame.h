@@ -31,6 +31,7 @@ enum class MessageType : std::uint8_t {
   ask_count = 20,
   count = 21,
   proposal = 22,
+  beacon = 23,
 };
 
 constexpr std::size_t word_bytes = 8;  // The unit in which Cap'n Proto counts.

@@ -141,6 +141,7 @@ struct Hello {
   static constexpr std::uint16_t reads_headers_apart = 256;  // Chunks with the headers of texts at their end.
   static constexpr std::uint16_t reads_seeds = 512;          // Seeds from a device that may only write.
   static constexpr std::uint16_t reads_drops = 1024;         // Keyspaces that withdraw a name.
+  static constexpr std::uint16_t reads_beacons = 2048;       // Beacon.
 
   std::uint16_t protocol = 1;
   std::uint16_t reads = 0;
@@ -487,8 +488,25 @@ struct Proposal {
   std::string vote;
 };
 
-using Message =
-    std::variant<Hello, Keyspaces, Tick, Status, Push, Want, Chunk, Refuse, Addresses, Bye, Cut, Ranges,
-                 Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, Presence, AskCount, Counted, Proposal>;
+// What one replica shows the others in a keyspace while it is connected, such as a cursor. It replaces the
+// earlier beacons of the same sender and name. Peers pass it on, and never store it. See sync/beacons/.
+struct Beacon {
+  static constexpr std::size_t name_bytes_max = 512;
+  static constexpr std::size_t value_bytes_max = 1'024;
+  static constexpr std::size_t dots_max = 16;
+  static constexpr std::uint8_t hops_max = 8;
+
+  std::uint32_t keyspace = 0;
+  ActorId sender{};          // Drawn for one run of the replica that made the beacon. Nobody writes under it.
+  std::string name{};        // The name that this replica proved to its peer. Empty if it has none.
+  std::uint64_t number = 0;  // Grows with each beacon of the sender. 0 withdraws the sender on this link.
+  std::uint8_t hops = 0;     // How many replicas have passed it on.
+  std::vector<Dot> after{};  // The receiver shows the beacon once it has these dots.
+  std::string value{};
+};
+
+using Message = std::variant<Hello, Keyspaces, Tick, Status, Push, Want, Chunk, Refuse, Addresses, Bye, Cut,
+                             Ranges, Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, Presence, AskCount,
+                             Counted, Proposal, Beacon>;
 
 }  // namespace syncline

@@ -169,3 +169,7 @@ struct Proposal {
   keyspace @0 :UInt32;
   vote @1 :Data;
 }
+
+struct Beacon {
+  body @0 :Data;
+}

@@ -127,6 +127,7 @@ void TcpLink::handle_proof() {
       tls_->context().answer(*peer_.proof, keyspace);
   }
   link_->limit_peer(peer_.proof->rules);
+  link_->name_peer(peer_.proof->name);
   greeting_bytes_ = 0;
 }
 

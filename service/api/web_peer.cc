@@ -63,6 +63,7 @@ class WebPeer final : public Stream {
     is_allowed_ = daemon_.gate.watch(caller);
     link_ = daemon_.replica.connect(std::move(session), wake_);
     link_->limit_peer(caller.proof.rules);
+    link_->name_peer(name_);
     daemon_.census.add_web_peer(name_.empty() ? "a WebSocket" : name_, link_);
   }
 

@@ -113,10 +113,10 @@ void WatchQueue::queue(Watchers& watchers, TypedChange change,
   waiting_.push_back(std::move(next));
 }
 
-void WatchQueue::add_drop(const Watchers& watchers) {
-  if (watchers.of_drops_.empty()) return;
-  Delivery next{.is_drop = true};
-  for (const auto& watcher : watchers.of_drops_) next.hearers.emplace_back(watcher, std::span<const Event>());
+void WatchQueue::add_signal(std::span<const std::shared_ptr<Watcher>> watchers) {
+  if (watchers.empty()) return;
+  Delivery next{.is_signal = true};
+  for (const auto& watcher : watchers) next.hearers.emplace_back(watcher, std::span<const Event>());
   events_waiting_ += next.hearers.size();
   waiting_.push_back(std::move(next));
 }
@@ -173,9 +173,8 @@ void WatchQueue::run(Lock& lock, const Watcher& watcher, std::size_t size, absl:
 }
 
 void WatchQueue::tell(Lock& lock, Delivery delivery, std::vector<std::string>& thrown) {
-  if (delivery.is_drop) {
-    for (const auto& hearer : delivery.hearers)
-      run(lock, *hearer.first, 1, hearer.first->notify_drop, thrown);
+  if (delivery.is_signal) {
+    for (const auto& hearer : delivery.hearers) run(lock, *hearer.first, 1, hearer.first->signal, thrown);
     return;
   }
   if (!delivery.offered.empty()) {

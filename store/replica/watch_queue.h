@@ -26,7 +26,7 @@ struct Watcher {
   // Instead of `notify`; see Replica::watch_offered().
   std::function<void(std::span<const std::string>)> notify_offered;
   bool ended = false;
-  std::function<void()> notify_drop{};  // Instead of `notify`; see Keyspace::watch_drop().
+  std::function<void()> signal{};  // Instead of `notify`; see Keyspace::watch_drop() and watch_presence().
   WatchOptions options{};
 };
 
@@ -85,7 +85,9 @@ class WatchQueue {
   // Queues what happened before a watch began, only for this watcher.
   void replay(Watchers& watchers, const std::shared_ptr<Watcher>& watcher, TypedChange change);
   // Queues that the keyspace was dropped.
-  void add_drop(const Watchers& watchers);
+  void add_drop(const Watchers& watchers) { add_signal(watchers.of_drops_); }
+  // Queues a call of Watcher::signal for each of these.
+  void add_signal(std::span<const std::shared_ptr<Watcher>> watchers);
   // Begins and ends a watch for keyspaces that peers offer. end_offers() works like wait_for().
   void watch_offers(std::shared_ptr<Watcher> watcher) { offer_watchers_.push_back(std::move(watcher)); }
   void end_offers(Lock& lock, const std::shared_ptr<Watcher>& watcher);
@@ -113,7 +115,7 @@ class WatchQueue {
     std::vector<Dot> lowered;
     Version grown;
     std::vector<std::string> offered;  // Names of offered keyspaces, instead of a change.
-    bool is_drop = false;
+    bool is_signal = false;
   };
 
   void queue(Watchers& watchers, TypedChange change, std::span<const std::shared_ptr<Watcher>> hearers);

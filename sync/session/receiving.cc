@@ -48,6 +48,11 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const AskCount& ask, Time)
   return link.counts.handle(each.keyspace().state.name, ask);
 }
 
+Result<void> Session::Impl::on(KeyspaceSession& each, const Beacon& beacon, Time now) {
+  beacons.handle(each.keyspace(), beacon, now);
+  return {};
+}
+
 Result<void> Session::Impl::on(const Counted& count, Time) {
   link.counts.handle(count);
   return {};

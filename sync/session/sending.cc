@@ -10,6 +10,7 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
       decoder(link.options.limits),
       shared(link),
       announcer(link, shared),
+      beacons(link, shared),
       in_engine(link.core.sessions.insert(link.core.sessions.end(), this)) {
   Hello hello;
   hello.cluster = link.options.cluster;
@@ -17,13 +18,14 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
   hello.address = link.options.address;
   hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
                 Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
-                Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops;
+                Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops | Hello::reads_beacons;
   hello.attached = link.options.attached;
   link.outbox.send(hello);
 }
 
 Session::Impl::~Impl() {
   link.core.sessions.erase(in_engine);
+  beacons.end();
   // A new generation has reset what the keyspaces know of links, and let_go() no longer follows them.
   if (link.core.generation == link.generation) shared.end();
 }
@@ -55,7 +57,8 @@ bool Session::Impl::send_next(Time now) {
     link.outbox.send(*message);
     return true;
   }
-  return shared.send_next(now);
+  beacons.look(now);
+  return (beacons.take_turn() && beacons.send(now)) || shared.send_next(now) || beacons.send(now);
 }
 
 }  // namespace syncline

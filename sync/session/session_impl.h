@@ -4,6 +4,7 @@
 //     KeyspaceAnnouncer   which keyspaces both ends serve
 //     SharedKeyspaces     which keyspaces need attention; ticks
 //       KeyspaceSession   one busy keyspace, with a part for each role
+//     BeaconTalk          presence
 //
 // All of them work with one LinkContext, and write to its Outbox. None calls the session.
 //
@@ -16,6 +17,7 @@
 #include <string_view>
 
 #include "sync/session.h"
+#include "sync/session/beacon_talk.h"
 #include "sync/session/keyspace_announcer.h"
 #include "sync/session/link_context.h"
 #include "sync/session/shared_keyspaces.h"
@@ -55,6 +57,7 @@ struct Session::Impl final : KeyspaceUser {
   Result<void> route(const AboutKeyspace& message, Time now);
   Result<void> on(KeyspaceSession& each, const Status& status, Time now);
   Result<void> on(KeyspaceSession& each, const AskCount& ask, Time now);
+  Result<void> on(KeyspaceSession& each, const Beacon& beacon, Time now);
   // All other messages concern only their keyspace.
   template <class AboutKeyspace>
   static Result<void> on(KeyspaceSession& each, const AboutKeyspace& message, Time now) {
@@ -75,6 +78,7 @@ struct Session::Impl final : KeyspaceUser {
   Decoder decoder;
   SharedKeyspaces shared;
   KeyspaceAnnouncer announcer;
+  BeaconTalk beacons;
   std::list<KeyspaceUser*>::iterator in_engine;  // Its entry in the engine's sessions.
 };
 

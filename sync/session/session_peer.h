@@ -46,6 +46,9 @@ class SessionPeer {
   }
 
   // ---- what it may do here ----
+  // Returns the name that it has proved to the transport. Empty if it has none.
+  const std::string& name() const { return name_; }
+  void set_name(std::string name) { name_ = std::move(name); }
   const AccessRules& rules() const { return rules_; }
   void limit(AccessRules rules) { rules_ = std::move(rules); }
   // Notes what the application said about a keyspace; see AccessRules::answer().
@@ -66,6 +69,7 @@ class SessionPeer {
   bool is_attached_ = false;
   Feed::Kind wants_ = Feed::Kind::below;
   Feed::Kind gives_ = Feed::Kind::below;
+  std::string name_;
   AccessRules rules_;
   std::set<std::string, std::less<>> adopted_;
 };

@@ -53,6 +53,9 @@ class SharedKeyspaces {
   void move_last(std::uint32_t last, std::uint32_t place) { lists_.move_last(last, place); }
   void expect(std::size_t names) { lists_.expect(names); }
   bool empty() const { return slots_.size() == dropped_; }
+  // Returns how many numbers were given out, and how many of these are no longer in use.
+  std::uint32_t numbers() const { return static_cast<std::uint32_t>(slots_.size()); }
+  std::size_t drops() const { return dropped_; }
 
   // ---- one keyspace ----
   KeyspaceSession& open(std::uint32_t number);
@@ -61,6 +64,9 @@ class SharedKeyspaces {
   KeyspaceSession* find_listed(std::uint32_t theirs);
   // Returns a keyspace's number, or KeyspaceLists::none if it isn't shared.
   std::uint32_t number_of(std::string_view name) const;
+  // Returns a keyspace without opening it, or null if it is no longer shared.
+  const KeyspaceState* state_of(std::uint32_t number) const { return slots_[number].keyspace; }
+  const KeyspaceTerms& terms_of(std::uint32_t number) const { return slots_[number].terms; }
   // Notes that the keyspace may have changed and may have something to send.
   void look_at(KeyspaceSession& each);
   // Closes the keyspace if there is nothing left to do. Returns whether it did; then `each` is gone.

@@ -25,7 +25,7 @@ constexpr std::uint8_t hello_type = 1;
 constexpr std::array<const char*, messages + 1> names = {
     "connection", "greeting",  "keyspaces", "tick",     "status",    "push",   "want",         "chunk",
     "refuse",     "addresses", "bye",       "cut",      "ranges",    "sketch", "more_symbols", "ask",
-    "ask_prints", "prints",    "feed",      "presence", "ask_count", "count",  "proposal"};
+    "ask_prints", "prints",    "feed",      "presence", "ask_count", "count",  "proposal",     "beacon"};
 static_assert(names.back() != nullptr, "each message needs a name");
 
 // Decodes a stream up to the first error, because a connection ends there. Refuses other types of messages.

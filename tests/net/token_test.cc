@@ -57,6 +57,16 @@ TEST_F(Tokens, ProveTheNameOfADevice_R_SEC_3) {
   EXPECT_EQ(x.peers(State::connected).front().name, "hub-1");
 }
 
+TEST_F(Tokens, NameThePresenceOfADevice) {
+  Peer a(hub(ada.hub_line + bob.hub_line));
+  Peer x(device(ada, a.address()));
+  Peer y(device(bob, a.address()));
+  ASSERT_TRUE(x.shop.set_presence("aisle 7"));
+  ASSERT_TRUE(eventually([&] { return !y.shop.others_present().empty(); }));
+  EXPECT_EQ(y.shop.others_present().at(0).name, "phone/ada");
+  EXPECT_EQ(y.shop.others_present().at(0).value, "aisle 7");
+}
+
 TEST_F(Tokens, ThatAreUnknownAreRefusedLikeStrangers_R_SEC_3) {
   Peer a(hub(bob.hub_line));
   Peer x(device(ada, a.address()));

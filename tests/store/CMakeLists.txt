@@ -26,6 +26,8 @@ syncline_test(watch_test
     confirm_test.cc
     device_waits_test.cc
     harness.h
+    linked_replicas.h
+    presence_test.cc
     threads_test.cc
     watch_cost_test.cc
     watch_delivery_test.cc

@@ -2,6 +2,7 @@
 # Inner types, each by itself.
 syncline_test(sync_parts_test
   SOURCES
+    beacon_table_test.cc
     engine_parts_test.cc
     keyspace_parts_test.cc
     safe_changes_test.cc

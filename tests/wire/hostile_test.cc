@@ -197,7 +197,7 @@ void expect_error(const std::string& frame, Errc code) {
 }
 
 TEST(Hostile, AnUnknownTypeIsUnsupported) {
-  for (const std::uint8_t type : std::initializer_list<std::uint8_t>{0, 23, 127}) {
+  for (const std::uint8_t type : std::initializer_list<std::uint8_t>{0, 24, 127}) {
     expect_error(make_frame(type, little_endian_word(0)), Errc::unsupported);
   }
 }
@@ -343,6 +343,10 @@ TEST(Hostile, ListsBeyondTheirLimitsAreRefused_R_RES_4) {
       refused(Ask{0, {}, leaf_key("k", Type::bounded_counter, {}), std::string(Ask::bytes_max + 1, 0)}));
   EXPECT_TRUE(refused(AskPrints{.above = std::vector<Dot>(AskPrints::actors_max + 1)}));
   EXPECT_TRUE(refused(Proposal{.vote = std::string(Proposal::bytes_max + 1, 'v')}));
+  EXPECT_TRUE(refused(Beacon{.name = std::string(Beacon::name_bytes_max + 1, 'n')}));
+  EXPECT_TRUE(refused(Beacon{.value = std::string(Beacon::value_bytes_max + 1, 'v')}));
+  EXPECT_TRUE(refused(Beacon{.after = std::vector<Dot>(Beacon::dots_max + 1, Dot{{}, 1})}));
+  EXPECT_TRUE(refused(Beacon{.hops = Beacon::hops_max + 1}));
   EXPECT_TRUE(refused(AskCount{.members = std::vector<std::uint64_t>(AskCount::members_max + 1)}));
   EXPECT_TRUE(refused(AskCount{.version = std::vector<Dot>(AskCount::entries_max + 1, Dot{{}, 1})}));
   std::vector<ChangePrint> prints(Prints::prints_max + 1);

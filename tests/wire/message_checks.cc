@@ -198,6 +198,11 @@ class Describer {
   void operator()(const Proposal& proposal) {
     add("proposal", proposal.keyspace, std::string_view(proposal.vote));
   }
+  void operator()(const Beacon& beacon) {
+    add("beacon", beacon.keyspace, beacon.sender.view(), std::string_view(beacon.name), beacon.number,
+        beacon.hops, std::string_view(beacon.value));
+    for (const Dot& dot : beacon.after) add("\nafter", dot.actor.view(), dot.counter);
+  }
   void operator()(const Counted& count) { add("count", count.number, count.members); }
   void operator()(const Cut& cut) {
     add("cut", cut.keyspace, cut.members, cut.epoch, std::string_view(cut.acknowledged));

@@ -278,6 +278,18 @@ Presence random_presence(Random& random) {
   return presence;
 }
 
+Beacon random_beacon(Random& random) {
+  Beacon beacon{.keyspace = static_cast<std::uint32_t>(random.below(3)),
+                .sender = random_actors(random, 1).front(),
+                .name = random.bytes(random.below(12)),
+                .number = random.skewed(),
+                .hops = static_cast<std::uint8_t>(random.below(Beacon::hops_max + 1)),
+                .value = random.bytes(random.below(60))};
+  for (const ActorId& actor : random_actors(random, random.below(4)))
+    beacon.after.push_back({actor, 1 + random.below(1'000)});
+  return beacon;
+}
+
 AskCount random_ask_count(Random& random) {
   AskCount ask{.keyspace = static_cast<std::uint32_t>(random.below(3)),
                .number = random.skewed(),
@@ -362,6 +374,8 @@ Message random_message(Random& random, MessageBox& box, std::size_t index, std::
       return Counted{random.skewed(), static_cast<std::uint16_t>(random.below(9))};
     case 21:
       return Proposal{static_cast<std::uint32_t>(random.below(3)), random.bytes(random.below(60))};
+    case 22:
+      return random_beacon(random);
     default: {
       const std::uint32_t keyspace = static_cast<std::uint32_t>(random.below(3));
       const ActorId asker = random_actors(random, 1).front();
