@@ -16,6 +16,7 @@ syncline_library(store UMBRELLA
     operations/operation.h
     operations/path.h
     order.h
+    polled.h
     reader.h
     record_store.h
     replica.h
@@ -162,6 +163,7 @@ syncline_library(store UMBRELLA
     replica/members.h
     replica/only_here.cc
     replica/only_here.h
+    replica/polled_call.h
     replica/presence_watch.h
     replica/record_writer.cc
     replica/record_writer.h

@@ -1,11 +1,14 @@
 // Changes that the voters of a keyspace decide one after the other; see sync/agreed/council.h.
 #include <algorithm>
 #include <chrono>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "fmt/core.h"
 #include "store/keyspace.h"
 #include "store/ordering.h"
+#include "store/replica/polled_call.h"
 #include "store/replica/voter_facts.h"
 #include "store/replica_state.h"
 #include "sync/agreed/names.h"
@@ -92,7 +95,7 @@ Result<ActorId> own_voter(ReplicaState& state, std::string_view name) {
 
 }  // namespace
 
-// Asks the voters of one keyspace, and waits for them.
+// Asks the voters of one keyspace for one change. Each request is a round, until one takes effect.
 class Agreeing {
  public:
   using Make = absl::FunctionRef<Result<Request>()>;  // Makes a request, under the lock.
@@ -103,26 +106,67 @@ class Agreeing {
     trusted,  // It has them all, because a request of this call took effect. Or the caller doesn't mind.
   };
 
+  // How a call spends its time.
+  using Instant = steady_clock::duration;
+  struct Pace {
+    absl::FunctionRef<Instant()> now;  // The steady clock if the call `blocks`.
+    Instant end;
+    bool blocks;
+  };
+
   Agreeing(const Keyspace& keyspace, Copy copy)
       : state_(keyspace.state_), slot_(keyspace.slot_), name_(keyspace.name()), copy_(copy) {}
 
   // Makes requests until one takes effect.
   Result<void> decide(Make make, milliseconds timeout);
+  // Like decide(), but may return nothing while the voters haven't decided. Then call it again after each
+  // event and at next_look(), or call give_up().
+  std::optional<Result<void>> advance(Make make, const Pace& pace);
+  Instant next_look() const { return round_ ? round_->next_look : Instant::zero(); }
+  void give_up() {
+    if (round_) end_round(false);
+  }
   // Makes a request from what `write` does to this replica's copy.
   Result<Request> run(absl::FunctionRef<void(Update&)> write);
 
  private:
+  // One request, until its fate is known.
+  struct Round {
+    // asked -> cancelled, if its fate can't be told here
+    enum class State { asked, cancelled };
+
+    Request request;
+    bool is_probe = false;  // The request is empty.
+    State state = State::asked;
+    std::uint64_t position = 0;  // How many decisions there were at the last look.
+    milliseconds patience{0};
+    Instant urged{0};
+    Instant next_look{0};
+
+    void begin_waiting(Instant now) {
+      position = request.base;
+      patience = first_patience;
+      urged = now;
+      next_look = now + patience;
+    }
+  };
+
   bool must_run_again(const Error& refusal) const;
   Result<Request> ask(Make make);
   Result<Request> publish(ReplicaState& state, Make make) const;
-  Result<Council::Fate> wait(Request& request, steady_clock::time_point end);
-  Result<Council::Fate> look(const Request& request, steady_clock::time_point deadline) const;
-  Result<Council::Fate> cancel(Request& request, steady_clock::time_point end);
+  Result<void> begin_round(Make make, const Pace& pace);
+  Result<Council::Fate> follow(const Pace& pace);
+  Result<Council::Fate> look(const Pace& pace) const;
+  Result<void> urge(const Pace& pace);
+  Result<void> cancel(const Pace& pace);
+  void end_round(bool was_in_vain);
 
   std::shared_ptr<ReplicaState> state_;
   KeyspaceSlot* slot_;
   std::string name_;
   Copy copy_;
+  bool is_first_ = true;  // No round has begun yet.
+  std::optional<Round> round_;
 };
 
 // If other callers wait for the lock, the last of them proposes the requests of all.
@@ -147,53 +191,69 @@ Result<Request> Agreeing::publish(ReplicaState& state, Make make) const {
   return make();
 }
 
-// Waits until the fate of the request is known, or until `deadline`. Then it may still be open.
-Result<Council::Fate> Agreeing::look(const Request& request, steady_clock::time_point deadline) const {
+// Returns the fate of the request. A call that blocks first waits for it, up to its next look.
+Result<Council::Fate> Agreeing::look(const Pace& pace) const {
+  const steady_clock::time_point deadline(std::min(round_->next_look, pace.end));
   auto lock = state_->mutex.lock();
-  for (bool late = false;; late = !state_->agreed.wait_for_decision(lock, deadline)) {
+  for (bool late = !pace.blocks;; late = !state_->agreed.wait_for_decision(lock, deadline)) {
     if (state_->find(*slot_) == nullptr) return tl::unexpected(slot_->problem);
-    const Council::Fate fate = state_->agreed.council->fate(name_, request);
+    const Council::Fate fate = state_->agreed.council->fate(name_, round_->request);
     if (fate != Council::Fate::open || late) return fate;
   }
 }
 
-// Waits until the fate of the request is known. From time to time, makes another voter take it up.
-Result<Council::Fate> Agreeing::wait(Request& request, steady_clock::time_point end) {
-  milliseconds patience = first_patience;
-  auto urged = steady_clock::now();
-  for (std::uint64_t position = request.base;;) {
-    const auto fate = look(request, std::min(steady_clock::now() + patience, end));
-    if (!fate || *fate != Council::Fate::open) return fate;
-    const auto now = steady_clock::now();
-    if (now >= end)
-      return failure(
-          Errc::timeout,
-          fmt::format("the voters of \"{}\" didn't decide in time: the change may still take effect", name_));
-    Turn turn(state_);
-    if (turn->closed()) return turn.fail(slot_->problem);
-    const std::uint64_t reached = turn->agreed.council->position(name_);
-    if (std::exchange(position, reached) == reached || now - urged >= longest_patience) {
-      turn->agreed.council->urge(name_, request);
-      if (const auto stored = speak(*turn); !stored) return turn.fail(stored.error());
-      urged = now;
-      patience = std::min(patience * 5 / 4, longest_patience);
+// Does what the request needs now. Returns whether it is `applied`, `refused` or still `open`.
+Result<Council::Fate> Agreeing::follow(const Pace& pace) {
+  using Fate = Council::Fate;
+  for (;;) {
+    auto fate = look(pace);
+    if (!fate) return fate;
+    if (*fate == Fate::open) {
+      const Instant now = pace.now();
+      if (now >= pace.end)
+        return failure(Errc::timeout,
+                       fmt::format("the voters of \"{}\" didn't decide in time: the change may "
+                                   "still take effect",
+                                   name_));
+      if (now < round_->next_look) return fate;
+    } else if (round_->state == Round::State::cancelled) {
+      return *fate == Fate::refused ? Fate::applied : Fate::refused;
+    } else if (*fate != Fate::unknown) {
+      return fate;
     }
-    turn.finish();
+    const Result<void> done = *fate == Fate::open ? urge(pace) : cancel(pace);
+    if (!done) return tl::unexpected(done.error());
   }
 }
 
-// Settles a request whose fate can't be told here: if the voters can cancel it, it had no effect.
-Result<Council::Fate> Agreeing::cancel(Request& request, steady_clock::time_point end) {
-  {
-    Turn turn(state_);
-    if (turn->closed()) return turn.fail(slot_->problem);
-    turn->agreed.council->cancel(name_, request);
+// Makes another voter take the request up, unless the voters are only busy.
+Result<void> Agreeing::urge(const Pace& pace) {
+  Round& round = *round_;
+  const Instant now = pace.now();
+  Turn turn(state_);
+  if (turn->closed()) return turn.fail(slot_->problem);
+  const std::uint64_t reached = turn->agreed.council->position(name_);
+  if (std::exchange(round.position, reached) == reached || now - round.urged >= longest_patience) {
+    turn->agreed.council->urge(name_, round.request);
     if (const auto stored = speak(*turn); !stored) return turn.fail(stored.error());
-    turn.finish();
+    round.urged = now;
+    round.patience = std::min(round.patience * 5 / 4, longest_patience);
   }
-  const auto fate = wait(request, end);
-  if (!fate) return fate;
-  return *fate == Council::Fate::refused ? Council::Fate::applied : Council::Fate::refused;
+  turn.finish();
+  round.next_look = pace.now() + round.patience;
+  return {};
+}
+
+// Settles a request whose fate can't be told here: if the voters can cancel it, it had no effect.
+Result<void> Agreeing::cancel(const Pace& pace) {
+  Turn turn(state_);
+  if (turn->closed()) return turn.fail(slot_->problem);
+  turn->agreed.council->cancel(name_, round_->request);
+  if (const auto stored = speak(*turn); !stored) return turn.fail(stored.error());
+  turn.finish();
+  round_->state = Round::State::cancelled;
+  round_->begin_waiting(pace.now());
+  return {};
 }
 
 // Returns whether a refusal may come from an old copy. Call it under the lock.
@@ -203,35 +263,56 @@ bool Agreeing::must_run_again(const Error& refusal) const {
   return state_->agreed.council->voters(name_).size() > 1 || !present_voter(*state_, name_);
 }
 
-Result<void> Agreeing::decide(Make make, milliseconds timeout) {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  const auto end = steady_clock::now() + std::min(timeout, milliseconds(std::chrono::hours(24 * 365)));
-  for (bool is_first = true;; is_first = false) {
-    // A request that has left can't be called back. So stalled voters must decide an empty one first.
-    bool is_probe = false;
-    auto request = ask([&] {
-      is_probe = is_first && state_->agreed.council->is_stalled(name_);
-      if (!is_probe) {
-        auto made = make();
-        if (made || !must_run_again(made.error())) return made;
-        is_probe = true;  // Its decision comes after all earlier ones, and so brings them here.
-      }
-      return run([](Update&) {});
-    });
-    if (!request) return tl::unexpected(request.error());
-    auto fate = wait(*request, end);
-    if (fate && *fate == Council::Fate::unknown) fate = cancel(*request, end);
-    Turn turn(state_);
-    // What others know of the request is removed together with the next change.
-    if (!turn->closed()) turn->agreed.council->withdraw(name_, *request);
-    if (!turn->closed() && !fate && request->attempts > 0)
-      turn->agreed.note_undecided(name_, turn->now().monotonic);
-    turn.finish();
-    if (!fate) return is_probe ? unavailable(fate.error(), name_) : uncertain(fate.error());
+Result<void> Agreeing::begin_round(Make make, const Pace& pace) {
+  // A request that has left can't be called back. So stalled voters must decide an empty one first.
+  bool is_probe = false;
+  auto request = ask([&] {
+    is_probe = is_first_ && state_->agreed.council->is_stalled(name_);
+    if (!is_probe) {
+      auto made = make();
+      if (made || !must_run_again(made.error())) return made;
+      is_probe = true;  // Its decision comes after all earlier ones, and so brings them here.
+    }
+    return run([](Update&) {});
+  });
+  if (!request) return tl::unexpected(request.error());
+  is_first_ = false;
+  round_ = Round{.request = std::move(*request), .is_probe = is_probe};
+  round_->begin_waiting(pace.now());
+  return {};
+}
+
+// What others know of the request is removed together with the next change.
+void Agreeing::end_round(bool was_in_vain) {
+  Turn turn(state_);
+  if (!turn->closed()) turn->agreed.council->withdraw(name_, round_->request);
+  if (!turn->closed() && was_in_vain && round_->request.attempts > 0)
+    turn->agreed.note_undecided(name_, turn->now().monotonic);
+  round_.reset();
+  turn.finish();
+}
+
+std::optional<Result<void>> Agreeing::advance(Make make, const Pace& pace) {
+  for (;;) {
+    if (!round_)
+      if (auto begun = begin_round(make, pace); !begun) return begun;
+    const auto fate = follow(pace);
+    if (fate && *fate == Council::Fate::open) return std::nullopt;
+    const bool is_probe = round_->is_probe;
+    end_round(!fate);
+    if (!fate) return Result<void>(is_probe ? unavailable(fate.error(), name_) : uncertain(fate.error()));
     if (*fate != Council::Fate::applied) continue;
-    if (!is_probe) return {};
+    if (!is_probe) return Result<void>();
     copy_ = Copy::trusted;
   }
+}
+
+Result<void> Agreeing::decide(Make make, milliseconds timeout) {
+  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  const auto now = [] { return steady_clock::now().time_since_epoch(); };
+  const Pace pace{now, now() + std::min(timeout, milliseconds(std::chrono::hours(24 * 365))), true};
+  for (;;)
+    if (auto result = advance(make, pace)) return std::move(*result);
 }
 
 Result<Request> Agreeing::run(absl::FunctionRef<void(Update&)> write) {
@@ -251,6 +332,44 @@ Result<Version> Keyspace::agree(absl::FunctionRef<void(Update&)> write, millisec
   const Result<void> decided = outside ? Ordering(state_, *slot_, outside, timeout).agree(write)
                                        : agreeing.decide([&] { return agreeing.run(write); }, timeout);
   return decided ? Result<Version>(version()) : tl::unexpected(decided.error());
+}
+
+namespace {
+
+class PolledAgree final : public PolledCall<Version> {
+ public:
+  PolledAgree(std::shared_ptr<ReplicaState> replica, const Keyspace& keyspace,
+              std::function<void(Update&)> write, Millis timeout)
+      : PolledCall(std::move(replica), timeout),
+        keyspace_(keyspace),
+        agreeing_(keyspace, Agreeing::Copy::stale),
+        write_(std::move(write)) {}
+  ~PolledAgree() override { agreeing_.give_up(); }
+
+ private:
+  std::optional<Result<Version>> step(Millis now) override {
+    if (find_outside(*state(), keyspace_.name()))
+      return Result<Version>(failure(
+          Errc::unsupported,
+          fmt::format("a system outside keeps the order of keyspace \"{}\": call agree() or catch_up()",
+                      keyspace_.name())));
+    const auto clock = [now] { return Agreeing::Instant(now); };
+    const auto decided = agreeing_.advance([this] { return agreeing_.run(write_); }, {clock, end(), false});
+    if (!decided) return std::nullopt;
+    return *decided ? Result<Version>(keyspace_.version()) : tl::unexpected(decided->error());
+  }
+  Millis next_step() const override { return std::chrono::ceil<Millis>(agreeing_.next_look()); }
+
+  Keyspace keyspace_;
+  Agreeing agreeing_;
+  std::function<void(Update&)> write_;
+};
+
+}  // namespace
+
+std::unique_ptr<Polled<Version>> Keyspace::begin_agree(std::function<void(Update&)> write,
+                                                       milliseconds timeout) {
+  return std::make_unique<PolledAgree>(state_, *this, std::move(write), timeout);
 }
 
 Result<void> Replica::found(std::string_view keyspace) {

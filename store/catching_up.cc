@@ -3,12 +3,14 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "fmt/core.h"
 #include "store/keyspace.h"
 #include "store/ordering.h"
 #include "store/replica/majority_round.h"
 #include "store/replica/member_watch.h"
+#include "store/replica/polled_call.h"
 #include "store/replica_state.h"
 #include "sync/agreed/names.h"
 
@@ -100,6 +102,49 @@ std::optional<Error> why_unknown(ReplicaState& state, FreshRead& of_list, std::s
   return reason;
 }
 
+class PolledCatchUp final : public PolledCall<void> {
+ public:
+  PolledCatchUp(std::shared_ptr<ReplicaState> replica, KeyspaceSlot& slot, Millis timeout)
+      : PolledCall(std::move(replica), timeout), slot_(&slot), read_(std::in_place, *state(), slot.name) {}
+  ~PolledCatchUp() override {
+    if (!read_) return;
+    Turn turn(state());
+    read_.reset();
+    turn.finish();
+  }
+
+ private:
+  std::optional<Result<void>> step(Millis now) override {
+    Turn turn(state());
+    const auto reason = turn->find(*slot_) == nullptr ? slot_->problem : read_->why_not();
+    const bool is_open = reason && reason->code == Errc::timeout && now < end();
+    if (!is_open) read_.reset();
+    turn.finish();
+    if (is_open) return std::nullopt;
+    return reason ? Result<void>(tl::unexpected(*reason)) : Result<void>();
+  }
+
+  KeyspaceSlot* slot_;
+  std::optional<FreshRead> read_;  // Ends under the lock, because it withdraws its questions then.
+};
+
+// Catches up in an agreed keyspace, by a change that writes nothing.
+class PolledEmptyChange final : public Polled<void> {
+ public:
+  PolledEmptyChange(Keyspace keyspace, std::chrono::milliseconds timeout)
+      : change_(keyspace.begin_agree([](Update&) {}, timeout)) {}
+
+  std::optional<Result<void>> poll() override {
+    const auto agreed = change_->poll();
+    if (!agreed) return std::nullopt;
+    return *agreed ? Result<void>() : tl::unexpected(agreed->error());
+  }
+  std::chrono::milliseconds deadline() const override { return change_->deadline(); }
+
+ private:
+  std::unique_ptr<Polled<Version>> change_;
+};
+
 }  // namespace
 
 Result<void> Keyspace::catch_up(std::chrono::milliseconds timeout) const {
@@ -113,6 +158,11 @@ Result<void> Keyspace::catch_up(std::chrono::milliseconds timeout) const {
   return wait_for_members(state_, slot_->name, fresh_deadline(timeout), [this](FreshRead& read) {
     return state_->find(*slot_) == nullptr ? slot_->problem : read.why_not();
   });
+}
+
+std::unique_ptr<Polled<void>> Keyspace::begin_catch_up(std::chrono::milliseconds timeout) const {
+  if (is_agreed(slot_->name)) return std::make_unique<PolledEmptyChange>(*this, timeout);
+  return std::make_unique<PolledCatchUp>(state_, *slot_, timeout);
 }
 
 Result<std::optional<Keyspace>> Replica::catch_up(std::string_view name, std::chrono::milliseconds timeout) {

@@ -13,6 +13,7 @@
 #include "fmt/core.h"
 #include "store/keyspace.h"
 #include "store/replica/majority_round.h"
+#include "store/replica/polled_call.h"
 #include "store/replica_state.h"
 
 namespace syncline {
@@ -282,6 +283,88 @@ class HubQuestion {
   LinkQuestions after_answer_;
 };
 
+// One call of confirm(). Use it under the replica's lock, but for withdraw().
+class Confirming {
+ public:
+  // Call it without the lock.
+  static Result<Confirming> begin(ReplicaState& state, const KeyspaceSlot& slot, Quorum quorum) {
+    const auto members = members_of(state, slot);
+    if (!members) return tl::unexpected(members.error());
+    const std::size_t needed = quorum.of(members->size());
+    if (members->empty() || needed > members->size()) {
+      return failure(Errc::invalid_argument,
+                     fmt::format("{} members must have the change, but there are {}: add more with "
+                                 "Replica::add_member()",
+                                 std::max<std::size_t>(needed, 1), members->size()));
+    }
+    return Confirming(state, slot.name, *members, needed);
+  }
+
+  // Asks the members. Returns why too few are known to have `version`, or nothing.
+  std::optional<Error> why_not(const KeyspaceState& keyspace, const Version& version) {
+    const bool is_here = state_->engine->persisted_version(keyspace).includes(version);
+    const std::vector<const Member*> lacking = count_.missing(version, is_here, needed_);
+    reached_.held_by = reached_.of - lacking.size();
+    // Both counts may have the same members, so they don't add up.
+    if (reached_.held_by < needed_)
+      reached_.held_by = std::max(reached_.held_by, hub_.holders(version, is_here));
+    if (reached_.held_by >= needed_) return std::nullopt;
+    std::string missing;
+    for (const Member* member : lacking) missing += (missing.empty() ? "" : ", ") + shown(*member);
+    return Error{
+        Errc::timeout,
+        fmt::format("{} of {} members are known to have the change, and {} must have it; it is kept and "
+                    "may still spread; waiting for {}{}",
+                    reached_.held_by, reached_.of, needed_, missing, hub_.remark())};
+  }
+  const Reached& reached() const { return reached_; }
+  void withdraw(const std::shared_ptr<ReplicaState>& state) { hub_.withdraw(state); }
+
+ private:
+  Confirming(ReplicaState& state, const std::string& keyspace, const std::vector<Member>& members,
+             std::size_t needed)
+      : state_(&state),
+        count_(state, keyspace, members),
+        hub_(state, keyspace, members, needed),
+        needed_(needed),
+        reached_{.held_by = 0, .of = members.size()} {}
+
+  ReplicaState* state_;
+  MemberCount count_;
+  HubQuestion hub_;
+  std::size_t needed_;
+  Reached reached_;
+};
+
+class PolledConfirm final : public PolledCall<Reached> {
+ public:
+  PolledConfirm(std::shared_ptr<ReplicaState> replica, KeyspaceSlot& slot, Version version, Quorum quorum,
+                Millis timeout)
+      : PolledCall(std::move(replica), timeout),
+        slot_(&slot),
+        version_(std::move(version)),
+        call_(Confirming::begin(*state(), slot, quorum)) {}
+  ~PolledConfirm() override {
+    if (call_) call_->withdraw(state());
+  }
+
+ private:
+  std::optional<Result<Reached>> step(Millis now) override {
+    if (!call_) return Result<Reached>(tl::unexpected(call_.error()));
+    Turn turn(state());
+    const KeyspaceState* const keyspace = turn->find(*slot_);
+    const auto reason = keyspace == nullptr ? slot_->problem : call_->why_not(*keyspace, version_);
+    turn.finish();
+    if (reason && reason->code == Errc::timeout && now < end()) return std::nullopt;
+    call_->withdraw(state());
+    return reason ? Result<Reached>(tl::unexpected(*reason)) : call_->reached();
+  }
+
+  KeyspaceSlot* slot_;
+  Version version_;
+  Result<Confirming> call_;
+};
+
 }  // namespace
 
 // ---- on a hub, for its devices ----
@@ -297,6 +380,11 @@ class DeviceWaits::Wait {
     for (const Dot& dot : open.question.version) entries.emplace_back(dot.actor, dot.counter);
     version_ = open.question.kind == AskCount::Kind::have_all ? on_disk(state, open)
                                                               : Version::of(std::move(entries));
+    // The hub's count stands for this one only if it is about the same members.
+    const std::vector<Member>& known = count_.members();
+    if (known.size() == open.question.members.size() &&
+        std::none_of(known.begin(), known.end(), [](const Member& each) { return each.self; }))
+      hub_.emplace(state, open.keyspace, known, open.question.needed);
   }
 
   bool is_open() const {
@@ -306,24 +394,35 @@ class DeviceWaits::Wait {
   bool involves(const LinkState& link) const {
     const auto is_peer = [&](const Member& each) { return is_on_member(link.session->peer_node(), each.id); };
     return &link == device_.get() ||
-           (link.session && std::any_of(count_.members().begin(), count_.members().end(), is_peer));
+           (link.session && (link.session->is_to_active_hub() ||
+                             std::any_of(count_.members().begin(), count_.members().end(), is_peer)));
   }
   // Answers the device if enough members count. The wait must be open.
   void look(ReplicaState& state) {
     CountTalk& talk = device_->session->counts();
     const CountTalk::Open& open = talk.open().at(number_);
     const Version here = on_disk(state, open);
-    const std::size_t counted =
+    std::size_t counted =
         open.question.kind == AskCount::Kind::are_included
             ? count_.included_in(here, open.question.members.size())
             : count_.members().size() -
                   count_.missing(version_, here.includes(version_), open.question.needed).size();
+    if (counted < open.question.needed) counted = count_at_hub(open.question, here);
     if (counted < open.question.needed) return;
     talk.give_answer({number_, static_cast<std::uint16_t>(counted)});
     state.links.wake_later();
   }
+  void end() {
+    if (hub_) hub_->withdraw();
+  }
 
  private:
+  // Passes the question on if this replica is a device itself, such as the keeper of a browser's fronts.
+  std::size_t count_at_hub(const AskCount& question, const Version& here) {
+    if (!hub_) return 0;
+    if (question.kind == AskCount::Kind::are_included) return hub_->is_level(here) ? question.needed : 0;
+    return hub_->holders(version_, here.includes(version_));
+  }
   // The keyspace exists, because dropping it ends the questions about it.
   static Version on_disk(const ReplicaState& state, const CountTalk::Open& open) {
     return state.engine->persisted_version(*state.engine->find_keyspace(open.keyspace));
@@ -333,6 +432,7 @@ class DeviceWaits::Wait {
   std::uint64_t number_;
   MemberCount count_;
   Version version_;  // What the members must have.
+  std::optional<HubQuestion> hub_;
 };
 
 void DeviceWaits::take_questions(ReplicaState& state, const std::shared_ptr<LinkState>& link) {
@@ -353,6 +453,8 @@ void DeviceWaits::take_questions(ReplicaState& state, const std::shared_ptr<Link
 void DeviceWaits::tend(ReplicaState& state, const LinkState* cause) {
   for (const auto& wait : all_)
     if (wait->is_open() && (cause == nullptr || wait->involves(*cause))) wait->look(state);
+  for (const auto& wait : all_)
+    if (!wait->is_open()) wait->end();
   std::erase_if(all_, [](const auto& wait) { return !wait->is_open(); });
 }
 
@@ -360,36 +462,18 @@ void DeviceWaits::tend(ReplicaState& state, const LinkState* cause) {
 
 Result<Reached> Keyspace::confirm(const Version& version, Quorum quorum,
                                   std::chrono::milliseconds timeout) const {
-  const auto members = members_of(*state_, *slot_);
-  if (!members) return tl::unexpected(members.error());
-  Reached reached{.held_by = 0, .of = members->size()};
-  const std::size_t needed = quorum.of(members->size());
-  if (members->empty() || needed > members->size()) {
-    return failure(Errc::invalid_argument,
-                   fmt::format("{} members must have the change, but there are {}: add more with "
-                               "Replica::add_member()",
-                               std::max<std::size_t>(needed, 1), members->size()));
-  }
-  MemberCount count(*state_, slot_->name, *members);
-  HubQuestion hub(*state_, slot_->name, *members, needed);
-  const Result<void> waited = wait(timeout, [&](const KeyspaceState* keyspace) -> std::optional<Error> {
-    const bool is_here = state_->engine->persisted_version(*keyspace).includes(version);
-    const std::vector<const Member*> lacking = count.missing(version, is_here, needed);
-    reached.held_by = members->size() - lacking.size();
-    // Both counts may have the same members, so they don't add up.
-    if (reached.held_by < needed) reached.held_by = std::max(reached.held_by, hub.holders(version, is_here));
-    if (reached.held_by >= needed) return std::nullopt;
-    std::string missing;
-    for (const Member* member : lacking) missing += (missing.empty() ? "" : ", ") + shown(*member);
-    return Error{
-        Errc::timeout,
-        fmt::format("{} of {} members are known to have the change, and {} must have it; it is kept and "
-                    "may still spread; waiting for {}{}",
-                    reached.held_by, members->size(), needed, missing, hub.remark())};
-  });
-  hub.withdraw(state_);
+  auto call = Confirming::begin(*state_, *slot_, quorum);
+  if (!call) return tl::unexpected(call.error());
+  const Result<void> waited =
+      wait(timeout, [&](const KeyspaceState* keyspace) { return call->why_not(*keyspace, version); });
+  call->withdraw(state_);
   if (!waited) return tl::unexpected(waited.error());
-  return reached;
+  return call->reached();
+}
+
+std::unique_ptr<Polled<Reached>> Keyspace::begin_confirm(Version version, Quorum quorum,
+                                                         std::chrono::milliseconds timeout) const {
+  return std::make_unique<PolledConfirm>(state_, *slot_, std::move(version), quorum, timeout);
 }
 
 // ---- for fresh reads ----

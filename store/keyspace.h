@@ -23,6 +23,7 @@
 #include "crdt/version.h"
 #include "store/event.h"
 #include "store/member.h"
+#include "store/polled.h"
 #include "store/reader.h"
 #include "store/update.h"
 
@@ -290,6 +291,18 @@ class SYNCLINE_EXPORT Keyspace {
   // In an agreed keyspace, asks the voters or the outside order instead of members, and fails like agree().
   // Then reads see every change that was decided before the call, and they are linearizable.
   Result<void> catch_up(std::chrono::milliseconds timeout) const;
+
+  // ---- waits that don't block, for programs without threads; see store/polled.h ----
+  // Begin a confirm(), a catch_up() or an agree(), which the caller then polls. They have the same results,
+  // but measure `timeout` on ReplicaOptions::clock. They fail with `unsupported` if they would have to ask an
+  // order outside (Replica::use_order()), because its calls block.
+  [[nodiscard]] std::unique_ptr<Polled<Reached>> begin_confirm(Version version, Quorum quorum,
+                                                               std::chrono::milliseconds timeout) const;
+  [[nodiscard]] std::unique_ptr<Polled<void>> begin_catch_up(std::chrono::milliseconds timeout) const;
+  // `write` runs only inside poll(), and under the lock. If it throws, the caller of poll() gets the
+  // exception, and the next poll() runs it again.
+  [[nodiscard]] std::unique_ptr<Polled<Version>> begin_agree(std::function<void(Update&)> write,
+                                                             std::chrono::milliseconds timeout);
 
   // ---- presence: cursors, and who is here; see docs/presence.md ----
   // Shows `value` to all connected replicas that can read this keyspace, instead of the previous value. It is

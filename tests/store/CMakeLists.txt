@@ -27,6 +27,7 @@ syncline_test(watch_test
     device_waits_test.cc
     harness.h
     linked_replicas.h
+    polled_test.cc
     presence_test.cc
     threads_test.cc
     watch_cost_test.cc

@@ -61,6 +61,12 @@ class LinkedReplicas : public testing::Test {
       clock_.advance(std::max(next - now(), 1ms));
     }
   }
+  // Drives a call to its end, like a program without threads.
+  template <class T>
+  Result<T> finish(const std::unique_ptr<Polled<T>>& call) {
+    for (;; run(10ms))
+      if (auto result = call->poll()) return std::move(*result);
+  }
   std::chrono::milliseconds now() const { return clock_.reader()().monotonic; }
   void pass(std::chrono::milliseconds time) { clock_.advance(time); }
 
