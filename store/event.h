@@ -61,6 +61,9 @@ struct Event {
   // A JSON Patch (RFC 6902) that turns the document as it was after the previous event into what it is now.
   // A new or replayed document has one "add" with the path "", and an erased one has one "remove".
   std::string patch{};
+  // For each edit of `text`, the range that it erases in units of UTF-16, as JavaScript, Java and Qt count.
+  // The edit inserts at the beginning of this range.
+  std::vector<TextRange> text_utf16{};
 };
 
 // The events of a batch. Owns its data, so that a batch can be copied and kept.

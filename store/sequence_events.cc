@@ -42,6 +42,7 @@ void add_edits(Event& event, std::string_view object, std::span<const ChangedLea
     for (ListItem& item : edit.inserted)
       item = sequence::with_set_value(after, sequence::place_of(object), std::move(item));
   event.text = std::move(edits.text);
+  event.text_utf16 = std::move(edits.text_utf16);
   event.list = std::move(edits.list);
   if (before.error() || after.error()) index.reset();
 }
@@ -51,6 +52,7 @@ void add_whole(Event& event, std::string_view object, Past& now) {
     event.list.push_back({0, Event::everything, sequence::list_items(now, sequence::place_of(object))});
   } else {
     event.text.push_back({0, Event::everything, sequence::Index::build(object, now.page_scan()).text()});
+    event.text_utf16.push_back({0, Event::everything});
     event.has_new_spans = true;
   }
 }

@@ -54,11 +54,29 @@ class EditJoiner {
   std::size_t end_ = std::string::npos;  // The position behind the last edit.
 };
 
-bool follow_text(Order& order, const PageDifference& difference, std::vector<TextEdit>& edits) {
-  EditJoiner joiner(edits);
-  const Order::Report erased = [&](std::size_t at, const DotRun& run) { joiner.erase(at, run.count); };
+std::size_t utf16_before(const Order& order, std::size_t at) {
+  const Length all = order.tree().length();
+  return all.utf16 == all.characters ? at : order.tree().prefix(&Length::characters, at).utf16;
+}
+
+bool follow_text(Order& order, const PageDifference& difference, Edits& edits) {
+  EditJoiner joiner(edits.text);
+  std::size_t utf16_left = order.tree().length().utf16;  // All erasures come before the first insertion.
+  const auto last_range = [&]() -> TextRange& {
+    if (edits.text_utf16.size() < edits.text.size()) {
+      const std::size_t begin = utf16_before(order, edits.text.back().at);
+      edits.text_utf16.push_back({begin, begin});
+    }
+    return edits.text_utf16.back();
+  };
+  const Order::Report erased = [&](std::size_t at, const DotRun& run) {
+    joiner.erase(at, run.count);
+    const std::size_t before = std::exchange(utf16_left, order.tree().length().utf16);
+    last_range().end += before - utf16_left;
+  };
   const Order::Report inserted = [&](std::size_t at, const DotRun& run) {
     joiner.insert(at, run.count).append(run.payload.bytes);
+    last_range();
   };
   for (const DotRun& run : difference.removed)
     if (!order.remove(run, erased)) return false;
@@ -111,7 +129,17 @@ std::vector<std::string> payloads_of(const Index& index) {
 
 void add_edits_between(const Index& from, const Index& to, Edits& edits) {
   if (type_of(from.object) == Type::text) {
-    for (TextEdit& edit : edits_between(from.text(), to.text())) edits.text.push_back(std::move(edit));
+    std::size_t inserted = 0;
+    std::size_t erased = 0;
+    for (TextEdit& edit : edits_between(from.text(), to.text())) {
+      const std::size_t old_at = edit.at - inserted + erased;  // The edits run from left to right.
+      const std::size_t begin = utf16_before(to.order, edit.at);
+      edits.text_utf16.push_back(
+          {begin, begin + utf16_before(from.order, old_at + edit.erased) - utf16_before(from.order, old_at)});
+      inserted += measure(edit.inserted).characters;
+      erased += edit.erased;
+      edits.text.push_back(std::move(edit));
+    }
     return;
   }
   for (const Hunk& hunk : hunks_between(payloads_of(from), payloads_of(to))) {
@@ -166,7 +194,7 @@ void Index::follow(std::span<const PageChange> pages, const PageScan& scan, Edit
   Edits& made = edits != nullptr ? *edits : unwanted;
   const bool has_followed = !order.is_outdated() && difference.removed_headers.empty() &&
                             order.add(difference.added_headers) &&
-                            (type_of(object) == Type::text ? follow_text(order, difference, made.text)
+                            (type_of(object) == Type::text ? follow_text(order, difference, made)
                                                            : follow_list(*this, difference, made.list));
   if (has_followed) {
     if (marks && !marks->has_placed_all() && !difference.added_headers.empty()) marks.reset();

@@ -27,6 +27,7 @@ struct PageChange {
 struct Edits {
   std::vector<TextEdit> text;
   std::vector<ListEdit> list;
+  std::vector<TextRange> text_utf16{};  // What each edit of `text` erases, in units of UTF-16.
 };
 
 struct SYNCLINE_EXPORT Index {

@@ -14,8 +14,18 @@ struct Follower {
   void operator()(const EventBatch& batch) {
     for (const Event& event : batch.events) {
       if (!event.path.empty()) continue;
+      ASSERT_EQ(event.text_utf16.size(), event.text.size());
+      auto range = event.text_utf16.begin();
       for (const auto& [at, erased, inserted] : event.text) {
         std::string& text = texts[event.key];
+        const auto utf16 = [&](std::size_t n) {
+          return sequence::measure(std::string_view(text).substr(0, units_size(text, n))).utf16;
+        };
+        EXPECT_EQ(range->begin, utf16(at));
+        if (erased != Event::everything) {
+          EXPECT_EQ(range->end, utf16(at + erased));
+        }
+        ++range;
         text.replace(units_size(text, at), units_size(text, at + erased) - units_size(text, at), inserted);
       }
       for (const auto& [at, erased, inserted] : event.list) {
@@ -39,7 +49,8 @@ void write_at_random(Random& random, Update& tx) {
   if (kind < 22) {
     std::string inserted;
     for (std::size_t n = random.below(kind == 0 ? 700 : 4); n > 0; --n)
-      inserted += random.chance(1, 5) ? "é" : std::string(1, static_cast<char>('a' + random.below(26)));
+      inserted += random.chance(1, 5) ? (n % 2 == 0 ? "é" : "🍎")
+                                      : std::string(1, static_cast<char>('a' + random.below(26)));
     const std::size_t at = random.chance(1, 3) ? text.size() : random.below(text.size() + 1);
     text.splice(at, std::min(random.below(kind == 1 ? 400 : 3), text.size() - at), inserted);
   } else if (kind < 24) {
@@ -177,6 +188,17 @@ TEST_F(Sequences, AnEventHasTheEditAndAReplayHasEverything) {
   EXPECT_EQ(events[0].text, (std::vector<TextEdit>{{0, Event::everything, "grüne Wiesen"}}));
   EXPECT_EQ(events[1].text, (std::vector<TextEdit>{{6, 6, "Äcker"}}));
   EXPECT_TRUE(events[2].text.empty() && events[2].has_new_spans && !events[1].has_new_spans);
+}
+
+TEST_F(Sequences, AnEventCountsItsEditsInUtf16Too) {
+  must(adas.update([](Update& tx) { tx.text("a").insert(0, "🍎ä🍐 and 🍋"); }));
+  std::vector<TextRange> ranges;
+  const Subscription watch =
+      adas.watch("a", [&](const EventBatch& batch) { ranges = batch.events.front().text_utf16; });
+  must(adas.update([](Update& tx) { tx.text("a").splice(2, 2, "🍇"); }));
+  EXPECT_EQ(ranges, (std::vector<TextRange>{{3, 6}}));
+  must(adas.update([](Update& tx) { tx.text("a").insert(8, "!"); }));
+  EXPECT_EQ(ranges, (std::vector<TextRange>{{11, 11}}));
 }
 
 TEST_F(Sequences, AnObjectInAListHasItsOwnEvents) {
