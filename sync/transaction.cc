@@ -124,6 +124,7 @@ bool Transaction::can_append() const { return !scratch_->reads; }
 std::string_view Transaction::keep(std::string_view bytes) { return scratch_->arena.copy(bytes); }
 
 bool Transaction::failed() const { return scratch_->error.has_value(); }
+const std::optional<Error>& Transaction::error() const { return scratch_->error; }
 void Transaction::fail(Error error) {
   if (!scratch_->error) scratch_->error = std::move(error);
 }

@@ -98,6 +98,8 @@ class SYNCLINE_EXPORT Transaction {
   // Makes the transaction fail: it won't commit. Keeps only the first error.
   void fail(Error error);
   bool failed() const;
+  // Returns why the transaction has failed, or nothing.
+  const std::optional<Error>& error() const;
   // Returns a buffer for building leaf keys. Clear it before use.
   std::string& key_buffer() { return *key_buffer_; }
   // Returns a copy that lives as long as this change.
