@@ -21,9 +21,9 @@ bool has_many_digits_in_a_row(std::string_view text) {
 // JavaScript prints a large double as its shortest digits and zeros. Other languages print all its digits.
 bool prints_as(double real, std::string_view integer) {
   std::array<char, 32> buffer{};
-  const char* const end =
-      std::to_chars(buffer.begin(), buffer.end(), real, std::chars_format::scientific).ptr;
-  std::string shortest(buffer.cbegin(), std::find(buffer.cbegin(), end, 'e'));
+  char* const end =
+      std::to_chars(buffer.data(), buffer.data() + buffer.size(), real, std::chars_format::scientific).ptr;
+  std::string shortest(buffer.data(), std::find(buffer.data(), end, 'e'));
   std::erase(shortest, '.');
   return integer.substr(0, integer.find_last_not_of('0') + 1) == shortest ||
          integer == fmt::format("{:.0f}", real);

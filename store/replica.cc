@@ -24,13 +24,17 @@ Result<void> draw(Bits& bits) {
   return failure(Errc::unsupported, "the system provides no random bits");
 }
 
-Result<std::unique_ptr<SqliteStore>> open_file(const ReplicaOptions& options) {
+Result<std::shared_ptr<SqliteStore>> open_file(const ReplicaOptions& options) {
+#ifdef SYNCLINE_WITHOUT_FILES  // The WebAssembly build leaves out store/file/.
+  return failure(Errc::unsupported, "this build can't open the file " + options.path + ": pass a store");
+#else
   const std::size_t sixteenth =
       options.memory_bytes / 16;  // Four are for the logs, one for malloc's overhead.
   return SqliteStore::open({.path = options.path,
                             .page_cache_bytes = 5 * sixteenth,
                             .leaf_cache_bytes = 6 * sixteenth,
                             .relaxed = options.durability == Durability::relaxed});
+#endif
 }
 
 // Restores the state from the store.

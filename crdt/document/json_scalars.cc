@@ -1,9 +1,11 @@
 #include "crdt/document/json_scalars.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <charconv>
 #include <cmath>
 #include <cstdint>
+#include <cstdlib>
 #include <tuple>
 
 #include "crdt/sequence/utf8.h"
@@ -65,6 +67,18 @@ std::optional<Value> whole_number(std::string_view json) {
   if (read.ec != std::errc() || read.ptr != json.data() + json.size()) return std::nullopt;
   return Value(number);
 }
+
+#ifndef __cpp_lib_to_chars
+// The standard library of the WebAssembly build reads only integers with from_chars().
+template <>
+std::optional<Value> whole_number<double>(std::string_view json) {
+  if (json.empty() || number_size(json) != json.size()) return std::nullopt;
+  errno = 0;
+  const double number = std::strtod(std::string(json).c_str(), nullptr);
+  const bool is_out_of_range = std::isinf(number) || (number == 0 && errno == ERANGE);
+  return is_out_of_range ? std::nullopt : std::optional<Value>(number);
+}
+#endif
 
 }  // namespace
 

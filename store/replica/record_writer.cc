@@ -12,7 +12,9 @@ constexpr std::chrono::milliseconds ask_interval = std::chrono::seconds(1);
 
 void RecordWriter::open(std::shared_ptr<RecordStore> store, FairLock* lock) {
   store_ = std::move(store);
+#ifndef SYNCLINE_WITHOUT_FILES
   file_ = dynamic_cast<SqliteStore*>(store_.get());
+#endif
   if (file_ != nullptr) file_->pause_on(lock);
 }
 
