@@ -41,7 +41,9 @@ TEST(HouseRules, HoldInTheSourceTree) {
   for (const std::string top :
        {"crdt", "wire", "sync", "store", "net", "sim", "bridges", "service", "tests", "demos", "bench",
         "docs", "cmake", "tools", "bindings", "packaging", "query"}) {
-    for (const auto& entry : std::filesystem::recursive_directory_iterator(root / top)) {
+    for (std::filesystem::recursive_directory_iterator walk(root / top), end; walk != end; ++walk) {
+      const std::filesystem::directory_entry& entry = *walk;
+      if (entry.path().filename() == "node_modules") walk.disable_recursion_pending();
       if (!entry.is_regular_file() || !is_text(entry.path())) continue;
       const auto path = std::filesystem::relative(entry.path(), root).generic_string();
       const std::string text = read(entry.path());
