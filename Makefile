@@ -5,6 +5,8 @@
 JOBS ?= $(shell nproc)
 MINUTES ?= 60
 SEED ?= 1000000
+# Where `make web` keeps the WebAssembly compiler, which takes 2 GB.
+WEB_TOOLS ?= build/web-tools
 
 .PHONY: help demo syncline peer pad picture test test-full asan tsan tsan-quick clang asan-clang asan-quick shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace lint tidy format clean deps deps-test deps-clang deps-lint
 
@@ -13,6 +15,8 @@ help:
 	@echo "make syncline   builds the daemon and its command line: build/release/service/syncline"
 	@echo "make peer       builds a peer to play with on several machines, and syncline-keys"
 	@echo "make pad        builds an editor for one text on several machines, and syncline-keys"
+	@echo "make web        builds the npm package: build/syncline-VERSION.tgz (needs micromamba; WEB_TOOLS=FOLDER)"
+	@echo "make web-test   checks and tests the npm package;  make web-bench: compares it with Yjs and Loro"
 	@echo "make test       build and test (release), with few repetitions"
 	@echo "make test-full  what make test leaves out: all repetitions, the searches, the installed package"
 	@echo "make test-all   release and asan, with g++ and clang; shared libraries"
@@ -94,6 +98,24 @@ syncline: deps build/release/build.ninja
 
 peer pad: deps build/release/build.ninja
 	@cmake --build --preset release -j $(JOBS) --target $@ syncline-keys
+
+# The npm package. No other target needs its tools.
+.PHONY: web web-build web-test web-bench
+WEB_NODE = cd bindings/js && toolchain/with-node $(abspath $(WEB_TOOLS))
+web-build: deps
+	@cmake/install-packages web
+	@bindings/js/toolchain/install $(WEB_TOOLS)
+	@rm -rf bindings/js/dist
+	@$(MAKE) --no-print-directory -C bindings/js/toolchain -j $(JOBS) TOOLS=$(abspath $(WEB_TOOLS)) all notices
+	@$(WEB_NODE) sh -c '[ -L node_modules ] || npm install --no-save --no-audit --no-fund --loglevel error'
+	@$(WEB_NODE) npm run --silent build
+web: web-build
+	@$(WEB_NODE) sh -c 'echo "build/$$(npm pack --silent --pack-destination ../../build)"'
+# ARGS names test files. The last line has the numbers of passed, failed and skipped tests.
+web-test: deps-test web-build syncline
+	@$(WEB_NODE) node test/run.mjs $(ARGS)
+web-bench: deps-test web-build
+	@$(WEB_NODE) node bench/run.mjs $(ARGS)
 
 # The trace that comes with the program, so that the picture shows the same data on every machine.
 picture: deps build/release/build.ninja

@@ -1,0 +1,51 @@
+// A keyspace as JavaScript holds it: with the update that is running, and its watch.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "bindings/js/module/boundary.h"
+#include "bindings/js/module/data/watch.h"
+#include "crdt/document/leaves.h"
+#include "store/keyspace.h"
+
+namespace syncline::web {
+
+class KeyspaceHandle {
+ public:
+  // `id` tells JavaScript which keyspace a batch of events belongs to.
+  KeyspaceHandle(Keyspace keyspace, std::uint32_t id) : keyspace_(std::move(keyspace)), watch_(id) {}
+
+  Keyspace& keyspace() { return keyspace_; }
+  Watch& watch() { return watch_; }
+
+  // Writes within the running update, or else makes a change of its own. Returns 1 if it made a change, 0 if
+  // not, or fails. Then the running update has failed, too.
+  int write(absl::FunctionRef<void(Transaction&)> edit);
+  // Runs JavaScript's function as one update, or as a seed. They return like write().
+  int update();
+  int seed();
+  // Reads what the running update shows, or else the keyspace. Returns 0, or fails.
+  int read(absl::FunctionRef<void(document::Source&)> look);
+
+  // Fails the change if the key has only objects of other types. Checks a series of writes to one object
+  // once.
+  void expect_type(Transaction& transaction, std::string_view key, Type type);
+  // Makes expect_type() check again, because a write may have changed the types under a key.
+  void forget_type() { expected_type_ = {}; }
+
+ private:
+  void run_host(Transaction& transaction);
+
+  Keyspace keyspace_;
+  Watch watch_;
+  Transaction* running_ = nullptr;
+  std::string expected_key_;
+  Type expected_type_{};
+};
+
+}  // namespace syncline::web

@@ -1,0 +1,26 @@
+// Stands in for store/file/, which this build leaves out. A replica calls these functions only if it has a
+// file, and with SYNCLINE_WITHOUT_FILES it never has one. If the linker misses another one, add it here.
+#include "store/file/sqlite_store.h"
+
+namespace syncline {
+namespace {
+
+[[noreturn]] void has_no_file() { assertion_failed("this build has no files", __FILE__, __LINE__); }
+
+}  // namespace
+
+// NOLINTBEGIN(readability-convert-member-functions-to-static,readability-named-parameter,performance-*)
+Result<void> SqliteStore::write(const Record&) { has_no_file(); }
+Result<void> SqliteStore::sync() { has_no_file(); }
+Result<void> SqliteStore::finish(const Record&, Result<void>) { has_no_file(); }
+bool SqliteStore::begin_merge() { has_no_file(); }
+void SqliteStore::finish_merge(const Result<void>&) { has_no_file(); }
+Result<bool> SqliteStore::was_voter(const ActorId&) { has_no_file(); }
+std::vector<QuarantinedLeaf> SqliteStore::take_quarantined() { has_no_file(); }
+Result<bool> SqliteStore::scrub(std::size_t) { has_no_file(); }
+FileHealth SqliteStore::health() const { has_no_file(); }
+FileHealth SqliteStore::counts() const { has_no_file(); }
+bool DeferredIo::has_work() const { has_no_file(); }
+// NOLINTEND(readability-convert-member-functions-to-static,readability-named-parameter,performance-*)
+
+}  // namespace syncline

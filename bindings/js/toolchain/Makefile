@@ -1,0 +1,132 @@
+# Compiles the core and module/ to dist/syncline.wasm. `make web` in the root folder calls this.
+#
+#   TOOLS=FOLDER   where ./install has put the compiler and the libraries' sources
+#   QUICK=1        leaves out wasm-opt: the module is larger and slower, and keeps the names of its functions
+#   check FILE=F   only checks the syntax of module/F
+#   notices        collects the licences of what the module contains
+root    := $(abspath ../../..)
+TOOLS   ?= $(root)/build/web-tools
+tools   := $(abspath $(TOOLS))
+out     := $(root)/build/web
+package := $(root)/bindings/js
+
+.DELETE_ON_ERROR:
+.PHONY: all check notices always
+all: $(out)/$(if $(QUICK),linked,syncline).wasm
+	@mkdir -p $(package)/dist
+	@install -m 644 $< $(package)/dist/syncline.wasm
+
+bin := $(tools)/emscripten/bin
+export PATH := $(PATH):$(bin)
+export EM_COMPILER_WRAPPER := $(shell command -v ccache)
+export CCACHE_SLOPPINESS ?= pch_defines,time_macros
+
+# Writes its arguments as lines of the target, which stays untouched if it has them already. So a target that
+# depends on such a file is made again when a list or an option changes.
+write = mkdir -p $(@D) && printf '%s\n' $(1) > $@.new && if cmp -s $@.new $@; then rm $@.new; else mv $@.new $@; fi
+write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
+
+# ---- the sources ----
+
+# Each folder is compiled as one unit, so that its sources share the work for templates. A browser has no
+# files, so store/file/ is left out, and module/without_files.cc stands in for it.
+rooms   := crdt wire sync store
+folders := $(filter-out store/file,$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
+unused  := $(addprefix store/,record_backup.cc elected_job.cc json_writer.cc json_outline.cc untyped_json.cc \
+           operations/json.cc)
+# The ways of a write and of its events leave their folders, to be compiled for speed.
+writing  := $(addprefix sync/,engine_commit.cc transaction.cc run_edits.cc)
+watching := $(addprefix store/,keyspace.cc replica_state.cc watching.cc sequence_events.cc leaf_group.cc \
+            replica/watch_queue.cc) sync/engine.cc sync/event_queue.cc
+# These sources repeat a private name of another one in their folder.
+apart   := sync/pass/staged_pass.cc store/leases/contest.cc
+
+in_folder = $(sort $(patsubst $(root)/%,%,$(wildcard $(root)/$(1)/*.cc)))
+define unit
+units += $(1)
+sources_$(1) := $(2)
+endef
+$(foreach folder,$(folders) bindings/js/module/data,$(eval $(call unit,$(subst /,-,$(folder:bindings/js/%=%)), \
+  $(filter-out $(unused) $(writing) $(watching) $(apart),$(call in_folder,$(folder))))))
+$(foreach source,$(call in_folder,bindings/js/module),$(eval $(call unit,$(basename $(notdir $(source))),$(source))))
+$(foreach name,writing watching apart,$(eval $(call unit,$(name),$($(name)))))
+sources_wire += wire/schema.capnp.c++
+
+# All other units are compiled for size. The linker takes a template from the first unit that has it.
+fastest := writing sync-state
+fast    := watching crdt crdt-sequence module-data
+level    = $(if $(filter $(1),$(fastest)),O2,$(if $(filter $(1),$(fast)),Os,Oz))
+objects := $(patsubst %,$(out)/%.o,$(fast) $(fastest) $(filter-out $(fastest) $(fast),$(units)))
+
+# ---- compiling ----
+
+common := -fwasm-exceptions -DNDEBUG -DCAPNP_LITE=1 -DFMT_STATIC_THOUSANDS_SEPARATOR=44 \
+          -ffile-prefix-map=$(root)/= -ffile-prefix-map=$(tools)/=
+ours   := -std=c++20 $(common) -DSYNCLINE_WITHOUT_FILES -I$(root) -I$(out) -isystem $(tools)/include
+
+# Only Cap'n Proto throws, and wire/ catches that. Elsewhere, code that cleans up after an exception is dead.
+no_cleanup := -fignore-exceptions
+options     = -$(call level,$(1)) $(if $(filter wire,$(1)),-include wire/kj_comparisons.h, \
+              $(no_cleanup) -Xclang -include-pch -Xclang $(out)/headers-$(call level,$(1)).pch)
+headers    := algorithm array chrono deque functional map memory mutex optional set span string thread variant \
+              vector absl/container/btree_set.h absl/container/flat_hash_map.h absl/container/flat_hash_set.h \
+              absl/functional/function_ref.h fmt/format.h tl/expected.hpp
+
+$(out)/headers.hpp: always
+	@$(call write,$(patsubst %,'#include <%>',$(headers)) '// $(ours)')
+$(out)/headers-%.pch: $(out)/headers.hpp
+	@$(bin)/em++ $(ours) -$* $(no_cleanup) -fpch-instantiate-templates -Xclang -fno-pch-timestamp \
+	  -MD -MF $@.d -MP -x c++-header -c $< -o $@
+$(foreach name,$(units),$(eval $(out)/$(name).o: $(out)/headers-$(call level,$(name)).pch))
+
+$(units:%=$(out)/%.cc): $(out)/%.cc: always
+	@$(call write,$(patsubst %,'#include "%"',$(sources_$*)) '// $(call level,$*)')
+$(objects): $(out)/%.o: $(out)/%.cc
+	@echo "compiling $*"
+	@$(bin)/em++ $(ours) $(call options,$*) -MMD -MP -c $< -o $@
+
+$(out)/wire.o: $(out)/wire/schema.capnp.h
+$(out)/wire/schema.capnp.h: $(root)/wire/schema.capnp
+	@mkdir -p $(@D)
+	@env -u PWD capnp compile -oc++:$(out) --src-prefix=$(root) $<
+
+check:
+	@$(bin)/em++ $(ours) -Wall -Wextra -Wshadow -Wconversion -fsyntax-only $(package)/module/$(FILE)
+
+-include $(wildcard $(out)/*.d)
+include libraries.mk
+
+# ---- linking ----
+
+# The compiler comes with some variants of its libraries, and takes two minutes to build the usual ones.
+# These differ only in a few checks, and in that the C++ library aborts instead of throwing.
+system := -nodefaultlibs -lstandalonewasm -l:libstubs-debug.a -l:libc-debug.a -ldlmalloc -l:libcompiler_rt.a \
+          -l:libc++-noexcept.a -lc++abi -lunwind
+
+# The stack comes first in memory, so that an overflow traps and overwrites no data. module/fixed_digits.cc
+# explains the wrapped function.
+$(out)/linked.wasm: $(objects) $(libraries) Makefile
+	@echo "linking"
+	@$(bin)/em++ -O1 -g2 -fwasm-exceptions --no-entry -sSTANDALONE_WASM -sASSERTIONS=0 -sALLOW_MEMORY_GROWTH \
+	  -sSTACK_SIZE=1MB -sINITIAL_HEAP=2MB -Wl,--stack-first,--error-limit=0,-Map=$(out)/link.map \
+	  -Wl,--wrap=_ZNSt3__220__d2fixed_buffered_nEPcS0_dj $(objects) $(libraries) $(system) -o $@
+
+# The packaged wasm-opt refuses the options that the compiler passes from -O2 on, so it runs by itself.
+features := exception-handling bulk-memory sign-ext mutable-globals nontrapping-float-to-int reference-types multivalue
+$(out)/syncline.wasm: $(out)/linked.wasm
+	@echo "optimizing"
+	@$(bin)/wasm-opt $(features:%=--enable-%) --strip-debug --strip-producers -Os $< -o $@
+
+# ---- licences ----
+
+emscripten := $(wildcard $(tools)/emscripten/lib/emscripten-*)
+licences := Abseil:$(tools)/sources/abseil/LICENSE Capnproto:$(tools)/sources/capnproto/LICENSE.txt \
+            libmd:$(tools)/sources/libmd/COPYING Zstandard:$(tools)/sources/libzstd/LICENSE \
+            utf8proc:$(tools)/sources/utf8proc/LICENSE.md fmt:/usr/share/doc/libfmt-dev/copyright \
+            xxHash:/usr/share/doc/libxxhash-dev/copyright expected:/usr/share/doc/libexpected-dev/copyright \
+            nlohmann-json:/usr/share/doc/nlohmann-json3-dev/copyright Emscripten:$(emscripten)/LICENSE \
+            musl:$(emscripten)/system/lib/libc/musl/COPYRIGHT libc++:$(emscripten)/system/lib/libcxx/LICENSE.TXT
+notices:
+	@cp $(root)/LICENSE $(package)/LICENSE
+	@{ echo 'syncline.wasm contains parts of these libraries.'; for each in $(licences); do \
+	  printf '\n======== %s ========\n\n' "$${each%%:*}" && cat "$${each#*:}" || exit 1; done; } > $(package)/THIRD-PARTY.txt

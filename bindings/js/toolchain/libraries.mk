@@ -1,0 +1,45 @@
+# The parts of other libraries that the core needs. Each library is compiled as one unit.
+
+library_kj.cc    := $(patsubst %,kj/%.c++,array common debug exception io memory mutex string source-location hash \
+                    table arena units list)
+library_capnp.cc := $(patsubst %,capnp/%.c++,blob arena layout list any message serialize)
+library_absl.cc  := $(patsubst %,absl/%.cc,container/internal/raw_hash_set hash/internal/hash hash/internal/city \
+                    hash/internal/low_level_hash base/internal/raw_logging base/internal/throw_delegate \
+                    strings/escaping strings/internal/escaping strings/internal/utf8 strings/ascii \
+                    strings/internal/memutil strings/numbers strings/str_cat strings/string_view)
+
+# Debian's sources of {fmt} and xxHash are in their headers.
+library_fmt.cc   := fmt/format-inl.h fmt_instances.inc
+options_fmt.cc   := -fignore-exceptions -I.
+library_xxhash.c := xxhash.h
+options_xxhash.c := -O2 -DXXH_STATIC_LINKING_ONLY -DXXH_IMPLEMENTATION
+
+library_utf8proc.c := utf8proc/utf8proc.c
+
+# libmd includes the config.h of its configure script, but needs nothing from it.
+library_md.c := endian.h libmd/src/sha2.c
+options_md.c := -DSHA2_SMALL
+$(out)/libraries/md.c.o: | $(out)/libraries/config.h
+$(out)/libraries/config.h:
+	@mkdir -p $(@D) && touch $@
+
+library_zstd.c := $(addprefix libzstd/lib/,common/zstd_deps.h \
+                  $(patsubst %,common/%.c,entropy_common error_private fse_decompress zstd_common) \
+                  $(patsubst %,compress/%.c,fse_compress hist huf_compress zstd_compress_literals \
+                    zstd_compress_sequences zstd_compress_superblock zstd_compress zstd_double_fast zstd_fast \
+                    zstd_lazy zstd_ldm zstd_opt) \
+                  $(patsubst %,decompress/%.c,huf_decompress zstd_ddict zstd_decompress zstd_decompress_block))
+options_zstd.c := $(addprefix -D,ZSTD_NO_INLINE ZSTD_STRIP_ERROR_STRINGS ZSTD_FORCE_DECOMPRESS_SEQUENCES_SHORT \
+                  HUF_FORCE_DECOMPRESS_X1 ZSTD_TRACE=0 XXH_INLINE_ALL ZSTD_DEPS_NEED_MALLOC ZSTD_DEPS_NEED_MATH64)
+
+library_units := $(addprefix $(out)/libraries/,kj.cc capnp.cc absl.cc fmt.cc xxhash.c utf8proc.c md.c zstd.c)
+libraries     := $(library_units:=.o)
+theirs        := -w $(addprefix -I$(tools)/sources/,. capnproto/src abseil libmd/include) -I$(out)/libraries \
+                 -isystem $(tools)/include
+
+$(library_units): $(out)/libraries/%: always
+	@$(call write_unit,$(library_$*))
+
+$(libraries): $(out)/libraries/%.o: $(out)/libraries/% libraries.mk
+	@echo "compiling $(basename $*)"
+	@$(bin)/emcc $(if $(filter %.cc,$*),-std=c++17 -Oz,-Os) $(common) $(theirs) $(options_$*) -c $< -o $@
