@@ -3,7 +3,16 @@ import { Encoder } from './encoder.js';
 import { type ErrorCode, reportUncaught, SynclineError } from './errors.js';
 import type { Heap } from './items.js';
 
-type Call = (a?: number, b?: number, c?: number, d?: number, e?: number, f?: number, g?: number, h?: number) => unknown;
+type Call = (
+  a?: number,
+  b?: number,
+  c?: number,
+  d?: number,
+  e?: number,
+  f?: number,
+  g?: number,
+  h?: number,
+) => unknown;
 
 interface BoundaryCalls {
   input_resize: (size: number) => number;

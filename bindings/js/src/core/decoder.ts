@@ -80,13 +80,13 @@ export class Decoder {
 
   #array(): readonly unknown[] {
     const array = [];
-    for (++this.#at; !this.#takeEnd(); ) array.push(this.read());
+    for (++this.#at; !this.#takeEnd();) array.push(this.read());
     return Object.freeze(array);
   }
 
   #object(): object {
     const object = {};
-    for (++this.#at; !this.#takeEnd(); ) setMember(object, this.text(), this.read());
+    for (++this.#at; !this.#takeEnd();) setMember(object, this.text(), this.read());
     return Object.freeze(object);
   }
 

@@ -68,7 +68,9 @@ export class Encoder {
       case 'boolean':
         return this.#tag(value ? Tag.yes : Tag.no);
       case 'number':
-        return Number.isSafeInteger(value) && !Object.is(value, -0) ? this.#integer(value) : this.double(value);
+        return Number.isSafeInteger(value) && !Object.is(value, -0)
+          ? this.#integer(value)
+          : this.double(value);
       case 'bigint':
         return this.#bigint(value);
     }
@@ -124,7 +126,10 @@ export class Encoder {
     const needed = this.#size + count;
     if (needed > this.#capacity) {
       if (needed > argumentBytesMax) {
-        throw new SynclineError('too_large', 'the arguments of one call may have at most 512 MiB: split them');
+        throw new SynclineError(
+          'too_large',
+          'the arguments of one call may have at most 512 MiB: split them',
+        );
       }
       this.#begin = this.#resize((this.#capacity = needed + usualBytes));
     }

@@ -48,7 +48,8 @@ export function invalidArgument(needed: string, given: unknown): SynclineError {
 }
 
 function describe(value: unknown): string {
-  if (typeof value === 'string') return JSON.stringify(value.length > 40 ? `${value.slice(0, 40)}...` : value);
+  if (typeof value === 'string')
+    return JSON.stringify(value.length > 40 ? `${value.slice(0, 40)}...` : value);
   if (typeof value === 'function') return 'a function';
   if (typeof value !== 'object' || value === null) return String(value);
   return `an object of the type ${Object.prototype.toString.call(value).slice('[object '.length, -1)}`;

@@ -22,7 +22,9 @@ export function moduleUrl(): URL {
 }
 
 /** Compiles the module from its bytes or its address. Fails with `network` or `unsupported`. */
-export async function compile(source: string | URL | BufferSource = moduleUrl()): Promise<WebAssembly.Module> {
+export async function compile(
+  source: string | URL | BufferSource = moduleUrl(),
+): Promise<WebAssembly.Module> {
   const content = typeof source === 'string' || source instanceof URL ? await download(source) : source;
   try {
     if (!('headers' in content)) return await WebAssembly.compile(content);

@@ -1,0 +1,127 @@
+import type { Encoder } from '../core/encoder.js';
+import { invalidArgument } from '../core/errors.js';
+
+/** The functions of module/data/, which says what each takes and answers. `at` is an Address's kind. */
+export interface DataCalls {
+  keyspace_open(replica: number, id: number): number;
+  keyspace_close(keyspace: number): void;
+  keyspace_update: (keyspace: number) => number;
+  keyspace_seed: (keyspace: number) => number;
+  keyspace_watch(keyspace: number): void;
+  keyspace_want_details(keyspace: number, isWanted: boolean): void;
+  keyspace_json(keyspace: number): number;
+  keyspace_digest(keyspace: number): void;
+  keyspace_writers(keyspace: number): number;
+  events_take(): void;
+
+  read_key(keyspace: number): number;
+  read_object(keyspace: number): number;
+  read_types(keyspace: number): number;
+  read_keys(keyspace: number): number;
+  erase_key(keyspace: number): number;
+  erase_objects(keyspace: number): number;
+
+  counter_change(keyspace: number, at: number): number;
+  register_write(keyspace: number): number;
+  set_has(keyspace: number): number;
+  set_add(keyspace: number): number;
+  set_delete(keyspace: number): number;
+  map_find(keyspace: number): number;
+  map_write(keyspace: number): number;
+  map_delete(keyspace: number): number;
+
+  list_length(keyspace: number): number;
+  list_slice(keyspace: number, first: number, count: number): number;
+  list_add(keyspace: number, position: number, isDocument: boolean): number;
+  list_replace(keyspace: number, position: number): number;
+  list_reorder(keyspace: number, from: number, to: number): number;
+  list_delete(keyspace: number, position: number, count: number): number;
+
+  document_json(keyspace: number, at: number): number;
+  document_exists(keyspace: number, at: number): number;
+  document_length(keyspace: number, at: number): number;
+  document_conflicts(keyspace: number, at: number): number;
+  document_put(keyspace: number, at: number, hasBase: boolean): number;
+  document_set(keyspace: number, at: number): number;
+  document_merge(keyspace: number, at: number): number;
+  document_apply(keyspace: number, at: number): number;
+  document_erase(keyspace: number, at: number): number;
+  document_insert(keyspace: number, at: number, position: number): number;
+  document_move(keyspace: number, at: number, from: number, to: number): number;
+  document_convert(keyspace: number, at: number, toText: boolean): number;
+
+  text_read(keyspace: number, at: number): number;
+  text_length(keyspace: number, at: number): number;
+  text_slice(keyspace: number, at: number, begin: number, end: number): number;
+  text_spans(keyspace: number, at: number): number;
+  text_anchor(keyspace: number, at: number, position: number, side: number): number;
+  text_find(keyspace: number, at: number): number;
+  text_replace(keyspace: number, at: number, history: number, begin: number, end: number): number;
+  text_rewrite(keyspace: number, at: number): number;
+  text_format(
+    keyspace: number,
+    at: number,
+    history: number,
+    begin: number,
+    end: number,
+    expand: number,
+  ): number;
+
+  history_open(stepsMax: number): number;
+  history_close(history: number): void;
+  history_end_step(history: number): void;
+  history_revert(keyspace: number, at: number, history: number, isRedo: boolean): number;
+}
+
+/** The greatest position or count. The sum of two still fits the module's 32 bits. */
+export const positionMax = 2 ** 30;
+/** Stands for the position after the last element. */
+export const atEnd = -1;
+
+/** Returns a position or a count, and throws `invalid_argument` for any other value. */
+export function position(value: number): number {
+  if (Number.isInteger(value) && value >= 0 && value <= positionMax) return value;
+  throw invalidArgument('a whole number from 0 to 2^30', value);
+}
+
+/** Returns the number of a name among the values of a C++ enumeration. */
+export function choice(names: readonly string[], name: string): number {
+  const number = names.indexOf(name);
+  if (number < 0) throw invalidArgument(`one of ${names.join(', ')}`, name);
+  return number;
+}
+
+/** Where a call reads or writes. module/data/address.h has the other side. */
+export class Address {
+  readonly key: string;
+  /** A place in a document. Undefined for any other object. */
+  readonly pointer: string | undefined;
+  /** The id of the list's element that is the document. Undefined if the document is under the key. */
+  readonly element: string | undefined;
+
+  constructor(key: string, pointer?: string, element?: string) {
+    this.key = key;
+    this.pointer = pointer;
+    this.element = element;
+  }
+
+  get kind(): number {
+    return this.pointer === undefined ? 0 : this.element === undefined ? 1 : 2;
+  }
+
+  /** Returns the address that a JSON Pointer names from here. */
+  below(pointer: string): Address {
+    return new Address(this.key, (this.pointer ?? '') + pointer, this.element);
+  }
+
+  /** Returns the address of the array or object around this place. */
+  above(): Address {
+    return new Address(this.key, this.pointer?.slice(0, this.pointer.lastIndexOf('/')), this.element);
+  }
+
+  writeTo(input: Encoder): Encoder {
+    input.text(this.key);
+    if (this.element !== undefined) input.text(this.element);
+    return this.pointer === undefined ? input : input.text(this.pointer);
+  }
+}

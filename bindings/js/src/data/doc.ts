@@ -1,0 +1,221 @@
+import { invalidArgument, SynclineError } from '../core/errors.js';
+import { parseJson } from '../core/json.js';
+import type { Binding, Scope } from './binding.js';
+import { type Address, atEnd, position } from './calls.js';
+import { Counter } from './counter.js';
+import { DocumentJson } from './document-json.js';
+import { Text } from './text.js';
+import type { At, Change, ElementOf, Frozen, MergePatch, PatchOperation, Written } from './types.js';
+
+/** A value that readers don't see, because a concurrent write to its place won. */
+export interface Conflict {
+  /** The place, from the document's root. */
+  readonly pointer: string;
+  readonly value: unknown;
+  readonly writer: string;
+  /** The milliseconds since 1970 on the writer's clock. A seed has none. */
+  readonly time?: number;
+}
+
+const jsonPointer = /^(?:\/|$)/;
+const wrongEscape = /~(?![01])/;
+
+/**
+ * A document, or one place in it: any JSON, in which concurrent edits merge place by place.
+ *
+ * A place can be written only if its parent exists, so an edit of an erased record fails with
+ * `invalid_argument`. T is the app's promise: nothing checks what peers have written.
+ */
+export class Doc<T = unknown> {
+  readonly #scope: Scope;
+  readonly #address: Address;
+
+  /** @internal */
+  constructor(scope: Scope, address: Address) {
+    this.#scope = scope;
+    this.#address = address;
+  }
+
+  /** Returns the place that a JSON Pointer (RFC 6901) names from here, such as `/lines/0/item`. It needn't exist. */
+  at<Pointer extends string>(pointer: Pointer): Doc<At<T, Pointer>> {
+    if (typeof pointer !== 'string' || !jsonPointer.test(pointer) || wrongEscape.test(pointer)) {
+      throw invalidArgument('a JSON Pointer, such as "/lines/0"', pointer);
+    }
+    return new Doc(this.#scope, this.#address.below(pointer));
+  }
+
+  // ---- reading ----
+
+  /** Returns the value, or undefined if the place is absent. It is frozen, and the same object until it changes. */
+  get(): Frozen<T> | undefined {
+    const { key, element = '', pointer = '' } = this.#address;
+    return this.#scope.toRead().cached(key, `document ${element}${pointer}`, () => {
+      const json = this.json();
+      return json === undefined ? undefined : parseJson(json);
+    }) as Frozen<T> | undefined;
+  }
+
+  /** Returns the JSON with all digits of its numbers, or undefined if the place is absent. */
+  json(): string | undefined {
+    return this.#read('document_json') as string | undefined;
+  }
+
+  exists(): boolean {
+    return this.#read('document_exists') as boolean;
+  }
+
+  /** The number of elements of an array, and 0 for anything else. */
+  get length(): number {
+    return this.#read('document_length') as number;
+  }
+
+  /** Returns the values here and below that lost against a concurrent write. set() ends a conflict. */
+  conflicts(): readonly Conflict[] {
+    return this.#read('document_conflicts') as Conflict[];
+  }
+
+  // ---- writing ----
+
+  /**
+   * Makes the place read as given. Writes only what differs, so concurrent edits of the rest survive.
+   *
+   * With `base`, which you read earlier, writes only what differs from that. So saving a form keeps what peers
+   * have changed meanwhile.
+   */
+  put(value: Written<T>, base?: Frozen<T>): Change {
+    const json = new DocumentJson(value);
+    const before = base === undefined ? undefined : new DocumentJson(base).text;
+    if (before !== undefined && json.conversions.some(({ isInArray }) => isInArray)) {
+      throw new SynclineError(
+        'invalid_argument',
+        'put() with a base takes no text() or counter() inside an array, whose elements may have moved: use insert()',
+      );
+    }
+    return this.#write(json, (to) => {
+      const input = this.#input(to).text(json.text);
+      if (before !== undefined) input.text(before);
+      return to.calls.document_put(to.handle, this.#address.kind, before !== undefined);
+    });
+  }
+
+  /** Like put(), for a scalar. It writes even if the place has this value already, which ends a conflict. */
+  set(value: unknown extends T ? Scalar : Extract<T, Scalar>): Change {
+    const given: unknown = value;
+    if (typeof given === 'object' ? given !== null : typeof given === 'number' && !Number.isFinite(given)) {
+      throw invalidArgument('a string, finite number, bigint, boolean or null', given);
+    }
+    const to = this.#scope.toWrite();
+    this.#input(to).value(value);
+    return to.wrote(to.calls.document_set(to.handle, this.#address.kind));
+  }
+
+  /** Applies a JSON Merge Patch (RFC 7396): objects merge by member, and null erases one. */
+  merge(patch: MergePatch<T>): Change {
+    const json = new DocumentJson(patch);
+    return this.#write(json, (to) => {
+      this.#input(to).text(json.text);
+      return to.calls.document_merge(to.handle, this.#address.kind);
+    });
+  }
+
+  /** Applies a JSON Patch (RFC 6902), whose paths begin here. A failed `test` throws `aborted`. */
+  patch(operations: readonly PatchOperation[]): Change {
+    const json = new DocumentJson(operations);
+    if (json.conversions.length > 0) {
+      throw new SynclineError(
+        'invalid_argument',
+        'patch() takes no text() or counter(): use put() or insert()',
+      );
+    }
+    const to = this.#scope.toWrite();
+    this.#input(to).text(json.text);
+    return to.wrote(to.calls.document_apply(to.handle, this.#address.kind));
+  }
+
+  erase(): Change {
+    const to = this.#scope.toWrite();
+    this.#input(to);
+    return to.wrote(to.calls.document_erase(to.handle, this.#address.kind));
+  }
+
+  /** Inserts an element into an array. Creates the array if the place is absent. */
+  insert(at: number, element: Written<ElementOf<T>>): Change {
+    return this.#insert(position(at), element);
+  }
+
+  /** Like insert(), at the end. */
+  push(element: Written<ElementOf<T>>): Change {
+    return this.#insert(atEnd, element);
+  }
+
+  /** Moves an element of an array, so that its position is `to` afterwards. */
+  move(from: number, to: number): Change {
+    const binding = this.#scope.toWrite();
+    this.#input(binding);
+    const { kind } = this.#address;
+    return binding.wrote(binding.calls.document_move(binding.handle, kind, position(from), position(to)));
+  }
+
+  /**
+   * Returns the string here as a text. Its first edit converts a plain string. If two replicas do so at the same
+   * time, one of them wins with its edits. So write the string as a text() when you create it.
+   */
+  text(): Text {
+    return new Text(this.#scope, this.#address);
+  }
+
+  /** Like text(), but returns the integer here as a counter. */
+  counter(): Counter {
+    return new Counter(this.#scope, this.#address);
+  }
+
+  #input(binding: Binding) {
+    return this.#address.writeTo(binding.core.input());
+  }
+
+  #read(call: 'document_json' | 'document_exists' | 'document_length' | 'document_conflicts'): unknown {
+    const from = this.#scope.toRead();
+    this.#input(from);
+    return from.answer(from.calls[call](from.handle, this.#address.kind)).read();
+  }
+
+  #insert(at: number, element: unknown): Change {
+    const json = new DocumentJson(element);
+    return this.#write(
+      json,
+      (to) => {
+        this.#input(to).text(json.text);
+        return to.calls.document_insert(to.handle, this.#address.kind, at);
+      },
+      () => this.#address.below(`/${at === atEnd ? this.length - 1 : at}`),
+    );
+  }
+
+  // Makes the call that writes the JSON, and then converts its texts and counters in the same change.
+  #write(
+    json: DocumentJson,
+    call: (to: Binding) => number,
+    placeOfJson = () => this.#writtenPlace(),
+  ): Change {
+    const to = this.#scope.toWrite();
+    if (json.conversions.length === 0) return to.wrote(call(to));
+    return to.update(() => {
+      to.wrote(call(to));
+      const root = placeOfJson();
+      for (const { pointer, toText } of json.conversions) {
+        root.below(pointer).writeTo(to.core.input());
+        to.wrote(to.calls.document_convert(to.handle, root.kind, toText));
+      }
+    });
+  }
+
+  // In an array, a write to the last step "-" has appended an element.
+  #writtenPlace(): Address {
+    if (!this.#address.pointer?.endsWith('/-')) return this.#address;
+    const parent = this.#address.above();
+    const { length } = new Doc(this.#scope, parent);
+    return length > 0 ? parent.below(`/${length - 1}`) : this.#address;
+  }
+}
+
+type Scalar = string | number | bigint | boolean | null;

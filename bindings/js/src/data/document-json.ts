@@ -1,0 +1,134 @@
+// Turns the values that an app writes to a document into JSON.
+import { invalidArgument, SynclineError } from '../core/errors.js';
+
+const depthMax = 512;
+
+/** A string that becomes a text when it is written. See text(). */
+export class NewText {
+  readonly #content: string;
+
+  constructor(content: string) {
+    if (typeof content !== 'string') throw invalidArgument('a string', content);
+    this.#content = content;
+  }
+
+  toJSON(): string {
+    return this.#content;
+  }
+}
+
+/** An integer that becomes a counter when it is written. See counter(). */
+export class NewCounter {
+  readonly #total: number | bigint;
+
+  constructor(total: number | bigint) {
+    this.#total = integer(total);
+  }
+
+  toJSON(): number | bigint {
+    return this.#total;
+  }
+}
+
+/** Makes a string in a document a text, in which concurrent edits all count: `put({ title: text('Pay') })`. */
+export function text(content = ''): NewText {
+  return new NewText(content);
+}
+
+/** Makes a number in a document a counter, to which concurrent additions all count: `put({ likes: counter() })`. */
+export function counter(total: number | bigint = 0): NewCounter {
+  return new NewCounter(total);
+}
+
+/** Returns the JSON Pointer with these names and positions. Use it for names that may contain `/` or `~`. */
+export function pointer(...steps: readonly (string | number)[]): string {
+  return steps.map((step) => `/${String(step).replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
+}
+
+/** @internal Returns the value if it is an exact integer, and throws `invalid_argument` otherwise. */
+export function integer(value: number | bigint): number | bigint {
+  if (typeof value === 'bigint') return value;
+  if (Number.isSafeInteger(value)) return value + 0; // Turns -0 into 0.
+  throw invalidArgument('a whole number below 2^53, or a bigint', value);
+}
+
+/** @internal A place that must become a text or a counter after its JSON was written. */
+export interface Conversion {
+  readonly pointer: string;
+  readonly toText: boolean;
+  readonly isInArray: boolean;
+}
+
+/**
+ * @internal
+ * Like JSON.stringify(), calls toJSON() and leaves out undefined members. But it writes bigints, and refuses
+ * what wouldn't come back: NaN, undefined elements, functions, maps, sets and bytes.
+ */
+export class DocumentJson {
+  readonly text: string;
+  readonly conversions: Conversion[] = [];
+  readonly #steps: (string | number)[] = [];
+
+  constructor(value: unknown) {
+    this.text = this.#write(value);
+  }
+
+  #write(value: unknown): string {
+    switch (typeof value) {
+      case 'string':
+        return JSON.stringify(value);
+      case 'boolean':
+      case 'bigint':
+        return String(value);
+      case 'number':
+        if (!Number.isFinite(value)) break;
+        // With all its digits, a large number would come back as a bigint.
+        return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : String(value);
+      case 'object':
+        return value === null ? 'null' : this.#writeObject(value);
+    }
+    throw this.#refusal(value);
+  }
+
+  #writeObject(value: object): string {
+    if (Array.isArray(value)) return `[${Array.from(value, (each, at) => this.#writeAt(at, each)).join()}]`;
+    if (value instanceof NewText || value instanceof NewCounter) {
+      const isInArray = this.#steps.some((step) => typeof step === 'number');
+      this.conversions.push({
+        pointer: pointer(...this.#steps),
+        toText: value instanceof NewText,
+        isInArray,
+      });
+    }
+    if (ArrayBuffer.isView(value)) throw this.#refusal(value);
+    const plain: unknown = hasToJson(value) ? value.toJSON() : value;
+    if (typeof plain !== 'object' || plain === null || Array.isArray(plain)) return this.#write(plain);
+    if (Object.prototype.toString.call(plain) !== '[object Object]') throw this.#refusal(plain);
+    let members = '';
+    for (const [name, member] of Object.entries(plain)) {
+      if (member !== undefined)
+        members += `${members && ','}${JSON.stringify(name)}:${this.#writeAt(name, member)}`;
+    }
+    return `{${members}}`;
+  }
+
+  #writeAt(step: string | number, value: unknown): string {
+    if (this.#steps.push(step) > depthMax) {
+      throw new SynclineError(
+        'too_large',
+        `a document has at most ${depthMax} levels: does it contain itself?`,
+      );
+    }
+    const json = this.#write(value);
+    this.#steps.pop();
+    return json;
+  }
+
+  #refusal(value: unknown): SynclineError {
+    return invalidArgument(`JSON${this.#steps.length > 0 ? ` at ${pointer(...this.#steps)}` : ''}`, value);
+  }
+}
+
+function hasToJson(value: object): value is { toJSON(): unknown } {
+  return 'toJSON' in value && typeof value.toJSON === 'function';
+}

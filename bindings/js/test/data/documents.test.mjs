@@ -1,0 +1,139 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { counter, pointer, text } from '../../dist/data/index.js';
+import { batchesOf, newKeyspace } from '../support/module.mjs';
+
+const order = { status: 'open', lines: [{ id: 1, item: 'tea' }], address: { city: 'Bern' } };
+
+test('a document reads back as it was put, frozen at every level', async () => {
+  const doc = (await newKeyspace()).doc('order/7');
+  assert.equal(doc.get(), undefined);
+  assert.equal(doc.exists(), false);
+  doc.put(order);
+  assert.deepEqual(doc.get(), order);
+  assert.throws(() => (doc.get().lines[0].item = 'jam'), TypeError);
+  assert.equal(doc.at('/lines').at('/0/item').get(), 'tea');
+  assert.equal(doc.at('/lines').length, 1);
+  assert.equal(doc.at('/address').json(), '{"city":"Bern"}');
+});
+
+test('a read is the same object until it changes, and so are its unchanged parts', async () => {
+  const shop = await newKeyspace();
+  shop.doc('order/7').put(order);
+  const before = shop.get('order/7');
+  shop.doc('order/8').put(order);
+  shop.doc('order/7').put(order);
+  shop.doc('order/7').at('/status').set('open');
+  assert.equal(shop.get('order/7'), before);
+
+  shop.doc('order/7').at('/lines').insert(0, { id: 2, item: 'jam' });
+  const after = shop.get('order/7');
+  assert.deepEqual(after.lines, [{ id: 2, item: 'jam' }, ...order.lines]);
+  assert.equal(after.address, before.address);
+  assert.equal(after.lines[1], before.lines[0]);
+  assert.ok(Object.isFrozen(after) && Object.isFrozen(after.lines));
+});
+
+test('merge, patch, move and erase edit a document', async () => {
+  const doc = (await newKeyspace()).doc('order/7');
+  doc.put(order);
+  doc.merge({ status: 'paid', address: null, note: undefined });
+  doc.patch([{ op: 'add', path: '/lines/-', value: { id: 2 } }]);
+  doc.at('/lines').push({ id: 3 });
+  doc.at('/lines').move(2, 0);
+  doc.at('/lines/1').erase();
+  assert.deepEqual(doc.get(), { status: 'paid', lines: [{ id: 3 }, { id: 2 }] });
+  assert.throws(() => doc.patch([{ op: 'test', path: '/status', value: 'open' }]), { code: 'aborted' });
+  doc.erase();
+  assert.throws(() => doc.at('/status').set('open'), { name: 'SynclineError', code: 'invalid_argument' });
+  assert.equal(doc.get(), undefined);
+});
+
+test('put with a base keeps what has changed since', async () => {
+  const doc = (await newKeyspace()).doc('order/7');
+  doc.put(order);
+  const base = doc.get();
+  doc.merge({ status: 'paid' });
+  doc.put({ ...base, note: 'ring twice' }, base);
+  assert.deepEqual(doc.get(), { ...order, status: 'paid', note: 'ring twice' });
+});
+
+test('numbers and odd names come back exactly', async () => {
+  const doc = (await newKeyspace()).doc('odd');
+  const numbers = [2 ** 53 - 1, 2n ** 53n, -(10n ** 30n), 1e20, 1e300, 0.1, 5e-324, 1234567890123456, -1.5];
+  const value = { numbers, '': [], 'a/b~': {}, text: ':12345678901234567890 "\\', '\uFEFF': [true, null] };
+  doc.put(value);
+  assert.deepEqual(doc.get(), value);
+  assert.deepEqual(doc.at(pointer('a/b~')).get(), {});
+  doc.put(JSON.parse('{"__proto__":{"admin":true},"n":1}'));
+  doc.merge({ n: 2n ** 60n });
+  assert.deepEqual(Object.keys(doc.get()), ['__proto__', 'n']);
+  assert.equal(doc.get().admin, undefined);
+  doc.put({ when: new Date(0) });
+  assert.deepEqual(doc.get(), { when: '1970-01-01T00:00:00.000Z' });
+});
+
+test('what is not JSON is refused with its place, and nothing is written', async () => {
+  const doc = (await newKeyspace()).doc('order/7');
+  for (const bad of [
+    NaN,
+    Infinity,
+    undefined,
+    () => 1,
+    Symbol(),
+    new Map(),
+    new Uint8Array(1),
+    Buffer.of(1),
+  ]) {
+    assert.throws(() => doc.put({ lines: [bad] }), { code: 'invalid_argument', message: /at \/lines\/0/ });
+  }
+  assert.throws(() => doc.put({ half: '\ud83c' }), { code: 'invalid_argument' });
+  assert.throws(() => doc.set({}), { code: 'invalid_argument' });
+  const cycle = {};
+  cycle.self = cycle;
+  assert.throws(() => doc.put(cycle), { code: 'too_large' });
+  for (const bad of ['lines', '/a~2', 3]) assert.throws(() => doc.at(bad), { code: 'invalid_argument' });
+  assert.equal(doc.exists(), false);
+});
+
+test('a document of the greatest depth fits the stack of the module', async () => {
+  const shop = await newKeyspace();
+  const batches = batchesOf(shop, '');
+  let value = 1;
+  for (let depth = 0; depth < 511; ++depth) value = depth % 2 ? [value] : { a: value };
+  shop.doc('deep').put(value);
+  shop.doc('deep').merge(value);
+  assert.deepEqual(shop.get('deep'), value);
+  assert.deepEqual(batches[0].events[0].patch, [{ op: 'add', path: '', value }]);
+});
+
+test('texts and counters inside a document read as plain values', async () => {
+  const shop = await newKeyspace();
+  const post = shop.doc('post/1');
+  const batches = batchesOf(shop, 'post/');
+  post.put({ body: text('Fresh 🍎'), likes: counter(2), replies: [] });
+  assert.equal(batches.length, 1);
+  post.at('/body').text().insert(8, 's');
+  post.at('/likes').counter().add(3);
+  assert.deepEqual(post.get(), { body: 'Fresh 🍎s', likes: 5, replies: [] });
+  assert.equal(post.at('/likes').counter().get(), 5);
+  post.at('/likes').counter().reset();
+  assert.equal(post.get().likes, 0);
+});
+
+test('each way of writing makes a text() a text, whose anchors follow a later put', async () => {
+  const doc = (await newKeyspace()).doc('post/1');
+  doc.put({ put: text('ab'), all: [] });
+  doc.merge({ merged: { 'a/b': text('ab') } });
+  doc.at('/all').push({ body: text('ab') });
+  doc.at('/all').insert(0, text('ab'));
+  doc.at('/all/-').put([text('ab')]);
+  for (const place of ['/put', '/merged/a~1b', '/all/0', '/all/1/body', '/all/2/0']) {
+    const anchor = doc.at(place).text().anchor(1);
+    doc.at(place).put('xxab');
+    assert.equal(doc.at(place).text().find(anchor), 3, place);
+  }
+  assert.throws(() => doc.patch([{ op: 'add', path: '/a', value: text() }]), { code: 'invalid_argument' });
+  assert.throws(() => doc.put({ all: [text()] }, doc.get()), { code: 'invalid_argument' });
+});

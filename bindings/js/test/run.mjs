@@ -1,0 +1,37 @@
+// node test/run.mjs [FILE...]: runs the given test files, or else lint and every *.test.mjs under test/.
+// Ends with the numbers of passed, failed and skipped tests, and with the status 1 unless all is well.
+import { spawnSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { run } from 'node:test';
+import { spec } from 'node:test/reporters';
+import { fileURLToPath } from 'node:url';
+
+const folder = fileURLToPath(new URL('.', import.meta.url));
+const named = process.argv.slice(2).map((file) => resolve(file));
+const all = () =>
+  readdirSync(folder, { recursive: true })
+    .filter((file) => file.endsWith('.test.mjs'))
+    .sort()
+    .map((file) => join(folder, file));
+
+const counts = { passed: 0, failed: 0, skipped: 0 };
+if (named.length === 0) {
+  const lint = spawnSync('npm', ['run', '--silent', 'lint'], { cwd: join(folder, '..'), stdio: 'inherit' });
+  console.log(lint.status === 0 ? '✔ lint' : '✖ lint');
+  ++counts[lint.status === 0 ? 'passed' : 'failed'];
+}
+
+// A suite counts only if it fails by itself, as when one of its hooks throws.
+const tests = run({ files: named.length > 0 ? named : all(), concurrency: 1, timeout: 20 * 60_000 });
+tests.on('test:pass', ({ details, skip, todo }) => {
+  if (details.type !== 'suite') ++counts[skip || todo ? 'skipped' : 'passed'];
+});
+tests.on('test:fail', ({ details }) => {
+  if (details.type !== 'suite' || details.error.failureType !== 'subtestsFailed') ++counts.failed;
+});
+await pipeline(tests, new spec(), process.stdout, { end: false });
+
+console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
+process.exitCode = counts.failed > 0 || counts.passed === 0 ? 1 : 0;
