@@ -40,6 +40,8 @@ watching := $(addprefix store/,keyspace.cc replica_state.cc watching.cc sequence
             replica/watch_queue.cc) sync/engine.cc sync/event_queue.cc
 # These sources repeat a private name of another one in their folder.
 apart   := sync/pass/staged_pass.cc store/leases/contest.cc
+# What syncline/sql shares with the native library. These sources don't use SQLite.
+rows    := $(addprefix query/,cells.cc declaration.cc placed_json.cc row_reader.cc schema.cc)
 
 in_folder = $(sort $(patsubst $(root)/%,%,$(wildcard $(root)/$(1)/*.cc)))
 define unit
@@ -49,7 +51,7 @@ endef
 $(foreach folder,$(folders) bindings/js/module/data,$(eval $(call unit,$(subst /,-,$(folder:bindings/js/%=%)), \
   $(filter-out $(unused) $(writing) $(watching) $(apart),$(call in_folder,$(folder))))))
 $(foreach source,$(call in_folder,bindings/js/module),$(eval $(call unit,$(basename $(notdir $(source))),$(source))))
-$(foreach name,writing watching apart,$(eval $(call unit,$(name),$($(name)))))
+$(foreach name,writing watching apart rows,$(eval $(call unit,$(name),$($(name)))))
 sources_wire += wire/schema.capnp.c++
 
 # All other units are compiled for size. The linker takes a template from the first unit that has it.
