@@ -80,7 +80,7 @@ asan-clang: deps-clang build/asan-clang/build.ninja
 	$(call preset-test,asan-clang)
 asan-quick: deps-clang build/asan-clang/build.ninja
 	@cmake --build --preset asan-clang -j $(JOBS) --target syncline_small_tests
-	@ctest --preset asan-clang -j $(JOBS) -LE '^(slow|full)$$' --no-tests=error
+	@ctest --preset asan-quick -j $(JOBS) --no-tests=error
 test-all:
 	@$(MAKE) --no-print-directory test
 	@$(MAKE) --no-print-directory test-full
