@@ -8,13 +8,14 @@ namespace syncline {
 // ---- one sender ----
 
 BeaconEntry::Effect BeaconEntry::add_route(const BeaconRoute& route) {
-  const std::optional<BeaconRoute> best = routes_.empty() ? std::nullopt : std::optional(routes_.front());
+  const bool is_first = routes_.empty();
+  const BeaconRoute best = is_first ? route : routes_.front();
   remove_route(route.link);
   const auto is_worse = [&](const BeaconRoute& other) {
     return std::tie(route.hops, route.side, other.link) < std::tie(other.hops, other.side, route.link);
   };
   routes_.insert(std::find_if(routes_.begin(), routes_.end(), is_worse), route);
-  return shown_ && best != routes_.front() ? Effect::for_links : Effect::none;
+  return shown_ && (is_first || best != routes_.front()) ? Effect::for_links : Effect::none;
 }
 
 BeaconEntry::Effect BeaconEntry::remove_route(std::uint64_t link) {
