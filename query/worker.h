@@ -25,7 +25,7 @@ class Job : public std::enable_shared_from_this<Job> {
   virtual Moment work() = 0;
 
  protected:
-  ~Job() = default;
+  virtual ~Job() = default;
 
  private:
   friend class Worker;
