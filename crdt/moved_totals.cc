@@ -117,12 +117,17 @@ std::optional<Totals> MovedTotals::move(const ActorId& owner, const Part& part, 
   }
   const bool gone = is.live == 0 || (part.has_floor && covers(part.floor_after, is));
   const bool restarted = !gone && is.totals.at > former_.at(owner);
+  // Another front may have reset a part of the share while its owner went on counting.
+  const Totals& floor = part.floor_after;
+  const bool has_new_floor = !gone && floor != part.floor_before && floor.at >= is.totals.at;
+  const bool resets_unsent = has_new_floor && floor.at > former_.at(owner);
   if (!gone) {
-    add(counted.plus, restarted ? is.totals.plus : grown(was.totals.plus, is.totals.plus));
-    add(counted.minus, restarted ? is.totals.minus : grown(was.totals.minus, is.totals.minus));
+    const Totals start = resets_unsent ? floor : restarted ? Totals() : was.totals;
+    add(counted.plus, grown(start.plus, is.totals.plus));
+    add(counted.minus, grown(start.minus, is.totals.minus));
   }
-  const bool was_gone = was.live == 0 || (part.has_floor && covers(part.floor_before, was));
-  if ((!gone && !restarted) || was_gone) return std::nullopt;
+  if (!gone && !restarted && !resets_unsent) return has_new_floor ? std::optional(floor) : std::nullopt;
+  if (was.live == 0 || (part.has_floor && covers(part.floor_before, was))) return std::nullopt;
   return Totals{was.live, was.totals.plus, was.totals.minus};
 }
 

@@ -26,6 +26,14 @@ Access Keyspace::access() const {
   return keyspace == nullptr ? Access::none : state_->engine->access(*keyspace);
 }
 
+std::uint64_t Keyspace::pending_changes() const {
+  const auto lock = state_->mutex.lock();
+  const KeyspaceState* const keyspace = state_->find(*slot_);
+  if (keyspace == nullptr) return 0;
+  static_cast<void>(state_->need_logs());  // Without the logs, the count is too small, but not 0.
+  return state_->engine->pending_changes(*keyspace);
+}
+
 std::vector<Dot> Keyspace::refused() const {
   const auto lock = state_->mutex.lock();
   const KeyspaceState* const keyspace = state_->find(*slot_);

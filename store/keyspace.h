@@ -345,6 +345,8 @@ class SYNCLINE_EXPORT Keyspace {
   Result<ActorId> reserve_actor();
   // Returns how many rows of own changes no peer is known to have on disk. Only links of this process count.
   std::uint64_t pending() const;
+  // Like pending(), but counts changes instead of their rows. O(these changes).
+  std::uint64_t pending_changes() const;
   // Returns how many changes on this disk a replica with `version` lacks, and since when. O(missing changes).
   PeerLag lag_of(const Version& version) const;
   // Waits until everything written so far is on disk. If gathered updates were undone since the last call,

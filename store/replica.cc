@@ -236,6 +236,26 @@ Result<std::string> Replica::start_over(std::string_view name) {
   return turn.finish(std::move(given_up));
 }
 
+Result<bool> Replica::borrow(std::string_view name, const Loan& loan) {
+  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  if (name == members_keyspace) return tl::unexpected(system_error());
+  Turn turn(state_);
+  KeyspaceSlot& slot = turn->slot(name);
+  if (!turn->closed() && turn->find(slot) == nullptr) open_again(*turn, slot);
+  if (turn->find(slot) == nullptr) return turn.fail(slot.problem);
+  std::uint64_t store = 0;
+  std::memcpy(&store, turn->node.data(), sizeof store);
+  const Result<bool> continues = turn->engine->can_continue(*slot.keyspace, loan, store);
+  if (!continues) return turn.fail(continues.error());
+  if (!*continues) {
+    if (const auto dropped = drop(*turn, name); !dropped) return turn.fail(dropped.error());
+    open_again(*turn, slot);
+    if (turn->find(slot) == nullptr) return turn.fail(slot.problem);
+  }
+  turn->engine->borrow(*slot.keyspace, loan);
+  return turn.finish(Result<bool>(!*continues));
+}
+
 Result<std::string> Replica::rejoin(std::string_view name) {
   if (const auto checked = check_agreed(name); !checked) return tl::unexpected(checked.error());
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());

@@ -292,6 +292,16 @@ class SYNCLINE_EXPORT Replica {
   void declare_hub();
   // Writes under actors with this prefix from now on; see Engine::write_as(). Call it before connect().
   Result<void> write_as(const ActorPrefix& prefix, std::vector<ActorPrefix> former = {});
+  // Makes this replica a front in a keyspace: opens it, and writes under the actor that the keeper has lent
+  // (Link::lend()). Call it for each loan, before the link to the keeper gets any later bytes. That link
+  // needs SessionOptions::attached and an empty `node`. Updates fail with `no_peer` until the actor's earlier
+  // changes have arrived; Keyspace::wait_for() with the loan's version waits for them.
+  //
+  // Returns true if the keyspace started over, because the keeper has retired its actor or lent it to another
+  // front in between. Then the changes that the keeper hadn't stored are lost, and the rest arrives again.
+  // Handles stay valid, and Keyspace::watch_drop() reports it. Fails with `invalid_argument` if this replica
+  // has a store, or has other data in the keyspace; otherwise like keyspace().
+  Result<bool> borrow(std::string_view keyspace, const Loan& loan);
   // Creates a link to a peer: a Session with the replica's lock around it. The caller moves the bytes; see
   // Link.
   //
@@ -360,6 +370,13 @@ class SYNCLINE_EXPORT Replica::Link {
   Result<void> set_access(std::string_view keyspace, Access access);
   // Like Session::adopt(). Call send() afterwards.
   void adopt(std::string_view keyspace);
+  // Lends an actor to the front of this inner link (SessionOptions::front), and serves the keyspace to it.
+  // Creates the keyspace if it is new. Call it on each new link, for each keyspace of the front. Then give
+  // the loan to the front's Replica::borrow(), and call send().
+  //
+  // A slot keeps its actor, so the fronts need only as many actors as are open at once. A Journal also keeps
+  // it across restarts. Always commits. Fails like Session::lend() and Keyspace::update().
+  Result<Loan> lend(std::string_view keyspace);
   // Like Session::choose_feed(). Call send() afterwards.
   void choose_feed(Feed::Kind kind);
   // Like Session::take_arrivals() and Session::is_refused().
@@ -378,6 +395,7 @@ class SYNCLINE_EXPORT Replica::Link {
   // don't count, unless `hold` matches them; see Replica::offered().
   bool in_sync() const;
   Version peer_version(std::string_view keyspace) const;
+  bool peer_has(std::string_view keyspace, const Version& version) const;
   PeerLag lag() const;
   std::optional<PeerCopy> peer_copy(std::string_view keyspace) const;
   // Returns the session's metrics, also after its end.

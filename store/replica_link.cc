@@ -78,6 +78,7 @@ std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::fun
     static_cast<void>(turn->need_logs());  // Without the logs, passes are larger, but nothing else is wrong.
     if (options.node == SessionOptions{}.node) options.node = turn->node;
     turn->agreed.council->attend(options.node);
+    if (options.front) turn->links.wake_later();  // The slot's former link ends.
     link->session.emplace(*turn->engine, std::move(options), turn->now());
   }
   turn->links.add(link);
@@ -179,7 +180,10 @@ std::chrono::milliseconds Replica::Link::deadline() const {
 
 std::optional<Error> Replica::Link::error() const {
   const auto lock = impl_->state->mutex.lock();
-  return impl_->link->error;
+  const LinkState& link = *impl_->link;
+  if (!link.error && link.session && link.session->has_lost_slot())
+    return Error{Errc::closed, "the slot has a newer link, or its actor was retired: connect again"};
+  return link.error;
 }
 
 std::optional<SessionEvent> Replica::Link::poll_event() {
@@ -221,6 +225,18 @@ void Replica::Link::adopt(std::string_view keyspace) {
     static_cast<void>(turn->commit_soon(ReplicaState::Commit::when_due));
   }
   turn.finish();
+}
+
+Result<Loan> Replica::Link::lend(std::string_view keyspace) {
+  if (impl_->state->mutex.is_inside()) return tl::unexpected(inside_error());
+  Turn turn(impl_->state, impl_->link.get());
+  if (impl_->link->error) return turn.fail(*impl_->link->error);
+  if (const auto refused = turn->refusal()) return turn.fail(*refused);
+  Result<Loan> loan = impl_->link->session->lend(keyspace);
+  turn->links.wake_later();
+  if (const auto stored = turn->drain_engine(ReplicaState::Commit::now); !stored)
+    return turn.fail(stored.error());
+  return turn.finish(std::move(loan));
 }
 
 void Replica::Link::choose_feed(Feed::Kind kind) {
@@ -265,6 +281,9 @@ bool Replica::Link::in_sync() const {
 }
 Version Replica::Link::peer_version(std::string_view keyspace) const {
   return impl_->ask(Version{}, [&](const Session& s) { return s.peer_version(keyspace); });
+}
+bool Replica::Link::peer_has(std::string_view keyspace, const Version& version) const {
+  return impl_->ask(false, [&](const Session& s) { return s.peer_has(keyspace, version); });
 }
 PeerLag Replica::Link::lag() const {
   return impl_->ask(PeerLag{}, [](const Session& s) { return s.lag(); });

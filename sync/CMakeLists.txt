@@ -6,6 +6,7 @@ syncline_library(sync
     events.h
     leaf_source.h
     leaf_table.h
+    loan.h
     member_list.h
     pass_progress.h
     pass_staging.h
@@ -66,6 +67,10 @@ syncline_library(sync
     own/deliveries.h
     own/erasing.cc
     own/erasing.h
+    own/front_links.h
+    own/lending.cc
+    own/lent_actors.cc
+    own/lent_actors.h
     own/offered_changes.cc
     own/offered_changes.h
     own/offline_prints.cc

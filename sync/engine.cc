@@ -30,6 +30,7 @@ Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
       ids(options.entropy),
       events(options.events_max) {
   scratch.drift_max = options.drift_max;
+  work.stores_pending = options.stores_pending;
   const std::size_t wanted =
       options.pass_memory_bytes > 0 ? options.pass_memory_bytes : std::size_t{16} << 20;
   work.passes = {source != nullptr ? source->staging() : nullptr,
@@ -161,7 +162,7 @@ Result<Applied> Engine::Impl::receive_change(KeyspaceState& keyspace, const Chan
   const bool strange = change.actor >= keyspace.actors.size();
   const ActorId& actor = strange ? strangers.front() : keyspace.actors[change.actor];
   if (const auto checked = check_order(keyspace, actor); !checked) return tl::unexpected(checked.error());
-  if (change.actor == keyspace.self()) {
+  if (origin != Origin::here && (change.actor == keyspace.self() || keyspace.lent.has(change.actor))) {
     LocalVersion made;
     made.raise(change.actor, change.last());
     check_amnesia(keyspace, made);
@@ -190,7 +191,8 @@ Result<Applied> Engine::Impl::receive_change(KeyspaceState& keyspace, const Chan
   if (*applied == Applied::waits) return applied;
   ++metrics.changes_remote;
   ++news;
-  if (keyspace.early.size() > 0) {
+  // After a front's change, those of peers stay while own work hasn't been compared with a peer's.
+  if (keyspace.early.size() > 0 && (keyspace.own_work.all_sent() || keyspace.own_work.has_link())) {
     const auto drained = keyspace.drain_early();
     if (!drained) return tl::unexpected(drained.error());
     metrics.changes_remote += *drained;
@@ -278,6 +280,8 @@ Result<void> Engine::Impl::remove_again(KeyspaceState& keyspace,
 }
 
 void Engine::Impl::check_amnesia(KeyspaceState& keyspace, const LocalVersion& peer) {
+  if (keyspace.own_work.borrowed_at()) return;  // The keeper watches over the actor.
+  check_lent(keyspace, peer);
   if (keyspace.self() == ActorTable::none || peer[keyspace.self()] == 0) return;
   if (peer[keyspace.self()] <= keyspace.version()[keyspace.self()]) return;
   if (!keyspace.own_work.all_sent()) return;  // compare_own_work() decides about these.
@@ -367,6 +371,7 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
   KeyspaceState* const keyspace = impl_->keyspaces.find(name);
   if (keyspace == nullptr) return failure(Errc::invalid_argument, "no keyspace of that name");
   for (KeyspaceUser* const session : impl_->sessions) session->let_go(*keyspace);
+  keyspace->retire_lent();
   if (impl_->source != nullptr) impl_->records.dropped.push_back(keyspace->name);
   if (impl_->work.listener != nullptr) impl_->work.listener->note_drop(keyspace->name);
   impl_->work.forget(*keyspace, keyspace->leaves);
@@ -438,14 +443,7 @@ KeyspaceRecord Engine::head_record(KeyspaceState& keyspace) const {
   return record;
 }
 
-std::uint64_t Engine::pending(const KeyspaceState& keyspace) const {
-  std::uint64_t rows = 0;
-  for (const OwnWork::Unsent& each : keyspace.own_work.unsent())
-    if (each.actor != keyspace.self()) rows += each.last - each.sent;
-  if (keyspace.self() == ActorTable::none) return rows;
-  const std::uint64_t written = keyspace.version()[keyspace.self()];
-  return rows + written - std::min(written, keyspace.own_work.acknowledged());
-}
+std::uint64_t Engine::pending(const KeyspaceState& keyspace) const { return keyspace.pending(); }
 
 std::optional<std::uint64_t> Engine::made_at(const KeyspaceState& keyspace, const Dot& dot) const {
   const auto entry = keyspace.log.find(keyspace.actors.find(dot.actor), dot.counter);

@@ -34,6 +34,7 @@
 #include "sync/doubts.h"
 #include "sync/events.h"
 #include "sync/leaf_source.h"
+#include "sync/loan.h"
 #include "sync/member_list.h"
 #include "sync/pass_progress.h"
 #include "sync/record.h"
@@ -85,6 +86,12 @@ struct EngineOptions {
   // in slices. With 0, it is a sixteenth of ReplicaOptions::memory_bytes, or 16 MiB without a replica. At
   // most half of `staged_bytes_max` counts.
   std::size_t pass_memory_bytes = 0;
+  // This device has only one hub, so its log needn't keep own changes for a second one. It then stays near
+  // `log_bytes_max`. But if that hub loses changes, the device may be unable to bring them again.
+  bool has_one_hub = false;
+  // Stores that peers have acknowledged all own changes, so that pending() is also right after a restart.
+  // This costs a commit each time. A Journal keeps it, and a file doesn't.
+  bool stores_pending = false;
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -249,12 +256,21 @@ class SYNCLINE_EXPORT Engine {
   std::vector<Dot> refused(const KeyspaceState& keyspace) const;
   // Returns own_actor(), and draws one first if there is none. The next record stores it.
   ActorId reserve_actor(KeyspaceState& keyspace);
+  // Returns whether a front can go on with its data under this loan. If not, drop the keyspace and open it
+  // again. `store` is the first half of SessionOptions::node. Fails as `invalid_argument` if the engine has a
+  // store, or if the keyspace has data and has never borrowed.
+  Result<bool> can_continue(const KeyspaceState& keyspace, const Loan& loan, std::uint64_t store) const;
+  // Writes under the loan's actor from now on. Call it only if can_continue() returned true. Commits fail as
+  // `no_peer` until the keyspace has the actor's earlier changes.
+  void borrow(KeyspaceState& keyspace, const Loan& loan);
   // Returns everything but the leaves, for a new store that receives a copy of the keyspace. The copy has no
   // own actor, and only the part of the log that purge() would keep. Call it only when all changes are
   // persisted, and the logs are restored.
   KeyspaceRecord head_record(KeyspaceState& keyspace) const;
-  // Returns the number of rows that this replica wrote and that no peer is known to have on disk.
+  // Returns the number of rows that this replica or its fronts wrote, and no peer is known to have on disk.
   std::uint64_t pending(const KeyspaceState& keyspace) const;
+  // Like pending(), but counts changes. Those that the log lacks count as one for each actor. O(changes).
+  std::uint64_t pending_changes(const KeyspaceState& keyspace) const;
   // Returns the timestamp of the change that made the dot, by its writer's hybrid logical clock. Returns
   // nothing if the log no longer has the change.
   std::optional<std::uint64_t> made_at(const KeyspaceState& keyspace, const Dot& dot) const;

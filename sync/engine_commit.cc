@@ -158,8 +158,12 @@ Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& op
         fmt::format("the hubs let this replica only read keyspace \"{}\": change their policy if it "
                     "should write",
                     keyspace.name));
+  if (keyspace.awaits_keeper())
+    return failure(Errc::no_peer, fmt::format("keyspace \"{}\" hasn't arrived from the keeper yet: wait for "
+                                              "the version of the loan",
+                                              keyspace.name));
   const RecentLog& log = keyspace.log;
-  if (log.bytes() > options.log_unsent_bytes_max && keyspace.deliveries.is_open(log[log.begin()]))
+  if (keyspace.is_backlog_full(options.log_unsent_bytes_max))
     return failure(Errc::limit,
                    fmt::format("{} MiB of changes to keyspace \"{}\" wait for a hub: connect this "
                                "replica before it writes more",
@@ -171,7 +175,7 @@ Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& op
 bool is_plain(const KeyspaceState& keyspace, const TransactionScratch& scratch,
               const EngineOptions& options) {
   return !scratch.error && !is_agreed(keyspace.name) && keyspace.deliveries.access() >= Access::write &&
-         keyspace.log.bytes() <= options.log_unsent_bytes_max;
+         keyspace.log.bytes() <= options.log_unsent_bytes_max && !keyspace.awaits_keeper();
 }
 
 // Returns true only if check_limits() would find nothing in a change with this row.

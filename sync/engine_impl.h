@@ -122,6 +122,15 @@ struct Engine::Impl {
   // Makes all sessions invalid.
   void begin_sessions_anew();
 
+  // ---- fronts (lending.cc) ----
+  // Returns the slot's loan without its version. The next record stores it.
+  Result<Loan> lend(KeyspaceState& keyspace, std::uint32_t slot);
+  // Like receive_change(), for a change of the slot's actor or a seed. `front` is the store id of the sender.
+  Result<void> receive_from_front(KeyspaceState& keyspace, const ChangeView& change,
+                                  std::span<const ActorId> strangers, std::uint64_t front, Time now);
+  // Retires the lent actors if a peer has changes of one that no front brought.
+  void check_lent(KeyspaceState& keyspace, const LocalVersion& peer);
+
   // ---- what hubs let this replica do (deliveries.cc) ----
   void note_access(KeyspaceState& keyspace, Access access);
   // Writes changes of this replica again that hubs lack although their versions cover them.

@@ -13,6 +13,7 @@
 #include "sync/access_rules.h"
 #include "sync/change_order.h"
 #include "sync/leaf_listener.h"
+#include "sync/own/front_links.h"
 #include "sync/own/sent_rounds.h"
 #include "sync/pass/pass_room.h"
 #include "sync/state/last_leaf.h"
@@ -39,9 +40,11 @@ struct KeyspaceWork {
   std::vector<ActorPrefix> wrote_as;  // Of its former names.
   bool is_hub = false;                // See Engine::declare_hub().
   LeafListener* listener = nullptr;   // See Engine::listen().
+  bool stores_pending = false;        // See EngineOptions::stores_pending.
 
   OpenIndexes indexes;
   SentRounds sent_rounds;
+  FrontLinks fronts;
   PassRoom passes;
   LastLeaf last_leaf;
 

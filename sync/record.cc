@@ -1,20 +1,29 @@
 #include "sync/record.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "crdt/error.h"
 
 namespace syncline {
 namespace {
 
-void raise(std::vector<IndexedDot>& version, const IndexedDot& entry) {
-  const auto it = std::find_if(version.begin(), version.end(),
-                               [&](const IndexedDot& known) { return known.actor == entry.actor; });
-  if (it == version.end()) {
-    version.push_back(entry);
-  } else {
-    it->counter = std::max(it->counter, entry.counter);
-  }
+void raise(std::vector<IndexedDot>& version, const std::vector<IndexedDot>& entries) {
+  std::map<std::uint32_t, std::uint64_t> raised;
+  for (const IndexedDot& entry : entries) raised[entry.actor] = std::max(raised[entry.actor], entry.counter);
+  for (IndexedDot& known : version)
+    if (const auto entry = raised.extract(known.actor))
+      known.counter = std::max(known.counter, entry.mapped());
+  for (const IndexedDot& entry : entries)
+    if (const auto fresh = raised.extract(entry.actor)) version.push_back({entry.actor, fresh.mapped()});
+}
+
+// Deletes the named entries. They are usually the oldest ones.
+void cut(std::vector<LogRecord>& log, const std::vector<std::pair<std::uint32_t, std::uint64_t>>& names) {
+  if (names.empty()) return;
+  std::set<std::pair<std::uint32_t, std::uint64_t>> left(names.begin(), names.end());
+  std::erase_if(log, [&](const LogRecord& entry) { return left.erase({entry.actor, entry.first}) > 0; });
 }
 
 // Removes from the version and the log what the store took back.
@@ -52,17 +61,15 @@ void apply(const Record& record, Head& head) {
     stored.name = keyspace.name;
     stored.actors.insert(stored.actors.end(), keyspace.actors.begin(), keyspace.actors.end());
     take_back(keyspace, stored);
-    for (const IndexedDot& entry : keyspace.version) raise(stored.version, entry);
+    raise(stored.version, keyspace.version);
     stored.unsent = keyspace.unsent;
+    stored.writers = keyspace.writers;
     for (const auto& prints : keyspace.prints) replace(stored.prints, prints);
     stored.digests = keyspace.digests;
     stored.frontier = keyspace.frontier;
     stored.leaf_count = keyspace.leaf_count;
     stored.repairs = keyspace.repairs.value_or(stored.repairs);
-    for (const auto& cut : keyspace.log_cut)
-      std::erase_if(stored.log, [&](const LogRecord& entry) {
-        return entry.actor == cut.first && entry.first == cut.second;
-      });
+    cut(stored.log, keyspace.log_cut);
     stored.log.insert(stored.log.end(), keyspace.log.begin(), keyspace.log.end());
     stored.shows_merged = keyspace.shows_merged.value_or(stored.shows_merged);
     if (keyspace.staged_cleared) stored.staged.clear();

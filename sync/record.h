@@ -53,6 +53,8 @@ struct KeyspaceRecord {
   // Merged leaves to write, sorted, each once. Without a value, delete the merged leaf if there is one.
   std::vector<std::pair<std::string, std::optional<std::string>>> merged{};
   std::optional<bool> shows_merged{};  // Replaces KeyspaceHead::shows_merged, if set.
+
+  std::string writers{};  // See KeyspaceHead::writers.
 };
 
 // Marks an update as done, so that a retry doesn't apply it again: see Keyspace::update(). Only the replica
@@ -115,6 +117,10 @@ struct KeyspaceHead {
   bool has_leftovers = false;  // There may be dropped rows or merged leaves.
   // The merged leaves are a part of the state: they cover the leaves with the same keys.
   bool shows_merged = false;
+
+  // The actors that are lent to fronts, and how far peers have acknowledged this store's changes. Only the
+  // engine understands these bytes. A store may leave them out; then its fronts start over after a restart.
+  std::string writers{};
 };
 
 // A log that was left out of the keyspace's head, oldest entry first.

@@ -50,13 +50,17 @@ std::optional<SessionEvent> Session::poll_event() { return impl_->link.outbox.po
 
 void Session::limit_peer(AccessRules rules) {
   SYNCLINE_ASSERT(!established());
-  impl_->link.peer.limit(std::move(rules));
+  if (!impl_->link.is_inner()) impl_->link.peer.limit(std::move(rules));
 }
 
 void Session::name_peer(std::string name) {
   SYNCLINE_ASSERT(!established());
   impl_->link.peer.set_name(std::move(name));
 }
+
+Result<Loan> Session::lend(std::string_view keyspace) { return impl_->lend(keyspace); }
+
+bool Session::has_lost_slot() const { return impl_->link.has_lost_slot(); }
 
 std::vector<std::string> Session::take_questions() { return impl_->announcer.take_questions(); }
 

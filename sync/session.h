@@ -66,6 +66,9 @@ struct SessionOptions {
   // Compress passes if that saves at least an eighth and the peer can read it.
   bool compress = true;
   WireLimits limits;
+  // Makes this an inner link: the peer is a front of this replica, and has this slot (sync/loan.h). The
+  // slot's former link ends. The link serves only the keyspaces of lend(), and takes only their changes.
+  std::optional<std::uint32_t> front{};
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -143,7 +146,8 @@ class SYNCLINE_EXPORT Session {
   [[nodiscard]] std::optional<SessionEvent> poll_event();
 
   // Limits what the peer may do. Call it before the peer's greeting arrives. Without it, the peer may do
-  // everything. If the rules change later, end the session; the next one begins with the new rules.
+  // everything. If the rules change later, end the session; the next one begins with the new rules. Has no
+  // effect on an inner link.
   void limit_peer(AccessRules rules);
   // Notes the name that the peer has proved, which its presence gets (Keyspace::set_presence()). Call it
   // before the peer's greeting arrives. A peer whose name has more than 512 bytes shows no presence.
@@ -155,6 +159,12 @@ class SYNCLINE_EXPORT Session {
   // Takes one pass from a peer that may only write in this keyspace, with all that others wrote there. A
   // PeerAdopted event reports the end. Does nothing if the peer has another access, or hasn't greeted yet.
   void adopt(std::string_view keyspace, Time now);
+  // Opens a keyspace, serves it on this inner link, and returns the loan for the front. Commit the next
+  // record before the loan leaves (I4). Fails as `invalid_argument` on another link or for a system keyspace,
+  // as `limit` for a slot from Loan::slots_max on, and as `closed` after the session's end.
+  Result<Loan> lend(std::string_view keyspace);
+  // Returns whether this inner link has ended, because its slot has a newer one or lent actors were retired.
+  bool has_lost_slot() const;
   // Chooses which changes are pushed on this link from now on. Call it after the peer has greeted this
   // replica. Peers of older versions ignore it.
   void choose_feed(Feed::Kind kind);

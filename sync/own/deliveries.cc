@@ -43,7 +43,7 @@ bool KeyspaceState::set_access(Access access) {
 }
 
 bool KeyspaceState::is_mine(std::uint32_t actor) const {
-  return is_mine_now(actor) || has_seeded(actor) ||
+  return is_mine_now(actor) || has_seeded(actor) || (own_work.borrowed_at() && actor == self()) ||
          std::any_of(work_.wrote_as.begin(), work_.wrote_as.end(),
                      [&](const ActorPrefix& former) { return former.begins(actors[actor]); });
 }

@@ -5,7 +5,8 @@
 // The session sends it again if it got lost (sync/session/redelivery.h).
 //
 // If that hub is lost for good before another one has the change, the replica must bring it again. So the log
-// also keeps a change that only one hub has, but only within the limit for unsent changes.
+// also keeps a change that only one hub has, but only within the limit for unsent changes. It
+// doesn't with EngineOptions::has_one_hub.
 //
 // A device that may carry can lose this right at any time. So it keeps its changes within that limit, too.
 //
@@ -28,6 +29,8 @@ namespace syncline {
 
 class Deliveries {
  public:
+  explicit Deliveries(bool has_one_hub = false) : has_one_hub_(has_one_hub) {}
+
   // Returns what this replica may do, as the hub said that was connected last. `carry` before the first one.
   Access access() const { return access_; }
   // Returns whether this is news.
@@ -60,13 +63,13 @@ class Deliveries {
   }
   // Returns whether only this replica can bring the change again if the hub that has it is lost.
   bool is_on_one_hub(const LogEntry& entry) const {
-    return is_brought(entry) && count_hubs({entry.actor, entry.last()}) == 1;
+    return !has_one_hub_ && is_brought(entry) && count_hubs({entry.actor, entry.last()}) == 1;
   }
 
   // Returns whether this device may have to bring the change itself if it loses the right to carry.
   bool is_needed_without_carry(const LogEntry& entry) const {
     return is_device_ && access_ == Access::carry && entry.is_own() && entry.whole &&
-           count_hubs({entry.actor, entry.last()}) < 2;
+           count_hubs({entry.actor, entry.last()}) < (has_one_hub_ ? 1U : 2U);
   }
 
   // Notes that the log drops a change that is_open(). No hub gets it any more.
@@ -88,6 +91,7 @@ class Deliveries {
 
   Access access_ = Access::carry;
   bool is_device_ = false;
+  bool has_one_hub_;
   std::uint64_t lost_ = 0;
   std::vector<Hub> hubs_;  // The hubs that were linked last, the latest at the end.
 };

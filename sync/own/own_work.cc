@@ -10,6 +10,13 @@ namespace syncline {
 void OwnWork::write_as(std::uint32_t actor) {
   actor_ = actor;
   acknowledged_ = 0;
+  borrowed_at_.reset();
+}
+
+void OwnWork::borrow(std::uint32_t actor, std::uint64_t last) {
+  actor_ = actor;
+  acknowledged_ = last;
+  borrowed_at_ = last;
 }
 
 const OwnWork::Unsent* OwnWork::find(const IndexedDot& dot) const {
@@ -19,10 +26,13 @@ const OwnWork::Unsent* OwnWork::find(const IndexedDot& dot) const {
   return found == unsent_.rend() ? nullptr : &*found;
 }
 
-void OwnWork::note_change(std::uint32_t actor, std::uint64_t first, std::uint64_t last) {
-  if (has_link()) return;
-  Unsent* const newest = unsent_.empty() ? nullptr : &unsent_.back();
-  const bool goes_on = newest != nullptr && newest->actor == actor && !newest->copied;
+void OwnWork::note_change(std::uint32_t actor, std::uint64_t first, std::uint64_t last, bool has_fronts) {
+  if (borrowed_at_) return;
+  // A change may build on unsent ones of another front. Then it must move with them.
+  if (has_link() && (!has_fronts || all_sent())) return;
+  auto newest = unsent_.rbegin();
+  while (newest != unsent_.rend() && newest->actor != actor) ++newest;
+  const bool goes_on = newest != unsent_.rend() && !newest->copied;
   if (goes_on && (newest->last + 1 == first || unsent_.size() >= stretches_max)) {
     newest->last = last;
   } else {

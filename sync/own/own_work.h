@@ -11,12 +11,15 @@
 //
 // Changes that are written while a link is open count as sent at once, so they cost nothing.
 //
+// A keeper counts the changes of its fronts as its own, and a link to a front as no link (lending.cc).
+//
 // Internal to sync/.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,13 +44,17 @@ class OwnWork {
 
     friend bool operator==(const Unsent&, const Unsent&) = default;
   };
-  using Stretches = std::vector<Unsent>;  // In the order in which they were written.
+  using Stretches = std::vector<Unsent>;  // In the order in which they began.
   // A link that keeps breaking adds one entry each time. Beyond this limit the newest entry grows instead.
   static constexpr std::size_t stretches_max = 64;
 
   // ---- the actor under which this store writes; ActorTable::none before it wrote ----
   std::uint32_t actor() const { return actor_; }
   void write_as(std::uint32_t actor);
+  // Writes under a keeper's actor, whose last counter is `last`. Such changes never move.
+  void borrow(std::uint32_t actor, std::uint64_t last);
+  // Returns the `last` of borrow(), or nothing if the actor isn't borrowed.
+  const std::optional<std::uint64_t>& borrowed_at() const { return borrowed_at_; }
   // Notes that a peer has this version on disk.
   void note_acknowledged(const LocalVersion& peer) {
     if (actor_ != ActorTable::none) acknowledged_ = std::max(acknowledged_, peer[actor_]);
@@ -55,6 +62,7 @@ class OwnWork {
   }
   // Returns the greatest counter of the actor that some peer has on disk, as far as links reported.
   std::uint64_t acknowledged() const { return acknowledged_; }
+  void set_acknowledged(std::uint64_t counter) { acknowledged_ = counter; }
 
   // ---- unsent changes ----
   bool all_sent() const { return unsent_.empty(); }
@@ -86,9 +94,9 @@ class OwnWork {
 
   // ---- changes ----
   // Returns whether the next change might have to move to another actor later.
-  bool may_move() const { return links_ == 0 || !all_sent(); }
-  // Notes a change with the counters from `first` to `last`.
-  void note_change(std::uint32_t actor, std::uint64_t first, std::uint64_t last);
+  bool may_move() const { return (links_ == 0 || !all_sent()) && !borrowed_at_; }
+  // Notes a change with the counters from `first` to `last`. `has_fronts` says that several actors write.
+  void note_change(std::uint32_t actor, std::uint64_t first, std::uint64_t last, bool has_fronts = false);
   // Notes that a peer has the version `peer` on disk. `own` is this store's version. Returns whether fewer
   // changes are unsent now.
   bool handle_received(const LocalVersion& peer, const LocalVersion& own);
@@ -106,6 +114,7 @@ class OwnWork {
 
   std::uint32_t actor_ = ActorTable::none;
   std::uint64_t acknowledged_ = 0;
+  std::optional<std::uint64_t> borrowed_at_;
   Stretches unsent_;
   std::vector<std::uint32_t> seeds_;  // Not stored. After a start, all own seeds in the log are here.
   std::size_t links_ = 0;

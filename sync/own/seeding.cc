@@ -1,4 +1,4 @@
-// Applies a seed (sync/seed.h) that this replica has made itself.
+// Applies a seed (sync/seed.h) that this replica has made itself. A front's seed counts as its keeper's.
 //
 // The log has it as an own change, so that this replica pushes it and keeps it until peers have it. But it is
 // no own work in the sense of sync/own/own_work.h. A peer with the same dots has the same change, so a seed
@@ -17,11 +17,7 @@ Result<void> KeyspaceState::apply_seed(const Seed& seed) {
     return failure(Errc::damaged, fmt::format("the seed touches a damaged leaf of keyspace \"{}\": connect "
                                               "this replica to a peer, which repairs it",
                                               name));
-  if (auto applied = apply_from_peer(change, seed.actor(), Origin::here); !applied) return applied;
-  const std::uint32_t actor = actors.find(seed.actor());
-  own_work.forget({actor, change.last()});
-  own_work.note_seed(actor);
-  return {};
+  return apply_from_peer(change, seed.actor(), Origin::here);
 }
 
 bool KeyspaceState::is_seed(const LogEntry& entry) const {

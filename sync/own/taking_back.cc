@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <set>
 
 #include "absl/container/flat_hash_set.h"
 #include "crdt/moved_totals.h"
@@ -23,6 +24,19 @@
 #include "sync/state/replayed_leaves.h"
 
 namespace syncline {
+namespace {
+
+// Returns whether a leaf's value has a live dot that its value `before` lacked.
+bool has_other_dots(std::string_view value, std::string_view before) {
+  std::set<IndexedDot> known;
+  for_each_live_in(before, [&](const IndexedLive& live) { known.insert(live.dot); });
+  bool has_other = false;
+  for_each_live_in(value,
+                   [&](const IndexedLive& live) { has_other = has_other || !known.contains(live.dot); });
+  return has_other;
+}
+
+}  // namespace
 
 struct KeyspaceState::TakingBack {
   struct OldLeaf {
@@ -33,9 +47,8 @@ struct KeyspaceState::TakingBack {
   };
   struct NewRow {
     std::vector<IndexedRange> removed;
-    bool puts = false;
-    std::uint64_t stamp = 0;
-    std::string payload;
+    // Several if fronts wrote at the same time. They are sorted by actor, so that the same one wins a tie.
+    std::map<Dot, Payload> puts;
     std::string known;  // What the leaf holds when the row is applied.
   };
 
@@ -209,11 +222,12 @@ void KeyspaceState::read_unsent(TakingBack& taking, std::uint64_t from) const {
   for (std::uint64_t number = from; number < log.end(); ++number) {
     const LogEntry entry = log[number];
     if (!own_work.is_unsent(entry)) continue;
-    taking.sent.try_emplace(entry.actor, entry.first - 1);
+    // Each change also follows the earlier ones of its actor.
+    if (taking.sent.try_emplace(entry.actor, entry.first - 1).second) taking.followed.push_back(entry.actor);
     std::map<std::uint32_t, std::string_view> befores;
     entry.for_each_before([&](std::uint32_t row, std::string_view value) { befores.emplace(row, value); });
     const ChangeView change = reader.read(entry);
-    if (taking.changes++ == 0) taking.followed.push_back(change.actor);
+    ++taking.changes;
     for (const IndexedDot& dot : change.dependencies) taking.followed.push_back(dot.actor);
     for (std::uint32_t i = 0; i < change.rows.size(); ++i) {
       const RowView& row = change.rows[i];
@@ -289,20 +303,20 @@ Result<void> KeyspaceState::read_leaves(TakingBack& taking, const ActorId& fresh
       const auto entry = log.find(live.dot.actor, live.dot.counter);
       // If the other store wrote the dot, it will come again.
       if (!taking.takes_all && (!entry || !entry->is_own())) return;
-      row.puts = true;
-      row.stamp = live.payload.stamp;
-      row.payload = std::string(live.payload.bytes);
+      row.puts[{actors[live.dot.actor], live.dot.counter}] = {live.payload.stamp,
+                                                              std::string(live.payload.bytes)};
     });
     if (leaf.before && totals.see(key, sorted_views(*leaf.before, actors), sorted_views(leaf.now, actors))) {
-      // If something is left, a peer's change has replaced the old value.
-      if (leaf.undone.empty()) leaf.undone = *leaf.before;
+      // If something new is left, a peer's change has replaced the old value.
+      if (!has_other_dots(leaf.undone, *leaf.before)) leaf.undone = *leaf.before;
       continue;
     }
     row.known = leaf.undone;
-    if (row.puts || !row.removed.empty()) taking.rows.emplace(key, std::move(row));
+    if (!row.puts.empty() || !row.removed.empty()) taking.rows.emplace(key, std::move(row));
   }
   for (MovedTotals::Write& write : totals.writes(fresh)) {
-    TakingBack::NewRow row{.puts = true, .payload = std::move(write.payload)};
+    TakingBack::NewRow row;
+    row.puts[{fresh, 0}].bytes = std::move(write.payload);
     if (const auto touched = taking.leaves.find(write.leaf); touched != taking.leaves.end()) {
       row.known = touched->second.undone;
     } else {
@@ -394,7 +408,7 @@ Result<std::size_t> KeyspaceState::take_back(std::uint64_t from, const ActorId& 
   const std::size_t first_event = feed.size();
   feed.begin(name, fresh, hlc, true);
   undo_unsent(taking, from);
-  own_work.write_as(actors.intern(fresh));
+  write_as(actors.intern(fresh));
   std::vector<RowView> rows;
   std::deque<FoundLeaf> known;
   for (const auto& [page, payload, count] : taking.inserted) {
@@ -402,8 +416,11 @@ Result<std::size_t> KeyspaceState::take_back(std::uint64_t from, const ActorId& 
     known.push_back({taking.pages[page], {}});
   }
   for (const auto& [key, row] : taking.rows) {
-    rows.push_back({key, row.removed, row.puts, row.stamp, row.payload});
-    known.push_back({row.known, {}});
+    std::span<const IndexedRange> removed = row.removed;
+    if (row.puts.empty()) rows.push_back({key, removed, false, 0, {}});
+    for (const auto& [dot, put] : row.puts)
+      rows.push_back({key, std::exchange(removed, {}), true, put.stamp, put.bytes});
+    known.resize(rows.size(), {row.known, {}});
   }
   if (!rows.empty()) {
     std::vector<const FoundLeaf*> places;

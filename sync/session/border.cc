@@ -8,6 +8,8 @@
 // So a change is judged once, where it first reaches a hub. Hubs believe each other, and can't diverge
 // because their policies differ.
 //
+// A front may only write, too: under the actor of its slot, and in the keyspaces that were lent on its link.
+//
 // If hubs have lost changes that only devices still have, an operator can make an exception: adopt().
 #include <algorithm>
 
@@ -25,9 +27,14 @@ Result<void> LinkedKeyspace::check_pushed(const IndexedDot& dot, const ChangeVie
     return failure(Errc::denied, fmt::format("the peer may only read keyspace \"{}\"", state.name));
   const ActorId& actor =
       is_stranger(dot.actor) ? names.strangers().id_of(dot.actor) : state.actors[dot.actor];
-  if (link.peer.rules().covers(actor)) return {};
+  if (link.is_inner() ? is_lent_to_peer(dot.actor) : link.peer.rules().covers(actor)) return {};
   if (is_seed(state.name, actor, change)) return {};
   return failure(Errc::denied, "the peer sent a change of another writer, " + to_string(actor));
+}
+
+bool LinkedKeyspace::is_lent_to_peer(std::uint32_t actor) const {
+  const LentActors::Lent* const lent = state.lent.of_slot(*link.options.front);
+  return lent != nullptr && lent->actor == actor;
 }
 
 // Fails if a device removes the vote or the request of another replica. A voter that loses its vote may vote
@@ -40,7 +47,8 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
       const ActorId& actor = is_stranger(index) ? names.strangers().id_of(index) : state.actors[index];
       std::string owner;  // Only a leaf that names its writer counts; see VoteBook.
       append_escaped_prefix(owner, actor.view());
-      if (!link.peer.rules().covers(actor) && row.leaf.find(owner) != std::string_view::npos)
+      const bool is_own = link.is_inner() ? is_lent_to_peer(index) : link.peer.rules().covers(actor);
+      if (!is_own && row.leaf.find(owner) != std::string_view::npos)
         return failure(Errc::denied, "the peer removed a vote or a request of " + to_string(actor));
     }
   }
@@ -50,7 +58,7 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
 // Returns whether this replica accepts the first change of an actor. If one name has too many actors, the
 // change is treated like one that comes too early. So only later changes of this actor wait.
 bool LinkedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
-  if (believes() || !is_stranger(dot.actor)) return true;
+  if (believes() || link.is_inner() || !is_stranger(dot.actor)) return true;
   const ActorId& actor = names.strangers().id_of(dot.actor);
   const AccessRules& rules = link.peer.rules();
   return rules.covers(actor) ? link.core.may_begin(state, actor, now)
@@ -61,13 +69,28 @@ bool LinkedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
 void Session::Impl::adopt(std::string_view keyspace, Time now) {
   const AccessRules& rules = link.peer.rules();
   const bool may_write = rules.of(keyspace) == Access::write || rules.needs_answer(keyspace);
-  if (!may_write || has_votes(keyspace) || is_agreed(keyspace)) return;
+  if (!may_write || link.is_inner() || has_votes(keyspace) || is_agreed(keyspace)) return;
   link.peer.adopt(keyspace);
   KeyspaceSession* const each = shared.find(keyspace);
   if (each == nullptr) return;
   each->ask_for_status();
   each->evaluate(now);
   if (!is_void()) shared.look_at(*each);
+}
+
+Result<Loan> Session::Impl::lend(std::string_view keyspace) {
+  if (!link.is_inner())
+    return failure(Errc::invalid_argument, "only a link with SessionOptions::front lends");
+  if (keyspace == members_keyspace || keyspace == hubs_keyspace)
+    return failure(Errc::invalid_argument, fmt::format("no front may write to keyspace \"{}\"", keyspace));
+  if (is_void()) return failure(Errc::closed, "the link has ended: connect again");
+  const auto opened = link.engine.open_keyspace(keyspace);
+  if (!opened) return tl::unexpected(opened.error());
+  auto loan = link.core.lend(**opened, *link.options.front);
+  if (!loan) return loan;
+  loan->version = link.engine.version(**opened);
+  announcer.serve_to_front(keyspace);
+  return loan;
 }
 
 bool Session::Impl::is_refused() const {

@@ -26,7 +26,7 @@ void LinkedKeyspace::show_to_devices() const {
 
 std::uint64_t LinkedKeyspace::shown_log_end(Time now) const {
   // A majority of voters has decided the changes of an agreed keyspace, so they are safe.
-  if (believes() || is_agreed(state.name)) return state.persisted_log_end();
+  if (believes() || link.is_inner() || is_agreed(state.name)) return state.persisted_log_end();
   const bool ends_patience = state.safe.due() && *state.safe.due() <= now.monotonic;
   const std::uint64_t end = state.safe.shown_end(state.log, state.persisted_log_end(), now.monotonic);
   if (ends_patience) state.note_change();  // Other sessions with devices must look, too.

@@ -17,6 +17,7 @@ constexpr std::size_t offers_asked_max = 4'096;
 }  // namespace
 
 bool KeyspaceAnnouncer::is_served(const std::string& name) const {
+  if (link_.is_inner()) return lent_.contains(name) || name == members_keyspace;
   if (name == hubs_keyspace)
     return link_.peer.rules().may_introduce() && !link_.peer.is_attached() && !link_.options.attached;
   return link_.peer.rules().of(name) > Access::none &&

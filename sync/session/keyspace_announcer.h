@@ -31,6 +31,10 @@ class KeyspaceAnnouncer {
   // ---- our list ----
   // Returns whether the peer may learn of this keyspace.
   bool is_served(const std::string& name) const;
+  // Lets the front of an inner link learn of this keyspace.
+  void serve_to_front(std::string_view name) {
+    if (lent_.emplace(name).second) skipped_.emplace(name);
+  }
   // Returns whether keyspaces were opened since announce_news().
   bool has_news() const { return keyspaces_seen_ != link_.core.keyspaces.size() || !skipped_.empty(); }
   // Announces these keyspaces. The first call sends a list even if it is empty.
@@ -69,6 +73,7 @@ class KeyspaceAnnouncer {
   std::set<std::string> skipped_;       // Keyspaces among those that need another look.
   std::deque<std::string> unanswered_;  // Names that we withdrew, in that order...
   std::set<std::string> withdrawn_;     // ...and the same ones, sorted.
+  std::set<std::string> lent_;          // The keyspaces that an inner link serves.
   std::size_t withdrawals_heard_ = 0;
   std::vector<std::string> access_questions_;
   bool lacks_offer_ = false;

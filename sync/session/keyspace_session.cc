@@ -31,7 +31,7 @@ void KeyspaceSession::begin_equal() {
   KeyspaceState& state = keyspace_.state;
   gate_.open_at_once();
   gate_.learn({state.persisted_version(), {}});
-  if (keyspace_.terms.here < Access::carry || state.deliveries.are_tracked()) {
+  if (!link_.is_inner() && (keyspace_.terms.here < Access::carry || state.deliveries.are_tracked())) {
     state.note_deliveries(link_.peer.store(), state.persisted_version());
     link_.core.queue_events(state);  // The log may drop changes that two hubs have.
   }
@@ -64,7 +64,7 @@ void KeyspaceSession::unpack(ByteReader& kept, bool has_changed) {
 
 void KeyspaceSession::end() {
   receiver_.give_up(PassSlot::Chunks::keep);
-  if (gate_.is_open()) keyspace_.state.own_work.close_link();
+  if (gate_.is_open() && !link_.is_inner()) keyspace_.state.own_work.close_link();
 }
 
 // ---- messages of the peer ----
@@ -165,9 +165,14 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
   link_.outbox.count_change();
   for (const IndexedDot& dot : mapped->dependencies) gate_.is_surprised_by(dot);
   // If the change can't be merged now, a pass brings it later, or a device sends it again.
-  if (!gate_.is_surprised_by(IndexedDot{mapped->actor, last}) && gate_.may_merge() && !is_apart() &&
-      !keyspace_.is_rival(first.actor) && offered.admit(*mapped, link_.translator.strangers()) &&
-      keyspace_.may_begin(first, now)) {
+  if (link_.is_inner()) {
+    auto taken = link_.core.receive_from_front(keyspace_.state, *mapped, link_.translator.strangers(),
+                                               link_.peer.store(), now);
+    if (!taken) return taken;
+    meet_strangers();
+  } else if (!gate_.is_surprised_by(IndexedDot{mapped->actor, last}) && gate_.may_merge() && !is_apart() &&
+             !keyspace_.is_rival(first.actor) && offered.admit(*mapped, link_.translator.strangers()) &&
+             keyspace_.may_begin(first, now)) {
     const auto origin = link_.peer.is_attached() || !keyspace_.believes() ? Origin::below : Origin::elsewhere;
     const auto applied =
         link_.core.receive_change(keyspace_.state, *mapped, link_.translator.strangers(), origin, now);
@@ -320,7 +325,7 @@ bool KeyspaceSession::send_push(Time now) {
 
 void KeyspaceSession::refresh() {
   KeyspaceState& state = keyspace_.state;
-  state.own_work.note_acknowledged(peer_.version().known);
+  if (!link_.is_inner()) state.own_work.note_acknowledged(peer_.version().known);
   is_equal_ = gate_.is_open() && state.is_persisted() && state.leaves.lost().empty() && peer_.is_equal();
 }
 

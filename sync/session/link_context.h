@@ -28,11 +28,18 @@ struct LinkContext {
         generation(core.generation),
         outbox(options.limits),
         requests(now.monotonic),
-        borrower(options.pass_timeout) {}
+        borrower(options.pass_timeout),
+        front_ticket_(is_inner() ? core.work.fronts.enter(*options.front) : 0) {
+    if (is_inner()) peer.limit(AccessRules({{"*", Access::write}}, ActorPrefix()));
+  }
+
+  // Returns whether the peer is a front of this replica. What a front has says nothing about other replicas.
+  bool is_inner() const { return options.front.has_value(); }
+  bool has_lost_slot() const { return is_inner() && !core.work.fronts.counts(*options.front, front_ticket_); }
 
   // Returns whether the engine has taken back changes that the peer may have heard of. Then the session must
   // do nothing more, also in the middle of a message.
-  bool is_outdated() const { return core.generation != generation || core.moves > 0; }
+  bool is_outdated() const { return core.generation != generation || core.moves > 0 || has_lost_slot(); }
 
   Engine& engine;
   Engine::Impl& core;
@@ -55,6 +62,8 @@ struct LinkContext {
     std::sort(chosen.keyspaces.begin(), chosen.keyspaces.end());
     return chosen;
   }
+
+  FrontLinks::Ticket front_ticket_;
 };
 
 }  // namespace syncline

@@ -57,6 +57,7 @@ class LinkedKeyspace {
   ActorNames names;
 
  private:
+  bool is_lent_to_peer(std::uint32_t actor) const;
   void show_to_devices() const;
 };
 

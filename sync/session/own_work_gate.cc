@@ -68,12 +68,13 @@ Result<void> OwnWorkGate::compare(const Prints& prints, Time now) {
 
 void OwnWorkGate::open_at_once() {
   state_ = State::open;
-  keyspace_.state.own_work.open_link();
+  if (!link_.is_inner()) keyspace_.state.own_work.open_link();
 }
 
 // Allows sending and merging. From now on, the peer's version says which of our changes it has.
 void OwnWorkGate::open() {
   open_at_once();
+  if (link_.is_inner()) return;
   keyspace_.state.add_own_prints();
   note_received();
   if (keyspace_.believes()) link_.core.check_amnesia(keyspace_.state, peer_.version().known);
@@ -119,9 +120,11 @@ bool OwnWorkGate::is_surprised_by(StagedPass& pass) {
 }
 
 void OwnWorkGate::note_received() {
-  if (!is_open() || keyspace_.state.own_work.all_sent()) return;
+  if (!is_open() || link_.is_inner()) return;
+  const bool had_unsent = !keyspace_.state.own_work.all_sent();
   keyspace_.state.handle_received(peer_.version().known);
-  if (keyspace_.state.own_work.all_sent())
+  keyspace_.state.note_acknowledged(peer_.version().known);
+  if (had_unsent && keyspace_.state.own_work.all_sent())
     link_.core.queue_events(keyspace_.state);  // The log may drop them now.
 }
 
@@ -188,6 +191,7 @@ std::vector<IndexedDot> OwnWorkGate::offers() const {
 }
 
 void OwnWorkGate::send_prints(const std::vector<LogEntry>& pushed) const {
+  if (link_.is_inner()) return;  // A front compares nothing.
   const KeyspaceState& state = keyspace_.state;
   PrintsByActor found;
   bool has_unsent = false;
@@ -212,6 +216,7 @@ void OwnWorkGate::send_prints(const std::vector<LogEntry>& pushed) const {
 }
 
 void OwnWorkGate::send_prints(const LocalVersion& asked, const LocalVersion& version) const {
+  if (link_.is_inner()) return;
   PrintsByActor found;
   keyspace_.state.prints.for_each([&](std::uint32_t actor, const std::vector<ChangePrint>& known) {
     if (version[actor] <= asked[actor] || found.size() == actors_told_max) return;

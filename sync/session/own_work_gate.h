@@ -2,7 +2,7 @@
 //
 // A copy of this store may have given the peer other changes under the dots of our unsent ones. So all that
 // the peer says about its version passes this gate, which exchanges fingerprints and receipts to rule that
-// out.
+// out. On an inner link, the gate opens at once and learns nothing about own work.
 //
 // Internal to sync/.
 #pragma once

@@ -95,7 +95,7 @@ void Pusher::tend_deliveries(Time now) {
   const Access access = keyspace_.terms.here;
   const bool is_tracked =
       access < Access::carry || (link_.options.attached && keyspace_.state.deliveries.are_tracked());
-  if (!is_tracked || !peer_.has_version()) return;
+  if (!is_tracked || link_.is_inner() || !peer_.has_version()) return;
   const LocalVersion& hub = peer_.version().known;
   const auto lacking = keyspace_.state.note_deliveries(link_.peer.store(), hub);
   if (!lacking) link_.core.queue_events(keyspace_.state);  // The log may drop them now.
@@ -133,7 +133,12 @@ bool Pusher::must_help() const {
   if (link_.peer.gives() != Feed::Kind::none || keyspace_.terms.here != Access::write ||
       !peer_.has_version() || !gate_.is_open() || state.self() == ActorTable::none)
     return false;
-  return !state.deliveries.is_on_hub({state.self(), state.persisted_version()[state.self()]});
+  const auto is_on_no_hub = [&](std::uint32_t actor) {
+    return !state.deliveries.is_on_hub({actor, state.persisted_version()[actor]});
+  };
+  for (const LentActors::Lent& each : state.lent.all())
+    if (state.persisted_version()[each.actor] > 0 && is_on_no_hub(each.actor)) return true;
+  return (state.lent.empty() || state.persisted_version()[state.self()] > 0) && is_on_no_hub(state.self());
 }
 
 // Tells the application of the first change that waits, once for each link. Later changes wait behind it.

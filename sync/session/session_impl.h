@@ -72,6 +72,7 @@ struct Session::Impl final : KeyspaceUser {
   // ---- what each side may do (border.cc) ----
   void adopt(std::string_view keyspace, Time now);
   bool is_refused() const;
+  Result<Loan> lend(std::string_view keyspace);
 
   State state = State::greeting;
   LinkContext link;

@@ -18,9 +18,9 @@ void SharedKeyspaces::end() {
 }
 
 // Tells the keyspace that this link no longer serves it.
-void SharedKeyspaces::leave(const Slot& slot) {
+void SharedKeyspaces::leave(const Slot& slot) const {
   if (slot.state == Slot::State::open) slot.session->end();
-  if (slot.state == Slot::State::resting) slot.keyspace->own_work.close_link();
+  if (slot.state == Slot::State::resting && !link_.is_inner()) slot.keyspace->own_work.close_link();
   if (slot.terms.peer < Access::carry) slot.keyspace->safe.remove_device();
 }
 
@@ -47,8 +47,10 @@ void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& ma
     state.safe.add_device();
     if (link_.options.has_hubs) state.safe.expect_hubs();
   }
-  link_.core.note_access(state, match.access);
-  state.deliveries.set_device(link_.options.attached && link_.core.work.writes_as);
+  if (!link_.is_inner()) {
+    link_.core.note_access(state, match.access);
+    state.deliveries.set_device(link_.options.attached && link_.core.work.writes_as);
+  }
   slot.kept = KeyspaceSession::first_kept(state);
   ++unmet_;
   ++unequal_;

@@ -129,7 +129,7 @@ class SharedKeyspaces {
 
   void share(KeyspaceState& state, const KeyspaceLists::Match& match);
   void unshare(Slot& slot);
-  static void leave(const Slot& slot);
+  void leave(const Slot& slot) const;
   bool is_dropped(std::uint32_t number) const { return slots_[number].state == Slot::State::dropped; }
   KeyspaceSession& open_slot(Slot& slot);
   KeyspaceSession* find_number(std::uint32_t number);

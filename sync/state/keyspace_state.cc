@@ -7,6 +7,7 @@
 #include "sync/keyspace_work.h"
 #include "sync/pass/pass_basis.h"
 #include "sync/pass/sliced_merge.h"
+#include "sync/seed_id.h"
 #include "sync/state/dot_ranges.h"
 
 namespace syncline {
@@ -57,6 +58,7 @@ KeyspaceState::KeyspaceState(std::string name_, const EngineOptions& options, Le
       leaves(name, actors, source, work.losing),
       leaf_digests(actors, leaves),
       early(options.early_bytes_max, work.changes_waiting),
+      deliveries(options.has_one_hub),
       work_(work),
       version_(actors) {}
 
@@ -76,6 +78,7 @@ void KeyspaceState::note_unrecorded() {
 
 void KeyspaceState::raise_version(std::uint32_t actor, std::uint64_t counter) {
   if (!version_.raise(actor, counter)) return;
+  if (!lent.empty() && lent.is_foreign({actor, counter})) retire_lent();
   if (feed.is_watched()) feed.add_raised({actors[actor], counter});
   note_unrecorded();
 }
@@ -221,15 +224,23 @@ inline bool KeyspaceState::begin_change(const ChangeView& change, Origin origin)
   if (work_.entry.size() > KeyspaceWork::buffer_bytes_max) work_.free_buffers();
 }
 
+inline void KeyspaceState::note_own(const ChangeView& change) {
+  if (change.hlc == 0 && change.actor != self() && has_seed_mark(actors[change.actor]))
+    return own_work.note_seed(change.actor);
+  own_work.note_change(change.actor, change.first, change.last(), !lent.empty());
+  if (!lent.empty()) lent.note_change({change.actor, change.last()});
+}
+
 // Raises the version, after the rows of a change were applied and logged.
 void KeyspaceState::end_change(const ChangeView& change, Origin origin) {
   const bool own = origin == Origin::here;
   const std::uint64_t last = change.last();
-  if (own) own_work.note_change(change.actor, change.first, last);
+  if (own) note_own(change);
   if (prints.has_strangers()) prints.meet_strangers(actors, persisted_version());
   raise_version(change.actor, last);
-  // Without dependencies, an own change may follow nothing else; see stands_alone() in engine_commit.cc.
-  version_.follow(change, own && !change.dependencies.empty());
+  // Without dependencies, an own change may follow nothing else; see stands_alone() in engine_commit.cc. A
+  // front's change follows only what the front had.
+  version_.follow(change, own && !change.dependencies.empty() && !lent.has(change.actor));
   handle_written();
 }
 

@@ -19,6 +19,7 @@
 #include "crdt/error.h"
 #include "sync/change_order.h"
 #include "sync/own/deliveries.h"
+#include "sync/own/lent_actors.h"
 #include "sync/own/offline_prints.h"
 #include "sync/own/own_work.h"
 #include "sync/pass/lost_copies.h"
@@ -216,13 +217,31 @@ class KeyspaceState : public ChangeOrder::Item {
   std::optional<std::uint64_t> note_deliveries(std::uint64_t store, const LocalVersion& hub);
   // Returns fingerprints of the actor's changes above `counter` that are on disk, at most Prints::prints_max.
   std::vector<ChangePrint> persisted_prints(std::uint32_t actor, std::uint64_t counter) const;
-  // Writes under this actor from now on. The next record says so.
+  // Returns whether the log has more than `bytes_max`, because own changes wait for a hub.
+  bool is_backlog_full(std::size_t bytes_max) const {
+    return log.bytes() > bytes_max && deliveries.is_open(log[log.begin()]);
+  }
+  // Writes under this actor from now on, and retires the lent ones. The next record says so.
   void write_as(std::uint32_t actor) {
+    retire_lent();
     own_work.write_as(actor);
     note_unrecorded();
   }
   // Gives up the actor but keeps all changes. The next write draws a fresh one. The next record says so.
   void forget_self() { write_as(ActorTable::none); }
+
+  // ---- fronts, and what peers have acknowledged (lending.cc) ----
+  // Makes the next record include this keyspace, even if the loan isn't new.
+  void note_loan() { note_unrecorded(); }
+  // Gives up all lent actors, if there are any. All links to fronts end then.
+  void retire_lent();
+  // Returns whether this front lacks earlier changes of the actor that it has borrowed.
+  bool awaits_keeper() const { return own_work.borrowed_at() && version()[self()] < *own_work.borrowed_at(); }
+  // Notes that a peer over an open link has this version on disk.
+  void note_acknowledged(const LocalVersion& peer);
+  // See Engine::pending().
+  std::uint64_t pending() const;
+  std::vector<IndexedRange> pending_dots() const;
 
   // ---- purges (purging.cc) ----
   // Drops all log entries but own changes that only this replica can deliver. Returns whether the entries
@@ -289,6 +308,7 @@ class KeyspaceState : public ChangeOrder::Item {
   EarlyChanges early;
   IncomingPasses passes;
   OwnWork own_work;
+  LentActors lent;
   Deliveries deliveries;
   SafeChanges safe;
   OfflinePrints prints;
@@ -311,6 +331,7 @@ class KeyspaceState : public ChangeOrder::Item {
   bool begin_change(const ChangeView& change, Origin origin);
   void log_change(const ChangeView& change, Origin origin);
   void end_change(const ChangeView& change, Origin origin);
+  void note_own(const ChangeView& change);
   // Applies all rows of a change that touch one leaf.
   void apply_rows(std::uint32_t actor, std::span<const NumberedRow> rows, const LeafHash& leaf,
                   const FoundLeaf& found);
@@ -364,6 +385,8 @@ class KeyspaceState : public ChangeOrder::Item {
 
   // ---- persistence ----
   Result<void> restore_own_work(const KeyspaceHead& head);
+  Result<void> restore_writers(const KeyspaceHead& head);
+  std::string take_writers();
   Result<void> restore_staging(const KeyspaceHead& head);
   Result<StagedPass> read_spilled();
   void open_staging(StagingArea::State stored);
@@ -375,6 +398,7 @@ class KeyspaceState : public ChangeOrder::Item {
   KeyspaceWork& work_;
   KeyspaceVersion version_;
   KeyspaceRecords records_;
+  bool has_stored_pending_ = false;  // The last record says that peers lack own changes.
 };
 
 }  // namespace syncline

@@ -41,7 +41,7 @@ Result<void> KeyspaceState::restore_own_work(const KeyspaceHead& head) {
   for (const auto& [actor, bytes] : head.prints)
     if (actor >= actors.size() || !prints.restore(actor, bytes))
       return failure(Errc::damaged, "stored fingerprints of changes can't be read");
-  return {};
+  return restore_writers(head);
 }
 
 Result<void> KeyspaceState::restore_log(std::vector<LogRecord>& records) {
@@ -84,6 +84,7 @@ std::optional<KeyspaceRecord> KeyspaceState::take_record(std::uint64_t sequence)
   for (const IndexedDot& entry : before.version.since(version()))
     record.lowered.push_back({entry.actor, version()[entry.actor]});
   record.unsent = OwnWork::to_bytes(own_work.unsent()) + deliveries.to_bytes();
+  record.writers = take_writers();
   record.prints = prints.take_changed();
   record.digests = digests();
   if (self() != ActorTable::none) record.self = self();
@@ -133,6 +134,7 @@ void KeyspaceState::undo() {
   // Users may hold versions with the dots that were undone, so these dots must never return (I5). No user
   // sees the dots of votes, and no peer got them (I4). So a voter keeps its actor, as it does after a crash.
   if (!has_votes(name) || self() >= persisted.actor_count) own_work.write_as(ActorTable::none);
+  retire_lent();
   end_sessions();
   own_work.set_unsent(persisted.unsent);
   prints.undo(version(), actors.size());
