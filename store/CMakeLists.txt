@@ -9,6 +9,7 @@ syncline_library(store UMBRELLA
     elected_job.h
     event.h
     file_health.h
+    journal.h
     key_json.h
     keyspace.h
     lease.h
@@ -130,6 +131,13 @@ syncline_library(store UMBRELLA
     file/vote_seal.h
     file/vote_witness.cc
     file/vote_witness.h
+    journal/journal.cc
+    journal/packed_leaves.cc
+    journal/packed_leaves.h
+    journal/record_bytes.cc
+    journal/record_bytes.h
+    journal/record_sum.cc
+    journal/record_sum.h
     leases/boot_clock.cc
     leases/boot_clock.h
     leases/contest.cc

@@ -49,6 +49,7 @@ syncline_fuzz(session SOURCES session_fuzz.cc LINKS syncline_fuzz_frames synclin
 syncline_fuzz(replicas SOURCES replicas_fuzz.cc sequences.h LINKS syncline_sim)
 syncline_fuzz(store SOURCES store_fuzz.cc LINKS syncline_fuzz_frames syncline_sim)
 syncline_fuzz(record SOURCES record_fuzz.cc LINKS syncline_sim)
+syncline_fuzz(journal SOURCES journal_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(keys SOURCES keys_fuzz.cc LINKS syncline::net syncline_dep::openssl)
 syncline_fuzz(policy SOURCES policy_fuzz.cc LINKS syncline::net)
 syncline_fuzz(saved SOURCES saved_fuzz.cc LINKS syncline::net)

@@ -72,6 +72,8 @@ syncline_test(link_test
     voters_test.cc
     weak_order.h
   LINKS syncline::store)
+syncline_test(journal_test SOURCES journal_test.cc sample_journal.h LINKS syncline::store)
+target_compile_definitions(journal_test PRIVATE SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 # Replicas in files.
 syncline_test(file_test
   SOURCES
