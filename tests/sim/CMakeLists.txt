@@ -40,6 +40,12 @@ syncline_test(sim_rights_test SOURCES agreed_rights_test.cc LINKS syncline::net 
 syncline_test(sim_parts_test
   SOURCES machine_test.cc obstacles_test.cc snapshots_test.cc
   LINKS syncline_simulator)
+# Browsers, whose tabs are fronts of a keeper.
+syncline_test(sim_tabs_test
+  SOURCES browser.cc browser.h fronts_test.cc tab_world.cc tab_world.h tabs_search_test.cc tabs_test.cc
+  LINKS syncline::sim
+  TIMEOUT 900
+  DEEP)
 syncline_test(sim_example_test SOURCES example_test.cc LINKS syncline::sim)
 
 # Runs one seed, or new seeds for some time: sim_run --seconds 60 --seed 1.
