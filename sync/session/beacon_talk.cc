@@ -35,10 +35,12 @@ void BeaconTalk::handle(const LinkedKeyspace& keyspace, const Beacon& beacon, Ti
   if (beacon.number == 0) return table_.withdraw(room.name, key, id_);
 
   const bool is_below = link_.peer.is_attached() || !keyspace.believes();
-  const BeaconRoute route{.link = id_,
-                          .hops = static_cast<std::uint8_t>(beacon.hops + 1),
-                          .side = is_below ? BeaconRoute::Side::below : BeaconRoute::Side::elsewhere,
-                          .is_limited = is_peers && (!proven.empty() || !keyspace.believes())};
+  BeaconRoute route{.link = id_,
+                    .hops = static_cast<std::uint8_t>(beacon.hops + 1),
+                    .side = is_below ? BeaconRoute::Side::below : BeaconRoute::Side::elsewhere,
+                    .is_limited = is_peers && (!proven.empty() || !keyspace.believes())};
+  // A keeper vouches for its fronts as for itself.
+  if (link_.is_inner()) route = {.link = id_, .is_limited = true};
   link_.core.beacons.offer(keyspace.state, key, route,
                            {beacon.number, beacon.after, beacon.value, now.monotonic});
 }
