@@ -29,6 +29,9 @@ class KeyspaceHandle {
   // Runs JavaScript's function as one update, or as a seed. They return like write().
   int update();
   int seed();
+  // Runs JavaScript's function on an update that doesn't continue the keyspace, as those of seed() and
+  // agree().
+  void run_apart(Update& update);
   // Reads what the running update shows, or else the keyspace. Returns 0, or fails.
   int read(absl::FunctionRef<void(document::Source&)> look);
 

@@ -29,17 +29,19 @@ void KeyspaceHandle::run_host(Transaction& transaction) {
   running_ = nullptr;
 }
 
+void KeyspaceHandle::run_apart(Update& update) {
+  forget_type();
+  run_host(update.leaves());
+  forget_type();
+}
+
 int KeyspaceHandle::update() {
   return write([this](Transaction& transaction) { run_host(transaction); });
 }
 
 int KeyspaceHandle::seed() {
   const Version before = keyspace_.version();
-  const Result<Version> seeded = keyspace_.seed([this](Update& update) {
-    forget_type();  // A seed runs on an empty keyspace.
-    run_host(update.leaves());
-    forget_type();
-  });
+  const Result<Version> seeded = keyspace_.seed([this](Update& update) { run_apart(update); });
   if (!seeded) return fail(seeded.error());
   return before.includes(*seeded) ? 0 : 1;
 }

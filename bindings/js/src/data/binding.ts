@@ -115,6 +115,25 @@ export class Binding {
     return this.#change(write, this.#calls.keyspace_seed);
   }
 
+  /** Makes a call that may run `write` any number of times, and commits none of them. Returns its status. */
+  request(write: (update: RunningUpdate) => unknown, call: () => number): number {
+    let last: RunningUpdate | undefined;
+    const run = () => {
+      const update = (last = this.#update = new RunningUpdate());
+      const hasWritten = update.attempt(() => write(update));
+      this.#update = undefined;
+      update.cancel();
+      return hasWritten;
+    };
+    try {
+      return this.#core.check(this.#core.withWriter(run, call, this.#handle));
+    } catch (error) {
+      throw error instanceof SynclineError && error.code === 'aborted' && last?.thrown
+        ? last.thrown.value
+        : error;
+    }
+  }
+
   #change(write: (update: RunningUpdate) => unknown, call: (handle: number) => number): Change {
     const update = new RunningUpdate();
     const run = () => write(update);

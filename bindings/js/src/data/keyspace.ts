@@ -203,6 +203,12 @@ export class Keyspace<Schema = AnySchema> extends Transaction<Schema> {
     this.#binding.end(error);
   }
 
+  /** @internal Returns a function that makes a call of the module, which may run `write` to ask voters. */
+  protected requester(write: (tx: Transaction<Schema>) => void): (call: () => number) => number {
+    const writer = this.#writer(write);
+    return (call) => this.#binding.request(writer, call);
+  }
+
   #writer(write: (tx: Transaction<Schema>) => unknown): (update: RunningUpdate) => unknown {
     if (typeof write !== 'function') throw invalidArgument('a function', write);
     return (update) => write(new Transaction(new Scope(this.#binding, update)));

@@ -1,0 +1,88 @@
+// Calls that wait for peers, which JavaScript polls. src/linked/waits.ts has the other side.
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <type_traits>
+#include <utility>
+
+#include "bindings/js/module/boundary.h"
+#include "bindings/js/module/keyspace_handle.h"
+
+namespace syncline::web {
+
+// A Polled of any type.
+class WaitHandle {
+ public:
+  WaitHandle() = default;
+  virtual ~WaitHandle() = default;
+  WaitHandle(const WaitHandle&) = delete;
+  WaitHandle& operator=(const WaitHandle&) = delete;
+  WaitHandle(WaitHandle&&) = delete;
+  WaitHandle& operator=(WaitHandle&&) = delete;
+
+  // Returns 0 while the call is open. Afterwards returns 1 and answers its result, or fails.
+  virtual int poll() = 0;
+  [[nodiscard]] virtual std::chrono::milliseconds deadline() const = 0;
+};
+
+namespace {
+
+template <class T>
+class WaitFor final : public WaitHandle {
+ public:
+  explicit WaitFor(std::unique_ptr<Polled<T>> call) : call_(std::move(call)) {}
+
+  int poll() override {
+    const auto result = call_->poll();
+    if (!result) return 0;
+    if (!*result) return fail(result->error());
+    if constexpr (std::is_same_v<T, Reached>) {
+      Output& out = answer().begin_object();
+      out.text("heldBy").number(static_cast<double>((*result)->held_by));
+      out.text("of").number(static_cast<double>((*result)->of)).end();
+    } else {
+      answer().none();
+    }
+    return 1;
+  }
+  [[nodiscard]] std::chrono::milliseconds deadline() const override { return call_->deadline(); }
+
+ private:
+  std::unique_ptr<Polled<T>> call_;
+};
+
+std::chrono::milliseconds as_timeout(double milliseconds) {
+  constexpr double longest = 1e12;  // JavaScript may pass Infinity.
+  return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(milliseconds, longest)));
+}
+
+}  // namespace
+
+// `members` is a count, or -1 for a majority, or -2 for all.
+SYNCLINE_CALL(wait_confirm) WaitHandle* wait_confirm(KeyspaceHandle* handle, double timeout, int members) {
+  const Quorum share = members == -1 ? Quorum::majority() : Quorum::all();
+  const Quorum quorum = members < 0 ? share : Quorum::members(static_cast<std::size_t>(members));
+  const Keyspace& keyspace = handle->keyspace();
+  return new WaitFor<Reached>(keyspace.begin_confirm(keyspace.version(), quorum, as_timeout(timeout)));
+}
+
+SYNCLINE_CALL(wait_catch_up) WaitHandle* wait_catch_up(KeyspaceHandle* handle, double timeout) {
+  return new WaitFor<void>(handle->keyspace().begin_catch_up(as_timeout(timeout)));
+}
+
+// Each wait_poll() may run JavaScript's function. `handle` must exist then.
+SYNCLINE_CALL(wait_agree) WaitHandle* wait_agree(KeyspaceHandle* handle, double timeout) {
+  const auto write = [handle](Update& update) { handle->run_apart(update); };
+  return new WaitFor<Version>(handle->keyspace().begin_agree(write, as_timeout(timeout)));
+}
+
+SYNCLINE_CALL(wait_poll) int wait_poll(WaitHandle* wait) { return wait->poll(); }
+
+// Returns in how many milliseconds the next wait_poll() is due.
+SYNCLINE_CALL(wait_due_in) double wait_due_in(Replica* replica, WaitHandle* wait) {
+  return static_cast<double>((wait->deadline() - replica->now().monotonic).count());
+}
+
+SYNCLINE_CALL(wait_close) void wait_close(WaitHandle* wait) { delete wait; }
+
+}  // namespace syncline::web

@@ -1,0 +1,128 @@
+import { invalidArgument, SynclineError } from '../core/errors.js';
+import type { ReplicaRef } from '../core/replica.js';
+import type { KeyspaceHost } from '../data/binding.js';
+import { type AnySchema, Keyspace, type Transaction } from '../data/keyspace.js';
+import { KeyspacePresence, type Presence } from './presence.js';
+import { type WaitOptions, Waits } from './waits.js';
+
+/** What a keyspace with links needs from its database. */
+export interface LinkedHost extends KeyspaceHost {
+  /** Says that links may have frames, or an earlier deadline. The host must send soon, but not inside this call. */
+  pump(): void;
+}
+
+export interface ConfirmOptions extends WaitOptions {
+  /** How many members must have the data; a majority if absent. */
+  quorum?: 'majority' | 'all' | number;
+}
+
+export interface Reached {
+  /** How many members have the data on disk. */
+  readonly heldBy: number;
+  /** How many members there are. */
+  readonly of: number;
+}
+
+/** A keyspace of a database that has peers. It adds presence, and calls that wait for the peers. */
+export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
+  readonly #presence: KeyspacePresence;
+  readonly #waits: Waits;
+  #replica: ReplicaRef | undefined;
+
+  /** @internal */
+  constructor(replica: ReplicaRef, name: string, host: LinkedHost) {
+    super(replica, name, host);
+    const pump = () => {
+      host.pump();
+    };
+    this.#replica = replica;
+    this.#waits = new Waits(pump);
+    this.#presence = new KeyspacePresence(pump);
+    this.#presence.attach(replica.core, this.handle);
+    this.#presence.tend();
+  }
+
+  /** Cursors, and who is here. */
+  get presence(): Presence {
+    return this.#presence;
+  }
+
+  /**
+   * Resolves when enough members of the cluster have on disk all that this tab has now. Rejects with `timeout`,
+   * and the data may still spread then. Rejects with `invalid_argument` if this tab knows too few members.
+   */
+  async confirm({ quorum = 'majority', ...options }: ConfirmOptions = {}): Promise<Reached> {
+    const members = countOf(quorum);
+    const [replica, handle] = this.#bound();
+    const reached = this.#waits.add(
+      replica,
+      { begin: (calls, ms) => calls.wait_confirm(handle, ms, members) },
+      options,
+    );
+    return (await reached) as Reached;
+  }
+
+  /**
+   * Resolves when this tab has all that a majority of the members had at the call. In an agreed keyspace, reads
+   * then see each change that was decided before the call. Rejects like confirm(), or there like agree().
+   */
+  async catchUp(options: WaitOptions = {}): Promise<void> {
+    const [replica, handle] = this.#bound();
+    await this.#waits.add(replica, { begin: (calls, ms) => calls.wait_catch_up(handle, ms) }, options);
+  }
+
+  /**
+   * Like update(), but for an agreed keyspace, whose voters decide each change. It takes effect as if nothing
+   * else had run since `write` read. So `write` runs again if what it read has changed, and should have no other
+   * effects. If it throws on current data, the promise rejects with its exception.
+   *
+   * Rejects with `no_peer`, without an effect, if no voter can be asked. After a `timeout` or an abort, the
+   * change may still take effect.
+   */
+  async agree(write: (tx: Transaction<Schema>) => void, options: WaitOptions = {}): Promise<void> {
+    const poll = this.requester(write);
+    const [replica, handle] = this.#bound();
+    await this.#waits.add(replica, { begin: (calls, ms) => calls.wait_agree(handle, ms), poll }, options);
+  }
+
+  /** @internal Takes what links have brought. Call it after they have received, run or ended. */
+  tend(): void {
+    this.#waits.tend();
+    this.#presence.tend();
+  }
+
+  /** @internal */
+  override rebind(replica: ReplicaRef): void {
+    if (!this.#replica) return;
+    this.#waits.end(
+      new SynclineError('closed', 'the keyspace has started over; an agreed change may still take effect'),
+    );
+    this.#presence.detach();
+    this.#replica = replica;
+    super.rebind(replica);
+    this.#presence.attach(replica.core, this.handle);
+  }
+
+  /** @internal */
+  override end(error: SynclineError): void {
+    this.#replica = undefined;
+    this.#waits.end(error);
+    this.#presence.end(error);
+    super.end(error);
+  }
+
+  /** Returns the replica and the keyspace's handle. Throws if the keyspace has ended. */
+  #bound(): [ReplicaRef, number] {
+    const handle = this.handle;
+    if (!this.#replica) throw new SynclineError('closed', 'the keyspace is being closed');
+    return [this.#replica, handle];
+  }
+}
+
+/** Returns the quorum as wait_confirm() takes it. */
+function countOf(quorum: 'majority' | 'all' | number): number {
+  if (quorum === 'majority') return -1;
+  if (quorum === 'all') return -2;
+  if (!Number.isInteger(quorum) || quorum < 0) throw invalidArgument("'majority', 'all' or a count", quorum);
+  return Math.min(quorum, 2 ** 31 - 1);
+}
