@@ -1,0 +1,180 @@
+// Opens keepers and fronts, and answers what they have saved and synced. src/core/replication.ts calls it.
+#include <sha2.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "bindings/js/module/boundary.h"
+#include "store/journal.h"
+#include "store/replica.h"
+
+namespace syncline::web {
+namespace {
+
+using JournalHandle = std::shared_ptr<Journal>;
+
+// Fronts and keepers have one peer each that takes their changes. A longer log would only serve passes.
+ReplicaOptions device_options() {
+  ReplicaOptions options = host_options();
+  options.engine.has_one_hub = true;
+  options.engine.log_bytes_max = std::size_t{1} << 20;
+  return options;
+}
+
+// Returns the replica's handle, or fails and returns null.
+Replica* open_device(ReplicaOptions options) {
+  auto opened = Replica::open(std::move(options));
+  return status(opened) == 0 ? new Replica(std::move(*opened)) : nullptr;
+}
+
+// Returns the prefix that hubs expect of this name; see "Access rules" in docs/security.md.
+ActorPrefix prefix_of_name(std::string_view cluster, std::string_view name) {
+  const std::string uri = std::string("syncline://").append(cluster).append("/").append(name);
+  SHA2_CTX state{};
+  std::array<std::uint8_t, SHA256_DIGEST_LENGTH> hash{};
+  SHA256Init(&state);
+  SHA256Update(&state, reinterpret_cast<const std::uint8_t*>(uri.data()), uri.size());
+  SHA256Final(hash.data(), &state);
+  ActorPrefix prefix;
+  std::copy_n(hash.begin(), prefix.bytes.size(), prefix.bytes.begin());
+  return prefix;
+}
+
+// Returns an empty name for a notice that only the log needs.
+std::string_view notice_name(Notice::Kind kind) {
+  using enum Notice::Kind;
+  constexpr std::pair<Notice::Kind, std::string_view> names[] = {
+      {access_changed, "access_changed"}, {amnesia, "amnesia"},
+      {change_refused, "change_refused"}, {clock_drift, "clock_drift"},
+      {commit_failed, "commit_failed"},   {delivery_lost, "delivery_lost"},
+      {dot_reused, "dot_reused"},         {divergence_detected, "divergence_detected"}};
+  for (const auto& [each, text] : names)
+    if (each == kind) return text;
+  return {};
+}
+
+}  // namespace
+
+// ---- the journal ----
+
+// Input: `parts` pieces of the saved bytes. `on_damage` is a JournalOptions::OnDamage.
+SYNCLINE_CALL(journal_open) JournalHandle* journal_open(int parts, int on_damage, int may_be_copy) {
+  Input in;
+  std::string joined;
+  std::string_view saved = parts == 1 ? in.bytes() : std::string_view();
+  if (parts > 1) {
+    std::size_t size = 0;
+    Input sizes;
+    for (int part = 0; part < parts; ++part) size += sizes.bytes().size();
+    joined.reserve(size);
+    for (int part = 0; part < parts; ++part) joined += in.bytes();
+    saved = joined;
+  }
+  JournalOptions options;
+  options.on_damage = static_cast<JournalOptions::OnDamage>(on_damage);
+  options.may_be_copy = may_be_copy != 0;
+  auto opened = Journal::open(saved, options);
+  return status(opened) == 0 ? new JournalHandle(std::move(*opened)) : nullptr;
+}
+
+SYNCLINE_CALL(journal_close) void journal_close(JournalHandle* journal) { delete journal; }
+
+SYNCLINE_CALL(journal_has_dropped) int journal_has_dropped(const JournalHandle* journal) {
+  return (*journal)->bytes_dropped() > 0 ? 1 : 0;
+}
+
+// Returns whether there is an entry. Answer: its bytes, and whether it replaces all others.
+SYNCLINE_CALL(journal_take) int journal_take(const JournalHandle* journal, Replica* keeper, int compacts) {
+  if (keeper->deadline() <= keeper->now().monotonic) keeper->run();
+  const auto entry = (*journal)->take_entry(compacts != 0);
+  if (entry) answer().bytes(entry->bytes).flag(entry->replaces);
+  return entry ? 1 : 0;
+}
+
+// ---- keepers ----
+
+// Answer: the id of the store.
+SYNCLINE_CALL(keeper_open) Replica* keeper_open(const JournalHandle* journal) {
+  ReplicaOptions options = device_options();
+  options.engine.stores_pending = true;
+  options.store = *journal;
+  Replica* const keeper = open_device(std::move(options));
+  if (keeper != nullptr) answer().text(keeper->member_id());
+  return keeper;
+}
+
+// Input: the cluster and the name.
+SYNCLINE_CALL(keeper_write_as) int keeper_write_as(Replica* keeper) {
+  Input in;
+  const std::string_view cluster = in.bytes();
+  const ActorPrefix prefix = prefix_of_name(cluster, in.bytes());
+  const Result<void> done = keeper->write_as(prefix);
+  if (done) answer().bytes({reinterpret_cast<const char*>(prefix.bytes.data()), prefix.bytes.size()});
+  return status(done);
+}
+
+SYNCLINE_CALL(keeper_keyspaces) void keeper_keyspaces(const Replica* keeper) {
+  Output& out = answer().begin_array();
+  for (const std::string& each : keeper->keyspaces()) out.text(each);
+  out.end();
+}
+
+SYNCLINE_CALL(keeper_notices) void keeper_notices(Replica* keeper) {
+  const auto notices = keeper->notices();
+  Output& out = answer().begin_array();
+  for (const Notice& notice : notices) {
+    if (notice_name(notice.kind).empty()) continue;
+    out.begin_object().text("kind").text(notice_name(notice.kind));
+    out.text("keyspace").text(notice.keyspace).text("detail").text(notice.detail).end();
+  }
+  out.end();
+}
+
+// ---- fronts ----
+
+SYNCLINE_CALL(front_open) Replica* front_open() { return open_device(device_options()); }
+
+// Input: a keyspace and a loan. Returns whether the keyspace started over. Answer: the loan's version.
+SYNCLINE_CALL(front_borrow) int front_borrow(Replica* front) {
+  Input in;
+  const std::string keyspace(in.bytes());
+  const auto loan = Loan::from_bytes(in.bytes());
+  const Result<bool> starts_over = loan ? front->borrow(keyspace, *loan) : tl::unexpected(loan.error());
+  if (!starts_over) return fail(starts_over.error());
+  answer().bytes(loan->version.to_bytes());
+  return *starts_over ? 1 : 0;
+}
+
+// ---- both; the input begins with a keyspace, which counts as empty if it isn't open ----
+
+SYNCLINE_CALL(device_version) void device_version(Replica* device) {
+  const auto keyspace = device->find_keyspace(Input().bytes());
+  answer().bytes((keyspace ? keyspace->version() : Version()).to_bytes());
+}
+
+// Input: a version.
+SYNCLINE_CALL(device_has) int device_has(Replica* device) {
+  Input in;
+  const auto keyspace = device->find_keyspace(in.bytes());
+  const auto version = Version::from_bytes(in.bytes());
+  if (!version) return fail(version.error());
+  return keyspace && keyspace->version().includes(*version) ? 1 : 0;
+}
+
+// Returns how many own changes the peer lacks.
+SYNCLINE_CALL(device_pending) double device_pending(Replica* device) {
+  const auto keyspace = device->find_keyspace(Input().bytes());
+  return keyspace ? static_cast<double>(keyspace->pending_changes()) : 0;
+}
+
+// Returns an Access.
+SYNCLINE_CALL(device_access) int device_access(Replica* device) {
+  const auto keyspace = device->find_keyspace(Input().bytes());
+  return static_cast<int>(keyspace ? keyspace->access() : Access::carry);
+}
+
+}  // namespace syncline::web

@@ -1,0 +1,112 @@
+// The links between fronts, keepers and hubs. src/core/link.ts calls them, and moves their frames.
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <string>
+#include <utility>
+
+#include "bindings/js/module/boundary.h"
+#include "store/replica.h"
+
+namespace syncline::web {
+namespace {
+
+// Between a front and its keeper, bytes cost less than the time to compress them.
+SessionOptions near_options() {
+  SessionOptions options;
+  options.compress = false;
+  return options;
+}
+
+// JavaScript asks all links for frames after each event, so none needs to wake it.
+Replica::Link* open_link(Replica& replica, SessionOptions options) {
+  return replica.connect(std::move(options), [] {}).release();
+}
+
+}  // namespace
+
+// Input: the cluster.
+SYNCLINE_CALL(link_to_hub) Replica::Link* link_to_hub(Replica* keeper) {
+  SessionOptions options;
+  options.cluster = Input().bytes();
+  options.attached = true;
+  return open_link(*keeper, std::move(options));
+}
+
+SYNCLINE_CALL(link_to_front) Replica::Link* link_to_front(Replica* keeper, std::uint32_t slot) {
+  SessionOptions options = near_options();
+  options.front = slot;
+  options.ack_delay = {};  // The front waits to hear that its change is saved.
+  return open_link(*keeper, std::move(options));
+}
+
+SYNCLINE_CALL(link_to_keeper) Replica::Link* link_to_keeper(Replica* front) {
+  SessionOptions options = near_options();
+  options.attached = true;
+  return open_link(*front, std::move(options));
+}
+
+SYNCLINE_CALL(link_close) void link_close(Replica::Link* link) { delete link; }
+
+// Input: a keyspace. Answer: the loan.
+SYNCLINE_CALL(link_lend) int link_lend(Replica::Link* link) {
+  const auto loan = link->lend(Input().bytes());
+  if (loan) answer().bytes(loan->to_bytes());
+  return status(loan);
+}
+
+// Input: the peer's bytes. If they are wrong, link_error() tells why.
+SYNCLINE_CALL(link_receive) void link_receive(Replica::Link* link) {
+  static_cast<void>(link->receive(Input().bytes()));
+  while (link->poll_event()) continue;  // They are for nodes, and would pile up.
+}
+
+// Does what is due. Returns how many frames there are. Answer: the frames.
+SYNCLINE_CALL(link_send) int link_send(const Replica* replica, Replica::Link* link, double bytes_max) {
+  if (link->deadline() <= replica->now().monotonic) link->run();
+  Output& out = answer();
+  int count = 0;
+  do {
+    const auto frame = link->send();
+    if (!frame) break;
+    out.bytes(*frame);
+    ++count;
+  } while (static_cast<double>(out.written().size()) < bytes_max);
+  return count;
+}
+
+// Returns in how many milliseconds link_send() is due.
+SYNCLINE_CALL(link_due_in) double link_due_in(const Replica* replica, const Replica::Link* link) {
+  const std::chrono::milliseconds deadline = link->deadline();
+  if (deadline == std::chrono::milliseconds::max()) return std::numeric_limits<double>::infinity();
+  const std::chrono::milliseconds now = replica->now().monotonic;
+  return static_cast<double>((std::max(deadline, now) - now).count());
+}
+
+// Fails with the reason if the link has ended.
+SYNCLINE_CALL(link_error) int link_error(const Replica::Link* link) {
+  const auto error = link->error();
+  return error ? fail(*error) : 0;
+}
+
+SYNCLINE_CALL(link_is_established) int link_is_established(const Replica::Link* link) {
+  return link->established() ? 1 : 0;
+}
+SYNCLINE_CALL(link_is_in_sync) int link_is_in_sync(const Replica::Link* link) {
+  return link->in_sync() ? 1 : 0;
+}
+SYNCLINE_CALL(link_is_refused) int link_is_refused(const Replica::Link* link) {
+  return link->is_refused() ? 1 : 0;
+}
+SYNCLINE_CALL(link_tick) void link_tick(Replica::Link* link) { link->tick_now(); }
+
+// Input: a keyspace and a version.
+SYNCLINE_CALL(link_peer_has) int link_peer_has(const Replica::Link* link) {
+  Input in;
+  const std::string_view keyspace = in.bytes();
+  const auto version = Version::from_bytes(in.bytes());
+  if (!version) return fail(version.error());
+  return link->peer_has(keyspace, *version) ? 1 : 0;
+}
+
+}  // namespace syncline::web

@@ -1,0 +1,127 @@
+import type { Core } from './core.js';
+import { type ErrorCode, SynclineError } from './errors.js';
+import type { ReplicaRef } from './replica.js';
+
+interface LinkCalls {
+  link_close(link: number): void;
+  link_lend(link: number): number;
+  link_receive(link: number): void;
+  link_send(replica: number, link: number, bytesMax: number): number;
+  link_due_in(replica: number, link: number): number;
+  link_error(link: number): number;
+  link_is_established(link: number): number;
+  link_is_in_sync(link: number): number;
+  link_is_refused(link: number): number;
+  link_tick(link: number): void;
+  link_peer_has(link: number): number;
+}
+
+/** greeting -> syncing <-> synced, and from each of them -> ended. `synced` means that the digests matched. */
+export type LinkState = 'greeting' | 'syncing' | 'synced' | 'ended';
+
+/** One conversation of a replica with a peer. The caller moves its frames, and keeps its timer. */
+export class Link {
+  protected readonly core: Core;
+  protected readonly calls: LinkCalls;
+  readonly #replica: number;
+  readonly #onClose: (link: Link) => void;
+  #handle: number;
+
+  /** Use the functions of Keeper and Front. */
+  constructor(replica: ReplicaRef, handle: number, onClose: (link: Link) => void) {
+    this.core = replica.core;
+    this.calls = replica.core.calls();
+    this.#replica = replica.handle;
+    this.#handle = handle;
+    this.#onClose = onClose;
+  }
+
+  /** The address of its C++ object. Throws `closed` after close(). */
+  get handle(): number {
+    if (this.#handle === 0) throw closedLink();
+    return this.#handle;
+  }
+
+  /** Takes bytes of the peer, and runs watchers. If the bytes are wrong, the link ends; see `error`. */
+  receive(bytes: Uint8Array): void {
+    if (this.#handle === 0) return;
+    this.core.input().bytes(bytes);
+    this.calls.link_receive(this.#handle);
+    this.core.deliver();
+  }
+
+  /**
+   * Does what is due, and returns frames for the peer, up to about `bytesMax`. After each event, call it for
+   * all links of the replica until it returns none.
+   */
+  takeFrames(bytesMax = 2 ** 20): Uint8Array[] {
+    if (this.#handle === 0) return [];
+    const count = this.calls.link_send(this.#replica, this.#handle, bytesMax);
+    if (count === 0) return [];
+    const answer = this.core.answer();
+    return Array.from({ length: count }, () => answer.bytes());
+  }
+
+  /** Returns in how many milliseconds takeFrames() is due, or Infinity. */
+  dueIn(): number {
+    return this.#handle === 0 ? Infinity : this.calls.link_due_in(this.#replica, this.#handle);
+  }
+
+  /** Why the link has ended, if it has. Send its last frames then, close it, and connect again. */
+  get error(): SynclineError | undefined {
+    if (this.#handle === 0) return closedLink();
+    if (this.calls.link_error(this.#handle) === 0) return undefined;
+    const answer = this.core.answer();
+    return new SynclineError(answer.text() as ErrorCode, answer.text());
+  }
+
+  get state(): LinkState {
+    if (this.#handle === 0 || this.calls.link_error(this.#handle) !== 0) return 'ended';
+    if (this.calls.link_is_established(this.#handle) === 0) return 'greeting';
+    return this.calls.link_is_in_sync(this.#handle) === 0 ? 'syncing' : 'synced';
+  }
+
+  /** Whether the peer is a hub that shares no keyspace, or that doesn't accept a change. */
+  get isRefused(): boolean {
+    return this.#handle !== 0 && this.calls.link_is_refused(this.#handle) !== 0;
+  }
+
+  /** Returns whether the peer has said that all of this version is on its disk. */
+  peerHas(keyspace: string, version: Uint8Array): boolean {
+    if (this.#handle === 0) return false;
+    this.core.input().text(keyspace).bytes(version);
+    return this.core.check(this.calls.link_peer_has(this.#handle)) !== 0;
+  }
+
+  /** Compares data with the peer now, instead of within a second. */
+  tick(): void {
+    if (this.#handle !== 0) this.calls.link_tick(this.#handle);
+  }
+
+  /** Ends the conversation. Further calls have no effect. */
+  close(): void {
+    const handle = this.#handle;
+    if (handle === 0) return;
+    this.#handle = 0;
+    this.#onClose(this);
+    if (!this.core.failure) this.calls.link_close(handle);
+  }
+}
+
+/** A keeper's link to one of its fronts. It can end without a frame, so tell the front when it has. */
+export class FrontLink extends Link {
+  /**
+   * Opens a keyspace, serves it on this link, and returns the loan for Front.borrow(). Always makes an entry
+   * of the journal. The loan must wait for that entry like a frame.
+   */
+  lend(keyspace: string): Uint8Array {
+    const handle = this.handle;
+    this.core.input().text(keyspace);
+    this.core.check(this.calls.link_lend(handle));
+    return this.core.answer().bytes();
+  }
+}
+
+function closedLink(): SynclineError {
+  return new SynclineError('closed', 'the link was closed');
+}

@@ -1,0 +1,267 @@
+// The two kinds of replicas in a browser: a keeper with a journal, and a front in memory for each tab. Nothing
+// here has timers or does I/O. docs/internals/hubs.md explains the rules.
+import type { Core } from './core.js';
+import { invalidArgument, SynclineError } from './errors.js';
+import { FrontLink, Link } from './link.js';
+import { closeReplica, type ReplicaRef } from './replica.js';
+
+export { FrontLink, Link, type LinkState } from './link.js';
+
+interface ReplicationCalls {
+  journal_open(parts: number, onDamage: number, mayBeCopy: number): number;
+  journal_close(journal: number): void;
+  journal_has_dropped(journal: number): number;
+  journal_take(journal: number, keeper: number, compacts: number): number;
+  keeper_open(journal: number): number;
+  keeper_write_as(keeper: number): number;
+  keeper_keyspaces(keeper: number): void;
+  keeper_notices(keeper: number): void;
+  front_open(): number;
+  front_borrow(front: number): number;
+  device_version(device: number): void;
+  device_has(device: number): number;
+  device_pending(device: number): number;
+  device_access(device: number): number;
+  link_to_hub(keeper: number): number;
+  link_to_front(keeper: number, slot: number): number;
+  link_to_keeper(front: number): number;
+}
+
+/** How many fronts a keeper can have at once. Their slots are numbered from 0 on. */
+export const SLOTS_MAX = 48;
+
+// Both are in the order of their enums in C++.
+const accesses = ['none', 'read', 'write', 'carry'] as const;
+const onDamage = { fail: 0, dropUnfinishedEnd: 1, keepBeginning: 2 } as const;
+
+export type Access = (typeof accesses)[number];
+
+/** With each of these options, the keeper may have to write and lend under fresh actors. */
+export interface JournalOptions {
+  /** Drops a last entry that was written only in part, as a crash leaves it in a file. */
+  mayBeTorn?: boolean;
+  /** Keeps the entries before the first damaged one. Saved changes may be lost. */
+  salvage?: boolean;
+  /** Says that another process may have continued these entries. */
+  mayBeCopy?: boolean;
+}
+
+export interface JournalEntry {
+  bytes: Uint8Array;
+  /** The entry has the whole store. Delete all earlier entries in the transaction that saves it. */
+  replaces: boolean;
+}
+
+/** The changes of a keyspace that no hub has. */
+export interface Work {
+  unsynced: number;
+  /** How many of them wait because `access` is too low. */
+  refused: number;
+  /** What the hub allowed last; `carry` before the first contact. */
+  access: Access;
+}
+
+export interface Notice {
+  /** A name of Notice::Kind in sync/engine.h, such as `change_refused`. */
+  kind: string;
+  keyspace: string;
+  detail: string;
+}
+
+/** What keepers and fronts have in common: each is a device of one peer. */
+abstract class Device {
+  readonly replica: ReplicaRef;
+  protected readonly core: Core;
+  protected readonly calls: ReplicationCalls;
+  readonly #links = new Set<Link>();
+  #isClosed = false;
+
+  protected constructor(core: Core, handle: number) {
+    this.replica = { core, handle };
+    this.core = core;
+    this.calls = core.calls();
+  }
+
+  /** Returns what the replica has in a keyspace, for Link.peerHas(). */
+  version(keyspace: string): Uint8Array {
+    this.calls.device_version(this.about(keyspace));
+    return this.core.answer().bytes();
+  }
+
+  /** Closes the replica and its links. Further calls of close() have no effect, and others throw `closed`. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    for (const link of this.#links) link.close();
+    closeReplica(this.replica);
+  }
+
+  protected get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  protected get handle(): number {
+    if (this.#isClosed) throw new SynclineError('closed', 'the replica was closed');
+    return this.replica.handle;
+  }
+
+  /** Makes the keyspace the input of the next call, and returns the replica's handle. */
+  protected about(keyspace: string): number {
+    this.core.input().text(keyspace);
+    return this.handle;
+  }
+
+  protected adopt<Kind extends Link>(
+    kind: new (...parts: ConstructorParameters<typeof Link>) => Kind,
+    handle: number,
+  ): Kind {
+    const link = new kind(this.replica, handle, (closed) => this.#links.delete(closed));
+    this.#links.add(link);
+    return link;
+  }
+}
+
+/**
+ * The replica that is on disk. It is a device of the hub, and serves the fronts.
+ *
+ * Nothing may leave it before it is saved. So take frames and loans first, and then call takeEntry(). Send them
+ * when that entry and all earlier ones are on disk. If saving fails, close the keeper and open the journal again.
+ */
+export class Keeper extends Device {
+  /** Another id than before means that the journal was evicted or removed. */
+  readonly storeId: string;
+  /** Whether open() has dropped a part of the journal. */
+  readonly wasSalvaged: boolean;
+  readonly #journal: number;
+
+  private constructor(core: Core, handle: number, journal: number, storeId: string) {
+    super(core, handle);
+    this.#journal = journal;
+    this.storeId = storeId;
+    this.wasSalvaged = this.calls.journal_has_dropped(journal) !== 0;
+  }
+
+  /**
+   * Opens the saved entries, which may be cut anywhere. Without any, makes a new store. Throws `damaged`,
+   * `too_large`, or `unsupported` for a newer format.
+   */
+  static open(core: Core, entries: readonly Uint8Array[], options: JournalOptions = {}): Keeper {
+    const calls = core.calls<ReplicationCalls>();
+    const input = core.input();
+    for (const entry of entries) input.bytes(entry);
+    const ifTorn = options.mayBeTorn ? onDamage.dropUnfinishedEnd : onDamage.fail;
+    const choice = options.salvage ? onDamage.keepBeginning : ifTorn;
+    const journal = handleOf(
+      core,
+      calls.journal_open(entries.length, choice, Number(options.mayBeCopy ?? false)),
+    );
+    try {
+      const handle = handleOf(core, calls.keeper_open(journal));
+      return new Keeper(core, handle, journal, core.answer().text());
+    } catch (error) {
+      if (!core.failure) calls.journal_close(journal);
+      throw error;
+    }
+  }
+
+  /**
+   * Writes and lends under the actors of this name, such as `user:ada`, and returns their prefix. Call it
+   * after each open(), before there are links.
+   */
+  writeAs(cluster: string, name: string): Uint8Array {
+    this.core.input().text(cluster).text(name);
+    this.core.check(this.calls.keeper_write_as(this.handle));
+    return this.core.answer().bytes();
+  }
+
+  /** Returns what must be saved now. A new store always has a first entry. */
+  takeEntry({ compact = false }: { compact?: boolean } = {}): JournalEntry | undefined {
+    if (this.calls.journal_take(this.#journal, this.handle, Number(compact)) === 0) return undefined;
+    const answer = this.core.answer();
+    return { bytes: answer.bytes(), replaces: answer.flag() };
+  }
+
+  connectHub({ cluster = 'default' }: { cluster?: string } = {}): Link {
+    this.core.input().text(cluster);
+    return this.adopt(Link, this.calls.link_to_hub(this.handle));
+  }
+
+  /** Ends the slot's former link. The new one serves only the keyspaces that are lent on it. */
+  connectFront(slot: number): FrontLink {
+    if (!Number.isInteger(slot) || slot < 0 || slot >= SLOTS_MAX)
+      throw invalidArgument(`a slot from 0 to ${String(SLOTS_MAX - 1)}`, slot);
+    return this.adopt(FrontLink, this.calls.link_to_front(this.handle, slot));
+  }
+
+  keyspaces(): readonly string[] {
+    this.calls.keeper_keyspaces(this.handle);
+    return this.core.answer().read() as readonly string[];
+  }
+
+  /** Is also right after a restart without a hub. Takes time for each unsynced change. */
+  work(keyspace: string): Work {
+    const unsynced = this.calls.device_pending(this.about(keyspace));
+    const access = accesses[this.calls.device_access(this.about(keyspace))] ?? 'none';
+    return { unsynced, refused: access === 'none' || access === 'read' ? unsynced : 0, access };
+  }
+
+  /** Returns the notices since the last call. */
+  takeNotices(): readonly Notice[] {
+    this.calls.keeper_notices(this.handle);
+    return this.core.answer().read() as readonly Notice[];
+  }
+
+  override close(): void {
+    if (this.isClosed) return;
+    super.close();
+    if (!this.core.failure) this.calls.journal_close(this.#journal);
+  }
+}
+
+/** The replica of one tab. It is in memory, and is linked only to a keeper. */
+export class Front extends Device {
+  /** For each keyspace with a loan: the version that it waits for, or `loaded`. */
+  readonly #awaited = new Map<string, Uint8Array | 'loaded'>();
+
+  static open(core: Core): Front {
+    return new Front(core, handleOf(core, core.calls<ReplicationCalls>().front_open()));
+  }
+
+  /**
+   * Opens a keyspace, and writes under the actor of the loan. Call it before the link gets later frames.
+   *
+   * Returns true if the keyspace started over, because the keeper has retired its actor. It is empty then, and
+   * fills again. Its unsaved changes are lost.
+   */
+  borrow(keyspace: string, loan: Uint8Array): boolean {
+    this.core.input().text(keyspace).bytes(loan);
+    const startsOver = this.core.check(this.calls.front_borrow(this.handle)) !== 0;
+    if (startsOver || !this.#awaited.has(keyspace)) this.#awaited.set(keyspace, this.core.answer().bytes());
+    return startsOver;
+  }
+
+  /** Returns whether the data has arrived since the first loan, or since the keyspace started over. */
+  isLoaded(keyspace: string): boolean {
+    const awaited = this.#awaited.get(keyspace);
+    if (awaited === undefined || awaited === 'loaded') return awaited === 'loaded';
+    this.core.input().text(keyspace).bytes(awaited);
+    if (this.core.check(this.calls.device_has(this.handle)) === 0) return false;
+    this.#awaited.set(keyspace, 'loaded');
+    return true;
+  }
+
+  /** Makes a link to the keeper, over which the unsaved changes go again. Close the former link first. */
+  connect(): Link {
+    return this.adopt(Link, this.calls.link_to_keeper(this.handle));
+  }
+
+  /** Returns how many changes the keeper hasn't acknowledged. */
+  unsaved(keyspace: string): number {
+    return this.calls.device_pending(this.about(keyspace));
+  }
+}
+
+/** Returns the address that a call has returned. If it is null, throws the error that the call answered. */
+function handleOf(core: Core, address: number): number {
+  return address === 0 ? core.check(-1) : address;
+}
