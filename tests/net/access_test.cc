@@ -84,7 +84,7 @@ TEST_F(DeviceAccess, ANewPolicyCountsAtOnce_R_SEC_3) {
   ASSERT_TRUE(a.node->reload());
   ASSERT_TRUE(eventually([&] { return ada.error(State::waiting).find("no access") != std::string::npos; }))
       << ada.error(State::waiting);
-  EXPECT_GE(a.log.count(LogLevel::warning, "no access"), 1U);
+  EXPECT_TRUE(eventually([&] { return a.log.count(LogLevel::warning, "no access") > 0; }));
 
   file("policy", "ada shop nonsense");
   const auto reloaded = a.node->reload();
