@@ -1,7 +1,7 @@
 # Connects replicas over TCP. The only folder that uses libuv and OpenSSL.
 #
 # peers/ decides whom to dial, to accept and to drop; it uses no socket and no clock. tcp/ has the
-# sockets, and tls/ encrypts what they carry.
+# sockets, and tls/ encrypts what they carry. login/ has the tokens of users, and web/ reaches hubs by WebSocket.
 syncline_library(net UMBRELLA
   HEADERS
     keys.h
@@ -21,6 +21,15 @@ syncline_library(net UMBRELLA
     line_warnings.h
     links.cc
     links.h
+    login/base64.h
+    login/jwt.cc
+    login/jwt.h
+    login/login_check.cc
+    login/login_check.h
+    login/login_records.h
+    login/own_token.cc
+    login/own_token.h
+    login/users.h
     loop_thread.cc
     loop_thread.h
     mesh.cc
@@ -75,6 +84,8 @@ syncline_library(net UMBRELLA
     tls/identity.h
     tls/key_files.cc
     tls/key_files.h
+    tls/key_set.cc
+    tls/key_set.h
     tls/keys.cc
     tls/openssl.h
     tls/pem_text.cc
@@ -87,6 +98,14 @@ syncline_library(net UMBRELLA
     tls/tls_stream.h
     tls/tokens.cc
     tls/tokens.h
+    tls/web_tls.cc
+    tls/web_tls.h
+    web/web_address.cc
+    web/web_address.h
+    web/web_socket.cc
+    web/web_socket.h
+    web/web_tunnel.cc
+    web/web_tunnel.h
     words.h
   LINKS
     syncline::store

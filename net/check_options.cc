@@ -12,6 +12,18 @@ constexpr std::size_t write_queue_bytes_min = 4096;
 
 tl::unexpected<Error> bad(std::string why) { return failure(Errc::invalid_argument, std::move(why)); }
 
+Result<void> check_urls(NodeOptions& options) {
+  for (std::string& text : options.attach) {
+    auto url = check_hub_url(text, options.insecure_plaintext);
+    if (!url) return tl::unexpected(std::move(url.error()));
+    text = std::move(*url);
+    if (!options.proxy.empty() && !options.insecure_plaintext && text.starts_with("ws://"))
+      return bad("a proxy could read the link to " + text + ": use wss://");
+  }
+  if (options.proxy.empty()) return {};
+  return parse_proxy(options.proxy).map([](const HttpProxy&) {});
+}
+
 Result<void> check_addresses(const NodeOptions& options) {
   if (!options.listen.empty()) {
     auto address = parse_address(options.listen);
@@ -31,6 +43,8 @@ Result<void> check_addresses(const NodeOptions& options) {
       !(options.listen.empty() && options.advertise.empty() && options.join.empty())) {
     return bad("attach makes this node a device, which can't have listen, advertise or join");
   }
+  if (dials_urls(options)) return {};
+  if (!options.proxy.empty()) return bad("a proxy needs URLs to attach to, such as wss://hub.example");
   for (const auto* dialled : {&options.join, &options.attach}) {
     for (const std::string& text : *dialled) {
       if (auto address = check_join(text, may_leave_machine(options)); !address) {
@@ -69,13 +83,35 @@ Result<NodeOptions> checked(NodeOptions options) {
   if (options.device_changes_per_second == 0) return bad("device_changes_per_second must be above zero");
   if (auto addresses = check_addresses(options); !addresses)
     return tl::unexpected(std::move(addresses.error()));
+  if (auto urls = dials_urls(options) ? check_urls(options) : Result<void>(); !urls)
+    return tl::unexpected(std::move(urls.error()));
+  if (options.security.takes_logins() && !options.attach.empty())
+    return bad("only a hub checks the tokens of users, and this is a device");
+  if (options.security.takes_logins() && options.security.certificate.empty())
+    return bad("a hub needs a certificate before users can send it their tokens");
   if (options.seed == 0 && uv_random(nullptr, nullptr, &options.seed, sizeof options.seed, 0, nullptr) != 0) {
     return failure(Errc::network, "the system has no random numbers");
   }
   return options;
 }
 
+Result<std::string> shortest_form(std::string_view address) {
+  const auto text_of = [](const auto& parsed) { return to_string(parsed); };
+  return is_url(address) ? parse_hub_url(address).map(text_of) : parse_address(address).map(text_of);
+}
+
+Result<std::string> check_hub_url(std::string_view text, bool allows_plaintext) {
+  if (!is_url(text)) return bad("a device attaches either to URLs or to addresses, not to both");
+  const auto url = parse_hub_url(text);
+  if (!url) return tl::unexpected(url.error());
+  const auto number = numeric(url->address);
+  const bool is_here = number ? is_loopback(*number) : url->address.host == "localhost";
+  if (url->is_encrypted || is_here || allows_plaintext) return to_string(*url);
+  return bad(to_string(*url) + " isn't on this machine, and isn't encrypted: use wss://");
+}
+
 Result<Address> check_join(const std::string& address, bool may_leave_machine) {
+  if (is_url(address)) return bad("only a device can dial a URL, and only if all its hubs have one");
   auto parsed = parse_address(address);
   if (!parsed) return parsed;
   if (parsed->port == 0) return bad("address \"" + address + "\" needs a port to dial");

@@ -5,6 +5,7 @@
 
 #include "net/node.h"
 #include "net/peers/address.h"
+#include "net/web/web_address.h"
 
 namespace syncline {
 
@@ -14,6 +15,14 @@ Result<NodeOptions> checked(NodeOptions options);
 inline bool may_leave_machine(const NodeOptions& options) {
   return options.security.enabled() || options.insecure_plaintext;
 }
+// Returns whether the node is a device that reaches its hubs by WebSocket.
+inline bool dials_urls(const NodeOptions& options) {
+  return !options.attach.empty() && is_url(options.attach.front());
+}
+// Returns the one spelling of an address or a URL by which the node knows it.
+Result<std::string> shortest_form(std::string_view address);
+// Like shortest_form(), but takes only URLs, and ws:// only on this machine unless plaintext is allowed.
+Result<std::string> check_hub_url(std::string_view text, bool allows_plaintext);
 // Parses an address to dial. Fails if it has no port, or if it is a number of another machine and
 // `may_leave_machine` is false. A name is checked when it has been resolved.
 Result<Address> check_join(const std::string& address, bool may_leave_machine);

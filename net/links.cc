@@ -72,7 +72,17 @@ std::vector<TcpLink*> TcpLinks::open() const {
   return open;
 }
 
+bool TcpLinks::log_in(const std::string& token) {
+  if (std::exchange(shared_.login_token, token) == token) return false;
+  for (TcpLink* link : open()) link->renew_login();
+  return true;
+}
+
 void TcpLinks::check() {
+  // No list bounds the names of users.
+  std::erase_if(shared_.quotas, [this](const auto& each) {
+    return each.second.bytes.is_unused(now()) && each.second.changes.is_unused(now());
+  });
   const milliseconds stalled = stalls_.tick(now());
   for (TcpLink* link : open()) link->check(stalled);
 }

@@ -45,6 +45,12 @@ class TcpLinks {
   // The secrets or certificates that encrypt new links. Null if links aren't encrypted.
   const std::shared_ptr<const TlsContext>& tls() const { return shared_.tls; }
   void set_tls(std::shared_ptr<const TlsContext> tls) { shared_.tls = std::move(tls); }
+  // Makes this the token of all links, if it is new. Returns whether it is.
+  bool log_in(const std::string& token);
+  // Returns whether this node is the device of a user, and has no token yet.
+  bool lacks_token() const {
+    return shared_.tls && shared_.tls->identity().is_user() && shared_.login_token.empty();
+  }
   // Returns whether no link is left, not even one that has ended.
   bool empty() const { return open_.empty() && ended_.empty(); }
 

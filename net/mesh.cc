@@ -18,12 +18,13 @@ std::string address_of(const NodeOptions& options, const Listener* listener) {
 Result<std::unique_ptr<Mesh>> Mesh::open(Replica& replica, NodeOptions options, uv_loop_t* loop,
                                          std::shared_ptr<Board> board) {
   std::shared_ptr<const TlsContext> tls;
-  if (options.security.enabled()) {
-    auto read = TlsContext::read(options.security, options.cluster);
+  if (options.security.enabled() || dials_urls(options)) {
+    auto read = dials_urls(options) ? TlsContext::read_for_urls(options.security, options.cluster)
+                                    : TlsContext::read(options.security, options.cluster);
     if (!read) return tl::unexpected(std::move(read.error()));
     tls = std::move(*read);
     if (tls->identity().is_device && options.attach.empty()) {
-      const std::string proof = options.security.token.empty()
+      const std::string proof = !options.security.certificate.empty()
                                     ? options.security.certificate + " is the certificate of a device"
                                     : "a node with a token is a device";
       return failure(Errc::invalid_argument, proof + ": set attach, and neither listen nor join");
@@ -53,6 +54,7 @@ Mesh::Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_p
       reporter_(replica, options_, topology_, std::move(board)),
       links_(*this, replica, options_, loop, mailbox_, topology_, std::move(tls)),
       roster_talk_(replica, options_, topology_, links_),
+      token_file_(identity().is_user() ? options_.security.token : "", identity().name),
       dial_timer_(make_timer(loop, this)),
       watch_timer_(make_timer(loop, this)),
       roster_timer_(make_timer(loop, this)),
@@ -76,7 +78,8 @@ void Mesh::start() {
   }
   for (const std::string& warning : file_warnings()) reporter_.log(LogLevel::warning, warning);
   if (listener_) reporter_.log(LogLevel::info, "listening", address());
-  stored_.own.load(topology_.book(), now());
+  follow_files();
+  if (!dials_urls(options_)) stored_.own.load(topology_.book(), now());
   stored_.shared.tend(links_.peers(), now());
   for (const std::string& address : options_.join) join(address);
   if (topology_.is_device()) topology_.attach(options_.attach, now());
@@ -95,7 +98,7 @@ void Mesh::answer_mailbox() {
 }
 
 void Mesh::join(const std::string& address) {
-  topology_.join(to_string(*parse_address(address)), now());
+  topology_.join(*shortest_form(address), now());
   changed_ = true;
 }
 
@@ -108,6 +111,7 @@ void Mesh::forget(const std::string& address) {
 }
 
 void Mesh::keep_addresses() {
+  if (dials_urls(options_)) return;  // It knows only the URLs in its options.
   if (stored_.shared.tend(links_.peers(), now())) changed_ = true;
   if (const auto kept = stored_.own.save(topology_.book()); !kept) {
     reporter_.log(LogLevel::warning, "the addresses of other nodes can't be kept", {},
@@ -140,6 +144,24 @@ void Mesh::set_tls(std::shared_ptr<const TlsContext> tls) {
   check_access();
   topology_.book().retry_all(now());
   changed_ = true;
+}
+
+void Mesh::log_in(const std::string& token) {
+  if (!links_.log_in(token)) return;
+  topology_.book().retry_all(now());
+  changed_ = true;
+}
+
+void Mesh::follow_files() {
+  const auto token = token_file_.poll();
+  if (!token) reporter_.log(LogLevel::warning, token.error().detail);
+  if (token && !token->empty()) log_in(*token);
+  if (!links_.tls() || links_.tls()->logins() == nullptr) return;
+  const LoginCheck::News news = links_.tls()->logins()->refresh();
+  for (const std::string& warning : news.warnings) reporter_.log(LogLevel::warning, warning);
+  if (!news.has_new_keys) return;
+  reporter_.log(LogLevel::info, "read the new keys in " + options_.security.jwt.keys);
+  check_access();
 }
 
 void Mesh::adopt(std::string names, std::string keyspace, Milliseconds duration) {
@@ -217,6 +239,7 @@ void Mesh::drain_now(std::chrono::milliseconds limit) {
 }
 
 void Mesh::handle_watch_timer() {
+  follow_files();
   links_.check();
   reporter_.sum_up_refusals();
   reporter_.check_expiry(identity());
@@ -279,14 +302,22 @@ void Mesh::review_hubs() {
 
 void Mesh::dial_due() {
   uv_timer_stop(dial_timer_.get());
-  if (state_ != State::running) return;
+  if (state_ != State::running || links_.lacks_token()) return;
   const Topology::Dials dials = topology_.take_due(links_.peers(), now());
-  for (const std::string& address : dials.due) {
-    dials_[address] = std::make_unique<Dial>(
-        loop_, *parse_address(address), options_.handshake_timeout, may_leave_machine(options_),
-        [this, address](Result<Connected> connected) { handle_dialled(address, std::move(connected)); });
-  }
+  for (const std::string& address : dials.due) dial(address);
   if (dials.next) start_timer<&Mesh::handle_dial_timer>(dial_timer_, *dials.next - now());
+}
+
+void Mesh::dial(const std::string& address) {
+  const auto start = [&](const Address& target, bool may_leave) {
+    dials_[address] = std::make_unique<Dial>(
+        loop_, target, options_.handshake_timeout, may_leave,
+        [this, address](Result<Connected> connected) { handle_dialled(address, std::move(connected)); });
+  };
+  if (!is_url(address)) return start(*parse_address(address), may_leave_machine(options_));
+  const HubUrl url = *parse_hub_url(address);
+  start(options_.proxy.empty() ? url.address : (*parse_proxy(options_.proxy)).address,
+        url.is_encrypted || options_.insecure_plaintext);
 }
 
 void Mesh::handle_dial_timer() {
@@ -299,6 +330,7 @@ void Mesh::handle_dialled(const std::string& address, Result<Connected> connecte
   if (connected) {
     reporter_.handle_changed(links_.add(std::move(*connected), address));
   } else {
+    if (!options_.proxy.empty()) connected.error().detail += " (to the proxy)";
     reporter_.log(LogLevel::debug, "dialling failed", address, to_string(connected.error()));
     topology_.handle_dial_failure(address, connected.error(), now());
   }
@@ -358,7 +390,7 @@ void Mesh::tell_devices(const std::string& hub) {
 void Mesh::handle_event(TcpLink& link, const SessionEvent& event) {
   if (!link.peer().admitted) return;
   if (const auto* const learned = std::get_if<PeersLearned>(&event)) {
-    topology_.learn(learned->addresses, now());
+    if (!dials_urls(options_)) topology_.learn(learned->addresses, now());
     changed_ = true;
   } else if (const auto* const feed = std::get_if<Feed>(&event)) {
     roster_talk_.handle_event(link, *feed);

@@ -16,6 +16,7 @@
 #include "net/hub_list.h"
 #include "net/kept_addresses.h"
 #include "net/links.h"
+#include "net/login/own_token.h"
 #include "net/peers/topology.h"
 #include "net/reporter.h"
 #include "net/roster_talk.h"
@@ -52,6 +53,8 @@ class Mesh final : private TcpLink::Owner {
   void set_tls(std::shared_ptr<const TlsContext> tls);
   // Ends links whose peers may do more or less than before.
   void check_access();
+  // See Node::log_in().
+  void log_in(const std::string& token);
   void adopt(std::string names, std::string keyspace, std::chrono::milliseconds duration);
   void pause();
   void resume();
@@ -108,7 +111,10 @@ class Mesh final : private TcpLink::Owner {
   void choose_feeds();
   // Swaps the roles of the hubs of a device, or replaces one, if HubChoice says so.
   void review_hubs();
+  // Takes over what has changed in the file with the keys of JWTs, or with the token of this device.
+  void follow_files();
   void dial_due();
+  void dial(const std::string& address);
   void cancel_dial(const std::string& address);
   void cancel_dials();
   void keep_addresses();
@@ -130,6 +136,7 @@ class Mesh final : private TcpLink::Owner {
   Reporter reporter_;
   TcpLinks links_;
   RosterTalk roster_talk_;
+  TokenFile token_file_;
   std::map<std::string, std::unique_ptr<Dial>> dials_;  // The running ones, by address.
   State state_ = State::running;
   bool changed_ = false;  // Since the last event, addresses have changed, or which of them have a link.

@@ -9,9 +9,12 @@
 
 #include "net/board.h"
 #include "net/check_options.h"
+#include "net/login/own_token.h"
+#include "net/login/users.h"
 #include "net/loop_thread.h"
 #include "net/mesh.h"
 #include "net/tls/identity.h"
+#include "net/web/web_address.h"
 #include "sync/agreed/names.h"
 
 namespace syncline {
@@ -52,6 +55,8 @@ struct Node::Impl {
   std::string name;  // The name that the node proved when it started.
   bool may_leave_machine = false;
   bool is_device = false;
+  bool dials_urls = false;
+  bool allows_plain_urls = false;
   std::thread::id loop_thread;
   Mesh* mesh = nullptr;  // Only posted work may use it, because that runs only while the mesh exists.
   std::shared_ptr<Mailbox> mailbox;
@@ -108,6 +113,8 @@ Result<Node> Node::start(Replica& replica, NodeOptions options) {
   impl->security = good->security;
   impl->may_leave_machine = may_leave_machine(*good);
   impl->is_device = !good->attach.empty();
+  impl->dials_urls = dials_urls(*good);
+  impl->allows_plain_urls = good->insecure_plaintext;
 
   // A node that can't start must not bind the replica to its cluster. So the node first opens its address...
   if (uv_loop_t* loop = good->loop) {
@@ -141,19 +148,20 @@ std::uint16_t Node::port() const { return impl_->port; }
 std::string Node::address() const { return impl_->address; }
 
 Result<void> Node::join(std::string address) {
-  auto parsed = check_join(address, impl_->may_leave_machine);
-  if (!parsed) return tl::unexpected(std::move(parsed.error()));
-  const bool posted =
-      impl_->mailbox->post([mesh = impl_->mesh, text = to_string(*parsed)] { mesh->join(text); });
+  auto text = impl_->dials_urls ? check_hub_url(address, impl_->allows_plain_urls)
+                                : check_join(address, impl_->may_leave_machine).and_then([&](const Address&) {
+                                    return shortest_form(address);
+                                  });
+  if (!text) return tl::unexpected(std::move(text.error()));
+  const bool posted = impl_->mailbox->post([mesh = impl_->mesh, text = *text] { mesh->join(text); });
   if (!posted) return failure(Errc::closed, "the node was stopped");
   return {};
 }
 
 Result<void> Node::forget(std::string_view address) {
-  const auto parsed = parse_address(address);
-  if (!parsed) return tl::unexpected(parsed.error());
-  const bool posted =
-      impl_->mailbox->post([mesh = impl_->mesh, text = to_string(*parsed)] { mesh->forget(text); });
+  const auto text = shortest_form(address);
+  if (!text) return tl::unexpected(text.error());
+  const bool posted = impl_->mailbox->post([mesh = impl_->mesh, text = *text] { mesh->forget(text); });
   if (!posted) return failure(Errc::closed, "the node was stopped");
   return {};
 }
@@ -162,7 +170,8 @@ Result<void> Node::reload() {
   if (!impl_->security.enabled())
     return failure(Errc::invalid_argument, "this node was started without security");
   const std::lock_guard lock(impl_->reloading);
-  auto tls = TlsContext::read(impl_->security, impl_->cluster);
+  auto tls = impl_->dials_urls ? TlsContext::read_for_urls(impl_->security, impl_->cluster)
+                               : TlsContext::read(impl_->security, impl_->cluster);
   if (!tls) return tl::unexpected(std::move(tls.error()));
   if ((*tls)->identity().name != impl_->name) {
     return failure(Errc::invalid_argument, "this node is now named '" + (*tls)->identity().name + "', not '" +
@@ -171,6 +180,16 @@ Result<void> Node::reload() {
   const bool posted = impl_->mailbox->post([mesh = impl_->mesh, tls = *tls] { mesh->set_tls(tls); });
   if (!posted) return failure(Errc::closed, "the node was stopped");
   impl_->file_warnings = (*tls)->warnings();
+  return {};
+}
+
+Result<void> Node::log_in(std::string token) {
+  if (!impl_->name.starts_with(user_prefix))
+    return failure(Errc::invalid_argument, "this node isn't a user's device: start it with security.user");
+  if (auto good = check_own_token(token, impl_->name); !good) return good;
+  const bool posted =
+      impl_->mailbox->post([mesh = impl_->mesh, token = std::move(token)] { mesh->log_in(token); });
+  if (!posted) return failure(Errc::closed, "the node was stopped");
   return {};
 }
 
@@ -232,7 +251,7 @@ void Node::resume() {
 void Node::block(std::vector<std::string> addresses) {
   std::set<std::string> blocked;
   for (const std::string& address : addresses) {
-    if (const auto parsed = parse_address(address)) blocked.insert(to_string(*parsed));
+    if (const auto text = shortest_form(address)) blocked.insert(*text);
   }
   impl_->mailbox->post(
       [mesh = impl_->mesh, blocked = std::move(blocked)]() mutable { mesh->block(std::move(blocked)); });

@@ -159,6 +159,10 @@ struct NodeOptions {
   std::vector<std::string> join;
   // Addresses of hubs, instead of `listen`, `advertise` and `join`. Makes this node a device: it connects to
   // two hubs, chosen at random from these and those that they name. If one is lost, it connects to another.
+  //
+  // If all are URLs of daemons, such as "wss://hub.example", the device connects by WebSocket, and only to
+  // these. It checks their certificates against Security::authority, or else against the system's
+  // authorities.
   std::vector<std::string> attach;
   std::vector<std::string> keyspaces;  // The keyspaces to sync. Empty means all.
   // Encrypts all links, also on this machine. Peers without it are refused.
@@ -207,6 +211,9 @@ struct NodeOptions {
   bool watch_nodes = false;
   // Runs the node on this loop, whose thread must call start(). Null gives the node its own thread.
   uv_loop_s* loop = nullptr;
+  // An HTTP proxy through which the URLs in `attach` are reached, as "http://[USER:PASSWORD@]HOST:PORT". The
+  // node reads no proxy from the environment.
+  std::string proxy;
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -250,6 +257,12 @@ class SYNCLINE_EXPORT Node {
   // node has no `security` or can't use a file, and if the node would have another name; nothing changes
   // then. Fails with `closed` after stop().
   Result<void> reload();
+  // Gives a user's device a new token. Open links renew their login with it, and hubs that refused the old
+  // one are dialled at once. Doesn't wait for them; PeerState::last_error shows a refusal.
+  //
+  // Fails with `invalid_argument` if the node has no Security::user or JWT, and if the token is malformed or
+  // a JWT of another user. Fails with `closed` after stop().
+  Result<void> log_in(std::string token);
   // Returns what is suspicious about the files of `NodeOptions::security` that are in use, such as a line of
   // the policy with quotes. Each sentence names its file. The log has them, too.
   std::vector<std::string> file_warnings() const;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "net/login/users.h"
 #include "net/saved_text.h"
 #include "net/words.h"
 
@@ -25,6 +26,19 @@ bool has_star_inside(std::string_view pattern) { return pattern.find('*') < patt
 
 bool matches(std::string_view pattern, std::string_view text) {
   return AccessRules::Rule{.keyspaces = std::string(pattern)}.matches(text);
+}
+
+// Writes each of these characters as '%' and two digits.
+std::string percent_escaped(std::string_view text, std::string_view characters) {
+  std::string escaped;
+  for (const char c : text)
+    escaped += characters.find(c) == characters.npos ? std::string(1, c) : fmt::format("%{:02X}", int{c});
+  return escaped;
+}
+
+// Returns a name as a policy spells it. The id of a user may have characters that mean something there.
+std::string spelled_in_policy(std::string_view name) {
+  return name.starts_with(user_prefix) ? percent_escaped(name, "%*#") : std::string(name);
 }
 
 // Returns the three words of a line. The name of a keyspace may contain blanks other than spaces and tabs, if
@@ -64,10 +78,33 @@ Result<Policy> Policy::parse(std::string_view text) {
   return policy;
 }
 
+std::optional<AccessRules::Rule> Policy::Line::rule_for(std::string_view name) const {
+  if (!matches(names, name)) return std::nullopt;
+  if (!name.starts_with(user_prefix)) return rule;
+  // A line such as "user*" is about certificates, and "*" must not make each user an operator.
+  const bool is_about_users = names.starts_with(user_prefix);
+  if (!is_about_users && names != "*") return std::nullopt;
+  AccessRules::Rule own{rule.keyspaces, is_about_users ? rule.access : std::min(rule.access, Access::write)};
+  // With a slash, the id "ada/notes" would reach into the keyspaces of "ada".
+  const std::string id = percent_escaped(name.substr(user_prefix.size()), "/");
+  std::string& keyspaces = own.keyspaces;
+  for (std::size_t at = 0; (at = keyspaces.find(user_placeholder, at)) != keyspaces.npos; at += id.size())
+    keyspaces.replace(at, user_placeholder.size(), id);
+  for (const std::string_view reserved : {"syncline.", "agreed/", "votes/"})
+    if (keyspaces.starts_with(reserved) && !rule.keyspaces.starts_with(reserved)) return std::nullopt;
+  return own;
+}
+
 AccessRules Policy::rules_for(std::string_view name, bool is_hub, const ActorPrefix& writer) const {
-  std::vector<AccessRules::Rule> rules;
+  return rules_with({}, name, is_hub, writer);
+}
+
+AccessRules Policy::rules_with(std::vector<AccessRules::Rule> grants, std::string_view name, bool is_hub,
+                               const ActorPrefix& writer) const {
+  std::vector<AccessRules::Rule> rules = std::move(grants);
+  const std::string spelled = spelled_in_policy(name);
   for (const Line& line : lines_)
-    if (matches(line.names, name)) rules.push_back(line.rule);
+    if (auto rule = line.rule_for(spelled)) rules.push_back(std::move(*rule));
   if (is_hub && rules.empty()) return {};
   return {std::move(rules), writer, is_hub};
 }
@@ -75,9 +112,11 @@ AccessRules Policy::rules_for(std::string_view name, bool is_hub, const ActorPre
 Policy::Verdict Policy::check(std::string_view name, bool is_hub, std::string_view keyspace) const {
   std::vector<AccessRules::Rule> rules;
   std::vector<std::size_t> numbers;
+  const std::string spelled = spelled_in_policy(name);
   for (const Line& line : lines_) {
-    if (!matches(line.names, name)) continue;
-    rules.push_back(line.rule);
+    auto rule = line.rule_for(spelled);
+    if (!rule) continue;
+    rules.push_back(std::move(*rule));
     numbers.push_back(line.number);
   }
   if (is_hub && numbers.empty()) return {Access::carry, 0};

@@ -8,9 +8,13 @@
 // A star stands only at the end, for any rest. If several lines match, `none` wins, and otherwise the
 // greatest access. A hub may do everything, unless a line matches its name. Votes follow their agreed
 // keyspace; see AccessRules::of(). docs/security.md explains the words.
+//
+// Only "*" and names that begin with "user:" match users. In their lines, "{user}" in the keyspaces stands
+// for the user's id; see docs/login.md.
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +41,9 @@ class SYNCLINE_EXPORT Policy {
 
   // Returns what a node of this name may do. `writer` begins the ids of its actors.
   AccessRules rules_for(std::string_view name, bool is_hub, const ActorPrefix& writer) const;
+  // Like rules_for(), but adds what the token of a user grants.
+  AccessRules rules_with(std::vector<AccessRules::Rule> grants, std::string_view name, bool is_hub,
+                         const ActorPrefix& writer) const;
   Verdict check(std::string_view name, bool is_hub, std::string_view keyspace) const;
 
  private:
@@ -44,6 +51,9 @@ class SYNCLINE_EXPORT Policy {
     std::size_t number = 0;
     std::string names;  // A name, or the beginning of names and a star.
     AccessRules::Rule rule;
+
+    // Returns what the line says about a name, or nothing. `name` has the escapes of a policy.
+    std::optional<AccessRules::Rule> rule_for(std::string_view name) const;
   };
 
   std::vector<Line> lines_;

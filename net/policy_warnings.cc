@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "net/line_warnings.h"
+#include "net/login/users.h"
 #include "net/policy.h"
 #include "net/saved_text.h"
 #include "net/tls/certified_name.h"
@@ -42,10 +43,28 @@ std::optional<std::string_view> doubt_about_word(std::string_view word) {
 std::optional<std::string_view> doubt_about_names(std::string_view names) {
   if (names.starts_with("//") || names.starts_with(';') || names.starts_with("--"))
     return "looks like a comment, but comments begin with #";
+  if (names.starts_with(user_prefix)) {
+    std::string plain(names);
+    std::erase(plain, '|');  // Some logins have ids such as "auth0|123".
+    return names == user_prefix ? "matches no user: add an id or a star" : doubt_about_word(plain);
+  }
   if (const auto doubt = doubt_about_word(names)) return doubt;
   if (names.ends_with('*')) names.remove_suffix(1);
   if (names.empty() || is_certifiable(names, true)) return std::nullopt;
   return "matches no node: a name has at most 64 letters, digits, '-', '.', '_' and '/'";
+}
+
+std::optional<std::string_view> doubt_about_keyspaces(std::string_view names, std::string keyspaces) {
+  if (names != "*" && !names.starts_with(user_prefix)) return doubt_about_word(keyspaces);
+  std::erase(keyspaces, '|');
+  if (keyspaces.starts_with(user_placeholder))
+    return "lets the id of a user choose any keyspace: begin it with a word, as in notes/{user}";
+  const std::size_t last = keyspaces.rfind(user_placeholder);
+  if (last != keyspaces.npos && keyspaces.ends_with('*') && keyspaces.find('/', last) == keyspaces.npos)
+    return "also matches those of users with a longer id: put a slash behind {user}";
+  for (std::size_t at = 0; (at = keyspaces.find(user_placeholder)) != keyspaces.npos;)
+    keyspaces.replace(at, user_placeholder.size(), "id");
+  return doubt_about_word(keyspaces);
 }
 
 // Calls `visit` for the entry of the pattern, and for those of all patterns that match more.
@@ -79,6 +98,7 @@ std::vector<std::string> Policy::warnings() const {
     for_each_including(greatest, line.names, [&](const auto& by_keyspaces) {
       for_each_including(by_keyspaces, line.rule.keyspaces, [&](const Line* other) {
         if (other->rule.access <= line.rule.access) return;
+        if (line.names.starts_with(user_prefix) && !other->rule_for(line.names)) return;
         if (AccessRules({line.rule, other->rule}, {}).ruling(line.rule.keyspaces).access > line.rule.access)
           stronger = other;
       });
@@ -90,7 +110,7 @@ std::vector<std::string> Policy::warnings() const {
     const AccessRules::Rule& rule = line.rule;
     if (const auto of_names = doubt_about_names(line.names)) {
       found.add(line.number, fmt::format("the name {} {}", line.names, *of_names));
-    } else if (const auto of_keyspaces = doubt_about_word(rule.keyspaces)) {
+    } else if (const auto of_keyspaces = doubt_about_keyspaces(line.names, rule.keyspaces)) {
       found.add(line.number, fmt::format("the keyspace {} {}", rule.keyspaces, *of_keyspaces));
     } else if (const Line* const other = rule.access == Access::none ? nullptr : stronger_than(line)) {
       found.add(line.number,

@@ -1,5 +1,7 @@
 #include "net/roster_talk.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -10,6 +12,14 @@ namespace {
 // For so many ticks, a node counts as connected after its last link died. The next tick removes it.
 constexpr int grace_ticks = 4;
 constexpr std::size_t left_max = 256;
+
+// Peers refuse a list of nodes with anything but short ASCII, and the name of a user may have more.
+std::string listed_name(std::string_view name) {
+  std::string listed;
+  for (const char c : name)
+    listed += c > ' ' && c <= '~' ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  return listed.substr(0, Presence::text_bytes_max);
+}
 
 }  // namespace
 
@@ -28,14 +38,14 @@ void RosterTalk::start() {
 void RosterTalk::list_self(const NodeId& hub) {
   const NodeId& self = topology_.node();
   const Presence::Entry entry{
-      .node = self, .hub = hub, .name = links_.own_name(), .address = topology_.address()};
+      .node = self, .hub = hub, .name = listed_name(links_.own_name()), .address = topology_.address()};
   roster_->hear(self, {.present = {entry}}, now());
 }
 
 Presence::Entry RosterTalk::entry_of(const LinkPeer& peer) const {
   return {.node = *peer.node,
           .hub = peer.is_device() ? topology_.node() : *peer.node,
-          .name = peer.proof ? peer.proof->name : std::string(),
+          .name = peer.proof ? listed_name(peer.proof->name) : std::string(),
           .address = peer.address};
 }
 

@@ -5,7 +5,10 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "crdt/error.h"
+#include "sync/access_rules.h"
 #include "wire/message.h"
 
 namespace syncline {
@@ -14,6 +17,34 @@ namespace syncline {
 struct ExpiresSoon {
   std::chrono::system_clock::time_point when;
   int days = 0;  // 30, 7 or 1: it expires within so many days.
+};
+
+// Says which JSON Web Tokens a hub accepts. Their `sub` is the user. docs/login.md explains them.
+struct JwtOptions {
+  // A JSON Web Key Set with the issuer's public keys. The node reads the file again within a second of a
+  // change, and ends the links whose key is gone.
+  std::string keys;
+  std::string issuer;    // Must equal the claim `iss`. Required.
+  std::string audience;  // Must be in the claim `aud`. Required.
+  // The allowed values of `alg`. RS384, RS512, PS256, PS384, PS512, ES384 and ES512 are known, too.
+  std::vector<std::string> algorithms = {"RS256", "ES256", "EdDSA"};
+  // The name of a claim that gives Login::grants, as {"shop":"write","menu/*":"read"} or as a list of
+  // keyspaces to write. If this is empty, tokens grant nothing by themselves.
+  std::string access_claim;
+
+  bool enabled() const {
+    return !keys.empty() || !issuer.empty() || !audience.empty() || !access_claim.empty();
+  }
+};
+
+// What the token of a user proves.
+struct Login {
+  // The user's id: 1 to 255 bytes of UTF-8 without blanks or control characters. The device's name is "user:"
+  // and this id.
+  std::string user;
+  std::chrono::system_clock::time_point expires;  // The link ends then, unless the device renews its token.
+  // Count like further lines of the policy, but give at most `write`. Security::access ignores them.
+  std::vector<AccessRules::Rule> grants;
 };
 
 // Names one secret, or all three files of a certificate, or a token and its authority. Without any, links
@@ -27,7 +58,9 @@ struct Security {
   std::string certificate;  // PEM, this node's certificate. It names the cluster and the node.
   std::string key;          // PEM, the private key of `certificate`.
 
-  // Text with a token, by which a device proves its name instead of a certificate. It needs `authority`.
+  // Text with a token, by which a device proves its name instead of a certificate. It needs `authority`,
+  // unless the device attaches to URLs. If it is a user's token, such as a JWT, the node reads the file again
+  // within a second of a change, and renews its login.
   std::string token;
   // Text that lists the tokens of devices, for a hub with a certificate. Without it, each device needs a
   // certificate.
@@ -51,9 +84,22 @@ struct Security {
   // too.
   std::function<void(const ExpiresSoon&)> on_expiry;
 
+  // Lets devices log in with JWTs, on a hub with a certificate.
+  JwtOptions jwt;
+  // Checks the tokens of users, instead of `jwt`. Returns an error to refuse one; the log gets its detail.
+  // Called like `access` at each login and renewal, with up to 8 KiB of ASCII that any stranger may have
+  // sent.
+  std::function<Result<Login>(std::string_view token)> check_token;
+  // Makes this device that of a user, with this Login::user. It gets its tokens from Node::log_in() or from
+  // `token`, and dials only once it has one. A JWT in `token` names its user anyway.
+  std::string user;
+
   bool enabled() const {
-    return !secret.empty() || !authority.empty() || !certificate.empty() || !key.empty() || !token.empty();
+    return !secret.empty() || !authority.empty() || !certificate.empty() || !key.empty() || !token.empty() ||
+           !user.empty();
   }
+  // Returns whether users can log in at this hub.
+  bool takes_logins() const { return jwt.enabled() || check_token; }
 };
 
 }  // namespace syncline

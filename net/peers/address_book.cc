@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "net/web/web_address.h"
+
 namespace syncline {
 namespace {
 
@@ -29,7 +31,9 @@ AddressBook::Entry* AddressBook::add(const std::string& address, bool joined, st
 
 AddressBook::Entry* AddressBook::create(const std::string& address, Reason reason, Room room,
                                         std::chrono::milliseconds now) {
-  const auto parsed = parse_address(address);
+  const auto parsed = is_url(address)
+                          ? parse_hub_url(address).map([](const HubUrl& url) { return url.address; })
+                          : parse_address(address);
   if (!parsed || parsed->port == 0) return nullptr;
   if (room == Room::within_bounds && !make_room(reason)) return nullptr;
   Entry& entry = entries_[address];
@@ -97,7 +101,7 @@ void AddressBook::restore(const std::vector<NodeAddress>& kept, std::chrono::mil
   const std::size_t from = kept.size() - std::min(kept.size(), options_.entries_max);
   for (std::size_t i = from; i < kept.size(); ++i) {
     const auto node = any_run_on(kept[i].store);
-    if (!node) continue;
+    if (!node || is_url(kept[i].address)) continue;
     if (Entry* entry = meet(kept[i].address, *node, kept[i].reached, now)) entry->lost = true;
   }
 }

@@ -18,6 +18,8 @@ struct Proof {
   AccessRules rules;                // What it may do.
   // When the certificate or token expires. Nothing for a shared secret.
   std::optional<std::chrono::system_clock::time_point> expires;
+  std::vector<AccessRules::Rule> grants;  // What the token of a user allows, besides the policy.
+  std::string key;                        // The fingerprint of the key that signed its JWT.
 };
 
 }  // namespace syncline

@@ -25,6 +25,9 @@ class Quota {
     return std::clamp(ahead, Milliseconds(0), pause_max);
   }
 
+  // Returns whether the quota is like a new one.
+  bool is_unused(Milliseconds now) const { return paid_until_ <= now - saved_max; }
+
   // Forgets what would still cause pauses after this time.
   void forgive_after(Milliseconds time) { paid_until_ = std::min<Micros>(paid_until_, time); }
 
@@ -32,6 +35,9 @@ class Quota {
   using Micros = std::chrono::microseconds;
   Micros paid_until_{Micros::min() / 2};
 };
+
+// A login counts as so many bytes, because checking a signature takes time.
+inline constexpr std::size_t login_cost_bytes = std::size_t{16} * 1024;
 
 struct DeviceQuotas {
   // One read can bring thousands of offline changes. They slow down later ones for at most this time.

@@ -35,7 +35,11 @@ TcpLink::TcpLink(Owner& owner, Shared& shared, Socket socket, SessionOptions ses
       gauges_(std::make_shared<Gauges>()),
       peer_(std::move(peer)),
       liveness_({.greeting = shared.options.handshake_timeout, .silence = shared.options.dead_after}, now()) {
-  if (shared.tls) {
+  if (is_url(peer_.dialled)) {
+    const std::string& listed = shared.tls->identity().token;
+    tunnel_ = std::make_unique<WebTunnel>(shared.tls, *parse_hub_url(peer_.dialled), shared.options.proxy,
+                                          listed.empty() ? shared.login_token : listed);
+  } else if (shared.tls) {
     tls_ = std::make_unique<TlsStream>(
         shared.tls, peer_.outbound() ? TlsStream::Side::dialled : TlsStream::Side::accepted);
   }
@@ -49,6 +53,7 @@ TcpLink::~TcpLink() = default;
 
 void TcpLink::start() {
   if (const auto started = socket_->start(*this); !started) return end(started.error());
+  if (tunnel_) return static_cast<void>(write(tunnel_->take_output()));
   if (!tls_) return send_frames();
   // The side that dialled speaks first. If the other one began as well, OpenSSL would take 50 KiB for each
   // silent stranger.
@@ -64,7 +69,8 @@ void TcpLink::handle_wake() {
 
 void TcpLink::handle_bytes(std::string_view bytes) {
   liveness_.handle_received(now());
-  if (tls_ ? receive_encrypted(bytes) : receive_plain(bytes)) send_frames();
+  if (tunnel_ ? receive_tunnelled(bytes) : tls_ ? receive_encrypted(bytes) : receive_plain(bytes))
+    send_frames();
   slow_down(bytes.size());
   owner_.finish_event();
 }
@@ -99,11 +105,63 @@ bool TcpLink::receive_encrypted(std::string_view bytes) {
     } else if (plain->empty()) {
       return true;
     } else {
-      if (!peer_.proof) receive_token(*plain);
-      if (ended() || (!plain->empty() && !receive_plain(*plain))) return false;
+      const bool may_log_in =
+          !peer_.proof && !records_ && token_.empty() && tls_->context().logins() != nullptr;
+      if (may_log_in && plain->front() == LoginRecords::token_letter)
+        records_ = std::make_unique<LoginRecords>();
+      if (!peer_.proof && !records_) receive_token(*plain);
+      if (ended() || (!plain->empty() && !(records_ ? receive_records(*plain) : receive_plain(*plain))))
+        return false;
     }
   }
   return false;
+}
+
+bool TcpLink::receive_tunnelled(std::string_view bytes) {
+  std::string frames;
+  const auto received = tunnel_->receive(bytes, frames);
+  if (!write(tunnel_->take_output())) return false;
+  if (!peer_.proof && tunnel_->is_open() && tunnel_->is_encrypted()) peer_.proof.emplace();
+  // The last frame before the end may give its reason.
+  if (!frames.empty() && !receive_plain(frames)) return false;
+  if (!received) end(received.error());
+  return !ended();
+}
+
+bool TcpLink::receive_records(std::string_view bytes) {
+  while (!ended() && !bytes.empty()) {
+    const auto piece = records_->read(bytes);
+    if (!piece) {
+      end(piece.error());
+    } else if (piece->has_token) {
+      handle_login(piece->name, piece->token);
+    } else if (!piece->frames.empty()) {
+      receive_plain(piece->frames);
+    }
+  }
+  return !ended();
+}
+
+void TcpLink::handle_login(std::string_view name, std::string_view token) {
+  if (!peer_.proof) {
+    const auto taken = tls_->take_token(token, wall(), name);
+    if (!write(tls_->take_output())) return;
+    return taken ? handle_proof() : end(taken.error());
+  }
+  if (const auto renewed = shared_.tls->renew(*peer_.proof, token, wall()); !renewed)
+    return end(renewed.error());
+  shared_.quotas[peer_.proof->name].bytes.take(login_cost_bytes, shared_.options.device_bytes_per_second,
+                                               now());
+}
+
+void TcpLink::renew_login() {
+  if (ended()) return;
+  if (tunnel_) {
+    tunnel_->log_in(shared_.login_token);
+    write(tunnel_->take_output());
+  } else if (peer_.proof) {
+    send_encrypted({LoginRecords::token_record(tls_->context().identity().name, shared_.login_token)});
+  }
 }
 
 void TcpLink::receive_token(std::string_view& bytes) {
@@ -113,8 +171,7 @@ void TcpLink::receive_token(std::string_view& bytes) {
   const bool begins_right =
       token_prefix.substr(0, token_.size()) == std::string_view(token_).substr(0, token_prefix.size());
   if (begins_right && token_.size() < token_bytes) return;
-  const std::chrono::system_clock::time_point wall(shared_.replica.now().wall);
-  const auto taken = tls_->take_token(std::exchange(token_, {}), wall);
+  const auto taken = tls_->take_token(std::exchange(token_, {}), wall());
   if (!write(tls_->take_output())) return;
   if (!taken) return end(taken.error());
   handle_proof();
@@ -132,7 +189,7 @@ void TcpLink::handle_proof() {
 }
 
 bool TcpLink::answer_questions() {
-  if (!peer_.proof || !tls_->context().asks_about(*peer_.proof)) return false;
+  if (!tls_ || !peer_.proof || !tls_->context().asks_about(*peer_.proof)) return false;
   const std::vector<std::string> keyspaces = link_->take_questions();
   for (const std::string& keyspace : keyspaces) {
     tls_->context().answer(*peer_.proof, keyspace);
@@ -157,6 +214,7 @@ void TcpLink::shake_hands(std::string_view& bytes) {
   handle_proof();
   const std::string& token = tls_->context().identity().token;
   if (!token.empty()) send_encrypted({token});
+  if (tls_->context().identity().is_user()) renew_login();
 }
 
 void TcpLink::receive_greeting(std::string_view& bytes) {
@@ -204,7 +262,7 @@ void TcpLink::handle_end(const Error& reason) {
 }
 
 void TcpLink::send_frames() {
-  if (ended() || (tls_ && !peer_.proof)) return;
+  if (ended() || (tls_ && !peer_.proof) || (tunnel_ && !tunnel_->is_open())) return;
   drain_events();
   if (ended()) return;
   const bool full = send_what_fits();
@@ -242,6 +300,7 @@ void TcpLink::handle_greeting(const PeerGreeted& greeting) {
   peer_.greeted = now();
   const auto told = parse_address(greeting.address);
   if (told && told->port != 0) peer_.address = to_string(reachable(*told, peer_.remote));
+  if (tunnel_) peer_.address = peer_.dialled;
   // A peer with the certificate of a device is one, whatever it says.
   if (greeting.attached || (peer_.proof && !peer_.proof->is_hub)) peer_.role = PeerState::Role::device;
   liveness_.handle_greeting();
@@ -264,9 +323,23 @@ bool TcpLink::send_what_fits() {
     bytes += frame->size();
     frames.push_back(std::move(*frame));
   }
-  if (!frames.empty() && !(tls_ ? send_encrypted(frames) : write(std::move(frames)))) return false;
+  if (!frames.empty() && !send(std::move(frames))) return false;
   gauges_->write_queue_bytes = socket_->queue_bytes();
   return full;
+}
+
+bool TcpLink::send(std::vector<std::string> frames) {
+  if (tunnel_) {
+    tunnel_->send(frames);
+    return write(tunnel_->take_output());
+  }
+  if (!tls_) return write(std::move(frames));
+  if (tls_->context().identity().is_user()) {
+    std::size_t bytes = 0;
+    for (const std::string& frame : frames) bytes += frame.size();
+    frames.insert(frames.begin(), LoginRecords::frames_head(bytes));
+  }
+  return send_encrypted(frames);
 }
 
 bool TcpLink::send_encrypted(const std::vector<std::string>& frames) {
@@ -359,6 +432,7 @@ void TcpLink::close(std::chrono::milliseconds linger) {
   socket_.reset();
   timer_.reset();
   gauges_->write_queue_bytes = 0;
+  if (tunnel_ && tunnel_->close()) static_cast<void>(socket.write({tunnel_->take_output()}));
   if (linger.count() > 0) Socket::linger(std::move(socket), linger, shared_.closing);
 }
 

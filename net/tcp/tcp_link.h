@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "net/login/login_records.h"
 #include "net/node.h"
 #include "net/peers/link_peer.h"
 #include "net/peers/liveness.h"
@@ -25,6 +26,7 @@
 #include "net/tcp/mailbox.h"
 #include "net/tcp/socket.h"
 #include "net/tls/tls_stream.h"
+#include "net/web/web_tunnel.h"
 #include "store/replica.h"
 
 namespace syncline {
@@ -66,6 +68,7 @@ class TcpLink final : private Socket::User {
     std::shared_ptr<const TlsContext> tls;  // For new links. Null if they aren't encrypted.
     std::map<std::string, DeviceQuotas, std::less<>> quotas;  // Of devices, by their names.
     std::size_t links = 0;                                    // How many are open.
+    std::string login_token;  // The newest one, if this node is the device of a user.
     std::vector<char> read_buffer = std::vector<char>(std::size_t{64} * 1024);
     std::vector<char> decrypted = std::vector<char>(std::size_t{16} * 1024);
   };
@@ -82,6 +85,8 @@ class TcpLink final : private Socket::User {
   void handle_wake();
   // Sends frames while the socket has room, up to the limit of one turn.
   void send_frames();
+  // Sends Shared::login_token to the hub, unless the handshake is still to send it.
+  void renew_login();
   // Records that the owner accepted the peer after its greeting.
   void admit() { peer_.admitted = true; }
   // Sets what the peer is to this node, a device, and tells it what to push.
@@ -116,11 +121,15 @@ class TcpLink final : private Socket::User {
   void end(const Error& reason, Milliseconds linger = linger_max);
   // Returns whether the session may have frames to send now.
   bool receive_encrypted(std::string_view bytes);
+  bool receive_tunnelled(std::string_view bytes);
+  bool receive_records(std::string_view bytes);
   bool receive_plain(std::string_view bytes);
   // Continues the handshake of TLS with bytes from the peer, and removes those that it used.
   void shake_hands(std::string_view& bytes);
   // Collects the token of a peer without a certificate. Removes the bytes that it used.
   void receive_token(std::string_view& bytes);
+  // Takes the first token of a user, or a later one.
+  void handle_login(std::string_view name, std::string_view token);
   void handle_proof();
   // Lets the application say what the peer may do in new keyspaces. Returns whether there were any.
   bool answer_questions();
@@ -130,6 +139,8 @@ class TcpLink final : private Socket::User {
   void handle_greeting(const PeerGreeted& greeting);
   // Returns true if the socket is full, and false once the session has no more frames.
   bool send_what_fits();
+  // Wraps frames as the link needs it, and writes them.
+  bool send(std::vector<std::string> frames);
   bool send_encrypted(const std::vector<std::string>& frames);
   bool write(std::string bytes);
   bool write(std::vector<std::string> bytes);
@@ -137,12 +148,17 @@ class TcpLink final : private Socket::User {
   void slow_down(std::size_t bytes);
   void arm_timer();
   void run_session();
+  std::chrono::system_clock::time_point wall() const {
+    return std::chrono::system_clock::time_point(shared_.replica.now().wall);
+  }
   Milliseconds now() const { return Milliseconds(uv_now(shared_.loop)); }
 
   Owner& owner_;
   Shared& shared_;
   std::optional<Socket> socket_;    // Nothing once the link has ended.
   std::unique_ptr<TlsStream> tls_;  // Null if the link isn't encrypted.
+  std::unique_ptr<WebTunnel> tunnel_;      // Takes the place of `tls_` if the peer has a URL.
+  std::unique_ptr<LoginRecords> records_;  // Null unless the peer is the device of a user.
   Handle<uv_timer_t> timer_;        // Runs the session when it is due.
   const std::shared_ptr<std::atomic<bool>> woken_;
   const std::shared_ptr<Gauges> gauges_;

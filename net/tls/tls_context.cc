@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "net/login/own_token.h"
 #include "net/saved_text.h"
 #include "net/tls/certified_name.h"
 #include "net/tls/key_files.h"
@@ -78,6 +79,9 @@ int check_certificate(int good, X509_STORE_CTX* chain) {
 
 TlsContext::TlsContext(const std::string& cluster) : cluster_(cluster), handle_(SSL_CTX_new(TLS_method())) {
   SYNCLINE_ASSERT(handle_ != nullptr);
+}
+
+void TlsContext::require_tls_of_cluster() {
   SSL_CTX_set_min_proto_version(handle_, TLS1_3_VERSION);
   SSL_CTX_set_ciphersuites(handle_, suites);
   SSL_CTX_set1_groups_list(handle_, "X25519:P-256");
@@ -95,28 +99,58 @@ TlsContext::~TlsContext() { SSL_CTX_free(handle_); }
 Result<std::shared_ptr<const TlsContext>> TlsContext::read(const Security& security,
                                                            const std::string& cluster) {
   const bool has_certificate = !security.certificate.empty() || !security.key.empty();
-  const bool names_nodes = has_certificate || !security.authority.empty() || !security.token.empty();
+  const bool has_token = !security.token.empty() || !security.user.empty();
+  const bool names_nodes = has_certificate || !security.authority.empty() || has_token;
   if (names_nodes && !security.secret.empty()) {
     return unusable("security needs either a secret or certificates, not both");
   }
   if (!names_nodes && !(security.policy.empty() && security.tokens.empty() && !security.access)) {
     return unusable("a policy needs certificates, because a secret doesn't say who the peer is");
   }
-  if (has_certificate && !security.token.empty()) {
+  if (has_certificate && has_token) {
     return unusable("security needs either a certificate or a token, not both");
   }
   std::shared_ptr<TlsContext> context(new TlsContext(cluster));
+  context->require_tls_of_cluster();
   Result<void> used;
   if (!names_nodes) {
     used = context->use_secrets(security.secret);
   } else {
     used = context->use_authority(security.authority);
-    if (used)
-      used = security.token.empty() ? context->use_certificate(security) : context->use_token(security.token);
-    if (used) used = context->use_tokens(security.tokens);
-    if (used) used = context->use_policy(security);
+    if (used) used = has_token ? context->use_token(security) : context->use_certificate(security);
+    if (used) used = context->use_rules(security);
   }
   if (!used) return tl::unexpected(used.error());
+  return std::shared_ptr<const TlsContext>(std::move(context));
+}
+
+Result<std::shared_ptr<const TlsContext>> TlsContext::read_for_urls(const Security& security,
+                                                                    const std::string& cluster) {
+  if (!security.secret.empty() || !security.certificate.empty() || !security.key.empty())
+    return unusable(
+        "a device that attaches to URLs proves its name by a token, not by a secret or certificate");
+  std::shared_ptr<TlsContext> context(new TlsContext(cluster));
+  SSL_CTX* const handle = context->handle_;
+  SSL_CTX_set_min_proto_version(handle, TLS1_2_VERSION);  // Many proxies speak nothing newer.
+  SSL_CTX_set_options(handle, SSL_OP_NO_RENEGOTIATION);
+  SSL_CTX_set_verify(handle, SSL_VERIFY_PEER, nullptr);
+  context->identity_.is_device = true;
+  Result<void> used;
+  if (security.authority.empty()) {
+    SSL_CTX_set_default_verify_paths(handle);
+  } else {
+    used = use_authority_file(handle, security.authority);
+  }
+  if (used && !(security.token.empty() && security.user.empty())) used = context->use_token(security);
+  if (used) used = context->use_rules(security);
+  if (!used) return tl::unexpected(used.error());
+  return std::shared_ptr<const TlsContext>(std::move(context));
+}
+
+Result<std::shared_ptr<const TlsContext>> TlsContext::read_for_callers(const Security& security,
+                                                                       const std::string& cluster) {
+  std::shared_ptr<TlsContext> context(new TlsContext(cluster));
+  if (const auto used = context->use_rules(security); !used) return tl::unexpected(used.error());
   return std::shared_ptr<const TlsContext>(std::move(context));
 }
 
@@ -165,9 +199,23 @@ Result<void> TlsContext::use_certificate(const Security& security) {
   return {};
 }
 
-Result<void> TlsContext::use_token(const std::string& file) {
+Result<void> TlsContext::use_user(const std::string& user) {
+  if (!is_user_id(user)) return unusable(fmt::format("a user must be {}", user_id_rule));
+  identity_ = {
+      .name = name_of_user(user), .writer = actors_of(cluster_, name_of_user(user)), .is_device = true};
+  return {};
+}
+
+Result<void> TlsContext::use_token(const Security& security) {
+  // The file of a known user may appear after the first login; see TokenFile.
+  if (!security.user.empty()) return use_user(security.user);
+  const std::string& file = security.token;
   const auto text = read_saved("the token", file);
   if (!text) return tl::unexpected(text.error());
+  if (const auto word = login_token_in(*text); word && word->find('.') != std::string::npos) {
+    const auto user = unchecked_user_of(*word);
+    return user ? use_user(*user) : unusable(file + ": " + user.error().detail);
+  }
   auto token = parse_token(*text);
   if (!token) return unusable(file + ": " + token.error().detail);
   identity_ = {.name = token->name,
@@ -188,9 +236,20 @@ Result<void> TlsContext::use_tokens(const std::string& file) {
   if (!tokens) return unusable(file + ", " + tokens.error().detail);
   for (const std::string& each : tokens->warnings()) warnings_.push_back(file + ", " + each);
   tokens_ = std::move(*tokens);
-  // A peer without a certificate must send a token; see TlsStream::State::unproven.
-  SSL_CTX_set_verify(handle_, SSL_VERIFY_PEER, check_certificate);
   return {};
+}
+
+Result<void> TlsContext::use_rules(const Security& security) {
+  if (auto used = use_tokens(security.tokens); !used) return used;
+  if (security.takes_logins()) {
+    auto logins = LoginCheck::open(security);
+    if (!logins) return tl::unexpected(logins.error());
+    logins_ = std::move(*logins);
+    for (std::string& each : logins_->warnings()) warnings_.push_back(std::move(each));
+  }
+  // A peer without a certificate must send a token; see TlsStream::State::unproven.
+  if (takes_tokens()) SSL_CTX_set_verify(handle_, SSL_VERIFY_PEER, check_certificate);
+  return use_policy(security);
 }
 
 Result<void> TlsContext::use_policy(const Security& security) {
@@ -210,6 +269,18 @@ Result<Proof> TlsContext::check_token(std::string_view token,
                                       std::chrono::system_clock::time_point now) const {
   std::string hash = hash_of_token(token);
   const Token* const found = tokens_ ? tokens_->find(hash) : nullptr;
+  if (found == nullptr && logins_ && !token.starts_with(token_prefix)) {
+    auto checked = logins_->check(token, now);
+    if (!checked) return tl::unexpected(std::move(checked.error()));
+    Proof proof{.name = name_of_user(checked->login.user),
+                .is_hub = false,
+                .token = std::move(hash),
+                .expires = checked->login.expires,
+                .grants = std::move(checked->login.grants),
+                .key = std::move(checked->key)};
+    set_rules(proof);
+    return proof;
+  }
   if (found == nullptr) return failure(Errc::denied, "the peer's token isn't in the list of tokens");
   if (found->expires <= now)
     return failure(Errc::denied, fmt::format("the token of '{}' has expired", found->name));
@@ -222,10 +293,29 @@ Result<Proof> TlsContext::check_token(std::string_view token,
   return proof;
 }
 
+Result<void> TlsContext::renew(Proof& proof, std::string_view token,
+                               std::chrono::system_clock::time_point now) const {
+  auto renewed = check_token(token, now);
+  if (!renewed) return tl::unexpected(std::move(renewed.error()));
+  if (renewed->name != proof.name) return failure(Errc::denied, "the new token is that of another user");
+  renewed->rules = proof.rules;
+  if (!confirms(*renewed)) return failure(Errc::denied, "the new token gives another access");
+  proof = std::move(*renewed);
+  return {};
+}
+
+bool TlsContext::still_accepts(const Proof& proof) const {
+  if (proof.token.empty()) return true;
+  if (proof.name.starts_with(user_prefix)) return logins_ && logins_->trusts(proof.key);
+  const Token* const token = tokens_ ? tokens_->find(proof.token) : nullptr;
+  return token != nullptr && token->name == proof.name && token->former == proof.former &&
+         token->expires == proof.expires;
+}
+
 void TlsContext::set_rules(Proof& proof) const {
   const ActorPrefix writer = actors_of(cluster_, proof.name);
-  proof.rules =
-      asks_about(proof) ? AccessRules::answered(writer) : policy_.rules_for(proof.name, proof.is_hub, writer);
+  proof.rules = asks_about(proof) ? AccessRules::answered(writer)
+                                  : policy_.rules_with(proof.grants, proof.name, proof.is_hub, writer);
   if (!proof.rules.is_limited()) return;
   for (const std::string& former : proof.former) proof.rules.add_former_name(actors_of(cluster_, former));
 }
@@ -237,13 +327,7 @@ void TlsContext::answer(Proof& proof, const std::string& keyspace) const {
 
 bool TlsContext::confirms(const Proof& proof) const {
   if (proof.name.empty()) return true;  // It only proved a shared secret.
-  if (!proof.token.empty()) {
-    const Token* const token = tokens_ ? tokens_->find(proof.token) : nullptr;
-    if (token == nullptr || token->name != proof.name || token->former != proof.former ||
-        token->expires != proof.expires) {
-      return false;
-    }
-  }
+  if (!still_accepts(proof)) return false;
   Proof now = proof;
   set_rules(now);
   for (const auto& [keyspace, _] : proof.rules.answers()) answer(now, keyspace);

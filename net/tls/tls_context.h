@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "net/login/login_check.h"
 #include "net/peers/proof.h"
 #include "net/policy.h"
 #include "net/security.h"
@@ -25,6 +26,12 @@ class TlsContext {
  public:
   // Reads the files. Fails with `invalid_argument`, and names the file.
   static Result<std::shared_ptr<const TlsContext>> read(const Security& security, const std::string& cluster);
+  // Like read(), for a device that attaches to URLs. Its handle() checks the certificates of web servers.
+  static Result<std::shared_ptr<const TlsContext>> read_for_urls(const Security& security,
+                                                                 const std::string& cluster);
+  // Like read(), but reads only what judges tokens. The result can't encrypt a link.
+  static Result<std::shared_ptr<const TlsContext>> read_for_callers(const Security& security,
+                                                                    const std::string& cluster);
   ~TlsContext();
   TlsContext(const TlsContext&) = delete;
   TlsContext& operator=(const TlsContext&) = delete;
@@ -39,9 +46,16 @@ class TlsContext {
   // Returns what is suspicious about the files. Each sentence names a file.
   const std::vector<std::string>& warnings() const { return warnings_; }
   // Returns whether devices may prove themselves by a token.
-  bool takes_tokens() const { return tokens_.has_value(); }
+  bool takes_tokens() const { return tokens_ || logins_; }
+  // Returns what checks the tokens of users, or null. Its keys follow their file.
+  LoginCheck* logins() const { return logins_.get(); }
   // Returns what a peer proves by this token. Fails with `denied` if the token is unknown or has expired.
   Result<Proof> check_token(std::string_view token, std::chrono::system_clock::time_point now) const;
+  // Extends the proof of a user by a newer token. Fails with `denied`, also if the peer's access would
+  // change.
+  Result<void> renew(Proof& proof, std::string_view token, std::chrono::system_clock::time_point now) const;
+  // Returns whether the peer's token is still listed, or its key is. Ignores the expiry.
+  bool still_accepts(const Proof& proof) const;
 
   // Sets what a peer that proved its name may do. Call it before the peer gets or sends anything.
   void set_rules(Proof& proof) const;
@@ -57,10 +71,14 @@ class TlsContext {
 
  private:
   explicit TlsContext(const std::string& cluster);
+  void require_tls_of_cluster();
   Result<void> use_secrets(const std::string& file);
   Result<void> use_authority(const std::string& file);
   Result<void> use_certificate(const Security& security);
-  Result<void> use_token(const std::string& file);
+  Result<void> use_token(const Security& security);
+  Result<void> use_user(const std::string& user);
+  // Reads what judges peers: the tokens, the keys of JWTs, and the policy.
+  Result<void> use_rules(const Security& security);
   Result<void> use_tokens(const std::string& file);
   Result<void> use_policy(const Security& security);
 
@@ -69,6 +87,7 @@ class TlsContext {
   Identity identity_;
   std::vector<Secret> secrets_;
   std::optional<TokenList> tokens_;
+  std::unique_ptr<LoginCheck> logins_;
   Policy policy_;
   std::vector<std::string> warnings_;
   std::function<Access(std::string_view, std::string_view)> access_;  // Empty if the policy decides.

@@ -105,9 +105,13 @@ Result<void> TlsStream::shake_hands(std::string_view& bytes) {
   return {};
 }
 
-Result<void> TlsStream::take_token(std::string_view token, std::chrono::system_clock::time_point now) {
+Result<void> TlsStream::take_token(std::string_view token, std::chrono::system_clock::time_point now,
+                                   std::optional<std::string_view> name) {
   SYNCLINE_ASSERT(state_ == State::unproven);
   auto proof = context_->check_token(token, now);
+  if (proof && name && proof->name != *name)
+    proof =
+        failure(Errc::denied, fmt::format("the token is that of '{}', but the device isn't", proof->name));
   if (!proof) {
     SSL_shutdown(ssl_);  // Sends an alert.
     state_ = State::failed;
@@ -132,7 +136,8 @@ Result<std::string_view> TlsStream::decrypt(std::string_view& bytes, std::span<c
   const int reason = SSL_get_error(ssl_, status);
   if (reason == SSL_ERROR_WANT_READ) return std::string_view();
   if (reason == SSL_ERROR_ZERO_RETURN) {
-    const bool is_refusal = !answered_ && !context_->identity().token.empty();
+    const bool is_refusal =
+        !answered_ && (!context_->identity().token.empty() || context_->identity().is_user());
     refuse(is_refusal ? "the peer refused this node's token; its log has the reason"
                       : "the peer ended the encryption");
   }

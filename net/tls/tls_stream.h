@@ -52,8 +52,9 @@ class TlsStream {
   // After this call and the next one, send take_output() to the peer, also after an error.
   Result<void> shake_hands(std::string_view& bytes);
   // Takes the token of an unproven peer. On error the stream has failed, and the peer learns only that it was
-  // refused.
-  Result<void> take_token(std::string_view token, std::chrono::system_clock::time_point now);
+  // refused. If the peer says its name, the token must prove that name.
+  Result<void> take_token(std::string_view token, std::chrono::system_clock::time_point now,
+                          std::optional<std::string_view> name = {});
   // Decrypts bytes from the peer, and removes those that it used. The result stands in `memory`. It is empty
   // if more bytes must come first. On error the stream has failed. Not while it shakes hands.
   Result<std::string_view> decrypt(std::string_view& bytes, std::span<char> memory);

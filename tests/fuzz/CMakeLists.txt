@@ -51,7 +51,7 @@ syncline_fuzz(store SOURCES store_fuzz.cc LINKS syncline_fuzz_frames syncline_si
 syncline_fuzz(record SOURCES record_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(journal SOURCES journal_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(keys SOURCES keys_fuzz.cc LINKS syncline::net syncline_dep::openssl)
-syncline_fuzz(policy SOURCES policy_fuzz.cc LINKS syncline::net)
+syncline_fuzz(policy SOURCES login_fuzz.cc policy_fuzz.cc LINKS syncline::net syncline_dep::openssl)
 syncline_fuzz(saved SOURCES saved_fuzz.cc LINKS syncline::net)
 if(TARGET syncline_service)
   syncline_fuzz(import SOURCES import_fuzz.cc LINKS syncline_service)

@@ -1,0 +1,43 @@
+// The cryptography of a WebSocket's client. It has no socket: the caller passes bytes in and out.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "net/peers/address.h"
+#include "net/tls/tls_context.h"
+
+struct ssl_st;
+
+namespace syncline {
+
+// Encrypts a connection to a web server, whose certificate must name the host that was dialled.
+class WebTls {
+ public:
+  // `context` must come from TlsContext::read_for_urls().
+  WebTls(const TlsContext& context, const Address& server);
+  ~WebTls();
+  WebTls(const WebTls&) = delete;
+  WebTls& operator=(const WebTls&) = delete;
+
+  // Takes bytes from the server, and appends what they decrypt to. Call it once without bytes to start. Fails
+  // with `network` or `closed`, perhaps after it has appended something.
+  Result<void> receive(std::string_view bytes, std::string& plain);
+  // Returns whether the server has proved its name.
+  bool is_open() const;
+  // Encrypts bytes, once the connection is open.
+  void send(std::string_view plain);
+  // Returns the bytes for the server.
+  std::string take_output();
+
+ private:
+  ssl_st* const ssl_;
+};
+
+void fill_randomly(std::span<char> bytes);
+// Returns the header Sec-WebSocket-Accept by which a server answers this Sec-WebSocket-Key.
+std::string websocket_accept_of(std::string_view key);
+
+}  // namespace syncline

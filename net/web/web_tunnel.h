@@ -1,0 +1,75 @@
+// Carries the frames of a device to a daemon over a WebSocket: through an HTTP proxy if there is one, inside
+// TLS, and after a login. It has no socket: the link passes bytes in and out. docs/login.md has the messages.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "net/tls/web_tls.h"
+#include "net/web/web_address.h"
+#include "net/web/web_socket.h"
+
+namespace syncline {
+
+class WebTunnel {
+ public:
+  // The longest header of a response, and the most bytes of frames before the answer to the login.
+  static constexpr std::size_t opening_bytes_max = std::size_t{16} * 1024;
+
+  // `context` must come from TlsContext::read_for_urls(). `proxy` is empty, or valid for parse_proxy().
+  // `token` is empty if the device has none. After this and each other call, send take_output() to the
+  // socket.
+  WebTunnel(std::shared_ptr<const TlsContext> context, HubUrl url, const std::string& proxy,
+            std::string token);
+
+  // Takes bytes from the socket, and appends the bytes of frames in them to `frames`. On error the tunnel has
+  // ended, but the frames that it appended are good.
+  Result<void> receive(std::string_view bytes, std::string& frames);
+  // Sends frames. The tunnel must be open.
+  void send(const std::vector<std::string>& frames);
+  // Replaces the token, and renews the login if the old one was sent.
+  void log_in(std::string token);
+  // Says goodbye. Returns whether there is output for that.
+  bool close();
+  std::string take_output();
+
+  // Returns whether the hub has accepted the login.
+  bool is_open() const { return state_ == State::open; }
+  bool is_encrypted() const { return url_.is_encrypted; }
+
+ private:
+  // Goes down this list, and skips what it doesn't need. Each state can lead to `ended`.
+  enum class State { asking_proxy, shaking, upgrading, logging_in, open, ended };
+
+  void ask_proxy(const HttpProxy& proxy);
+  void reach_hub();
+  void ask_for_upgrade();
+  Result<void> receive_from_proxy(std::string_view& bytes);
+  Result<void> receive_from_hub(std::string_view bytes, std::string& frames);
+  Result<void> receive_upgrade(std::string_view& bytes);
+  Result<void> receive_messages(std::string_view bytes, std::string& frames);
+  // Collects the header of a response, and removes the bytes that it used. Returns its status once it is
+  // whole.
+  Result<std::optional<int>> collect_header(std::string_view& bytes);
+  Result<void> check_answer(std::string_view text) const;
+  Error error_of_closing(std::string_view payload) const;
+  void send_message(WebOpcode opcode, std::string_view payload);
+  void write(std::string_view plain);
+
+  const std::shared_ptr<const TlsContext> context_;
+  const HubUrl url_;
+  std::string token_;
+  State state_ = State::asking_proxy;
+  std::unique_ptr<WebTls> tls_;  // Null while the proxy is asked, and for ws://.
+  WebSocketReader reader_;
+  std::string key_;     // Of the request for the upgrade.
+  std::string header_;  // What has arrived of a response.
+  std::string early_;   // Frames that came before the answer to the login.
+  std::string output_;
+};
+
+}  // namespace syncline
