@@ -23,9 +23,17 @@ Result<ServerOptions> server_options_of(const ServiceOptions& options) {
   ServerOptions server{.host = address->host, .port = address->port};
   if (!options.folder.empty()) server.socket = options.folder + "/socket";
   const Security& security = options.node.security;
-  if (!security.tokens.empty()) {
+  const bool needs_tokens = !security.tokens.empty() || security.takes_logins();
+  if (options.behind_proxy) {
+    if (!needs_tokens) return wrong("would let everybody write through the proxy: configure tokens or JWTs");
+    if (!is_this_machine(server.host)) return wrong("would send tokens unencrypted: use a loopback address");
+    if (!options.certificate.empty()) return wrong("is plain behind a proxy, and takes no certificate");
+  } else if (needs_tokens) {
     server.certificate = options.certificate.empty() ? security.certificate : options.certificate;
     server.key = options.certificate.empty() ? security.key : options.key;
+    if (server.certificate.empty())
+      return wrong(
+          "needs a certificate for tokens, or a proxy on this machine that ends TLS (--behind-proxy)");
   } else if (!is_this_machine(server.host)) {
     return wrong(
         "would let everybody write: use a loopback address, or configure certificates, tokens and a policy");
@@ -52,14 +60,15 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   auto impl = std::make_unique<Impl>(replica, std::move(options));
   Daemon& daemon = impl->daemon;
   if (const auto read = daemon.gate.reload(); !read) return tl::unexpected(read.error());
+  daemon.log_for_gate(daemon.gate.warnings());
   auto server = HttpServer::open(*server_options);
   if (!server) return tl::unexpected(server.error());
   daemon.server = std::move(*server);
-  auto node = Node::start(replica, daemon.options.node);
+  auto node = Node::start(replica, daemon.node_options());
   if (!node) return tl::unexpected(node.error());
   daemon.node = std::move(*node);
 
-  impl->url = (daemon.gate.needs_tokens() ? "https://" : "http://") +
+  impl->url = (server_options->certificate.empty() ? "http://" : "https://") +
               to_string(Address{server_options->host, daemon.server->port()});
   daemon.server->start([&daemon](const Request& request) { return route(daemon, request); });
   impl->ticker = std::thread([&daemon, stopped = impl->stops.get_future()] {

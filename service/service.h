@@ -12,13 +12,16 @@ namespace syncline::service {
 
 struct ServiceOptions {
   NodeOptions node;
-  // Where to serve HTTP. If `node.security.tokens` is set, callers need TLS and a token. Otherwise each
-  // caller may read and write everything, so the address must be a loopback address.
+  // Where to serve HTTP. If `node.security` has `tokens` or `jwt`, callers need TLS and a token. Otherwise
+  // each caller may read and write everything, so the address must be a loopback address.
   std::string http = "127.0.0.1:0";
   std::string certificate, key;      // PEM files for HTTPS. Empty means those of the node.
   std::vector<std::string> origins;  // Foreign web pages that may call, such as "https://shop.example".
   // The folder for the local socket, bookmarks and unfinished backups. If it is empty, there are none.
   std::string folder;
+  // Takes tokens over plain HTTP, because a proxy on this machine ends TLS. `http` must be a loopback
+  // address.
+  bool behind_proxy = false;
 };
 
 class Service {

@@ -5,17 +5,16 @@
 #include <utility>
 #include <vector>
 
-#include "net/node.h"
 #include "service/access/gate.h"
 #include "service/status/findings.h"
 
 namespace syncline::service {
 
 // Returns nothing to a caller with an ordinary token, because the lines name other devices and keyspaces.
-inline std::vector<Finding> file_findings(const Node& node, const Caller& caller) {
+inline std::vector<Finding> file_findings(std::vector<std::string> warnings, const Caller& caller) {
   std::vector<Finding> findings;
   if (!caller.is_operator && caller.proof.rules.is_limited()) return findings;
-  for (std::string& warning : node.file_warnings())
+  for (std::string& warning : warnings)
     findings.push_back({LogLevel::warning, std::move(warning), "Correct the file, and run syncline reload."});
   return findings;
 }

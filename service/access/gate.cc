@@ -1,5 +1,6 @@
 #include "service/access/gate.h"
 
+#include <absl/strings/match.h>
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -23,21 +24,33 @@ bool Caller::may_see(std::string_view message) const {
   return true;
 }
 
-Gate::Gate(const Replica& replica, std::string cluster, Security security, std::vector<std::string> origins)
+Gate::Gate(const Replica& replica, std::string cluster, Security security, std::vector<std::string> origins,
+           bool is_plain)
     : replica_(replica),
       cluster_(std::move(cluster)),
       security_(std::move(security)),
-      origins_(std::move(origins)) {}
+      origins_(std::move(origins)),
+      is_plain_(is_plain) {}
 
 Result<void> Gate::reload() {
   if (!needs_tokens()) return {};
-  if (security_.policy.empty())
+  if (security_.policy.empty() && security_.jwt.access_claim.empty() && !security_.check_token)
     return failure(Errc::invalid_argument, "tokens need a policy that says what their names may do");
-  auto read = TlsContext::read(security_, cluster_);
+  if (security_.access)
+    return failure(Errc::invalid_argument, "a service takes a policy, not the function `access`");
+  auto read = TlsContext::read_for_callers(security_, cluster_);
   if (!read) return tl::unexpected(read.error());
   const std::lock_guard lock(mutex_);
   files_ = std::move(*read);
   return {};
+}
+
+LoginCheck::News Gate::follow_keys() const {
+  return takes_logins() ? files()->logins()->refresh() : LoginCheck::News();
+}
+
+std::vector<std::string> Gate::warnings() const {
+  return needs_tokens() ? files()->warnings() : std::vector<std::string>();
 }
 
 void Gate::check_origin(const Request& request) const {
@@ -55,6 +68,7 @@ void Gate::check_origin(const Request& request) const {
   const std::string_view origin = request.header("origin");
   if (origin.empty() || origin == (needs_tokens() ? "https://" : "http://") + host || lists_origin(origin))
     return;
+  if (is_plain_ && origin == "http://" + host) return;
   throw Refusal(Errc::denied,
                 fmt::format("pages of {} may not call this daemon: see --allow-origin", origin));
 }
@@ -67,14 +81,15 @@ Caller Gate::identify(const Request& request) const {
   if (request.is_local || !needs_tokens()) return {.is_operator = request.is_local};
   constexpr std::string_view scheme = "Bearer ";
   const std::string_view header = request.header("authorization");
-  if (!header.starts_with(scheme))
+  if (!absl::EqualsIgnoreCase(std::string(header.substr(0, scheme.size())), "Bearer "))
     throw Refusal(401, "denied", "this daemon needs a token: send Authorization: Bearer TOKEN");
-  return identify_token(header.substr(scheme.size()));
+  return identify_token(header.substr(std::min(header.find_first_not_of(' ', scheme.size()), header.size())));
 }
 
 Caller Gate::identify_token(std::string_view token) const {
   const auto current = files();
   auto proof = current->check_token(token, now());
+  if (!proof && takes_logins() && !token.starts_with(token_prefix)) throw bad_token(proof.error().detail);
   if (!proof)
     throw Refusal(401, "denied", "the token is unknown or has expired: ask the operator for a new one");
   if (proof->rules.is_nothing())
@@ -91,8 +106,19 @@ std::function<bool()> Gate::watch(const Caller& caller) const {
       if (!current->confirms(proof)) return false;
       checked = std::move(current);
     }
-    return now() < *proof.expires;
+    // The keys of JWTs change without a reload.
+    return now() < *proof.expires && (proof.key.empty() || checked->still_accepts(proof));
   };
+}
+
+Refusal Gate::why_lapsed(const Caller& caller) const {
+  Proof proof = caller.proof;
+  const auto current = files();
+  if (now() >= *proof.expires) return bad_token("the token has expired");
+  if (!current->still_accepts(proof)) return bad_token("the token or its key is no longer listed");
+  current->set_rules(proof);
+  if (!proof.rules.is_nothing()) return access_changed();
+  return {Errc::denied, fmt::format("the policy allows '{}' nothing", proof.name)};
 }
 
 std::shared_ptr<const TlsContext> Gate::files() const {

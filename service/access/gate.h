@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "net/tls/tls_context.h"
+#include "service/data/refusal.h"
 #include "service/http/message.h"
 #include "store/replica.h"
 
@@ -31,12 +32,19 @@ struct Caller {
 
 class Gate {
  public:
-  // Callers need tokens if `security` names a list of them. Call reload() before anything else.
-  Gate(const Replica& replica, std::string cluster, Security security, std::vector<std::string> origins);
+  // Callers need tokens if `security` names a list of them, or lets users log in. `is_plain` says that the
+  // daemon takes tokens without TLS of its own. Call reload() before anything else.
+  Gate(const Replica& replica, std::string cluster, Security security, std::vector<std::string> origins,
+       bool is_plain = false);
 
   // Reads the tokens and the policy. On error, the old ones stay.
   Result<void> reload();
-  bool needs_tokens() const { return !security_.tokens.empty(); }
+  bool needs_tokens() const { return !security_.tokens.empty() || takes_logins(); }
+  bool takes_logins() const { return security_.takes_logins(); }
+  // Reads the keys of JWTs again if their file has changed.
+  LoginCheck::News follow_keys() const;
+  // Returns what is suspicious about the files in use.
+  std::vector<std::string> warnings() const;
 
   // Throws a Refusal if a foreign web page made a browser send the request.
   void check_origin(const Request& request) const;
@@ -48,6 +56,11 @@ class Gate {
   // Returns a function that tells whether the caller's token and access are still as they were. One thread
   // may call it, while the gate lives.
   std::function<bool()> watch(const Caller& caller) const;
+  // Returns why such a function has returned false.
+  Refusal why_lapsed(const Caller& caller) const;
+
+  static Refusal bad_token(const std::string& why) { return {401, "denied", why}; }
+  static Refusal access_changed() { return {409, "changed", "the access has changed: connect again"}; }
 
  private:
   std::shared_ptr<const TlsContext> files() const;
@@ -57,6 +70,7 @@ class Gate {
   const std::string cluster_;
   const Security security_;
   const std::vector<std::string> origins_;
+  const bool is_plain_;
   mutable std::mutex mutex_;                 // Guards `files_`.
   std::shared_ptr<const TlsContext> files_;  // Null unless callers need tokens.
 };

@@ -41,6 +41,13 @@ class WriteQuotas {
     const std::lock_guard lock(mutex_);
     return used_[name].rate.take(bytes, bytes_per_second_, now);
   }
+  // Forgets the names that have used nothing lately, because no list bounds the names of users.
+  void forget_unused(Milliseconds now) {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(used_, [now](const auto& each) {
+      return each.second.rate.is_unused(now) && each.second.keyspaces == 0 && each.second.seeds.empty();
+    });
+  }
 
  private:
   struct Used {
@@ -52,7 +59,7 @@ class WriteQuotas {
 
   const std::size_t bytes_per_second_;
   std::mutex mutex_;
-  std::map<std::string, Used> used_;  // Only has names from the list of tokens.
+  std::map<std::string, Used> used_;  // Only has names that a token proved.
 };
 
 }  // namespace syncline::service

@@ -19,12 +19,18 @@ bool begins_to_join(const Replica& replica, const ServiceOptions& options) {
   return true;
 }
 
+bool only_gate_takes_tokens(const ServiceOptions& options) {
+  const Security& security = options.node.security;
+  return (!security.tokens.empty() || security.takes_logins()) && security.certificate.empty() &&
+         options.node.attach.empty();
+}
+
 }  // namespace
 
 Daemon::Daemon(Replica& its_replica, ServiceOptions its_options)
     : replica(its_replica),
       options(std::move(its_options)),
-      gate(replica, options.node.cluster, options.node.security, options.origins),
+      gate(replica, options.node.cluster, options.node.security, options.origins, options.behind_proxy),
       quotas(options.node.device_bytes_per_second),
       journals(replica, options.folder.empty() ? "" : options.folder + "/cursors"),
       census(replica, !options.node.attach.empty()),
@@ -32,6 +38,8 @@ Daemon::Daemon(Replica& its_replica, ServiceOptions its_options)
 
 void Daemon::tick() {
   take_notices();
+  log_for_gate(gate.follow_keys().warnings);
+  quotas.forget_unused(replica.now().monotonic);
   journals.tick();
   census.tick(*node);
   static_cast<void>(check_ready());  // Notes the first sync, even if no caller asks.
@@ -57,12 +65,34 @@ Result<void> Daemon::check_ready() {
 }
 
 Result<void> Daemon::reload() {
-  if (!options.node.security.enabled()) return {};
+  if (!options.node.security.enabled() && !gate.needs_tokens()) return {};
   // The gate reads the node's files. So if one file is wrong, nothing has changed yet.
   return server->reload([this] {
-    const Result<void> reloaded = node->reload();
-    return reloaded ? gate.reload() : reloaded;
+    Result<void> reloaded = options.node.security.enabled() ? node->reload() : Result<void>();
+    if (reloaded) reloaded = gate.reload();
+    if (reloaded) log_for_gate(gate.warnings());
+    return reloaded;
   });
+}
+
+NodeOptions Daemon::node_options() const {
+  NodeOptions of_node = options.node;
+  if (!only_gate_takes_tokens(options)) return of_node;
+  Security& security = of_node.security;
+  security.tokens.clear();
+  security.policy.clear();
+  security.jwt = {};
+  security.check_token = nullptr;
+  return of_node;
+}
+
+std::vector<std::string> Daemon::file_warnings() const {
+  return only_gate_takes_tokens(options) ? gate.warnings() : node->file_warnings();
+}
+
+void Daemon::log_for_gate(const std::vector<std::string>& warnings) {
+  if (!only_gate_takes_tokens(options)) return;
+  for (const std::string& warning : warnings) replica.log(LogLevel::warning, warning, {});
 }
 
 void Daemon::stop() {

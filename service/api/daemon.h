@@ -24,6 +24,12 @@ struct Daemon {
   Result<void> check_ready();
   // See Service::reload().
   Result<void> reload();
+  // Returns the options for `node`. Without a certificate, the node takes no tokens, and only the gate does.
+  NodeOptions node_options() const;
+  // Returns what is suspicious about the policy, the tokens, the keys and the certificates in use.
+  std::vector<std::string> file_warnings() const;
+  // Logs warnings of the gate, unless the node reads the same files and logs them.
+  void log_for_gate(const std::vector<std::string>& warnings);
   void stop();
 
   Replica& replica;

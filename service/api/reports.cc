@@ -163,7 +163,7 @@ Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& sy
   diagnose_stranded_votes(call.daemon.replica, *call.daemon.node, voters, found);
   Json findings = Json::array();
   for (const Finding& finding : found) findings.push_back(finding_to_json(finding));
-  for (const Finding& finding : file_findings(*call.daemon.node, call.caller))
+  for (const Finding& finding : file_findings(call.daemon.file_warnings(), call.caller))
     findings.push_back(finding_to_json(finding));
   if (call.daemon.is_joining)
     findings.push_back(

@@ -262,7 +262,8 @@ void dispatch(const Route& route, Call call, Reply reply) {
 
 std::variant<Response, BodyHandler> route(Daemon& daemon, const Request& request) {
   try {
-    daemon.gate.check_origin(request);
+    // A page can't see why a WebSocket didn't open, so get_peer() refuses it by a close code.
+    if (request.path != "/v1/peer" || !daemon.gate.takes_logins()) daemon.gate.check_origin(request);
     if (request.method == "OPTIONS") return for_browsers({}, daemon.gate, request);
     const Route& found = route_of(request);
     Caller caller = authorise(daemon.gate, request, found.needs);

@@ -8,7 +8,8 @@ std::span<const Command> all_commands() {
   static const Command commands[] = {
       {"serve", "", "Run a daemon with a replica, HTTP and a dashboard",
        "data cluster http listen advertise join attach keyspaces memory-mib secret authority certificate key "
-       "token-file tokens policy http-certificate http-key allow-origin",
+       "token-file tokens policy http-certificate http-key allow-origin behind-proxy jwt-keys jwt-issuer "
+       "jwt-audience jwt-algorithms jwt-access-claim user proxy",
        run_serve},
       {"status", "", "Show which peer lacks what", "wait-equal ready prefix" + asks, run_status},
       {"doctor", "", "Say what is wrong, and what to do", asks, run_doctor},
@@ -63,7 +64,7 @@ std::span<const Option> all_options() {
       {"listen", "ADDRESS", "Where peers connect (default 127.0.0.1:7946)"},
       {"advertise", "ADDRESS", "What peers shall dial, if it differs from --listen"},
       {"join", "ADDRESS,...", "Peers to connect to; one leads to all others"},
-      {"attach", "ADDRESS,...", "Be a device of these hubs, instead of a hub"},
+      {"attach", "ADDRESS,...", "Be a device of these hubs, like wss://hub.example"},
       {"keyspaces", "PREFIX,...", "Fetch only these keyspaces from peers (default all)"},
       {"memory-mib", "NUMBER", "Memory for caches and logs (default 256)"},
       {"secret", "FILE", "Encrypt links to peers with a shared secret"},
@@ -76,6 +77,14 @@ std::span<const Option> all_options() {
       {"http-certificate", "FILE", "The certificate for HTTPS (default --certificate)"},
       {"http-key", "FILE", "The private key of --http-certificate"},
       {"allow-origin", "ORIGIN,...", "Let these web pages call, like https://shop.example"},
+      {"behind-proxy", "", "Take tokens over plain HTTP on loopback; a proxy ends TLS"},
+      {"jwt-keys", "FILE", "Accept JWTs that a key of this JSON Web Key Set signed"},
+      {"jwt-issuer", "TEXT", "The iss that each JWT must have"},
+      {"jwt-audience", "TEXT", "The aud that each JWT must have"},
+      {"jwt-algorithms", "NAME,...", "The algorithms of JWTs (default RS256,ES256,EdDSA)"},
+      {"jwt-access-claim", "NAME", "The claim of a JWT that grants keyspaces"},
+      {"user", "ID", "Whose tokens --token-file has (default the sub of its JWT)"},
+      {"proxy", "URL", "Reach the URLs of --attach through this HTTP proxy"},
       {"wait-equal", "DURATION", "Wait so long for all peers to be equal, like 10s"},
       {"ready", "", "Only ask whether the daemon can serve, as a health check"},
       {"prefix", "TEXT", "Show only the keyspaces that begin so"},

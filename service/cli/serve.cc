@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "net/peers/address.h"
+#include "net/web/web_address.h"
 #include "service/access/gate.h"
 #include "service/cli/output.h"
 #include "service/service.h"
@@ -64,9 +65,21 @@ NodeOptions node_options_of(const CommandLine& line) {
                                 .key = line.option("key"),
                                 .token = line.option("token-file"),
                                 .tokens = line.option("tokens"),
-                                .policy = line.option("policy")}};
+                                .policy = line.option("policy"),
+                                .jwt = {.keys = line.option("jwt-keys"),
+                                        .issuer = line.option("jwt-issuer"),
+                                        .audience = line.option("jwt-audience"),
+                                        .access_claim = line.option("jwt-access-claim")},
+                                .user = line.option("user")},
+                   .proxy = line.option("proxy")};
+  if (line.has("jwt-algorithms")) {
+    if (!node.security.jwt.enabled()) throw invalid("--jwt-algorithms needs --jwt-keys");
+    node.security.jwt.algorithms = line.list("jwt-algorithms");
+  }
+  if (line.has("user") && !line.has("token-file")) throw invalid("--user needs --token-file");
   for (const std::string& host : line.list("join")) node.join.push_back(with_port(host));
-  for (const std::string& host : line.list("attach")) node.attach.push_back(with_port(host));
+  for (const std::string& host : line.list("attach"))
+    node.attach.push_back(is_url(host) ? host : with_port(host));
   for (const auto& addresses : {std::vector{node.listen}, node.join, node.attach}) {
     for (const std::string& text : addresses) {
       const auto address = parse_address(text);
@@ -118,7 +131,8 @@ int run_serve(const CommandLine& line) {
                                .certificate = line.option("http-certificate"),
                                .key = line.option("http-key"),
                                .origins = line.list("allow-origin"),
-                               .folder = line.option("data", default_folder)};
+                               .folder = line.option("data", default_folder),
+                               .behind_proxy = line.has("behind-proxy")};
   // The replica's lock also keeps a second daemon away from the socket in this folder.
   Replica replica = open_replica(line, options.folder);
   const auto service = start_service(replica, options);

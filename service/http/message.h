@@ -50,6 +50,17 @@ class Stream {
   virtual milliseconds patience() const { return std::chrono::seconds(1); }
   // Takes bytes from a WebSocket. Returns how long the server shall pause before it reads more.
   virtual milliseconds handle_bytes(std::string_view /*bytes*/) { return {}; }
+  // Like handle_bytes(), for a part of a text message.
+  virtual milliseconds handle_text(std::string_view part, bool /*is_last*/) { return handle_bytes(part); }
+  // Returns whether the last part from poll() is a text message of a WebSocket.
+  virtual bool is_text() const { return false; }
+
+  struct Closing {
+    int code = 1000;
+    std::string reason;  // The server shortens it to what a WebSocket takes.
+  };
+  // Returns what a WebSocket tells its peer at the end.
+  virtual Closing closing() const { return {}; }
 };
 
 struct Response {

@@ -154,7 +154,6 @@ class WebSocketPump final : public Pump {
         }));
     socket_.set_option(websocket::stream_base::timeout{channel_->server().options.timeout,
                                                        websocket::stream_base::none(), false});
-    socket_.binary(true);
     socket_.auto_fragment(false);
     socket_.read_message_max(0);  // The stream gets a message in pieces, and has its own limit.
     socket_.async_accept(request, [this, self = shared_from_this()](ErrorCode error) {
@@ -171,14 +170,19 @@ class WebSocketPump final : public Pump {
     socket_.async_read_some(asio::buffer(input_),
                             [this, self = shared_from_this()](ErrorCode error, std::size_t bytes) {
                               if (error) return abandon();
-                              pause_.expires_after(stream_->handle_bytes({input_.data(), bytes}));
+                              pause_.expires_after(hand_over({input_.data(), bytes}));
                               if (bytes == input_.size() && bytes < input_bytes_max) input_.resize(2 * bytes);
                               pause_.async_wait([this, self](ErrorCode) { read(); });
                               pump();
                             });
   }
+  milliseconds hand_over(std::string_view part) {
+    return socket_.got_text() ? stream_->handle_text(part, socket_.is_message_done())
+                              : stream_->handle_bytes(part);
+  }
   void send(std::string part) override {
     output_ = std::move(part);
+    socket_.text(stream_->is_text());
     socket_.async_write(asio::buffer(output_),
                         [this, self = shared_from_this()](ErrorCode error, std::size_t) {
                           std::string().swap(output_);
@@ -186,8 +190,12 @@ class WebSocketPump final : public Pump {
                         });
   }
   void finish() override {
-    socket_.async_close(boost::beast::websocket::normal,
-                        [this, self = shared_from_this()](ErrorCode) { abandon(); });
+    const Stream::Closing closing = stream_->closing();
+    boost::beast::websocket::close_reason frame(static_cast<std::uint16_t>(closing.code));
+    // Only ASCII is valid UTF-8 wherever it is cut.
+    for (const char c : closing.reason.substr(0, frame.reason.max_size()))
+      frame.reason.push_back(c >= ' ' && c <= '~' ? c : '?');
+    socket_.async_close(frame, [this, self = shared_from_this()](ErrorCode) { abandon(); });
   }
 
   boost::beast::websocket::stream<BeastSocket, false> socket_;
