@@ -51,9 +51,12 @@ syncline_library(sync
     count_talk.cc
     doubts.cc
     engine.cc
+    engine_admission.cc
     engine_commit.cc
     engine_impl.h
+    engine_receiving.cc
     engine_records.cc
+    engine_restore.cc
     event_queue.cc
     event_queue.h
     holding.h
@@ -237,4 +240,4 @@ syncline_library(sync
     syncline_dep::fmt
     syncline_dep::md
     syncline_dep::xxhash)
-syncline_compile_alone(syncline_sync "^(state/|pass/|engine(_commit)?[.]|transaction|run_edits)")
+syncline_compile_alone(syncline_sync "^(state/|pass/|engine(_commit|_receiving)?[.]|transaction|run_edits)")

@@ -37,7 +37,7 @@ unused  := $(addprefix store/,record_backup.cc elected_job.cc json_writer.cc jso
 # The ways of a write and of its events leave their folders, to be compiled for speed.
 writing  := $(addprefix sync/,engine_commit.cc transaction.cc run_edits.cc)
 watching := $(addprefix store/,keyspace.cc replica_state.cc watching.cc sequence_events.cc leaf_group.cc \
-            replica/watch_queue.cc) sync/engine.cc sync/event_queue.cc
+            replica/watch_queue.cc) sync/engine.cc sync/engine_receiving.cc sync/event_queue.cc
 # These sources repeat a private name of another one in their folder.
 apart   := sync/pass/staged_pass.cc store/leases/contest.cc
 # What syncline/sql shares with the native library. These sources don't use SQLite.

@@ -1,0 +1,51 @@
+// Decides which keyspaces and actors the peers may begin here.
+#include "sync/engine_impl.h"
+
+namespace syncline {
+
+bool Engine::Impl::takes_offer(std::string_view name, const AccessRules& peer, Time now, bool& lacks_room) {
+  if (name == members_keyspace || name == hubs_keyspace) return true;
+  if (!admission.holding.covers(name)) return false;
+  if (!admission.holding.has_room(keyspaces.size())) {
+    ++metrics.offers_declined;
+    lacks_room = true;
+    return false;
+  }
+  if (!peer.is_limited()) return true;
+  const auto answer = admission.quotas.add_keyspace(peer.writer(), options.begun_by_name, now.monotonic);
+  if (answer == NameQuotas::Answer::allowed) return true;
+  ++metrics.keyspaces_delayed;
+  lacks_room = true;
+  if (answer == NameQuotas::Answer::refused)
+    events.add(Notice{Notice::Kind::name_limited, std::string(name), "it created too many keyspaces"});
+  return false;
+}
+
+bool Engine::Impl::may_begin(const KeyspaceState& keyspace, const ActorId& actor, Time now) {
+  const ActorPrefix name = prefix_of(actor);
+  const auto answer = admission.quotas.add_actor(name, keyspace.name, keyspace.actors_of(name),
+                                                 options.begun_by_name, now.monotonic);
+  if (answer == NameQuotas::Answer::allowed) return true;
+  ++metrics.actors_delayed;
+  if (answer == NameQuotas::Answer::refused)
+    notice(Notice::Kind::name_limited, keyspace,
+           "it writes under too many ids; the newest is " + to_string(actor));
+  return false;
+}
+
+// No store knows which name brought a seed, so all seeds of the keyspace count. They never delay a name's own
+// actors.
+bool Engine::Impl::may_seed(const KeyspaceState& keyspace, const ActorId& seed, const ActorPrefix& name,
+                            Time now) {
+  const std::size_t count = keyspace.actors_of(name) + keyspace.seed_count();
+  const auto answer =
+      admission.quotas.add_seed(name, keyspace.name, count, options.begun_by_name, now.monotonic);
+  if (answer == NameQuotas::Answer::allowed) return true;
+  ++metrics.actors_delayed;
+  if (answer == NameQuotas::Answer::refused)
+    notice(Notice::Kind::name_limited, keyspace,
+           "it brings too many seeds; the newest is " + to_string(seed));
+  return false;
+}
+
+}  // namespace syncline

@@ -1,0 +1,52 @@
+// Continues an engine from what its store has.
+#include <memory>
+#include <utility>
+
+#include "fmt/core.h"
+#include "sync/engine_impl.h"
+
+namespace syncline {
+
+Result<void> Engine::Impl::restore(Head head) {
+  if (head.hlc >= Hlc::stamp_max) return failure(Errc::damaged, "a timestamp that no clock shows");
+  clock = Hlc(options.drift_max, head.hlc);
+  for (KeyspaceHead& stored : head.keyspaces) {
+    if (!is_keyspace_name(stored.name) || keyspaces.find(stored.name) != nullptr)
+      return failure(Errc::damaged, "a keyspace's name is stored twice, or none can be like it");
+    if (is_unfinished_load(stored)) {
+      records.dropped.push_back(stored.name);
+      continue;
+    }
+    auto keyspace = std::make_unique<KeyspaceState>(stored.name, options, source, work);
+    if (const auto restored = keyspace->restore(stored); !restored)
+      return failure(restored.error().code,
+                     fmt::format("keyspace \"{}\": {}", stored.name, restored.error().detail));
+    if (!stored.actors.empty()) admission.quotas.restore_keyspace(stored.actors.front());
+    queue_events(keyspaces.add(std::move(keyspace)));  // The limit of the log may be lower than before.
+  }
+  return {};
+}
+
+Result<std::unique_ptr<Engine>> Engine::restore(EngineOptions options, LeafSource& source, Head head) {
+  auto impl = std::make_unique<Impl>(options, &source);
+  if (const auto restored = impl->restore(std::move(head)); !restored)
+    return tl::unexpected(restored.error());
+  return std::unique_ptr<Engine>(new Engine(std::move(impl)));
+}
+
+Result<void> Engine::restore_logs(std::vector<KeyspaceLog> logs) {
+  for (KeyspaceLog& stored : logs) {
+    KeyspaceState* const keyspace = find_keyspace(stored.name);
+    if (keyspace == nullptr || !keyspace->log.expects_older()) continue;
+    if (const auto restored = keyspace->restore_log(stored.log); !restored)
+      return failure(restored.error().code,
+                     fmt::format("keyspace \"{}\": {}", stored.name, restored.error().detail));
+  }
+  for (const auto& keyspace : impl_->keyspaces.all()) {
+    if (keyspace->log.expects_older()) keyspace->log.prepend({});
+    impl_->queue_events(*keyspace);
+  }
+  return {};
+}
+
+}  // namespace syncline
