@@ -33,11 +33,14 @@ SYNCLINE_CALL(link_to_hub) Replica::Link* link_to_hub(Replica* keeper) {
   return open_link(*keeper, std::move(options));
 }
 
+// Input: the name that the front's presence gets.
 SYNCLINE_CALL(link_to_front) Replica::Link* link_to_front(Replica* keeper, std::uint32_t slot) {
   SessionOptions options = near_options();
   options.front = slot;
   options.ack_delay = {};  // The front waits to hear that its change is saved.
-  return open_link(*keeper, std::move(options));
+  Replica::Link* const link = open_link(*keeper, std::move(options));
+  link->name_peer(std::string(Input().bytes()));
+  return link;
 }
 
 SYNCLINE_CALL(link_to_keeper) Replica::Link* link_to_keeper(Replica* front) {

@@ -133,6 +133,7 @@ export class Keeper extends Device {
   /** Whether open() has dropped a part of the journal. */
   readonly wasSalvaged: boolean;
   readonly #journal: number;
+  #name = '';
 
   private constructor(core: Core, handle: number, journal: number, storeId: string) {
     super(core, handle);
@@ -171,6 +172,7 @@ export class Keeper extends Device {
   writeAs(cluster: string, name: string): Uint8Array {
     this.core.input().text(cluster).text(name);
     this.core.check(this.calls.keeper_write_as(this.handle));
+    this.#name = name;
     return this.core.answer().bytes();
   }
 
@@ -190,6 +192,7 @@ export class Keeper extends Device {
   connectFront(slot: number): FrontLink {
     if (!Number.isInteger(slot) || slot < 0 || slot >= SLOTS_MAX)
       throw invalidArgument(`a slot from 0 to ${String(SLOTS_MAX - 1)}`, slot);
+    this.core.input().text(this.#name);
     return this.adopt(FrontLink, this.calls.link_to_front(this.handle, slot));
   }
 
