@@ -79,6 +79,43 @@ TEST(Fronts, StartOverWithAnotherJournalAndKeepTheirHandles) {
   EXPECT_EQ(shop.counter("counter").total(), 2);
 }
 
+// Returns how many actors the next change of a new tab depends on.
+std::size_t frontier_size(const Browser& browser) {
+  const Head head = *(*Journal::open(browser.disk()))->load();
+  return head.keyspaces.at(0).frontier.size();
+}
+
+TEST(Fronts, ChangesOfTwoTabsStayConcurrentInTheKeeper) {
+  const TabWorld::Path path{{add, y, 0}, {add, y, 1}, {sync, y, 0}, {sync, y, 1}};
+  TabWorld world({.after_copy = path});
+  EXPECT_EQ(frontier_size(world.browser(y)), 2U);
+}
+
+TEST(Fronts, AMoveKeepsEarlierChangesOfEachTabInTheFrontier) {
+  const TabWorld::Path path{{add, x, 0}, {sync, x, 0}, {add, y, 1}, {sync, y, 1}, {meet, y}, {meet, x}};
+  const TabWorld::Path first_tab_last{{add, y, 0}, {sync, y, 0}, {sync, y, 1}, {meet, y}};
+  TabWorld world({.is_copied = true, .before_copy = first_tab_last, .after_copy = path});
+  Browser& browser = world.browser(y);
+  // These changes have no net effect, so the move makes no new one.
+  for (std::uint32_t tab = 0; tab < TabWorld::tabs; ++tab) {
+    ASSERT_TRUE(browser.shop(tab)->update([](Update& update) { update.set("brief").insert(1); }));
+    ASSERT_TRUE(browser.shop(tab)->update([](Update& update) { update.set("brief").erase(1); }));
+    browser.settle(tab);
+  }
+  world.link(y).move();
+  browser.settle();
+  ASSERT_EQ(browser.keeper().metrics().changes_moved, 4U);
+  EXPECT_EQ(frontier_size(browser), 2U);
+}
+
+TEST(Fronts, AMoveRestoresAResetThatItsTabSawBesideOneThatItDidNot) {
+  TabWorld world({.is_copied = true, .after_copy = {{add, x, 0}, {sync, x, 0}}});
+  ASSERT_TRUE(world.web().ledger.write(world.hub().keyspace("shop"), Ledger::Kind::clearing));
+  for (const TabWorld::Step& step : TabWorld::Path{{clear, y, 1}, {sync, y, 1}, {sync, y, 0}, {meet}, {add}})
+    world.take(step);
+  EXPECT_EQ(world.verdict(), "");
+}
+
 // ---- links that the test makes by hand ----
 
 Result<Version> count_one(Replica& replica) {

@@ -119,7 +119,11 @@ void TabWorld::meet(Who who) {
   constexpr int links_max = 3, steps_max = 40;
   for (int links = 0; links < links_max; ++links) {
     Meeting meeting = link(who);
+    // Before a move, copies may rightly have equal versions and unequal states. The move ends that link.
+    const auto divergences = [&] { return browser(who).keeper().metrics().divergence_detected; };
+    const std::uint64_t before = divergences();
     for (int steps = 0; steps < steps_max && meeting.move(); ++steps) {
+      if (divergences() > before) web_.found("a keeper needed a repair");
       const Keyspace kept = browser(who).keeper().keyspace("shop");
       if (kept.digests() == hub_->keyspace("shop").digests() && kept.pending() == 0) return;
       pass(std::chrono::milliseconds(100));

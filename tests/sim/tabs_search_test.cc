@@ -37,12 +37,13 @@ TEST(OwnWorkSearch, AProfileThatIsCopiedWithUnsentWorkCountsNothingTwice) {
               depth(1, 2, 4));
 }
 
-// Y's link stands still after some frames. Meanwhile X meets the hub, and Y's second tab builds on the change
-// of the first one.
+// Y's link stands still after some frames. Meanwhile X meets the hub, and Y's second tab builds on the
+// changes of the first one.
 TEST(OwnWorkSearch, ATabThatWritesWhileItsKeeperSendsLosesNothing) {
-  const TabWorld::Path writes{{add, x, 0}, {sync, x, 0}, {add, y, 0}, {sync, y, 0}, {sync, y, 1}};
+  const TabWorld::Path writes{{add, x, 0}, {sync, x, 0}, {add, y, 0},
+                              {add, y, 0}, {sync, y, 0}, {sync, y, 1}};
   for (const bool checks_names : {true, false}) {
-    for (std::size_t frames = 3; frames < 15; frames += depth(2, 1, 1)) {
+    for (std::size_t frames = 3; frames < 15; ++frames) {
       TabWorld world({.is_copied = true, .after_copy = writes, .checks_names = checks_names});
       {
         Meeting meeting = world.link(y);
