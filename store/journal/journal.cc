@@ -71,7 +71,7 @@ Result<void> Journal::Impl::read(std::string_view saved, JournalOptions::OnDamag
       bytes_dropped = rest.size();
       return {};
     }
-    const Result<void> added = frame ? add(*frame) : tl::unexpected(frame.error());
+    Result<void> added = frame ? add(*frame) : tl::unexpected(frame.error());
     if (!added && added.error().code == Errc::damaged)
       return failure(Errc::damaged, fmt::format("the journal's entry at byte {} can't be read, because {}",
                                                 saved.size() - rest.size(), added.error().detail));
