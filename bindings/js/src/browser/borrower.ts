@@ -1,0 +1,185 @@
+// A tab's replica in memory. It borrows keyspaces from each keeper in turn, and learns which changes are saved.
+import { SynclineError } from '../core/errors.js';
+import type { Front } from '../core/replication.js';
+import { Deferred } from '../link/deferred.js';
+import { errorOf } from '../link/problem.js';
+import type { Loss } from '../link/status.js';
+import type { Workspace } from '../link/workspace.js';
+import { KeeperLine } from './keeper-line.js';
+import { exchangeMarker } from './marker.js';
+import type { Loan, News, ToFront, Wish } from './messages.js';
+
+const LOSSES: Record<Loss, string> = {
+  evicted: 'the browser removed the stored data',
+  damaged: 'the stored data was damaged',
+  copied: 'a copy of the stored data was used elsewhere',
+};
+
+interface Borrowed {
+  /** `loading` begins with the first loan, and ends when the data has arrived. */
+  state: 'asked' | 'loading' | 'ready';
+  readonly loaded: Deferred;
+  /** The newest change whose saving is watched, with the version that includes it. */
+  mark: { number: number; version: Uint8Array } | undefined;
+}
+
+export class Borrower {
+  readonly #key: string;
+  readonly #front: Front;
+  readonly #workspace: Workspace;
+  readonly #keyspaces = new Map<string, Borrowed>();
+  readonly #questions = new Map<number, { keyspace: string | undefined; done: Deferred }>();
+  #lastQuestion = 0;
+  #line: KeeperLine | undefined;
+  #store: string | undefined;
+
+  constructor(key: string, front: Front, workspace: Workspace) {
+    this.#key = key;
+    this.#front = front;
+    this.#workspace = workspace;
+  }
+
+  /** The id of the keeper that serves this front, if one does. */
+  get keeper(): string | undefined {
+    return this.#line?.keeper;
+  }
+
+  /** Whether the application waits for the keeper: to open the database or a keyspace, or in synced(). */
+  get isWaiting(): boolean {
+    const isLoading = [...this.#keyspaces.values()].some(({ state }) => state !== 'ready');
+    return this.#store === undefined || isLoading || this.#questions.size > 0;
+  }
+
+  /** Replaces the line, and returns what the hello must say about it. */
+  openLine(receive: (message: ToFront) => void): { line: string; keyspaces: string[] } {
+    this.closeLine();
+    const line = (this.#line = new KeeperLine(receive));
+    for (const [id, { keyspace }] of this.#questions) line.post({ type: 'ask-hub', id, keyspace });
+    return { line: line.name, keyspaces: [...this.#keyspaces.keys()] };
+  }
+
+  closeLine(): void {
+    this.#line?.close();
+    this.#line = undefined;
+  }
+
+  load(keyspace: string): Promise<void> {
+    let borrowed = this.#keyspaces.get(keyspace);
+    if (!borrowed) {
+      borrowed = { state: 'asked', loaded: new Deferred(), mark: undefined };
+      this.#keyspaces.set(keyspace, borrowed);
+      this.#line?.post({ type: 'borrow', keyspace });
+    }
+    return borrowed.loaded.promise;
+  }
+
+  /** Fails the calls of load() that still wait. They can be repeated. */
+  failLoads(error: SynclineError): void {
+    for (const [name, { state, loaded }] of this.#keyspaces) {
+      if (state === 'ready') continue;
+      this.#keyspaces.delete(name);
+      loaded.reject(error);
+    }
+  }
+
+  askHub(keyspace: string | undefined): Promise<void> {
+    const [id, done] = [++this.#lastQuestion, new Deferred()];
+    this.#questions.set(id, { keyspace, done });
+    this.#line?.post({ type: 'ask-hub', id, keyspace });
+    return done.promise;
+  }
+
+  handleAnswer({ id, problem }: Extract<ToFront, { type: 'answer' }>): void {
+    const done = this.#questions.get(id)?.done;
+    this.#questions.delete(id);
+    if (problem) done?.reject(errorOf(problem));
+    else done?.resolve();
+  }
+
+  handleNews(news: News): void {
+    const isOtherStore = this.#noteStore(news);
+    for (const loan of news.loans) this.#borrow(loan, isOtherStore);
+    this.#line?.receive(this.#front, news.frames);
+    this.#noteLoaded();
+    this.#noteSaved();
+    this.#workspace.handleReport(news.report);
+  }
+
+  /** Sends what is new. Returns the milliseconds until the next call is due, or undefined if the line is dead. */
+  flush(wish: Wish): number | undefined {
+    for (const { keyspace } of this.#workspace.keyspaces.values()) keyspace.tend();
+    this.#noteSaved();
+    return this.#line ? this.#line.flush(wish) : Infinity;
+  }
+
+  stop(error: SynclineError): void {
+    this.failLoads(error);
+    this.#failQuestions(error);
+    this.closeLine();
+    if (!this.#front.replica.core.failure) this.#front.close();
+  }
+
+  // Returns whether the journal that this front knew is gone, as a whole or in part.
+  #noteStore({ store, wasSalvaged }: News): boolean {
+    const known = this.#store;
+    if (store === known) return false;
+    this.#store = store;
+    const marked = exchangeMarker(this.#key, store);
+    const loss = wasSalvaged ? 'damaged' : 'evicted';
+    if (wasSalvaged || (known ?? marked ?? store) !== store) this.#workspace.board.setLost(loss);
+    if (known === undefined) return false;
+    const error = new SynclineError('storage', `the change may be lost, because ${LOSSES[loss]}`);
+    for (const { progress } of this.#workspace.keyspaces.values()) progress.noteLost('synced', error);
+    this.#failQuestions(error);
+    return true;
+  }
+
+  #borrow(loan: Loan, isOtherStore: boolean): void {
+    const borrowed = this.#keyspaces.get(loan.keyspace);
+    const open = this.#workspace.keyspaces.get(loan.keyspace);
+    if ('problem' in loan) {
+      if (open) throw errorOf(loan.problem);
+      this.#keyspaces.delete(loan.keyspace);
+      borrowed?.loaded.reject(errorOf(loan.problem));
+      return;
+    }
+    const hasStartedOver = this.#front.borrow(loan.keyspace, loan.bytes);
+    if (!borrowed) return;
+    if (borrowed.state === 'asked') borrowed.state = 'loading';
+    if (!hasStartedOver || !open) return;
+    borrowed.mark = undefined;
+    if (isOtherStore) return;
+    this.#workspace.board.setLost('copied');
+    open.progress.noteLost(
+      'saved',
+      new SynclineError('storage', `the change is lost, because ${LOSSES.copied}`),
+    );
+  }
+
+  #noteLoaded(): void {
+    for (const [name, borrowed] of this.#keyspaces) {
+      if (borrowed.state !== 'loading' || !this.#front.isLoaded(name)) continue;
+      borrowed.state = 'ready';
+      borrowed.loaded.resolve();
+    }
+  }
+
+  // Reading a version costs more than a keystroke. So only one change at a time gets a mark.
+  #noteSaved(): void {
+    for (const [name, { progress }] of this.#workspace.keyspaces) {
+      const borrowed = this.#keyspaces.get(name);
+      while (borrowed && progress.unsaved > 0) {
+        borrowed.mark ??= { number: progress.written, version: this.#front.version(name) };
+        if (!this.#line?.keeperHas(name, borrowed.mark.version)) break;
+        progress.noteSaved(borrowed.mark.number);
+        borrowed.mark = undefined;
+        this.#workspace.board.touch();
+      }
+    }
+  }
+
+  #failQuestions(error: SynclineError): void {
+    for (const { done } of this.#questions.values()) done.reject(error);
+    this.#questions.clear();
+  }
+}

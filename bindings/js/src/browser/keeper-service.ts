@@ -1,0 +1,157 @@
+// The keeper at work: it serves the fronts of all tabs, saves their changes, and is a device of the hub.
+import type { Keeper } from '../core/replication.js';
+import { Gate, type Journal, type Outbox } from '../link/gate.js';
+import { type Problem, problemOf } from '../link/problem.js';
+import { Uplink } from '../link/uplink.js';
+import { dialFromBrowser } from './dial.js';
+import {
+  Channel,
+  type Hello,
+  type KeeperSettings,
+  type LobbyMessage,
+  type ToKeeper,
+  type Wish,
+} from './messages.js';
+import { PROTOCOL, RELEASE } from './release.js';
+import { ServedFront } from './served-front.js';
+import { TokenRelay } from './token-relay.js';
+
+const BEAT_MS = 1_000;
+
+export interface ServiceParts {
+  readonly id: string;
+  readonly settings: KeeperSettings;
+  readonly keeper: Keeper;
+  readonly journal: Journal;
+  /** Ends the keeper like a crash: the next one starts from the disk, and fronts send their changes again. */
+  readonly fail: (problem: Problem) => void;
+}
+
+export class KeeperService {
+  readonly #parts: ServiceParts;
+  readonly #lobby: Channel<LobbyMessage>;
+  readonly #gate: Gate;
+  readonly #uplink: Uplink;
+  readonly #tokens: TokenRelay;
+  readonly #fronts = new Map<number, ServedFront>();
+  #wish: Wish;
+  #lastReport = '';
+  #beatAt = 0;
+
+  constructor(parts: ServiceParts) {
+    const { settings, keeper, journal, fail } = parts;
+    this.#parts = parts;
+    this.#wish = settings.wish;
+    this.#lobby = new Channel(settings.key, (message) => {
+      this.#guard(this.#handleLobby.bind(this, message));
+    });
+    this.#tokens = new TokenRelay(this.#lobby);
+    this.#gate = new Gate(keeper, journal, {
+      collect: this.#collect.bind(this),
+      handleFull: (problem) => {
+        if (problem) this.#lobby.post({ type: 'full', problem });
+      },
+      handleFailure: fail,
+    });
+    const access = {
+      identity: settings.identity,
+      dial: dialFromBrowser,
+      fetchToken: this.#fetchToken.bind(this),
+    };
+    this.#uplink = new Uplink(keeper, access, this.#gate.wake.bind(this.#gate));
+    this.#lobby.post({ type: 'ready' });
+  }
+
+  /** Stops all work. The module's memory goes with the last reference to it. */
+  stop(): void {
+    this.#gate.stop();
+    this.#lobby.close();
+    for (const front of this.#fronts.values()) front.close();
+    this.#fronts.clear();
+    this.#uplink.setOnline(false);
+  }
+
+  #guard(work: () => void): void {
+    try {
+      work();
+    } catch (thrown) {
+      this.#parts.fail(problemOf(thrown, 'crashed'));
+    }
+  }
+
+  #handleLobby(message: LobbyMessage): void {
+    if (message.type === 'hello') this.#handleHello(message);
+    else if (message.type === 'wish') this.#followWish(message.wish);
+    else if (message.type === 'token') this.#tokens.handleToken(message);
+  }
+
+  #handleHello(hello: Hello): void {
+    if (hello.release !== RELEASE || hello.protocol !== PROTOCOL)
+      this.#lobby.post({ type: 'release', protocol: PROTOCOL, release: RELEASE, wish: this.#wish });
+    if (hello.protocol !== PROTOCOL) return;
+    const former = this.#fronts.get(hello.slot);
+    if (former) this.#drop(former);
+    const front = new ServedFront(hello, this.#parts.keeper.connectFront(hello.slot), {
+      key: this.#parts.settings.key,
+      keeper: this.#parts.id,
+      handleMessage: (from, message) => {
+        this.#guard(this.#handleFront.bind(this, from, message));
+      },
+      handleGone: (gone) => {
+        this.#guard(this.#drop.bind(this, gone));
+      },
+    });
+    this.#fronts.set(hello.slot, front);
+    this.#followWish(hello.wish);
+  }
+
+  #handleFront(front: ServedFront, message: ToKeeper): void {
+    switch (message.type) {
+      case 'frames':
+        // The lobby may deliver setOnline(false) later than the changes that followed it.
+        if (message.wish.at > this.#wish.at) this.#followWish(message.wish);
+        front.receive(message.frames, message.newsSeen);
+        break;
+      case 'borrow':
+        front.lend(message.keyspace);
+        break;
+      case 'ask-hub':
+        this.#uplink.askHub(front, message.keyspace, (problem) => {
+          front.post({ type: 'answer', id: message.id, problem });
+        });
+    }
+    this.#gate.wake();
+  }
+
+  #followWish(wish: Wish): void {
+    if (wish.at > this.#wish.at) this.#wish = wish;
+    this.#uplink.setOnline(this.#wish.online);
+    this.#gate.wake();
+  }
+
+  #drop(front: ServedFront): void {
+    if (this.#fronts.get(front.slot) !== front) return;
+    this.#fronts.delete(front.slot);
+    this.#uplink.forget(front);
+    front.close();
+    this.#gate.wake();
+  }
+
+  #fetchToken(): Promise<string | undefined> {
+    const tabs = new Set([this.#parts.settings.tab, ...[...this.#fronts.values()].map((front) => front.tab)]);
+    return this.#tokens.fetch([...tabs], this.#uplink.report().problem !== null);
+  }
+
+  #collect(outbox: Outbox): number {
+    const { storeId: store, wasSalvaged } = this.#parts.keeper;
+    let dueIn = this.#uplink.collect(outbox);
+    const report = this.#uplink.report();
+    const [now, text] = [performance.now(), JSON.stringify(report)];
+    const isDue = now >= this.#beatAt || text !== this.#lastReport;
+    if (isDue) [this.#beatAt, this.#lastReport] = [now + BEAT_MS, text];
+    const common = { type: 'news', store, wasSalvaged, report, wish: this.#wish } as const;
+    for (const front of this.#fronts.values()) dueIn = Math.min(dueIn, front.collect(outbox, common, isDue));
+    this.#uplink.collectAnswers(outbox, report);
+    return Math.min(dueIn, this.#beatAt - now);
+  }
+}

@@ -1,0 +1,99 @@
+// What tabs and the keeper tell each other. docs/internals/tabs.md describes the conversation.
+import type { Identity } from '../link/options.js';
+import type { Problem } from '../link/problem.js';
+import type { Report } from '../link/status.js';
+
+/** The last choice of any tab to be online or offline. The one with the later time wins. */
+export interface Wish {
+  readonly online: boolean;
+  readonly at: number;
+}
+
+/** A front asks for a line. Every release must keep `type`, `protocol` and `release`. */
+export interface Hello {
+  readonly type: 'hello';
+  readonly protocol: number;
+  readonly release: string;
+  readonly tab: string;
+  readonly slot: number;
+  /** The name of the channel on which the front waits. */
+  readonly line: string;
+  readonly keyspaces: readonly string[];
+  readonly wish: Wish;
+}
+
+/** Messages for all tabs of a database. Every release must keep `ready`, `release` and the census. */
+export type LobbyMessage =
+  | Hello
+  | { type: 'starting' } // A keeper is reading the journal.
+  | { type: 'ready' } // A new keeper waits for hellos.
+  | { type: 'release'; protocol: number; release: string; wish: Wish } // Answers a hello of another release.
+  | { type: 'full'; problem: Problem }
+  | { type: 'ended'; keeper: string; problem: Problem | undefined }
+  | { type: 'wish'; wish: Wish }
+  | { type: 'want-token'; id: string; tab: string }
+  | { type: 'token'; id: string; token?: string | undefined; problem?: Problem }
+  | { type: 'census'; id: string }
+  | { type: 'count'; id: string; unsaved: number; unsynced: number };
+
+export type Loan = { keyspace: string; bytes: Uint8Array } | { keyspace: string; problem: Problem };
+
+/** One round of the keeper's gate. It comes at least once a second. */
+export interface News {
+  readonly type: 'news';
+  readonly store: string;
+  readonly wasSalvaged: boolean;
+  readonly loans: readonly Loan[];
+  readonly frames: readonly Uint8Array[];
+  readonly report: Report;
+  readonly wish: Wish;
+}
+
+export type ToFront = News | { type: 'answer'; id: number; problem: Problem | undefined } | { type: 'bye' };
+
+export type ToKeeper =
+  | { type: 'frames'; frames: readonly Uint8Array[]; newsSeen: number; wish: Wish }
+  | { type: 'borrow'; keyspace: string }
+  | { type: 'ask-hub'; id: number; keyspace: string | undefined };
+
+/** A deposed keeper may still use a line, so each message on it names its keeper. */
+export interface OnLine<Message> {
+  readonly keeper: string;
+  readonly message: Message;
+}
+
+export interface KeeperSettings {
+  readonly key: string;
+  readonly tab: string;
+  readonly module: WebAssembly.Module;
+  readonly identity: Identity;
+  readonly recover: boolean;
+  readonly wish: Wish;
+}
+
+export type ToWorker = { type: 'start'; keeper: string; settings: KeeperSettings } | { type: 'stop' };
+
+export type FromWorker =
+  { type: 'ready'; keeper: string } | { type: 'failed'; keeper: string; problem: Problem };
+
+/** A BroadcastChannel with typed messages. It doesn't receive its own, and ignores calls after close(). */
+export class Channel<Out, In = Out> {
+  #channel: BroadcastChannel | undefined;
+
+  constructor(name: string, receive?: (message: In) => void) {
+    this.#channel = new BroadcastChannel(name);
+    if (!receive) return;
+    this.#channel.onmessage = ({ data }: MessageEvent<In>) => {
+      receive(data);
+    };
+  }
+
+  post(message: Out): void {
+    this.#channel?.postMessage(message);
+  }
+
+  close(): void {
+    this.#channel?.close();
+    this.#channel = undefined;
+  }
+}

@@ -1,0 +1,95 @@
+// The keeper's end of the line to one front.
+import type { FrontLink } from '../core/replication.js';
+import type { Outbox } from '../link/gate.js';
+import { problemOf } from '../link/problem.js';
+import { lockNames } from './locks.js';
+import {
+  Channel,
+  type Hello,
+  type Loan,
+  type News,
+  type OnLine,
+  type ToFront,
+  type ToKeeper,
+} from './messages.js';
+
+// A frozen tab reads nothing. It gets no more than this many messages, and catches up when it wakes.
+const UNSEEN_NEWS_MAX = 64;
+// The last frames of a closing page may arrive after its lock was released.
+const FAREWELL_MS = 1_000;
+
+export interface FrontHost {
+  readonly key: string;
+  readonly keeper: string;
+  handleMessage(front: ServedFront, message: ToKeeper): void;
+  /** Reports that the front's page or link has ended. */
+  handleGone(front: ServedFront): void;
+}
+
+export class ServedFront {
+  readonly tab: string;
+  readonly slot: number;
+  readonly #link: FrontLink;
+  readonly #host: FrontHost;
+  readonly #line: Channel<OnLine<ToFront>, OnLine<ToKeeper>>;
+  readonly #closed = new AbortController();
+  readonly #loans: Loan[] = [];
+  #newsSent = 0;
+  #newsSeen = 0;
+
+  constructor(hello: Hello, link: FrontLink, host: FrontHost) {
+    this.tab = hello.tab;
+    this.slot = hello.slot;
+    this.#link = link;
+    this.#host = host;
+    this.#line = new Channel(hello.line, ({ keeper, message }) => {
+      if (keeper === host.keeper) host.handleMessage(this, message);
+    });
+    for (const keyspace of hello.keyspaces) this.lend(keyspace);
+    const leave = (): void => void setTimeout(host.handleGone.bind(host, this), FAREWELL_MS);
+    navigator.locks
+      .request(lockNames.tab(host.key, hello.tab), { signal: this.#closed.signal }, leave)
+      .catch(() => undefined); // close() has withdrawn the request.
+  }
+
+  lend(keyspace: string): void {
+    try {
+      this.#loans.push({ keyspace, bytes: this.#link.lend(keyspace) });
+    } catch (thrown) {
+      this.#loans.push({ keyspace, problem: problemOf(thrown, 'invalid_argument') });
+    }
+  }
+
+  receive(frames: readonly Uint8Array[], newsSeen: number): void {
+    this.#newsSeen = newsSeen;
+    for (const frame of frames) this.#link.receive(frame);
+  }
+
+  /**
+   * Adds the news for the front, if there is any or `isDue` is set. Returns the milliseconds until the next call is
+   * due.
+   */
+  collect(outbox: Outbox, common: Omit<News, 'loans' | 'frames'>, isDue: boolean): number {
+    if (this.#newsSent - this.#newsSeen >= UNSEEN_NEWS_MAX) return Infinity;
+    const frames = this.#link.takeFrames();
+    const loans = this.#loans.splice(0);
+    if (isDue || this.#newsSent === 0 || frames.length > 0 || loans.length > 0) {
+      ++this.#newsSent;
+      outbox.push(this.post.bind(this, { ...common, loans, frames }));
+    }
+    if (this.#link.error) outbox.push(this.#host.handleGone.bind(this.#host, this));
+    return frames.length > 0 ? 0 : this.#link.dueIn();
+  }
+
+  post(message: ToFront): void {
+    this.#line.post({ keeper: this.#host.keeper, message });
+  }
+
+  /** Ends the line. Nothing that the front sends afterwards counts. */
+  close(): void {
+    this.post({ type: 'bye' });
+    this.#line.close();
+    this.#closed.abort();
+    this.#link.close();
+  }
+}

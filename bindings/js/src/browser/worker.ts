@@ -1,0 +1,50 @@
+// The worker of a tab. It runs a keeper whenever its tab has won the election, and is idle otherwise.
+import { instantiate } from '../core/load.js';
+import { openKeeper } from '../link/open-keeper.js';
+import { type Problem, problemOf } from '../link/problem.js';
+import { IndexedJournal } from './indexed-journal.js';
+import { KeeperService } from './keeper-service.js';
+import type { FromWorker, KeeperSettings, ToWorker } from './messages.js';
+
+let term: AbortController | undefined;
+
+function tell(message: FromWorker): void {
+  postMessage(message);
+}
+
+function whenAborted(signal: AbortSignal, cleanUp: () => unknown): void {
+  if (signal.aborted) cleanUp();
+  else signal.addEventListener('abort', cleanUp);
+  signal.throwIfAborted();
+}
+
+async function keep(id: string, settings: KeeperSettings, own: AbortController): Promise<void> {
+  const { signal } = own;
+  const fail = (problem: Problem): void => {
+    if (signal.aborted) return;
+    own.abort();
+    tell({ type: 'failed', keeper: id, problem });
+  };
+  try {
+    const core = await instantiate(settings.module);
+    signal.throwIfAborted();
+    const journal = await IndexedJournal.open(settings.key, (error) => {
+      fail(problemOf(error, 'storage'));
+    });
+    whenAborted(signal, () => journal.close());
+    const entries = await journal.takeOver();
+    signal.throwIfAborted();
+    const keeper = openKeeper(core, entries, { salvage: settings.recover });
+    const service = new KeeperService({ id, settings, keeper, journal, fail });
+    whenAborted(signal, service.stop.bind(service));
+    tell({ type: 'ready', keeper: id });
+  } catch (thrown) {
+    fail(problemOf(thrown, 'storage'));
+  }
+}
+
+addEventListener('message', ({ data }: MessageEvent<ToWorker>) => {
+  term?.abort();
+  term = undefined;
+  if (data.type === 'start') void keep(data.keeper, data.settings, (term = new AbortController()));
+});

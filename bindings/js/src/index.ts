@@ -1,0 +1,68 @@
+// The package's entry for browsers. docs/internals/tabs.md explains how tabs share one journal.
+import { dialFromBrowser } from './browser/dial.js';
+import { eraseStorage } from './browser/erase.js';
+import { NO_STORAGE_ADVICE } from './browser/indexed-journal.js';
+import { openTab } from './browser/open-tab.js';
+import { SynclineError } from './core/errors.js';
+import { compile, instantiate } from './core/load.js';
+import { Keeper } from './core/replication.js';
+import { Database } from './link/database.js';
+import { identityOf, type OpenOptions, storageKey, tokenFetcher } from './link/options.js';
+import { NO_JOURNAL, SingleReplica } from './link/single-replica.js';
+import { Workspace } from './link/workspace.js';
+
+export * from './link/public.js';
+
+let compiled: WebAssembly.Module | undefined;
+
+async function loadModule(url: string | URL | undefined): Promise<WebAssembly.Module> {
+  return url === undefined ? (compiled ??= await compile()) : compile(url);
+}
+
+function checkBrowser(): void {
+  if (!isSecureContext)
+    throw new SynclineError(
+      'unsupported',
+      'storing data needs a secure context: serve the page by HTTPS, or from localhost',
+    );
+  const { indexedDB, navigator } = globalThis as { indexedDB?: unknown; navigator?: { locks?: unknown } };
+  if (!indexedDB || !navigator?.locks) throw new SynclineError('unsupported', NO_STORAGE_ADVICE);
+}
+
+/**
+ * Opens a user's database, and creates it if it is new. Any number of tabs may have it open. Doesn't wait for the
+ * hub.
+ *
+ * Rejects with `unsupported` if the page may not store data (see the option `storage`), or if a newer release wrote
+ * the data. Also rejects with `invalid_argument`, `damaged` (see the option `recover`), `disk_full` or `storage`.
+ * In Node, only one process can have a database open, and others get `locked`.
+ */
+export async function open(name: string, options: OpenOptions = {}): Promise<Database> {
+  const key = storageKey(name, options.user);
+  const identity = identityOf(options, location.href);
+  if (options.storage !== 'memory') checkBrowser();
+  const module = await loadModule(options.wasmUrl);
+  const core = await instantiate(module);
+  const workspace = new Workspace();
+  if (options.storage !== 'memory') {
+    const tab = await openTab({ key, core, module, identity, options, workspace });
+    return new Database(name, options.user, workspace, tab);
+  }
+  const access = { identity, fetchToken: tokenFetcher(options), dial: dialFromBrowser };
+  const backend = new SingleReplica(Keeper.open(core, []), NO_JOURNAL, access, workspace);
+  backend.setOnline(options.online ?? true);
+  return new Database(name, options.user, workspace, backend);
+}
+
+/**
+ * Removes a user's data without opening it, and without a warning about unsynced changes. Tabs that have it open are
+ * logged out. Prefer `Database.logout()`.
+ */
+export async function erase(
+  name: string,
+  options: Pick<OpenOptions, 'user' | 'directory'> = {},
+): Promise<void> {
+  const key = storageKey(name, options.user);
+  checkBrowser();
+  await eraseStorage(key);
+}

@@ -1,0 +1,134 @@
+// Keeps the keeper connected to its hub: one socket after the other, each with a link of its own.
+import type { Keeper, Link } from '../core/replication.js';
+import type { Outbox } from './gate.js';
+import { type Ending, type HubAccess, HubSocket } from './hub-socket.js';
+import { type Problem, problemOf } from './problem.js';
+import type { ConnectionState } from './status.js';
+
+const RETRY_MS = { first: 250, max: 10_000, forbidden: 30_000 };
+// A connection that lasted so long was a success, and the next attempt comes quickly.
+const STABLE_MS = 3_000;
+// Sockets have no event for an empty buffer.
+const DRAIN_POLL_MS = 20;
+
+export class HubConnection {
+  readonly #keeper: Keeper;
+  readonly #access: HubAccess;
+  readonly #prefix: string;
+  readonly #wake: () => void;
+  #state: ConnectionState = 'offline';
+  #problem: Problem | null = null;
+  #socket: HubSocket | undefined;
+  #link: Link | undefined;
+  #linkedAt = Infinity;
+  #failures = 0;
+  #retry: ReturnType<typeof setTimeout> | undefined;
+
+  /**
+   * Gives the keeper its name, so create this before any link. Starts offline. Calls `wake` whenever the state has
+   * changed or the link may have frames.
+   */
+  constructor(keeper: Keeper, access: HubAccess, wake: () => void) {
+    this.#keeper = keeper;
+    this.#access = access;
+    this.#wake = wake;
+    const prefix = keeper.writeAs(access.identity.cluster, access.identity.name);
+    this.#prefix = Array.from(prefix, (byte) => byte.toString(16).padStart(2, '0')).join('');
+  }
+
+  get state(): ConnectionState {
+    return this.#state;
+  }
+
+  get problem(): Problem | null {
+    return this.#problem;
+  }
+
+  get link(): Link | undefined {
+    return this.#link;
+  }
+
+  /** With true, also cuts short the pause between two attempts. */
+  setOnline(online: boolean): void {
+    if (!online) {
+      this.#disconnect();
+      this.#show('offline', null);
+    } else if (!this.#socket) {
+      this.#failures = 0;
+      this.#connect();
+    }
+  }
+
+  /** Adds the link's frames to the outbox. Returns the milliseconds until the next call is due. */
+  collect(outbox: Outbox): number {
+    const [socket, link] = [this.#socket, this.#link];
+    if (!socket || !link) return Infinity;
+    if (!socket.hasRoom) return DRAIN_POLL_MS;
+    const frames = link.takeFrames();
+    const error = link.error;
+    if (frames.length === 0 && !error) return link.dueIn();
+    outbox.push(() => {
+      for (const frame of frames) socket.send(frame);
+      if (error && this.#socket === socket)
+        this.#handleEnd({ kind: 'unreachable', problem: problemOf(error, 'network') });
+    });
+    return 0;
+  }
+
+  #connect(): void {
+    const { hub, cluster } = this.#access.identity;
+    if (hub === undefined) return;
+    clearTimeout(this.#retry);
+    if (this.#state === 'offline') this.#show('connecting', null);
+    this.#socket = new HubSocket(hub, this.#access, this.#prefix, {
+      handleLogin: () => {
+        this.#useLink(() => (this.#link = this.#keeper.connectHub({ cluster })));
+        this.#linkedAt = performance.now();
+      },
+      handleBytes: (bytes) => {
+        this.#useLink(() => {
+          this.#link?.receive(bytes);
+          if (this.#link?.state === 'syncing' || this.#link?.state === 'synced')
+            this.#show('connected', null);
+        });
+      },
+      handleEnd: this.#handleEnd.bind(this),
+    });
+  }
+
+  #useLink(use: () => unknown): void {
+    try {
+      use();
+    } catch (thrown) {
+      this.#handleEnd({ kind: 'unreachable', problem: problemOf(thrown, 'network') });
+    }
+    this.#wake();
+  }
+
+  #handleEnd({ kind, problem }: Ending): void {
+    const wasConnected = this.#state === 'connected';
+    if (performance.now() - this.#linkedAt > STABLE_MS) this.#failures = 0;
+    this.#disconnect();
+    // A token that expires on an open link is no refusal yet, because the next token may be good.
+    const isRefused = kind === 'forbidden' || (kind === 'unauthorized' && !wasConnected);
+    this.#show(isRefused ? kind : 'connecting', problem);
+    const limit = kind === 'forbidden' ? RETRY_MS.forbidden : RETRY_MS.max;
+    const pause = Math.min(limit, RETRY_MS.first * 2 ** this.#failures++);
+    // The random part keeps the devices of a restarted hub from returning all at once.
+    this.#retry = setTimeout(this.#connect.bind(this), pause * (0.5 + Math.random() / 2));
+  }
+
+  #disconnect(): void {
+    clearTimeout(this.#retry);
+    this.#socket?.close();
+    this.#link?.close();
+    this.#socket = this.#link = undefined;
+    this.#linkedAt = Infinity;
+  }
+
+  #show(state: ConnectionState, problem: Problem | null): void {
+    this.#state = state;
+    this.#problem = problem;
+    this.#wake();
+  }
+}

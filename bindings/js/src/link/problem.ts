@@ -1,0 +1,27 @@
+// Errors as plain data, so that they can travel between a worker and tabs.
+import { type ErrorCode, SynclineError } from '../core/errors.js';
+
+export interface Problem {
+  readonly code: ErrorCode;
+  readonly message: string;
+}
+
+export function messageOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message || thrown.name : String(thrown);
+}
+
+/** Describes what was thrown. Errors of other origins get the code `otherwise`. */
+export function problemOf(thrown: unknown, otherwise: ErrorCode): Problem {
+  return { code: thrown instanceof SynclineError ? thrown.code : otherwise, message: messageOf(thrown) };
+}
+
+export function errorOf({ code, message }: Problem): SynclineError {
+  return new SynclineError(code, message);
+}
+
+/** Reports an exception of the application's callback like an uncaught one, without unwinding our caller. */
+export function reportUncaught(thrown: unknown): void {
+  queueMicrotask(() => {
+    throw thrown;
+  });
+}

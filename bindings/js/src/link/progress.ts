@@ -1,0 +1,102 @@
+// How far this tab's changes in one keyspace have come. Changes are numbered from 1 in the order of writing.
+import type { SynclineError } from '../core/errors.js';
+import type { Change } from '../data/index.js';
+import { Deferred } from './deferred.js';
+
+/** One change. Each keystroke makes one, so it has no promise until the application asks for it. */
+class NumberedChange implements Change {
+  readonly #progress: Progress;
+  readonly #number: number;
+
+  constructor(progress: Progress, number: number) {
+    this.#progress = progress;
+    this.#number = number;
+  }
+
+  saved(): Promise<void> {
+    return this.#progress.whenSaved(this.#number);
+  }
+
+  synced(): Promise<void> {
+    return this.#progress.whenSynced(this.#number);
+  }
+}
+
+export class Progress {
+  readonly #askHub: () => Promise<void>;
+  #written = 0;
+  #saved = 0;
+  #synced = 0;
+  #waits: { number: number; done: Deferred }[] = [];
+  #obstacle: SynclineError | undefined;
+  readonly #losses: { after: number; last: number; error: SynclineError }[] = [];
+
+  /** `askHub` resolves when a hub has all that is saved at the time of the call. */
+  constructor(askHub: () => Promise<void>) {
+    this.#askHub = askHub;
+  }
+
+  get written(): number {
+    return this.#written;
+  }
+
+  get unsaved(): number {
+    return this.#written - this.#saved;
+  }
+
+  /** Counts a change. An update that wrote nothing stands for the change before it, unless that was lost. */
+  noteWritten(changed: boolean): Change {
+    if (changed) return new NumberedChange(this, ++this.#written);
+    return new NumberedChange(this, this.#lossOf(this.#written) ? 0 : this.#written);
+  }
+
+  /** Notes that all changes up to this one are on disk. */
+  noteSaved(number: number): void {
+    if (number <= this.#saved) return;
+    this.#saved = number;
+    for (const wait of this.#waits) if (wait.number <= number) wait.done.resolve();
+    this.#waits = this.#waits.filter((wait) => wait.number > number);
+  }
+
+  /** Notes that a hub has all saved changes. */
+  noteSynced(): void {
+    this.#synced = this.#saved;
+  }
+
+  /** Notes that all changes are gone that haven't reached this stage. */
+  noteLost(unless: 'saved' | 'synced', error: SynclineError): void {
+    this.#losses.push({ after: unless === 'saved' ? this.#saved : this.#synced, last: this.#written, error });
+    this.#rejectWaits(error);
+    this.#saved = this.#written;
+  }
+
+  /** Rejects waits for unsaved changes with this error, until a call without one. */
+  setObstacle(error: SynclineError | undefined): void {
+    this.#obstacle = error;
+    if (error) this.#rejectWaits(error);
+  }
+
+  whenSaved(number: number): Promise<void> {
+    const error = this.#lossOf(number) ?? (number > this.#saved ? this.#obstacle : undefined);
+    if (error) return Promise.reject(error);
+    if (number <= this.#saved) return Promise.resolve();
+    const done = new Deferred();
+    this.#waits.push({ number, done });
+    return done.promise;
+  }
+
+  async whenSynced(number: number): Promise<void> {
+    await this.whenSaved(number);
+    if (number <= this.#synced) return;
+    await this.#askHub();
+    this.#synced = Math.max(this.#synced, number);
+  }
+
+  #lossOf(number: number): SynclineError | undefined {
+    return this.#losses.find((loss) => number > loss.after && number <= loss.last)?.error;
+  }
+
+  #rejectWaits(error: SynclineError): void {
+    for (const wait of this.#waits.splice(0)) wait.done.reject(error);
+  }
+}

@@ -1,0 +1,6 @@
+// What the package exports both in browsers and in Node, beside open() and erase().
+export * from '../data/index.js';
+export * from '../linked/index.js';
+export type { Database, LogoutOptions } from './database.js';
+export type { OpenOptions, TokenSource } from './options.js';
+export type { ConnectionState, Loss, Status, StorageState } from './status.js';

@@ -1,0 +1,106 @@
+// A database whose application edits the keeper's replica directly: in Node, and in memory.
+import type { ReplicaRef } from '../core/replica.js';
+import type { Keeper } from '../core/replication.js';
+import { Deferred } from './deferred.js';
+import { Gate, type Journal, type Outbox } from './gate.js';
+import type { HubAccess } from './hub-socket.js';
+import { errorOf, type Problem } from './problem.js';
+import { Uplink } from './uplink.js';
+import type { Backend, Workspace } from './workspace.js';
+
+export interface OwnJournal extends Journal {
+  /** Waits for a running write, and releases the journal. With `erase`, removes it first. */
+  close(erase: boolean): Promise<void>;
+}
+
+/** The journal of a database in memory. */
+export const NO_JOURNAL: OwnJournal = { write: () => Promise.resolve(), close: () => Promise.resolve() };
+
+export class SingleReplica implements Backend {
+  readonly #keeper: Keeper;
+  readonly #journal: OwnJournal;
+  readonly #workspace: Workspace;
+  readonly #gate: Gate;
+  readonly #uplink: Uplink;
+  readonly #questions = new Set<Deferred>();
+  #stopped: Promise<void> | undefined;
+
+  constructor(keeper: Keeper, journal: OwnJournal, access: HubAccess, workspace: Workspace) {
+    this.#keeper = keeper;
+    this.#journal = journal;
+    this.#workspace = workspace;
+    this.#gate = new Gate(keeper, journal, {
+      collect: this.#collect.bind(this),
+      handleFull: (problem) => {
+        workspace.setStorage(problem ? 'full' : 'ok', problem);
+      },
+      handleFailure: this.#handleFailure.bind(this),
+    });
+    this.#uplink = new Uplink(keeper, access, this.wake.bind(this));
+    workspace.setStorage(journal === NO_JOURNAL ? 'memory' : 'ok');
+    workspace.board.setPersistent(journal !== NO_JOURNAL);
+    workspace.handleReport(this.#uplink.report());
+    this.wake();
+  }
+
+  get replica(): ReplicaRef {
+    return this.#keeper.replica;
+  }
+
+  load(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  wake(): void {
+    this.#gate.wake();
+  }
+
+  async askHub(keyspace?: string): Promise<void> {
+    const done = new Deferred();
+    this.#questions.add(done);
+    this.#uplink.askHub(this, keyspace, (problem) => {
+      if (problem) done.reject(errorOf(problem));
+      else done.resolve();
+    });
+    await done.promise.finally(() => this.#questions.delete(done));
+  }
+
+  setOnline(online: boolean): void {
+    // The caller may be inside update() or a watcher, where the link must not be closed.
+    queueMicrotask(() => {
+      if (!this.#stopped) this.#uplink.setOnline(online);
+    });
+  }
+
+  async countUnsynced(): Promise<number> {
+    await Promise.resolve();
+    return this.#workspace.board.status.unsynced;
+  }
+
+  stop(erase: boolean): Promise<void> {
+    if (this.#stopped) return this.#stopped;
+    this.#gate.stop();
+    this.#uplink.setOnline(false);
+    for (const question of this.#questions) question.reject(this.#workspace.ending);
+    if (!this.replica.core.failure) this.#keeper.close();
+    return (this.#stopped = this.#journal.close(erase));
+  }
+
+  #collect(outbox: Outbox): number {
+    const open = [...this.#workspace.keyspaces.values()];
+    this.replica.core.deliver();
+    for (const { keyspace } of open) keyspace.tend();
+    const dueIn = this.#uplink.collect(outbox);
+    for (const { progress } of open) outbox.push(progress.noteSaved.bind(progress, progress.written));
+    const report = this.#uplink.report();
+    outbox.push(this.#workspace.handleReport.bind(this.#workspace, report));
+    this.#uplink.collectAnswers(outbox, report);
+    return dueIn;
+  }
+
+  // After a failed sync, nobody knows what the file holds. Only opening it again tells.
+  #handleFailure(problem: Problem): void {
+    this.#workspace.end('failed', problem);
+    this.stop(false).catch(() => undefined); // close() reports it.
+  }
+}

@@ -1,0 +1,150 @@
+// Reads and writes the journal's file. Each database and user has a folder.
+import { createHash } from 'node:crypto';
+import { type FileHandle, mkdir, open, rename, rm, rmdir } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+
+import { SynclineError } from '../core/errors.js';
+import type { JournalEntry } from '../core/replication.js';
+import { storageKey } from '../link/options.js';
+import { messageOf } from '../link/problem.js';
+import type { OwnJournal } from '../link/single-replica.js';
+import { HEADER_BYTES, headerOf, type JournalFile } from './file-format.js';
+import { codeOf, lockFolder, type Unlock } from './file-lock.js';
+
+const JOURNAL = 'journal';
+const DRAFT = 'journal.new';
+// The module has 32-bit addresses, and needs room for the data beside the journal.
+const BYTES_MAX = 2 ** 30;
+
+/** Returns the folder of a database. The hash tells names apart on file systems that ignore case. */
+export function folderOf(name: string, user: string | undefined, directory = 'syncline-data'): string {
+  const hash = createHash('sha256').update(storageKey(name, user)).digest('hex').slice(0, 32);
+  return resolve(directory, `${name.replace(/[^\w-]/g, '_').slice(0, 40)}-${hash}`);
+}
+
+function storageError(thrown: unknown, folder: string): SynclineError {
+  if (thrown instanceof SynclineError) return thrown;
+  const isFull = ['ENOSPC', 'EDQUOT', 'EFBIG'].includes(codeOf(thrown) ?? '');
+  const what = isFull ? `there is no room for the data in ${folder}` : `the data in ${folder} can't be used`;
+  return new SynclineError(isFull ? 'disk_full' : 'storage', `${what}: ${messageOf(thrown)}`, {
+    cause: thrown,
+  });
+}
+
+async function syncFolder(folder: string): Promise<void> {
+  if (process.platform === 'win32') return; // Windows can't sync a folder.
+  const handle = await open(folder, 'r');
+  await handle.sync().finally(() => handle.close());
+}
+
+async function makeFolder(folder: string): Promise<void> {
+  const first = await mkdir(folder, { recursive: true, mode: 0o700 });
+  if (first === undefined) return;
+  for (let made = folder; made.length >= first.length; made = dirname(made)) await syncFolder(dirname(made));
+}
+
+async function writeAt(file: FileHandle, bytes: Uint8Array, position: number): Promise<void> {
+  for (let done = 0; done < bytes.length;)
+    done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten;
+}
+
+export class FileJournal implements OwnJournal {
+  readonly #folder: string;
+  readonly #unlock: Unlock;
+  #file: FileHandle | undefined;
+  #inode = 0n;
+  #size = 0;
+  #lastWrite: Promise<unknown> = Promise.resolve();
+
+  private constructor(folder: string, unlock: Unlock) {
+    this.#folder = folder;
+    this.#unlock = unlock;
+  }
+
+  /** Creates and locks the folder. Throws `locked`, `disk_full` or `storage`. */
+  static async open(folder: string): Promise<FileJournal> {
+    try {
+      await makeFolder(folder);
+      return new FileJournal(folder, await lockFolder(folder));
+    } catch (thrown) {
+      throw storageError(thrown, folder);
+    }
+  }
+
+  /** Returns the file, or undefined if there is none yet. Call it once, before the first write. */
+  async read(): Promise<JournalFile | undefined> {
+    try {
+      await rm(join(this.#folder, DRAFT), { force: true });
+      const file = await this.#openFile();
+      if (this.#size > BYTES_MAX)
+        throw new SynclineError('too_large', `the journal in ${this.#folder} exceeds 1 GiB: use the daemon`);
+      // A killed process may have written entries without syncing them. Peers must not see these before (I4).
+      await file.datasync();
+      return { bytes: await file.readFile(), inode: this.#inode };
+    } catch (thrown) {
+      if (codeOf(thrown) === 'ENOENT') return undefined;
+      throw storageError(thrown, this.#folder);
+    }
+  }
+
+  write({ bytes, replaces }: JournalEntry): Promise<void> {
+    const written = this.#file && !replaces ? this.#append(this.#file, bytes) : this.#replace(bytes);
+    this.#lastWrite = written.catch(() => undefined);
+    return written.catch((thrown: unknown) => {
+      throw storageError(thrown, this.#folder);
+    });
+  }
+
+  async close(erase: boolean): Promise<void> {
+    try {
+      await this.#lastWrite;
+      await this.#file?.close();
+      if (!erase) return;
+      for (const name of [JOURNAL, DRAFT]) await rm(join(this.#folder, name), { force: true });
+      await syncFolder(this.#folder);
+    } catch (thrown) {
+      throw storageError(thrown, this.#folder);
+    } finally {
+      await this.#unlock();
+      // This fails if another process has opened the database meanwhile, and then the folder must stay.
+      if (erase) await rmdir(this.#folder).catch(() => undefined);
+    }
+  }
+
+  async #openFile(): Promise<FileHandle> {
+    const file = (this.#file = await open(join(this.#folder, JOURNAL), 'r+'));
+    const { ino, size } = await file.stat({ bigint: true });
+    [this.#inode, this.#size] = [ino, Number(size)];
+    await syncFolder(this.#folder);
+    return file;
+  }
+
+  // A failed write leaves a torn entry. The next attempt writes the same bytes over it.
+  async #append(file: FileHandle, bytes: Uint8Array): Promise<void> {
+    await writeAt(file, bytes, this.#size);
+    await file.datasync();
+    // The header only ever names bytes that are on disk, so it needs no sync of its own.
+    await writeAt(file, headerOf(this.#size + bytes.length, this.#inode), 0);
+    this.#size += bytes.length;
+  }
+
+  async #replace(bytes: Uint8Array): Promise<void> {
+    const path = join(this.#folder, DRAFT);
+    const draft = await open(path, 'w', 0o600);
+    try {
+      await writeAt(
+        draft,
+        headerOf(HEADER_BYTES + bytes.length, (await draft.stat({ bigint: true })).ino),
+        0,
+      );
+      await writeAt(draft, bytes, HEADER_BYTES);
+      await draft.datasync();
+      await this.#file?.close(); // Windows doesn't replace an open file.
+      await rename(path, join(this.#folder, JOURNAL));
+    } finally {
+      await draft.close();
+      await rm(path, { force: true });
+    }
+    await this.#openFile();
+  }
+}

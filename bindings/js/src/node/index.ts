@@ -1,0 +1,68 @@
+// The package's entry for Node: one replica, with its journal in a file.
+import { readFile } from 'node:fs/promises';
+
+import WebSocket from 'ws';
+
+import { compile, instantiate, moduleUrl } from '../core/load.js';
+import { Keeper } from '../core/replication.js';
+import { Database } from '../link/database.js';
+import type { Socket } from '../link/hub-socket.js';
+import { identityOf, type OpenOptions, tokenFetcher } from '../link/options.js';
+import { NO_JOURNAL, SingleReplica } from '../link/single-replica.js';
+import { Workspace } from '../link/workspace.js';
+import { FileJournal, folderOf } from './file-journal.js';
+import { loadJournalFile } from './file-format.js';
+
+export * from '../link/public.js';
+
+let compiled: WebAssembly.Module | undefined;
+
+async function loadModule(url: string | URL | undefined): Promise<WebAssembly.Module> {
+  if (url !== undefined) return compile(await readFile(url));
+  return (compiled ??= await compile(await readFile(moduleUrl())));
+}
+
+/**
+ * Opens a user's database, and creates it if it is new. Doesn't wait for the hub. A database with a hub keeps the
+ * process running until it is closed or offline.
+ *
+ * Rejects with `locked` if the database is open already, in any process. Also rejects with `invalid_argument`,
+ * `damaged` (see the option `recover`), `unsupported` for data of a newer package, `disk_full` or `storage`.
+ */
+export async function open(name: string, options: OpenOptions = {}): Promise<Database> {
+  const folder = folderOf(name, options.user, options.directory);
+  const identity = identityOf(options);
+  const access = {
+    identity,
+    fetchToken: tokenFetcher(options),
+    dial: (url: string, protocol: string) => new WebSocket(url, protocol) as Socket,
+  };
+  const core = await instantiate(await loadModule(options.wasmUrl));
+  const journal = options.storage === 'memory' ? undefined : await FileJournal.open(folder);
+  try {
+    const file = await journal?.read();
+    const { keeper, hasLoss } = file
+      ? loadJournalFile(core, file, options.recover ?? false)
+      : { keeper: Keeper.open(core, []), hasLoss: false };
+    const workspace = new Workspace();
+    if (hasLoss) workspace.board.setLost('damaged');
+    const backend = new SingleReplica(keeper, journal ?? NO_JOURNAL, access, workspace);
+    backend.setOnline(options.online ?? true);
+    return new Database(name, options.user, workspace, backend);
+  } catch (thrown) {
+    await journal?.close(false);
+    throw thrown;
+  }
+}
+
+/**
+ * Removes a user's data without opening it, and without a warning about unsynced changes. Prefer
+ * `Database.logout()`. Rejects with `locked` if the database is open.
+ */
+export async function erase(
+  name: string,
+  options: Pick<OpenOptions, 'user' | 'directory'> = {},
+): Promise<void> {
+  const journal = await FileJournal.open(folderOf(name, options.user, options.directory));
+  await journal.close(true);
+}

@@ -1,0 +1,148 @@
+// The connection to the real daemon. Browsers use the same code in their worker.
+import assert from 'node:assert/strict';
+import { copyFileSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { folderOf } from '../../dist/node/file-journal.js';
+import { open } from '../../dist/node/index.js';
+import { scratchFolder } from '../browser/harness/programs.mjs';
+import { startSite } from '../browser/harness/site.mjs';
+import { until } from '../browser/harness/until.mjs';
+import { checkGolden } from '../golden/content.mjs';
+
+const POLICY = 'user:* * write\nuser:banned * none';
+let site;
+before(async () => (site = await startSite({ policy: POLICY })));
+after(() => site?.stop());
+
+async function connect(t, user, name, options = {}) {
+  const token = () => site.hub.token(user);
+  const db = await open('shop', { user, token, hub: site.url, directory: scratchFolder(), ...options });
+  t.after(() => db.close());
+  return [db, await db.keyspace(name)];
+}
+
+test('changes travel both ways, and wait while the database is offline', async (t) => {
+  const [db, ada] = await connect(t, 'ada', 'both');
+  const [, bob] = await connect(t, 'bob', 'both', { storage: 'memory' });
+  await bob.counter('n').add(1).synced();
+  await until(() => ada.get('n'), 1);
+
+  db.setOnline(false);
+  const change = ada.counter('n').add(10);
+  await change.saved();
+  assert.deepEqual([db.status.connection, db.status.unsynced], ['offline', 1]);
+  db.setOnline(true);
+  await change.synced();
+  assert.deepEqual([db.status.connection, db.status.unsynced], ['connected', 0]);
+  assert.equal(await site.hub.value('both', 'n'), 11);
+  await until(() => bob.digest(), ada.digest());
+});
+
+test('the database reconnects to a restarted hub', async (t) => {
+  const [db, shop] = await connect(t, 'ada', 'restart');
+  await shop.counter('n').add(1).synced();
+  await site.hub.stop();
+  await until(() => [db.status.connection, db.status.error?.code], ['connecting', 'network']);
+  const change = shop.counter('n').add(10);
+  await site.hub.start();
+  await change.synced();
+  assert.equal(await site.hub.value('restart', 'n'), 11);
+  assert.equal(db.status.error, null);
+});
+
+test('an expired token costs no offline work, even across a restart', async (t) => {
+  const directory = scratchFolder();
+  const [db, shop] = await connect(t, 'ada', 'expired', {
+    directory,
+    token: site.hub.token('ada', { seconds: -1 }),
+  });
+  await until(() => db.status.connection, 'unauthorized');
+  assert.match(db.status.error.message, /expired/);
+  const waiting = assert.rejects(shop.counter('n').add(1).synced(), { code: 'closed' });
+  await db.close();
+  await waiting;
+
+  const [again] = await connect(t, 'ada', 'another', { directory });
+  assert.equal(again.status.unsynced, 1);
+  await again.synced();
+  assert.equal(await site.hub.value('expired', 'n'), 1);
+});
+
+test('the database outlasts a login that is down while its token expires', async (t) => {
+  let login = () => site.hub.token('ada', { seconds: 1 });
+  const [db, shop] = await connect(t, 'ada', 'down', { token: () => login() });
+  await until(() => db.status.connection, 'connected');
+  login = () => Promise.reject(new Error('the login is down'));
+  await until(() => db.status.error?.message.includes('the login is down'));
+  const change = shop.counter('n').add(1);
+  login = () => site.hub.token('ada');
+  await change.synced();
+  assert.equal(await site.hub.value('down', 'n'), 1);
+});
+
+test('each kind of refusal has its state and its reason', async (t) => {
+  const refusals = [
+    ['banned', {}, 'forbidden', /the hub ended the connection/],
+    ['ada', { token: 'not a token' }, 'unauthorized', /the hub ended the connection/],
+    ['ada', { token: site.hub.token('bob') }, 'unauthorized', /belongs to "user:bob"/],
+    ['ada', { cluster: 'other' }, 'forbidden', /cluster is "default"/],
+    ['ada', { token: () => undefined }, 'connecting', /returned undefined/],
+  ];
+  for (const [user, options, connection, reason] of refusals) {
+    const [db, shop] = await connect(t, user, 'refusals', options);
+    await shop.counter('n').add(1).saved();
+    assert.match((await until(() => db.status.error)).message, reason);
+    assert.deepEqual([db.status.connection, db.status.unsynced], [connection, 1]);
+  }
+  assert.equal(await site.hub.value('refusals', 'n'), undefined);
+});
+
+test('work from before the option `cluster` was corrected reaches the hub', async (t) => {
+  const directory = scratchFolder();
+  const [db, shop] = await connect(t, 'ada', 'corrected', { directory, cluster: 'typo' });
+  shop.counter('n').add(1);
+  await db.close();
+  const [again] = await connect(t, 'ada', 'corrected', { directory });
+  await again.synced();
+  assert.equal(await site.hub.value('corrected', 'n'), 1);
+});
+
+for (const access of ['read', 'none'])
+  test(`with the access ${access}, offline work is refused, and leaves when the policy allows it`, async (t) => {
+    const name = `limited-${access}`;
+    const limited = await startSite({
+      policy: `user:bob * write\nuser:ada other write\nuser:ada ${name} ${access}`,
+    });
+    t.after(limited.stop);
+    const [, bob] = await connect(t, 'bob', name, { hub: limited.url, token: limited.hub.token('bob') });
+    await bob.counter('other').add(1).synced();
+    const options = { hub: limited.url, token: () => limited.hub.token('ada'), online: false };
+    const [db, shop] = await connect(t, 'ada', name, options);
+    const change = shop.counter('n').add(1);
+    db.setOnline(true);
+    await until(() => [db.status.refused, db.status.error?.code], [[name], 'denied']);
+    if (access === 'read') {
+      await assert.rejects(change.synced(), { code: 'denied' });
+      assert.throws(() => shop.counter('n').add(1), { code: 'denied' });
+    }
+
+    await limited.hub.stop();
+    limited.hub.setPolicy('user:ada * write');
+    await limited.hub.start();
+    await until(() => [db.status.refused, db.status.unsynced], [[], 0]);
+    await change.synced();
+    assert.equal(await limited.hub.value(name, 'n'), 1);
+  });
+
+test('the golden file of format 1 opens whole, and its offline work reaches the hub', async (t) => {
+  const directory = scratchFolder();
+  const folder = folderOf('shop', 'golden', directory);
+  assert.equal(folder, join(directory, 'shop-02acaebb18678aab5885b800ead662ec'));
+  mkdirSync(folder);
+  copyFileSync(new URL('../golden/file-1.journal', import.meta.url), join(folder, 'journal'));
+  const [db, golden] = await connect(t, 'golden', 'golden', { directory });
+  await db.synced();
+  await checkGolden(golden.toJson(), site.hub);
+});
