@@ -59,6 +59,10 @@ struct Call {
 };
 
 inline Response json_response(const Json& json) { return {.body = json_text(json) + "\n"}; }
+// Asks proxies to pass each event on at once. Otherwise nginx waits until its buffer is full.
+inline Response event_response(std::shared_ptr<Stream> events) {
+  return {.type = "text/event-stream", .headers = {{"X-Accel-Buffering", "no"}}, .stream = std::move(events)};
+}
 Json health_to_json(const FileHealth& health);
 inline std::string digest_text(const Digest& digest) {
   return fmt::format("{:016x}{:016x}", digest.high, digest.low);

@@ -124,9 +124,8 @@ Response get_events(Call& call) {
   EventStream::Options options{call.request.parameter("prefix").value_or(""), cursor,
                                daemon.gate.watch(call.caller)};
   options.takes_edits = call.has("edits");
-  return {.type = "text/event-stream",
-          .stream = std::make_shared<EventStream>(
-              daemon.replica, daemon.journals.open(call.required("keyspace")), std::move(options))};
+  return event_response(std::make_shared<EventStream>(
+      daemon.replica, daemon.journals.open(call.required("keyspace")), std::move(options)));
 }
 
 }  // namespace syncline::service
