@@ -15,6 +15,9 @@ using Table = std::vector<std::vector<std::string>>;  // The first row is the he
 inline std::string printable(std::string text) {
   std::replace_if(
       text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; }, '?');
+  // Terminals also obey U+0080 to U+009F.
+  for (std::size_t at = 0; at + 1 < text.size(); ++at)
+    if (text[at] == '\xc2' && (text[at + 1] & 0xe0) == 0x80) text.replace(at, 2, 1, '?');
   return text;
 }
 
