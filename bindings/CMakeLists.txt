@@ -12,6 +12,7 @@ add_library(syncline_c SHARED
   object.h
   options.cc
   options.h
+  querying.cc
   reading.cc
   replica.cc
   step.h
@@ -20,7 +21,7 @@ add_library(syncline_c SHARED
 add_library(syncline::c ALIAS syncline_c)
 target_sources(syncline_c PUBLIC FILE_SET HEADERS FILES syncline.h)
 target_compile_definitions(syncline_c PRIVATE SYNCLINE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(syncline_c PRIVATE syncline::net syncline_dep::fmt nlohmann_json::nlohmann_json)
+target_link_libraries(syncline_c PRIVATE syncline::net syncline::query syncline_dep::fmt nlohmann_json::nlohmann_json)
 syncline_private_flags(syncline_c)
 syncline_compile_together(syncline_c)
 

@@ -16,6 +16,11 @@ struct sl_keyspace {
   syncline::Keyspace keyspace;
 };
 
+struct sl_subscription {
+  std::shared_ptr<void> source{};  // The tables of a live query, which stay open for it.
+  syncline::Subscription subscription;
+};
+
 struct sl_lease {
   syncline::Lease lease;
 };

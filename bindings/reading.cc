@@ -10,10 +10,6 @@
 using namespace syncline;
 using namespace syncline::bindings;
 
-struct sl_subscription {
-  Subscription subscription;
-};
-
 namespace {
 
 Json batch_to_json(const EventBatch& batch) {
@@ -131,7 +127,7 @@ sl_code sl_watch(sl_keyspace* keyspace, sl_text prefix, sl_text since, sl_watche
     const auto read_nothing = [](Reader&) {};
     auto watch = since.size == 0 ? unwrap(keyspace).read_and_watch(view(prefix), read_nothing, watcher)
                                  : unwrap(keyspace).watch(view(prefix), version_from_text(since), watcher);
-    out = new sl_subscription{take(std::move(watch))};
+    out = new sl_subscription{.subscription = take(std::move(watch))};
   });
 }
 
@@ -145,7 +141,7 @@ sl_code sl_watch_drop(sl_keyspace* keyspace, sl_watcher notify, void* context,
       notify(context, {json.data(), json.size()});
     });
     take(unwrap(keyspace).read([](Reader&) {}));  // Reports a keyspace that is closed or dropped already.
-    out = new sl_subscription{std::move(watch)};
+    out = new sl_subscription{.subscription = std::move(watch)};
   });
 }
 

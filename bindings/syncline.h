@@ -53,6 +53,7 @@ typedef struct sl_replica sl_replica;            // Free it with sl_close().
 typedef struct sl_keyspace sl_keyspace;          // Free it with sl_keyspace_free().
 typedef struct sl_update sl_update;              // It lives as long as one call of an sl_writer.
 typedef struct sl_subscription sl_subscription;  // Free it with sl_unwatch().
+typedef struct sl_tables sl_tables;              // Free it with sl_tables_close().
 typedef struct sl_lease sl_lease;                // Free it with sl_release().
 typedef struct sl_node sl_node;                  // Free it with sl_node_stop().
 typedef struct sl_link sl_link;                  // Free it with sl_disconnect().
@@ -86,7 +87,7 @@ void sl_free(sl_bytes bytes);
 // Opens a replica. `options` is empty, or a JSON object such as {"path":"app.db"}; docs/c.md lists all
 // options. Without a path, the data is in memory. Fails with sl_storage if the file is in use.
 sl_code sl_open(sl_text options, sl_replica** replica);
-// Frees the handle. The replica closes as soon as its nodes and links are freed, too.
+// Frees the handle. The replica closes as soon as its nodes, links and tables are freed, too.
 void sl_close(sl_replica* replica);
 // Copies the replica to a new file while other threads read and write.
 sl_code sl_backup(sl_replica* replica, sl_text path);
@@ -245,6 +246,30 @@ sl_code sl_watch_drop(sl_keyspace* keyspace, sl_watcher notify, void* context,
                       sl_subscription** subscription);
 // Ends the watch. If the watcher is running on another thread, waits for it.
 void sl_unwatch(sl_subscription* subscription);
+
+// ---- queries; see docs/queries.md ----
+// `sql` is one read-only statement. `parameters` is empty, a JSON array with a value for each `?`, or an
+// object with a value for each `:name`. The `options` of a query are empty, or a JSON object. There, "name"
+// chooses a named query instead of `sql`, and "keyspace" limits the query to the rows of one keyspace.
+
+// Opens the tables of a JSON declaration, and returns before they are built. `name` has 1 to 64 letters,
+// digits or `_`. `options` is empty, or a JSON object with limits; docs/c.md lists them.
+sl_code sl_tables_open(sl_replica* replica, sl_text name, sl_text declaration, sl_text options,
+                       sl_tables** tables);
+// Frees the handle. The tables close as soon as their live queries are freed, too.
+void sl_tables_close(sl_tables* tables);
+// Waits until the tables are built. Fails with sl_timeout.
+sl_code sl_tables_wait(sl_tables* tables, uint32_t timeout_ms);
+// Runs a query that sees all earlier writes, and returns {"columns":[...],"rows":[[...]]}. Fails with
+// sl_timeout or sl_too_large if it exceeds a limit, and with sl_limit while the tables are being built.
+sl_code sl_query(sl_tables* tables, sl_text sql, sl_text parameters, sl_text options, sl_bytes* json);
+// Returns the plan of a query as plain text, with a line for each step. Fails like sl_query().
+sl_code sl_query_explain(sl_tables* tables, sl_text sql, sl_text parameters, sl_text options, sl_bytes* plan);
+// Calls `notify` with the result of sl_query() before it returns. Then calls it on the tables' thread with
+// each change of the result; docs/c.md shows the format. If a later run fails, the last call has "error" and
+// "detail". Fails like sl_query(), and with sl_limit if there are too many live queries.
+sl_code sl_query_watch(sl_tables* tables, sl_text sql, sl_text parameters, sl_text options, sl_watcher notify,
+                       void* context, sl_subscription** subscription);
 
 // ---- agreed keyspaces and leases; see docs/agreed.md ----
 

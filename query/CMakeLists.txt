@@ -18,6 +18,7 @@ syncline_library(query UMBRELLA
     declaration.cc
     guard.cc
     guard.h
+    json.h
     live_query.h
     narrow_databases.h
     pace.h

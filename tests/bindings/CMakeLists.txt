@@ -1,7 +1,7 @@
 # These tests see only syncline.h and the shared library.
 find_package(nlohmann_json 3.11 REQUIRED CONFIG)
 syncline_test(bindings_test
-  SOURCES c_replica.h data_test.cc documents_test.cc misuse_test.cc sequences_test.cc syncing_test.cc
+  SOURCES c_replica.h data_test.cc documents_test.cc misuse_test.cc queries_test.cc sequences_test.cc syncing_test.cc
   LINKS syncline::c nlohmann_json::nlohmann_json)
 
 add_test(NAME c_exports_test
@@ -19,6 +19,7 @@ function(c_example target source)
 endfunction()
 c_example(c_example shop.c)
 c_example(c_document_example order.c)
+c_example(c_query_example query.c)
 # With PASS_REGULAR_EXPRESSION, CTest ignores the exit status. So a failure must show in the output.
 set(telling_status sh -c [["$0" "$@" || echo "it ended with status $?"]])
 add_test(NAME c_example_test COMMAND ${telling_status} $<TARGET_FILE:c_example>)
@@ -27,6 +28,9 @@ set_tests_properties(c_example_test PROPERTIES
 add_test(NAME c_document_example_test COMMAND ${telling_status} $<TARGET_FILE:c_document_example>)
 set_tests_properties(c_document_example_test PROPERTIES
   TIMEOUT 60 PASS_REGULAR_EXPRESSION [[^{"lines":."tea","jam".,"status":"open"}.$]])
+add_test(NAME c_query_example_test COMMAND ${telling_status} $<TARGET_FILE:c_query_example>)
+set_tests_properties(c_query_example_test PROPERTIES
+  TIMEOUT 60 PASS_REGULAR_EXPRESSION [[^{"columns":."key".,"rows":.."order/7"..}.$]])
 
 find_package(Python3 3.10 COMPONENTS Interpreter)
 if(Python3_FOUND)
