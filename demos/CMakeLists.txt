@@ -77,7 +77,8 @@ syncline_demo(readme_example SOURCES readme_example.cc LINKS syncline::net)
 syncline_demo(transport_example SOURCES transport_example.cc LINKS syncline::store)
 
 # Stories about the data types. Each program checks the story that it tells.
-foreach(story analytics cart feed)
+foreach(story analytics cart feed kitchen)
   syncline_demo(${story} LINKS syncline::store
     SOURCES stories/meeting.cc stories/meeting.h stories/${story}.cc)
 endforeach()
+target_link_libraries(kitchen PRIVATE syncline::query)
