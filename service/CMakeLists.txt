@@ -20,7 +20,7 @@ target_link_libraries(syncline_http PUBLIC syncline::crdt
 
 set(dashboard_files "")
 foreach(file IN ITEMS index.html dashboard.css dashboard.js
-                      cluster_view.js daemon.js data_view.js document_editor.js document_tree.js page.js)
+                      cluster_view.js daemon.js data_view.js document_editor.js document_tree.js page.js query_view.js)
   file(READ dashboard/${file} content)
   string(APPEND dashboard_files "      {\"${file}\", R\"file(${content})file\"},\n")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS dashboard/${file})
@@ -35,6 +35,7 @@ add_library(syncline_service STATIC
   api/lent_leases.cc api/lent_leases.h
   api/metrics.cc
   api/operating.cc
+  api/queries.cc
   api/reads.cc api/reads.h
   api/reports.cc
   api/router.cc api/router.h
@@ -67,12 +68,16 @@ add_library(syncline_service STATIC
   events/journal_entry.cc events/journal_entry.h
   events/journals.cc events/journals.h
   events/listeners.cc events/listeners.h
+  queries/allowances.cc queries/allowances.h
+  queries/catalog.cc queries/catalog.h
+  queries/result_streams.cc queries/result_streams.h
+  queries/turns.cc queries/turns.h
   status/census.cc status/census.h
   status/passes.cc status/passes.h
   status/voters.cc status/voters.h
   status/findings.cc status/findings.h)
 target_link_libraries(syncline_service
-  PUBLIC syncline_http syncline::net syncline_dep::absl syncline_dep::fmt nlohmann_json::nlohmann_json
+  PUBLIC syncline_http syncline::net syncline::query syncline_dep::absl syncline_dep::fmt nlohmann_json::nlohmann_json
   PRIVATE syncline_dep::xxhash)
 
 add_executable(syncline_program
@@ -81,6 +86,7 @@ add_executable(syncline_program
   cli/commands.cc cli/commands.h
   cli/data_commands.cc
   cli/document_commands.cc
+  cli/event_parser.h
   cli/hold.cc
   cli/import.cc
   cli/import_file.h
@@ -89,6 +95,8 @@ add_executable(syncline_program
   cli/manual.cc
   cli/operator_commands.cc
   cli/output.h
+  cli/query.cc
+  cli/result_text.cc cli/result_text.h
   cli/serve.cc
   cli/status.cc
   cli/updates.cc cli/updates.h
@@ -96,7 +104,7 @@ add_executable(syncline_program
   main.cc)
 set_target_properties(syncline_program PROPERTIES OUTPUT_NAME syncline)
 target_compile_definitions(syncline_program PRIVATE SYNCLINE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(syncline_program PRIVATE syncline_service syncline_dep::curl)
+target_link_libraries(syncline_program PRIVATE syncline_service syncline_dep::curl syncline_dep::utf8proc)
 add_dependencies(libraries syncline_program)
 
 foreach(target IN ITEMS syncline_http syncline_service syncline_program)

@@ -61,6 +61,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   Daemon& daemon = impl->daemon;
   if (const auto read = daemon.gate.reload(); !read) return tl::unexpected(read.error());
   daemon.log_for_gate(daemon.gate.warnings());
+  if (const auto opened = daemon.catalog.open(); !opened) return tl::unexpected(opened.error());
   auto server = HttpServer::open(*server_options);
   if (!server) return tl::unexpected(server.error());
   daemon.server = std::move(*server);

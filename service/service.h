@@ -2,11 +2,14 @@
 // resources. `syncline serve` is this class around a replica in a file.
 #pragma once
 
+#include <chrono>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "net/node.h"
+#include "query/declaration.h"
 
 namespace syncline::service {
 
@@ -22,12 +25,15 @@ struct ServiceOptions {
   // Takes tokens over plain HTTP, because a proxy on this machine ends TLS. `http` must be a loopback
   // address.
   bool behind_proxy = false;
+  // The tables for queries, by their names. A name has letters, digits, `-` and `_`, but no `_` in front.
+  std::map<std::string, Declaration> tables{};
+  std::chrono::milliseconds query_time_max = std::chrono::seconds(1);  // How long one query may run.
 };
 
 class Service {
  public:
   // Starts a node and an HTTP server. `replica` must outlive the service, and its notices go to the service.
-  // Fails like Node::start().
+  // Fails like Node::start() and Tables::open().
   static Result<std::unique_ptr<Service>> start(Replica& replica, ServiceOptions options);
   // Stops both. Waits for calls that wait for peers, until their timeouts.
   ~Service();

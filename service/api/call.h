@@ -77,6 +77,9 @@ Operations write_document(Call& call);
 // reads.cc
 Response get_data(Call& call);
 Response get_events(Call& call);
+// queries.cc
+Response post_query(Call& call);
+Response get_tables(Call& call);
 // writes.cc
 Operations write_key(Call& call);
 Operations post_update(Call& call);

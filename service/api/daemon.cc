@@ -42,6 +42,7 @@ void Daemon::tick() {
   quotas.forget_unused(replica.now().monotonic);
   journals.tick();
   census.tick(*node);
+  catalog.tick();
   static_cast<void>(check_ready());  // Notes the first sync, even if no caller asks.
   // If all workers are busy, the next tick tries again.
   if (const auto now = replica.now().monotonic; leases.has_expired(now))
@@ -103,6 +104,8 @@ void Daemon::stop() {
   journals.tick();
   waiting_workers.stop();
   key_workers.stop();
+  query_turns.stop();
+  catalog.stop();
   leases.abandon();
   node->stop();
 }

@@ -8,6 +8,9 @@
 #include "service/api/workers.h"
 #include "service/events/journals.h"
 #include "service/http/server.h"
+#include "service/queries/allowances.h"
+#include "service/queries/catalog.h"
+#include "service/queries/turns.h"
 #include "service/service.h"
 #include "service/status/findings.h"
 
@@ -40,6 +43,8 @@ struct Daemon {
   Census census;
   RecentNotices notices;
   LentLeases leases;
+  TableCatalog catalog{replica, options};
+  QueryAllowances query_allowances;
   std::atomic<bool> is_joining;  // The store is new, and wasn't equal to a peer's yet.
   std::optional<Node> node;
   std::unique_ptr<HttpServer> server;  // Its streams use the parts above.
@@ -50,6 +55,7 @@ struct Daemon {
   SmallWrites small_writes;
   Workers waiting_workers{256, 256};
   Workers key_workers{256, 256};
+  QueryTurns query_turns;
 };
 
 }  // namespace syncline::service

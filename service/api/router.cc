@@ -20,7 +20,7 @@ enum class Needs {
 };
 
 // How a handler waits, which decides about its thread.
-enum class Waits { never, for_lock, for_commit, for_disk, for_long, for_key };
+enum class Waits { never, for_lock, for_commit, for_disk, for_long, for_key, for_query };
 
 // Larger writes go to the few workers for the disk, because their parsed bodies take much memory.
 constexpr std::size_t small_write_bytes = 16 * 1'024;
@@ -69,6 +69,8 @@ constexpr Route routes[] = {
     write_route("DELETE", "/v1/data", write_key, of_key_writes),
     write_route("POST", "/v1/update", post_update, "keyspace once confirm timeout seed"),
     {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from edits"},
+    {"POST", "/v1/query", Needs::name, Waits::for_query, post_query, "tables keyspace live explain"},
+    {"GET", "/v1/tables", Needs::name, Waits::never, get_tables},
     {"POST", "/v1/hold", Needs::write, Waits::for_key, post_hold, "keyspace key value ttl timeout lease"},
     {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},
     {"GET", "/v1/peer", Needs::nothing, Waits::never, get_peer},  // The token comes over the WebSocket.
@@ -97,6 +99,7 @@ constexpr Route routes[] = {
     {"GET", "/document_editor.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/document_tree.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/page.js", Needs::nothing, Waits::never, get_script},
+    {"GET", "/query_view.js", Needs::nothing, Waits::never, get_script},
 };
 
 std::string methods_of(std::string_view path) {
@@ -168,6 +171,12 @@ Workers& workers_for(Daemon& daemon, Waits waits) {
   if (waits == Waits::for_lock) return daemon.read_workers;
   if (waits == Waits::for_disk) return daemon.disk_workers;
   return waits == Waits::for_key ? daemon.key_workers : daemon.waiting_workers;
+}
+
+bool run_in_turn(const Call& call, std::function<void()> query) {
+  const Request& request = call.request;
+  std::string source = request.parameter("tables").value_or("") + request.parameter("keyspace").value_or("");
+  return call.daemon.query_turns.run(call.caller.proof.name, std::move(source), std::move(query));
 }
 
 Response response_to(const Refusal& refusal, const Request& request) {
@@ -250,8 +259,9 @@ void dispatch(const Route& route, Call call, Reply reply) {
   Daemon& daemon = call.daemon;
   const auto job = std::make_shared<std::pair<Call, Reply>>(std::move(call), std::move(reply));
   const auto alone = [&route, job] { job->second(answer(route, job->first)); };
-  if (waits == Waits::for_commit ? daemon.small_writes.run(small_write(route, job))
-                                 : workers_for(daemon, waits).run(alone))
+  if (waits == Waits::for_commit  ? daemon.small_writes.run(small_write(route, job))
+      : waits == Waits::for_query ? run_in_turn(job->first, alone)
+                                  : workers_for(daemon, waits).run(alone))
     return;
   const Request& request = job->first.request;
   job->second(for_browsers(response_to({Errc::limit, "too many requests are waiting: try again"}, request),
@@ -267,7 +277,7 @@ std::variant<Response, BodyHandler> route(Daemon& daemon, const Request& request
     if (request.method == "OPTIONS") return for_browsers({}, daemon.gate, request);
     const Route& found = route_of(request);
     Caller caller = authorise(daemon.gate, request, found.needs);
-    if (found.needs != Needs::write && request.has_body)
+    if (found.needs != Needs::write && found.handle != post_query && request.has_body)
       throw invalid("this request takes no body: put its parameters into the query");
     return BodyHandler([&daemon, &found, caller = std::move(caller)](Request whole, Reply reply) {
       dispatch(found, {daemon, caller, std::move(whole)}, std::move(reply));

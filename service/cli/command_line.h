@@ -54,6 +54,10 @@ class CommandLine {
   std::string option(std::string_view name, std::string otherwise = {}) const;
   // Returns the values of an option that may come several times, or with commas between.
   std::vector<std::string> list(std::string_view name) const;
+  // Like list(), but for values that may contain commas.
+  std::vector<std::string> values(std::string_view name) const {
+    return has(name) ? options_.at(name) : std::vector<std::string>();
+  }
 
  private:
   void read_words(std::span<const std::string> words);

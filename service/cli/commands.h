@@ -35,6 +35,8 @@ int run_doc_patch(const CommandLine& line);
 int run_doc_list(const CommandLine& line);
 // watch.cc
 int run_watch(const CommandLine& line);
+// query.cc
+int run_query(const CommandLine& line);
 // hold.cc
 int run_hold(const CommandLine& line);
 // status.cc

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "net/peers/address.h"
+#include "net/saved_text.h"
 #include "net/web/web_address.h"
 #include "service/access/gate.h"
 #include "service/cli/output.h"
@@ -92,6 +93,27 @@ NodeOptions node_options_of(const CommandLine& line) {
   return node;
 }
 
+// Reads the files of --tables. The name of a file, up to its first dot, names its tables.
+std::map<std::string, Declaration> declarations_of(const CommandLine& line) {
+  std::map<std::string, Declaration> declarations;
+  for (const std::string& file : line.list("tables")) {
+    std::string name = std::filesystem::path(file).filename();
+    name.resize(std::min(name.find('.'), name.size()));
+    const auto text = decode_saved_json(or_refuse(read_saved("the declaration of tables", file)));
+    auto declaration = text ? Declaration::from_json(*text) : tl::unexpected(text.error());
+    if (!declaration) throw Refusal(declaration.error().code, file + ": " + declaration.error().detail);
+    if (!declarations.emplace(name, *std::move(declaration)).second)
+      throw invalid(fmt::format("two files of --tables declare the tables \"{}\": rename {}", name, file));
+  }
+  return declarations;
+}
+
+milliseconds query_time_of(const CommandLine& line) {
+  const milliseconds time = parse_duration("--query-timeout", line.option("query-timeout", "1s"));
+  if (time.count() > 0 && time <= std::chrono::minutes(5)) return time;
+  throw invalid("--query-timeout takes 1ms to 5m, not " + line.option("query-timeout"));
+}
+
 Replica open_replica(const CommandLine& line, const std::string& folder) {
   std::uint32_t mebibytes = 0;
   if (!absl::SimpleAtoi(line.option("memory-mib", "256"), &mebibytes) || mebibytes < 8)
@@ -132,7 +154,9 @@ int run_serve(const CommandLine& line) {
                                .key = line.option("http-key"),
                                .origins = line.list("allow-origin"),
                                .folder = line.option("data", default_folder),
-                               .behind_proxy = line.has("behind-proxy")};
+                               .behind_proxy = line.has("behind-proxy"),
+                               .tables = declarations_of(line),
+                               .query_time_max = query_time_of(line)};
   // The replica's lock also keeps a second daemon away from the socket in this folder.
   Replica replica = open_replica(line, options.folder);
   const auto service = start_service(replica, options);

@@ -14,9 +14,9 @@
 namespace syncline::service {
 namespace {
 
-std::string read_standard_input() {
+std::string read_standard_input(const std::string& what) {
   if (::isatty(STDIN_FILENO) != 0)
-    fmt::print(stderr, "syncline: reading JSON from the terminal; Ctrl-D ends it\n");
+    fmt::print(stderr, "syncline: reading {} from the terminal; Ctrl-D ends it\n", what);
   std::string bytes;
   std::array<char, 16'384> part{};
   while (const std::size_t size = std::fread(part.data(), 1, part.size(), stdin)) {
@@ -30,8 +30,12 @@ std::string read_standard_input() {
 
 }  // namespace
 
+std::string read_input(const std::string& what, const std::string& file) {
+  return file == "-" ? read_standard_input(what) : or_refuse(read_saved("the " + what, file));
+}
+
 Json read_json_input(const std::string& file) {
-  const std::string bytes = file == "-" ? read_standard_input() : or_refuse(read_saved("the JSON", file));
+  const std::string bytes = read_input("JSON", file);
   try {
     return parse_exact(or_refuse(decode_saved_json(bytes)));
   } catch (const Refusal& refusal) {

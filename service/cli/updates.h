@@ -7,6 +7,8 @@
 
 namespace syncline::service {
 
+// Returns the bytes of a file, or of standard input for "-". `what` is a word like "JSON". Throws a Refusal.
+std::string read_input(const std::string& what, const std::string& file);
 // Returns the JSON in a file, or on standard input if `file` is "-". Takes each encoding that
 // decode_saved_json() takes, and keeps the digits of numbers. Throws a Refusal that names the file.
 Json read_json_input(const std::string& file = "-");

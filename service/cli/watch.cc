@@ -3,13 +3,12 @@
 #include <cstdio>
 #include <thread>
 
+#include "service/cli/event_parser.h"
 #include "service/cli/output.h"
-#include "service/data/exact_json.h"
 
 namespace syncline::service {
 namespace {
 
-constexpr milliseconds silence_max{15'000};  // Three heartbeats.
 constexpr milliseconds first_pause{20}, longest_pause{2'000};
 
 void run_for_event(const std::string& command, const Json& event) {
@@ -31,29 +30,6 @@ void print_event(const CommandLine& line, const Json& event) {
   show(line, event, text);
   if (std::fflush(stdout) != 0) throw Refusal(Errc::storage, "the output can't be written");
 }
-
-// Collects the events of one connection, line by line.
-class EventParser {
- public:
-  // Calls `take` for each event that is complete: its data, with "event" and "cursor".
-  void feed(std::string_view bytes, absl::FunctionRef<void(const Json&)> take) {
-    for (const char byte : bytes) {
-      if (byte != '\n') {
-        line_ += byte;
-        continue;
-      }
-      if (line_.empty()) take(std::exchange(event_, {}));
-      if (line_.starts_with("event: ")) event_["event"] = line_.substr(7);
-      if (line_.starts_with("id: ")) event_["cursor"] = line_.substr(4);
-      if (line_.starts_with("data: ")) event_.update(parse_exact(line_.substr(6)));
-      line_.clear();
-    }
-  }
-
- private:
-  std::string line_;
-  Json event_;
-};
 
 }  // namespace
 

@@ -4,7 +4,8 @@ export async function ask(path, options = {}) {
   const headers = sessionStorage.token ? { Authorization: `Bearer ${sessionStorage.token}` } : {};
   const response = await fetch(path, { signal: AbortSignal.timeout(10_000), ...options, headers: { ...headers, ...options.headers } });
   if (response.ok) return response;
-  throw Object.assign(new Error((await response.json()).detail), { status: response.status });
+  const {error, detail} = await response.json();
+  throw Object.assign(new Error(detail), {status: response.status, word: error});
 }
 
 // Keeps each number that JavaScript would change as raw JSON, which JSON.stringify() prints with all its digits.

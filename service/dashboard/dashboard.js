@@ -4,9 +4,11 @@ import { showCluster } from './cluster_view.js';
 import { askJson, pause } from './daemon.js';
 import { Browser } from './data_view.js';
 import { $, chosenPlace, dataLink, element, fill } from './page.js';
+import {QueryView} from './query_view.js';
 
 let firstKeyspace = ''; // The data view shows it if the URL names none.
 let browser = null;
+const queryView = new QueryView();
 
 // A screen reader only hears when the verdict changes, because the numbers change every second.
 function showSummary(sentence, verdict) {
@@ -22,6 +24,7 @@ async function refreshStatus() {
     fill($('node'), `${status.cluster} · ${status.address || 'device'}`);
     fill($('keyspaces'), status.keyspaces.map(({ name }) => element('option', { value: name })));
     showCluster(status, notices);
+    if (chosenPlace().view === 'query') await queryView.offer(status.keyspaces.map(({name}) => name));
     firstKeyspace ||= status.keyspaces[0]?.name ?? '';
     $('login').hidden = true;
   } catch (error) {
@@ -40,6 +43,7 @@ function showView() {
     link.setAttribute('aria-current', view === place.view ? 'page' : 'false');
     $(`${view}-view`).hidden = view !== place.view || !$('login').hidden;
   }
+  if ($('query-view').hidden) queryView.stop();
   if ($('data-view').hidden || !browser?.covers(place)) {
     browser?.close();
     browser = null;
@@ -56,7 +60,10 @@ function showView() {
 
 // ---- what people do ----
 
-window.onhashchange = showView;
+window.onhashchange = () => {
+  showView();
+  if (chosenPlace().view === 'query') refreshStatus();
+};
 $('first-page').onclick = () => { location.hash = browser.pageLink(false); };
 $('next-page').onclick = () => { location.hash = browser.pageLink(true); };
 $('choice').onsubmit = (event) => {

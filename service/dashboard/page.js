@@ -55,10 +55,13 @@ export function preview(value) {
 
 // ---- links ----
 
-// The fragment of the URL says what the page shows: #cluster, or #data?keyspace=shop&key=cart/42.
+// The fragment of the URL says what the page shows: #cluster, #query, or #data?keyspace=shop&key=cart/42.
 export function chosenPlace() {
   const [view, query] = location.hash.slice(1).split(/\?(.*)/s);
-  return { ...Object.fromEntries(new URLSearchParams(query)), view: view === 'data' ? 'data' : 'cluster' };
+  return {
+    ...Object.fromEntries(new URLSearchParams(query)),
+    view: ['data', 'query'].includes(view) ? view : 'cluster'
+  };
 }
 
 export function dataLink({ keyspace, prefix, after, key }) {

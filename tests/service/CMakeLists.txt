@@ -20,7 +20,7 @@ function(program_test name script)
   syncline_python_test(${name} ${script} ${ARGN})
 endfunction()
 
-foreach(subject IN ITEMS access cli commits documents events exact_writes fresh http import json metrics rights seeds sequences)
+foreach(subject IN ITEMS access cli commits documents events exact_writes fresh http import json metrics queries rights seeds sequences)
   program_test(service_${subject}_test ${subject}_test.py)
 endforeach()
 program_test(service_login_test login_test.py)

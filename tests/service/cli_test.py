@@ -244,6 +244,7 @@ class Surroundings(Case):
         for words, completed in [
             ("--data a doct", "doctor"),
             ("status --wa", "--wait-equal"),
+            ("query sales --li", "--live"),
             ("doc p", "put patch"),
             ("doc put --ba", "--base"),
         ]:

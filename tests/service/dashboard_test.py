@@ -9,6 +9,7 @@ import shutil
 import signal
 import subprocess
 import unittest
+from pathlib import Path
 
 from harness import BUILD, PATIENCE, Case, Daemon, eventually, needs, read_line
 
@@ -88,6 +89,26 @@ class Dashboard(Case):
             if each.is_displayed()
         ]
         self.assertTrue(names and all(names), names)
+
+    def test_a_query_shows_a_live_result_as_text(self):
+        Path("sales.json").write_text('{"keyspaces":"shop","tables":{"orders":{"prefix":"order/","columns":["item"]}}}')
+        daemon = Daemon(self, "a", "--tables", "sales.json", "--query-timeout", "50s")
+        daemon.update({"document": "order/1", "put": {"item": "tea"}})
+        self.browser.get(daemon.url + "/#query")
+        self.wait_for("#schema", r"orders\(keyspace, key, item\)")
+        self.tab_to_and_enter("Run")
+        self.wait_for("#rows", "order/1 tea")
+        daemon.update({"document": "order/2", "put": {"item": "<b>jam</b>"}}, {"erase": "order/1"})
+        self.wait_for("#rows", "^key item order/2 <b>jam</b>$")
+        self.find("#source").send_keys("keyspace")
+        self.wait_for("#schema", r"keys\(")
+        self.find("#run").click()
+        self.wait_for("#rows", "order/2 document")
+        self.check_that_all_can_read("query")
+        self.find("#explain").click()
+        self.wait_for("#rows", "SCAN")
+        self.find("#sql").send_keys(" nonsense", webdriver.Keys.CONTROL, webdriver.Keys.ENTER)
+        self.wait_for("#query-error", "line 1.*nonsense")
 
     def test_an_operator_sees_who_lacks_what(self):
         a, b = self.pair()

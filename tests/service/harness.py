@@ -162,7 +162,7 @@ class Case(unittest.TestCase):
         b.cli("status", "--wait-equal", "50s")
         return a, b
 
-    def secured_daemon(self, policy, names):
+    def secured_daemon(self, policy, names, *more):
         """Returns a daemon with this policy, and a token for each name."""
 
         def keys(*words):
@@ -173,7 +173,7 @@ class Case(unittest.TestCase):
         Path("tokens.txt").write_text("".join(keys("token", name) for name in names))
         Path("policy.txt").write_text(policy)
         options = "--authority authority.pem --certificate localhost.pem --key localhost.key"
-        daemon = Daemon(self, "a", *options.split(), "--tokens", "tokens.txt", "--policy", "policy.txt")
+        daemon = Daemon(self, "a", *options.split(), "--tokens", "tokens.txt", "--policy", "policy.txt", *more)
         return daemon, {name: re.search(r"syncline_\w{64}", Path(f"{name}.token").read_text())[0] for name in names}
 
     def assertRefused(self, answer, status, error):
