@@ -28,6 +28,7 @@ struct ServiceOptions {
   // The tables for queries, by their names. A name has letters, digits, `-` and `_`, but no `_` in front.
   std::map<std::string, Declaration> tables{};
   std::chrono::milliseconds query_time_max = std::chrono::seconds(1);  // How long one query may run.
+  bool sql_for_users = false;  // Otherwise users who have logged in may only run named queries.
 };
 
 class Service {

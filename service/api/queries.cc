@@ -1,6 +1,7 @@
 // Handles the requests for queries, and decides what a caller may ask.
 #include <algorithm>
 
+#include "net/login/users.h"
 #include "service/api/call.h"
 #include "service/queries/result_streams.h"
 
@@ -46,6 +47,12 @@ void check_may_read(const Caller& caller, const std::string& keyspace) {
   if (!caller.may(Access::read, keyspace))
     throw Refusal(Errc::denied,
                   fmt::format("the policy doesn't let '{}' read \"{}\"", caller.proof.name, keyspace));
+}
+
+// Anyone may be able to sign up as a user, and the time limit can't stop a single slow function of SQL.
+void check_may_send_sql(const Call& call) {
+  if (call.daemon.options.sql_for_users || !call.caller.proof.name.starts_with(user_prefix)) return;
+  throw Refusal(Errc::denied, "users may only run named queries, unless the daemon has --sql-for-users");
 }
 
 // Keyspaces that don't exist yet count, too. Otherwise the answer would tell whether one exists.
@@ -141,6 +148,7 @@ Json declaration_to_json(const Declaration& declaration) {
 Response post_query(Call& call) {
   if (call.has("live") && call.has("explain")) throw invalid("a query takes either live or explain");
   Query query = query_in(call.request);
+  if (!query.sql.empty()) check_may_send_sql(call);
   const TableCatalog::Handle handle = tables_for(call, query);
   Tables& tables = handle->value();
   if (call.has("explain"))

@@ -9,7 +9,7 @@ std::span<const Command> all_commands() {
       {"serve", "", "Run a daemon with a replica, HTTP and a dashboard",
        "data cluster http listen advertise join attach keyspaces memory-mib secret authority certificate key "
        "token-file tokens policy http-certificate http-key allow-origin behind-proxy jwt-keys jwt-issuer "
-       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout",
+       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout sql-for-users",
        run_serve},
       {"status", "", "Show which peer lacks what", "wait-equal ready prefix" + asks, run_status},
       {"doctor", "", "Say what is wrong, and what to do", asks, run_doctor},
@@ -89,6 +89,7 @@ std::span<const Option> all_options() {
       {"proxy", "URL", "Reach the URLs of --attach through this HTTP proxy"},
       {"tables", "FILE,...", "Keep tables for queries; sales.json declares the tables named sales"},
       {"query-timeout", "DURATION", "How long one query may run (default 1s)"},
+      {"sql-for-users", "", "Let users with a JWT send SQL, and not only named queries"},
       {"wait-equal", "DURATION", "Wait so long for all peers to be equal, like 10s"},
       {"ready", "", "Only ask whether the daemon can serve, as a health check"},
       {"prefix", "TEXT", "Show only the keyspaces that begin so"},

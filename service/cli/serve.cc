@@ -156,7 +156,8 @@ int run_serve(const CommandLine& line) {
                                .folder = line.option("data", default_folder),
                                .behind_proxy = line.has("behind-proxy"),
                                .tables = declarations_of(line),
-                               .query_time_max = query_time_of(line)};
+                               .query_time_max = query_time_of(line),
+                               .sql_for_users = line.has("sql-for-users")};
   // The replica's lock also keeps a second daemon away from the socket in this folder.
   Replica replica = open_replica(line, options.folder);
   const auto service = start_service(replica, options);

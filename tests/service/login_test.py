@@ -156,6 +156,18 @@ class OverHttp(LoginCase):
     def status(self, hub, token):
         return hub.ask("GET", "/v1/status", token=token).status
 
+    def test_users_run_only_named_queries_unless_the_daemon_lets_them_send_sql(self):
+        tables = {"orders": {"columns": ["item"]}}
+        declaration = {"keyspaces": "shop", "tables": tables, "queries": {"all": "SELECT item FROM orders"}}
+        Path("sales.json").write_text(json.dumps(declaration))
+        asks = [({"name": "all"}, "sales"), ({"sql": "SELECT 1"}, "sales"), ({"sql": "SELECT 1"}, "shop")]
+        for options, statuses in [((), [200, 403, 403]), (("--sql-for-users",), [200, 200, 200])]:
+            hub, token = self.hub("--tables", "sales.json", "--query-timeout", "50s", *options), self.token()
+            hub.update({"document": "7", "put": {"item": "tea"}}, token=token)
+            answers = [hub.ask("POST", "/v1/query", body, token=token, tables=name) for body, name in asks]
+            self.assertEqual([answer.status for answer in answers], statuses)
+            hub.stop()
+
     def test_each_algorithm_works_only_if_it_is_configured(self):
         signers = [("rsa", kind + bits) for kind in ("RS", "PS") for bits in ("256", "384", "512")]
         signers += [("first", "ES256"), ("p384", "ES384"), ("p521", "ES512")]
