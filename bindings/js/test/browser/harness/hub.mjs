@@ -1,5 +1,5 @@
 // The real daemon on loopback, with a login that signs JWTs.
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { generateKeyPairSync, sign } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -44,6 +44,10 @@ export async function startHub({ policy = 'user:* * write', origins = [] } = {})
     async value(keyspace, key) {
       return (await hub.get(`/v1/data?${new URLSearchParams({ keyspace, key })}`)).value;
     },
+
+    /** Runs a command of the daemon as its operator, and returns what it printed. */
+    command: (...words) =>
+      execFileSync(daemonProgram(), ['--data', 'data', ...words], { cwd: folder, encoding: 'utf8' }),
 
     async start() {
       const flags =
