@@ -65,6 +65,9 @@ if(SYNCLINE_ROCKSDB_LIBRARY AND SYNCLINE_ROCKSDB_INCLUDE)
   target_link_libraries(busy_bench PRIVATE "${SYNCLINE_ROCKSDB_LIBRARY}")
 endif()
 
+syncline_bench(query_bench SOURCES data.h query_bench.cc record.h
+  LINKS syncline::query syncline_dep::fmt syncline_dep::sqlite)
+
 syncline_bench(huge_bench SOURCES data.h huge_bench.cc record.h LINKS syncline::store syncline_dep::fmt)
 
 syncline_bench(hub_bench SOURCES hub_bench.cc links.h record.h LINKS syncline::net syncline_dep::fmt syncline_dep::uv)
