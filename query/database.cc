@@ -13,6 +13,8 @@ using CopyState = TableCopy::State;
 
 // After a run, a live query rests this many times as long.
 constexpr int rest_factor = 9;
+// After live queries have run for so long, the worker first looks at other databases and newer writes.
+constexpr Moment round_max = std::chrono::milliseconds(50);
 // Stale keys need fewer steps than this, unless a writer is faster than the tables.
 constexpr int updating_steps_max = 300;
 
@@ -151,7 +153,8 @@ Result<Rows> Database::run_live(Watched& watched) {
   const Moment begin = context_->worker.now();
   Result<Rows> rows = copy_->guard().run_live(watched.live->view(), watched.pages);
   const Moment end = context_->worker.now();
-  watched.rests_until = end + rest_factor * (end - begin);
+  watched.took = end - begin;
+  watched.rests_until = end + rest_factor * watched.took;
   watched.is_stale = !rows;
   return rows;
 }
@@ -199,6 +202,7 @@ Moment Database::work() {
   for (const auto& watched : watched_)
     if (watched->live->has_begun() && (!next || (watched->is_stale && watched->rests_until <= now)))
       due.push_back(watched);
+  order_for_fairness(due);
   turn.unlock();
   if (!next) {
     if (next.error().code != Errc::closed)
@@ -207,9 +211,28 @@ Moment Database::work() {
       if (!context_->stops) watched->live->deliver(tl::unexpected(next.error()));
     return never;
   }
-  for (const auto& watched : due) refresh(watched);
+  Moment began = now;
+  for (const auto& watched : due) {
+    refresh(watched);
+    if (watched == due.front()) {
+      began = context_->worker.now();
+    } else if (context_->worker.now() - began >= round_max) {
+      break;
+    }
+  }
   turn.lock();
   return copy_ && copy_->state() == CopyState::settled ? std::min(*next, first_awake(true)) : *next;
+}
+
+// The one that has waited longest goes first, so that none starves. The quick ones follow, so that many slow
+// ones don't delay them.
+void Database::order_for_fairness(std::vector<std::shared_ptr<Watched>>& due) {
+  if (due.empty()) return;
+  std::iter_swap(due.begin(), std::min_element(due.begin(), due.end(), [](const auto& a, const auto& b) {
+                   return a->rests_until < b->rests_until;
+                 }));
+  std::stable_sort(due.begin() + 1, due.end(),
+                   [](const auto& a, const auto& b) { return a->took < b->took; });
 }
 
 // Other callers get their turns between two live queries.

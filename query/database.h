@@ -22,7 +22,7 @@ class Database final : public Job {
   Database(std::shared_ptr<Context> context, Declaration declaration, Location location);
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;
-  ~Database();
+  ~Database() override;
 
   const Declaration& declaration() const { return declaration_; }
 
@@ -46,6 +46,7 @@ class Database final : public Job {
     bool searches = false;
     bool is_stale = false;
     PageList pages;  // That its last run read.
+    Moment took{0};
     Moment rests_until{0};
   };
 
@@ -59,6 +60,7 @@ class Database final : public Job {
   Result<Rows> run_live(Watched& watched);
   Moment first_awake(bool only_stale) const;
   Result<Moment> step_if_due(Moment now);
+  static void order_for_fairness(std::vector<std::shared_ptr<Watched>>& due);
 
   void refresh(const std::shared_ptr<Watched>& watched);
 

@@ -304,7 +304,8 @@ Declaration Declaration::of_keys(std::string keyspace) {
 
 Declaration Declaration::only(std::string keyspace) const {
   Declaration narrow = *this;
-  narrow.keyspaces_.assign(1, std::move(keyspace));
+  narrow.keyspaces_.clear();
+  narrow.keyspaces_.push_back(std::move(keyspace));
   narrow.keyspace_prefixes_.clear();
   return narrow;
 }

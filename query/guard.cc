@@ -25,6 +25,8 @@ constexpr std::string_view steady_functions =
 constexpr std::string_view date_functions = " date datetime julianday strftime time timediff unixepoch ";
 constexpr std::string_view volatile_functions =
     " current_date current_time current_timestamp random randomblob ";
+// One call of these may take the product of the sizes of its arguments.
+constexpr std::string_view slow_functions = " glob instr json_patch like ltrim replace rtrim snippet trim ";
 
 constexpr std::size_t cached_statements_max = 256;
 constexpr std::size_t cached_sql_bytes_max = std::size_t{256} << 10;
@@ -103,18 +105,24 @@ class Guard::Turn {
       sqlite3_reset(statement_);
       sqlite3_clear_bindings(statement_);
     }
+    if (has_slow_calls_) guard_.check_every(steps_between_checks);
     sqlite3_limit(guard_.connection_.get(), SQLITE_LIMIT_LENGTH, length_);
     guard_.connection_.files().limit_temporary(INT64_MAX);
     guard_.phase_ = Phase::trusted;
   }
 
   // Resets this statement at the end.
-  void use(sqlite3_stmt* statement) { statement_ = statement; }
+  void use(const Prepared& prepared) {
+    statement_ = prepared.statement.get();
+    has_slow_calls_ = prepared.has_slow_calls;
+    if (has_slow_calls_) guard_.check_every(1);
+  }
 
  private:
   Guard& guard_;
   int length_ = 0;
   sqlite3_stmt* statement_ = nullptr;
+  bool has_slow_calls_ = false;
 };
 
 Guard::Guard(SqlConnection& connection, const Declaration& declaration, const TablesOptions& options,
@@ -138,11 +146,15 @@ Guard::Guard(SqlConnection& connection, const Declaration& declaration, const Ta
                                                 second != nullptr ? second : "");
   };
   sqlite3_set_authorizer(db, authorizer, this);
+  check_every(steps_between_checks);
+}
+
+void Guard::check_every(int steps) {
   const auto must_stop = [](void* pointer) -> int {
     const Guard& self = *static_cast<const Guard*>(pointer);
     return self.stops_.load(std::memory_order_relaxed) || (self.phase_ != Phase::trusted && self.is_late());
   };
-  sqlite3_progress_handler(db, steps_between_checks, must_stop, this);
+  sqlite3_progress_handler(connection_.get(), steps, must_stop, this);
 }
 
 Guard::~Guard() {
@@ -177,6 +189,7 @@ int Guard::authorize(int action, std::string_view first, std::string_view second
     const std::string name = " " + folded(second) + " ";
     const auto is_in = [&name](std::string_view list) { return list.find(name) != std::string_view::npos; };
     findings_.is_volatile = findings_.is_volatile || is_in(volatile_functions);
+    findings_.has_slow_calls = findings_.has_slow_calls || is_in(slow_functions);
     findings_.has_dates = findings_.has_dates || is_in(date_functions);
     if (is_in(steady_functions) || is_in(date_functions) || is_in(volatile_functions)) return SQLITE_OK;
     return refuse("a query can't call the function " + std::string(second));
@@ -219,12 +232,13 @@ Result<Guard::Prepared> Guard::prepare(std::string_view sql) {
   const char* rest = nullptr;
   const int code =
       sqlite3_prepare_v3(connection_.get(), text.c_str(), -1, SQLITE_PREPARE_PERSISTENT, &statement, &rest);
-  Prepared made{SqlStatement(statement), {}, false};
+  Prepared made{SqlStatement(statement), {}, false, false};
   if (code != SQLITE_OK) return error(findings_.is_late ? SQLITE_INTERRUPT : code, place_of_error(sql));
   if (statement == nullptr || sqlite3_stmt_readonly(statement) == 0 || sqlite3_column_count(statement) == 0 ||
       sqlite3_stmt_isexplain(statement) != 0)
     return wrong_query(only_select);
   made.shape = shape_of_statement(statement);
+  made.has_slow_calls = findings_.has_slow_calls;
   made.is_volatile =
       findings_.is_volatile || (findings_.has_dates && folded(sql).find("'now'") != std::string::npos);
   if (*rest == '\0') return made;
@@ -293,7 +307,7 @@ Result<Rows> Guard::run(const QueryView& query, bool is_live) {
   if (!found) return tl::unexpected(found.error());
   const Prepared& statement = **found;
   if (is_live && statement.is_volatile) return volatile_query();
-  turn.use(statement.statement.get());
+  turn.use(statement);
   if (auto bound = bind(statement, query, true); !bound) return tl::unexpected(std::move(bound.error()));
   Result<Rows> rows = collect(statement);
   if (rows && is_live && connection_.files().has_read_clock()) return volatile_query();
@@ -326,7 +340,7 @@ Result<std::string> Guard::explain(const QueryView& query) {
   if (!statement) return wrong_query(only_select);
   plan.shape = shape_of_statement(statement->get());
   plan.statement = std::move(*statement);
-  turn.use(plan.statement.get());
+  turn.use(plan);
   const Result<Rows> steps = bind(plan, query, false).and_then([&] { return collect(plan); });
   if (!steps) return tl::unexpected(steps.error());
   // Each row has its id, the id of its parent, an unused column, and the text.

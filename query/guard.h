@@ -58,18 +58,21 @@ class Guard {
   struct Prepared {
     SqlStatement statement;
     QueryShape shape;
-    bool is_volatile = false;  // It uses chance or the current time.
+    bool is_volatile = false;     // It uses chance or the current time.
+    bool has_slow_calls = false;  // The time limit must be checked after each row.
   };
   // What the authorizer has seen.
   struct Findings {
     std::string refusal;
     bool is_volatile = false;
     bool has_dates = false;
+    bool has_slow_calls = false;
     std::size_t selects = 0;
     bool is_late = false;
   };
 
   int authorize(int action, std::string_view first, std::string_view second);
+  void check_every(int steps);
   int refuse(std::string why);
   bool is_late() const { return std::chrono::steady_clock::now() > deadline_; }
 

@@ -15,12 +15,15 @@ namespace syncline::querying {
 class Pace {
  public:
   static constexpr Moment quiet = std::chrono::milliseconds(100);  // After so long without a write.
-  static constexpr Moment patience = std::chrono::seconds(2);      // At the latest.
+  static constexpr Moment patience = std::chrono::seconds(2);  // At the latest, unless writes are in a burst.
+  // With more written keys in the time `quiet`, the tables couldn't keep up, and would only delay the writer.
+  static constexpr std::uint64_t burst_keys = 5'000;
 
-  // Returns `now` if it is time to catch up, and otherwise when to ask again. `writes` is a growing count.
+  // Returns `now` if it is time to catch up, and otherwise when to ask again. `writes` counts the keys.
   Moment due(Moment now, std::uint64_t writes) {
     if (since_ && now < look_at_) return look_at_;
-    if (since_ && (writes == writes_ || now - *since_ >= patience)) return now;
+    const bool is_burst = writes - writes_ > burst_keys;
+    if (since_ && (writes == writes_ || (now - *since_ >= patience && !is_burst))) return now;
     since_ = since_.value_or(now);
     writes_ = writes;
     return look_at_ = now + quiet;

@@ -19,7 +19,7 @@ using LiveDots = std::span<const LiveDotView>;
 
 constexpr std::size_t slice_keys_max = 1'000;
 constexpr std::size_t slice_bytes_max = std::size_t{4} << 20;
-constexpr std::size_t walk_keys_max = 125;  // Their drafts stay in the processor's cache.
+constexpr std::size_t walk_drafts_max = 125;  // They stay in the processor's cache.
 // For a key with more leaves, looking up each column is faster than the walk.
 constexpr std::size_t walked_leaves_max = 256;
 
@@ -245,6 +245,7 @@ RowReader::~RowReader() = default;
 
 RowReader::Slice RowReader::take() {
   bytes_ = scanned_ = 0;
+  if (drafts_.size() > plans_.size()) drafts_ = std::vector<Draft>();  // Only a scan needs so many.
   return std::exchange(slice_, {});
 }
 
@@ -292,10 +293,10 @@ std::optional<std::string> RowReader::walk(Reader& reader, std::string_view pref
   drafted_ = 0;
   std::optional<std::string> next;
   std::size_t first = 0;  // The first draft of the present key.
-  std::size_t keys = 0, leaves = 0, bytes = 0;
+  std::size_t leaves = 0, bytes = 0;
   reader.scan_from(prefix, from, [&](std::string_view leaf, LiveDots live) {
     if (drafted_ == 0 || !leaf.starts_with(drafts_[first].path())) {
-      if (keys++ == walk_keys_max || bytes >= slice_bytes_max) {
+      if (drafted_ >= walk_drafts_max || bytes >= slice_bytes_max) {
         next = key_part(leaf);
         return false;
       }
@@ -309,7 +310,7 @@ std::optional<std::string> RowReader::walk(Reader& reader, std::string_view pref
       next = prefix_end(path);
       return false;
     }
-    if (!live.empty()) bytes += live.front().bytes.size();
+    if (!live.empty()) bytes += live.front().bytes.size() * (drafted_ - first);
     for (std::size_t i = first; i < drafted_; ++i) drafts_[i].see(leaf.substr(path.size()), live);
     return true;
   });

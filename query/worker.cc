@@ -49,7 +49,7 @@ Moment Worker::now() const {
 
 void Worker::schedule(Job& job, std::optional<Moment> due) {
   const std::lock_guard lock(mutex_);
-  const Moment time = due.value_or(last_run_);
+  const Moment time = std::max(due.value_or(last_run_), last_run_);
   if (time == never || (job.slot_ && (*job.slot_)->first <= time)) return;
   if (job.slot_) queue_.erase(*job.slot_);
   job.slot_ = queue_.emplace(time, &job);

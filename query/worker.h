@@ -64,7 +64,7 @@ class Worker {
   mutable std::mutex mutex_;  // Guards everything below. Never take the replica's lock under it.
   std::condition_variable changed_;
   std::multimap<Moment, Job*> queue_;
-  Moment last_run_{0};  // "At once" is this time, so that it doesn't overtake jobs that are overdue.
+  Moment last_run_{0};  // No job becomes due before this time, so none overtakes one that is overdue.
   bool is_running_ = false;
   bool is_stopped_ = false;
 };

@@ -57,7 +57,7 @@ class StaleKeyReader {
 struct StaleSigns {
   std::atomic<bool> has_keys = false;    // take() has something to read, or the replica was closed.
   std::atomic<bool> has_moved = false;   // A cursor is out of date, even if no followed key has changed.
-  std::atomic<std::uint64_t> marks = 0;  // Grows with each write to a followed keyspace.
+  std::atomic<std::uint64_t> marks = 0;  // Counts written keys. Writes to one key in a row may count once.
 };
 
 // One thread at a time may use this, except for signs().

@@ -153,7 +153,7 @@ Result<void> Companions::remove_closed_files(const ReplicaState& state) const {
     std::filesystem::remove(at->path(), error);
     if (error) break;
   }
-  if (!error) return {};
+  if (!error || error == std::errc::no_such_file_or_directory) return {};
   return failure(Errc::storage, "the files of tables beside the store can't be removed: " + error.message());
 }
 

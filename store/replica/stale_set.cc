@@ -39,14 +39,14 @@ StaleKeyspace& StaleSet::keyspace(const std::string& name) {
 // ---- marking ----
 
 void StaleSet::note_leaf(StaleKeyspace& keyspace, std::string_view leaf) {
-  signs_.marks.store(signs_.marks.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
-  if (keyspace.state_ == State::unread || keyspace.state_ == State::outdated) return;
   if (!keyspace.last_.empty() && leaf.starts_with(keyspace.last_)) return;
   if (!follows(leaf)) return note_moved(keyspace);
   const std::string_view path = key_path_of(leaf);
-  if (keyspace.state_ == State::scanning && path >= keyspace.from_) return;
   keyspace.last_ = path;
-  add(keyspace, path);
+  signs_.marks.store(signs_.marks.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+  const bool awaits_scan =
+      keyspace.state_ == State::unread || (keyspace.state_ == State::scanning && path >= keyspace.from_);
+  if (!awaits_scan) add(keyspace, path);
 }
 
 void StaleSet::note_all(StaleKeyspace& keyspace) {
@@ -101,7 +101,7 @@ void StaleSet::clear(StaleKeyspace& keyspace, State state) {
 
 // ---- reading ----
 
-void StaleSet::start(ReplicaState& state, StaleKeys::Cursors cursors) {
+void StaleSet::start(ReplicaState& state, StaleKeys::Cursors&& cursors) {
   queued_.clear();
   moved_.clear();
   keyspaces_.clear();
@@ -138,7 +138,7 @@ Result<StaleKeys::Progress> StaleSet::take(ReplicaState& state, StaleKeyReader& 
     StaleKeyspace& next = *queued_.front();
     const KeyspaceState* const stored = state.engine->find_keyspace(*next.name_);
     if (next.state_ == State::resuming) resume(state, next, stored);
-    if (next.state_ == State::outdated && is_most(state, stored)) return Progress::mostly_void;
+    if (next.state_ == State::outdated && is_most(state, next, stored)) return Progress::mostly_void;
     if (stored == nullptr) {
       copy.begin(*next.name_, true);
       clear(next, State::following);
@@ -178,12 +178,14 @@ void StaleSet::resume(ReplicaState& state, StaleKeyspace& keyspace, const Keyspa
 }
 
 // Returns whether the keyspace is so much of the copy that a new copy is faster than replacing it.
-bool StaleSet::is_most(ReplicaState& state, const KeyspaceState* stored) const {
+bool StaleSet::is_most(ReplicaState& state, const StaleKeyspace& keyspace,
+                       const KeyspaceState* stored) const {
   if (keyspaces_.size() == 1) return true;
-  const std::size_t leaves = stored != nullptr ? state.engine->leaf_count(*stored) : 0;
+  const std::size_t leaves =
+      std::max(keyspace.leaves_, stored != nullptr ? state.engine->leaf_count(*stored) : 0);
   if (leaves < large_keyspace_leaves) return false;
   std::size_t all = 0;
-  for (const auto& [name, keyspace] : keyspaces_)
+  for (const auto& [name, each] : keyspaces_)
     if (const KeyspaceState* const other = state.engine->find_keyspace(name))
       all += state.engine->leaf_count(*other);
   return 4 * leaves >= all;
@@ -223,6 +225,7 @@ Result<bool> StaleSet::read(ReplicaState& state, StaleKeyspace& keyspace, const 
     bytes_ -= key.size();
   }
   keys_ -= keys.size();
+  keyspace.leaves_ = state.engine->leaf_count(stored);
   keyspace.last_.clear();
   keyspace.state_ = from ? State::scanning : State::following;
   keyspace.from_ = from.value_or(std::string());

@@ -34,9 +34,10 @@ class StaleKeyspace {
   State state_ = State::following;
   absl::flat_hash_set<std::string> keys_;  // Their paths.
   std::size_t bytes_ = 0;                  // Of `keys_`.
-  std::string last_;                       // The newest of `keys_`, or empty. A change has many leaves of it.
+  std::string last_;  // The key written last since a read. A change has many leaves of it.
   std::string from_;
   std::unique_ptr<CopyCursor> cursor_;
+  std::size_t leaves_ = 0;  // How many the keyspace had at the last read.
   bool is_queued_ = false;
   bool has_moved_ = false;
 };
@@ -56,7 +57,7 @@ class StaleSet {
   void note_closed() { raise(signs_.has_keys); }
 
   // Like the functions of StaleKeys. The replica must be open.
-  void start(ReplicaState& state, StaleKeys::Cursors cursors);
+  void start(ReplicaState& state, StaleKeys::Cursors&& cursors);
   Result<StaleKeys::Progress> take(ReplicaState& state, StaleKeyReader& copy, bool renews_cursors);
 
  private:
@@ -69,7 +70,7 @@ class StaleSet {
   void clear(StaleKeyspace& keyspace, State state);
 
   void resume(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState* stored);
-  bool is_most(ReplicaState& state, const KeyspaceState* stored) const;
+  bool is_most(ReplicaState& state, const StaleKeyspace& keyspace, const KeyspaceState* stored) const;
   Result<bool> read(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState& stored,
                     StaleKeyReader& copy, std::size_t& room);
   std::optional<CopyCursor> cursor_of(const ReplicaState& state, const KeyspaceState& stored,

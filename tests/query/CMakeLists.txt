@@ -9,5 +9,6 @@ syncline_test(query_test
     live_test.cc
     random_test.cc
     threads_test.cc
-  LINKS syncline::query syncline_dep::sqlite)
+  LINKS syncline::query
+  MAY_SKIP)
 target_compile_definitions(query_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -123,6 +123,20 @@ TEST_F(Columns, AValueAboveTheLimitIsStoredAndOnlyFailsQueriesThatReadIt) {
             "too_large: a value exceeds the limit of 2000 bytes");
 }
 
+TEST_F(Columns, TheTableOfKeysHasEachFileOfThePublicJsonTests) {
+  const std::filesystem::path folder = SYNCLINE_SOURCE_DIR "/../shared/data/json-test-suite";
+  if (!exists(folder)) GTEST_SKIP() << "needs ../shared/data/json-test-suite";
+  Rows expected;
+  for (const auto& [path, json] : files_at(folder / "y_")) {
+    put(shop, path, json);
+    expected.rows.push_back({must(shop.doc(path).json()).value_or("none"), 1});
+  }
+  ASSERT_FALSE(expected.rows.empty());
+  auto tables = Tables::open(replica, "keys", Declaration::of_keys("shop"), patient());
+  EXPECT_EQ(spelled(tables->query("SELECT value, json_valid(value) FROM keys ORDER BY key")),
+            spelled(expected));
+}
+
 std::string some_json(Random& random, int levels) {
   const std::size_t kind = random.below(levels == 0 ? 3 : 7);
   if (kind < 3) return kind == 0 ? std::to_string(random.below(9)) : kind == 1 ? "\"text\"" : "null";
@@ -140,7 +154,11 @@ TEST_F(Columns, EqualWhatTheDocumentReadsAfterConcurrentWrites) {
   std::string columns;
   for (const std::string& pointer : pointers)
     columns.append(columns.empty() ? "" : ",")
-        .append(R"({"name": "c)" + pointer + R"(", "path": ")" + pointer + "\"}");
+        .append(R"({"name": "c)")
+        .append(pointer)
+        .append(R"(", "path": ")")
+        .append(pointer)
+        .append("\"}");
   Tables tables =
       open_tables(replica, R"({"keyspaces": "shop", "tables": {"t": {"columns": [)" + columns + "]}}}");
   Replica peer = open_replica(clock, 2);

@@ -1,4 +1,5 @@
 // A query sees all that a read of the replica sees, however the data changed.
+#include "query/pace.h"
 #include "store/stale_keys.h"
 #include "tests/query/fixture.h"
 #include "tests/store/copies.h"
@@ -38,6 +39,16 @@ TEST_F(Freshness, KeyspacesComeAndGo) {
   put(replica.keyspace("shop/b"), "order/2", R"({"title": "lamp"})");
   EXPECT_EQ(spelled(tables.query(all)), "shop/b order/2");
   EXPECT_EQ(tables.metrics().databases_built, 1U);
+}
+
+TEST_F(Freshness, TheDropOfMostRowsBuildsTheOthersAnew) {
+  put_orders(replica.keyspace("shop/large"), 0, 5'000);
+  put_orders(replica.keyspace("shop/small"), 7, 8);
+  Tables tables = open_tables(replica, orders_in("shop/*"));
+  must(tables.wait_built(10min));
+  must(replica.drop_keyspace("shop/large"));
+  EXPECT_EQ(spelled(tables.query(totals)), "1 7");
+  EXPECT_EQ(tables.metrics().databases_built, 2U);
 }
 
 TEST_F(Freshness, TablesCreateNoKeyspace) {
@@ -199,6 +210,20 @@ TEST_F(Freshness, TablesCatchUpByThemselvesWhenWritesPause) {
   run_due(replica);
   EXPECT_EQ(tables.metrics().keys_read, 3U);
   EXPECT_EQ(replica.deadline(), std::chrono::milliseconds::max());
+}
+
+TEST(Pace, WaitsForAPauseOrForItsPatienceButNeverJoinsABurst) {
+  using querying::Pace;
+  const auto first_due = [](std::uint64_t keys_in_between) {
+    Pace pace;
+    querying::Moment now = 0s;
+    for (std::uint64_t writes = 1; now < 1min && pace.due(now, writes) > now; writes += keys_in_between)
+      now += Pace::quiet;
+    return now;
+  };
+  EXPECT_EQ(first_due(0), Pace::quiet);
+  EXPECT_EQ(first_due(Pace::burst_keys), Pace::patience);
+  EXPECT_EQ(first_due(Pace::burst_keys + 1), 1min);
 }
 
 TEST_F(Freshness, AQueryInsideAnUpdateOrAfterTheReplicaFails) {

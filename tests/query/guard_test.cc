@@ -115,6 +115,12 @@ TEST_F(QueryTrap7, AFunctionGetsNoArgumentAboveTheLimits) {
   EXPECT_THAT(run("SELECT title LIKE ? FROM orders", {std::string(1'025, '%')}), HasSubstr("too complex"));
 }
 
+// SQLite would otherwise look at the clock only after dozens of rows.
+TEST_F(QueryTrap7, TheTimeLimitIsCheckedAfterEachCallThatMayBeSlow) {
+  EXPECT_EQ(run_within({.time_max = 0ms}, "SELECT length(title) FROM orders"), "4");
+  EXPECT_THAT(run_within({.time_max = 0ms}, "SELECT instr(title, 'a') FROM orders"), StartsWith("timeout"));
+}
+
 // Runs each query for the keyspace "shop/mine", and returns all answers and errors.
 std::vector<std::string> answers_beside(const std::string& secret, int secret_orders) {
   const TestClock clock;

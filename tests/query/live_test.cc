@@ -121,9 +121,9 @@ TEST_F(Live, AFailureEndsOnlyItsOwnQuery) {
 }
 
 TEST_F(Live, EachCallerHasALimit) {
-  std::vector<Subscription> held;
+  std::vector<Subscription> held(100);
   const Query query{.sql = "SELECT 1", .caller = "one"};
-  for (int i = 0; i < 100; ++i) held.push_back(must(tables.watch(query, no_matter)));
+  for (Subscription& each : held) each = must(tables.watch(query, no_matter));
   EXPECT_EQ(code_of(tables.watch(query, no_matter)), "limit");
   EXPECT_TRUE(tables.watch({.sql = "SELECT 1", .caller = "another"}, no_matter));
   held.pop_back();
@@ -145,6 +145,27 @@ TEST(LiveRest, LastsNineTimesAsLongAsTheRun) {
   time += 1ms;
   run_due(replica);
   EXPECT_EQ(count.text(), "1");
+}
+
+TEST(LiveRest, SlowLiveQueriesDoNotAllRunBeforeThoseOfAnotherKeyspace) {
+  auto time = 0ms;
+  ReplicaOptions options = hosted();
+  options.clock = [&] { return Time{time, 1h}; };
+  Replica replica = Replica::open(options).value();
+  Tables tables = open_tables(replica, orders_in("shop/*"));
+  std::string calls;
+  std::vector<Subscription> lives;
+  for (const char name : std::string("aaaaab")) {
+    const auto take_long = [&, name](const RowChanges& changes) {
+      if (!changes.is_first) calls += name;
+      time += 1s;
+    };
+    lives.push_back(must(tables.watch({.name = "mine", .keyspace = std::string("shop/") + name}, take_long)));
+  }
+  run_due(replica);
+  for (const char* const name : {"shop/a", "shop/b"}) put_orders(replica.keyspace(name), 0, 1);
+  run_due(replica);
+  EXPECT_EQ(calls, "aabaaa");
 }
 
 TEST_F(Live, AFunctionMayWriteQueryThrowAndEndItself) {

@@ -230,6 +230,24 @@ class RandomRun {
   std::optional<Side> filed_, other_;
 };
 
+TEST(LostLeaves, FailQueriesUntilAPeerHasRepairedThem) {
+  TestClock clock;
+  const auto store = std::make_shared<LosingStore>();
+  ReplicaOptions options = hosted();
+  options.store = store;
+  Replica replica = open_replica(clock, 1, options), peer = open_replica(clock, 2);
+  put_orders(replica.keyspace("shop/a"), 1, 4);
+  peer.keyspace("shop/a");
+  ASSERT_TRUE(Wire(clock, replica, peer).sync());
+  store->lose(leaf_key("order/100002", Type::lww_map, "due"));
+  EXPECT_EQ(code_of(replica.keyspace("shop/a").map("order/100002").find("due")), "damaged");
+  Tables tables = open_tables(replica, two_tables);
+  EXPECT_EQ(code_of(tables.query("SELECT sum(due) FROM orders")), "damaged");
+  EXPECT_EQ(spelled(tables.query({.sql = "SELECT count(*) FROM orders", .keyspace = "shop/b"})), "0");
+  ASSERT_TRUE(Wire(clock, replica, peer).sync());
+  EXPECT_EQ(spelled(tables.query("SELECT sum(due) FROM orders")), "6");
+}
+
 TEST(RandomRuns, EachLiveResultEqualsAFreshQuery) {
   RandomRun::Counts counts;
   for (std::uint64_t seed = 0; seed < depth(2, 12, 400); ++seed) {
