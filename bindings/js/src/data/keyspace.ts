@@ -188,6 +188,11 @@ export class Keyspace<Schema = AnySchema> extends Transaction<Schema> {
     return from.calls.keyspace_writers(from.handle);
   }
 
+  /** @internal For the parts of this package that make their own calls of the module. */
+  get binding(): Binding {
+    return this.#binding;
+  }
+
   /** @internal The address of the module's KeyspaceHandle. */
   get handle(): number {
     return this.#binding.toRead().handle;

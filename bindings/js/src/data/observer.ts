@@ -18,6 +18,7 @@ interface Source {
 /** Follows the changes of one keyspace, for its watchers and its cache of reads. Use it outside of updates. */
 export class Observer {
   readonly #watchers = new Watchers();
+  readonly #taps = new Set<(batch: Batch) => void>();
   #cache = new ReadCache();
   #source!: Source;
   #hasSource = false;
@@ -87,6 +88,16 @@ export class Observer {
     };
   }
 
+  /**
+   * Gives `note` each batch before any watcher gets it, at the latest in newest(). `note` must not call the module.
+   * Returns a function that ends this.
+   */
+  tap(note: (batch: Batch) => void): () => void {
+    this.newest();
+    this.#taps.add(note);
+    return () => void this.#taps.delete(note);
+  }
+
   #wantDetails({ prefix, needsDetails }: Watcher, isWanted: boolean): void {
     const { core, handle } = this.#source;
     core.input().text(prefix); // Also checks the prefix.
@@ -94,6 +105,7 @@ export class Observer {
   }
 
   #note(batch: Batch): void {
+    for (const note of this.#taps) note(batch);
     if (batch.reset) {
       ++this.#resets;
       this.#cache.noteChangeOfAll();

@@ -1,0 +1,151 @@
+// Loads SQLite's own WebAssembly build. Calls go straight to its C functions: the package's wrappers are slower,
+// and cut texts at a zero byte.
+import initialize from '@sqlite.org/sqlite-wasm';
+import { SynclineError } from '../core/errors.js';
+
+type Pointer = number;
+
+/** The functions of https://sqlite.org/c3ref/funclist.html that this package calls. */
+interface Calls {
+  sqlite3_malloc(bytes: number): Pointer;
+  sqlite3_free(memory: Pointer): void;
+  sqlite3_status(counter: number, current: Pointer, highest: Pointer, reset: number): number;
+  sqlite3_open_v2(name: Pointer, db: Pointer, flags: number, vfs: Pointer): number;
+  sqlite3_close_v2(db: Pointer): number;
+  sqlite3_exec(db: Pointer, sql: Pointer, callback: Pointer, argument: Pointer, message: Pointer): number;
+  sqlite3_changes(db: Pointer): number;
+  sqlite3_errmsg(db: Pointer): Pointer;
+  sqlite3_error_offset(db: Pointer): number;
+  sqlite3_limit(db: Pointer, limit: number, value: number): number;
+  sqlite3_drop_modules(db: Pointer, kept: Pointer): number;
+  sqlite3_set_authorizer(db: Pointer, callback: Pointer, argument: Pointer): number;
+  sqlite3_progress_handler(db: Pointer, steps: number, callback: Pointer, argument: Pointer): void;
+  sqlite3_prepare_v2(db: Pointer, sql: Pointer, bytes: number, statement: Pointer, rest: Pointer): number;
+  sqlite3_finalize(statement: Pointer): number;
+  sqlite3_step(statement: Pointer): number;
+  sqlite3_reset(statement: Pointer): number;
+  sqlite3_clear_bindings(statement: Pointer): number;
+  sqlite3_stmt_readonly(statement: Pointer): number;
+  sqlite3_stmt_isexplain(statement: Pointer): number;
+  sqlite3_bind_parameter_count(statement: Pointer): number;
+  sqlite3_bind_parameter_name(statement: Pointer, at: number): Pointer;
+  sqlite3_bind_null(statement: Pointer, at: number): number;
+  sqlite3_bind_int64(statement: Pointer, at: number, value: bigint): number;
+  sqlite3_bind_double(statement: Pointer, at: number, value: number): number;
+  sqlite3_bind_text(statement: Pointer, at: number, value: Pointer, bytes: number, free: Pointer): number;
+  sqlite3_bind_blob(statement: Pointer, at: number, value: Pointer, bytes: number, free: Pointer): number;
+  sqlite3_column_count(statement: Pointer): number;
+  sqlite3_column_name(statement: Pointer, at: number): Pointer;
+  sqlite3_column_type(statement: Pointer, at: number): number;
+  sqlite3_column_int64(statement: Pointer, at: number): bigint;
+  sqlite3_column_double(statement: Pointer, at: number): number;
+  sqlite3_column_blob(statement: Pointer, at: number): Pointer;
+  sqlite3_column_bytes(statement: Pointer, at: number): number;
+}
+
+/** Results of calls, as in sqlite3.h. */
+export const Code = { ok: 0, noMemory: 7, tooBig: 18, row: 100, done: 101 } as const;
+
+// 1970 in the unit of SQLite's clock, the milliseconds of the Julian day.
+const epoch = 210_866_760_000_000n;
+const encoder = new TextEncoder();
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+
+type Library = Awaited<ReturnType<typeof initialize>>;
+
+/** The running module. All tables of a page share it. */
+export class Sqlite {
+  readonly calls: Calls;
+  /** Room for two results of a call, at this address and 4 bytes behind it. */
+  readonly results: Pointer;
+  readonly #wasm: Library['wasm'];
+  #clockReads = 0;
+
+  constructor({ capi, wasm }: Library) {
+    this.#wasm = wasm;
+    this.calls = wasm.exports as Calls;
+    this.results = this.copy(new Uint8Array(8));
+    new capi.sqlite3_vfs(capi.sqlite3_vfs_find(null)).installMethod(
+      'xCurrentTimeInt64',
+      (_: Pointer, time: Pointer) => {
+        this.#clockReads++;
+        this.#view().setBigInt64(time >>> 0, epoch + BigInt(Date.now()), true);
+        return Code.ok;
+      },
+    );
+  }
+
+  /** Grows whenever a statement asks for the current time. */
+  get clockReads(): number {
+    return this.#clockReads;
+  }
+
+  get memoryUsed(): number {
+    this.calls.sqlite3_status(0, this.results, this.results + 4, 0);
+    return this.wordAt(this.results);
+  }
+
+  /** Returns the address of a copy with a zero byte behind it. The caller frees it. */
+  copy(content: string | Uint8Array): Pointer {
+    const bytes = typeof content === 'string' ? encoder.encode(content) : content;
+    const address = this.calls.sqlite3_malloc(bytes.length + 1) >>> 0;
+    if (address === 0)
+      throw new SynclineError('too_large', 'SQLite has no memory left: declare fewer columns');
+    const heap = this.#wasm.heap8u();
+    heap.set(bytes, address);
+    heap[address + bytes.length] = 0;
+    return address;
+  }
+
+  /** Like copy(), but frees the copy after `use`. */
+  withCopy<T>(content: string | Uint8Array, use: (address: Pointer) => T): T {
+    const address = this.copy(content);
+    try {
+      return use(address);
+    } finally {
+      this.calls.sqlite3_free(address);
+    }
+  }
+
+  wordAt(address: Pointer): number {
+    return this.#view().getUint32(address >>> 0, true);
+  }
+
+  bytesAt(address: Pointer, size: number): Uint8Array {
+    return this.#wasm.heap8u().slice(address >>> 0, (address >>> 0) + size);
+  }
+
+  /** Without a size, reads up to the first zero byte. Returns '' for a null pointer. */
+  textAt(address: Pointer, size?: number): string {
+    if (address === 0) return '';
+    const [heap, begin] = [this.#wasm.heap8u(), address >>> 0];
+    return decoder.decode(heap.subarray(begin, size === undefined ? heap.indexOf(0, begin) : begin + size));
+  }
+
+  /** Returns a C pointer to a function that takes `count` words and returns one. It must not throw. */
+  addFunction(count: number, call: (...words: number[]) => number): Pointer {
+    return this.#wasm.installFunction(`i(${'i'.repeat(count)})`, call);
+  }
+
+  removeFunction(address: Pointer): void {
+    this.#wasm.uninstallFunction(address);
+  }
+
+  #view(): DataView {
+    return new DataView(this.#wasm.heap8u().buffer);
+  }
+}
+
+let loading: Promise<Sqlite> | undefined;
+
+/** Loads the module once. After a failure, the next call tries again. */
+export function loadSqlite(): Promise<Sqlite> {
+  loading ??= initialize().then(
+    (library) => new Sqlite(library),
+    (cause: unknown) => {
+      loading = undefined;
+      throw new SynclineError('network', `SQLite's module couldn't be loaded: ${String(cause)}`, { cause });
+    },
+  );
+  return loading;
+}

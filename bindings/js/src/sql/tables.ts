@@ -1,0 +1,209 @@
+import { invalidArgument, SynclineError } from '../core/errors.js';
+import type { Keyspace } from '../data/index.js';
+import type { Database } from '../link/database.js';
+import { type Context, Copy } from './copy.js';
+import { Declared } from './declared.js';
+import { LiveQueries } from './live-queries.js';
+import { LiveQuery } from './live-query.js';
+import { limitsOf, Request, wrongQuery } from './request.js';
+import { loadSqlite } from './sqlite.js';
+import type {
+  Declaration,
+  Query,
+  QueryParameters,
+  QueryShape,
+  RowChanges,
+  Rows,
+  TablesOptions,
+} from './types.js';
+
+/** How many keyspaces keep their own tables for the `keyspace` of a query, while no live query uses them. */
+const idleKeyspacesMax = 64;
+/** A build lets the page run after so many milliseconds. */
+const sliceMs = 16;
+
+/**
+ * The tables of one declaration. They are a copy in memory of this tab.
+ *
+ * A query sees every write that a read of the keyspace would see, and each change whole. It can't run inside an
+ * update. No failure changes anything:
+ *
+ * - `invalid_argument`: the SQL or its parameters are wrong. The message may begin with a line and a column.
+ * - `timeout`: the query ran for longer than `timeMax`.
+ * - `too_large`: it exceeded another limit, which the message names.
+ * - `closed`: the tables or their database are closed.
+ */
+export class Tables {
+  readonly #db: Database;
+  readonly #context: Context;
+  readonly #queries: ReadonlyMap<string, string>;
+  readonly #live = new LiveQueries(sliceMs, () => this.#prepare());
+  readonly #all: Copy;
+  /** The copies with the rows of one keyspace. The one that was used last comes last. */
+  readonly #narrow = new Map<string, Copy>();
+  /** The keyspaces that this tab has open. Those that the declaration doesn't cover have no value. */
+  readonly #keyspaces = new Map<string, Keyspace | undefined>();
+  readonly #stopWatching: () => void;
+  #ending: SynclineError | undefined;
+
+  private constructor(db: Database, context: Omit<Context, 'wake'>) {
+    this.#db = db;
+    this.#context = { ...context, wake: () => this.#live.wake() };
+    this.#queries = new Map(context.declared.layout.queries);
+    this.#all = new Copy(this.#context, context.declared.layout.schema);
+    let { keyspaces } = db.status;
+    this.#stopWatching = db.watchStatus((status) => {
+      if (db.workspace.ending) this.#end(db.workspace.ending);
+      else if (status.keyspaces !== keyspaces) this.#load().catch((error: unknown) => this.#live.fail(error));
+      ({ keyspaces } = status);
+    });
+  }
+
+  /** @internal */
+  static async open(
+    db: Database,
+    declaration: Declaration | string,
+    options: TablesOptions,
+  ): Promise<Tables> {
+    const limits = limitsOf(options);
+    const sqlite = await loadSqlite();
+    if (db.workspace.ending) throw db.workspace.ending;
+    const tables = new Tables(db, { sqlite, limits, declared: new Declared(db.core, declaration) });
+    try {
+      for (const [name, sql] of tables.#queries) tables.#checkNamed(name, sql);
+      await tables.#load();
+      while (!tables.#current().catchUp(performance.now() + sliceMs))
+        await new Promise((resume) => setTimeout(resume));
+      return tables;
+    } catch (thrown) {
+      tables.close();
+      throw thrown;
+    }
+  }
+
+  /** Runs one SELECT. */
+  query(query: Query, parameters: QueryParameters = []): Rows {
+    const request = new Request(query, parameters, this.#queries);
+    const copy = this.#current(request.keyspace);
+    copy.catchUp();
+    return copy.guard.run(request, false);
+  }
+
+  /**
+   * Runs a query, and calls `notify` with its result before it returns. Calls it again soon after the result has
+   * changed. Results may skip states in between. If a later run fails, the last call has `error`. Returns a
+   * function that ends the live query.
+   *
+   * Fails like query(). Also fails with `invalid_argument` for SQL that uses chance or the current time, and with
+   * `limit` beyond `liveMax`.
+   */
+  watch(query: Query, parameters: QueryParameters, notify: (changes: RowChanges) => void): () => void {
+    if (typeof notify !== 'function') throw invalidArgument('a function', notify);
+    const request = new Request(query, parameters, this.#queries);
+    const copy = this.#current(request.keyspace);
+    const { liveMax } = this.#context.limits;
+    if (this.#live.size >= liveMax)
+      throw new SynclineError('limit', `a caller may have at most ${liveMax} live queries: end one first`);
+    copy.catchUp();
+    return this.#live.start(new LiveQuery(copy, request, notify));
+  }
+
+  /** Returns SQLite's plan for a query, with a line for each step. Parameters may be missing. */
+  explain(query: Query, parameters: QueryParameters = []): string {
+    const request = new Request(query, parameters, this.#queries);
+    return this.#current(request.keyspace).guard.explain(request);
+  }
+
+  /** Returns the parameters and the columns of a query. Runs nothing. */
+  describe(query: Query): QueryShape {
+    const request = new Request(query, [], this.#queries);
+    return this.#current(request.keyspace).guard.describe(request.sql);
+  }
+
+  /** Frees the tables, and ends their live queries without a call. Closing the database does that with a call. */
+  close(): void {
+    this.#live.clear();
+    this.#end(new SynclineError('closed', 'the tables are closed'));
+  }
+
+  #checkNamed(name: string, sql: string): void {
+    try {
+      this.#all.guard.describe(sql);
+    } catch (thrown) {
+      if (!(thrown instanceof SynclineError)) throw thrown;
+      throw new SynclineError(thrown.code, `the query "${name}": ${thrown.message}`);
+    }
+  }
+
+  /** Opens the keyspaces that the declaration names, and those on this device that it covers. */
+  async #load(): Promise<void> {
+    const { declared } = this.#context;
+    const stored = this.#db.status.keyspaces.filter((name) => declared.covers(this.#db.core, name));
+    await Promise.all([...declared.layout.keyspaces, ...stored].map((name) => this.#db.keyspace(name)));
+    this.#live.wake();
+  }
+
+  /** Throws unless a query may run now. Lets the copies follow the keyspaces that were opened meanwhile. */
+  #prepare(): void {
+    const { core, workspace } = this.#db;
+    const ending = this.#ending ?? workspace.ending;
+    if (ending) throw ending;
+    if (core.isUpdating) throw wrongQuery("a query can't run inside an update: run it before or after");
+    if (workspace.keyspaces.size === this.#keyspaces.size) return;
+    for (const [name, { keyspace }] of workspace.keyspaces) {
+      if (this.#keyspaces.has(name)) continue;
+      const isCovered = this.#context.declared.covers(core, name);
+      this.#keyspaces.set(name, isCovered ? keyspace : undefined);
+      if (isCovered) for (const copy of [this.#all, this.#narrow.get(name)]) copy?.follow(keyspace);
+    }
+  }
+
+  /** Returns the copy with the rows of this keyspace, or of all. Its rows may be stale. */
+  #current(name?: string): Copy {
+    this.#prepare();
+    const { declared } = this.#context;
+    if (name === undefined) return this.#all;
+    if (!declared.covers(this.#db.core, name))
+      throw wrongQuery(`the tables don't cover the keyspace "${name}"`);
+    if (declared.layout.isOfOneKeyspace) return this.#all;
+    const copy = this.#narrow.get(name) ?? this.#newNarrowCopy();
+    this.#narrow.delete(name);
+    this.#narrow.set(name, copy);
+    const keyspace = this.#keyspaces.get(name);
+    if (keyspace) copy.follow(keyspace);
+    return copy;
+  }
+
+  #newNarrowCopy(): Copy {
+    const idle = [...this.#narrow].filter(([, copy]) => !this.#live.use(copy));
+    for (const [name, copy] of idle.slice(0, 1 - idleKeyspacesMax)) {
+      this.#narrow.delete(name);
+      copy.close();
+    }
+    return new Copy(this.#context, this.#context.declared.layout.schemaOfOneKeyspace);
+  }
+
+  #end(ending: SynclineError): void {
+    if (this.#ending) return;
+    this.#ending = ending;
+    this.#stopWatching();
+    for (const copy of [this.#all, ...this.#narrow.values()]) copy.close();
+    this.#context.declared.close();
+    this.#live.fail(ending);
+  }
+}
+
+/**
+ * Builds the tables of a declaration, which may also be its JSON text. Opens the keyspaces that it names, so they
+ * sync from now on. A prefix covers the keyspaces on this device, also later ones.
+ *
+ * Rejects with `invalid_argument` for a wrong declaration or named query, and with `network` if SQLite's module
+ * can't be loaded.
+ */
+export function openTables(
+  db: Database,
+  declaration: Declaration | string,
+  options: TablesOptions = {},
+): Promise<Tables> {
+  return Tables.open(db, declaration, options);
+}

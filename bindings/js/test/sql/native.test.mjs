@@ -1,0 +1,116 @@
+// Asks the daemon and syncline/sql the same questions about the same data.
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { dateFunctions, steadyFunctions, volatileFunctions } from '../../dist/sql/authorizer.js';
+import { openTables } from '../../dist/sql/index.js';
+import { startHub } from '../browser/harness/hub.mjs';
+import { checkout, scratchFolder } from '../browser/harness/programs.mjs';
+import { until } from '../browser/harness/until.mjs';
+import { openShop } from '../support/database.mjs';
+import { Random } from '../support/random.mjs';
+import { applied, declaration, queries, writeAtRandom } from './orders.mjs';
+
+let hub;
+before(async () => {
+  const file = join(scratchFolder(), 'sales.json');
+  writeFileSync(file, JSON.stringify(declaration));
+  Object.assign(process.env, {
+    SYNCLINE_TABLES: file,
+    SYNCLINE_QUERY_TIMEOUT: '60s',
+    SYNCLINE_SQL_FOR_USERS: '1',
+  });
+  hub = await startHub();
+});
+after(() => hub?.stop());
+
+const connect = (t, user) =>
+  openShop(t, { site: { url: `http://${hub.address}`, hub }, user, keyspace: 'shop/a' });
+
+async function send(method, path, body) {
+  const headers = { authorization: `Bearer ${hub.token('operator')}` };
+  return (await fetch(`http://${hub.address}${path}`, { method, headers, body })).json();
+}
+
+function askDaemon(query, parameters = []) {
+  const { keyspace, ...source } = typeof query === 'string' ? { sql: query } : query;
+  const address = `/v1/query?${new URLSearchParams({ tables: 'sales', ...(keyspace && { keyspace }) })}`;
+  return send('POST', address, JSON.stringify({ ...source, parameters }));
+}
+
+test("after concurrent writes, live results equal the daemon's answers", async (t) => {
+  const random = new Random('native');
+  const devices = [await connect(t, 'guest-1'), await connect(t, 'guest-2')];
+  const tables = await openTables(devices[0].db, declaration, { timeMax: Infinity });
+  const shops = await Promise.all(
+    devices.flatMap(({ db }) => [db.keyspace('shop/a'), db.keyspace('shop/b')]),
+  );
+  const lists = queries.map(() => []);
+  queries.forEach(([query, parameters], at) =>
+    tables.watch(query, parameters, (changes) => (lists[at] = changes.error ?? applied(lists[at], changes))),
+  );
+  const hadRows = new Set();
+  for (let round = 0; round < 8; ++round) {
+    for (let writes = 0; writes < 20; ++writes) writeAtRandom(random, random.pick(shops));
+    await Promise.all(devices.map(({ db }) => db.synced()));
+    await until(() => shops[0].digest() === shops[2].digest() && shops[1].digest() === shops[3].digest());
+    for (const [at, [query, parameters]] of queries.entries()) {
+      const { columns, rows } = await askDaemon(query, parameters);
+      assert.deepEqual(tables.query(query, parameters), { columns, rows }, `round ${round}, query ${at}`);
+      await until(() => lists[at], rows);
+      if (rows.length > 0) hadRows.add(at);
+    }
+  }
+  assert.equal(hadRows.size, queries.length);
+});
+
+test('a double that is whole stays a double', async (t) => {
+  const { db, shop } = await connect(t, 'guest-3');
+  const tables = await openTables(db, declaration, { timeMax: Infinity });
+  const sql = "SELECT due, typeof(due), due / 2 FROM orders WHERE key = 'order/whole'";
+  for (const [due, row] of [
+    ['3', [3, 'integer', 1]],
+    ['3.0', [3, 'real', 1.5]],
+  ]) {
+    await send('PUT', '/v1/documents?keyspace=shop/a&key=order/whole', `{"due":${due}}`);
+    await until(() => shop.doc('order/whole').json(), `{"due":${due}}`);
+    assert.deepEqual([tables.query(sql).rows, (await askDaemon(sql)).rows], [[row], [row]]);
+  }
+});
+
+test('wrong queries get the same errors', async (t) => {
+  const { db } = await connect(t, 'guest-4');
+  const tables = await openTables(db, declaration, { timeMax: Infinity });
+  const cases = [
+    ['DELETE FROM orders'],
+    ['SELECT 1; SELECT 2'],
+    ['SELECT\n titel FROM orders'],
+    ['SELECT 1 FROM nothing_here'],
+    ['SELECT sql FROM sqlite_master'],
+    ['SELECT sqlite_version()'],
+    ['SELECT (1'],
+    ['PRAGMA table_list'],
+    ['SELECT ?, ?', [1]],
+    ['SELECT :a', { b: 1 }],
+    ['SELECT zeroblob(2000000)'],
+  ];
+  for (const [sql, parameters] of cases) {
+    const { error, detail } = await askDaemon(sql, parameters);
+    const message = detail.replace(/; the tables here are.*/, ''); // The HTTP API adds this.
+    assert.throws(() => tables.query(sql, parameters), { code: error, message }, sql);
+  }
+});
+
+test('the lists of functions are those of the native library', () => {
+  const source = readFileSync(join(checkout, 'query/guard.cc'), 'utf8');
+  for (const [kind, names] of Object.entries({
+    steady: steadyFunctions,
+    date: dateFunctions,
+    volatile: volatileFunctions,
+  })) {
+    const [, list] = new RegExp(`${kind}_functions =([^;]+);`).exec(source);
+    assert.deepEqual([...names].sort(), list.match(/[^\s"]+/g).sort());
+  }
+});
