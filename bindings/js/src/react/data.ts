@@ -1,0 +1,94 @@
+import { useMemo, useSyncExternalStore } from 'react';
+import { SynclineError } from '../core/errors.js';
+import type { Frozen, Keyspace } from '../data/index.js';
+import type { Database } from '../link/database.js';
+import type { Status } from '../link/status.js';
+import type { Presence, Visitor } from '../linked/index.js';
+
+interface Source<T> {
+  /** Returns the same object for as long as nothing has changed. */
+  read(): T;
+  watch(notify: () => void): () => void;
+}
+
+/** Subscribes only in an effect, so a render that React throws away leaves nothing behind. */
+function useSource<T>(create: () => Source<T>, inputs: readonly unknown[]): T {
+  const { read, watch } = useMemo(() => {
+    const source = create();
+    let last: { value: T } | undefined;
+    return {
+      watch: (notify: () => void) => source.watch(notify),
+      read: () => {
+        try {
+          last = { value: source.read() };
+        } catch (error) {
+          // After close() or logout(), React may render a component once more before the app removes it.
+          if (!last || !(error instanceof SynclineError) || error.code !== 'closed') throw error;
+        }
+        return last.value;
+      },
+    };
+  }, inputs);
+  return useSyncExternalStore(watch, read, read);
+}
+
+/** Returns the value of a key like `Keyspace.get()`. */
+export function useValue<Schema, Key extends keyof Schema & string>(
+  keyspace: Keyspace<Schema>,
+  key: Key,
+): Frozen<Schema[Key]> | undefined {
+  return useSource(
+    () => ({
+      read: () => keyspace.get(key),
+      watch: (notify) => keyspace.watch(key, notify, { exact: true, details: false }),
+    }),
+    [keyspace, key],
+  );
+}
+
+/** Returns the keys with this prefix. Renders again only if a key appears or disappears. */
+export function useKeys<Schema>(keyspace: Keyspace<Schema>, prefix = ''): readonly string[] {
+  return useSource(
+    () => ({
+      read: () => keyspace.keys(prefix),
+      watch: (notify) => keyspace.watch(prefix, notify, { details: false }),
+    }),
+    [keyspace, prefix],
+  );
+}
+
+type Entry<T> = readonly [key: string, value: T];
+
+/** Returns the keys with this prefix, and their values. Unchanged entries stay the same objects. */
+export function useEntries<Schema>(keyspace: Keyspace<Schema>, prefix = ''): readonly Entry<unknown>[] {
+  return useSource(() => {
+    let entries: readonly Entry<unknown>[] = [];
+    let byKey = new Map<string, Entry<unknown>>();
+    return {
+      read: () => {
+        const next = keyspace.keys(prefix).map((key) => {
+          const [known, value] = [byKey.get(key), keyspace.get(key)];
+          return known && known[1] === value ? known : Object.freeze([key, value] as const);
+        });
+        if (next.length === entries.length && next.every((entry, at) => entry === entries[at]))
+          return entries;
+        byKey = new Map(next.map((entry) => [entry[0], entry]));
+        return (entries = Object.freeze(next));
+      },
+      watch: (notify) => keyspace.watch(prefix, notify, { details: false }),
+    };
+  }, [keyspace, prefix]);
+}
+
+/** Returns the state of the connection, the disk and unfinished work. */
+export function useStatus(db: Database): Status {
+  return useSource(() => ({ read: () => db.status, watch: (notify) => db.watchStatus(notify) }), [db]);
+}
+
+/** Returns the other tabs that have set a presence value in this keyspace. */
+export function usePresence<T>({ presence }: { readonly presence: Presence<T> }): readonly Visitor<T>[] {
+  return useSource(
+    () => ({ read: () => presence.others, watch: (notify) => presence.watch(notify) }),
+    [presence],
+  );
+}

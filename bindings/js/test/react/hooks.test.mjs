@@ -1,0 +1,169 @@
+import '../support/dom.mjs';
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { act, createElement, StrictMode } from 'react';
+import { renderToString } from 'react-dom/server';
+
+import { useEntries, useKeys, usePresence, useQuery, useStatus, useValue } from '../../dist/react/index.js';
+import { openTables } from '../../dist/sql/index.js';
+import { startSite } from '../browser/harness/site.mjs';
+import { until } from '../browser/harness/until.mjs';
+import { openShop } from '../support/database.mjs';
+
+const { createRoot } = await import('react-dom/client');
+globalThis.IS_REACT_ACT_ENVIRONMENT = true;
+
+/** Renders a hook under StrictMode. `seen` has its last result, and counts renders. */
+async function render(hook, input) {
+  const root = createRoot(document.createElement('div'));
+  const seen = { renders: 0, unmount: () => act(async () => root.unmount()) };
+  function Probe({ input }) {
+    seen.value = hook(input);
+    ++seen.renders;
+    return null;
+  }
+  seen.pass = (input) =>
+    act(async () => root.render(createElement(StrictMode, null, createElement(Probe, { input }))));
+  await seen.pass(input);
+  return seen;
+}
+
+const write = (action) => act(async () => void action());
+
+/** Like until(), but lets React render meanwhile. */
+async function untilRendered(read, expected) {
+  globalThis.IS_REACT_ACT_ENVIRONMENT = false;
+  await until(read, expected).finally(() => (globalThis.IS_REACT_ACT_ENVIRONMENT = true));
+}
+
+async function openOrders(t, options) {
+  const { db, shop } = await openShop(t);
+  shop.doc('a').put({ n: 1 });
+  shop.doc('b').put({ n: 2 });
+  const tables = await openTables(db, { keyspaces: 'shop', tables: { orders: { columns: ['n'] } } }, options);
+  return { db, shop, tables };
+}
+
+test('useValue follows its key, and no other', async (t) => {
+  const { shop } = await openShop(t);
+  const seen = await render((key) => useValue(shop, key), 'order/1');
+  assert.equal(seen.value, undefined);
+  await write(() => shop.doc('order/1').put({ item: 'tea' }));
+  assert.deepEqual(seen.value, { item: 'tea' });
+
+  const { renders } = seen;
+  await write(() => shop.doc('order/10').put({ item: 'jam' }));
+  assert.equal(seen.renders, renders);
+
+  await seen.pass('order/10');
+  assert.deepEqual(seen.value, { item: 'jam' });
+  await write(() => shop.erase('order/10'));
+  assert.equal(seen.value, undefined);
+  await seen.unmount();
+});
+
+test('useKeys renders only when a key comes or goes', async (t) => {
+  const { shop } = await openShop(t);
+  shop.counter('stock/tea').add(1);
+  const seen = await render(() => useKeys(shop, 'stock/'));
+  const { renders } = seen;
+  await write(() => shop.counter('stock/tea').add(1));
+  assert.equal(seen.renders, renders);
+  await write(() => shop.counter('stock/jam').add(1));
+  assert.deepEqual(seen.value, ['stock/jam', 'stock/tea']);
+  await seen.unmount();
+});
+
+test('useEntries keeps the entries that have not changed', async (t) => {
+  const { shop } = await openOrders(t);
+  const seen = await render(() => useEntries(shop));
+  const [first] = seen.value;
+  await write(() => shop.doc('b').merge({ n: 3 }));
+  assert.deepEqual(seen.value, [
+    ['a', { n: 1 }],
+    ['b', { n: 3 }],
+  ]);
+  assert.equal(seen.value[0], first);
+  await seen.unmount();
+});
+
+test('hooks keep their last values after the database is closed', async (t) => {
+  const { db, shop, tables } = await openOrders(t);
+  const seen = await render(() => [
+    useStatus(db).storage,
+    useValue(shop, 'a'),
+    useKeys(shop),
+    useQuery(tables, 'SELECT count(*) AS n FROM orders'),
+  ]);
+  assert.equal(seen.value[0], 'memory');
+  await act(() => db.close());
+  const [storage, value, keys, { rows, error }] = seen.value;
+  assert.deepEqual(
+    [storage, value, keys, rows, error.code],
+    ['closed', { n: 1 }, ['a', 'b'], [{ n: 2 }], 'closed'],
+  );
+  await seen.unmount();
+});
+
+test('useQuery has rows in its first render, and keeps those that have not changed', async (t) => {
+  const { shop, tables } = await openOrders(t);
+  const firstRows = [];
+  const seen = await render((least) => {
+    const state = useQuery(tables, 'SELECT key, n FROM orders WHERE n >= :least ORDER BY key', { least });
+    firstRows.push(state.rows);
+    return state;
+  }, 1);
+  assert.deepEqual(firstRows[0], [
+    { key: 'a', n: 1 },
+    { key: 'b', n: 2 },
+  ]);
+  const before = seen.value;
+  await seen.pass(1);
+  assert.equal(seen.value, before);
+
+  shop.doc('b').merge({ n: 5 });
+  await untilRendered(() => seen.value.rows[1].n, 5);
+  assert.equal(seen.value.rows[0], before.rows[0]);
+  await seen.pass(2);
+  assert.deepEqual(seen.value.rows, [{ key: 'b', n: 5 }]);
+  await seen.unmount();
+});
+
+test('useQuery reports errors, and leaves no live query behind', async (t) => {
+  const { tables } = await openOrders(t, { liveMax: 1 });
+  const seen = await render((sql) => useQuery(tables, sql), 'SELECT price FROM orders');
+  assert.deepEqual([seen.value.rows, seen.value.error.code], [[], 'invalid_argument']);
+  await seen.pass('SELECT random()');
+  assert.match(seen.value.error.message, /can't use chance/);
+  for (const n of [1, 2, 3]) {
+    await seen.pass(`SELECT ${n} AS n`);
+    assert.deepEqual(seen.value, { rows: [{ n }], columns: ['n'], error: undefined });
+  }
+  await seen.unmount();
+  assert.doesNotThrow(() => tables.watch('SELECT 1', [], () => undefined));
+});
+
+test('hooks render on a server', async (t) => {
+  const { shop, tables } = await openOrders(t);
+  const Page = () =>
+    `${useValue(shop, 'b').n} of ${useQuery(tables, 'SELECT sum(n) AS n FROM orders').rows[0].n}`;
+  assert.equal(renderToString(createElement(Page)), '2 of 3');
+});
+
+test('usePresence and useValue show another user', async (t) => {
+  const site = await startSite();
+  t.after(() => site.stop());
+  const [here, there] = [await openShop(t, { site }), await openShop(t, { site, user: 'guest-2' })];
+  const seen = await render(() => [
+    useValue(here.shop, 'n'),
+    usePresence(here.shop).map(({ name, value }) => [name, value]),
+  ]);
+  there.shop.counter('n').add(4);
+  there.shop.presence.set('waving');
+  await untilRendered(() => seen.value, [4, [['user:guest-2', 'waving']]]);
+  there.db.setOnline(false);
+  await untilRendered(() => seen.value, [4, []]);
+  await seen.unmount();
+});
