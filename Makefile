@@ -16,6 +16,7 @@ help:
 	@echo "make peer       builds a peer to play with on several machines, and syncline-keys"
 	@echo "make pad        builds an editor for one text on several machines, and syncline-keys"
 	@echo "make web        builds the npm package: build/syncline-VERSION.tgz (needs micromamba; WEB_TOOLS=FOLDER)"
+	@echo "make web-demo   starts a daemon and a React board that works offline (ARGS=--help)"
 	@echo "make web-test   checks and tests the npm package;  make web-bench: compares it with Yjs and Loro"
 	@echo "make test       build and test (release), with few repetitions"
 	@echo "make test-full  what make test leaves out: all repetitions, the searches, the installed package"
@@ -100,7 +101,7 @@ peer pad: deps build/release/build.ninja
 	@cmake --build --preset release -j $(JOBS) --target $@ syncline-keys
 
 # The npm package. No other target needs its tools.
-.PHONY: web web-build web-test web-bench
+.PHONY: web web-build web-test web-bench web-demo
 WEB_NODE = cd bindings/js && toolchain/with-node $(abspath $(WEB_TOOLS))
 web-build: deps
 	@cmake/install-packages web
@@ -114,6 +115,11 @@ web: web-build
 # ARGS names test files. The last line has the numbers of passed, failed and skipped tests.
 web-test: deps-test web-build syncline
 	@$(WEB_NODE) node test/run.mjs $(ARGS)
+WEB_VITE = $(WEB_NODE) node_modules/.bin/vite build ../../demos/board --logLevel error
+web-demo: web-build syncline
+	@$(WEB_VITE)
+	@$(WEB_VITE) --ssr server/main.ts --outDir ../../build/web-demo/server
+	@bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) node build/web-demo/server/main.mjs $(ARGS)
 web-bench: deps-test web-build
 	@$(WEB_NODE) node bench/run.mjs $(ARGS)
 

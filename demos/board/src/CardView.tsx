@@ -1,0 +1,111 @@
+import { useState, type KeyboardEventHandler, type PointerEventHandler } from 'react';
+import type { Keyspace } from 'syncline';
+import { editCard, tags, titleLengthMax, voteFor, type Card } from './cards.js';
+import { Icon } from './Icon.js';
+import { labelOf, styleOf } from './people.js';
+
+function Title({ board, card }: { board: Keyspace; card: Card }) {
+  // While the user edits, this is the title with which the edit began.
+  const [original, setOriginal] = useState<string>();
+  if (original === undefined) {
+    return (
+      <button
+        className="title"
+        title="Rename"
+        onClick={() => {
+          setOriginal(card.title);
+        }}
+      >
+        {card.title}
+      </button>
+    );
+  }
+  return (
+    <input
+      className="title"
+      aria-label="Title"
+      autoFocus
+      defaultValue={original}
+      maxLength={titleLengthMax}
+      onBlur={({ target }) => {
+        const title = target.value.trim();
+        setOriginal(undefined);
+        if (title !== '' && title !== original) editCard(board, card.key, { title });
+      }}
+      onKeyDown={(event) => {
+        if (event.nativeEvent.isComposing || (event.key !== 'Enter' && event.key !== 'Escape')) return;
+        event.preventDefault();
+        if (event.key === 'Escape') event.currentTarget.value = original;
+        event.currentTarget.parentElement?.querySelector<HTMLElement>('.grip')?.focus();
+      }}
+    />
+  );
+}
+
+interface Props {
+  board: Keyspace;
+  card: Card;
+  /** The other user who drags this card. */
+  holder: string | undefined;
+  isLifted: boolean;
+  /** The dragged card would land above this one. */
+  isTarget: boolean;
+  onPress: PointerEventHandler;
+  onGripKey: KeyboardEventHandler;
+}
+
+export function CardView({ board, card, holder, isLifted, isTarget, onPress, onGripKey }: Props) {
+  const classes = ['card', holder !== undefined && 'held', isLifted && 'lifted', isTarget && 'drop-before'];
+  return (
+    <li
+      className={classes.filter(Boolean).join(' ')}
+      style={holder === undefined ? undefined : styleOf(holder)}
+      data-key={card.key}
+      data-testid="card"
+      onPointerDown={onPress}
+    >
+      {holder !== undefined && <span className="holder">{labelOf(holder)}</span>}
+      <Title board={board} card={card} />
+      <button
+        className="icon-button grip"
+        title="Drag, or use the arrow keys"
+        aria-label={`Move with the arrow keys: ${card.title}`}
+        onKeyDown={onGripKey}
+      >
+        <Icon name="grip" />
+      </button>
+      <footer>
+        <select
+          className="tag"
+          aria-label="Tag"
+          value={card.tag}
+          data-tag={card.tag}
+          onChange={(event) => {
+            editCard(board, card.key, { tag: event.target.value });
+          }}
+        >
+          {tags.map((tag) => (
+            <option key={tag}>{tag}</option>
+          ))}
+        </select>
+        <button
+          className="icon-button erase"
+          aria-label={`Delete: ${card.title}`}
+          onClick={() => board.erase(card.key)}
+        >
+          <Icon name="cross" />
+        </button>
+        <button
+          className="icon-button votes"
+          aria-label={`Vote, ${String(card.votes)} so far`}
+          onClick={() => {
+            voteFor(board, card.key);
+          }}
+        >
+          <Icon name="up" />
+          {card.votes}
+        </button>
+      </footer>
+    </li>
+  );
+}

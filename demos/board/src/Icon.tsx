@@ -1,0 +1,26 @@
+const paths = {
+  grip: 'M6 3.5h0M10 3.5h0M6 8h0M10 8h0M6 12.5h0M10 12.5h0',
+  plus: 'M8 3v10M3 8h10',
+  cross: 'M4.5 4.5l7 7M11.5 4.5l-7 7',
+  up: 'M4 10l4-4 4 4',
+  note: 'M3 4h10M3 8h10M3 12h6',
+  filter: 'M2.5 3.5h11L9.5 8.5v4l-3 1v-5z',
+  undo: 'M5.5 3L2.5 6l3 3M3 6h7a3.5 3.5 0 010 7H7',
+  redo: 'M10.5 3l3 3-3 3M13 6H6a3.5 3.5 0 000 7h3',
+  leave: 'M6 2.5H3v11h3M10.5 5l3 3-3 3M13 8H6.5',
+};
+
+export function Icon({ name }: { name: keyof typeof paths }) {
+  return (
+    <svg width="16" height="16" viewBox="0 0 16 16" aria-hidden="true">
+      <path
+        d={paths[name]}
+        fill="none"
+        stroke="currentColor"
+        strokeWidth={name === 'grip' ? 2.2 : 1.6}
+        strokeLinecap="round"
+        strokeLinejoin="round"
+      />
+    </svg>
+  );
+}

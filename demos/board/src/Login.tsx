@@ -1,0 +1,39 @@
+import { Avatar, labelOf } from './people.js';
+import { messageOf } from './Problem.js';
+import { addressFor } from './session.js';
+
+export function Login() {
+  return (
+    <main className="entry">
+      <div>
+        <img src="/icon.svg" width="44" height="44" alt="" />
+        <h1>A board that works offline, and merges when you return</h1>
+        <p className="muted">Pick a guest. Then open a second window, and pick another one.</p>
+        <nav className="guests" aria-label="Guests">
+          {['guest-1', 'guest-2', 'guest-3', 'guest-4'].map((user) => (
+            <a key={user} className="button" href={addressFor(user)} data-testid={`login-${user}`}>
+              <Avatar user={user} />
+              {labelOf(user)}
+            </a>
+          ))}
+        </nav>
+      </div>
+    </main>
+  );
+}
+
+export function Failure({ error }: { error: unknown }) {
+  return (
+    <main className="entry">
+      <div>
+        <h1>The board can&apos;t be opened</h1>
+        <p role="alert" data-testid="problem">
+          {messageOf(error)}
+        </p>
+        <a className="button primary" href={addressFor()}>
+          Back to the login
+        </a>
+      </div>
+    </main>
+  );
+}

@@ -1,0 +1,58 @@
+import { useRef, useState } from 'react';
+import type { Database, Status } from 'syncline';
+import { Icon } from './Icon.js';
+import { messageOf } from './Problem.js';
+import { addressFor } from './session.js';
+
+export function Logout({ db, status }: { db: Database; status: Status }) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [failure, setFailure] = useState<string>();
+  const losesWork = status.unsynced > 0;
+
+  const logOut = async () => {
+    try {
+      // Another tab may write after the click. Give up work only if the dialog has warned of it.
+      if (await db.logout({ confirm: () => losesWork })) history.replaceState(null, '', addressFor());
+    } catch (error) {
+      setFailure(messageOf(error));
+    }
+  };
+
+  const count = status.unsynced;
+  return (
+    <>
+      <button
+        className="button"
+        aria-label="Log out"
+        data-testid="logout"
+        onClick={() => dialog.current?.showModal()}
+      >
+        <Icon name="leave" />
+        <span>Log out</span>
+      </button>
+      <dialog ref={dialog} aria-labelledby="logout-title">
+        <h2 id="logout-title">Log out?</h2>
+        <p className="muted">This removes your copy of the board from this browser, in all its tabs.</p>
+        {losesWork && (
+          <p className="problem" role="alert" data-testid="logout-warning">
+            {count === 1 ? '1 change has' : `${String(count)} changes have`} not reached the server, and would
+            be lost. Go online first to keep your work.
+          </p>
+        )}
+        {failure !== undefined && <p className="problem">{failure}</p>}
+        <footer>
+          <button className="button" data-testid="logout-cancel" onClick={() => dialog.current?.close()}>
+            Stay
+          </button>
+          <button
+            className={`button ${losesWork ? 'danger' : 'primary'}`}
+            data-testid="logout-confirm"
+            onClick={() => void logOut()}
+          >
+            {losesWork ? 'Discard and log out' : 'Log out'}
+          </button>
+        </footer>
+      </dialog>
+    </>
+  );
+}

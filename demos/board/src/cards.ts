@@ -1,0 +1,119 @@
+// The board's data, and each way to change it. A card is a JSON document under the key `card/<id>`.
+import { counter, type Keyspace, type Transaction } from 'syncline';
+
+export const columns = ['todo', 'doing', 'done'] as const;
+export const tags = ['feature', 'bug', 'design', 'docs'] as const;
+export type Column = (typeof columns)[number];
+export const columnNames: Record<Column, string> = { todo: 'To do', doing: 'Doing', done: 'Done' };
+export const isColumn = (value: unknown): value is Column => columns.some((column) => column === value);
+export const titleLengthMax = 200;
+
+interface StoredCard {
+  title: string;
+  column: Column;
+  /** Orders the cards of a column. */
+  rank: number;
+  tag: string;
+  votes: number;
+}
+
+export interface Card extends Readonly<StoredCard> {
+  readonly key: string;
+}
+
+/** A place in a column: above the card `before`, or else at the end. */
+export interface Place {
+  readonly column: Column;
+  readonly before?: string | undefined;
+}
+
+/** Returns the members of an object from another user. Any other value has none. */
+export function membersOf(value: unknown): Record<string, unknown> {
+  return typeof value === 'object' && value !== null ? { ...value } : {};
+}
+
+/** Returns the cards in their order. Any writer can store any JSON, so each member has a fallback. */
+export function readCards(entries: readonly (readonly [string, unknown])[]): Card[] {
+  const objects = entries.filter(([, value]) => typeof value === 'object');
+  const cards = objects.map(([key, value]): Card => {
+    const { title, column, rank, tag, votes } = membersOf(value);
+    return {
+      key,
+      title: typeof title === 'string' ? title : 'Untitled',
+      column: isColumn(column) ? column : 'todo',
+      rank: typeof rank === 'number' ? rank : 0,
+      tag: tags.find((known) => known === tag) ?? 'feature',
+      votes: typeof votes === 'number' ? votes : 0,
+    };
+  });
+  return cards.sort((a, b) => a.rank - b.rank);
+}
+
+function cardsIn(tx: Transaction, column: Column): Card[] {
+  const keys = tx.keys('card/').filter((key) => tx.types(key).includes('document'));
+  return readCards(keys.map((key) => [key, tx.get(key)])).filter((card) => card.column === column);
+}
+
+export function addCard(board: Keyspace, column: Column, title: string): void {
+  board.update((tx) => {
+    const rank = (cardsIn(tx, column).at(-1)?.rank ?? 0) + 1;
+    // With a counter, votes that users give at the same time all count.
+    tx.doc(`card/${crypto.randomUUID()}`).put({ title, column, rank, tag: 'feature', votes: counter(0) });
+  });
+}
+
+export function moveCard(board: Keyspace, key: string, { column, before }: Place): void {
+  board.update((tx) => {
+    const card = tx.doc<StoredCard>(key);
+    if (!card.exists()) return; // Another user erased it during the drag.
+    const others = cardsIn(tx, column).filter((other) => other.key !== key);
+    const found = others.findIndex((other) => other.key === before);
+    const at = found < 0 ? others.length : found;
+    const low = others[at - 1]?.rank ?? (others[0]?.rank ?? 0) - 2;
+    const high = others[at]?.rank ?? low + 2;
+    let rank = (low + high) / 2;
+    if (rank <= low || rank >= high) {
+      // No number lies between the neighbours, so the whole column gets new ranks.
+      others.forEach((other, index) => tx.doc(other.key).merge({ rank: index < at ? index : index + 1 }));
+      rank = at;
+    }
+    // set() always writes. So of two concurrent moves, the later one decides both members.
+    card.at('/column').set(column);
+    card.at('/rank').set(rank);
+  });
+}
+
+export function editCard(board: Keyspace, key: string, edit: { title: string } | { tag: string }): void {
+  if (board.doc(key).exists()) board.doc<StoredCard>(key).merge(edit);
+}
+
+export function voteFor(board: Keyspace, key: string): void {
+  board.doc<StoredCard>(key).at('/votes').counter().add(1);
+}
+
+/** Writes the defaults. They exist once, however many browsers do this. Never change a released seed. */
+export function seedBoard(board: Keyspace): void {
+  const cards: [string, Column, string, number][] = [
+    ['Open a second window', 'todo', 'docs', 3],
+    ['Go offline, and keep working', 'todo', 'feature', 5],
+    ['Close the tab, and lose nothing', 'todo', 'bug', 1],
+    ['Drag a card to another column', 'doing', 'design', 4],
+    ['Vote in both windows at once', 'doing', 'feature', 2],
+    ['Sign in with a token', 'done', 'feature', 2],
+    ['Save every edit in the browser', 'done', 'docs', 6],
+  ];
+  board.seed((tx) => {
+    cards.forEach(([title, column, tag, votes], rank) => {
+      tx.doc(`card/${String(rank + 1)}`).put({ title, column, rank, tag, votes: counter(votes) });
+    });
+    tx.text('note').assign(
+      'Everyone on this board shares this note.\n\n' +
+        'Try this:\n' +
+        '1. Open a second window as another guest.\n' +
+        '2. Switch one window offline.\n' +
+        '3. Type here and move cards in both.\n' +
+        '4. Go online, and watch them merge.\n\n' +
+        'Undo takes back only your own edits.\n',
+    );
+  });
+}

@@ -1,0 +1,28 @@
+import { StrictMode, type ReactNode } from 'react';
+import { createRoot } from 'react-dom/client';
+import '@fontsource-variable/inter/wght.css';
+import './styles/page.css';
+import './styles/cards.css';
+import './styles/panels.css';
+import { App } from './App.js';
+import { Failure, Login } from './Login.js';
+import { openSession, options } from './session.js';
+
+const root = createRoot(document.getElementById('root') ?? document.body);
+const show = (page: ReactNode) => {
+  root.render(<StrictMode>{page}</StrictMode>);
+};
+
+const user = options.get('user');
+if (user) {
+  openSession(user).then(
+    (session) => {
+      show(<App session={session} />);
+    },
+    (error: unknown) => {
+      show(<Failure error={error} />);
+    },
+  );
+} else {
+  show(<Login />);
+}
