@@ -1,0 +1,89 @@
+// Type-checks the TypeScript blocks of the manual and the README, and runs them in a page with the real daemon.
+// The blocks of a file form one program. In a line `expression; // → value`, the two must be equal.
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import ts from 'typescript';
+import { build } from 'vite';
+
+import { launch } from './harness/chromium.mjs';
+import { checkout, scratchFolder } from './harness/programs.mjs';
+import { startSite } from './harness/site.mjs';
+
+const library = join(checkout, 'bindings/js');
+
+// What the page runs after the blocks of a file.
+const endings = {
+  'README.md': '',
+  'docs/web.md': `
+    import { renderToStaticMarkup } from 'react-dom/server';
+    await db.synced();
+    renderToStaticMarkup(<OpenOrders />); // → '<button>Ring twice</button> 0 to sync'
+    await logOut(); // → true`,
+};
+
+function programOf(file) {
+  const blocks = readFileSync(join(checkout, file), 'utf8').matchAll(/^```tsx?\n(.*?)^```$/gms);
+  const code = [...blocks].map(([, block]) => block).join('') + endings[file];
+  return `const pairs: unknown[][] = [];
+    ${code.replace(/^(.*); \/\/ → (.*)$/gm, 'pairs.push([$1, $2]);')}
+    Object.assign(window, { pairs });
+    export {};`;
+}
+
+function newProject() {
+  const root = scratchFolder();
+  mkdirSync(join(root, 'node_modules'));
+  symlinkSync(library, join(root, 'node_modules/syncline'));
+  for (const name of ['react', 'react-dom', '@types', '@codemirror'])
+    symlinkSync(join(library, 'node_modules', name), join(root, 'node_modules', name));
+  const pages = Object.keys(endings).map((file, number) => {
+    writeFileSync(join(root, `${number}.tsx`), programOf(file));
+    writeFileSync(
+      join(root, `${number}.html`),
+      `<!doctype html><script type="module" src="/${number}.tsx"></script>`,
+    );
+    return join(root, String(number));
+  });
+  return { root, pages };
+}
+
+test('the examples of the manual have the right types, and do what they say', async (t) => {
+  const { root, pages } = newProject();
+  const settings = {
+    strict: true,
+    target: 'es2022',
+    module: 'preserve',
+    jsx: 'react-jsx',
+    types: [],
+    skipLibCheck: true,
+  };
+  const program = ts.createProgram(
+    pages.map((page) => `${page}.tsx`),
+    ts.convertCompilerOptionsFromJson(settings, root).options,
+  );
+  assert.equal(ts.formatDiagnostics(ts.getPreEmitDiagnostics(program), ts.createCompilerHost({})), '');
+
+  await build({
+    root,
+    logLevel: 'error',
+    build: { rolldownOptions: { input: pages.map((page) => `${page}.html`) } },
+  });
+  const browser = await launch();
+  t.after(() => browser.close());
+  let compared = 0;
+  for (const number of pages.keys()) {
+    const site = await startSite({ root: join(root, 'dist') });
+    t.after(() => site.stop());
+    const page = await browser.context.newPage();
+    const failed = new Promise((_, reject) => page.once('pageerror', reject));
+    await page.goto(`${site.url}/${number}.html`);
+    const pairs = await (await Promise.race([page.waitForFunction(() => window.pairs), failed])).jsonValue();
+    for (const [actual, expected] of pairs) assert.deepEqual(actual, expected);
+    compared += pairs.length;
+    await browser.closeTabs();
+  }
+  assert.ok(compared > 2, 'the manual has results to compare');
+});
