@@ -48,15 +48,15 @@ define unit
 units += $(1)
 sources_$(1) := $(2)
 endef
-$(foreach folder,$(folders) bindings/js/module/data,$(eval $(call unit,$(subst /,-,$(folder:bindings/js/%=%)), \
+$(foreach folder,$(folders) $(addprefix bindings/js/module/,data compact),$(eval $(call unit,$(subst /,-,$(folder:bindings/js/%=%)), \
   $(filter-out $(unused) $(writing) $(watching) $(apart),$(call in_folder,$(folder))))))
 $(foreach source,$(call in_folder,bindings/js/module),$(eval $(call unit,$(basename $(notdir $(source))),$(source))))
 $(foreach name,writing watching apart rows,$(eval $(call unit,$(name),$($(name)))))
 sources_wire += wire/schema.capnp.c++
 
 # All other units are compiled for size. The linker takes a template from the first unit that has it.
-fastest := writing sync-state
-fast    := watching crdt crdt-sequence module-data
+fastest := writing module-compact
+fast    := sync-state watching crdt crdt-sequence module-data
 level    = $(if $(filter $(1),$(fastest)),O2,$(if $(filter $(1),$(fast)),Os,Oz))
 objects := $(patsubst %,$(out)/%.o,$(fast) $(fastest) $(filter-out $(fastest) $(fast),$(units)))
 
@@ -67,12 +67,13 @@ common := -fwasm-exceptions -DNDEBUG -DCAPNP_LITE=1 -DFMT_STATIC_THOUSANDS_SEPAR
 ours   := -std=c++20 $(common) -DSYNCLINE_WITHOUT_FILES -I$(root) -I$(out) -isystem $(tools)/include
 
 # Only Cap'n Proto throws, and wire/ catches that. Elsewhere, code that cleans up after an exception is dead.
+sort_header := bindings/js/module/compact/sort.h
 no_cleanup := -fignore-exceptions
-options     = -$(call level,$(1)) $(if $(filter wire,$(1)),-include wire/kj_comparisons.h, \
+options     = -$(call level,$(1)) $(if $(filter wire,$(1)),-include wire/kj_comparisons.h -include $(sort_header), \
               $(no_cleanup) -Xclang -include-pch -Xclang $(out)/headers-$(call level,$(1)).pch)
 headers    := algorithm array chrono deque functional map memory mutex optional set span string thread variant \
               vector absl/container/btree_set.h absl/container/flat_hash_map.h absl/container/flat_hash_set.h \
-              absl/functional/function_ref.h fmt/format.h tl/expected.hpp
+              absl/functional/function_ref.h fmt/format.h tl/expected.hpp $(sort_header)
 
 $(out)/headers.hpp: always
 	@$(call write,$(patsubst %,'#include <%>',$(headers)) '// $(ours)')
@@ -105,8 +106,8 @@ include libraries.mk
 system := -nodefaultlibs -lstandalonewasm -l:libstubs-debug.a -l:libc-debug.a -ldlmalloc -l:libcompiler_rt.a \
           -l:libc++-noexcept.a -lc++abi -lunwind
 
-# The stack comes first in memory, so that an overflow traps and overwrites no data. module/fixed_digits.cc
-# explains the wrapped function.
+# The stack comes first in memory, so that an overflow traps and overwrites no data.
+# module/compact/fixed_digits.cc explains the wrapped function.
 $(out)/linked.wasm: $(objects) $(libraries) Makefile
 	@echo "linking"
 	@$(bin)/em++ -O1 -g2 -fwasm-exceptions --no-entry -sSTANDALONE_WASM -sASSERTIONS=0 -sALLOW_MEMORY_GROWTH \
@@ -114,10 +115,12 @@ $(out)/linked.wasm: $(objects) $(libraries) Makefile
 	  -Wl,--wrap=_ZNSt3__220__d2fixed_buffered_nEPcS0_dj $(objects) $(libraries) $(system) -o $@
 
 # The packaged wasm-opt refuses the options that the compiler passes from -O2 on, so it runs by itself.
+# If it inlined large functions, the module would compress worse.
 features := exception-handling bulk-memory sign-ext mutable-globals nontrapping-float-to-int reference-types multivalue
 $(out)/syncline.wasm: $(out)/linked.wasm
 	@echo "optimizing"
-	@$(bin)/wasm-opt $(features:%=--enable-%) --strip-debug --strip-producers -Os $< -o $@
+	@$(bin)/wasm-opt $(features:%=--enable-%) --strip-debug --strip-producers -Os \
+	  --one-caller-inline-max-function-size 16 $< -o $@
 
 # ---- licences ----
 
