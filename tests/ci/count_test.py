@@ -19,7 +19,8 @@ class Count(ScratchCase):
         self.copy(".ci/run")
         for program in ("cmake/install-packages", "bin/cmake", "bin/ninja", "bin/micromamba", "steps/lint"):
             self.write(program, "#!/bin/sh\n")
-        self.write("steps/tsan-quick", "#!/bin/sh\n")
+        for step in ("tsan-quick", "web-test"):
+            self.write(f"steps/{step}", "#!/bin/sh\n")
         self.write("bin/make", '#!/bin/sh\nexec "steps/$1"\n')
         for step in ("test", "test-full", "asan-quick"):
             self.give_tests(step, "passes")
@@ -36,6 +37,10 @@ class Count(ScratchCase):
     def test_adds_up_the_steps(self):
         self.give_tests("test", "passes", "passes")
         self.assertEqual(self.ending(), (0, "0 skipped", "4 passed, 0 failed"))
+
+    def test_counts_the_tests_of_the_npm_package(self):
+        self.write("steps/web-test", "#!/bin/sh\necho '10 passed, 2 failed, 1 skipped'\nexit 1\n")
+        self.assertEqual(self.ending(), (1, "1 skipped", "13 passed, 2 failed"))
 
     def test_a_skipped_test_has_not_passed(self):
         self.give_tests("test", "passes", "skips", "skips")
@@ -55,6 +60,7 @@ class Count(ScratchCase):
             "steps/test-full": 2,
             "steps/asan-quick": 2,
             "steps/tsan-quick": 3,
+            "steps/web-test": 3,
             "steps/lint": 3,
         }
         for program, passed in passed_despite.items():
