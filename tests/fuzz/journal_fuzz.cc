@@ -49,9 +49,11 @@ std::string some_journal(sim::Rng& rng) {
 // Usually changes one record, and corrects the checksums.
 void change_journal(std::string& input, const ChangeBytes& change, sim::Rng& rng) {
   std::vector<journal::Frame> frames;
-  for (std::string_view rest = input; const auto frame = journal::read_frame(rest);
-       rest.remove_prefix(frame->size()))
+  std::string_view rest = input;
+  while (const auto frame = journal::read_frame(rest)) {
     frames.push_back(*frame);
+    rest.remove_prefix(frame->size());
+  }
   if (frames.empty() || rng.one_in(8)) return change(input);
   const journal::Frame* const changed = &frames[rng.below(frames.size())];
   std::string bytes;
