@@ -18,6 +18,7 @@ help:
 	@echo "make web        builds the npm package: build/syncline-VERSION.tgz (needs micromamba; WEB_TOOLS=FOLDER)"
 	@echo "make web-demo   starts a daemon and a React board that works offline (ARGS=--help)"
 	@echo "make web-test   checks and tests the npm package;  make web-bench: compares it with Yjs and Loro"
+	@echo "make web-test-firefox   tries the web example in Firefox"
 	@echo "make test       build and test (release), with few repetitions"
 	@echo "make test-full  what make test leaves out: all repetitions, the searches, the installed package"
 	@echo "make test-all   release and asan, with g++ and clang; shared libraries"
@@ -101,7 +102,7 @@ peer pad: deps build/release/build.ninja
 	@cmake --build --preset release -j $(JOBS) --target $@ syncline-keys
 
 # The npm package. No other target needs its tools.
-.PHONY: web web-build web-test web-bench web-demo
+.PHONY: web web-build web-test web-test-firefox web-bench web-demo
 WEB_NODE = cd bindings/js && toolchain/with-node $(abspath $(WEB_TOOLS))
 web-build: deps
 	@cmake/install-packages web
@@ -120,6 +121,9 @@ web-demo: web-build syncline
 	@$(WEB_VITE)
 	@$(WEB_VITE) --ssr server/main.ts --outDir ../../build/web-demo/server
 	@bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) node build/web-demo/server/main.mjs $(ARGS)
+web-test-firefox: web-build syncline
+	@cmake/install-packages firefox
+	@$(WEB_NODE) node test/run.mjs test/browser/firefox.mjs
 web-bench: deps-test web-build
 	@$(WEB_NODE) node bench/run.mjs $(ARGS)
 
