@@ -107,7 +107,9 @@ TEST_F(TablesFile, DamageInAnyPageIsRepairedByABuild) {
   const std::string sound = bytes_of(tables_path);
   std::vector<std::string> damaged = {"", "no database", sound.substr(0, 5'000), sound.substr(0, 8'192)};
   for (std::size_t at = 4'070; at < sound.size(); at += 4'096) damaged.emplace_back(sound)[at] ^= 1;
-  damaged.emplace_back(sound)[16] ^= 0x30;  // The size of pages.
+  damaged.emplace_back(sound)[16] ^= 0x30;                // The size of pages.
+  std::string& misspelled = damaged.emplace_back(sound);  // SQLite itself would find nothing wrong with it.
+  for (std::size_t at = 0; (at = misspelled.find("lamp", at)) != std::string::npos;) misspelled[at] = 'c';
   std::uint64_t builds = 0;
   for (const std::string& bytes : damaged) {
     restore(tables_path, {{tables_path, bytes}});

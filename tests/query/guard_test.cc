@@ -80,6 +80,8 @@ TEST_F(QueryTrap9, NoBuiltInTableIsThereEvenInAJoinThatTheAuthorizerMisses) {
                 StartsWith("invalid_argument"))
         << table;
   }
+  EXPECT_THAT(run("SELECT 1 FROM (SELECT 1 AS ncol) JOIN sqlite_stmt USING (ncol)"),
+              HasSubstr("no such table"));
 }
 
 TEST_F(Sql, EachLimitEndsAQueryWithItsName) {
