@@ -108,7 +108,9 @@ std::vector<std::filesystem::path> files_beside_the_docs() {
   for (const char* folder :
        {".ci", "bench", "bindings", "bridges", "cmake", "crdt", "demos", "net", "packaging", "query",
         "service", "sim", "store", "sync", "tests", "tools", "wire"}) {
-    for (const auto& entry : std::filesystem::recursive_directory_iterator(root() / folder)) {
+    for (std::filesystem::recursive_directory_iterator walk(root() / folder), end; walk != end; ++walk) {
+      const std::filesystem::directory_entry& entry = *walk;
+      if (entry.path().filename() == "node_modules") walk.disable_recursion_pending();
       const auto path = entry.path().lexically_relative(root());
       const bool exempt = path.generic_string().starts_with("tests/releases/") || path.extension() == ".pyc";
       if (entry.is_regular_file() && !exempt) files.push_back(path);
