@@ -21,8 +21,8 @@ export PATH := $(PATH):$(bin)
 export EM_COMPILER_WRAPPER := $(shell command -v ccache)
 export CCACHE_SLOPPINESS ?= pch_defines,time_macros
 
-# Writes its arguments as lines of the target, which stays untouched if it has them already. So a target that
-# depends on such a file is made again when a list or an option changes.
+# Writes its arguments as lines of the target, which stays untouched if it has them already. So a unit is
+# compiled again when its list of sources or its options change.
 write = mkdir -p $(@D) && printf '%s\n' $(1) > $@.new && if cmp -s $@.new $@; then rm $@.new; else mv $@.new $@; fi
 write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 
