@@ -63,6 +63,7 @@ export class Copy {
 
   close(): void {
     for (const feed of this.#feeds.values()) feed.stop();
+    if (this.#context.sqlite.failure) return;
     this.guard.close();
     this.#connection.close();
   }

@@ -12,6 +12,8 @@ const Limit = { length: 0, columns: 2, programSteps: 5, attached: 7, likePattern
 const cachedStatementsMax = 256;
 const cachedSqlLengthMax = 256 << 10;
 const stepsBetweenChecks = 200;
+const parenthesesDepthMax = 100;
+const subqueriesMax = 500;
 const valueOverheadBytes = 8;
 const encoder = new TextEncoder();
 
@@ -40,6 +42,33 @@ function beyondLimit(what: string, limit: number, unit: string): SynclineError {
 
 function volatileQuery(): SynclineError {
   return wrongQuery("a live query can't use chance or the current time: pass the value as a parameter");
+}
+
+// Each token is a text, a quoted name, a comment, a word, a parenthesis or a comma.
+const tokens = /'[^']*'?|"[^"]*"?|`[^`]*`?|\[[^\]]*\]?|--[^\n]*|\/\*.*?(?:\*\/|$)|[\w$\x80-\uffff]+|[(),]/gs;
+
+/** SQLite doesn't limit the depth of subqueries, and its module has a small stack that nothing protects. */
+function checkNesting(sql: string): void {
+  // For each open parenthesis, whether the text around it is a FROM clause.
+  const outer: boolean[] = [];
+  let [isInFrom, subqueries, previous] = [false, 0, ''];
+  for (const [token] of folded(sql).matchAll(tokens)) {
+    if (token.startsWith('--') || token.startsWith('/*')) continue;
+    if (token === '(') {
+      outer.push(isInFrom);
+      // Tables in parentheses are a subquery, also without a SELECT.
+      isInFrom &&= ['from', 'join', ',', '('].includes(previous);
+      if (isInFrom) subqueries++;
+    } else if (token === 'select' || token === 'values') {
+      if (!isInFrom || previous !== '(') subqueries++;
+      isInFrom = false;
+    } else if (token === ')') isInFrom = outer.pop() ?? false;
+    else if (token === 'from') isInFrom = true;
+    if (outer.length > parenthesesDepthMax)
+      throw beyondLimit('the SQL', parenthesesDepthMax, 'nested parentheses');
+    if (subqueries > subqueriesMax) throw beyondLimit('the SQL', subqueriesMax, 'subqueries');
+    previous = token;
+  }
 }
 
 /** Returns the line and the column behind this beginning of the SQL. */
@@ -180,12 +209,15 @@ export class Guard {
       if (prepared.hasSlowCalls) this.#checkEvery(1);
       return use(prepared);
     } catch (thrown) {
-      if (!(thrown instanceof SqliteError)) throw thrown;
+      if (!(thrown instanceof SqliteError))
+        throw thrown instanceof SynclineError ? thrown : sqlite.fail(thrown);
       throw this.#explained(thrown, turn, turn.phase === 'preparing' ? placeOfError(sql, thrown) : '');
     } finally {
       this.#turn = undefined;
-      this.#checkEvery(0);
-      sqlite.calls.sqlite3_limit(handle, Limit.length, lengthMax);
+      if (!sqlite.failure) {
+        this.#checkEvery(0);
+        sqlite.calls.sqlite3_limit(handle, Limit.length, lengthMax);
+      }
     }
   }
 
@@ -195,6 +227,7 @@ export class Guard {
     if (!bytes || bytes.length > sqlBytesMax) throw beyondLimit('the SQL', sqlBytesMax, 'bytes');
     if (sql.includes('\0'))
       throw wrongQuery(`${placeBehind(sql.slice(0, sql.indexOf('\0')))}SQL can't have a zero byte`);
+    checkNesting(sql);
     const [statement, size] = this.#connection.prepareFirst(bytes);
     if (statement?.isSelect && this.#isBlank(bytes.subarray(size)))
       return {

@@ -53,13 +53,15 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 type Library = Awaited<ReturnType<typeof initialize>>;
 
-/** The running module. All tables of a page share it. */
+/** The running module. All tables of a page share it, until it fails. */
 export class Sqlite {
   readonly calls: Calls;
   /** Room for two results of a call, at this address and 4 bytes behind it. */
   readonly results: Pointer;
   readonly #wasm: Library['wasm'];
+  readonly #failureListeners = new Set<(error: SynclineError) => void>();
   #clockReads = 0;
+  #failure: SynclineError | undefined;
 
   constructor({ capi, wasm }: Library) {
     this.#wasm = wasm;
@@ -73,6 +75,26 @@ export class Sqlite {
         return Code.ok;
       },
     );
+  }
+
+  /** Why the module has stopped, if it has. Its memory may then be in any state, so make no more calls. */
+  get failure(): SynclineError | undefined {
+    return this.#failure;
+  }
+
+  /** Notes that a call has trapped. Later tables get a new module. */
+  fail(cause: unknown): SynclineError {
+    const message = `SQLite has stopped (${String(cause)}): open the tables again`;
+    const failure = (this.#failure = new SynclineError('crashed', message, { cause }));
+    loading = undefined;
+    queueMicrotask(() => this.#failureListeners.forEach((notify) => notify(failure)));
+    return failure;
+  }
+
+  /** Calls `notify` in a microtask after fail(). Returns a function that ends the watch. */
+  onFailure(notify: (error: SynclineError) => void): () => void {
+    this.#failureListeners.add(notify);
+    return () => void this.#failureListeners.delete(notify);
   }
 
   /** Grows whenever a statement asks for the current time. */

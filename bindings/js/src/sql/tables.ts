@@ -32,6 +32,7 @@ const sliceMs = 16;
  * - `timeout`: the query ran for longer than `timeMax`.
  * - `too_large`: it exceeded another limit, which the message names.
  * - `closed`: the tables or their database are closed.
+ * - `crashed`: SQLite has stopped, which ends all tables of this tab. Open them again.
  */
 export class Tables {
   readonly #db: Database;
@@ -44,6 +45,7 @@ export class Tables {
   /** The keyspaces that this tab has open. Those that the declaration doesn't cover have no value. */
   readonly #keyspaces = new Map<string, Keyspace | undefined>();
   readonly #stopWatching: () => void;
+  readonly #stopWatchingSqlite: () => void;
   #ending: SynclineError | undefined;
 
   private constructor(db: Database, context: Omit<Context, 'wake'>) {
@@ -51,6 +53,7 @@ export class Tables {
     this.#context = { ...context, wake: () => this.#live.wake() };
     this.#queries = new Map(context.declared.layout.queries);
     this.#all = new Copy(this.#context, context.declared.layout.schema);
+    this.#stopWatchingSqlite = context.sqlite.onFailure((error) => this.#end(error));
     let { keyspaces } = db.status;
     this.#stopWatching = db.watchStatus((status) => {
       if (db.workspace.ending) this.#end(db.workspace.ending);
@@ -146,7 +149,7 @@ export class Tables {
   /** Throws unless a query may run now. Lets the copies follow the keyspaces that were opened meanwhile. */
   #prepare(): void {
     const { core, workspace } = this.#db;
-    const ending = this.#ending ?? workspace.ending;
+    const ending = this.#ending ?? workspace.ending ?? this.#context.sqlite.failure;
     if (ending) throw ending;
     if (core.isUpdating) throw wrongQuery("a query can't run inside an update: run it before or after");
     if (workspace.keyspaces.size === this.#keyspaces.size) return;
@@ -187,6 +190,7 @@ export class Tables {
     if (this.#ending) return;
     this.#ending = ending;
     this.#stopWatching();
+    this.#stopWatchingSqlite();
     for (const copy of [this.#all, ...this.#narrow.values()]) copy.close();
     this.#context.declared.close();
     this.#live.fail(ending);

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { openInMemory } from '../../dist/core/replica.js';
 import { Keyspace } from '../../dist/data/keyspace.js';
 import { openTables, toObjects } from '../../dist/sql/index.js';
+import { loadSqlite } from '../../dist/sql/sqlite.js';
 import { openShop } from '../support/database.mjs';
 import { newCore } from '../support/module.mjs';
 
@@ -199,12 +200,39 @@ test('each limit ends a query, and the next one works', async (t) => {
   assert.throws(() => hasty.query(`${ENDLESS} SELECT count(*) FROM c`), { code: 'timeout' });
 });
 
-test('deep SQL fails without harm', async (t) => {
-  const { tables } = await openOrders(t, { timeMax: Infinity });
-  const nested = (before, after, depth) => `SELECT ${before.repeat(depth)}1${after.repeat(depth)}`;
-  for (const sql of [nested('abs(', ')', 5000), nested('(SELECT ', ')', 5000), nested('1+', '', 5000)])
-    assert.throws(() => tables.query(sql), { name: 'SynclineError' });
-  assert.deepEqual(tables.query(nested('1+', '', 990)).rows, [[991]]);
+const nested = (before, inner, after, depth) => before.repeat(depth) + inner + after.repeat(depth);
+
+/** Returns SQL in which each of `count` subqueries reads the one before it. */
+function chain(count, from = (name) => name) {
+  const links = Array.from(
+    { length: count },
+    (_, at) => `,c${at + 1} AS(SELECT 1 FROM ${from(`c${at}`)} LIMIT 1)`,
+  );
+  return `WITH c0 AS(SELECT 1)${links.join('')} SELECT * FROM c${count}`;
+}
+
+test("SQL that is too deep for SQLite's stack is refused", async (t) => {
+  const { tables } = await openOrders(t, { timeMax: Infinity, sqlBytesMax: Infinity });
+  for (const sql of [
+    nested("SELECT ')' FROM (", 'SELECT 1', ')', 2000),
+    `SELECT ${nested('abs(', '1', ')', 101)}`,
+    chain(2000),
+    chain(400, (name) => nested('c0,(', name, ')', 90)),
+  ])
+    assert.throws(() => tables.query(sql), { code: 'too_large' });
+  assert.deepEqual(tables.query(chain(498)).rows, [[1]]);
+  assert.deepEqual(tables.query(`SELECT ${'1+'.repeat(990)}1 -- ${'('.repeat(200)}`).rows, [[991]]);
+});
+
+test('if SQLite stops, its tables end, and new ones work', async (t) => {
+  const { db, tables } = await openOrders(t);
+  const ended = new Promise((resolve) =>
+    tables.watch('SELECT 1', [], ({ error }) => error && resolve(error.code)),
+  );
+  (await loadSqlite()).fail(new WebAssembly.RuntimeError('unreachable'));
+  assert.throws(() => tables.query('SELECT 1'), { code: 'crashed' });
+  assert.equal(await ended, 'crashed');
+  assert.deepEqual((await openTables(db, ORDERS)).query('SELECT title FROM orders').rows, [['tea']]);
 });
 
 test('explain() and describe() need no values', async (t) => {
