@@ -9,6 +9,7 @@ import {
   type ViewUpdate,
   WidgetType,
 } from '@codemirror/view';
+import { SynclineError } from '../core/errors.js';
 import type { Text } from '../data/index.js';
 import type { Presence, Visitor } from '../linked/index.js';
 import { isInStep, report } from './edits.js';
@@ -120,6 +121,8 @@ class Cursors implements PluginValue {
         if (this.decorations.size > 0 || this.#presence.others.length > 0)
           this.#view.dispatch({ effects: redraw.of(null) });
       } catch (error) {
+        // An editor may outlive its database, and has no cursors then.
+        if (error instanceof SynclineError && error.code === 'closed') return;
         report(this.#view, error);
       }
     });

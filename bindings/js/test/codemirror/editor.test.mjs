@@ -146,6 +146,20 @@ test('after a reset, the editor has the new text and keeps its cursor', async (t
   assert.deepEqual([shown(view), note.toString(), view.errors], ['one, two 🍵', 'one, two 🍵', []]);
 });
 
+test('after the database is closed, only an edit is an error', async (t) => {
+  const { db, shop } = await openShop(t);
+  shop.text('note').assign('tea');
+  const view = edit(t, shop.text('note'), { presence: shop.presence });
+  view.focus();
+  await db.close();
+  view.dispatch({ selection: { anchor: 2 } });
+  await settled();
+  assert.deepEqual(view.errors, []);
+  type(view, 3, 's');
+  await settled();
+  assert.deepEqual([shown(view), view.errors], ['tea', ['closed']]);
+});
+
 test('edits inside updates and watchers arrive once', async (t) => {
   const { shop, note } = await noteWith('');
   const view = edit(t, note);
