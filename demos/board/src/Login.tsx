@@ -1,6 +1,6 @@
 import { Avatar, labelOf } from './people.js';
 import { messageOf } from './Problem.js';
-import { addressFor } from './session.js';
+import { addressFor, hasCode } from './session.js';
 
 export function Login() {
   return (
@@ -30,6 +30,11 @@ export function Failure({ error }: { error: unknown }) {
         <p role="alert" data-testid="problem">
           {messageOf(error)}
         </p>
+        {hasCode(error, 'damaged') && (
+          <a className="button danger" href={`${location.search}&recover`}>
+            Open the intact part, and give up the rest
+          </a>
+        )}
         <a className="button primary" href={addressFor()}>
           Back to the login
         </a>

@@ -1,6 +1,6 @@
 // Who is logged in, and the data that the page opens for that user.
 import type { EditorView } from '@codemirror/view';
-import { open, type Database, type LinkedKeyspace } from 'syncline';
+import { open, SynclineError, type Database, type LinkedKeyspace } from 'syncline';
 import { seedBoard } from './cards.js';
 
 export interface Session {
@@ -16,12 +16,13 @@ declare global {
   }
 }
 
-/** The page's options: `user`, `board` (a keyspace), `seed=no` and `sql=no`. */
+/** The page's options: `user`, `board` (a keyspace), `recover`, `seed=no` and `sql=no`. */
 export const options = new URLSearchParams(location.search);
 
 /** Returns the address of this board for another user, or of its login screen. */
 export function addressFor(user?: string): string {
   const changed = new URLSearchParams(options);
+  changed.delete('recover');
   if (user === undefined) changed.delete('user');
   else changed.set('user', user);
   return `/?${changed.toString()}`;
@@ -33,10 +34,21 @@ async function fetchToken(user: string): Promise<string> {
   return answer.text();
 }
 
+export const hasCode = (error: unknown, code: string) =>
+  error instanceof SynclineError && error.code === code;
+
 export async function openSession(user: string): Promise<Session> {
-  const db = await open('board', { user, hub: '/v1/peer', token: () => fetchToken(user) });
+  const settings = { user, hub: '/v1/peer', token: () => fetchToken(user), recover: options.has('recover') };
+  const db = await open('board', settings).catch((error: unknown) => {
+    if (!hasCode(error, 'unsupported')) throw error;
+    return open('board', { ...settings, storage: 'memory' }); // Some private windows have no storage.
+  });
   const board = await db.keyspace(options.get('board') ?? 'board');
-  if (options.get('seed') !== 'no') seedBoard(board);
+  try {
+    if (options.get('seed') !== 'no') seedBoard(board);
+  } catch (error) {
+    if (!hasCode(error, 'denied')) throw error; // A user who may only read still sees the board.
+  }
   window.board = { db, keyspace: board };
   return { user, db, board };
 }
