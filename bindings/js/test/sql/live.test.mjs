@@ -44,6 +44,15 @@ test('a row that moves past others is the only one that changes', async (t) => {
   assert.deepEqual((await until(() => calls[1])).changed, [{ from: 0, to: 3, values: ['a'] }]);
 });
 
+test('a live query follows its table, however the SQL spells the name', async (t) => {
+  const { shop, watch } = await openOrders(t);
+  const all = ['ORDERS', '"Orders"', "'orders'", 'main.[orders]'].map((name) =>
+    watch(`SELECT count(*) FROM ${name}`),
+  );
+  shop.erase('a');
+  await until(() => all.map((calls) => calls.at(-1).result.rows[0][0]), [3, 3, 3, 3]);
+});
+
 test('there is no call for an equal result, or after the end', async (t) => {
   const { shop, watch } = await openOrders(t);
   const [equal, ended, witness] = [watch('SELECT count(*) FROM orders'), watch(BY_N), watch(BY_N)];
