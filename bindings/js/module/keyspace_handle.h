@@ -29,6 +29,8 @@ class KeyspaceHandle {
   // Runs JavaScript's function as one update, or as a seed. They return like write().
   int update();
   int seed();
+  // Like seed(), for a replica that may not write. Fails with `denied` unless it has the seed.
+  int find_seed();
   // Runs JavaScript's function on an update that doesn't continue the keyspace, as those of seed() and
   // agree().
   void run_apart(Update& update);

@@ -2,6 +2,7 @@
 
 #include "fmt/core.h"
 #include "store/operations/path.h"
+#include "sync/seed.h"
 
 // Runs the function that the app gave to update() or seed(). Returns false if that threw.
 SYNCLINE_HOST(write) bool host_write();
@@ -46,6 +47,16 @@ int KeyspaceHandle::seed() {
   return before.includes(*seeded) ? 0 : 1;
 }
 
+int KeyspaceHandle::find_seed() {
+  const Result<Seed> seed = Seed::make(keyspace_.name(), {}, [this](Transaction& transaction) {
+    Update update(transaction);
+    run_apart(update);
+  });
+  if (!seed) return fail(seed.error());
+  if (keyspace_.version().includes(seed->version())) return 0;
+  return fail({Errc::denied, "the seed is new, and this replica may not write to the keyspace"});
+}
+
 int KeyspaceHandle::read(absl::FunctionRef<void(document::Source&)> look) {
   if (running_ != nullptr) {
     if (running_->failed()) return fail(*running_->error());
@@ -76,6 +87,9 @@ SYNCLINE_CALL(keyspace_close) void keyspace_close(KeyspaceHandle* handle) { dele
 SYNCLINE_CALL(keyspace_update) int keyspace_update(KeyspaceHandle* handle) { return handle->update(); }
 
 SYNCLINE_CALL(keyspace_seed) int keyspace_seed(KeyspaceHandle* handle) { return handle->seed(); }
+SYNCLINE_CALL(keyspace_find_seed) int keyspace_find_seed(KeyspaceHandle* handle) {
+  return handle->find_seed();
+}
 
 // Takes a prefix, and begins or ends one watch that needs the details of its keys.
 SYNCLINE_CALL(keyspace_want_details) void keyspace_want_details(KeyspaceHandle* handle, bool is_wanted) {

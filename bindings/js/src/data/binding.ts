@@ -111,7 +111,13 @@ export class Binding {
   }
 
   seed(write: (update: RunningUpdate) => unknown): Change {
-    this.outsideUpdate('seed()').toWrite();
+    this.outsideUpdate('seed()');
+    try {
+      this.toWrite();
+    } catch (error) {
+      if (!(error instanceof SynclineError) || error.code !== 'denied') throw error;
+      return this.#change(write, this.#calls.keyspace_find_seed); // Apps seed at every start.
+    }
     return this.#change(write, this.#calls.keyspace_seed);
   }
 

@@ -7,6 +7,7 @@ export interface DataCalls {
   keyspace_close(keyspace: number): void;
   keyspace_update: (keyspace: number) => number;
   keyspace_seed: (keyspace: number) => number;
+  keyspace_find_seed: (keyspace: number) => number;
   keyspace_watch(keyspace: number): void;
   keyspace_want_details(keyspace: number, isWanted: boolean): void;
   keyspace_json(keyspace: number): number;

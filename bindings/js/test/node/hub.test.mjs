@@ -117,15 +117,20 @@ for (const access of ['read', 'none'])
     });
     t.after(limited.stop);
     const [, bob] = await connect(t, 'bob', name, { hub: limited.url, token: limited.hub.token('bob') });
+    const defaults = (tx) => tx.text('note').assign('Welcome!');
+    bob.seed(defaults);
     await bob.counter('other').add(1).synced();
     const options = { hub: limited.url, token: () => limited.hub.token('ada'), online: false };
     const [db, shop] = await connect(t, 'ada', name, options);
+    shop.seed(defaults);
     const change = shop.counter('n').add(1);
     db.setOnline(true);
     await until(() => [db.status.refused, db.status.error?.code], [[name], 'denied']);
     if (access === 'read') {
       await assert.rejects(change.synced(), { code: 'denied' });
       assert.throws(() => shop.counter('n').add(1), { code: 'denied' });
+      shop.seed(defaults);
+      assert.throws(() => shop.seed((tx) => tx.counter('n').add(5)), { code: 'denied' });
     }
 
     await limited.hub.stop();
