@@ -110,6 +110,7 @@ system := -nodefaultlibs -lstandalonewasm -l:libstubs-debug.a -l:libc-debug.a -l
 # module/compact/fixed_digits.cc explains the wrapped function.
 $(out)/linked.wasm: $(objects) $(libraries) Makefile
 	@echo "linking"
+	@$(bin)/embuilder build libdlmalloc
 	@$(bin)/em++ -O1 -g2 -fwasm-exceptions --no-entry -sSTANDALONE_WASM -sASSERTIONS=0 -sALLOW_MEMORY_GROWTH \
 	  -sSTACK_SIZE=1MB -sINITIAL_HEAP=2MB -Wl,--stack-first,--error-limit=0,-Map=$(out)/link.map \
 	  -Wl,--wrap=_ZNSt3__220__d2fixed_buffered_nEPcS0_dj $(objects) $(libraries) $(system) -o $@
