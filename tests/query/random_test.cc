@@ -1,5 +1,5 @@
 // Two replicas write, sync, lose data and are killed at random. Each live result must equal a fresh query
-// over tables that were built anew.
+// over rebuilt tables.
 
 #include "tests/support/random.h"
 
