@@ -28,9 +28,16 @@ void Network::add_link(std::uint32_t a, std::uint32_t b) {
     Connection& connection = connections_.emplace_back();
     connection.link = link;
     connection.hosts = {a, b};
+    connection.narrow = options_.narrow;
   }
   redialling_.push_back(false);
   redial(link);
+}
+
+void Network::add_narrow_link(std::uint32_t a, std::uint32_t b, const NarrowLink& narrow) {
+  add_link(a, b);
+  for (std::uint32_t slot = 1; slot <= slots; ++slot)
+    connections_[connections_.size() - slot].narrow = narrow;
 }
 
 Network::Connection* Network::find(const Place& place) {
@@ -85,6 +92,12 @@ void Network::open(std::uint32_t c) {
     side.heard = schedule_.now();
     watch({c, s, connection.epoch});
   }
+  if (!connection.narrow) return;
+  SYNCLINE_ASSERT(connection.narrow->bytes_per_second > 0 && connection.narrow->packet_bytes > 0);
+  if (connection.narrow->lifetime == 0) return;
+  schedule_.after(connection.narrow->lifetime, [this, place = Place{c, 0, connection.epoch}] {
+    if (find(place) != nullptr) cut(place.connection);
+  });
 }
 
 void Network::cut(std::uint32_t c) {
@@ -155,7 +168,9 @@ void Network::pump(std::uint32_t host) {
 void Network::pump_side(std::uint32_t c, std::uint32_t s) {
   Side& side = connections_[c].sides[s];
   if (!side.end || wait(connections_[c].hosts[s], connections_[c].hosts[s]) > 0) return;
+  const std::optional<NarrowLink>& narrow = connections_[c].narrow;
   const auto has_room = [&] {
+    if (narrow) return side.bytes <= narrow->buffer_bytes;
     const std::size_t frames = side.flights.size();
     return frames < options_.window ||
            (phase_ == Phase::calm && (frames < frames_in_calm || side.bytes < bytes_in_calm));
@@ -163,7 +178,13 @@ void Network::pump_side(std::uint32_t c, std::uint32_t s) {
   while (has_room()) {
     auto frame = side.end->send();
     if (!frame) break;
-    send(c, s, std::move(*frame));
+    ++frames_sent_;
+    if (narrow) {
+      for (std::size_t at = 0; at < frame->size(); at += narrow->packet_bytes)
+        send(c, s, frame->substr(at, narrow->packet_bytes));
+    } else {
+      send(c, s, std::move(*frame));
+    }
   }
   arm(c, s);
 }
@@ -199,7 +220,6 @@ void Network::run(const Place& place, Micros due) {
 void Network::send(std::uint32_t c, std::uint32_t s, std::string frame) {
   Connection& connection = connections_[c];
   Side& side = connection.sides[s];
-  ++frames_sent_;
   bytes_sent_ += frame.size();
   Micros delay = rng_.below(options_.latency_max) + 1;
   for (Micros resend = resend_first; resend <= resend_last && dice_.strikes(Fault::loss); resend *= 2)
@@ -208,8 +228,12 @@ void Network::send(std::uint32_t c, std::uint32_t s, std::string frame) {
     delay += std::min(draw_exponential(dice_.rng(Fault::tail), second), tail_max);
   const Micros now = schedule_.now();
   side.busy_until = std::max(side.busy_until, now);
-  if (options_.bytes_per_second != 0 && phase_ != Phase::calm)
+  if (connection.narrow) {
+    side.busy_until += frame.size() * second / connection.narrow->bytes_per_second;
+    delay += connection.narrow->delay;
+  } else if (options_.bytes_per_second != 0 && phase_ != Phase::calm) {
     side.busy_until += frame.size() * second / options_.bytes_per_second;
+  }
   const Micros earliest = side.flights.empty() ? now : side.flights.back().at;
   const Micros at = std::max(earliest, side.busy_until + delay);
   side.bytes += frame.size();
@@ -225,7 +249,7 @@ Network::Damage Network::damage(Side& sender, std::string& bytes) {
     bytes[static_cast<std::size_t>(rng.below(bytes.size()))] ^= static_cast<char>(1 << rng.below(8));
     sender.damaged = true;
   }
-  if (dice_.strikes(Fault::truncate)) {
+  if (bytes.size() > 1 && dice_.strikes(Fault::truncate)) {
     bytes.resize(static_cast<std::size_t>(dice_.rng(Fault::truncate).between(1, bytes.size() - 1)));
     sender.damaged = true;
   }

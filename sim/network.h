@@ -56,11 +56,22 @@ class Hosts {
   virtual void found(std::string finding) = 0;
 };
 
+// A slow link, as over a poor radio. It is no fault, so it stays as it is after heal(). Frames arrive packet
+// by packet, behind all that the sender has written into the link's buffers.
+struct NarrowLink {
+  std::uint64_t bytes_per_second = 2'000;  // In each direction. Must be above 0.
+  Micros delay = 0;                        // In each direction.
+  Micros lifetime = 0;                     // Each connection breaks after this time; 0 for never.
+  std::size_t buffer_bytes = 256 * 1024;
+  std::size_t packet_bytes = 1'400;  // Must be above 0.
+};
+
 struct LinkOptions {
   Micros latency_max = 2 * millisecond;  // The largest latency. Each frame draws one up to it.
   std::size_t window = 6;                // How many frames may be on their way in each direction.
   std::uint64_t bytes_per_second = 0;    // Bandwidth; 0 for no limit.
   Micros silence_max = 15 * second;      // A side that receives nothing for this long ends the connection.
+  std::optional<NarrowLink> narrow{};    // Makes all links narrow, and replaces `window` and the bandwidth.
 };
 
 class Network {
@@ -72,6 +83,8 @@ class Network {
 
   // Links two hosts. They get connected soon, and again whenever the connection ends.
   void add_link(std::uint32_t a, std::uint32_t b);
+  // Like add_link(), and makes this link narrow.
+  void add_narrow_link(std::uint32_t a, std::uint32_t b, const NarrowLink& narrow);
   // Sends what the host's ends have to send, as far as their links have room.
   void pump(std::uint32_t host);
   // Ends all connections of the host. Some peers may not notice.
@@ -126,6 +139,7 @@ class Network {
     std::uint32_t link = 0;
     std::array<std::uint32_t, 2> hosts{};
     std::array<Side, 2> sides;
+    std::optional<NarrowLink> narrow;
     bool up = false;
     std::uint64_t epoch = 0;  // Grows when the connection ends. Tasks with an older epoch are void.
 
