@@ -181,9 +181,11 @@ struct NodeOptions {
   // Closes a link after so long without a byte from the peer, or without the peer reading. At least two
   // ticks. If two ticks take longer than this default, the default is 15 s.
   std::chrono::milliseconds dead_after{10'000};
-  std::chrono::milliseconds handshake_timeout{5'000};  // For each of: resolving, connecting, greeting.
-  std::chrono::milliseconds backoff_min{100};          // The pause after a first failure. It doubles...
-  std::chrono::milliseconds backoff_max{15'000};       // ...up to this.
+  // For each of: resolving, connecting, and a caller's first step. Each round trip of the handshake may take
+  // twice as long.
+  std::chrono::milliseconds handshake_timeout{5'000};
+  std::chrono::milliseconds backoff_min{100};     // The pause after a first failure. It doubles...
+  std::chrono::milliseconds backoff_max{15'000};  // ...up to this.
   // After so many failures in a row, the node forgets an address at which it met no node. It keeps the other
   // addresses in the replica.
   std::size_t failures_max = 100;
@@ -219,6 +221,9 @@ struct NodeOptions {
   // An HTTP proxy through which the URLs in `attach` are reached, as "http://[USER:PASSWORD@]HOST:PORT". The
   // node reads no proxy from the environment.
   std::string proxy;
+  // The slowest link. Buffers hide that a slow peer reads, so `dead_after` spares a peer that still sends
+  // until it could have read all at this rate. With 0, only `dead_after` counts.
+  std::size_t read_bytes_per_second_min = 500;
 };
 SYNCLINE_DEPRECATED_USE_END
 

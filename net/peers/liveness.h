@@ -14,14 +14,21 @@ class Liveness {
   using Milliseconds = std::chrono::milliseconds;
 
   struct Limits {
-    Milliseconds greeting{0};  // How long a peer may take for its greeting.
+    Milliseconds greeting{0};  // How long a peer may take for its greeting, or the first step towards it.
     Milliseconds silence{0};   // How long a peer may send nothing, and how long it may read nothing.
+    // What the kernel has taken may wait in its buffers, or in those of a proxy. The peer counts as reading
+    // for as long as that takes at this rate. With 0, it gets no such time.
+    std::size_t read_bytes_per_second = 0;
   };
   enum class State { alive, never_greeted, silent, never_reads };
 
   Liveness(Limits limits, Milliseconds now);
 
   void handle_greeting() { greeted_ = true; }
+  // Notes that this side has sent a step of the handshake. The peer gets twice `greeting` for the round trip.
+  void handle_step(Milliseconds now);
+  // Returns how long the peer may take for the current step.
+  Milliseconds step_limit() const { return steps_ == 0 ? limits_.greeting : 2 * limits_.greeting; }
   void handle_received(Milliseconds now) { received_ = now; }
   // Records how many bytes were written to the socket.
   void handle_written(std::size_t bytes) { written_ += bytes; }
@@ -31,9 +38,16 @@ class Liveness {
   State check(Milliseconds now, Milliseconds stalled, std::size_t queued);
 
  private:
+  static constexpr unsigned steps_max = 6;  // A proxy, TLS 1.2, the upgrade, the login and the greeting.
+  static constexpr std::uint64_t buffered_bytes_max = 16 << 20;
+
+  void note_buffered(std::uint64_t bytes, Milliseconds now);
+
   const Limits limits_;
+  unsigned steps_ = 0;
   bool greeted_ = false;
-  Milliseconds opened_;
+  Milliseconds opened_;        // When the current step of the handshake began.
+  Milliseconds drained_;       // When the slowest peer has read what the kernel has taken.
   Milliseconds received_;      // When the last bytes came.
   Milliseconds progressed_;    // When the peer last read something, or nothing was queued.
   std::uint64_t written_ = 0;  // Bytes in all.

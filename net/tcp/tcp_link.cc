@@ -36,7 +36,10 @@ TcpLink::TcpLink(Owner& owner, Shared& shared, Socket socket, SessionOptions ses
       woken_(std::make_shared<std::atomic<bool>>(false)),
       gauges_(std::make_shared<Gauges>()),
       peer_(std::move(peer)),
-      liveness_({.greeting = shared.options.handshake_timeout, .silence = shared.options.dead_after}, now()) {
+      liveness_({.greeting = shared.options.handshake_timeout,
+                 .silence = shared.options.dead_after,
+                 .read_bytes_per_second = shared.options.read_bytes_per_second_min},
+                now()) {
   if (is_url(peer_.dialled)) {
     const std::string& listed = shared.tls->identity().token;
     tunnel_ = std::make_unique<WebTunnel>(shared.tls, *parse_hub_url(peer_.dialled), shared.options.proxy,
@@ -71,6 +74,10 @@ void TcpLink::handle_wake() {
 
 void TcpLink::handle_bytes(std::string_view bytes) {
   liveness_.handle_received(now());
+  // TLS shows nothing of a record before its end, which can take seconds on a slow link.
+  const bool must_report =
+      (tls_ || tunnel_) && peer_.node && now() - reported_ >= 2 * shared_.options.tick_interval;
+  if (must_report && !receive({})) return owner_.finish_event();
   if (tunnel_ ? receive_tunnelled(bytes) : tls_ ? receive_encrypted(bytes) : receive_plain(bytes))
     send_frames();
   slow_down(bytes.size());
@@ -242,6 +249,7 @@ void TcpLink::receive_greeting(std::string_view& bytes) {
 }
 
 bool TcpLink::receive(std::string_view bytes) {
+  reported_ = now();
   const auto received = link_->hand_in(bytes);
   // The loop first reads the other sockets, so that their changes share the commit.
   if (received && *received) {
@@ -370,6 +378,7 @@ bool TcpLink::write(std::vector<std::string> bytes) {
   for (const std::string& each : bytes) size += each.size();
   if (size == 0) return true;
   liveness_.handle_written(size);
+  if (tls_ || tunnel_) liveness_.handle_step(now());  // Plain peers greet without waiting for each other.
   if (const auto written = socket_->write(std::move(bytes)); !written) {
     end(written.error(), Milliseconds(0));
     return false;
@@ -416,7 +425,7 @@ void TcpLink::check(std::chrono::milliseconds stalled) {
     case Liveness::State::alive:
       return;
     case Liveness::State::never_greeted:
-      return end(too_late("no greeting within", options.handshake_timeout));
+      return end(too_late("no greeting within", liveness_.step_limit()));
     case Liveness::State::silent:
       return end(too_late("silent for", options.dead_after), Milliseconds(0));
     case Liveness::State::never_reads:

@@ -160,16 +160,17 @@ class TcpLink final : private Socket::User {
 
   Owner& owner_;
   Shared& shared_;
-  std::optional<Socket> socket_;    // Nothing once the link has ended.
-  std::unique_ptr<TlsStream> tls_;  // Null if the link isn't encrypted.
+  std::optional<Socket> socket_;           // Nothing once the link has ended.
+  std::unique_ptr<TlsStream> tls_;         // Null if the link isn't encrypted.
   std::unique_ptr<WebTunnel> tunnel_;      // Takes the place of `tls_` if the peer has a URL.
   std::unique_ptr<LoginRecords> records_;  // Null unless the peer is the device of a user.
-  Handle<uv_timer_t> timer_;        // Runs the session when it is due.
+  Handle<uv_timer_t> timer_;               // Runs the session when it is due.
   const std::shared_ptr<std::atomic<bool>> woken_;
   const std::shared_ptr<Gauges> gauges_;
   std::shared_ptr<Replica::Link> link_;
   LinkPeer peer_;
   Liveness liveness_;
+  Milliseconds reported_{0};        // When the session last heard that bytes have arrived.
   std::size_t greeting_bytes_ = 0;  // Read for the handshake of TLS, and then for the greeting.
   std::string token_;               // What has arrived of the peer's token.
   bool in_sync_ = false;

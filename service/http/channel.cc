@@ -104,7 +104,7 @@ void Channel::end_slow_caller() {
 
 void Channel::watch_timeout() {
   const Timer::time_point now = Timer::clock_type::now();
-  Timer::time_point since = std::min(seat_.behind_since(), now);
+  Timer::time_point since = std::clamp(seat_.behind_since(), alive_at_, now);
   if (now - since >= server_.options.timeout) {
     end_slow_caller();
     since = now;

@@ -53,6 +53,9 @@ class Channel : public std::enable_shared_from_this<Channel> {
   void stop_timeout() { seat_.end_waiting(); }
   // Postpones the timeout by the time that these bytes may take at the minimum rate.
   void credit(std::size_t bytes) { seat_.handle_bytes(bytes, Timer::clock_type::now()); }
+  // Starts the timeout again, because the caller shows in another way that it is alive. It still gives way if
+  // others need its room.
+  void note_alive() { alive_at_ = Timer::clock_type::now(); }
   // Between these two calls, a caller that is too slow only makes the read fail, so that it can get an
   // answer. The second call returns whether that has happened.
   void begin_receiving() { receiving_ = Receiving::yes; }
@@ -89,6 +92,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   std::string buffer_;  // For write() and linger().
   Timer timer_;         // Looks at the seat now and then. Setting it for each request would cost more.
   Room::Seat seat_;
+  Timer::time_point alive_at_ = Timer::time_point::min();
   Receiving receiving_ = Receiving::no;
 };
 

@@ -177,6 +177,7 @@ class WebSocketPump final : public Pump {
                             });
   }
   milliseconds hand_over(std::string_view part) {
+    channel_->note_alive();  // On a slow link, full buffers can hold up a write for minutes.
     return socket_.got_text() ? stream_->handle_text(part, socket_.is_message_done())
                               : stream_->handle_bytes(part);
   }

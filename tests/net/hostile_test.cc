@@ -140,6 +140,7 @@ TEST(Hostile, WhoNeverReadsIsCappedAndThenDropped_R_RES_1_R_RES_2) {
   auto options = quick();
   options.write_queue_bytes_max = cap;
   options.dead_after = milliseconds(1'000);
+  options.read_bytes_per_second_min = 4 << 20;
   Peer a(std::move(options));
   // Ten times what the kernel's buffers hold.
   for (int i = 0; i < 1'000; ++i) a.put(std::to_string(i), std::string(60'000, 'x'));

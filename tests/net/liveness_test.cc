@@ -57,6 +57,28 @@ TEST(Liveness, APeerThatReadsNothingIsDeadAlthoughItSends) {
   EXPECT_EQ(peer.check(milliseconds(1'100), never_stalled, 450), State::never_reads);
 }
 
+TEST(Liveness, APeerGetsTimeToReadWhatBuffersHold) {
+  Liveness peer({.silence = milliseconds(1'000), .read_bytes_per_second = 500}, milliseconds(0));
+  peer.handle_greeting();
+  peer.handle_written(50'400);
+  EXPECT_EQ(peer.check(milliseconds(0), never_stalled, 400), State::alive);
+  EXPECT_EQ(peer.check(milliseconds(1'000), never_stalled, 400), State::silent);
+  peer.handle_received(milliseconds(99'999));
+  EXPECT_EQ(peer.check(milliseconds(99'999), never_stalled, 400), State::alive);
+  EXPECT_EQ(peer.check(milliseconds(100'000), never_stalled, 400), State::never_reads);
+}
+
+TEST(Liveness, SixRoundTripsOfAHandshakeGetTheirOwnTime) {
+  Liveness peer = opened_at_zero();
+  for (int step = 0; step < 7; ++step) {
+    const milliseconds now(step * 190);
+    peer.handle_received(now);
+    EXPECT_EQ(peer.check(now, never_stalled, 0), State::alive);
+    peer.handle_step(now);
+  }
+  EXPECT_EQ(peer.check(milliseconds(5 * 190 + 200), never_stalled, 0), State::never_greeted);
+}
+
 TEST(Liveness, ALinkWithNothingToReadNeedsNoReading) {
   Liveness peer = opened_at_zero();
   peer.handle_greeting();
