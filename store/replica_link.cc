@@ -49,6 +49,7 @@ struct Replica::Link::Impl {
 
   // Passes whole frames to the session. Keeps the rest until more bytes arrive.
   Result<void> handle(std::string_view bytes, Time now) const {
+    link->session->handle_arrival(now, bytes.size());
     link->splitter.feed(bytes);
     for (;;) {
       const auto frame = link->splitter.next();

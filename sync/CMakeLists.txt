@@ -181,6 +181,9 @@ syncline_library(sync
     session/session_peer.h
     session/shared_keyspaces.cc
     session/shared_keyspaces.h
+    session/slow_start.h
+    session/stall_probe.cc
+    session/stall_probe.h
     session/status_sender.cc
     session/status_sender.h
     session/strangers.cc

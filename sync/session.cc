@@ -16,15 +16,21 @@ Session& Session::operator=(Session&&) noexcept = default;
 Result<void> Session::handle_frame(Time now, std::string_view frame) {
   Impl& impl = *impl_;
   if (impl.is_void()) return failure(Errc::closed, "the session is over");
-  impl.link.outbox.count_frame();
+  handle_arrival(now, 0);
   ++impl.link.metrics.frames_in;
   impl.link.metrics.bytes_in += frame.size();
   auto decoded = impl.decoder.decode(frame);
   if (!decoded) return impl.close(decoded.error().code, decoded.error().detail);
   if (!*decoded) return {};
+  impl.link.borrower.note_message();
   const auto received = impl.receive((*decoded)->message, now);
   if (!received && !impl.is_void()) return impl.close(received.error().code, received.error().detail);
   return received;
+}
+
+void Session::handle_arrival(Time now, std::size_t bytes) {
+  impl_->link.outbox.note_arrival();
+  impl_->link.borrower.note_bytes(bytes, now.monotonic);
 }
 
 void Session::handle_timeout(Time now) {

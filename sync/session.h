@@ -69,6 +69,9 @@ struct SessionOptions {
   // Makes this an inner link: the peer is a front of this replica, and has this slot (sync/loan.h). The
   // slot's former link ends. The link serves only the keyspaces of lend(), and takes only their changes.
   std::optional<std::uint32_t> front{};
+  // Send frames of at most 8 KiB. Set it if the peer's transport shows only whole frames, as a browser's
+  // WebSocket does. Otherwise a large frame on a slow link looks like silence.
+  bool small_frames = false;
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -112,7 +115,7 @@ struct PeerCopy {
 };
 // What a peer has sent in some period.
 struct Arrivals {
-  bool any = false;           // A frame came.
+  bool any = false;           // Bytes came.
   std::uint64_t changes = 0;  // Changes in pushes.
   bool stood_in = false;      // The peer is a reserve hub, and brought changes that the active hub didn't.
 };
@@ -132,6 +135,11 @@ class SYNCLINE_EXPORT Session {
   // the reason. Then close the connection and drop the session. The engine stays valid; it keeps changes that
   // it applied before the error.
   [[nodiscard]] Result<void> handle_frame(Time now, std::string_view frame);
+
+  // Notes that bytes have arrived from the peer, which may not complete a frame yet. Call it before
+  // handle_frame(). Without it, another link may take over a pass whose frames take longer than
+  // `pass_timeout`.
+  void handle_arrival(Time now, std::size_t bytes);
 
   // Does what is due at `now`. Calling it early or late is harmless.
   void handle_timeout(Time now);

@@ -234,8 +234,11 @@ std::vector<PassProgress> Engine::passes(Time now) const {
                                               : Stage::receiving;
     progress.bytes = pass->meter.bytes();
     progress.share = pass->merge != nullptr ? pass->merge->share() : pass->meter.share();
-    if (progress.stage == Stage::receiving)
-      progress.bytes_per_second = pass->meter.bytes_per_second(now.monotonic);
+    if (progress.stage != Stage::receiving) continue;
+    PassMeter meter = pass->meter;
+    meter.add(incoming.slot.arriving_bytes(), 0, false);
+    progress.bytes = meter.bytes();
+    progress.bytes_per_second = meter.bytes_per_second(now.monotonic);
   }
   std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.keyspace < b.keyspace; });
   return all;

@@ -262,8 +262,12 @@ void KeyspaceState::load_leaves(StagedPass& pass) {
 }
 
 Result<KeyspaceState::Merged> KeyspaceState::merge_pass(StagedPass& pass) {
-  if (const auto checked = check_digests(pass); !checked) return tl::unexpected(checked.error());
   Merging merging(pass);
+  if (const auto checked = check_digests(pass); !checked) {
+    if (!pass.has_other_senders) return tl::unexpected(checked.error());
+    merging.outcome.disagrees = true;  // The senders' states may differ at one version.
+    return std::move(merging.outcome);
+  }
   const LocalVersion before = version();
   if (pass.basis != nullptr) {
     const auto agrees = basis_agrees(pass);

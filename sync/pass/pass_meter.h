@@ -40,6 +40,7 @@ class PassMeter {
   }
 
   std::uint64_t bytes() const { return bytes_; }
+  std::uint64_t round_leaves() const { return round_leaves_; }
   std::uint64_t bytes_per_second(Millis now) const {
     if (now <= since_) return 0;
     return (bytes_ - bytes_before_) * 1'000 / static_cast<std::uint64_t>((now - since_).count());

@@ -1,7 +1,8 @@
 // The place of the one pass that a keyspace takes in at a time.
 //
-// A link borrows the slot and gets a ticket. The ticket expires if the pass makes no progress. Then another
-// link may take the slot, even if the transport of the first one hangs and never calls its session.
+// A link borrows the slot and gets a ticket. The ticket expires if the pass makes no progress, and the link
+// is silent or has drained. Then another link may take the slot, even if the transport of the first one hangs
+// and never calls its session.
 //
 // Internal to sync/.
 #pragma once
@@ -35,8 +36,31 @@ class PassBorrower {
   // Extends all tickets of the link. While late chunks come, a pass may only be waiting behind those of other
   // keyspaces, and asking again would make that queue longer.
   void note_late_chunk(Millis now) { late_chunk_ = now; }
-  // Returns when a ticket expires whose pass last made progress at this time.
-  Millis expiry_after(Millis progress) const { return std::max(progress, late_chunk_) + timeout_; }
+  // Notes that all has arrived that the peer sent in answer to our messages up to this time; see StallProbe.
+  void note_drained(Millis until) { drained_ = until; }
+  bool has_drained(Millis until) const { return drained_ >= until; }
+
+  Millis timeout() const { return timeout_; }
+  // Returns from when the timeout counts for a pass that last made progress at this time.
+  Millis waits_since(Millis progress) const { return std::max(progress, late_chunk_); }
+  // Returns when the ticket of such a pass expires. Until the link has drained, each byte extends it.
+  Millis expiry_after(Millis progress) const {
+    const Millis since = waits_since(progress);
+    return (has_drained(since) ? since : std::max(since, heard_)) + timeout_;
+  }
+
+  // Note what has arrived: some bytes, the end of a message, and a chunk of the keyspace with this number.
+  void note_bytes(std::size_t bytes, Millis now) {
+    unfinished_bytes_ += bytes;
+    heard_ = now;
+  }
+  void note_message() { unfinished_bytes_ = 0; }
+  void note_chunk(std::uint32_t keyspace) { last_chunks_ = {last_chunks_[1], keyspace}; }
+  // Returns how much of the keyspace's next chunk has arrived. Only a whole message names its keyspace, so
+  // this is 0 while several passes take turns.
+  std::uint64_t arriving_bytes(std::uint32_t keyspace) const {
+    return last_chunks_ == std::array{keyspace, keyspace} ? unfinished_bytes_ : 0;
+  }
 
   void note_expired(const Expired& pass) { expired_.push_back(pass); }
   bool has_expired() const { return !expired_.empty(); }
@@ -46,6 +70,10 @@ class PassBorrower {
  private:
   Millis timeout_;
   Millis late_chunk_ = Millis::min();
+  Millis drained_ = Millis::min();
+  Millis heard_ = Millis::min();
+  std::uint64_t unfinished_bytes_ = 0;
+  std::array<std::uint32_t, 2> last_chunks_{};  // The keyspaces of the last two chunks.
   std::vector<Expired> expired_;
 };
 
@@ -88,6 +116,10 @@ class PassSlot {
   }
   // Returns null while the slot is free.
   const StagedPass* current() const { return is_free() ? nullptr : loan_->pass.get(); }
+  // Returns how much of the next chunk has arrived, as far as that is known.
+  std::uint64_t arriving_bytes() const {
+    return is_free() ? 0 : loan_->borrower->arriving_bytes(loan_->keyspace);
+  }
   // Returns when any pass last made progress here.
   Millis last_progress() const { return progress_; }
 

@@ -89,6 +89,7 @@ struct StagedPass {
   std::size_t bytes = 0;  // The memory of both.
   CountedBytes counted;
   PassMeter meter;
+  std::uint64_t wasted_leaves = 0;      // What earlier attempts brought that no peer continued.
   bool has_other_senders = false;       // Earlier chunks came from another node than `peer`.
   std::shared_ptr<SlicedMerge> merge;   // Has the closing chunk of a spilled pass. Not stored.
   DigestPair digests;                   // The sender's digests in the closing chunk.
@@ -97,7 +98,7 @@ struct StagedPass {
   bool is_repair() const { return kind == PassKind::repair; }
   bool is_spilled() const { return !spilled.empty(); }
   // Returns whether any peer may continue the pass, for any reason. The sender's digest checks such a pass.
-  bool continues_anywhere() const { return by_digests || (full && is_spilled()); }
+  bool continues_anywhere() const { return by_digests || full; }
   // Drops the chunks, so that the pass can start again.
   void clear();
   // Keeps the chunks, as leaves that a digest pass needn't bring again.

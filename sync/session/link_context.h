@@ -16,6 +16,8 @@
 #include "sync/session/outbox.h"
 #include "sync/session/request_queue.h"
 #include "sync/session/session_peer.h"
+#include "sync/session/slow_start.h"
+#include "sync/session/stall_probe.h"
 #include "sync/session/version_questions.h"
 
 namespace syncline {
@@ -26,7 +28,7 @@ struct LinkContext {
         core(*of.impl_),
         options(sorted(std::move(chosen))),
         generation(core.generation),
-        outbox(options.limits),
+        outbox(sending_limits(options)),
         requests(now.monotonic),
         borrower(options.pass_timeout),
         front_ticket_(is_inner() ? core.work.fronts.enter(*options.front) : 0) {
@@ -53,6 +55,8 @@ struct LinkContext {
   CountTalk counts;
   RequestQueue requests;
   PassBorrower borrower;
+  StallProbe stalls{borrower, questions, peer};
+  SlowStart slow_start;
   ChangeTranslator translator;
   std::size_t stranger_total = 0;  // Kept by Strangers. At most SessionOptions::strangers_max.
   SessionMetrics metrics;
@@ -61,6 +65,13 @@ struct LinkContext {
   static SessionOptions sorted(SessionOptions chosen) {
     std::sort(chosen.keyspaces.begin(), chosen.keyspaces.end());
     return chosen;
+  }
+
+  static WireLimits sending_limits(const SessionOptions& chosen) {
+    constexpr std::size_t small_frame_bytes = 8 * 1024;
+    WireLimits limits = chosen.limits;
+    if (chosen.small_frames) limits.frame_bytes_max = std::min(limits.frame_bytes_max, small_frame_bytes);
+    return limits;
   }
 
   FrontLinks::Ticket front_ticket_;

@@ -36,7 +36,7 @@ class Outbox {
   std::optional<SessionEvent> poll_event();
 
   // ---- what the peer has sent ----
-  void count_frame() { arrivals_.any = true; }
+  void note_arrival() { arrivals_.any = true; }
   void count_change() { ++arrivals_.changes; }
   void note_stood_in() { arrivals_.stood_in = true; }
   Arrivals take_arrivals() { return std::exchange(arrivals_, {}); }

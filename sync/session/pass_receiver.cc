@@ -106,7 +106,9 @@ void PassReceiver::begin(Time now) {
   if (wanted == nullptr) {
     wanted = std::make_unique<StagedPass>();
     wanted->kind = kind;
-    wanted->full = full;
+    // Any peer can continue a full pass. It is worth its cost once as many leaves have come in vain.
+    if (parked != nullptr) wanted->wasted_leaves = parked->wasted_leaves + parked->meter.round_leaves();
+    wanted->full = full || wanted->wasted_leaves > keyspace_.state.leaves.count();
   }
   if (fits_all) wanted->kind = kind;
   wanted->peer = link_.peer.node();
@@ -187,6 +189,7 @@ void PassReceiver::handle(const Refuse& refuse, Time now) {
 
 bool PassReceiver::note_arrival(const Chunk& chunk, Time now) {
   const bool is_current = has_asked_for(chunk.pass);
+  link_.borrower.note_chunk(keyspace_.terms.number);
   if (!is_current || now.monotonic - slot().renewed_at(ticket_) > link_.options.pass_timeout / 2)
     link_.borrower.note_late_chunk(now.monotonic);
   return is_current;
@@ -333,7 +336,8 @@ void PassReceiver::ask_again(PassSlot::Chunks chunks, Millis wait_from) {
 }
 
 void PassReceiver::handle_due(Time now) {
-  if (is_idle() || slot().expires_at(ticket_) > now.monotonic) return;
+  checked_ = now.monotonic;
+  if (is_idle() || !link_.stalls.check(keyspace_.terms.number, slot().renewed_at(ticket_), checked_)) return;
   give_up(PassSlot::Chunks::keep);
   let_others_ask(now.monotonic);
 }
@@ -354,7 +358,7 @@ void PassReceiver::let_others_ask(Millis now) {
 
 PassReceiver::Millis PassReceiver::due(bool is_apart) const {
   if (can_slice()) return std::max(next_slice_, slot().renewed_at(ticket_) + Millis{1});
-  if (!is_idle()) return slot().expires_at(ticket_);
+  if (!is_idle()) return link_.stalls.due(slot().renewed_at(ticket_), checked_);
   if (!keyspace_.names.peer_knows_all() || !gate_.may_merge()) return Agenda::never;
   Millis next = needs_.pass_at(link_.options.pass_grace).value_or(Agenda::never);
   if (link_.core.takes_nothing(keyspace_.state) || is_apart) return next;

@@ -90,7 +90,7 @@ class PassReceiver {
   // ---- passes that end early ----
   // Ends the current pass, if there is one.
   void give_up(PassSlot::Chunks chunks);
-  // Gives up the current pass if it made no progress for too long.
+  // Gives up the current pass if it has stalled; see StallProbe.
   void handle_due(Time now);
   // Notes that another link took the slot.
   void handle_expired(const PassBorrower::Expired& expired);
@@ -146,6 +146,7 @@ class PassReceiver {
   std::vector<Prints::Known> prints_;  // What the peer offered with the closing chunk.
   std::uint32_t statement_ = 0;        // The peer's statement then. It may make others during the slices.
   Millis next_slice_{0};
+  Millis checked_ = Millis::min();  // When handle_due() last looked for a stall.
 };
 
 }  // namespace syncline

@@ -79,7 +79,7 @@ Result<void> PassSender::handle(const Sketch& sketch, Time now) {
 
 bool PassSender::send_chunk(Time now) {
   if (state() != State::sending || !gate_.is_open()) return false;
-  auto read = pass_->next(link_.options.chunk_bytes);
+  auto read = pass_->next(link_.slow_start.next_bytes(link_.options.chunk_bytes));
   if (!read) {
     abandon(read.error());
     return true;
@@ -98,6 +98,7 @@ bool PassSender::send_chunk(Time now) {
     abandon(Error{Errc::too_large, "one leaf has more live dots than a message can hold"});
     return true;
   }
+  for (const auto& [leaf, value] : read->leaves) link_.slow_start.note_sent(leaf.size() + value.size());
   version_ = read->version;
   link_.metrics.leaves_out += chunk.leaves.size();
   if (chunk.closing) return send_end(chunk, now);
@@ -159,7 +160,7 @@ bool PassSender::send_held_end(Time now) {
 }
 
 void PassSender::handle_due(Time now) {
-  if (pass_ != nullptr && pass_->waits() && heard_ + link_.options.pass_timeout <= now.monotonic)
+  if (pass_ != nullptr && pass_->waits() && link_.stalls.check(keyspace_.terms.number, heard_, now.monotonic))
     pass_.reset();
 }
 

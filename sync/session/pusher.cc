@@ -32,7 +32,8 @@ std::vector<LogEntry> Pusher::take_entries(Time now) {
   std::size_t bytes = 0;
   // Each change may need a fingerprint, and a message has room for only so many.
   const auto has_room = [&] {
-    return bytes < link_.options.push_bytes && entries.size() < Prints::prints_max;
+    return bytes < link_.slow_start.next_bytes(link_.options.push_bytes) &&
+           entries.size() < Prints::prints_max;
   };
   for (; cursor_ < end && has_room(); ++cursor_) {
     const LogEntry entry = log[cursor_];
@@ -46,6 +47,7 @@ std::vector<LogEntry> Pusher::take_entries(Time now) {
     bytes += entry.size();
     entries.push_back(entry);
   }
+  link_.slow_start.note_sent(bytes);
   return entries;
 }
 

@@ -89,6 +89,9 @@ class VersionQuestions {
     return has_asked;
   }
 
+  // Returns whether forget() has removed a keyspace that we had asked about.
+  bool has_forgotten(std::uint32_t keyspace) const { return !all_.contains(keyspace); }
+
   // Returns whether nothing is left to send about the keyspace.
   bool is_idle(std::uint32_t keyspace) const {
     const auto talk = all_.find(keyspace);
@@ -97,10 +100,10 @@ class VersionQuestions {
 
  private:
   struct Talk {
-    std::uint64_t due = 0;       // Our question that must be sent. 0 for none, like the others.
-    std::uint64_t sent = 0;      // Our last question that was sent.
-    std::uint64_t answered = 0;  // Our last question that the peer answered.
-    std::uint64_t owed = 0;      // The peer's question that must be answered.
+    std::uint64_t due = 0;                // Our question that must be sent. 0 for none, like the others.
+    std::uint64_t sent = 0;               // Our last question that was sent.
+    std::uint64_t answered = 0;           // Our last question that the peer answered.
+    std::uint64_t owed = 0;               // The peer's question that must be answered.
     std::uint64_t answered_in_doubt = 0;  // Our last question that the peer answered in doubt.
     std::uint64_t owed_again = 0;         // The peer's last question that we answered in doubt.
   };

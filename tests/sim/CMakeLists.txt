@@ -46,6 +46,15 @@ syncline_test(sim_tabs_test
   LINKS syncline::sim
   TIMEOUT 900
   DEEP)
+# Does work arrive?
+syncline_test(sim_delivery_test
+  SOURCES
+    delivery/fleet.cc delivery/fleet.h
+    delivery/narrow_link_test.cc
+    delivery/small_disk.h
+  LINKS syncline::sim
+  TIMEOUT 900
+  DEEP)
 syncline_test(sim_example_test SOURCES example_test.cc hub_share_test.cc LINKS syncline::sim)
 
 # Runs one seed, or new seeds for some time: sim_run --seconds 60 --seed 1.

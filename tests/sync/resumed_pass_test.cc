@@ -15,8 +15,8 @@ constexpr std::size_t never_spills = 1 << 20;
 // The giver has removed leaf 0 and changed the next ones, and its log doesn't tell. Leaf 0 isn't sent.
 class Absence : public Slices {
  public:
-  explicit Absence(std::size_t memory_bytes) : Slices(memory_bytes) {
-    giver.put(clock, items(0, shared_leaves));
+  explicit Absence(std::size_t memory_bytes, std::size_t leaves = shared_leaves) : Slices(memory_bytes) {
+    giver.put(clock, items(0, leaves));
     sync(giver, taker);
     tidy_up();
   }
@@ -102,6 +102,26 @@ TEST(ResumedPassSearch, EveryWriteBetweenTwoAttemptsGivesTheMergeOfBothStates) {
           if (test_scale() != Scale::small || (number < 2 && restarts))
             run_resumed_case(memory_bytes, restarts, number, static_cast<Meanwhile>(event % events),
                              static_cast<Meanwhile>(event / events));
+}
+
+// Each attempt meets another run of the giver. The second asks for all leaves, and the third continues that.
+TEST(ResumedPassSearch, AFullPassInMemoryContinuesWithAnotherPeerAfterAnyTwoWrites) {
+  constexpr int events = static_cast<int>(Meanwhile::comes_and_goes);
+  for (int event = 0; event < 2 * events * events && !HasFailure(); ++event) {
+    SCOPED_TRACE(event);
+    Absence world(never_spills, 1);
+    world.giver.put(world.clock, items(0, changed_leaves));
+    for (const std::uint64_t leaves : {2U, 6U}) {
+      world.receive_part(leaves, false);
+      ++world.giver.node.back();
+    }
+    const std::string key = item(event % 2 == 0 ? 1 : 10);  // One is staged, and one is still to come.
+    let_happen(world, static_cast<Meanwhile>(event / 2 % events), key);
+    let_happen(world, static_cast<Meanwhile>(event / 2 / events), key);
+    world.taker.persist();
+    EXPECT_LE(world.receive_rest(), changed_leaves - 6 + 1);
+    world.expect_agreement();
+  }
 }
 
 TEST(ResumedPass, BringsEachLeafOnceOverManyLinksAndRestarts) {

@@ -1,0 +1,166 @@
+#include "tests/sim/delivery/fleet.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace syncline::sim {
+namespace {
+
+ActorPrefix prefix_of(Fleet::Host device) { return {{7, static_cast<std::uint8_t>(device)}}; }
+
+}  // namespace
+
+std::string noise(Rng& rng, std::size_t bytes) {
+  std::string text(bytes, ' ');
+  for (char& c : text) c = static_cast<char>(rng.between('!', '~'));
+  return text;
+}
+
+class Fleet::Plug : public End {
+ public:
+  explicit Plug(std::unique_ptr<Replica::Link> link) : link_(std::move(link)) {}
+
+  Result<void> receive(std::string_view bytes) override { return link_->receive(bytes); }
+  std::optional<std::string> send() override { return link_->send(); }
+  void run() override { link_->run(); }
+  std::chrono::milliseconds deadline() const override { return link_->deadline(); }
+
+  Replica::Link& link() { return *link_; }
+  bool is_active() const { return feed_ == Feed::Kind::all; }
+  void choose(Feed::Kind feed) {
+    if (std::exchange(feed_, feed) != feed) link_->choose_feed(feed);
+  }
+
+ private:
+  std::unique_ptr<Replica::Link> link_;
+  Feed::Kind feed_ = Feed::Kind::below;
+};
+
+Fleet::Fleet(const Options& options)
+    : options_(options),
+      rng_(mix(options.seed, 1)),
+      dice_(options.faults, mix(options.seed, 2)),
+      network_(schedule_, dice_, *this, mix(options.seed, 3), {.window = 64, .silence_max = 10 * second}) {
+  for (Host hub = 0; hub < hubs(); ++hub) {
+    machines_.emplace_back().is_online = true;
+    start(hub);
+    for (Host other = 0; other < hub; ++other) network_.add_link(other, hub);
+  }
+}
+
+Fleet::~Fleet() { network_.close(); }
+
+Fleet::Host Fleet::add_device(const std::optional<NarrowLink>& narrow) {
+  const Host device = size();
+  machines_.emplace_back();
+  start(device);
+  for (Host hub = 0; hub < hubs(); ++hub)
+    narrow ? network_.add_narrow_link(hub, device, *narrow) : network_.add_link(hub, device);
+  return device;
+}
+
+Replica::Link* Fleet::link(Host host, Host peer) {
+  Replica::Link* open = nullptr;
+  network_.for_each_end([&](Host here, Host there, End& end) {
+    Replica::Link& each = static_cast<Plug&>(end).link();
+    if (here == host && there == peer && each.established()) open = &each;
+  });
+  return open;
+}
+
+// ---- machines ----
+
+void Fleet::start(Host host) {
+  Station& machine = machines_[host];
+  ReplicaOptions options{.store = machine.disk, .engine = options_.engine, .host_runs = true};
+  for (std::uint64_t& word : options.engine.entropy) word = rng_.next();
+  options.clock = [this] { return clock_.read(now()); };
+  if (is_hub(host)) options.hold = {""};
+  machine.replica.emplace(Replica::open(std::move(options)).value());
+  if (is_hub(host)) machine.replica->declare_hub();
+  // On a full disk, the name holds all the same.
+  if (machine.has_name) static_cast<void>(machine.replica->write_as(prefix_of(host)));
+}
+
+void Fleet::restart(Host host, const std::optional<SmallDisk>& replacement) {
+  network_.drop(host);
+  const SmallDisk left = replacement.value_or(disk(host));  // Closing must store nothing more.
+  machines_[host].replica.reset();
+  disk(host) = left;
+  start(host);
+}
+
+void Fleet::set_online(Host host, bool is_online) {
+  Station& machine = machines_[host];
+  if (is_online && !is_hub(host) && !machine.has_name)
+    is_online = machine.has_name = machine.replica->write_as(prefix_of(host)).has_value();
+  machine.is_online = is_online;
+  is_online ? network_.dial_all() : network_.drop(host);
+}
+
+void Fleet::set_access(Host device, Access access) {
+  if (std::exchange(machines_[device].access, access) != access) network_.drop(device);
+}
+
+void Fleet::heal() {
+  dice_.rest();
+  network_.heal();
+}
+
+// ---- time ----
+
+void Fleet::run_for(Micros length) {
+  for (Host host = 0; host < size(); ++host) settle(host);
+  const Micros end = now() + length;
+  schedule_.after(length, [] {});
+  while (now() < end && finding_.empty()) schedule_.step();
+}
+
+bool Fleet::run_until(const std::function<bool()>& is_met, Micros within) {
+  for (const Micros end = now() + within; finding_.empty() && now() < end; run_for(second))
+    if (is_met()) return true;
+  return false;
+}
+
+// ---- for the network ----
+
+std::unique_ptr<End> Fleet::connect(Host host, Host peer) {
+  auto link = replica(host).connect(
+      {.relay = false, .attached = !is_hub(host), .has_hubs = is_hub(host) && hubs() > 1}, [] {});
+  if (!is_hub(peer)) {
+    // A device without access still gets a link, as most policies have some keyspace for everyone.
+    link->limit_peer(AccessRules({{"shop*", access(peer)}, {"menu", Access::read}}, prefix_of(peer)));
+    link->name_peer("device-" + std::to_string(peer));
+  }
+  return std::make_unique<Plug>(std::move(link));
+}
+
+void Fleet::settle(Host host) {
+  if (replica(host).deadline() <= clock_.read(now()).monotonic) replica(host).run();
+  if (!is_hub(host)) choose_hubs(host);
+  network_.pump(host);
+}
+
+// Makes one linked hub the active one, as a Node does.
+void Fleet::choose_hubs(Host device) {
+  std::vector<Plug*> plugs;
+  network_.for_each_end([&](Host here, Host, End& end) {
+    auto& plug = static_cast<Plug&>(end);
+    if (here == device && plug.link().established()) plugs.push_back(&plug);
+  });
+  std::stable_partition(plugs.begin(), plugs.end(), [](const Plug* plug) { return plug->is_active(); });
+  for (Plug* const plug : plugs) plug->choose(plug == plugs.front() ? Feed::Kind::all : Feed::Kind::none);
+}
+
+void Fleet::refused(Host host, Host peer, const Error& error, bool damaged) {
+  if (damaged || error.code == Errc::closed || error.code == Errc::disk_full) return;
+  found(std::to_string(host) + " refused an honest frame of " + std::to_string(peer) + ": " +
+        to_string(error));
+}
+
+void Fleet::found(std::string finding) {
+  if (finding_.empty()) finding_ = std::move(finding);
+}
+
+}  // namespace syncline::sim

@@ -1,0 +1,90 @@
+// Hubs and named devices in virtual time. All are real replicas, with simulated disks and links.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "sim/network.h"
+#include "store/replica.h"
+#include "tests/sim/delivery/small_disk.h"
+
+namespace syncline::sim {
+
+// Returns a value that can't be compressed.
+std::string noise(Rng& rng, std::size_t bytes);
+
+class Fleet : private Hosts {
+ public:
+  using Host = std::uint32_t;
+  struct Options {
+    std::uint64_t seed = 1;
+    Host hubs = 1;  // They have the first numbers.
+    Faults faults;
+    EngineOptions engine;
+  };
+
+  explicit Fleet(const Options& options);
+  ~Fleet() override;
+
+  // Adds a device that may write everywhere. It is offline, and gets its name when it first goes online.
+  Host add_device(const std::optional<NarrowLink>& narrow = {});
+  Host hubs() const { return options_.hubs; }
+  Host size() const { return static_cast<Host>(machines_.size()); }
+  Replica& replica(Host host) { return *machines_[host].replica; }
+  SmallDisk& disk(Host host) { return *machines_[host].disk; }
+  Network& network() { return network_; }
+  // Returns the host's end of its link to the peer, or null unless both have greeted.
+  Replica::Link* link(Host host, Host peer);
+
+  void set_online(Host host, bool is_online);
+  // Changes what all hubs let the device do, which ends its links.
+  void set_access(Host device, Access access);
+  Access access(Host device) const { return machines_[device].access; }
+  // Kills the replica, and starts it from its disk, or from this one.
+  void restart(Host host, const std::optional<SmallDisk>& replacement = {});
+  // Ends the faults of the network. Narrow links stay narrow.
+  void heal();
+
+  Micros now() const { return schedule_.now(); }
+  void run_for(Micros length);
+  // Looks at the condition once a second. Returns false if it wasn't met in time.
+  bool run_until(const std::function<bool()>& is_met, Micros within);
+  // Returns the first violation of the protocol, or an empty text.
+  const std::string& finding() const { return finding_; }
+
+ private:
+  struct Station {
+    std::shared_ptr<SmallDisk> disk = std::make_shared<SmallDisk>();
+    std::optional<Replica> replica;
+    Access access = Access::write;
+    bool is_online = false;
+    bool has_name = false;
+  };
+  class Plug;
+
+  bool is_up(Host host) const override { return machines_[host].is_online; }
+  std::unique_ptr<End> connect(Host host, Host peer) override;
+  const Clock& clock(Host) const override { return clock_; }
+  void settle(Host host) override;
+  void refused(Host host, Host peer, const Error& error, bool damaged) override;
+  void found(std::string finding) override;
+
+  bool is_hub(Host host) const { return host < hubs(); }
+  void start(Host host);
+  void choose_hubs(Host device);
+
+  Options options_;
+  Rng rng_;
+  Schedule schedule_;
+  Clock clock_;
+  Dice dice_;
+  std::deque<Station> machines_;
+  Network network_;
+  std::string finding_;
+};
+
+}  // namespace syncline::sim
