@@ -12,6 +12,7 @@ endif()
 syncline_library(store UMBRELLA
   HEADERS
     elected_job.h
+    delivery.h
     event.h
     file_health.h
     journal.h
@@ -41,6 +42,14 @@ syncline_library(store UMBRELLA
     confirming.cc
     document_events.cc
     document_events.h
+    delivery/aside_list.cc
+    delivery/aside_list.h
+    delivery/delivery_calls.cc
+    delivery/delivery_json.cc
+    delivery/delivery_watch.cc
+    delivery/delivery_watch.h
+    delivery/setting_aside.cc
+    delivery/setting_aside.h
     drops.cc
     elected_job.cc
     erasing.cc

@@ -192,7 +192,8 @@ Result<void> ReplicaState::commit(Hold hold) {
 Result<void> ReplicaState::begin_commit() {
   const bool gathered = schedule.begin_commit();
   const bool is_awaited = callers.begin_commit();
-  Result<void> done = writer.begin_commit(*engine, mutex.base(), gathered || is_awaited);
+  Result<void> done = aside.redo(*engine);
+  if (done) done = writer.begin_commit(*engine, mutex.base(), gathered || is_awaited);
   if (!writer.flight()) end_commit(done, gathered || is_awaited);
   return done;
 }
@@ -218,6 +219,7 @@ Result<void> ReplicaState::complete(Hold hold) {
 
 void ReplicaState::end_commit(const Result<void>& done, bool has_waited) {
   if (!done) fail_commit(done.error());
+  aside.note_commit(*engine);
   callers.end_commit(done);
   if (!has_waited) return;
   // Links were woken when the changes were made, but couldn't send them before they were on disk (I4).
@@ -228,6 +230,7 @@ void ReplicaState::end_commit(const Result<void>& done, bool has_waited) {
 void ReplicaState::fail_commit(const Error& error) {
   links.end_sessions(error);
   engine->handle_failed(error);
+  aside.note_failed_commit();
   links.follow(engine->generation(), error);
   schedule.begin_commit();  // The changes that waited for the next commit are gone.
   if (schedule.gathers())

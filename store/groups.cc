@@ -123,6 +123,7 @@ std::vector<std::string> Replica::unheld() const {
     if (!engine.is_hub() || !link->session || link->session->is_to_hub()) continue;
     for (std::string& name : link->session->offered()) names.push_back(std::move(name));
   }
+  std::erase(names, aside_keyspace);
   std::sort(names.begin(), names.end());
   names.erase(std::unique(names.begin(), names.end()), names.end());
   std::erase_if(names, [&](const std::string& name) {

@@ -101,11 +101,13 @@ Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::str
 [[gnu::cold]] Result<Version> refuse_write(const ReplicaState& state, const KeyspaceSlot& slot) {
   if (state.mutex.is_inside()) return tl::unexpected(inside_error());
   if (slot.name == members_keyspace) return tl::unexpected(system_error());
+  if (slot.name == aside_keyspace) return tl::unexpected(aside_error());
   return failure(Errc::invalid_argument, "only Keyspace::agree() writes to the votes of an agreed keyspace");
 }
 
 bool takes_updates(const ReplicaState& state, const KeyspaceSlot& slot) {
-  return !state.mutex.is_inside() && slot.name != members_keyspace && !has_votes(slot.name);
+  return !state.mutex.is_inside() && slot.name != members_keyspace && !has_votes(slot.name) &&
+         slot.name != aside_keyspace;
 }
 
 // Makes one update of a batch, and commits nothing.

@@ -21,6 +21,7 @@
 #include "crdt/leaf_key.h"
 #include "crdt/value.h"
 #include "crdt/version.h"
+#include "store/delivery.h"
 #include "store/event.h"
 #include "store/member.h"
 #include "store/polled.h"
@@ -328,6 +329,13 @@ class SYNCLINE_EXPORT Keyspace {
   // Returns the changes that this replica made but may no longer send, because its access was lowered. Each
   // has the dot of its last row. They leave as soon as a hub allows it again.
   std::vector<Dot> refused() const;
+  // Returns how this keyspace stands with the hubs; see docs/delivery.md. A keyspace that isn't open is
+  // `offline`.
+  Delivery delivery() const;
+  // Waits until the first sync has come (Delivery::loaded). Fails with `timeout` or `closed`. Fails at once
+  // if it can't come: with `denied` without access, with `no_peer` if the hubs don't hold the keyspace, with
+  // `limit` for a quota, and with the store's error if there is no room.
+  Result<void> wait_loaded(std::chrono::milliseconds timeout) const;
   // Removes every value here that writers with this prefix wrote, by ordinary changes. Node::erase_by() finds
   // the prefix of a name, and says what stays. Returns how many values were removed. Fails like update();
   // then some may be removed already. O(leaves).

@@ -87,7 +87,7 @@ class OpenUpdate::Writing {
 Result<OpenUpdate> OpenUpdate::begin(Keyspace keyspace, std::optional<std::string_view> token) {
   const bool has_bad_token = token && (token->empty() || token->size() > Keyspace::token_bytes_max);
   if (has_bad_token || keyspace.state_->mutex.is_inside() || keyspace.name() == members_keyspace ||
-      has_votes(keyspace.name())) {
+      keyspace.name() == aside_keyspace || has_votes(keyspace.name())) {
     const auto nothing = [](Update&) {};  // update() refuses these calls, too, and has the messages.
     return tl::unexpected((token ? keyspace.update(*token, nothing) : keyspace.update(nothing)).error());
   }

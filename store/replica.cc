@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "store/companion.h"
+#include "store/delivery/setting_aside.h"
 #include "store/file/sqlite_backup.h"
 #include "store/keyspace_admin.h"
 #include "store/record_backup.h"
@@ -154,9 +155,7 @@ void open_slot(ReplicaState& state, KeyspaceSlot& slot) {
   static_cast<void>(state.commit_soon(ReplicaState::Commit::when_due));
 }
 
-Result<void> drop(ReplicaState& state, std::string_view name) {
-  return state.drop(std::array{std::string(name)});
-}
+Result<void> drop(ReplicaState& state, std::string_view name) { return drop_and_set_aside(state, name); }
 
 // Drops a keyspace from the engine, and tells its handles and watchers.
 Result<void> let_go_of(ReplicaState& state, std::string_view name) {
@@ -215,6 +214,7 @@ std::vector<std::string> Replica::keyspaces() const {
   std::vector<std::string> names = state_->engine->keyspace_names();
   std::erase(names, members_keyspace);
   std::erase(names, hubs_keyspace);
+  std::erase(names, aside_keyspace);
   return names;
 }
 
@@ -249,7 +249,7 @@ Result<std::string> Replica::start_over(std::string_view name) {
   if (const auto idle = turn.await_writer(); !idle) return turn.fail(idle.error());
   auto given_up = read_only_here(*turn, name);
   if (!given_up) return turn.fail(given_up.error());
-  const auto dropped = turn->drop(std::array{std::string(name)}, [&] { create(*turn, turn->slot(name)); });
+  const auto dropped = drop_and_set_aside(*turn, name, *given_up, [&] { create(*turn, turn->slot(name)); });
   if (!dropped) return turn.fail(dropped.error());
   return turn.finish(std::move(given_up));
 }

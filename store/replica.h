@@ -19,6 +19,7 @@
 
 #include "crdt/error.h"
 #include "crdt/export.h"
+#include "store/delivery.h"
 #include "store/event.h"
 #include "store/file_health.h"
 #include "store/keyspace.h"
@@ -139,17 +140,21 @@ class SYNCLINE_EXPORT Replica {
   // creates it again. Links go on, except those to peers of older versions that know of the keyspace: these
   // end (Link::error()), and their peers connect again. Fails with `invalid_argument` if there is no such
   // keyspace. ReplicaOptions::hold doesn't bring it back while this replica is open.
+  //
+  // A device puts the work that waits there into set_aside(), with the same commit. Fails with `limit` if
+  // that list is full, and nothing changes then.
   Result<void> drop_keyspace(std::string_view name);
   // Returns what this device has in a keyspace and its active hub lacks, as a JSON object. It has the whole
   // value of each key that differs so, or null if the key was removed here. Removals are found only as far as
   // the recent log reaches back.
   //
-  // Fails with `no_peer` unless this replica is a device and has compared the keyspace with its active hub,
-  // and like a read. O(leaves of the keyspace).
+  // Without a hub that serves the keyspace, returns the keys of the changes that wait. Fails with `no_peer`
+  // unless this replica is a device and a hub has once answered it about the keyspace, and like a read.
+  // O(leaves of the keyspace).
   Result<std::string> only_here(std::string_view name);
   // Empties a keyspace on this device, so that it gets the state of its hubs again. Returns only_here() of
-  // the moment before, and keeps no copy of that. Use it if the hubs can't accept the device's changes; see
-  // docs/operations.md.
+  // the moment before, and puts that into set_aside(). Use it if the hubs can't accept the device's changes;
+  // see docs/delivery.md.
   //
   // Links go on as after drop_keyspace(). Handles on the keyspace stay valid. Fails like only_here(), and
   // nothing changes then. Also fails like drop_keyspace().
@@ -163,6 +168,25 @@ class SYNCLINE_EXPORT Replica {
   // Keyspace::watch(), so they may open the keyspaces. If too many names wait at once, some are left out;
   // offered() returns them all.
   [[nodiscard]] Subscription watch_offered(std::function<void(std::span<const std::string>)> notify);
+
+  // ---- delivery; see docs/delivery.md ----
+  // Returns Keyspace::delivery() of all keyspaces but Syncline's own, sorted by name.
+  std::vector<Delivery> deliveries() const;
+  // Calls `notify` when a keyspace is opened or its state of delivery has changed. A slow watcher gets only
+  // the newest state of each keyspace. Calls run like those of Keyspace::watch().
+  [[nodiscard]] Subscription watch_deliveries(std::function<void(const Delivery&)> notify);
+  // Returns the work that start_over() and drop_keyspace() have set aside, oldest first. It stays until
+  // dismiss(), also in backups and after purge(), and no peer gets it. The list is full at
+  // EngineOptions::log_unsent_bytes_max, but an empty one takes an item of any size. Fails like a read.
+  Result<std::vector<SetAside>> set_aside();
+  // Removes an item from set_aside(), and waits for the disk. Fails with `invalid_argument` if there is no
+  // such item, and otherwise like update().
+  Result<void> dismiss(std::uint64_t id);
+  // Calls `notify` when set_aside() may have changed. Calls run like those of Keyspace::watch().
+  [[nodiscard]] Subscription watch_set_aside(std::function<void()> notify);
+  // Returns the work that this hub doesn't take, sorted by device and keyspace. Covers connected devices, and
+  // up to 256 that it has turned away in the last ten minutes. O(links + what is returned).
+  std::vector<RefusedWork> refused_work() const;
 
   // ---- groups of hubs; see docs/groups.md ----
   // Returns ReplicaOptions::hold, sorted, and without prefixes that another one covers.
@@ -307,6 +331,9 @@ class SYNCLINE_EXPORT Replica {
   // list stays as it was.
   Result<void> keep_addresses(const std::vector<NodeAddress>& found,
                               const std::vector<std::string>& gone = {});
+  // Notes that a hub has turned this device away before a link began, and that trying again won't help. All
+  // keyspaces then show Obstacle::no_access until a hub lets the device in. Has no effect while one does.
+  void note_denied();
   // Notes that this replica is a hub; see Engine::declare_hub(). Call it before write_as().
   void declare_hub();
   // Writes under actors with this prefix from now on; see Engine::write_as(). Call it before connect().
@@ -402,6 +429,8 @@ class SYNCLINE_EXPORT Replica::Link {
   // Like Session::take_arrivals() and Session::is_refused().
   Arrivals take_arrivals();
   bool is_refused() const;
+  // Like Session::refuses().
+  std::optional<Obstacle> refuses(std::string_view keyspace) const;
   // Sends the peer addresses at which other nodes can be dialled.
   void send_addresses(std::vector<std::string> addresses);
   // Like Session's functions.

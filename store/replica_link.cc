@@ -254,6 +254,10 @@ bool Replica::Link::is_refused() const {
   return impl_->ask(false, [](const Session& s) { return s.is_refused(); });
 }
 
+std::optional<Obstacle> Replica::Link::refuses(std::string_view keyspace) const {
+  return impl_->ask(std::optional<Obstacle>(), [&](const Session& s) { return s.refuses(keyspace); });
+}
+
 void Replica::Link::send_addresses(std::vector<std::string> addresses) {
   const auto lock = impl_->state->mutex.lock();
   if (impl_->link->session) impl_->link->session->send_addresses(std::move(addresses));

@@ -5,6 +5,7 @@
 
 #include "store/file/sqlite_store.h"
 #include "sync/agreed/names.h"
+#include "sync/delivery/delivery_desk.h"
 
 namespace syncline {
 namespace {
@@ -189,6 +190,7 @@ void ReplicaState::close(ReplicaMutex::Lock& lock) {
 
 void ReplicaState::close_store() {
   if (writer.state() == RecordWriter::State::in_memory) return;
+  engine->delivery_desk().record_all();
   Result<void> done = drain_engine(Commit::now);
   if (done) done = writer.close();
   if (!done)
@@ -199,6 +201,7 @@ void ReplicaState::close_store() {
 void Turn::finish() {
   call_leader();
   state_->presence.tend(*state_);
+  state_->delivery_watch.tend(*state_);
   state_->mutex.notify_change();
   state_->agreed.notify();
   if (state_->log.has_lines()) state_->log.write(lock_);

@@ -19,6 +19,8 @@
 #include <utility>
 #include <vector>
 
+#include "store/delivery/aside_list.h"
+#include "store/delivery/delivery_watch.h"
 #include "store/known_cluster.h"
 #include "store/leases/seen_leases.h"
 #include "store/replica.h"
@@ -86,6 +88,8 @@ struct ReplicaState {
   CollectingSchedule collecting;
   WatchQueue watch_queue;
   PresenceWatch presence;
+  DeliveryWatch delivery_watch;
+  AsideList aside;
   WatchedIndexes watched_indexes;  // Their owners are slots.
   Companions companions;
 
@@ -186,6 +190,10 @@ inline Error inside_error() {
 inline Error system_error() {
   return Error{Errc::invalid_argument,
                "the list of members is changed by Replica::add_member() and remove_member() only"};
+}
+
+inline Error aside_error() {
+  return Error{Errc::invalid_argument, "work that was set aside is changed by Replica::dismiss() only"};
 }
 
 // While this exists and `is_on`, the engine shows only what is on disk.

@@ -10,6 +10,7 @@ syncline_library(sync
     member_list.h
     member_share.h
     pass_progress.h
+    delivery.h
     pass_staging.h
     prefix_map.h
     record.h
@@ -69,6 +70,18 @@ syncline_library(sync
     keyspace_work.h
     leaf_listener.h
     name_quotas.h
+    delivery.cc
+    delivery/change_count.h
+    delivery/delivery_check.cc
+    delivery/delivery_check.h
+    delivery/delivery_desk.cc
+    delivery/delivery_desk.h
+    delivery/delivery_facts.cc
+    delivery/delivery_facts.h
+    delivery/link_obstacles.h
+    delivery/refusal_talk.cc
+    delivery/refusal_talk.h
+    delivery/turned_away.h
     own/deliveries.cc
     own/deliveries.h
     own/erasing.cc

@@ -115,6 +115,7 @@ Result<KeyspaceState*> Engine::add_keyspace(std::string_view name) {
   auto keyspace =
       std::make_unique<KeyspaceState>(std::string(name), impl_->options, impl_->source, impl_->work);
   keyspace->stability.take_members(impl_->members.of(name));
+  impl_->desk.note_news(*keyspace);
   return &impl_->keyspaces.add(std::move(keyspace));
 }
 
@@ -167,6 +168,7 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
   for (PendingRecords::InFlight& record : impl_->records.in_flight) std::erase(record.keyspaces, keyspace);
   impl_->admission.holding.note_dropped(name);
   impl_->beacons.table().forget(name);
+  impl_->desk.forget(*keyspace);
   impl_->keyspaces.remove(*keyspace);
   // This replica no longer has what it acknowledged, so it must count as another member from now on.
   retire_member_id();
@@ -227,7 +229,8 @@ KeyspaceRecord Engine::head_record(KeyspaceState& keyspace) const {
   if (keyspace.passes.repairs > 0) record.repairs = keyspace.passes.repairs;
   keyspace.add_own_prints();  // Without them, this store would take a copy for another writer's.
   record.prints = keyspace.prints.all();
-  record.unsent = OwnWork::to_bytes(keyspace.own_work.unsent()) + keyspace.deliveries.to_bytes();
+  record.unsent = keyspace.delivery.to_bytes(keyspace) + OwnWork::to_bytes(keyspace.own_work.unsent()) +
+                  keyspace.deliveries.to_bytes();
   record.log = keyspace.purged_log();
   return record;
 }

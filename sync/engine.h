@@ -32,6 +32,7 @@
 #include "crdt/version.h"
 #include "sync/access_rules.h"
 #include "sync/daily_quota.h"
+#include "sync/delivery.h"
 #include "sync/doubts.h"
 #include "sync/events.h"
 #include "sync/leaf_source.h"
@@ -46,6 +47,7 @@
 namespace syncline {
 
 class Beacons;
+class DeliveryDesk;
 class HeldKeyspaces;
 class KeyspaceState;
 class LeafListener;
@@ -57,6 +59,8 @@ enum class Origin : std::uint8_t;
 inline constexpr std::string_view members_keyspace = "syncline.members";
 // The system keyspace with the addresses of hubs. Only hubs share it.
 inline constexpr std::string_view hubs_keyspace = "syncline.hubs";
+// The system keyspace with the work that was set aside. No link shares it.
+inline constexpr std::string_view aside_keyspace = "syncline.aside";
 
 SYNCLINE_DEPRECATED_USE_BEGIN
 struct EngineOptions {
@@ -426,6 +430,11 @@ class SYNCLINE_EXPORT Engine {
 
   // Returns what replicas show each other while they are connected. For store/.
   Beacons& beacons();
+
+  // Returns what computes the states of delivery. For store/.
+  DeliveryDesk& delivery_desk();
+  // Returns the refused work of devices whose links this hub has ended in the last ten minutes.
+  std::vector<RefusedWork> turned_away(Time now) const;
 
   // Returns a number that grows when peers brought something that other peers may lack: a change, a pass, or
   // an acknowledgement. If it grew during a call, wake the other sessions.

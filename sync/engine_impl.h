@@ -12,6 +12,8 @@
 #include "crdt/hlc.h"
 #include "crdt/sequence/index_cache.h"
 #include "sync/beacons/beacons.h"
+#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/turned_away.h"
 #include "sync/engine.h"
 #include "sync/event_queue.h"
 #include "sync/holding.h"
@@ -176,6 +178,8 @@ struct Engine::Impl {
   Doubts doubts;
   Admission admission;
   Beacons beacons{keyspaces, work.changes, ids};
+  DeliveryDesk desk{keyspaces, work};
+  TurnedAway turned_away;
   EventQueue events;
   EngineMetrics metrics;
   bool read_only = false;

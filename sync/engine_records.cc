@@ -88,6 +88,7 @@ void Engine::Impl::fail_commit(const Error& error) {
   std::sort(undone.begin(), undone.end(), precedes);
   for (KeyspaceState* const keyspace : undone) {
     keyspace->undo();
+    desk.forget(*keyspace);
     notice(Notice::Kind::commit_failed, *keyspace, to_string(error));
   }
 }

@@ -25,6 +25,7 @@ Result<void> Session::handle_frame(Time now, std::string_view frame) {
   impl.link.borrower.note_message();
   const auto received = impl.receive((*decoded)->message, now);
   if (!received && !impl.is_void()) return impl.close(received.error().code, received.error().detail);
+  if (established()) impl.refusals.look(now);
   return received;
 }
 
@@ -36,6 +37,8 @@ void Session::handle_arrival(Time now, std::size_t bytes) {
 void Session::handle_timeout(Time now) {
   if (established()) impl_->shared.handle_timeout(now);
   if (established()) impl_->beacons.look(now);
+  if (established()) impl_->announcer.handle_timeout(now);
+  if (established()) impl_->refusals.look(now);
 }
 
 std::optional<std::string> Session::poll_frame(Time now) {
@@ -85,6 +88,14 @@ void Session::choose_feed(Feed::Kind kind) {
 Arrivals Session::take_arrivals() { return impl_->link.outbox.take_arrivals(); }
 
 bool Session::is_refused() const { return established() && impl_->is_refused(); }
+
+std::optional<Obstacle> Session::refuses(std::string_view keyspace) const {
+  return established() ? impl_->refusals.refuses(keyspace) : std::nullopt;
+}
+
+std::vector<RefusedWork> Session::refused_work() const {
+  return established() ? impl_->refusals.refused_work() : std::vector<RefusedWork>();
+}
 
 void Session::send_addresses(std::vector<std::string> addresses) {
   if (impl_->is_void() || !impl_->is_open()) return;

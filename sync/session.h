@@ -182,6 +182,11 @@ class SYNCLINE_EXPORT Session {
   // Returns whether this replica is a device with a name, and the peer is a hub that doesn't serve it. Either
   // both share no keyspace, or the hub doesn't accept a change that no hub has. O(keyspaces + actors).
   bool is_refused() const;
+  // Returns why this replica, a hub, doesn't take the changes that the peer has in a keyspace. Returns
+  // nothing if it takes them, or if the peer has none.
+  std::optional<Obstacle> refuses(std::string_view keyspace) const;
+  // Returns all keyspaces for which refuses() has an answer, sorted.
+  std::vector<RefusedWork> refused_work() const;
   // Returns whether the peer follows another order of this agreed keyspace, because it was founded twice.
   bool has_rival_order(std::string_view keyspace) const;
   // Sends the peer addresses of other nodes.

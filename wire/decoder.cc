@@ -112,7 +112,7 @@ struct Decoder::State {
       case MessageType::hello:
         return take(reader.getRoot<schema::Hello>(), message.emplace<Hello>());
       case MessageType::keyspaces:
-        return take(reader.getRoot<schema::KeyspacesWithPrefixes>(), message.emplace<Keyspaces>());
+        return take(reader.getRoot<schema::KeyspacesWithRefusals>(), message.emplace<Keyspaces>());
       case MessageType::tick: {
         const auto root = reader.getRoot<schema::Tick>();
         message = Tick{.hash = {root.getLow(), root.getHigh()}};
@@ -210,6 +210,7 @@ struct Decoder::State {
     hello.protocol = root.getProtocol();
     hello.reads = root.getReads();
     hello.attached = root.getAttached();
+    hello.has_waiting = root.getHasWaiting();
     const auto node = root.getNode();
     if (node.size() != hello.node.size()) return failure(Errc::malformed, "hello: node isn't 16 bytes");
     std::copy(node.begin(), node.end(), hello.node.begin());
@@ -238,8 +239,15 @@ struct Decoder::State {
   }
 
   // Fields that a message or an older peer leaves out read as empty.
-  Result<void> take(schema::KeyspacesWithPrefixes::Reader root, Keyspaces& keyspaces) {
+  Result<void> take(schema::KeyspacesWithRefusals::Reader root, Keyspaces& keyspaces) {
     if (auto ok = take_prefixes(root, keyspaces.prefixes); !ok) return ok;
+    std::vector<std::string> refused;
+    if (auto ok = take_texts(root.getRefused(), refused, limits, limits.keyspaces_max); !ok) return ok;
+    const std::string_view causes = view(root.getCauses());
+    if (causes.size() != refused.size())
+      return failure(Errc::malformed, "keyspaces: not a cause for each refusal");
+    for (std::size_t i = 0; i < refused.size(); ++i)
+      keyspaces.refusals.push_back({std::move(refused[i]), static_cast<std::uint8_t>(causes[i])});
     keyspaces.answers_drop = root.getAnswersDrop();
     Keyspaces::Withdrawn withdrawn{.index = root.getWithdrawnIndex()};
     if (auto ok = take_text(root.getWithdrawnName(), withdrawn.name, limits.text_bytes_max); !ok) return ok;

@@ -111,10 +111,12 @@ struct Encoder::State {
           root.setAddress(as_data(hello.address));
           root.setReads(hello.reads);
           root.setAttached(hello.attached);
+          root.setHasWaiting(hello.has_waiting);
         });
   }
 
   std::vector<std::string> encode(const Keyspaces& keyspaces) {
+    if (!keyspaces.refusals.empty()) return encode_with_drop<schema::KeyspacesWithRefusals>(keyspaces);
     if (keyspaces.prefixes) return encode_with_drop<schema::KeyspacesWithPrefixes>(keyspaces);
     if (keyspaces.withdrawn || keyspaces.answers_drop)
       return encode_with_drop<schema::KeyspacesWithDrop>(keyspaces);
@@ -134,9 +136,15 @@ struct Encoder::State {
     for (const Access each : keyspaces.access) access.push_back(static_cast<char>(each));
     const Keyspaces::Withdrawn withdrawn = keyspaces.withdrawn.value_or(Keyspaces::Withdrawn());
     if (keyspaces.withdrawn) streams.forget(withdrawn.index);
+    std::vector<std::string> refused;
+    std::string causes;
+    for (const Keyspaces::Refusal& each : keyspaces.refusals) {
+      refused.push_back(each.name);
+      causes.push_back(static_cast<char>(each.cause));
+    }
     return build<Root>(MessageType::keyspaces,
                        list_words(keyspaces.names) + words_for(body.size()) + words_for(access.size()) +
-                           words_for(withdrawn.name.size()) +
+                           words_for(withdrawn.name.size()) + list_words(refused) + words_for(causes.size()) +
                            (keyspaces.prefixes ? list_words(*keyspaces.prefixes) : 0),
                        [&](typename Root::Builder root) {
                          fill(root.initNames(static_cast<unsigned>(keyspaces.names.size())), keyspaces.names);
@@ -145,8 +153,12 @@ struct Encoder::State {
                          root.setWithdrawnName(as_data(withdrawn.name));
                          root.setWithdrawnIndex(withdrawn.index);
                          root.setAnswersDrop(keyspaces.answers_drop);
-                         if constexpr (std::is_same_v<Root, schema::KeyspacesWithPrefixes>)
-                           fill_prefixes(root, *keyspaces.prefixes);
+                         if constexpr (!std::is_same_v<Root, schema::KeyspacesWithDrop>)
+                           if (keyspaces.prefixes) fill_prefixes(root, *keyspaces.prefixes);
+                         if constexpr (std::is_same_v<Root, schema::KeyspacesWithRefusals>) {
+                           fill(root.initRefused(static_cast<unsigned>(refused.size())), refused);
+                           root.setCauses(as_data(causes));
+                         }
                        });
   }
 

@@ -149,6 +149,7 @@ struct Hello {
   std::array<std::uint8_t, 16> node{};  // Identifies this run of this replica; see SessionOptions.
   std::string address;                  // Where peers can dial the sender; empty if they can't.
   bool attached = false;                // The sender is a device, and the receiver is one of its hubs.
+  bool has_waiting = false;             // The device has changes that no hub is known to have.
 };
 
 // Chooses which changes are pushed on this connection. Holds until the sender's next Feed.
@@ -194,6 +195,15 @@ struct Keyspaces {
 
   // What the sender holds. Counts only in its first message. Older peers ignore it.
   HeldPrefixes prefixes{};
+
+  // Between a device and its hub: why a keyspace on the device's list doesn't sync. Older peers ignore it.
+  struct Refusal {
+    std::string name;
+    std::uint8_t cause = 0;  // An Obstacle (sync/delivery.h). 0 takes the last one back.
+
+    friend bool operator==(const Refusal&, const Refusal&) = default;
+  };
+  std::vector<Refusal> refusals{};
 };
 
 // One hash over the digest pairs of all keyspaces that both peers serve (layer L0).

@@ -16,6 +16,7 @@ struct Hello {
   address @3 :Data;
   reads @4 :UInt16;  # Bits for each optional feature that the sender can read.
   attached @5 :Bool;
+  hasWaiting @6 :Bool;
 }
 
 struct Feed {
@@ -59,6 +60,20 @@ struct KeyspacesWithPrefixes {
   answersDrop @5 :Bool;
   hasPrefixes @6 :Bool;
   prefixes @7 :List(Data);
+}
+
+# Extends KeyspacesWithPrefixes. Only sent with refusals, which older peers ignore.
+struct KeyspacesWithRefusals {
+  names @0 :List(Data);
+  hashes @1 :Data;
+  access @2 :Data;
+  withdrawnName @3 :Data;
+  withdrawnIndex @4 :UInt32;
+  answersDrop @5 :Bool;
+  hasPrefixes @6 :Bool;
+  prefixes @7 :List(Data);
+  refused @8 :List(Data);
+  causes @9 :Data;  # One byte for each refused name.
 }
 
 struct Tick {

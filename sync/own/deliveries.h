@@ -55,6 +55,10 @@ class Deliveries {
 
   // Notes that a hub has this version on disk. `store` identifies the hub.
   void note_received(std::uint64_t store, const LocalVersion& hub);
+  // Notes that no hub has more than this, whatever it acknowledged before.
+  void lower(const LocalVersion& most) {
+    for (Hub& hub : hubs_) hub.version.meet(most);
+  }
   // Returns whether a hub is known to have the dot on disk.
   bool is_on_hub(const IndexedDot& dot) const { return count_hubs(dot) > 0; }
   // Returns whether only this replica can bring the change, and no hub is known to have it.

@@ -204,42 +204,45 @@ Result<void> Engine::tidy() {
   return {};
 }
 
-std::vector<PassProgress> Engine::passes(Time now) const {
+std::optional<PassProgress> KeyspaceState::pass_progress(std::chrono::milliseconds now) const {
   using Stage = PassProgress::Stage;
-  std::vector<PassProgress> all;
-  for (const auto& keyspace : impl_->keyspaces.all()) {
-    const IncomingPasses& incoming = keyspace->passes;
-    const StagedPass* const current = incoming.slot.current();
-    const bool has_begun = current != nullptr && (!current->chunks.empty() || current->merge != nullptr);
-    const StagedPass* const pass = has_begun ? current : incoming.slot.parked();
-    const PassPause* const pause = incoming.pause.get();
-    const bool has_problem = pause != nullptr && (pass != nullptr || !pause->is_outdated(now.monotonic));
-    const StagingArea* const area = keyspace->leaves.staging_area();
-    const bool is_moving = area != nullptr && area->state() == StagingArea::State::shown;
-    if (pass == nullptr && !has_problem && !is_moving) continue;
-    PassProgress& progress = all.emplace_back();
-    progress.keyspace = keyspace->name;
-    if (has_problem) progress.problem = pause->why();
-    if (pass == nullptr && !has_problem) {
-      progress.stage = Stage::moving;
-      continue;
-    }
-    if (pass == nullptr) {
-      progress.stage = Stage::paused;
-      progress.retry_in = std::max(pause->ends_at() - now.monotonic, std::chrono::milliseconds(0));
-      continue;
-    }
-    progress.stage = !has_begun               ? Stage::interrupted
-                     : pass->merge != nullptr ? Stage::merging
-                                              : Stage::receiving;
-    progress.bytes = pass->meter.bytes();
-    progress.share = pass->merge != nullptr ? pass->merge->share() : pass->meter.share();
-    if (progress.stage != Stage::receiving) continue;
-    PassMeter meter = pass->meter;
-    meter.add(incoming.slot.arriving_bytes(), 0, false);
-    progress.bytes = meter.bytes();
-    progress.bytes_per_second = meter.bytes_per_second(now.monotonic);
+  const StagedPass* const current = passes.slot.current();
+  const bool has_begun = current != nullptr && (!current->chunks.empty() || current->merge != nullptr);
+  const StagedPass* const pass = has_begun ? current : passes.slot.parked();
+  const PassPause* const pause = passes.pause.get();
+  const bool has_problem = pause != nullptr && (pass != nullptr || !pause->is_outdated(now));
+  const StagingArea* const area = leaves.staging_area();
+  const bool is_moving = area != nullptr && area->state() == StagingArea::State::shown;
+  if (pass == nullptr && !has_problem && !is_moving) return std::nullopt;
+  PassProgress progress;
+  progress.keyspace = name;
+  if (has_problem) progress.problem = pause->why();
+  if (pass == nullptr && !has_problem) {
+    progress.stage = Stage::moving;
+    return progress;
   }
+  if (pass == nullptr) {
+    progress.stage = Stage::paused;
+    progress.retry_in = std::max(pause->ends_at() - now, std::chrono::milliseconds(0));
+    return progress;
+  }
+  progress.stage = !has_begun               ? Stage::interrupted
+                   : pass->merge != nullptr ? Stage::merging
+                                            : Stage::receiving;
+  progress.bytes = pass->meter.bytes();
+  progress.share = pass->merge != nullptr ? pass->merge->share() : pass->meter.share();
+  if (progress.stage != Stage::receiving) return progress;
+  PassMeter meter = pass->meter;
+  meter.add(passes.slot.arriving_bytes(), 0, false);
+  progress.bytes = meter.bytes();
+  progress.bytes_per_second = meter.bytes_per_second(now);
+  return progress;
+}
+
+std::vector<PassProgress> Engine::passes(Time now) const {
+  std::vector<PassProgress> all;
+  for (const auto& keyspace : impl_->keyspaces.all())
+    if (auto progress = keyspace->pass_progress(now.monotonic)) all.push_back(std::move(*progress));
   std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.keyspace < b.keyspace; });
   return all;
 }

@@ -13,10 +13,15 @@ namespace {
 constexpr std::size_t name_bytes = 32;  // The most that a keyspace takes in a message besides its name.
 // About how many keyspaces that only the peer has the application is asked. It doesn't learn of others.
 constexpr std::size_t offers_asked_max = 4'096;
+// For so many ticks, the application may open an offered keyspace, or a node may name the hubs that hold it.
+constexpr int opening_ticks = 3;
+// After this time, an offer that a limit has stopped gets another try.
+constexpr std::chrono::minutes quota_pause{1};
 
 }  // namespace
 
 bool KeyspaceAnnouncer::is_served(const std::string& name) const {
+  if (name == aside_keyspace) return false;
   if (link_.is_inner()) return lent_.contains(name) || name == members_keyspace;
   if (name == hubs_keyspace)
     return link_.peer.rules().may_introduce() && !link_.peer.is_attached() && !link_.options.attached;
@@ -83,6 +88,7 @@ void KeyspaceAnnouncer::add_name(const KeyspaceState& keyspace, Keyspaces& messa
 
 bool KeyspaceAnnouncer::withdraw(const KeyspaceState& dropped) {
   const std::uint32_t index = shared_.unlist_here(dropped);
+  if (index != KeyspaceLists::none) link_.obstacles.forget(dropped.name);
   const KeyspaceState& last = *link_.core.keyspaces.all().back();
   shared_.move_last(last.place, dropped.place);
   if (last.place >= keyspaces_seen_ && dropped.place < keyspaces_seen_) skipped_.insert(last.name);
@@ -106,6 +112,7 @@ Result<void> KeyspaceAnnouncer::handle_drop(const Keyspaces::Withdrawn& withdraw
     add_name(*here, answer);
   }
   if (auto unlisted = shared_.unlist_there(withdrawn); !unlisted) return unlisted;
+  link_.obstacles.forget(withdrawn.name);
   link_.outbox.send(answer);
   if (here != nullptr) shared_.list_here(*here);
   return {};
@@ -113,6 +120,7 @@ Result<void> KeyspaceAnnouncer::handle_drop(const Keyspaces::Withdrawn& withdraw
 
 Result<void> KeyspaceAnnouncer::handle_answer(const Keyspaces& answer) {
   if (unanswered_.empty()) return failure(Errc::malformed, "an answer without a withdrawal");
+  link_.obstacles.forget(unanswered_.front());
   skipped_.insert(withdrawn_.extract(unanswered_.front()));
   unanswered_.pop_front();
   return answer.withdrawn ? shared_.unlist_there(*answer.withdrawn) : Result<void>();
@@ -143,11 +151,16 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
     if (here != nullptr) continue;
     if (link_.peer.rules().needs_answer(name)) {
       const std::size_t asked = link_.peer.rules().answers().size() + access_questions_.size();
-      if (asked < link_.core.keyspaces.size() + offers_asked_max) access_questions_.push_back(name);
+      if (asked < link_.core.keyspaces.size() + offers_asked_max) {
+        access_questions_.push_back(name);
+      } else if (link_.peer.is_attached()) {
+        link_.obstacles.say(name, Obstacle::quota);
+      }
     } else if (!take_offer(name, now)) {
       offered.push_back(name);
     }
   }
+  for (const std::string& name : keyspaces.names) explain(name, now);
   link_.core.events.add(KeyspacesOffered{std::move(offered)});
   shared_.begin_ticks(now);
   return {};
@@ -164,6 +177,39 @@ bool KeyspaceAnnouncer::take_offer(const std::string& name, Time now) {
   if (link_.peer.rules().is_limited()) (*opened)->actors.intern(creator_mark(link_.peer.rules().writer()));
   ++link_.core.news;
   return true;
+}
+
+// Tells a device why a keyspace on its list won't be on ours. Without access, it doesn't learn whether the
+// keyspace exists.
+void KeyspaceAnnouncer::explain(const std::string& name, Time now) {
+  const AccessRules& rules = link_.peer.rules();
+  if (!link_.peer.is_attached() || link_.is_inner() || !has_delivery(name) || rules.needs_answer(name) ||
+      !shared_.lists().offers().contains(name))
+    return;
+  if (rules.of(name) == Access::none) return link_.obstacles.say(name, Obstacle::no_access);
+  if (!is_served(name)) return link_.obstacles.say(name, Obstacle::not_held);
+  if (link_.engine.find_keyspace(name) != nullptr) return;
+  if (!link_.engine.holds(name)) {
+    unopened_.emplace(now.monotonic + opening_ticks * link_.options.tick_interval, name);
+  } else if (rules.of(name) == Access::read) {
+    link_.obstacles.say(name, Obstacle::read_only);
+  } else {
+    link_.obstacles.say(name, Obstacle::quota);
+    unopened_.emplace(now.monotonic + quota_pause, name);
+  }
+}
+
+void KeyspaceAnnouncer::handle_timeout(Time now) {
+  while (!unopened_.empty() && unopened_.begin()->first <= now.monotonic) {
+    const std::string name = std::move(unopened_.begin()->second);
+    unopened_.erase(unopened_.begin());
+    if (!shared_.lists().offers().contains(name) || link_.engine.find_keyspace(name) != nullptr) continue;
+    if (!link_.engine.holds(name)) {
+      link_.obstacles.say(name, Obstacle::not_held);
+    } else if (!take_offer(name, now)) {
+      explain(name, now);
+    }
+  }
 }
 
 std::vector<std::string> KeyspaceAnnouncer::offered() const {
@@ -198,6 +244,7 @@ void KeyspaceAnnouncer::set_access(std::string_view keyspace, Access access, Tim
     }
   };
   let_in(std::string(keyspace));
+  explain(std::string(keyspace), now);
   // The votes were shut until the answer about their keyspace came.
   if (is_agreed(keyspace) && !link_.peer.rules().needs_answer(votes_about(keyspace)))
     let_in(votes_about(keyspace));

@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -49,6 +50,8 @@ class KeyspaceAnnouncer {
   // ---- the peer's list ----
   // Fails if the list is too long, has an impossible or a repeated name, or lacks one that is withdrawn.
   Result<void> handle(const Keyspaces& keyspaces, Time now);
+  // Looks again at the keyspaces of a device that this replica didn't open.
+  void handle_timeout(Time now);
   // Returns how many of these messages have arrived.
   std::uint64_t lists_heard() const { return lists_heard_; }
   // Returns whether there was no room for a keyspace from the peer's list that should be held.
@@ -69,6 +72,7 @@ class KeyspaceAnnouncer {
   Result<void> handle_drop(const Keyspaces::Withdrawn& withdrawn);
   Result<void> handle_answer(const Keyspaces& answer);
   bool take_offer(const std::string& name, Time now);
+  void explain(const std::string& name, Time now);
 
   LinkContext& link_;
   SharedKeyspaces& shared_;
@@ -79,6 +83,7 @@ class KeyspaceAnnouncer {
   std::set<std::string> withdrawn_;     // ...and the same ones, sorted.
   std::set<std::string> lent_;          // The keyspaces that an inner link serves.
   std::size_t withdrawals_heard_ = 0;
+  std::multimap<std::chrono::milliseconds, std::string> unopened_;  // Offers of a device, by their next look.
   std::vector<std::string> access_questions_;
   std::uint64_t lists_heard_ = 0;
   bool has_sent_list_ = false;

@@ -25,7 +25,8 @@ KeyspaceSession::KeyspaceSession(LinkContext& link, const SharedKeyspaces& sibli
       pusher_(keyspace_, peer_, status_, gate_, *kept.varint()),
       sender_(keyspace_, peer_, gate_),
       receiver_(keyspace_, peer_, status_, gate_),
-      cuts_(keyspace_, peer_, std::move(cuts)) {}
+      cuts_(keyspace_, peer_, std::move(cuts)),
+      delivery_(keyspace_, peer_, gate_, pusher_) {}
 
 void KeyspaceSession::begin_equal() {
   KeyspaceState& state = keyspace_.state;
@@ -59,6 +60,7 @@ void KeyspaceSession::unpack(ByteReader& kept, bool has_changed) {
   peer_.unpack(kept, has_changed);
   keyspace_.names.unpack(kept);
   gate_.resume_open();
+  delivery_.resume();
   is_equal_ = true;
 }
 
@@ -164,6 +166,11 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
   ++link_.metrics.changes_in;
   link_.outbox.count_change();
   for (const IndexedDot& dot : mapped->dependencies) gate_.is_surprised_by(dot);
+  bool is_over_quota = false;
+  const auto is_within_quota = [&] {
+    is_over_quota = !keyspace_.may_begin(first, now);
+    return !is_over_quota;
+  };
   // If the change can't be merged now, a pass brings it later, or a device sends it again.
   if (link_.is_inner()) {
     auto taken = link_.core.receive_from_front(keyspace_.state, *mapped, link_.translator.strangers(),
@@ -172,7 +179,7 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
     meet_strangers();
   } else if (!gate_.is_surprised_by(IndexedDot{mapped->actor, last}) && gate_.may_merge() && !is_apart() &&
              !keyspace_.is_rival(first.actor) && offered.admit(*mapped, link_.translator.strangers()) &&
-             keyspace_.may_begin(first, now)) {
+             is_within_quota()) {
     const auto origin = link_.peer.is_attached() || !keyspace_.believes() ? Origin::below : Origin::elsewhere;
     const auto applied =
         link_.core.receive_change(keyspace_.state, *mapped, link_.translator.strangers(), origin, now);
@@ -182,6 +189,7 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
   // The engine may have learnt the actor by the change.
   const std::uint32_t actor = (*keyspace_.names.dot_of({change.actor, change.first})).actor;
   peer_.learn_pushed({actor, last});
+  delivery_.handle_pushed({actor, last}, is_over_quota);
   status_.acknowledge(actor, now);
   return {};
 }
@@ -248,6 +256,7 @@ Result<void> KeyspaceSession::merge_pass(Time now) {
     peer_.learn_digests(merge->digests);
     peer_.complete();
     status_.acknowledge_pass();
+    delivery_.handle_merged_pass();
   }
   if (merge->outcome != Outcome::incomplete) evaluate(now);
   return {};
@@ -326,6 +335,7 @@ bool KeyspaceSession::send_push(Time now) {
 void KeyspaceSession::refresh() {
   KeyspaceState& state = keyspace_.state;
   if (!link_.is_inner()) state.own_work.note_acknowledged(peer_.version().known);
+  delivery_.refresh();
   is_equal_ = gate_.is_open() && state.is_persisted() && state.leaves.lost().empty() && peer_.is_equal();
 }
 

@@ -10,6 +10,7 @@
 //   PassSender     gives passes
 //   PassReceiver   asks for passes, and merges them
 //   CutTalk        exchanges what members have on disk
+//   DeliveryCheck  finds out why a device's changes don't arrive
 //
 // Internal to sync/.
 #pragma once
@@ -20,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "sync/delivery/delivery_check.h"
 #include "sync/session/cut_talk.h"
 #include "sync/session/linked_keyspace.h"
 #include "sync/session/own_work_gate.h"
@@ -114,6 +116,7 @@ class KeyspaceSession {
   Millis due() const;
   // Returns whether the peer, a hub, still lacks a change that it got and didn't accept.
   bool is_stuck() const { return pusher_.is_stuck(); }
+  bool has_compared() const { return delivery_.has_compared(); }
 
  private:
   void hear_digests(const Status& status);
@@ -142,6 +145,7 @@ class KeyspaceSession {
   PassSender sender_;
   PassReceiver receiver_;
   CutTalk cuts_;
+  DeliveryCheck delivery_;
 
   bool is_equal_ = false;
   bool is_rival_reported_ = false;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "sync/delivery/link_obstacles.h"
 #include "sync/engine_impl.h"
 #include "sync/pass/pass_slot.h"
 #include "sync/session.h"
@@ -53,6 +54,7 @@ struct LinkContext {
   Agenda agenda;               // Which keyspaces to look at, by number.
   VersionQuestions questions;  // About keyspaces, by number.
   CountTalk counts;
+  LinkObstacles obstacles;
   RequestQueue requests;
   PassBorrower borrower;
   StallProbe stalls{borrower, questions, peer};

@@ -101,13 +101,16 @@ void Pusher::tend_deliveries(Time now) {
   const LocalVersion& hub = peer_.version().known;
   const auto lacking = keyspace_.state.note_deliveries(link_.peer.store(), hub);
   if (!lacking) link_.core.queue_events(keyspace_.state);  // The log may drop them now.
-  if (lacking && access < Access::write) report_refusal(*lacking, "the hub lets this replica only read");
+  if (lacking && access < Access::write) report_refusal(*lacking, Obstacle::read_only);
   if (access != Access::write || !gate_.is_open()) return;
+  watch_gap(now);
+  if (question_ != 0 && link_.questions.is_answered_at_all(keyspace_.terms.number, question_))
+    redelivery_.handle_answer();
   bool was_sent = false;
   bool is_coming = false;  // Another hub has it and passes it on.
   if (lacking) {
     const LogEntry entry = keyspace_.state.log[*lacking];
-    if (is_unwelcome_seed(entry)) report_refusal(*lacking, "the hub is too old to accept a seed");
+    if (is_unwelcome_seed(entry)) report_refusal(*lacking, Obstacle::hub_too_old);
     was_sent = peer_.sent()[entry.actor] >= entry.first;
     is_coming = link_.peer.gives() == Feed::Kind::none && !keyspace_.state.deliveries.is_open(entry);
   }
@@ -118,16 +121,58 @@ void Pusher::tend_deliveries(Time now) {
     case Redelivery::Step::none:
       return;
     case Redelivery::Step::ask:
-      status_.request(StatusSender::Reason::ask);
+      if (link_.peer.reads(Hello::reads_counts)) {
+        question_ = link_.questions.ask(keyspace_.terms.number);
+      } else {
+        status_.request(StatusSender::Reason::ask);
+      }
       break;
     case Redelivery::Step::send:
-      if (was_sent) report_refusal(*lacking, "the hub lacks an earlier change, or limits this name");
+      if (const auto found = obstacle(); found && was_sent) report_refusal(*lacking, *found);
       peer_.forget_unacknowledged();
       cursor_ = std::min(cursor_, *lacking);
       redelivery_.force_until(keyspace_.state.persisted_log_end());
       break;
   }
   keyspace_.wake();
+}
+
+std::optional<Obstacle> Pusher::find_gap() const {
+  const KeyspaceState& state = keyspace_.state;
+  const LocalVersion& hub = peer_.version().known;
+  const std::vector<IndexedRange> own = state.delivery.own_beyond(state, hub);
+  for (const IndexedRange& range : own) {
+    if (!state.is_mine(range.actor)) return Obstacle::foreign_actor;
+    const auto entry = state.log.find(range.actor, range.counter);
+    if (!entry || !entry->whole) return Obstacle::log_lost;
+    if (is_unwelcome_seed(*entry)) return Obstacle::hub_too_old;
+  }
+  if (!own.empty() && state.version().since(hub).size() > own.size()) return Obstacle::hub_lost_data;
+  return std::nullopt;
+}
+
+void Pusher::watch_gap(Time now) {
+  const std::optional<Obstacle> found = find_gap();
+  if (!found) return gap_.reset();
+  if (!gap_ || gap_->obstacle != *found) gap_ = Gap{*found, now.monotonic};
+  const bool is_due = now.monotonic >= gap_->since + 2 * link_.options.tick_interval;
+  if (!is_due || gap_->question != 0 || *found == Obstacle::hub_lost_data) return;
+  gap_->question = link_.questions.ask(keyspace_.terms.number);
+  keyspace_.wake();
+}
+
+std::optional<Obstacle> Pusher::obstacle() const {
+  // A hub may answer before its disk has the change, so a few misses without a cause mean nothing.
+  constexpr std::uint64_t misses_max = 5;
+  if (const auto heard = link_.obstacles.of(keyspace_.state.name).heard) return heard;
+  if (keyspace_.terms.here != Access::write) return std::nullopt;
+  const std::optional<Obstacle> earlier = keyspace_.state.delivery.obstacle();
+  if (earlier && earlier == find_gap()) return earlier;  // A new link needn't prove it again.
+  if (!gap_) return redelivery_.misses() >= misses_max ? std::optional(Obstacle::not_accepted) : std::nullopt;
+  const bool is_answered =
+      gap_->question != 0 && (!link_.peer.reads(Hello::reads_counts) ||
+                              link_.questions.is_answered_at_all(keyspace_.terms.number, gap_->question));
+  return is_answered || redelivery_.misses() > 0 ? std::optional(gap_->obstacle) : std::nullopt;
 }
 
 bool Pusher::must_help() const {
@@ -144,13 +189,13 @@ bool Pusher::must_help() const {
 }
 
 // Tells the application of the first change that waits, once for each link. Later changes wait behind it.
-void Pusher::report_refusal(std::uint64_t place, std::string_view reason) {
+void Pusher::report_refusal(std::uint64_t place, Obstacle obstacle) {
   const KeyspaceState& state = keyspace_.state;
   const LogEntry entry = state.log[place];
   if (state.deliveries.is_on_hub({entry.actor, entry.last()}) || !redelivery_.note_refused(place)) return;
-  link_.core.notice(
-      Notice::Kind::change_refused, state,
-      fmt::format("change {}: {}", to_string(Dot{state.actors[entry.actor], entry.last()}), reason));
+  link_.core.notice(Notice::Kind::change_refused, state,
+                    fmt::format("change {}: {}", to_string(Dot{state.actors[entry.actor], entry.last()}),
+                                reason_of(obstacle)));
 }
 
 }  // namespace syncline

@@ -50,8 +50,12 @@ class Pusher {
   // ---- on a device ----
   // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
   void tend_deliveries(Time now);
-  // Notes that the hub answered a status that asked.
-  void handle_answer() { redelivery_.handle_answer(); }
+  // Notes that the hub answered a status that asked. This counts only if it knows no numbered questions.
+  void handle_answer() {
+    if (!link_.peer.reads(Hello::reads_counts)) redelivery_.handle_answer();
+  }
+  // Returns why the hub doesn't take the own changes that it lacks, although this replica may write.
+  std::optional<Obstacle> obstacle() const;
   // Returns whether the peer is the reserve hub of this device, and no hub has the device's newest change.
   // Then the active hub may stand still, so the reserve hub gets the change after `pass_grace`.
   bool must_help() const;
@@ -65,7 +69,9 @@ class Pusher {
   bool may_push(std::uint64_t number) const;
   bool is_unwelcome_seed(const LogEntry& entry) const;
   bool needs_pass(const LogEntry& entry) const;
-  void report_refusal(std::uint64_t place, std::string_view reason);
+  std::optional<Obstacle> find_gap() const;
+  void watch_gap(Time now);
+  void report_refusal(std::uint64_t place, Obstacle obstacle);
 
   LinkContext& link_;
   LinkedKeyspace& keyspace_;
@@ -75,6 +81,15 @@ class Pusher {
 
   std::uint64_t cursor_;  // The next entry of the log to look at.
   Redelivery redelivery_;
+  std::uint64_t question_ = 0;  // The last one that `redelivery_` has asked for.
+
+  // Something that the hub lacks and that no push can bring.
+  struct Gap {
+    Obstacle obstacle;
+    Millis since{};
+    std::uint64_t question = 0;  // Asked after another hub has had time to fill the gap.
+  };
+  std::optional<Gap> gap_;
 };
 
 }  // namespace syncline

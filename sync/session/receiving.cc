@@ -58,7 +58,7 @@ Result<void> Session::Impl::on(const Counted& count, Time) {
   return {};
 }
 
-Result<void> Session::Impl::on(const Hello& hello, Time) {
+Result<void> Session::Impl::on(const Hello& hello, Time now) {
   if (is_open()) return failure(Errc::malformed, "greeted twice");
   if (hello.cluster != link.options.cluster)
     return failure(Errc::wrong_cluster,
@@ -66,6 +66,7 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
   if (hello.protocol != Hello{}.protocol)
     return failure(Errc::unsupported, "protocol " + std::to_string(hello.protocol) + "; this replica uses " +
                                           std::to_string(Hello{}.protocol));
+  refusals.handle(hello, now);
   if (link.peer.rules().is_nothing())
     return failure(Errc::denied, "the hub's policy gives this device no access to any keyspace");
   state = State::open;
@@ -85,6 +86,8 @@ Result<void> Session::Impl::on(const Hello& hello, Time) {
 }
 
 Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
+  if (announcer.lists_heard() == 0) refusals.begin();
+  refusals.handle(keyspaces.refusals);
   return announcer.handle(keyspaces, now);
 }
 
@@ -101,6 +104,7 @@ Result<void> Session::Impl::on(const Feed& feed, Time) {
 }
 
 Result<void> Session::Impl::on(const Addresses& addresses, Time) {
+  if (addresses.prefixes && !addresses.addresses.empty()) refusals.handle_group(*addresses.prefixes);
   if (link.peer.rules().may_introduce())
     link.outbox.emit(PeersLearned{addresses.addresses, addresses.prefixes});
   return {};
@@ -114,6 +118,9 @@ Result<void> Session::Impl::on(const Presence& presence, Time) {
 Result<void> Session::Impl::on(const Bye& bye, Time) {
   if (bye.leaves) link.outbox.emit(PeerLeft{});
   state = State::closed;
+  refusals.end();
+  const bool is_denied = bye.code == static_cast<std::uint16_t>(Errc::denied) && announcer.lists_heard() == 0;
+  if (is_denied && link.options.attached) link.core.desk.note_denied();
   return failure(Errc::closed, "the peer closed the connection: " + bye.reason);
 }
 

@@ -1,8 +1,8 @@
 // Decides when a device sends its changes again because a hub still lacks them.
 //
 // A hub never asks a device for data. So if a hub drops a change that it can't apply yet, the device must
-// find out. It sends a status that asks for an answer. Frames arrive in order, so the answer shows what
-// became of everything that was sent before.
+// find out. It asks a numbered question. Frames arrive in order, so the answer shows what became of
+// everything that was sent before, however slow the link is.
 //
 // waiting -> asked -> answered -> (sent again) -> waiting ..., each time with a pause twice as long.
 //
@@ -32,6 +32,7 @@ class Redelivery {
       state_ = State::waiting;
       since_ = now;
       pause_ = pause_min;
+      misses_ = 0;
     }
     if (pause_ == pause_min) due_ = since_ + patience;  // Nothing was sent again yet.
     if (!lacking || now < due_ || state_ == State::asked) return Step::none;
@@ -39,6 +40,7 @@ class Redelivery {
       state_ = State::asked;
       return Step::ask;
     }
+    if (state_ == State::answered) ++misses_;
     state_ = State::waiting;
     due_ = now + pause_;
     pause_ = std::min(2 * pause_, pause_max);
@@ -48,7 +50,9 @@ class Redelivery {
   std::optional<Millis> due() const {
     return lacking_ && state_ != State::asked ? std::optional(due_) : std::nullopt;
   }
-  // Notes that the peer answered a status that asked.
+  // Returns how many answers have shown that the hub got the change and still lacks it.
+  std::uint64_t misses() const { return misses_; }
+  // Notes that the peer answered the question.
   void handle_answer() {
     if (state_ == State::asked) state_ = State::answered;
   }
@@ -66,6 +70,7 @@ class Redelivery {
   enum class State : std::uint8_t { waiting, asked, answered };
 
   std::uint64_t forced_end_ = 0;
+  std::uint64_t misses_ = 0;
   std::optional<std::uint64_t> lacking_;
   std::optional<std::uint64_t> refused_;
   State state_ = State::waiting;

@@ -11,6 +11,7 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
       shared(link),
       announcer(link, shared),
       beacons(link, shared),
+      refusals(link, shared, announcer),
       in_engine(link.core.sessions.insert(link.core.sessions.end(), this)) {
   Hello hello;
   hello.cluster = link.options.cluster;
@@ -20,12 +21,14 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
                 Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
                 Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops | Hello::reads_beacons;
   hello.attached = link.options.attached;
+  hello.has_waiting = hello.attached && link.core.work.writes_as && link.core.desk.has_waiting();
   link.outbox.send(hello);
 }
 
 Session::Impl::~Impl() {
   link.core.sessions.erase(in_engine);
   beacons.end();
+  refusals.end();
   // A new generation has reset what the keyspaces know of links, and let_go() no longer follows them.
   if (link.core.generation == link.generation) shared.end();
 }
@@ -42,6 +45,7 @@ Result<void> Session::Impl::close(Errc code, std::string reason) {
     bye.reason = reason.substr(0, link.options.limits.text_bytes_max);
     link.outbox.send(bye);
     state = State::closed;
+    refusals.end();
   }
   return failure(code, std::move(reason));
 }
@@ -52,6 +56,8 @@ bool Session::Impl::send_next(Time now) {
     if (link.outbox.frames() > 0) return true;
   }
   shared.look_for_changes();
+  refusals.look(now);
+  if (refusals.send()) return true;
   if (send_ask(now)) return true;
   if (const auto message = link.counts.poll_message()) {
     link.outbox.send(*message);

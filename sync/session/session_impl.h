@@ -5,6 +5,7 @@
 //     SharedKeyspaces     which keyspaces need attention; ticks
 //       KeyspaceSession   one busy keyspace, with a part for each role
 //     BeaconTalk          presence
+//     RefusalTalk         work that the hub doesn't take
 //
 // All of them work with one LinkContext, and write to its Outbox. None calls the session.
 //
@@ -16,6 +17,7 @@
 #include <string>
 #include <string_view>
 
+#include "sync/delivery/refusal_talk.h"
 #include "sync/session.h"
 #include "sync/session/beacon_talk.h"
 #include "sync/session/keyspace_announcer.h"
@@ -80,6 +82,7 @@ struct Session::Impl final : KeyspaceUser {
   SharedKeyspaces shared;
   KeyspaceAnnouncer announcer;
   BeaconTalk beacons;
+  RefusalTalk refusals;
   std::list<KeyspaceUser*>::iterator in_engine;  // Its entry in the engine's sessions.
 };
 

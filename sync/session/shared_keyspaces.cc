@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
+
 namespace syncline {
 
 SharedKeyspaces::SharedKeyspaces(LinkContext& link)
@@ -51,6 +53,9 @@ void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& ma
     link_.core.note_access(state, match.access);
     state.deliveries.set_device(link_.options.attached && link_.core.work.writes_as);
   }
+  // The hub's reason for not serving the keyspace has ended.
+  if (link_.peer.is_hub()) link_.obstacles.set_heard(state.name, std::nullopt);
+  link_.obstacles.say(state.name, std::nullopt);
   slot.kept = KeyspaceSession::first_kept(state);
   ++unmet_;
   ++unequal_;
@@ -162,6 +167,13 @@ bool SharedKeyspaces::accepts_changes(const KeyspaceState& state) const {
   return slot.terms.here >= Access::write && (slot.session == nullptr || !slot.session->is_stuck());
 }
 
+std::optional<LocalVersion> SharedKeyspaces::compared_version(std::uint32_t number) const {
+  const Slot& slot = slots_[number];
+  if (slot.state == Slot::State::resting) return slot.keyspace->persisted_version();
+  if (slot.session == nullptr || !slot.session->has_compared()) return std::nullopt;
+  return slot.session->peer().version().known;
+}
+
 void SharedKeyspaces::look_at(KeyspaceSession& each) {
   count(slots_[each.number()]);
   link_.agenda.call(each.number());
@@ -197,14 +209,17 @@ void SharedKeyspaces::look_for_changes() {
     for (std::uint32_t number = 0; number < slots_.size(); ++number) link_.agenda.call(number);
   ChangeOrder& changes = link_.core.work.changes;
   if (changes_seen_ == changes.end()) return;
-  changes.for_each_since(changes_seen_, [this](ChangeOrder::Item& item) {
+  // Looking at a keyspace may note another change, which the next call sees.
+  absl::InlinedVector<std::uint32_t, 8> changed;
+  changes.for_each_since(std::exchange(changes_seen_, changes.end()), [&](ChangeOrder::Item& item) {
     const std::uint32_t number = lists_.at_place(static_cast<KeyspaceState&>(item).place);
-    if (number == KeyspaceLists::none) return;
+    if (number != KeyspaceLists::none) changed.push_back(number);
+  });
+  for (const std::uint32_t number : changed) {
     look_at(open(number));
     // If a device's active hub is silent, only a tick of this reserve hub shows that a change exists.
     if (link_.peer.wants() == Feed::Kind::none) ticks_.hasten();
-  });
-  changes_seen_ = changes.end();
+  }
 }
 
 // Notes the passes that other links took from this one.

@@ -96,6 +96,9 @@ class SharedKeyspaces {
   bool are_equal() const { return unequal_ == 0; }
   // Returns whether the peer, a hub, lets this replica write to the keyspace and accepts its changes.
   bool accepts_changes(const KeyspaceState& state) const;
+  // Returns at least what the peer, a hub, has in a shared keyspace. Returns nothing until they have
+  // compared.
+  std::optional<LocalVersion> compared_version(std::uint32_t number) const;
   // Returns whether the peer follows another order of this agreed keyspace (rival_orders.cc).
   bool has_rival(const KeyspaceState* agreed) const;
   // See Session (lag.cc).

@@ -18,6 +18,7 @@
 
 #include "crdt/error.h"
 #include "sync/change_order.h"
+#include "sync/delivery/delivery_facts.h"
 #include "sync/own/deliveries.h"
 #include "sync/own/lent_actors.h"
 #include "sync/own/offline_prints.h"
@@ -84,6 +85,11 @@ class KeyspaceState : public ChangeOrder::Item {
   OpenIndexes& indexes() const;
   // Makes sessions look at this keyspace, because peers may have to hear something new or a leaf was lost.
   void note_change();
+  // Makes sessions and the next record look at `delivery`, which has changed.
+  void note_delivery() {
+    note_change();
+    note_unrecorded();
+  }
 
   // ---- changes ----
   // Applies a change whose turn it is. Reads all leaves before it writes any, so if the disk fails, the state
@@ -184,6 +190,8 @@ class KeyspaceState : public ChangeOrder::Item {
   bool is_showing_pass() const;
   // Notes that a pass was dropped for lack of room.
   void pause_passes(Error why, std::chrono::milliseconds now);
+  // Returns how far the pass is that arrives or waits, if there is one.
+  std::optional<PassProgress> pass_progress(std::chrono::milliseconds now) const;
 
   // ---- own work (taking_back.cc) ----
   // Returns the place in the log from which our unsent changes can't go to a peer, because the peer has other
@@ -315,6 +323,7 @@ class KeyspaceState : public ChangeOrder::Item {
   OwnWork own_work;
   LentActors lent;
   Deliveries deliveries;
+  DeliveryFacts delivery;
   SafeChanges safe;
   OfflinePrints prints;
   Stability stability;

@@ -36,7 +36,9 @@ Result<void> KeyspaceState::restore_own_work(const KeyspaceHead& head) {
   if (head.self && *head.self >= actors.size())
     return failure(Errc::damaged, "the store's own actor isn't in its list of actors");
   if (head.self) own_work.write_as(*head.self);
-  auto unsent = OwnWork::from_bytes(deliveries.take_bytes(head.unsent), actors.size());
+  const auto rest = delivery.restore(head.unsent, *this);
+  if (!rest) return tl::unexpected(rest.error());
+  auto unsent = OwnWork::from_bytes(deliveries.take_bytes(*rest), actors.size());
   if (!unsent) return tl::unexpected(unsent.error());
   if (!head.self)
     for (OwnWork::Unsent& each : *unsent) each.copied = true;
@@ -44,7 +46,9 @@ Result<void> KeyspaceState::restore_own_work(const KeyspaceHead& head) {
   for (const auto& [actor, bytes] : head.prints)
     if (actor >= actors.size() || !prints.restore(actor, bytes))
       return failure(Errc::damaged, "stored fingerprints of changes can't be read");
-  return restore_writers(head);
+  if (auto restored = restore_writers(head); !restored) return restored;
+  if (!delivery.has_met_hub() && deliveries.access() < Access::carry) delivery.infer_first_sync(*this);
+  return {};
 }
 
 Result<void> KeyspaceState::restore_log(std::vector<LogRecord>& records) {
@@ -86,7 +90,8 @@ std::optional<KeyspaceRecord> KeyspaceState::take_record(std::uint64_t sequence)
   record.version = version().since(before.version);
   for (const IndexedDot& entry : before.version.since(version()))
     record.lowered.push_back({entry.actor, version()[entry.actor]});
-  record.unsent = OwnWork::to_bytes(own_work.unsent()) + deliveries.to_bytes();
+  record.unsent =
+      delivery.begin_record(*this, sequence) + OwnWork::to_bytes(own_work.unsent()) + deliveries.to_bytes();
   record.writers = take_writers();
   record.prints = prints.take_changed();
   record.digests = digests();
@@ -101,6 +106,7 @@ std::optional<KeyspaceRecord> KeyspaceState::take_record(std::uint64_t sequence)
 }
 
 bool KeyspaceState::handle_persisted(std::uint64_t sequence) {
+  const Digest context_before = persisted_digests().context;
   const auto flight = records_.handle_persisted(sequence);
   if (!flight) return false;
   const bool was_showing_pass = is_showing_pass();
@@ -112,6 +118,7 @@ bool KeyspaceState::handle_persisted(std::uint64_t sequence) {
   }
   leaf_digests.handle_persisted(flight->range_deltas);
   feed.handle_persisted(flight->events);
+  delivery.handle_persisted(sequence, persisted_digests().context != context_before);
   remember_pair();
   return flight->took_back;
 }
@@ -141,6 +148,7 @@ void KeyspaceState::undo() {
   end_sessions();
   own_work.set_unsent(persisted.unsent);
   prints.undo(version(), actors.size());
+  delivery.undo(version());
   stability.clear();
   note_unrecorded();
 }

@@ -74,6 +74,14 @@ syncline_test(link_test
     voters_test.cc
     weak_order.h
   LINKS syncline::store)
+# A device and its hub: what is delivered, refused and set aside.
+syncline_test(delivery_test
+  SOURCES
+    delivery_fixture.h
+    delivery_test.cc
+    harness.h
+    set_aside_test.cc
+  LINKS syncline::store)
 syncline_test(journal_test SOURCES journal_test.cc sample_journal.h LINKS syncline::store)
 target_compile_definitions(journal_test PRIVATE SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 # Replicas in files.

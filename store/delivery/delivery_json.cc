@@ -1,0 +1,73 @@
+// Renders deliveries for HTTP, C, Python and JavaScript.
+#include "store/delivery.h"
+#include "store/json.h"
+#include "store/replica/members.h"
+
+namespace syncline {
+namespace {
+
+Json json_about(std::optional<Obstacle> obstacle) {
+  Json json;
+  json["cause"] = obstacle ? Json(cause_of(*obstacle)) : Json();
+  json["reason"] = obstacle ? Json(reason_of(*obstacle)) : Json();
+  json["remedy"] = obstacle ? Json(remedy_of(*obstacle)) : Json();
+  return json;
+}
+
+Json json_about(const PassProgress& progress) {
+  constexpr std::string_view stages[] = {"receiving", "merging", "moving", "interrupted", "paused"};
+  Json json;
+  json["stage"] = stages[static_cast<std::size_t>(progress.stage)];
+  json["bytes"] = progress.bytes;
+  json["share"] = progress.share ? Json(*progress.share) : Json();
+  json["problem"] = progress.problem ? Json(to_string(*progress.problem)) : Json();
+  return json;
+}
+
+Json json_about(const Delivery& delivery) {
+  constexpr std::string_view accesses[] = {"none", "read", "write", "carry"};
+  Json json = json_about(delivery.obstacle);
+  json["keyspace"] = delivery.keyspace;
+  json["state"] = to_string(delivery.state);
+  json["loaded"] = delivery.loaded;
+  json["connected"] = delivery.connected;
+  json["access"] = delivery.access ? Json(accesses[static_cast<std::size_t>(*delivery.access)]) : Json();
+  json["progress"] = delivery.progress ? json_about(*delivery.progress) : Json();
+  json["waiting"] = delivery.waiting;
+  return json;
+}
+
+Json json_about(const SetAside& item) {
+  Json json;
+  json["id"] = item.id;
+  json["keyspace"] = item.keyspace;
+  json["time"] = item.time.count();
+  json["cause"] = item.obstacle ? Json(cause_of(*item.obstacle)) : Json();
+  json["reason"] = item.obstacle ? reason_of(*item.obstacle) : "no hub was known to have the changes";
+  json["values"] = raw_json(item.values);
+  return json;
+}
+
+Json json_about(const RefusedWork& work) {
+  Json json = json_about(work.obstacle);
+  json["device"] = work.device;
+  json["store"] = member_id_of(work.node);
+  json["keyspace"] = work.keyspace.empty() ? Json() : Json(work.keyspace);
+  return json;
+}
+
+template <class Item>
+std::string json_about_all(std::span<const Item> items) {
+  std::string text = "[";
+  for (const Item& item : items) text.append(text.size() > 1 ? "," : "").append(dump_json(json_about(item)));
+  return text + ']';
+}
+
+}  // namespace
+
+std::string delivery_json(const Delivery& delivery) { return dump_json(json_about(delivery)); }
+std::string delivery_json(std::span<const Delivery> deliveries) { return json_about_all(deliveries); }
+std::string set_aside_json(std::span<const SetAside> items) { return json_about_all(items); }
+std::string refused_work_json(std::span<const RefusedWork> refusals) { return json_about_all(refusals); }
+
+}  // namespace syncline

@@ -1,0 +1,58 @@
+#include "sync/delivery.h"
+
+#include <cstddef>
+#include <iterator>
+
+namespace syncline {
+namespace {
+
+struct ObstacleWords {
+  std::string_view cause;
+  std::string_view reason;
+  std::string_view remedy;
+};
+
+// In the order of the enum.
+constexpr ObstacleWords obstacle_words[] = {
+    {"not_accepted", "the hub got the changes several times, and didn't store them",
+     "read the hub's log, or start over on the device"},
+    {"read_only", "the hub lets the device only read",
+     "give the device write access, or start over on the device"},
+    {"no_access", "the hub gives the device no access",
+     "give the device access, or drop the keyspace on the device"},
+    {"not_held", "the hub doesn't hold the keyspace",
+     "let a hub hold or fetch the keyspace, or drop it on the device"},
+    {"hub_lost_data", "the hub lacks earlier changes on which the device's changes build",
+     "connect the hub that has them, adopt the device on the hub, or start over on the device"},
+    {"log_lost", "the hub lacks changes that the device's log no longer has",
+     "adopt the device on the hub, or start over on the device"},
+    {"quota", "the hub has reached a limit for new keyspaces or writers",
+     "raise the hub's limit, wait a day if it is the limit for one name, or drop the keyspace on the device"},
+    {"foreign_actor", "the device wrote changes under another name",
+     "adopt the device on the hub, or start over on the device"},
+    {"hub_cannot_write", "the hub can't store the changes", "make room on the hub's disk, or repair it"},
+    {"hub_too_old", "the hub is too old to accept a seed", "upgrade the hub"},
+};
+
+const ObstacleWords& words_about(Obstacle obstacle) {
+  const std::size_t place = static_cast<std::size_t>(obstacle) - 1;
+  return obstacle_words[place < std::size(obstacle_words) ? place : 0];
+}
+
+}  // namespace
+
+std::string_view cause_of(Obstacle obstacle) { return words_about(obstacle).cause; }
+std::string_view reason_of(Obstacle obstacle) { return words_about(obstacle).reason; }
+std::string_view remedy_of(Obstacle obstacle) { return words_about(obstacle).remedy; }
+
+std::optional<Obstacle> obstacle_from(std::uint64_t number) {
+  if (number == 0) return std::nullopt;
+  return number <= std::size(obstacle_words) ? static_cast<Obstacle>(number) : Obstacle::not_accepted;
+}
+
+std::string_view to_string(Delivery::State state) {
+  constexpr std::string_view names[] = {"refused", "unavailable", "offline", "loading", "sending", "synced"};
+  return names[static_cast<std::size_t>(state)];
+}
+
+}  // namespace syncline

@@ -1,0 +1,210 @@
+#include "sync/delivery/delivery_desk.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sync/agreed/names.h"
+#include "sync/engine_impl.h"
+
+namespace syncline {
+namespace {
+
+// Returns whether the obstacle also keeps the keyspace's data from the device.
+bool stops_reading(Obstacle obstacle) {
+  return obstacle == Obstacle::no_access || obstacle == Obstacle::not_held || obstacle == Obstacle::quota;
+}
+
+// Of several hubs, the one with the highest rank decides.
+int rank_of(const HubView& view) {
+  if (view.stance == HubView::Stance::absent) return 0;
+  if (view.stance == HubView::Stance::declines) return view.obstacle == Obstacle::not_held ? 1 : 2;
+  if (view.stance == HubView::Stance::undecided) return 4;
+  return view.obstacle ? 3 : 5;
+}
+
+Delivery::State summary_of(const Delivery& delivery) {
+  using State = Delivery::State;
+  if (delivery.obstacle) return delivery.waiting > 0 ? State::refused : State::unavailable;
+  if (!delivery.connected) return State::offline;
+  if (!delivery.loaded) return State::loading;
+  return delivery.waiting > 0 ? State::sending : State::synced;
+}
+
+}  // namespace
+
+bool has_delivery(std::string_view keyspace) {
+  return !keyspace.starts_with("syncline.") && !has_votes(keyspace);
+}
+
+DeliveryDesk& Engine::delivery_desk() { return impl_->desk; }
+
+HubView DeliveryDesk::view_of_all(const KeyspaceState& keyspace) const {
+  HubView all;
+  for (const HubViewer* const hub : hubs_) {
+    const HubView view = hub->view_of(keyspace);
+    if (rank_of(view) > rank_of(all)) {
+      all.stance = view.stance;
+      all.obstacle = view.obstacle;
+    }
+    if (view.access) all.access = std::max(all.access.value_or(Access::none), *view.access);
+    if (view.has && !all.has) all.has.emplace();
+    if (view.has) all.has->merge(*view.has);
+  }
+  if (all.stance != HubView::Stance::absent || !is_denied_) return all;
+  return {.obstacle = Obstacle::no_access, .access = Access::none};
+}
+
+// ---- for the replica ----
+
+Delivery DeliveryDesk::state_of(const KeyspaceState& keyspace, Time now) {
+  const DeliveryFacts& facts = keyspace.delivery;
+  const HubView view = view_of_all(keyspace);
+  Delivery delivery;
+  delivery.keyspace = keyspace.name;
+  delivery.loaded = facts.is_loaded();
+  // A hub counts once it has answered, or a restored one would seem to have all that it acknowledged.
+  delivery.connected = view.stance != HubView::Stance::absent &&
+                       (view.stance != HubView::Stance::undecided || view.has || !delivery.loaded);
+  delivery.access = view.access ? view.access : facts.access();
+  delivery.progress = keyspace.pass_progress(now.monotonic);
+  const std::vector<IndexedRange> dots = facts.waiting(keyspace);
+  if (dots.empty()) {
+    counts_.erase(keyspace.name);
+  } else {
+    delivery.waiting = counts_[keyspace.name].of(dots, keyspace.log);
+  }
+  const std::optional<Obstacle> obstacle = view.obstacle ? view.obstacle : facts.obstacle();
+  if (obstacle && (!dots.empty() || (stops_reading(*obstacle) && view.stance != HubView::Stance::serves)))
+    delivery.obstacle = obstacle;
+  delivery.state = summary_of(delivery);
+  return delivery;
+}
+
+std::optional<Obstacle> DeliveryDesk::obstacle_to_loading(const KeyspaceState& keyspace) const {
+  const HubView view = view_of_all(keyspace);
+  if (view.stance == HubView::Stance::serves || !view.obstacle || !stops_reading(*view.obstacle))
+    return std::nullopt;
+  return view.obstacle;
+}
+
+Version DeliveryDesk::delivered(const KeyspaceState& keyspace) const {
+  const std::vector<IndexedRange> dots = keyspace.delivery.waiting(keyspace);
+  std::vector<Version::Entry> entries;
+  for (IndexedDot last : keyspace.version().since({})) {
+    for (const IndexedRange& range : dots)
+      if (range.actor == last.actor) last.counter = std::min(last.counter, range.counter - 1);
+    if (last.counter > 0) entries.emplace_back(keyspace.actors[last.actor], last.counter);
+  }
+  return Version::of(std::move(entries));
+}
+
+bool DeliveryDesk::has_met_hub(const KeyspaceState& keyspace) const {
+  return is_denied_ || keyspace.delivery.has_met_hub() || keyspace.deliveries.access() < Access::carry;
+}
+
+bool DeliveryDesk::is_device(const KeyspaceState& keyspace) const {
+  return !work_.is_hub && !keyspace.own_work.borrowed_at() &&
+         (has_met_hub(keyspace) || keyspace.deliveries.are_tracked());
+}
+
+void DeliveryDesk::note_denied() {
+  if (work_.is_hub || !hubs_.empty()) return;
+  is_denied_ = true;
+  note_links_changed();
+  for (const auto& keyspace : keyspaces_.all())
+    if (has_delivery(keyspace->name)) review(*keyspace);
+}
+
+void DeliveryDesk::record_all() {
+  for (const auto& keyspace : keyspaces_.all())
+    if (keyspace->delivery.is_record_outdated(*keyspace)) keyspace->note_delivery();
+}
+
+void DeliveryDesk::collect_news(bool on) {
+  if (!on) news_.reset();
+  if (on && !news_) news_ = News{{}, work_.changes.end(), revision_};
+}
+
+std::set<std::string> DeliveryDesk::take_news() {
+  if (!news_) return {};
+  if (std::exchange(news_->revision_seen, revision_) != revision_)
+    for (const auto& keyspace : keyspaces_.all()) note_news(*keyspace);
+  work_.changes.for_each_since(
+      std::exchange(news_->changes_seen, work_.changes.end()),
+      [this](ChangeOrder::Item& item) { note_news(static_cast<KeyspaceState&>(item)); });
+  return std::exchange(news_->names, {});
+}
+
+// ---- for the engine and its sessions ----
+
+void DeliveryDesk::add_hub(const HubViewer& hub) {
+  hubs_.push_back(&hub);
+  is_denied_ = false;
+  note_links_changed();
+}
+
+void DeliveryDesk::remove_hub(const HubViewer& hub) {
+  if (std::erase(hubs_, &hub) > 0) note_links_changed();
+}
+
+void DeliveryDesk::note_news(const KeyspaceState& keyspace) {
+  if (news_ && has_delivery(keyspace.name)) news_->names.insert(keyspace.name);
+}
+
+void DeliveryDesk::note_first_sync(KeyspaceState& keyspace) {
+  if (!keyspace.delivery.awaits_first_sync()) return;
+  const bool needs_record =
+      !keyspace.in_memory() && (keyspace.delivery.has_met_hub() || keyspace.has_record());
+  if (!needs_record && !keyspace.is_persisted()) return;  // The session looks again after the commit.
+  keyspace.delivery.note_first_sync(needs_record);
+  if (needs_record) keyspace.note_delivery();
+  note_news(keyspace);
+}
+
+void DeliveryDesk::note_at_hub(KeyspaceState& keyspace, const LocalVersion& hub) {
+  DeliveryFacts& facts = keyspace.delivery;
+  const auto has_arrived = [&](const IndexedRange& range) { return hub.contains(range.first()); };
+  std::vector<IndexedRange> dots;
+  if (facts.obstacle() || work_.stores_pending) dots = facts.waiting(keyspace);
+  facts.raise(hub);
+  if (std::none_of(dots.begin(), dots.end(), has_arrived)) return;
+  if (facts.set_obstacle(std::nullopt) || facts.waiting(keyspace).empty()) keyspace.note_delivery();
+}
+
+void DeliveryDesk::review(KeyspaceState& keyspace) {
+  DeliveryFacts& facts = keyspace.delivery;
+  const HubView view = view_of_all(keyspace);
+  bool is_news = view.access && facts.set_access(*view.access);
+  if (view.has && !view.has->includes(facts.at_hubs())) {
+    const std::vector<IndexedRange> before = facts.waiting(keyspace);
+    facts.lower(*view.has);
+    is_news = is_news || facts.waiting(keyspace) != before;
+  }
+  // Without a new verdict, an obstacle stays unless the links contradict it.
+  const bool is_let_in = view.access > Access::none && facts.obstacle() == Obstacle::no_access;
+  const bool is_held_elsewhere =
+      view.stance == HubView::Stance::absent && !hubs_.empty() && facts.obstacle() == Obstacle::not_held;
+  if (view.obstacle || view.stance == HubView::Stance::serves || is_let_in || is_held_elsewhere)
+    is_news = facts.set_obstacle(view.obstacle) || is_news;
+  // The log must keep what the hubs have lost.
+  if (view.has && view.obstacle && view.obstacle != Obstacle::read_only) keyspace.deliveries.lower(*view.has);
+  // A hub creates no keyspace for a reader, so this one is empty.
+  if (view.stance == HubView::Stance::declines && view.obstacle == Obstacle::read_only)
+    note_first_sync(keyspace);
+  if (is_news) keyspace.note_delivery();
+  note_news(keyspace);
+}
+
+bool DeliveryDesk::has_waiting() const {
+  const auto all = keyspaces_.all();
+  return std::any_of(all.begin(), all.end(), [](const auto& keyspace) {
+    return has_delivery(keyspace->name) && !keyspace->delivery.waiting(*keyspace).empty();
+  });
+}
+
+void DeliveryDesk::forget(const KeyspaceState& keyspace) {
+  counts_.erase(keyspace.name);
+  note_news(keyspace);
+}
+
+}  // namespace syncline

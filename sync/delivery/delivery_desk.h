@@ -1,0 +1,114 @@
+// Computes the state of delivery of each keyspace from its DeliveryFacts and from all links to hubs.
+//
+// Work is refused if each linked hub refuses it. What these hubs have counts, not what a hub acknowledged
+// earlier, because that hub may have been restored or lost. Without a link, the last result stays.
+//
+// Internal to sync/ and store/.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "crdt/export.h"
+#include "crdt/version.h"
+#include "sync/delivery.h"
+#include "sync/delivery/change_count.h"
+#include "sync/state/local_version.h"
+#include "sync/time.h"
+
+namespace syncline {
+
+class KeyspaceState;
+class KeyspaceTable;
+struct KeyspaceWork;
+
+// Returns false for the keyspaces that belong to Syncline.
+SYNCLINE_EXPORT bool has_delivery(std::string_view keyspace);
+
+// What one link knows of its hub in one keyspace.
+struct HubView {
+  enum class Stance : std::uint8_t {
+    absent,     // The link has ended, or another group of hubs has the keyspace.
+    undecided,  // The hub hasn't answered yet.
+    serves,     // It serves the keyspace, and takes changes unless there is an obstacle.
+    declines,   // It doesn't serve the keyspace, because of the obstacle.
+  };
+  Stance stance = Stance::absent;
+  std::optional<Obstacle> obstacle{};
+  std::optional<Access> access{};
+  std::optional<LocalVersion> has{};
+};
+
+// A link to a hub, as the desk sees it.
+class HubViewer {
+ public:
+  virtual HubView view_of(const KeyspaceState& keyspace) const = 0;
+
+ protected:
+  ~HubViewer() = default;
+};
+
+class SYNCLINE_EXPORT DeliveryDesk {
+ public:
+  DeliveryDesk(const KeyspaceTable& keyspaces, KeyspaceWork& work) : keyspaces_(keyspaces), work_(work) {}
+
+  // ---- for the replica ----
+  Delivery state_of(const KeyspaceState& keyspace, Time now);
+  // Returns why the first sync can't come now. Leaves out what only earlier links have said.
+  std::optional<Obstacle> obstacle_to_loading(const KeyspaceState& keyspace) const;
+  // Returns the keyspace's version without the changes that wait.
+  Version delivered(const KeyspaceState& keyspace) const;
+  // Returns whether a hub has served or refused the keyspace, with this replica as its device.
+  bool has_met_hub(const KeyspaceState& keyspace) const;
+  // Returns whether this replica is known to be a device, and isn't a front in the keyspace.
+  bool is_device(const KeyspaceState& keyspace) const;
+  // Notes that a hub doesn't let this device in. This holds until a hub does.
+  void note_denied();
+  // Makes the next record say what hubs have acknowledged. Otherwise that waits for a keyspace's next change.
+  void record_all();
+  // While `on`, collects the names of keyspaces whose state may have changed. take_news() returns them once.
+  void collect_news(bool on);
+  std::set<std::string> take_news();
+
+  // ---- for the engine and its sessions ----
+  void add_hub(const HubViewer& hub);
+  void remove_hub(const HubViewer& hub);
+  // Notes that a link's view of any keyspace may have changed. revision() grows with that.
+  void note_links_changed() { ++revision_; }
+  std::uint64_t revision() const { return revision_; }
+  void note_news(const KeyspaceState& keyspace);
+  void note_first_sync(KeyspaceState& keyspace);
+  // Notes that a hub of this device has this version on disk.
+  void note_at_hub(KeyspaceState& keyspace, const LocalVersion& hub);
+  // Brings the keyspace's facts up to date with all links.
+  void review(KeyspaceState& keyspace);
+  // Returns whether own changes wait in any keyspace. O(keyspaces).
+  bool has_waiting() const;
+  // Notes that the keyspace is dropped, or that its dots were taken back.
+  void forget(const KeyspaceState& keyspace);
+
+ private:
+  HubView view_of_all(const KeyspaceState& keyspace) const;
+
+  const KeyspaceTable& keyspaces_;
+  KeyspaceWork& work_;
+  std::vector<const HubViewer*> hubs_;
+  bool is_denied_ = false;
+  std::uint64_t revision_ = 0;
+  std::map<std::string, ChangeCount, std::less<>> counts_;  // Of keyspaces in which changes waited.
+
+  struct News {
+    std::set<std::string> names;
+    std::uint64_t changes_seen = 0;  // Place in KeyspaceWork::changes.
+    std::uint64_t revision_seen = 0;
+  };
+  std::optional<News> news_;
+};
+
+}  // namespace syncline

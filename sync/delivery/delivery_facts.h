@@ -1,0 +1,84 @@
+// What a replica remembers of its hubs in one keyspace: whether the first sync has come, what the hubs have,
+// and why they refuse the rest. Only a device stores these facts.
+//
+// Internal to sync/.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "crdt/error.h"
+#include "sync/delivery.h"
+#include "sync/state/local_version.h"
+
+namespace syncline {
+
+class KeyspaceState;
+
+class DeliveryFacts {
+ public:
+  // Returns whether a hub has served or refused this keyspace, with this replica as its device.
+  bool has_met_hub() const { return access_ || obstacle_; }
+  std::optional<Access> access() const { return access_; }
+  std::optional<Obstacle> obstacle() const { return obstacle_; }
+  // Return whether this is news.
+  bool set_access(Access access);
+  bool set_obstacle(std::optional<Obstacle> obstacle);
+
+  // ---- the first sync ----
+  bool awaits_first_sync() const { return first_sync_ == FirstSync::awaited; }
+  bool is_loaded() const { return first_sync_ == FirstSync::done; }
+  // With `needs_record`, the first sync counts only when the next record is on disk.
+  void note_first_sync(bool needs_record) {
+    first_sync_ = needs_record ? FirstSync::merged : FirstSync::done;
+  }
+  // For a store of an earlier release: takes changes of other writers for the first sync.
+  void infer_first_sync(const KeyspaceState& keyspace);
+
+  // ---- what hubs have ----
+  const LocalVersion& at_hubs() const { return at_hubs_; }
+  void raise(const LocalVersion& hub);
+  // Notes that the hubs have no more than this, whatever they acknowledged before.
+  void lower(const LocalVersion& hubs);
+  // Returns the own dots that no hub is known to have.
+  std::vector<IndexedRange> waiting(const KeyspaceState& keyspace) const;
+  // Returns the own dots that this version lacks.
+  std::vector<IndexedRange> own_beyond(const KeyspaceState& keyspace, const LocalVersion& hub) const;
+
+  // ---- records; docs/protocol/ describes the bytes ----
+  // Returns what stands at the start of KeyspaceRecord::unsent. Empty unless has_met_hub().
+  std::string to_bytes(const KeyspaceState& keyspace) const;
+  // Reads to_bytes() at the start of `bytes`, and returns the rest. Fails as `damaged`.
+  Result<std::string_view> restore(std::string_view bytes, const KeyspaceState& keyspace);
+  // Like to_bytes(), for the record with this number.
+  std::string begin_record(const KeyspaceState& keyspace, std::uint64_t sequence);
+  // Returns whether the last record names other waiting dots than waiting() does now.
+  bool is_record_outdated(const KeyspaceState& keyspace) const;
+  // `has_changes` says whether the record raised the version.
+  void handle_persisted(std::uint64_t sequence, bool has_changes);
+  // Notes that a commit has failed, so that the keyspace is back at this version.
+  void undo(const LocalVersion& version);
+  // Returns whether several commits have failed since the last change reached the disk.
+  bool keeps_failing() const { return failures_ == failures_max; }
+
+ private:
+  // awaited -> merged -> recorded -> done. A failed commit leads back to awaited, except from done.
+  enum class FirstSync : std::uint8_t { awaited, merged, recorded, done };
+  static constexpr std::uint8_t failures_max = 2;
+
+  bool is_own(const KeyspaceState& keyspace, const IndexedDot& last) const;
+
+  LocalVersion at_hubs_;
+  std::vector<IndexedRange> recorded_;  // waiting() of the last record.
+  std::uint64_t first_sync_record_ = 0;
+  std::optional<Access> access_;
+  std::optional<Obstacle> obstacle_;
+  FirstSync first_sync_ = FirstSync::awaited;
+  bool knows_hubs_ = false;  // Otherwise `at_hubs_` means nothing.
+  std::uint8_t failures_ = 0;
+};
+
+}  // namespace syncline
