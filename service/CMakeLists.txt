@@ -43,6 +43,7 @@ add_library(syncline_service STATIC
   api/backup_api.cc api/backup_api.h
   api/call.h
   api/daemon.cc api/daemon.h
+  api/deliveries.cc
   api/documents.cc
   api/keyspace_care.cc
   api/lent_leases.cc api/lent_leases.h
@@ -89,6 +90,8 @@ add_library(syncline_service STATIC
   status/census.cc status/census.h
   status/groups.cc status/groups.h
   status/passes.cc status/passes.h
+  status/refusals.cc
+  status/refusals.h
   status/trends.h
   status/troubles.cc status/troubles.h
   status/voters.cc status/voters.h
@@ -104,6 +107,7 @@ add_executable(syncline_program
   cli/commands.cc cli/commands.h
   cli/daemon_log.cc cli/daemon_log.h
   cli/data_commands.cc
+  cli/delivery_commands.cc
   cli/document_commands.cc
   cli/event_parser.h
   cli/hold.cc

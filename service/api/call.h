@@ -67,6 +67,10 @@ struct Call {
   std::vector<VoterReport> voters() const;
   // Returns reports on the bridges whose keyspaces the caller may read.
   std::vector<BridgeReport> bridges() const;
+  // On a device, returns the states of the keyspaces that the caller may read.
+  std::vector<Delivery> deliveries() const;
+  // On a hub, returns the work that it refuses in those keyspaces. A user gets only the user's own.
+  std::vector<RefusedWork> refused_work() const;
 };
 
 inline Response json_response(const Json& json) { return {.body = json_text(json) + "\n"}; }
@@ -112,6 +116,11 @@ Response post_fetch(Call& call);
 Response post_drop(Call& call);
 Response post_erase_by(Call& call);
 Response post_start_over(Call& call);
+// deliveries.cc
+Response get_delivery(Call& call);
+Response post_load(Call& call);
+Response get_set_aside(Call& call);
+Response delete_set_aside(Call& call);
 // metrics.cc
 Response get_metrics(Call& call);
 // operating.cc

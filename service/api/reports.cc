@@ -9,6 +9,7 @@
 #include "service/api/call.h"
 #include "service/status/groups.h"
 #include "service/status/passes.h"
+#include "service/status/refusals.h"
 #include "service/status/wording.h"
 
 namespace syncline::service {
@@ -163,6 +164,8 @@ Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& sy
                       const GroupReport& groups) {
   std::vector<Finding> found = diagnose(survey, symptoms);
   groups.diagnose(found);
+  diagnose_deliveries(survey.undelivered, found);
+  diagnose_refused_work(call.refused_work(), found);
   diagnose_passes(passes, found);
   for (const BridgeReport& report : call.bridges()) report.diagnose(found);
   for (const VoterReport& report : voters) report.diagnose(found);
@@ -179,6 +182,10 @@ Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& sy
   for (const PassProgress& pass : passes)  // Its own finding says more than the failed commit.
     if (pass.problem && pass.problem->code == Errc::disk_full) kinds.insert(Notice::Kind::commit_failed);
   for (const auto& [time, notice] : notices_for(call)) {
+    // The state of delivery says whether the refusal still holds.
+    const bool is_refusal =
+        notice.kind == Notice::Kind::change_refused || notice.kind == Notice::Kind::delivery_lost;
+    if (is_refusal && !is_reserved(notice.keyspace) && !call.daemon.options.node.attach.empty()) continue;
     const Finding finding = explain(notice);
     if (finding.level > LogLevel::info && time > symptoms.now - notice_lifetime &&
         kinds.insert(notice.kind).second)

@@ -68,6 +68,10 @@ int run_fetch(const CommandLine& line);
 int run_drop(const CommandLine& line);
 int run_erase_by(const CommandLine& line);
 int run_start_over(const CommandLine& line);
+int run_delivery(const CommandLine& line);
+int run_load(const CommandLine& line);
+int run_set_aside(const CommandLine& line);
+int run_dismiss(const CommandLine& line);
 // Returns the peers and keyspaces with the worst trouble, for a cluster whose whole status is too long.
 // Returns nothing if the daemon is too old for that.
 std::string trouble_text(const CommandLine& line);

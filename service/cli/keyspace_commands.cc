@@ -133,8 +133,8 @@ int run_start_over(const CommandLine& line) {
   const Json answer = ask_to_remove(line, "/v1/start-over", {{"keyspace", line.argument(0)}});
   const std::string text =
       answer.at("done")
-          ? "The daemon gets the keyspace from its hub now. It gave up this data, and keeps no copy:\n"
-          : "This would replace the keyspace by the hub's copy, and give up this data:\n";
+          ? "The daemon gets the keyspace from its hub again. syncline set-aside keeps this data:\n"
+          : "This would replace the keyspace by the hub's copy, and set this data aside:\n";
   return show_removal(line, answer, text + shown_json(answer.at("given_up")) + "\n", line.argument(0));
 }
 

@@ -9,11 +9,8 @@ namespace {
 
 bool is_connected(const PeerState& link) { return link.state == PeerState::State::connected; }
 
-// Returns whether this replica has changes that its hubs don't accept. A hub doesn't list a keyspace in which
-// the device has no access.
-bool is_refused(const Keyspace& keyspace, bool is_listed) {
-  return keyspace.pending() > 0 && (!is_listed || !keyspace.refused().empty());
-}
+// Returns whether this replica has changes that its hubs don't accept.
+bool is_refused(const Keyspace& keyspace) { return keyspace.delivery().state == Delivery::State::refused; }
 
 // Returns what a peer lacks in all these keyspaces together.
 Standing sum_of(const std::vector<Standing>& standings, const PeerState& link) {
@@ -39,6 +36,10 @@ Survey Census::take(const Node& node, const std::function<bool(std::string_view)
   const bool asks_link = !survey.is_partial || survey.keyspaces.size() > keyspaces_max;
   survey.keyspaces_total = survey.keyspaces.size();
   survey.keyspaces.resize(std::min(survey.keyspaces_total, keyspaces_max));
+  if (is_device_) survey.undelivered = replica_.deliveries();
+  std::erase_if(survey.undelivered, [&](const Delivery& each) {
+    return each.state != Delivery::State::refused || (shows && !shows(each.keyspace));
+  });
 
   const std::lock_guard lock(mutex_);
   for (const std::string& name : survey.keyspaces)
@@ -146,16 +147,18 @@ Standing Census::standing_in(const std::string& name, const PeerState& link) {
   const bool may_refuse = keyspace && is_device_ && is_connected(link);
   if (!keyspace || found == link.copies.end()) {
     if (!is_connected(link)) return {away};
+    if (may_refuse && is_refused(*keyspace)) return {refused};
     const bool is_new = replica_.now().monotonic < keyspaces_[name].since + opening_time;
     if (is_new && link.role != PeerState::Role::device) return {comparing};
-    return {may_refuse && is_refused(*keyspace, false) ? refused : absent};
+    // The hub's answer may be on its way, and an older hub gives none.
+    return {may_refuse && keyspace->delivery().waiting > 0 ? comparing : absent};
   }
   const PeerCopy& copy = found->second;
   Standing standing{copy.equal ? equal : comparing};
   if (copy.digests) standing.digest = copy.digests->state;
   if (copy.version) standing.lag = keyspace->lag_of(*copy.version);
   if (standing.lag && standing.lag->changes > 0) standing.state = behind;
-  if (standing.state != equal && may_refuse && is_refused(*keyspace, true)) standing.state = refused;
+  if (standing.state != equal && may_refuse && is_refused(*keyspace)) standing.state = refused;
   if (!is_connected(link)) standing.state = away;
   return standing;
 }

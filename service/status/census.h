@@ -19,7 +19,7 @@ struct Standing {
     equal,      // Both have the same data.
     comparing,  // The peer isn't known to lack anything, but may have more.
     behind,     // The peer lacks changes.
-    refused,    // The peer is a hub that doesn't let this device write the changes that it lacks.
+    refused,    // The peer is a hub that doesn't take the changes of this device.
     away,       // There is no link.
   };
   State state{};
@@ -40,7 +40,8 @@ struct Survey {
   std::size_t keyspaces_total = 0;
   bool is_partial = false;  // There are keyspaces that the caller doesn't see.
   std::vector<Peer> peers;
-  std::vector<PeerState> refused;  // The last strangers that failed to connect.
+  std::vector<PeerState> refused;     // The last strangers that failed to connect.
+  std::vector<Delivery> undelivered;  // On a device: all keyspaces that the caller sees with refused work.
 };
 
 class Census {

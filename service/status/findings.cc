@@ -58,8 +58,7 @@ void diagnose_peers(const Survey& survey, std::chrono::milliseconds now, std::ve
       findings.push_back({LogLevel::warning, peer_text(peer, now) + (error.empty() ? "" : " (" + error + ")"),
                           advice_for_link(error, true)});
     } else if (peer.overall.state == Standing::State::refused) {
-      findings.push_back({LogLevel::error, peer_text(peer, now),
-                          "The changes wait here. Give this device write access in the hub's policy."});
+      continue;  // diagnose_deliveries() names the cause.
     } else if (lacking(peer) > 0 && peer.overall.lag->since.value_or(0ms) < now - lag_max) {
       findings.push_back({LogLevel::warning, peer_text(peer, now),
                           "If the number doesn't fall, check the peer's disk and the link to it."});
@@ -75,6 +74,11 @@ void diagnose_peers(const Survey& survey, std::chrono::milliseconds now, std::ve
 }  // namespace
 
 std::string summary_of(const Survey& survey, std::chrono::milliseconds now) {
+  if (!survey.undelivered.empty()) {
+    const Delivery& first = survey.undelivered.front();
+    return fmt::format("The hub refuses changes of this device in \"{}\", because {}", first.keyspace,
+                       reason_of(*first.obstacle));
+  }
   if (survey.peers.empty()) return "This replica has no peers";
   const Survey::Peer* worst = nullptr;
   std::size_t unequal = 0;

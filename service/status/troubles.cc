@@ -21,10 +21,7 @@ void add_lags(Troubles& troubles, Replica& replica) {
   const std::chrono::milliseconds long_ago = replica.now().wall - Trouble::patience;
   for (const auto& [name, lag] : KeyspaceAdmin(replica).lags()) {
     if (lag.behind == 0 || lag.worst.since.value_or(long_ago) > long_ago) continue;
-    const auto keyspace = replica.find_keyspace(name);
-    const bool is_refused = keyspace && !keyspace->refused().empty();
-    add_trouble(troubles, name,
-                {is_refused ? Trouble::Kind::refused : Trouble::Kind::behind, lag.behind, lag.worst});
+    add_trouble(troubles, name, {Trouble::Kind::behind, lag.behind, lag.worst});
   }
 }
 
@@ -46,6 +43,8 @@ bool Trouble::is_worse_than(const Trouble& other) const {
 Troubles find_troubles(Replica& replica, const Survey& survey) {
   Troubles troubles;
   add_lags(troubles, replica);
+  for (const Delivery& each : survey.undelivered)
+    add_trouble(troubles, each.keyspace, {Trouble::Kind::refused});
   if (!survey.peers.empty())  // A daemon that runs alone needs no other hub.
     for (const std::string& name : unheld_keyspaces(replica))
       add_trouble(troubles, name, {Trouble::Kind::unheld});
@@ -56,8 +55,6 @@ Troubles find_troubles(Replica& replica, const Survey& survey) {
   for (const Survey::Peer& peer : survey.peers) {
     for (std::size_t i = 0; i < peer.by_keyspace.size(); ++i) {
       const Standing& standing = peer.by_keyspace[i];
-      if (standing.state == Standing::State::refused)
-        add_trouble(troubles, survey.keyspaces[i], {Trouble::Kind::refused});
       if (standing.state == Standing::State::away && standing.lag && standing.lag->changes > 0)
         add_trouble(troubles, survey.keyspaces[i], {Trouble::Kind::away, 1, *standing.lag});
     }

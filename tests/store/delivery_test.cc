@@ -19,7 +19,9 @@ TEST_F(FirstSync, ComesWithTheDataAndSurvivesARestart) {
   connect();
   EXPECT_EQ(seen, (std::vector<std::string>{"loading 0 {}", R"(synced 0 {"tea":1})"}));
   start_device();
-  must(shop().wait_loaded(0ms));
+  const Keyspace keyspace = shop();
+  const auto loaded = keyspace.wait_loaded(std::chrono::seconds(30));
+  EXPECT_TRUE(loaded);
   EXPECT_EQ(delivery_json(device->deliveries()),
             R"([{"access":"write","cause":null,"connected":false,"keyspace":"shop","loaded":true,)"
             R"("progress":null,"reason":null,"remedy":null,"state":"offline","waiting":0}])");

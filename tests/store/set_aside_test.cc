@@ -1,4 +1,8 @@
 // Starting over and dropping keep the work that waits (docs/delivery.md).
+#include <fstream>
+#include <sstream>
+
+#include "store/journal.h"
 #include "tests/store/delivery_fixture.h"
 
 namespace syncline {
@@ -53,6 +57,25 @@ TEST_F(SettingAside, WorksOfflineInAnOwnStore) {
   must(device->drop_keyspace("shop"));
   start_device();
   EXPECT_EQ(listed(*device), work);
+}
+
+TEST_F(SettingAside, IsReadFromAJournalOfThisReleaseAndOfTheFirstOne) {
+  auto journal = must(Journal::open({}));
+  device_options = [&journal] { return ReplicaOptions{.store = journal, .host_runs = true}; };
+  work_offline();
+  must(device->start_over("shop"));
+  connect();
+  put(*device, "late");
+  connect(may(Access::read));
+  std::ostringstream golden;
+  golden << std::ifstream(SYNCLINE_GOLDEN_JOURNAL "/delivery-1.journal", std::ios::binary).rdbuf();
+  for (const std::string& saved : {journal->take_entry(true)->bytes, golden.str()}) {
+    journal = must(Journal::open(saved));
+    start_device();
+    EXPECT_EQ(listed(*device), work);
+    EXPECT_EQ(device_says(), "refused 1 read_only");
+    EXPECT_TRUE(shop().delivery().loaded);
+  }
 }
 
 TEST_F(SettingAside, KeepsNothingThatAHubHasAndNothingOnAHub) {

@@ -94,6 +94,7 @@ class Describer {
   void operator()(const Hello& hello) {
     add("hello", hello.protocol, hello.reads, hello.attached, hello.cluster, hello.address);
     add(ActorId{hello.node}.view());
+    if (hello.has_waiting) add("has waiting");
   }
   void operator()(const Keyspaces& keyspaces) {
     list("keyspaces", keyspaces.names);
@@ -101,6 +102,7 @@ class Describer {
     if (keyspaces.withdrawn) add("withdrawn", keyspaces.withdrawn->index, keyspaces.withdrawn->name);
     if (keyspaces.answers_drop) add("answers a drop");
     if (keyspaces.prefixes) list("prefixes", *keyspaces.prefixes);
+    for (const auto& [name, cause] : keyspaces.refusals) add("refused", name, std::uint32_t{cause});
   }
   void operator()(const Tick& tick) { add("tick", tick.hash.low, tick.hash.high); }
   void operator()(const Status& status) {

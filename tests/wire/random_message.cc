@@ -331,6 +331,7 @@ Message random_message(Random& random, MessageBox& box, std::size_t index, std::
         for (std::size_t i = 0; i < keyspaces.names.size(); ++i)
           keyspaces.hashes.push_back({random.skewed(), random.skewed()});
       if (keyspaces.names.size() == 1) keyspaces.prefixes = keyspaces.names;
+      if (keyspaces.names.size() == 2) keyspaces.refusals = {{keyspaces.names.front(), 200}};
       return keyspaces;
     }
     case 2:

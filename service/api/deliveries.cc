@@ -1,0 +1,79 @@
+// Handles the requests about the state of delivery, and about work that was set aside.
+#include <algorithm>
+
+#include "service/api/call.h"
+
+namespace syncline::service {
+namespace {
+
+bool is_device_daemon(const Call& call) { return !call.daemon.options.node.attach.empty(); }
+
+bool asks_about(const Call& call, const std::string& keyspace) {
+  return keyspace.starts_with(call.request.parameter("prefix").value_or("")) &&
+         call.request.parameter("keyspace").value_or(keyspace) == keyspace &&
+         (keyspace.empty() || call.caller.may(Access::read, keyspace));
+}
+
+}  // namespace
+
+std::vector<Delivery> Call::deliveries() const {
+  if (!is_device_daemon(*this)) return {};
+  std::vector<Delivery> all = daemon.replica.deliveries();
+  std::erase_if(all, [this](const Delivery& each) { return !asks_about(*this, each.keyspace); });
+  return all;
+}
+
+std::vector<RefusedWork> Call::refused_work() const {
+  const bool sees_others = caller.is_operator || !caller.proof.rules.is_limited();
+  std::vector<RefusedWork> all = daemon.replica.refused_work();
+  std::erase_if(all, [&](const RefusedWork& each) {
+    return !asks_about(*this, each.keyspace) || (!sees_others && each.device != caller.proof.name);
+  });
+  return all;
+}
+
+Response get_delivery(Call& call) {
+  if (call.has("keyspace") && !call.caller.may(Access::read, call.required("keyspace")))
+    throw Refusal(Errc::denied, fmt::format("the policy doesn't let '{}' read \"{}\"", call.caller.proof.name,
+                                            call.required("keyspace")));
+  if (call.has("keyspace") && is_device_daemon(call)) call.keyspace();
+  return {.body = fmt::format("{{\"keyspaces\":{},\"refused\":{}}}\n", delivery_json(call.deliveries()),
+                              refused_work_json(call.refused_work()))};
+}
+
+// Only a keyspace that is open gets an answer from the hubs, so this opens it, as a write would.
+Response post_load(Call& call) {
+  if (!is_device_daemon(call))
+    throw invalid("only a device has a first sync, and this daemon is a hub: see syncline status --ready");
+  const std::string name = call.required("keyspace");
+  if (is_reserved(name)) throw invalid("keyspaces that begin with syncline. or votes/ are reserved");
+  if (name.empty() || name.size() > 255) throw invalid("the name of a keyspace has 1 to 255 bytes");
+  const milliseconds timeout = call.wait_of("timeout");
+  const bool is_new = !call.daemon.replica.find_keyspace(name);
+  const Keyspace keyspace = call.daemon.replica.keyspace(name);
+  if (is_new) call.daemon.journals.handle_created(name);
+  or_refuse(keyspace.wait_loaded(timeout));
+  return {.body = delivery_json(keyspace.delivery()) + "\n"};
+}
+
+Response get_set_aside(Call& call) {
+  std::vector<SetAside> items = or_refuse(call.daemon.replica.set_aside());
+  std::erase_if(items, [&](const SetAside& item) { return !asks_about(call, item.keyspace); });
+  return {.body = fmt::format("{{\"items\":{}}}\n", set_aside_json(items))};
+}
+
+Response delete_set_aside(Call& call) {
+  const std::uint64_t id = call.count_of("id");
+  const auto missing = [id] { return not_found(fmt::format("work with the id {} that was set aside", id)); };
+  // Others needn't read the list, so they can dismiss a damaged item.
+  if (call.caller.proof.rules.is_limited()) {
+    for (const SetAside& item : or_refuse(call.daemon.replica.set_aside()))
+      if (item.id == id && !call.caller.may(Access::write, item.keyspace)) throw missing();
+  }
+  const Result<void> dismissed = call.daemon.replica.dismiss(id);
+  if (!dismissed && dismissed.error().code == Errc::invalid_argument) throw missing();
+  or_refuse(dismissed);
+  return json_response(Json::object());
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,70 @@
+#include "service/status/refusals.h"
+
+#include <algorithm>
+#include <string>
+
+#include "fmt/core.h"
+
+namespace syncline::service {
+namespace {
+
+constexpr std::size_t refusals_named_max = 20;
+
+// Commands have placeholders, because a device chooses the names, and operators paste commands into a shell.
+std::string advice_for_refusal(Obstacle obstacle) {
+  constexpr const char* start_over =
+      " To set the work aside instead, run on the device: syncline start-over KEYSPACE";
+  constexpr const char* drop = " To set the work aside instead, run on the device: syncline drop KEYSPACE";
+  const std::string grant =
+      "Give the device write access in the hub's policy, and run there: syncline reload.";
+  switch (obstacle) {
+    case Obstacle::read_only:
+      return grant + start_over;
+    case Obstacle::no_access:
+      return grant + drop;
+    case Obstacle::not_held:
+      return std::string("Add the keyspace to a hub's --keyspaces, or run there: syncline fetch KEYSPACE.") +
+             drop;
+    case Obstacle::hub_lost_data:
+    case Obstacle::log_lost:
+    case Obstacle::foreign_actor:
+      return std::string(
+                 "If no other hub has the data and you trust the device, run on the hub: syncline adopt "
+                 "NAME KEYSPACE.") +
+             start_over;
+    default:
+      return fmt::format("The changes wait on the device: {}.", remedy_of(obstacle));
+  }
+}
+
+void count_further_refusals(std::size_t total, std::vector<Finding>& findings) {
+  if (total <= refusals_named_max) return;
+  findings.push_back({LogLevel::error, fmt::format("There are {} more refusals", total - refusals_named_max),
+                      "To list them, run: syncline delivery"});
+}
+
+}  // namespace
+
+void diagnose_deliveries(std::span<const Delivery> refused, std::vector<Finding>& findings) {
+  for (const Delivery& each : refused.first(std::min(refused.size(), refusals_named_max))) {
+    findings.push_back({LogLevel::error,
+                        fmt::format("The hub refuses changes of this device in \"{}\", because {} ({})",
+                                    each.keyspace, reason_of(*each.obstacle), cause_of(*each.obstacle)),
+                        advice_for_refusal(*each.obstacle)});
+  }
+  count_further_refusals(refused.size(), findings);
+}
+
+void diagnose_refused_work(std::span<const RefusedWork> refused, std::vector<Finding>& findings) {
+  for (const RefusedWork& each : refused.first(std::min(refused.size(), refusals_named_max))) {
+    findings.push_back({LogLevel::error,
+                        fmt::format("This hub refuses changes of {}{}, because {} ({})",
+                                    each.device.empty() ? "a device without a name" : each.device,
+                                    each.keyspace.empty() ? "" : fmt::format(" in \"{}\"", each.keyspace),
+                                    reason_of(each.obstacle), cause_of(each.obstacle)),
+                        advice_for_refusal(each.obstacle)});
+  }
+  count_further_refusals(refused.size(), findings);
+}
+
+}  // namespace syncline::service
