@@ -29,6 +29,16 @@ add_test(NAME consumer
 # The test installs from the build tree, so no build may run at the same time.
 set_tests_properties(consumer PROPERTIES LABELS "slow;full" TIMEOUT 900 RUN_SERIAL ON)
 
+# Follows the C++ tutorial, and runs the examples of the data types, with the installed package.
+if(TARGET syncline_program)
+  syncline_python_test(consumer_manual manual_test.py slow full)
+endif()
+if(TEST consumer_manual)
+  set_property(TEST consumer_manual APPEND PROPERTY ENVIRONMENT
+    "CXX=${CMAKE_CXX_COMPILER}" "SYNCLINE_LIBDIR=${CMAKE_INSTALL_LIBDIR}")
+  set_tests_properties(consumer_manual PROPERTIES RUN_SERIAL ON)
+endif()
+
 # Whether the installed files are hardened. Other systems have other formats.
 find_program(SYNCLINE_READELF readelf)
 mark_as_advanced(SYNCLINE_READELF)

@@ -1,4 +1,4 @@
-// Runs the examples of docs/types/, in which two people write at the same time.
+// Checks the cases that docs/types/ describes, in which two people write at the same time.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -62,6 +62,8 @@ TEST(Docs, EveryProgramIsPartOfACompiledSource) {
       sources({"crdt", "wire", "sync", "store", "net", "bridges", "bindings", "demos", "tests"});
   std::size_t programs = 0;
   for (const auto& [page, text] : pages()) {
+    // tests/consumer/manual_test.py compiles and runs these pages themselves.
+    if (page == "docs/tutorials/cpp.md" || page.starts_with("docs/types/")) continue;
     for (const Block& block : blocks_of(text)) {
       if (block.language != "c" && block.language != "cpp") continue;
       ++programs;

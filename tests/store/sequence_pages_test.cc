@@ -1,4 +1,4 @@
-// The examples of docs/types/text.md.
+// Checks the cases that docs/types/text.md describes.
 #include <gtest/gtest.h>
 
 #include "tests/store/harness.h"

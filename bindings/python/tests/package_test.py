@@ -1,13 +1,15 @@
-"""What is installed, and the example of the manual."""
+"""What is installed, and the examples of the manual."""
 
 import importlib.metadata
 import json
+import os
 import re
+import runpy
 import sys
 from pathlib import Path
 
 import syncline
-from support import ROOT, Case
+from support import BUILD, ROOT, Case
 
 PACKAGE = Path(syncline.__file__).parent
 
@@ -18,6 +20,17 @@ class Package(Case):
         self.assertEqual(self.program(*blocks, HUB=self.daemon().split()[-1]), "order/7 paid\n")
         order = json.loads(self.command("get", "shop", "order/7"))
         self.assertEqual(order, {"lines": ["tea", "jam"], "note": "Ring twice", "status": "paid"})
+
+    def test_the_tutorial_works_as_written(self):
+        follow = runpy.run_path(str(ROOT / "tests/docs/tutorial.py"))["follow"]
+        path = f"{sys.prefix}/bin:{BUILD}/service:{os.environ['PATH']}"
+        follow(self, ROOT / "docs/tutorials/python.md", os.environ | {"PATH": path})
+
+    def test_the_page_on_modelling_prints_what_it_says(self):
+        page = (ROOT / "docs/modelling.md").read_text()
+        printed = self.program(*re.findall(r"```python\n(.*?)```", page, re.DOTALL))
+        self.assertTrue(printed)
+        self.assertEqual(printed.splitlines(), re.findall(r"# Prints: (.*)", page))
 
     def test_no_function_of_the_header_is_left_out(self):
         header = (ROOT / "bindings/syncline.h").read_text()
