@@ -79,6 +79,8 @@ syncline_library(sync
     delivery/delivery_facts.cc
     delivery/delivery_facts.h
     delivery/link_obstacles.h
+    delivery/own_pass.cc
+    delivery/own_pass.h
     delivery/refusal_talk.cc
     delivery/refusal_talk.h
     delivery/turned_away.h
@@ -100,6 +102,7 @@ syncline_library(sync
     own/seeding.cc
     own/sent_rounds.h
     own/taking_back.cc
+    own/unshared.h
     pass/actor_ids.h
     pass/digest_pass.cc
     pass/dot_bits.h

@@ -7,6 +7,7 @@
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
 #include "sync/engine_impl.h"
+#include "sync/own/unshared.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/state/live_views.h"
 
@@ -88,6 +89,9 @@ void Engine::Impl::queue_events(KeyspaceState& keyspace) {
 // others can fill the log so far, while a hub refuses ours.
 void Engine::Impl::cut_log(KeyspaceState& keyspace, std::size_t bytes, std::size_t unsent_bytes) {
   const std::size_t undelivered_bytes = 2 * std::min(options.log_unsent_bytes_max, SIZE_MAX / 2);
+  // Such a device may never get a hub. If it does, a pass brings what the log has dropped.
+  constexpr std::size_t unshared_bytes_max = std::size_t{2} << 20;
+  if (options.has_one_hub && is_unshared(keyspace)) unsent_bytes = std::min(unsent_bytes, unshared_bytes_max);
   metrics.log_cut += keyspace.cut_log(bytes, unsent_bytes, undelivered_bytes);
   if (const std::uint64_t lost = keyspace.deliveries.take_lost(); lost > 0)
     notice(Notice::Kind::delivery_lost, keyspace, fmt::format("{} changes stay on this replica only", lost));

@@ -80,8 +80,11 @@ void DeliveryCheck::check_device() {
 std::optional<Obstacle> DeliveryCheck::obstacle_here() const {
   const KeyspaceState& state = keyspace_.state;
   const bool is_reader = keyspace_.terms.peer < Access::write;
-  const bool is_failing = link_.core.read_only || state.delivery.keeps_failing() ||
-                          (keyspace_.takes_passes() && state.passes.pause != nullptr);
+  const LinkObstacles::Entry talk = link_.obstacles.of(state.name);
+  if (talk.pass_said == LinkObstacles::OwnPass::over_quota) return Obstacle::quota;
+  const bool takes_pass = keyspace_.takes_passes() || talk.is_pass_agreed();
+  const bool is_failing =
+      link_.core.read_only || state.delivery.keeps_failing() || (takes_pass && state.passes.pause != nullptr);
   if (!is_reader && !is_failing && !blocked_) return std::nullopt;
   if (peer_.version().is_within(state.persisted_version())) return std::nullopt;
   if (is_reader) {
@@ -91,7 +94,7 @@ std::optional<Obstacle> DeliveryCheck::obstacle_here() const {
     return std::nullopt;
   }
   if (is_failing) return Obstacle::hub_cannot_write;
-  if (!lacks(blocked_->last)) return std::nullopt;
+  if (talk.is_pass_agreed() || !lacks(blocked_->last)) return std::nullopt;
   if (link_.core.takes_nothing(state)) return Obstacle::not_held;
   if (blocked_->is_over_quota) return Obstacle::quota;
   // At first, the earlier changes may only be on their way from another hub.

@@ -5,10 +5,13 @@
 //   said     what the device can't see for itself    why none of its hubs takes them
 //   heard    what the device has said                what the hub has said
 //
+// The same messages carry a device's offer of an own pass, and the hub's promise to take it (own_pass.h).
+//
 // Internal to sync/.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -24,12 +27,19 @@ namespace syncline {
 
 class LinkObstacles {
  public:
+  // In Keyspaces::Refusal::cause, this bit offers or promises an own pass.
+  static constexpr std::uint8_t pass_bit = 0x80;
+  enum class OwnPass : std::uint8_t { no, yes, over_quota };
+
   struct Entry {
     std::optional<Obstacle> found;
     std::optional<Obstacle> said;
     std::optional<Obstacle> heard;
+    OwnPass pass_said = OwnPass::no;
+    bool pass_heard = false;
 
-    bool empty() const { return !found && !said && !heard; }
+    bool empty() const { return !found && !said && !heard && pass_said == OwnPass::no && !pass_heard; }
+    bool is_pass_agreed() const { return pass_said == OwnPass::yes && pass_heard; }
   };
 
   Entry of(std::string_view keyspace) const {
@@ -42,12 +52,19 @@ class LinkObstacles {
   bool set_found(const std::string& keyspace, std::optional<Obstacle> obstacle) {
     return set(keyspace, &Entry::found, obstacle);
   }
-  bool set_heard(const std::string& keyspace, std::optional<Obstacle> obstacle) {
-    return set(keyspace, &Entry::heard, obstacle);
+  bool set_heard(const std::string& keyspace, std::uint8_t cause) {
+    const bool is_news = set(keyspace, &Entry::pass_heard, cause >= pass_bit);
+    return set(keyspace, &Entry::heard, obstacle_from(cause % std::uint64_t{pass_bit})) || is_news;
   }
   // Plans to tell the peer, if this is news.
   void say(const std::string& keyspace, std::optional<Obstacle> obstacle) {
     if (set(keyspace, &Entry::said, obstacle)) unsent_.insert(keyspace);
+  }
+  // Like say(), and returns whether this is news.
+  bool say_pass(const std::string& keyspace, OwnPass word) {
+    if (!set(keyspace, &Entry::pass_said, word)) return false;
+    unsent_.insert(keyspace);
+    return true;
   }
   // Forgets a keyspace that one side has withdrawn. The peer does so, too.
   void forget(const std::string& keyspace) {
@@ -62,17 +79,18 @@ class LinkObstacles {
     for (std::size_t bytes = 0; !unsent_.empty() && bytes < bytes_max; unsent_.erase(unsent_.begin())) {
       const std::string& name = *unsent_.begin();
       refusals.push_back({name, number_of(of(name).said)});
+      if (of(name).pass_said == OwnPass::yes) refusals.back().cause |= pass_bit;
       bytes += name.size() + entry_bytes;
     }
     return refusals;
   }
 
  private:
-  bool set(const std::string& keyspace, std::optional<Obstacle> Entry::*field,
-           std::optional<Obstacle> obstacle) {
-    if (of(keyspace).*field == obstacle) return false;
+  template <class T>
+  bool set(const std::string& keyspace, T Entry::*field, T value) {
+    if (of(keyspace).*field == value) return false;
     Entry& entry = entries_[keyspace];
-    entry.*field = obstacle;
+    entry.*field = value;
     if (entry.empty()) entries_.erase(keyspace);
     return true;
   }

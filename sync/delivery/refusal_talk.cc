@@ -30,10 +30,10 @@ void RefusalTalk::handle(const std::vector<Keyspaces::Refusal>& refusals) {
     if (is_device()) {
       KeyspaceState* const keyspace = link_.core.keyspaces.find(name);
       if (keyspace == nullptr || !shared_.lists().has_announced(keyspace->place)) continue;
-      if (link_.obstacles.set_heard(name, obstacle_from(cause))) keyspace->note_change();
+      if (link_.obstacles.set_heard(name, cause)) keyspace->note_change();
     } else if (link_.peer.is_attached() &&
                (shared_.number_of(name) != KeyspaceLists::none || shared_.lists().offers().contains(name))) {
-      link_.obstacles.set_heard(name, obstacle_from(cause));
+      link_.obstacles.set_heard(name, cause);
     }
   }
 }

@@ -16,6 +16,14 @@ constexpr const char* name_of(Access access) {
   return names[static_cast<std::size_t>(access)];
 }
 
+// Drops the change that a move has just made from the log if it is too large for a push.
+void leave_to_pass(KeyspaceState& keyspace, std::size_t bytes_max) {
+  const auto number = keyspace.log.find_number(keyspace.self(), 1);
+  if (!number || keyspace.log[*number].size() <= bytes_max) return;
+  keyspace.add_own_prints();
+  keyspace.log.truncate(*number);
+}
+
 }  // namespace
 
 void Deliveries::note_received(std::uint64_t store, const LocalVersion& hub) {
@@ -99,10 +107,11 @@ Result<void> Engine::write_as(const ActorPrefix& prefix, Time now, std::vector<A
       return !keyspace.is_mine_now(stretch.actor);
     });
     if (moves) {
-      const auto moved = keyspace.take_back(keyspace.log.begin(), impl.ids.draw_writer(prefix),
-                                            impl.clock.next_present(now.wall),
-                                            impl.work.is_hub ? 0 : impl.options.log_unsent_bytes_max);
+      const auto moved =
+          keyspace.take_back(keyspace.log.begin(), impl.ids.draw_writer(prefix),
+                             impl.clock.next_present(now.wall), impl.work.is_hub ? 0 : SIZE_MAX);
       if (!moved) return tl::unexpected(moved.error());
+      if (!impl.work.is_hub) leave_to_pass(keyspace, impl.options.change_bytes_max);
       impl.metrics.changes_moved += *moved;
       if (!keyspace.in_memory()) ++impl.moves;
       impl.begin_sessions_anew();

@@ -11,6 +11,7 @@
 // A front may only write, too: under the actor of its slot, and in the keyspaces that were lent on its link.
 //
 // If hubs have lost changes that only devices still have, an operator can make an exception: adopt().
+// A writer needs none for a pass that brings only its own changes (sync/delivery/own_pass.h).
 #include <algorithm>
 
 #include "fmt/core.h"

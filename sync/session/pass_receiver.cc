@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "sync/delivery/own_pass.h"
 #include "wire/column.h"
 
 namespace syncline {
@@ -26,7 +27,8 @@ std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
 // ---- when to ask ----
 
 void PassReceiver::plan(Time now) {
-  if (link_.core.takes_nothing(keyspace_.state) || !keyspace_.takes_passes()) return want_nothing();
+  const bool takes_pass = answer_own_pass(keyspace_, peer_, now) || keyspace_.takes_passes();
+  if (link_.core.takes_nothing(keyspace_.state) || !takes_pass) return want_nothing();
   if (keyspace_.state.leaf_digests.is_distrusted() && keyspace_.believes() && peer_.has_version() &&
       !needs_.wants_repair() && is_idle())
     needs_.want_repair(link_.options.tick_interval);
@@ -256,6 +258,14 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
     // What is staged came over an earlier connection, and doesn't fit what this peer had then.
     ask_again(PassSlot::Chunks::drop, now.monotonic);
     return {};
+  }
+  if (!keyspace_.takes_passes()) {
+    const Result<OwnChunk> verdict = judge_own_chunk(keyspace_, current, staged, now);
+    if (verdict != OwnChunk::fits) ask_again(PassSlot::Chunks::drop, now.monotonic);
+    if (!verdict) return tl::unexpected(verdict.error());
+    if (*verdict == OwnChunk::forged)
+      return failure(Errc::denied, "the peer's pass alters another writer's change");
+    if (*verdict == OwnChunk::untimely) return {};
   }
   current.digests = chunk.digests;
   current.meter.expect(from_round_size(chunk.round_size));

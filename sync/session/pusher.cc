@@ -104,6 +104,7 @@ void Pusher::tend_deliveries(Time now) {
   if (lacking && access < Access::write) report_refusal(*lacking, Obstacle::read_only);
   if (access != Access::write || !gate_.is_open()) return;
   watch_gap(now);
+  if (link_.obstacles.of(keyspace_.state.name).is_pass_agreed()) return;
   if (question_ != 0 && link_.questions.is_answered_at_all(keyspace_.terms.number, question_))
     redelivery_.handle_answer();
   bool was_sent = false;
@@ -153,7 +154,14 @@ std::optional<Obstacle> Pusher::find_gap() const {
 
 void Pusher::watch_gap(Time now) {
   const std::optional<Obstacle> found = find_gap();
-  if (!found) return gap_.reset();
+  const std::string& name = keyspace_.state.name;
+  const bool offers_pass = found == Obstacle::log_lost && link_.peer.gives() != Feed::Kind::none;
+  using enum LinkObstacles::OwnPass;
+  if (link_.obstacles.say_pass(name, offers_pass ? yes : no)) {
+    status_.request(StatusSender::Reason::ask);  // The hub looks at the offer when a status comes.
+    keyspace_.wake();
+  }
+  if (!found || link_.obstacles.of(name).is_pass_agreed()) return gap_.reset();
   if (!gap_ || gap_->obstacle != *found) gap_ = Gap{*found, now.monotonic};
   const bool is_due = now.monotonic >= gap_->since + 2 * link_.options.tick_interval;
   if (!is_due || gap_->question != 0 || *found == Obstacle::hub_lost_data) return;
@@ -166,6 +174,7 @@ std::optional<Obstacle> Pusher::obstacle() const {
   constexpr std::uint64_t misses_max = 5;
   if (const auto heard = link_.obstacles.of(keyspace_.state.name).heard) return heard;
   if (keyspace_.terms.here != Access::write) return std::nullopt;
+  if (link_.obstacles.of(keyspace_.state.name).is_pass_agreed()) return std::nullopt;
   const std::optional<Obstacle> earlier = keyspace_.state.delivery.obstacle();
   if (earlier && earlier == find_gap()) return earlier;  // A new link needn't prove it again.
   if (!gap_) return redelivery_.misses() >= misses_max ? std::optional(Obstacle::not_accepted) : std::nullopt;

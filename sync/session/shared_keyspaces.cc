@@ -54,7 +54,7 @@ void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& ma
     state.deliveries.set_device(link_.options.attached && link_.core.work.writes_as);
   }
   // The hub's reason for not serving the keyspace has ended.
-  if (link_.peer.is_hub()) link_.obstacles.set_heard(state.name, std::nullopt);
+  if (link_.peer.is_hub()) link_.obstacles.set_heard(state.name, 0);
   link_.obstacles.say(state.name, std::nullopt);
   slot.kept = KeyspaceSession::first_kept(state);
   ++unmet_;

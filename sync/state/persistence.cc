@@ -4,6 +4,7 @@
 #include "crdt/bytes.h"
 #include "sync/agreed/names.h"
 #include "sync/keyspace_work.h"
+#include "sync/own/unshared.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
@@ -187,12 +188,16 @@ std::optional<DigestPair> KeyspaceState::persisted_pair_at(const Digest& context
 std::size_t KeyspaceState::cut_log(std::size_t bytes, std::size_t unsent_bytes,
                                    std::size_t undelivered_bytes) {
   if (log.expects_older()) return 0;  // The oldest entries aren't loaded yet.
+  // Such work stays unsent without its entries, so that it can still move to a name.
+  const bool leaves_suffice = is_unshared(*this);
+  const std::size_t seed_bytes = leaves_suffice ? own_seed_bytes(*this) : 0;
   // Above both limits, no entry may stay. Only a file or the hubs would then need to know each one.
-  const bool may_cut_unread = in_memory() && !deliveries.are_tracked();
+  const bool may_cut_unread = in_memory() && !deliveries.are_tracked() && seed_bytes == 0;
   const std::uint64_t begin = log.begin();
-  while (log.bytes() > bytes && log.begin() < log.end()) {
+  const std::uint64_t end = log.end();
+  while (log.bytes() > bytes && log.begin() < end) {
     if (const auto last = may_cut_unread ? log.pop_block(std::max(bytes, unsent_bytes)) : std::nullopt) {
-      own_work.forget(*last);
+      if (!leaves_suffice) own_work.forget(*last);
       continue;
     }
     const LogEntry oldest = log[log.begin()];
@@ -201,7 +206,15 @@ std::size_t KeyspaceState::cut_log(std::size_t bytes, std::size_t unsent_bytes,
                         deliveries.is_needed_without_carry(oldest) || safe.needs_oldest(log) ||
                         own_work.is_unacknowledged_seed(oldest);
     if (unsent && log.bytes() <= (undelivered ? undelivered_bytes : unsent_bytes)) break;
-    if (unsent) own_work.forget({oldest.actor, oldest.last()});
+    if (leaves_suffice && is_seed(oldest)) {
+      // A hub takes a seed only whole, so it goes to the end. That pays once as many bytes can go behind it.
+      if (log.bytes() - std::max(bytes, unsent_bytes) <= 2 * seed_bytes) break;
+      const OwnedLogEntry seed(oldest);
+      cut_oldest(oldest);
+      log.append(seed.get());
+      continue;
+    }
+    if (unsent && !leaves_suffice) own_work.forget({oldest.actor, oldest.last()});
     if (undelivered) deliveries.lose();
     cut_oldest(oldest);
   }

@@ -79,6 +79,7 @@ syncline_test(delivery_test
   SOURCES
     delivery_fixture.h
     delivery_test.cc
+    first_connection_test.cc
     harness.h
     set_aside_test.cc
   LINKS syncline::store)

@@ -160,6 +160,7 @@ TEST_F(Refused, ByAWipedHubThoughTheOldOneAcknowledgedIt) {
 }
 
 TEST_F(Refused, IfTheLogLacksWhatTheHubLost) {
+  put(*hub, "price");  // Without changes of others, the hub would take a pass.
   put(*device, "sold");
   connect();
   must(device->purge());
@@ -167,7 +168,7 @@ TEST_F(Refused, IfTheLogLacksWhatTheHubLost) {
   connect();
   EXPECT_EQ(device_says(), "refused 1 log_lost");
   EXPECT_EQ(hub_says(), "ada/shop: log_lost");
-  EXPECT_EQ(must(device->start_over("shop")), R"({"sold":1})");
+  EXPECT_EQ(must(device->start_over("shop")), R"({"price":1,"sold":1})");
   run(2s);
   EXPECT_EQ(device_says(), "synced 0");
   EXPECT_EQ(hub_says(), "");
