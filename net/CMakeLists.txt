@@ -2,6 +2,7 @@
 #
 # peers/ decides whom to dial, to accept and to drop; it uses no socket and no clock. tcp/ has the
 # sockets, and tls/ encrypts what they carry. login/ has the tokens of users, and web/ reaches hubs by WebSocket.
+# admission/ lets devices in, on all transports.
 syncline_library(net UMBRELLA
   HEADERS
     keys.h
@@ -10,6 +11,17 @@ syncline_library(net UMBRELLA
     policy.h
     security.h
   SOURCES
+    admission/admission.cc
+    admission/admission.h
+    admission/adoptions.cc
+    admission/adoptions.h
+    admission/credentials.cc
+    admission/credentials.h
+    admission/entrance.h
+    admission/guest_link.cc
+    admission/guest_link.h
+    admission/guests.cc
+    admission/guests.h
     board.cc
     board.h
     check_options.cc
@@ -54,8 +66,6 @@ syncline_library(net UMBRELLA
     peers/address.h
     peers/address_book.cc
     peers/address_book.h
-    peers/adoptions.cc
-    peers/adoptions.h
     peers/expiry_watch.h
     peers/failed_handshakes.h
     peers/link_peer.h

@@ -103,6 +103,11 @@ NodeMetrics Board::metrics(std::chrono::milliseconds now) const {
   return metrics;
 }
 
+Board::Rows Board::links() const {
+  const std::lock_guard lock(mutex_);
+  return links_;
+}
+
 bool Board::is_attaching() const {
   const std::lock_guard lock(mutex_);
   return is_attaching_ && !closed_;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "net/node.h"
-#include "net/tcp/tcp_link.h"
+#include "net/peers/link_peer.h"
 
 namespace syncline {
 
@@ -20,7 +20,7 @@ namespace syncline {
 struct PeerRow {
   PeerState state;
   std::shared_ptr<Replica::Link> link;
-  std::shared_ptr<TcpLink::Gauges> gauges;
+  std::shared_ptr<LinkGauges> gauges;
 };
 
 // Any thread may call every function.
@@ -46,6 +46,8 @@ class Board {
   // Ends all waits with `closed`.
   void close();
 
+  // Returns the links that are open.
+  Rows links() const;
   // See Node::peers().
   std::vector<PeerState> peers(const std::vector<std::string>& keyspaces, std::size_t devices) const;
   // Returns the metrics of links and addresses. `now` is the wall clock.

@@ -80,7 +80,8 @@ void HubList::write(const LinkPeers& links) {
 bool HubList::must_list(const LinkPeer& hub, const LinkPeers& links) const {
   if (!hub.admitted || hub.address.empty() || listed_.contains(hub.address)) return false;
   return std::none_of(links.hubs().begin(), links.hubs().end(), [&](const auto& other) {
-    return other.second->node != hub.node && *other.second->node < topology_.node();
+    const LinkPeer& peer = *other.second;
+    return peer.node != hub.node && *peer.node < topology_.node() && peer.may_list_hubs();
   });
 }
 

@@ -35,11 +35,24 @@ TcpLinks::TcpLinks(TcpLink::Owner& owner, Replica& replica, const NodeOptions& o
               .loop = loop,
               .mailbox = std::move(mailbox),
               .closing = std::make_shared<std::size_t>(0),
-              .tls = std::move(tls)},
+              .tls = std::move(tls),
+              .admission = std::make_shared<Admission>(replica, options)},
       topology_(topology),
       session_(session_of(options, topology)),
       random_(options.seed),
-      stalls_(check_interval_of(options), now()) {}
+      stalls_(check_interval_of(options), now()) {
+  if (shared_.tls && shared_.tls->knows_names()) shared_.admission->credentials()->use(shared_.tls);
+}
+
+SessionOptions TcpLinks::guest_session() const {
+  SessionOptions session = session_;
+  session.address.clear();  // A guest only needs the URL.
+  session.tick_interval = shared_.options.tick_interval;
+  session.relay = shared_.options.session.relay;  // A browser chooses no feed.
+  session.attached = false;
+  session.small_frames = true;
+  return session;
+}
 
 TcpLink& TcpLinks::add(Connected connected, const std::string& dialled) {
   SessionOptions session = session_;
@@ -48,7 +61,7 @@ TcpLink& TcpLinks::add(Connected connected, const std::string& dialled) {
   const auto fifth = static_cast<std::uint64_t>(interval.count()) / 5;
   session.tick_interval = interval - milliseconds(fifth) + milliseconds(random_() % (2 * fifth + 1));
   session.has_hubs = topology_.knows_hubs();
-  const std::uint64_t number = ++added_;
+  const std::uint64_t number = shared_.admission->next_link();
   auto made =
       std::make_unique<TcpLink>(owner_, shared_, Socket(std::move(connected.handle)), std::move(session),
                                 LinkPeer{.link = number, .dialled = dialled, .remote = connected.remote});
@@ -79,10 +92,7 @@ bool TcpLinks::log_in(const std::string& token) {
 }
 
 void TcpLinks::check() {
-  // No list bounds the names of users.
-  std::erase_if(shared_.quotas, [this](const auto& each) {
-    return each.second.bytes.is_unused(now()) && each.second.changes.is_unused(now());
-  });
+  shared_.admission->forget_unused();
   const milliseconds stalled = stalls_.tick(now());
   for (TcpLink* link : open()) link->check(stalled);
 }

@@ -40,6 +40,9 @@ class TcpLinks {
   // Returns the open link with this number.
   TcpLink& at(std::uint64_t number) const { return *open_.at(number); }
   const LinkPeers& peers() const { return peers_; }
+  const std::shared_ptr<Admission>& admission() const { return shared_.admission; }
+  // Returns the options for the session of a GuestLink.
+  SessionOptions guest_session() const;
   // Returns the name that this node proves. Empty if it has none.
   std::string own_name() const { return shared_.tls ? shared_.tls->identity().name : std::string(); }
   // The secrets or certificates that encrypt new links. Null if links aren't encrypted.
@@ -69,7 +72,6 @@ class TcpLinks {
   const SessionOptions session_;  // Of each link, except for the tick interval and other hubs.
   std::mt19937_64 random_;
   StallClock stalls_;
-  std::uint64_t added_ = 0;
   std::map<std::uint64_t, std::unique_ptr<TcpLink>> open_;  // By number.
   std::vector<std::unique_ptr<TcpLink>> ended_;             // Until remove_ended().
   LinkPeers peers_;                                         // Of `open_`.

@@ -57,7 +57,16 @@ Mesh::Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_p
 
 Mesh::~Mesh() {
   mailbox_->close();
+  guests_.close();
   reporter_.close();
+}
+
+Entrance Mesh::entrance(std::shared_ptr<Board> board) {
+  // The mailbox runs work only while the mesh exists.
+  const auto post = [mailbox = mailbox_, guests = &guests_](std::function<void(Guests&)> work) {
+    mailbox->post([guests, work = std::move(work)] { work(*guests); });
+  };
+  return {links_.admission(), std::move(board), roster(), links_.guest_session(), post};
 }
 
 void Mesh::start() {
@@ -118,11 +127,8 @@ void Mesh::sync_now() {
 }
 
 void Mesh::check_access() {
-  for (TcpLink* link : links_.open()) {
-    const std::optional<Proof>& proof = link->peer().proof;
-    if (proof && !links_.tls()->confirms(*proof))
-      dismiss(*link, "the peer's access has changed");  // It connects again, with the new access.
-  }
+  for (TcpLink* link : links_.open())
+    if (const auto denial = link->visit().check_anew()) dismiss(*link, denial->reason);
 }
 
 void Mesh::set_tls(std::shared_ptr<const TlsContext> tls) {
@@ -146,31 +152,28 @@ void Mesh::follow_files() {
   const auto token = token_file_.poll();
   if (!token) reporter_.log(LogLevel::warning, token.error().detail);
   if (token && !token->empty()) log_in(*token);
-  if (!links_.tls() || links_.tls()->logins() == nullptr) return;
-  const LoginCheck::News news = links_.tls()->logins()->refresh();
+  const Credentials::Files files = links_.admission()->credentials()->files();
+  if (!files || files->logins() == nullptr) return;
+  const LoginCheck::News news = files->logins()->refresh();
   for (const std::string& warning : news.warnings) reporter_.log(LogLevel::warning, warning);
   if (!news.has_new_keys) return;
-  reporter_.log(LogLevel::info, "read the new keys in " + options_.security.jwt.keys);
+  reporter_.log(LogLevel::info, "read the new keys in " + files->logins()->keys_file());
   check_access();
 }
 
 void Mesh::adopt(std::string names, std::string keyspace, Milliseconds duration) {
   reporter_.log(LogLevel::warning, "devices named " + names + " may each bring all they have of " + keyspace);
-  topology_.adoptions().add(std::move(names), std::move(keyspace), now() + duration);
+  links_.admission()->adopt(std::move(names), std::move(keyspace), duration);
   for (TcpLink* link : links_.open()) {
     if (!link->peer().admitted) continue;
-    start_adoptions(*link);
+    link->visit().start_adoptions();
     link->send_frames();
   }
 }
 
-void Mesh::start_adoptions(TcpLink& link) {
-  for (const std::string& keyspace : topology_.adoptions().keyspaces_of(link.peer(), now()))
-    link.replication().adopt(keyspace);
-}
-
 void Mesh::pause() {
   if (state_ == State::running) state_ = State::paused;
+  links_.admission()->set_open(false);
   cancel_dials();
   for (TcpLink* link : links_.open()) dismiss(*link, "paused");
 }
@@ -178,6 +181,7 @@ void Mesh::pause() {
 void Mesh::resume() {
   if (state_ != State::paused) return;
   state_ = State::running;
+  links_.admission()->set_open(true);
   topology_.book().retry_all(now());
   changed_ = true;
 }
@@ -198,6 +202,7 @@ void Mesh::leave() {
 void Mesh::drain(std::chrono::milliseconds limit) {
   keep_addresses();
   state_ = State::draining;
+  links_.admission()->set_open(false);
   if (listener_) listener_->stop();
   cancel_dials();
   const Milliseconds until = now() + limit;
@@ -374,11 +379,14 @@ void Mesh::handle_greeted(TcpLink& link) {
     link.close();
     return handle_ended(link, Error{Errc::limit, "too many peers"});
   }
-  link.admit();
-  start_adoptions(link);
+  if (const auto denial = link.visit().admit()) {
+    link.close();
+    return handle_ended(link, denial->error());
+  }
   groups_.handle_admitted(link);
   if (!link.peer().address.empty()) tell_devices(link.peer().address);
-  reporter_.handle_admitted(link);
+  if (link.ended()) return;
+  reporter_.handle_admitted(link.view());
   roster_talk_.handle_admitted(link);
 }
 
@@ -397,16 +405,14 @@ void Mesh::handle_event(TcpLink& link, const SessionEvent& event) {
     if (!dials_urls(options_)) groups_.learn(*learned, now());
     changed_ = true;
   } else if (const auto* const feed = std::get_if<Feed>(&event)) {
-    roster_talk_.handle_event(link, *feed);
+    roster_talk_.handle_event(link.peer(), *feed);
   } else if (const auto* const presence = std::get_if<Presence>(&event)) {
     roster_talk_.handle_event(link, *presence);
   } else if (const auto* const adopted = std::get_if<PeerAdopted>(&event)) {
-    topology_.adoptions().handle_adopted(link.peer(), adopted->keyspace);
-    const char* const what =
-        adopted->took_pass ? "adopted what a device had of " : "a device had nothing new of ";
-    reporter_.log(LogLevel::info, what + adopted->keyspace, link.peer().proof->name);
+    link.visit().handle_adopted(*adopted);
+    reporter_.handle_adopted(link.peer(), *adopted);
   } else if (const auto* const left = std::get_if<PeerLeft>(&event)) {
-    roster_talk_.handle_event(link, *left);
+    roster_talk_.handle_event(link.peer(), *left);
     if (!link.peer().is_device()) stored_.shared.remove(link.peer().address);
   } else {
     reporter_.handle_verdict();
@@ -422,7 +428,7 @@ void Mesh::dismiss(TcpLink& link, const std::string& reason, Milliseconds linger
   groups_.handle_ended(link.peer());
   roster_talk_.handle_ended(link.peer());
   note_change(link.peer());
-  reporter_.handle_closed(link, Error{Errc::closed, reason});
+  reporter_.handle_closed(link.view(), Error{Errc::closed, reason});
 }
 
 void Mesh::handle_ended(TcpLink& link, const Error& reason) {
@@ -431,8 +437,8 @@ void Mesh::handle_ended(TcpLink& link, const Error& reason) {
   roster_talk_.handle_ended(link.peer(),
                             reason.code == Errc::timeout ? options_.dead_after : Milliseconds(0));
   note_change(link.peer());
-  if (state_ == State::draining) return reporter_.handle_closed(link, reason);
-  reporter_.handle_failed(link, reason);
+  if (state_ == State::draining) return reporter_.handle_closed(link.view(), reason);
+  reporter_.handle_failed(link.view(), reason);
   topology_.handle_failure(link.peer(), reason, links_.peers(), now());
 }
 

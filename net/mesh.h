@@ -13,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "net/admission/entrance.h"
+#include "net/admission/guests.h"
 #include "net/group_talk.h"
 #include "net/hub_list.h"
 #include "net/kept_addresses.h"
@@ -43,6 +45,7 @@ class Mesh final : private TcpLink::Owner {
     return links_.tls() ? links_.tls()->warnings() : std::vector<std::string>();
   }
   const std::shared_ptr<Roster>& roster() const { return roster_talk_.roster(); }
+  Entrance entrance(std::shared_ptr<Board> board);
 
   // Starts to dial.
   void start();
@@ -103,8 +106,6 @@ class Mesh final : private TcpLink::Owner {
   void dismiss(TcpLink& link, const std::string& reason, Milliseconds linger = TcpLink::linger_max);
   // Sends the address of a hub to the devices of this node.
   void tell_devices(const std::string& hub);
-  // Asks a device for the passes that calls of Node::adopt() allow.
-  void start_adoptions(TcpLink& link);
 
   // Sets `changed_` if the link may lead to an address. A device has none, and neither has a stranger.
   void note_change(const LinkPeer& peer);
@@ -139,6 +140,7 @@ class Mesh final : private TcpLink::Owner {
   Reporter reporter_;
   TcpLinks links_;
   RosterTalk roster_talk_;
+  Guests guests_{reporter_, roster_talk_};
   GroupTalk groups_;
   TokenFile token_file_;
   std::map<std::string, std::unique_ptr<Dial>> dials_;  // The running ones, by address.

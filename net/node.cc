@@ -43,6 +43,7 @@ struct Node::Impl {
   Replica* replica;
   std::shared_ptr<Board> board = std::make_shared<Board>();
   std::shared_ptr<const Roster> roster;
+  Entrance entrance;
   std::string cluster;
   Security security;
   std::string name;  // The name that the node proved when it started.
@@ -72,6 +73,7 @@ struct Node::Impl {
     name = opened.identity().name;
     file_warnings = opened.file_warnings();
     roster = opened.roster();
+    entrance = opened.entrance(board);
     port = opened.port();
     address = opened.address();
   }
@@ -91,6 +93,8 @@ struct Node::Impl {
     }
   }
 };
+
+const Entrance& Entrance::of(const Node& node) { return node.impl_->entrance; }
 
 Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Node::Node(Node&&) noexcept = default;
@@ -170,6 +174,7 @@ Result<void> Node::reload() {
     return failure(Errc::invalid_argument, "this node is now named '" + (*tls)->identity().name + "', not '" +
                                                impl_->name + "': stop it, and start it again");
   }
+  if ((*tls)->knows_names()) impl_->entrance.admission->credentials()->use(*tls);
   const bool posted = impl_->mailbox->post([mesh = impl_->mesh, tls = *tls] { mesh->set_tls(tls); });
   if (!posted) return failure(Errc::closed, "the node was stopped");
   impl_->file_warnings = (*tls)->warnings();
@@ -204,7 +209,7 @@ Result<std::size_t> Node::erase_by(std::string_view name, std::string_view keysp
 Result<void> Node::adopt(std::string names, std::string keyspace, std::chrono::milliseconds duration) {
   const auto wrong = [](std::string why) { return failure(Errc::invalid_argument, std::move(why)); };
   if (impl_->is_device) return wrong("this node is a device: adopt on one of its hubs");
-  if (!impl_->security.enabled())
+  if (!impl_->security.enabled() && !impl_->entrance.admission->credentials()->files())
     return wrong("this hub has no security, so it takes everything from its devices already");
   if (names.empty() || names.find('*') < names.size() - 1)
     return wrong("'" + names + "' isn't a name: a star may only stand at the end");

@@ -82,6 +82,7 @@ struct PeerState {
   std::map<std::string, PeerCopy> copies;
   // What a hub holds, as it has announced or another hub has said. Nothing for a hub that announces nothing.
   HeldPrefixes prefixes{};
+  bool by_websocket = false;  // The peer is a device on a WebSocket of this daemon.
 };
 
 // A node that is connected to the cluster.
@@ -214,7 +215,8 @@ struct NodeOptions {
   std::function<void(const PeerState&)> on_peer;
   // Called like on_peer when another node appears, moves or leaves; see Node::nodes().
   std::function<void(const NodeEvent&)> on_node;
-  // A device learns of all nodes, like a hub. That costs some traffic whenever a node comes or goes.
+  // A device learns of all nodes, like a hub. That costs some traffic whenever a node comes or goes. Hubs
+  // don't tell the device of a user.
   bool watch_nodes = false;
   // Runs the node on this loop, whose thread must call start(). Null gives the node its own thread.
   uv_loop_s* loop = nullptr;
@@ -260,7 +262,8 @@ class SYNCLINE_EXPORT Node {
   Result<void> join(std::string address);
   // Forgets the address of a machine that won't come back, also in the replica's file. Doesn't close a link
   // to it. If this node is a hub with `security` or `insecure_plaintext`, all hubs forget the address,
-  // unless it is in their NodeOptions::join. Fails like join().
+  // unless it is in their NodeOptions::join. A hub that the policy limits forgets by itself. Fails like
+  // join().
   Result<void> forget(std::string_view address);
   // Reads the files of `NodeOptions::security` again. New links use them, and links that are open live on.
   // Links of devices whose access changed or whose token is gone end. Fails with `invalid_argument` if the
@@ -291,8 +294,8 @@ class SYNCLINE_EXPORT Node {
   // some time within `duration`. It could forge any data then, so name only devices that you trust.
   //
   // Returns at once. The node logs a line for each device, and forgets the call when it stops. Fails with
-  // `invalid_argument` on a device, on a hub without `security`, and for a keyspace that isn't here or isn't
-  // an ordinary one. Fails with `closed` after stop().
+  // `invalid_argument` on a device, on a hub without `security` or a login, and for a keyspace that isn't
+  // here or isn't an ordinary one. Fails with `closed` after stop().
   Result<void> adopt(std::string names, std::string keyspace,
                      std::chrono::milliseconds duration = std::chrono::hours(1));
   // Returns all links, and all addresses without a link. Fills PeerState::copies for `keyspaces`, for all
@@ -330,6 +333,7 @@ class SYNCLINE_EXPORT Node {
   }
 
  private:
+  friend struct Entrance;
   struct Impl;
   explicit Node(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;

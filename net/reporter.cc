@@ -19,46 +19,55 @@ void Reporter::log(LogLevel level, std::string_view text, const std::string& pee
 }
 
 void Reporter::handle_changed(const TcpLink& link) {
-  if (link.ended()) return;
-  news_.links[link.peer().link] = std::make_shared<const PeerRow>(row_of(link));
+  if (!link.ended()) show(link.view());
+}
+
+void Reporter::show(const LinkView& link) {
+  news_.links[link.peer.link] = std::make_shared<const PeerRow>(row_of(link));
   has_news_ = true;
 }
 
-void Reporter::handle_admitted(const TcpLink& link) {
-  log(LogLevel::info, "peer connected", link.peer().shown());
-  handle_changed(link);
+void Reporter::handle_admitted(const LinkView& link) {
+  log(LogLevel::info, "peer connected", link.peer.shown());
+  show(link);
   if (options_.on_peer) events_.push_back(current(row_of(link)));
 }
 
-void Reporter::handle_closed(const TcpLink& link, const Error& reason) {
-  log(LogLevel::debug, "link closed", to_string(link.peer().remote), reason.detail);
+void Reporter::handle_closed(const LinkView& link, const Error& reason) {
+  log(LogLevel::debug, "link closed", link.peer.origin(), reason.detail);
   handle_ended(link, reason);
 }
 
-void Reporter::handle_failed(const TcpLink& link, const Error& reason) {
-  const LinkPeer& peer = link.peer();
+void Reporter::handle_failed(const LinkView& link, const Error& reason) {
+  const LinkPeer& peer = link.peer;
   ++(peer.admitted ? news_.lost : news_.refusals);
   if (peer.admitted) {
     log(LogLevel::info, "peer lost", peer.shown(), to_string(reason));
   } else if (peer.outbound()) {
     log(LogLevel::warning, "peer refused", peer.dialled, to_string(reason));
   } else if (refusals_.may_log()) {
-    log(LogLevel::warning, "stranger refused", to_string(peer.remote), to_string(reason));
+    log(LogLevel::warning, "stranger refused", peer.origin(), to_string(reason));
   }
   if (!peer.outbound() && !peer.node) {
-    refusals_.note({.address = to_string(peer.remote),
+    refusals_.note({.address = peer.origin(),
                     .state = PeerState::State::refused,
                     .last_error = to_string(reason)});
   }
   handle_ended(link, reason);
 }
 
-void Reporter::handle_ended(const TcpLink& link, const Error& reason) {
-  const SessionMetrics traffic = link.shared_replication()->metrics();
-  news_.links[link.peer().link] = nullptr;
+void Reporter::handle_adopted(const LinkPeer& peer, const PeerAdopted& adopted) const {
+  const char* const what =
+      adopted.took_pass ? "adopted what a device had of " : "a device had nothing new of ";
+  log(LogLevel::info, what + adopted.keyspace, peer.proof->name);
+}
+
+void Reporter::handle_ended(const LinkView& link, const Error& reason) {
+  const SessionMetrics traffic = link.replication ? link.replication->metrics() : SessionMetrics();
+  news_.links[link.peer.link] = nullptr;
   news_.closed += traffic;
   has_news_ = true;
-  if (!options_.on_peer || !link.peer().admitted) return;
+  if (!options_.on_peer || !link.peer.admitted) return;
   PeerState state = row_of(link).state;
   state.state = PeerState::State::waiting;
   state.last_error = to_string(reason);
@@ -66,14 +75,15 @@ void Reporter::handle_ended(const TcpLink& link, const Error& reason) {
   events_.push_back(std::move(state));
 }
 
-PeerRow Reporter::row_of(const TcpLink& link) const {
-  const LinkPeer& peer = link.peer();
-  PeerRow row{.link = link.shared_replication(), .gauges = link.gauges()};
+PeerRow Reporter::row_of(const LinkView& link) const {
+  const LinkPeer& peer = link.peer;
+  PeerRow row{.link = link.replication, .gauges = link.gauges};
   row.state.address = peer.address.empty() ? peer.dialled : peer.address;
   row.state.state = peer.node ? PeerState::State::connected : PeerState::State::handshaking;
   row.state.role = peer.role;
   row.state.outbound = peer.outbound();
   row.state.encrypted = peer.proof.has_value();
+  row.state.by_websocket = peer.is_guest;
   if (peer.node) row.state.store = store_of(*peer.node);
   if (peer.prefixes) row.state.prefixes = peer.prefixes->all();
   if (peer.proof) row.state.name = peer.proof->name;

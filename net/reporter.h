@@ -13,6 +13,7 @@
 #include "net/peers/expiry_watch.h"
 #include "net/peers/topology.h"
 #include "net/refusals.h"
+#include "net/tcp/tcp_link.h"
 #include "net/tls/identity.h"
 
 namespace syncline {
@@ -29,11 +30,12 @@ class Reporter {
 
   // The link is new, or something else than its traffic has changed.
   void handle_changed(const TcpLink& link);
-  void handle_admitted(const TcpLink& link);
+  void handle_admitted(const LinkView& link);
   // This node ended the link for a reason of its own.
-  void handle_closed(const TcpLink& link, const Error& reason);
+  void handle_closed(const LinkView& link, const Error& reason);
   // The link ended because of its peer.
-  void handle_failed(const TcpLink& link, const Error& reason);
+  void handle_failed(const LinkView& link, const Error& reason);
+  void handle_adopted(const LinkPeer& peer, const PeerAdopted& adopted) const;
   void handle_verdict() { board_->notify(); }
   // The addresses changed, or which of them have a link. O(addresses).
   void handle_addresses(const LinkPeers& links);
@@ -48,8 +50,9 @@ class Reporter {
   void close();
 
  private:
-  PeerRow row_of(const TcpLink& link) const;
-  void handle_ended(const TcpLink& link, const Error& reason);
+  void show(const LinkView& link);
+  PeerRow row_of(const LinkView& link) const;
+  void handle_ended(const LinkView& link, const Error& reason);
 
   Replica& replica_;
   const NodeOptions& options_;

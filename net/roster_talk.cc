@@ -66,9 +66,8 @@ void RosterTalk::handle_active_hub(TcpLink& hub) {
   if (options_.watch_nodes) hub.replication().send_presence({.asks = true});
 }
 
-void RosterTalk::handle_event(TcpLink& link, const Feed& feed) {
-  const LinkPeer& peer = link.peer();
-  if (!peer.is_device()) return;
+void RosterTalk::handle_event(const LinkPeer& peer, const Feed& feed) {
+  if (!peer.is_device() || topology_.is_device()) return;
   if (feed.kind == Feed::Kind::all) {
     roster_->hear(topology_.node(), {.present = {entry_of(peer)}}, now());
   } else {
@@ -80,16 +79,16 @@ void RosterTalk::handle_event(TcpLink& link, const Feed& feed) {
 void RosterTalk::handle_event(TcpLink& link, const Presence& presence) {
   const LinkPeer& peer = link.peer();
   if (peer.is_device()) {
-    if (presence.asks) tell(link, told_[peer.link]);
+    if (presence.asks && peer.may_see_nodes()) tell(link, told_[peer.link]);
     return;
   }
   roster_->hear(*peer.node, presence, now());
+  if (!peer.may_list_hubs()) return;
   for (const NodeId& node : presence.left)
     if (!links_.peers().lead_to(node)) forget(node);
 }
 
-void RosterTalk::handle_event(TcpLink& link, const PeerLeft&) {
-  const LinkPeer& peer = link.peer();
+void RosterTalk::handle_event(const LinkPeer& peer, const PeerLeft&) {
   const NodeId& by = peer.is_device() ? topology_.node() : *peer.node;
   roster_->hear(by, {.gone = {*peer.node}}, now());
   if (!peer.is_device()) forget(*peer.node);

@@ -36,9 +36,9 @@ class RosterTalk {
   // This node is a device, and this hub sends it all changes from now on.
   void handle_active_hub(TcpLink& hub);
   // The peer has chosen a feed, sent its lists, or left the cluster for good.
-  void handle_event(TcpLink& link, const Feed& feed);
+  void handle_event(const LinkPeer& peer, const Feed& feed);
   void handle_event(TcpLink& link, const Presence& presence);
-  void handle_event(TcpLink& link, const PeerLeft& left);
+  void handle_event(const LinkPeer& peer, const PeerLeft& left);
   // `silence` is how long the link was dead before it ended.
   void handle_ended(const LinkPeer& peer, std::chrono::milliseconds silence = {});
 

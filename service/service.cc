@@ -6,6 +6,7 @@
 #include <future>
 #include <thread>
 
+#include "net/admission/entrance.h"
 #include "net/check_options.h"
 #include "net/peers/address.h"
 #include "net/tls/tls_context.h"
@@ -71,6 +72,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   auto node = Node::start(replica, daemon.node_options());
   if (!node) return tl::unexpected(node.error());
   daemon.node = std::move(*node);
+  daemon.gate.share(Entrance::of(*daemon.node).admission->credentials());
   daemon.bridges.start(replica, *daemon.node, daemon.options.bridges, !daemon.options.node.join.empty());
 
   impl->url = (server_options->certificate.empty() ? "http://" : "https://") +

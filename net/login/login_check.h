@@ -31,6 +31,7 @@ class LoginCheck {
   Result<CheckedLogin> check(std::string_view token, std::chrono::system_clock::time_point now) const;
   // Returns whether the key of a checked login is still in the set.
   bool trusts(std::string_view key) const { return key.empty() || keys()->contains(key); }
+  const std::string& keys_file() const { return options_.keys; }
   // Returns what is suspicious about the keys in use.
   std::vector<std::string> warnings() const;
   // Reads the file again. If it has become unusable, as during a download, the old keys stay. Reports each

@@ -1,11 +1,14 @@
 // What a node knows about the peer of one link. It has no socket, so decisions about links need none either.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
+#include "net/login/users.h"
 #include "net/node.h"
 #include "net/peers/address.h"
 #include "net/peers/node_id.h"
@@ -29,11 +32,31 @@ struct LinkPeer {
   // When a hub's first list of keyspaces arrived, and the prefixes that it announced with it, if any.
   std::optional<std::chrono::milliseconds> listed{};
   std::optional<KeyspacePrefixes> prefixes{};
+  bool is_guest = false;  // The peer is on a WebSocket of the daemon, so `remote` is unknown.
 
   bool outbound() const { return !dialled.empty(); }
   bool is_device() const { return role == PeerState::Role::device; }
+  // Returns whether the peer may learn who else is connected. Anybody may be able to sign up as a user.
+  bool may_see_nodes() const { return !proof || !proof->name.starts_with(user_prefix); }
+  // Returns whether the peer may take the addresses of other hubs off the lists.
+  bool may_list_hubs() const { return !proof || proof->rules.of(hubs_keyspace) == Access::carry; }
+  // Returns where the connection comes from, for people.
+  std::string origin() const { return !is_guest ? to_string(remote) : proof ? proof->name : "a WebSocket"; }
   // Returns the address for people.
-  std::string shown() const { return address.empty() ? to_string(remote) : address; }
+  std::string shown() const { return address.empty() ? origin() : address; }
+};
+
+// Values of a link that other threads may read.
+struct LinkGauges {
+  std::atomic<std::size_t> write_queue_bytes{0};
+  std::atomic<std::int64_t> last_synced_ms{-1};  // Like PeerState::last_synced.
+};
+
+// A link of any transport, as reports see it.
+struct LinkView {
+  const LinkPeer& peer;
+  std::shared_ptr<Replica::Link> replication;  // Null for a guest that never logged in.
+  std::shared_ptr<LinkGauges> gauges;
 };
 
 }  // namespace syncline

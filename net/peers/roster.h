@@ -4,7 +4,7 @@
 // stranger. The lists come as Presence messages over the links between hubs. When a link ends, its list is in
 // doubt, but counts a little longer: the link may come back, and devices of a dead hub attach to another.
 //
-// Any thread may call nodes() and metrics(). Only the loop's thread may call the others.
+// Any thread may call nodes(), metrics() and news(). Only the loop's thread may call the others.
 #pragma once
 
 #include <chrono>

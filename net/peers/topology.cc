@@ -194,7 +194,7 @@ std::vector<std::uint64_t> Topology::duplicates(const LinkPeer& newcomer, const 
 }
 
 bool Topology::is_overfull(const LinkPeer& newcomer, const LinkPeers& links) const {
-  if (newcomer.is_device()) return links.devices() > options_.devices_max;
+  if (newcomer.is_device()) return false;
   const auto& hubs = links.hubs();
   if (is_device() || !held_.is_narrow()) return hubs.size() > options_.peers_max;
   // Only its first list says whether a hub belongs to this group, so it may stay until then.

@@ -15,7 +15,6 @@
 
 #include "net/node.h"
 #include "net/peers/address_book.h"
-#include "net/peers/adoptions.h"
 #include "net/peers/failed_handshakes.h"
 #include "net/peers/hub_needs.h"
 #include "net/peers/link_peers.h"
@@ -83,7 +82,7 @@ class Topology {
   // Records that a hub's first list has arrived. Ask is_overfull() again then.
   void handle_listed(const LinkPeer& hub, Milliseconds now);
   // Returns whether there are more peers of the newcomer's kind than allowed. The hubs of this node's own
-  // groups are a kind of their own.
+  // groups are a kind of their own. Admission counts the devices.
   bool is_overfull(const LinkPeer& newcomer, const LinkPeers& links) const;
   // For a device: returns what a hub is to it. In each group, the one with the older link sends all
   // changes, unless prefer() named the other.
@@ -105,7 +104,6 @@ class Topology {
   // Returns why the last dial or link to this address ended. Empty if none did.
   std::string last_error(const std::string& address) const;
 
-  Adoptions& adoptions() { return adoptions_; }
   AddressBook& book() { return book_; }
   const AddressBook& book() const { return book_; }
 
@@ -125,7 +123,6 @@ class Topology {
   std::set<std::string> blocked_;
   FailedHandshakes failed_;
   HubChoice hub_choice_;
-  Adoptions adoptions_;
   KeyspacePrefixes held_;
   HubNeeds needs_;
 };

@@ -14,9 +14,6 @@ namespace {
 constexpr std::size_t greeting_bytes_max = 4096;
 // A handshake with certificates has the longest chain, and also keys and a signature.
 constexpr std::size_t certified_handshake_bytes_max = 16 * 1024;
-// The step in which bytes are read before the greeting is complete. It is too small to also hold a data
-// frame. So an unwanted peer is refused before any of its data is merged.
-constexpr std::size_t greeting_step_bytes = 16;
 // How much one link may write before other links get their turn.
 constexpr std::size_t turn_bytes = 256 * 1024;
 
@@ -24,6 +21,12 @@ constexpr std::size_t turn_bytes = 256 * 1024;
 bool begins_like_tls(std::string_view bytes) {
   return bytes.starts_with("\x16\x03\x01") || bytes.starts_with("\x16\x03\x03") ||
          bytes.starts_with("\x15\x03\x03");
+}
+
+// Says whose token a reason is about, because this node may have one, too.
+std::string about_peer(std::string reason) {
+  if (reason.starts_with("the token")) reason.insert(reason.find("token"), "peer's ");
+  return reason;
 }
 
 }  // namespace
@@ -34,8 +37,14 @@ TcpLink::TcpLink(Owner& owner, Shared& shared, Socket socket, SessionOptions ses
       socket_(std::move(socket)),
       timer_(make_timer(shared.loop, this)),
       woken_(std::make_shared<std::atomic<bool>>(false)),
-      gauges_(std::make_shared<Gauges>()),
+      gauges_(std::make_shared<LinkGauges>()),
+      link_(shared.replica.connect(std::move(session),
+                                   [woken = woken_, mailbox = shared.mailbox] {
+                                     // Rings only once until the loop has run, however many writes there are.
+                                     if (!woken->exchange(true)) mailbox->ring();
+                                   })),
       peer_(std::move(peer)),
+      visit_(*shared.admission, peer_, *link_),
       liveness_({.greeting = shared.options.handshake_timeout,
                  .silence = shared.options.dead_after,
                  .read_bytes_per_second = shared.options.read_bytes_per_second_min},
@@ -48,10 +57,6 @@ TcpLink::TcpLink(Owner& owner, Shared& shared, Socket socket, SessionOptions ses
     tls_ = std::make_unique<TlsStream>(
         shared.tls, peer_.outbound() ? TlsStream::Side::dialled : TlsStream::Side::accepted);
   }
-  link_ = shared.replica.connect(std::move(session), [woken = woken_, mailbox = shared.mailbox] {
-    // Rings only once until the loop has run, however many writes there are meanwhile.
-    if (!woken->exchange(true)) mailbox->ring();
-  });
 }
 
 TcpLink::~TcpLink() = default;
@@ -85,13 +90,8 @@ void TcpLink::handle_bytes(std::string_view bytes) {
 }
 
 void TcpLink::slow_down(std::size_t bytes) {
-  if (ended() || !peer_.node || !peer_.proof || !peer_.proof->rules.is_limited()) return;
-  DeviceQuotas& quotas = shared_.quotas[peer_.proof->name];
-  const std::uint64_t changes = peer_.is_device() ? link_->take_arrivals().changes : 0;
-  const Milliseconds pause =
-      std::max(quotas.bytes.take(bytes, shared_.options.device_bytes_per_second, now()),
-               quotas.changes.take(changes, shared_.options.device_changes_per_second, now()));
-  quotas.changes.forgive_after(now() + DeviceQuotas::owed_max);
+  if (ended() || !peer_.node) return;
+  const Milliseconds pause = visit_.charge(bytes);
   if (pause.count() == 0) return;
   socket_->pause();
   paused_until_ = now() + pause;
@@ -157,10 +157,7 @@ void TcpLink::handle_login(std::string_view name, std::string_view token) {
     if (!write(tls_->take_output())) return;
     return taken ? handle_proof() : end(taken.error());
   }
-  if (const auto renewed = shared_.tls->renew(*peer_.proof, token, wall()); !renewed)
-    return end(renewed.error());
-  shared_.quotas[peer_.proof->name].bytes.take(login_cost_bytes, shared_.options.device_bytes_per_second,
-                                               now());
+  if (const auto denial = visit_.renew(token)) end(denial->error());
 }
 
 void TcpLink::renew_login() {
@@ -187,25 +184,8 @@ void TcpLink::receive_token(std::string_view& bytes) {
 }
 
 void TcpLink::handle_proof() {
-  peer_.proof = tls_->proof();
-  if (tls_->context().asks_about(*peer_.proof)) {
-    for (const std::string& keyspace : shared_.replica.keyspaces())
-      tls_->context().answer(*peer_.proof, keyspace);
-  }
-  link_->limit_peer(peer_.proof->rules);
-  link_->name_peer(peer_.proof->name);
+  visit_.prove(*tls_->proof());
   greeting_bytes_ = 0;
-}
-
-bool TcpLink::answer_questions() {
-  if (!tls_ || !peer_.proof || !tls_->context().asks_about(*peer_.proof)) return false;
-  const std::vector<std::string> keyspaces = link_->take_questions();
-  for (const std::string& keyspace : keyspaces) {
-    tls_->context().answer(*peer_.proof, keyspace);
-    // On error, the link's error() says the reason.
-    static_cast<void>(link_->set_access(keyspace, peer_.proof->rules.of(keyspace)));
-  }
-  return !keyspaces.empty();
 }
 
 void TcpLink::shake_hands(std::string_view& bytes) {
@@ -256,7 +236,7 @@ bool TcpLink::receive(std::string_view bytes) {
     owes_commit_ = true;
     if (!woken_->exchange(true)) shared_.mailbox->ring();
   }
-  answer_questions();
+  visit_.answer_questions();
   drain_events();
   if (ended()) return false;
   if (link_->in_sync()) gauges_->last_synced_ms = shared_.replica.now().monotonic.count();
@@ -332,7 +312,7 @@ bool TcpLink::send_what_fits() {
   bool full = true;
   while (bytes < turn_bytes && queued + bytes < queued_max) {
     auto frame = link_->send();
-    if (!frame && answer_questions()) continue;
+    if (!frame && visit_.answer_questions()) continue;
     if (!frame) {
       full = false;
       break;
@@ -416,11 +396,7 @@ void TcpLink::check(std::chrono::milliseconds stalled) {
   const auto too_late = [](const char* what, Milliseconds limit) {
     return Error{Errc::timeout, fmt::format("{} {} ms", what, limit.count())};
   };
-  if (peer_.proof && peer_.proof->expires &&
-      peer_.proof->expires->time_since_epoch() <= shared_.replica.now().wall) {
-    return end(Error{Errc::network, peer_.proof->token.empty() ? "the peer's certificate has expired"
-                                                               : "the peer's token has expired"});
-  }
+  if (const auto denial = visit_.check()) return end(Error{Errc::network, about_peer(denial->reason)});
   switch (liveness_.check(now(), stalled, queued)) {
     case Liveness::State::alive:
       return;
@@ -449,6 +425,7 @@ void TcpLink::close(std::chrono::milliseconds linger) {
   Socket socket = std::move(*socket_);
   socket_.reset();
   timer_.reset();
+  visit_.end();
   gauges_->write_queue_bytes = 0;
   if (tunnel_ && tunnel_->close()) static_cast<void>(socket.write({tunnel_->take_output()}));
   if (linger.count() > 0) Socket::linger(std::move(socket), linger, shared_.closing);

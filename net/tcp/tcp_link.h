@@ -10,7 +10,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -18,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "net/admission/admission.h"
 #include "net/login/login_records.h"
 #include "net/node.h"
 #include "net/peers/link_peer.h"
@@ -33,12 +33,6 @@ namespace syncline {
 
 class TcpLink final : private Socket::User {
  public:
-  // Values that other threads may read.
-  struct Gauges {
-    std::atomic<std::size_t> write_queue_bytes{0};
-    std::atomic<std::int64_t> last_synced_ms{-1};  // Like PeerState::last_synced.
-  };
-
   // Decides about links. The link calls it on the loop's thread. Each function may close the link, but only
   // finish_event() may destroy it.
   class Owner {
@@ -66,8 +60,8 @@ class TcpLink final : private Socket::User {
     std::shared_ptr<Mailbox> mailbox;       // Rings when a link has frames to send.
     std::shared_ptr<std::size_t> closing;   // Counts sockets that linger; see Socket::linger().
     std::shared_ptr<const TlsContext> tls;  // For new links. Null if they aren't encrypted.
-    std::map<std::string, DeviceQuotas, std::less<>> quotas;  // Of devices, by their names.
-    std::size_t links = 0;                                    // How many are open.
+    std::shared_ptr<Admission> admission;
+    std::size_t links = 0;    // How many are open.
     std::string login_token;  // The newest one, if this node is the device of a user.
     std::vector<char> read_buffer = std::vector<char>(std::size_t{64} * 1024);
     std::vector<char> decrypted = std::vector<char>(std::size_t{16} * 1024);
@@ -87,8 +81,6 @@ class TcpLink final : private Socket::User {
   void send_frames();
   // Sends Shared::login_token to the hub, unless the handshake is still to send it.
   void renew_login();
-  // Records that the owner accepted the peer after its greeting.
-  void admit() { peer_.admitted = true; }
   // Records that the first list of the peer, a hub, has arrived.
   void note_listed(const HeldPrefixes& prefixes) {
     peer_.listed = now();
@@ -109,8 +101,9 @@ class TcpLink final : private Socket::User {
 
   const LinkPeer& peer() const { return peer_; }
   Replica::Link& replication() { return *link_; }
-  const std::shared_ptr<Replica::Link>& shared_replication() const { return link_; }
-  const std::shared_ptr<Gauges>& gauges() const { return gauges_; }
+  Admission::Visit& visit() { return visit_; }
+  LinkView view() const { return {peer_, link_, gauges_}; }
+  const std::shared_ptr<LinkGauges>& gauges() const { return gauges_; }
 
   static constexpr std::chrono::milliseconds linger_max{1'000};
 
@@ -136,8 +129,6 @@ class TcpLink final : private Socket::User {
   // Takes the first token of a user, or a later one.
   void handle_login(std::string_view name, std::string_view token);
   void handle_proof();
-  // Lets the application say what the peer may do in new keyspaces. Returns whether there were any.
-  bool answer_questions();
   bool receive(std::string_view bytes);
   void receive_greeting(std::string_view& bytes);
   void drain_events();
@@ -166,9 +157,10 @@ class TcpLink final : private Socket::User {
   std::unique_ptr<LoginRecords> records_;  // Null unless the peer is the device of a user.
   Handle<uv_timer_t> timer_;               // Runs the session when it is due.
   const std::shared_ptr<std::atomic<bool>> woken_;
-  const std::shared_ptr<Gauges> gauges_;
+  const std::shared_ptr<LinkGauges> gauges_;
   std::shared_ptr<Replica::Link> link_;
   LinkPeer peer_;
+  Admission::Visit visit_;
   Liveness liveness_;
   Milliseconds reported_{0};        // When the session last heard that bytes have arrived.
   std::size_t greeting_bytes_ = 0;  // Read for the handshake of TLS, and then for the greeting.

@@ -293,17 +293,6 @@ Result<Proof> TlsContext::check_token(std::string_view token,
   return proof;
 }
 
-Result<void> TlsContext::renew(Proof& proof, std::string_view token,
-                               std::chrono::system_clock::time_point now) const {
-  auto renewed = check_token(token, now);
-  if (!renewed) return tl::unexpected(std::move(renewed.error()));
-  if (renewed->name != proof.name) return failure(Errc::denied, "the new token is that of another user");
-  renewed->rules = proof.rules;
-  if (!confirms(*renewed)) return failure(Errc::denied, "the new token gives another access");
-  proof = std::move(*renewed);
-  return {};
-}
-
 bool TlsContext::still_accepts(const Proof& proof) const {
   if (proof.token.empty()) return true;
   if (proof.name.starts_with(user_prefix)) return logins_ && logins_->trusts(proof.key);

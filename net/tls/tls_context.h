@@ -38,6 +38,8 @@ class TlsContext {
 
   // Empty if peers prove themselves by certificates.
   const std::vector<Secret>& secrets() const { return secrets_; }
+  // Returns whether peers prove names. A secret names no peer.
+  bool knows_names() const { return secrets_.empty(); }
   // Returns the secret with this label, or null.
   const Secret* find_secret(std::string_view label) const;
   const std::string& cluster() const { return cluster_; }
@@ -51,9 +53,6 @@ class TlsContext {
   LoginCheck* logins() const { return logins_.get(); }
   // Returns what a peer proves by this token. Fails with `denied` if the token is unknown or has expired.
   Result<Proof> check_token(std::string_view token, std::chrono::system_clock::time_point now) const;
-  // Extends the proof of a user by a newer token. Fails with `denied`, also if the peer's access would
-  // change.
-  Result<void> renew(Proof& proof, std::string_view token, std::chrono::system_clock::time_point now) const;
   // Returns whether the peer's token is still listed, or its key is. Ignores the expiry.
   bool still_accepts(const Proof& proof) const;
 

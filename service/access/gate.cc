@@ -33,24 +33,26 @@ Gate::Gate(const Replica& replica, std::string cluster, Security security, std::
       is_plain_(is_plain) {}
 
 Result<void> Gate::reload() {
-  if (!needs_tokens()) return {};
+  if (!needs_tokens() || node_reads_files_) return {};
   if (security_.policy.empty() && security_.jwt.access_claim.empty() && !security_.check_token)
     return failure(Errc::invalid_argument, "tokens need a policy that says what their names may do");
   if (security_.access)
     return failure(Errc::invalid_argument, "a service takes a policy, not the function `access`");
   auto read = TlsContext::read_for_callers(security_, cluster_);
   if (!read) return tl::unexpected(read.error());
-  const std::lock_guard lock(mutex_);
-  files_ = std::move(*read);
+  credentials_->use(std::move(*read));
   return {};
 }
 
-LoginCheck::News Gate::follow_keys() const {
-  return takes_logins() ? files()->logins()->refresh() : LoginCheck::News();
+void Gate::share(std::shared_ptr<Credentials> of_node) {
+  if (!needs_tokens()) return;
+  node_reads_files_ = of_node->files() && of_node->files()->takes_tokens();
+  if (!node_reads_files_) of_node->use(credentials_->files());
+  credentials_ = std::move(of_node);
 }
 
 std::vector<std::string> Gate::warnings() const {
-  return needs_tokens() ? files()->warnings() : std::vector<std::string>();
+  return needs_tokens() ? credentials_->files()->warnings() : std::vector<std::string>();
 }
 
 void Gate::check_origin(const Request& request) const {
@@ -87,43 +89,25 @@ Caller Gate::identify(const Request& request) const {
 }
 
 Caller Gate::identify_token(std::string_view token) const {
-  const auto current = files();
-  auto proof = current->check_token(token, now());
-  if (!proof && takes_logins() && !token.starts_with(token_prefix)) throw bad_token(proof.error().detail);
-  if (!proof)
-    throw Refusal(401, "denied", "the token is unknown or has expired: ask the operator for a new one");
-  if (proof->rules.is_nothing())
-    throw Refusal(Errc::denied, fmt::format("the policy allows '{}' nothing", proof->name));
+  auto proof = credentials_->identify(token, now());
+  if (!proof) throw refusal_of(proof.error());
   const bool is_operator =
-      current->policy().check(proof->name, false, members_keyspace).access == Access::carry;
+      credentials_->files()->policy().check(proof->name, false, members_keyspace).access == Access::carry;
   return {std::move(*proof), is_operator};
 }
 
 std::function<bool()> Gate::watch(const Caller& caller) const {
   if (caller.proof.name.empty()) return [] { return true; };
-  return [this, proof = caller.proof, checked = std::shared_ptr<const TlsContext>()]() mutable {
-    if (auto current = files(); current != checked) {
-      if (!current->confirms(proof)) return false;
-      checked = std::move(current);
-    }
-    // The keys of JWTs change without a reload.
-    return now() < *proof.expires && (proof.key.empty() || checked->still_accepts(proof));
+  return [this, proof = caller.proof, checked = Credentials::Files()]() mutable {
+    return !credentials_->check(proof, checked, now());
   };
 }
 
-Refusal Gate::why_lapsed(const Caller& caller) const {
-  Proof proof = caller.proof;
-  const auto current = files();
-  if (now() >= *proof.expires) return bad_token("the token has expired");
-  if (!current->still_accepts(proof)) return bad_token("the token or its key is no longer listed");
-  current->set_rules(proof);
-  if (!proof.rules.is_nothing()) return access_changed();
-  return {Errc::denied, fmt::format("the policy allows '{}' nothing", proof.name)};
-}
-
-std::shared_ptr<const TlsContext> Gate::files() const {
-  const std::lock_guard lock(mutex_);
-  return files_;
+Refusal Gate::refusal_of(const Denial& denial) {
+  if (denial.kind == Denial::Kind::bad_token) return {401, "denied", denial.reason};
+  if (denial.kind == Denial::Kind::access_changed) return {409, "changed", denial.reason};
+  if (denial.kind == Denial::Kind::no_room) return {503, "limit", denial.reason};
+  return {Errc::denied, denial.reason};
 }
 
 std::chrono::system_clock::time_point Gate::now() const {

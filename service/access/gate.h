@@ -2,12 +2,12 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "net/tls/tls_context.h"
+#include "net/admission/credentials.h"
+#include "net/login/users.h"
 #include "service/data/refusal.h"
 #include "service/http/message.h"
 #include "store/replica.h"
@@ -19,6 +19,9 @@ struct Caller {
   Proof proof;
   bool is_operator = false;  // May change members, voters and addresses.
 
+  // Returns whether the caller has only logged in. Anybody may be able to sign up, so reports show a user no
+  // other users, no addresses and nothing about the disk.
+  bool is_user() const { return !is_operator && proof.name.starts_with(user_prefix); }
   bool may(Access access, std::string_view keyspace) const { return proof.rules.of(keyspace) >= access; }
   // Returns whether a line of the policy says `none`. Operators need no access to the data of a keyspace that
   // they look after, but such a line stops them, too.
@@ -41,8 +44,9 @@ class Gate {
   Result<void> reload();
   bool needs_tokens() const { return !security_.tokens.empty() || takes_logins(); }
   bool takes_logins() const { return security_.takes_logins(); }
-  // Reads the keys of JWTs again if their file has changed.
-  LoginCheck::News follow_keys() const;
+  // Judges by the node's credentials from now on, so that callers and all devices meet the same files. If the
+  // node reads no tokens itself, it gets those of the gate. Call it before other threads use the gate.
+  void share(std::shared_ptr<Credentials> of_node);
   // Returns what is suspicious about the files in use.
   std::vector<std::string> warnings() const;
 
@@ -56,14 +60,10 @@ class Gate {
   // Returns a function that tells whether the caller's token and access are still as they were. One thread
   // may call it, while the gate lives.
   std::function<bool()> watch(const Caller& caller) const;
-  // Returns why such a function has returned false.
-  Refusal why_lapsed(const Caller& caller) const;
 
-  static Refusal bad_token(const std::string& why) { return {401, "denied", why}; }
-  static Refusal access_changed() { return {409, "changed", "the access has changed: connect again"}; }
+  static Refusal refusal_of(const Denial& denial);
 
  private:
-  std::shared_ptr<const TlsContext> files() const;
   std::chrono::system_clock::time_point now() const;
 
   const Replica& replica_;
@@ -71,8 +71,8 @@ class Gate {
   const Security security_;
   const std::vector<std::string> origins_;
   const bool is_plain_;
-  mutable std::mutex mutex_;                 // Guards `files_`.
-  std::shared_ptr<const TlsContext> files_;  // Null unless callers need tokens.
+  std::shared_ptr<Credentials> credentials_ = std::make_shared<Credentials>();
+  bool node_reads_files_ = false;
 };
 
 // Returns whether a host is "localhost" or a loopback address.

@@ -46,11 +46,6 @@ class WriteQuotas {
     const std::lock_guard lock(mutex_);
     return used_[name].seeds[keyspace].allows(seeds, {}, now);
   }
-  // Counts bytes from a WebSocket. Returns how long to read nothing from it.
-  Milliseconds take_bytes(const std::string& name, std::size_t bytes, Milliseconds now) {
-    const std::lock_guard lock(mutex_);
-    return used_[name].rate.take(bytes, bytes_per_second_, now);
-  }
   // Forgets the names that have used nothing lately, because no list bounds the names of users.
   void forget_unused(Milliseconds now) {
     const std::lock_guard lock(mutex_);

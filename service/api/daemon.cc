@@ -38,7 +38,6 @@ Daemon::Daemon(Replica& its_replica, ServiceOptions its_options)
 
 void Daemon::tick() {
   take_notices();
-  log_for_gate(gate.follow_keys().warnings);
   quotas.forget_unused(replica.now().monotonic);
   journals.tick();
   census.tick(*node);
@@ -59,7 +58,7 @@ Result<void> Daemon::check_ready() {
   if (is_joining) {
     const std::vector<PeerState> peers = node->peers();
     if (node->is_attaching() || std::none_of(peers.begin(), peers.end(), [](const PeerState& peer) {
-          return peer.last_synced.count() >= 0;
+          return peer.role != PeerState::Role::device && peer.last_synced.count() >= 0;
         }))
       return failure(Errc::no_peer, "this new replica hasn't received its cluster's data yet");
     is_joining = false;

@@ -2,6 +2,7 @@
 #include <absl/strings/escaping.h>
 
 #include "crdt/document/json_tree.h"
+#include "net/admission/guest_link.h"
 #include "net/login/users.h"
 #include "service/api/call.h"
 
@@ -12,26 +13,21 @@ namespace {
 // login, the peer may send a listed token before its frames, as it does over TCP.
 class WebPeer final : public Stream {
  public:
-  explicit WebPeer(Daemon& daemon)
-      : daemon_(daemon), dead_at_(now() + daemon.options.node.handshake_timeout) {}
-
-  // Ends the stream with a close code of 4000 and the status.
-  void refuse(const Refusal& refusal) {
-    if (!closing_) closing_ = Closing{4000 + refusal.status, refusal.what()};
-  }
+  // With a `denial`, the stream only tells the peer of it.
+  WebPeer(Daemon& daemon, std::optional<Denial> denial) : daemon_(daemon), denial_(std::move(denial)) {}
 
   void start(std::function<void()> wake) override {
-    wake_ = std::move(wake);
-    if (!daemon_.gate.needs_tokens()) connect({});
+    link_.emplace(daemon_.replica, *daemon_.node, std::move(wake));
+    begin_step();
+    if (denial_) return link_->deny(*denial_);
+    if (!daemon_.gate.needs_tokens()) link_->open();
   }
 
   milliseconds handle_bytes(std::string_view bytes) override {
-    if (!link_ && !closing_) take_token(bytes);
-    if (!link_ || !goes_on()) return {};
-    static_cast<void>(link_->receive(bytes));  // On error, poll() sends the reason and ends.
-    while (link_->poll_event()) continue;
-    if (link_->established()) dead_at_ = now() + daemon_.options.node.dead_after;
-    return charge(bytes.size());
+    if (!link_->is_open() && link_->goes_on()) take_token(bytes);
+    const milliseconds pause = link_->receive(bytes);
+    note_alive();
+    return pace(bytes.size(), pause);
   }
 
   milliseconds handle_text(std::string_view part, bool is_last) override {
@@ -39,57 +35,74 @@ class WebPeer final : public Stream {
     const Text kind = text_;
     if (is_last) text_ = Text::none;
     if (kind != Text::login) return handle_bytes(part);
-    if (login_.size() + part.size() > login_bytes_max)
-      refuse(Gate::bad_token("the token has more than 8 KiB"));
-    if (!goes_on()) return {};
+    note_alive();
+    if (login_.size() + part.size() > login_bytes_max) refuse_token("the token has more than 8 KiB");
+    if (!link_->goes_on()) return {};
     login_ += part;
     if (!is_last) return {};
-    try {
-      log_in(std::exchange(login_, {}));
-    } catch (const Refusal& refusal) {
-      refuse(refusal);
-    }
-    return charge(login_cost_bytes);
+    take_login(std::exchange(login_, {}));
+    return link_->receive({});  // The login counts against the quota.
   }
 
   std::optional<std::string> poll() override {
-    if (now() >= dead_at_ && !link_) refuse(Gate::bad_token("no token came in time"));
-    if (!goes_on() || now() >= dead_at_) return std::nullopt;
-    sends_answer_ = answers_owed_ > 0;
+    if (now() >= dead_at_ && !link_->is_open()) refuse_token("no token came in time");
+    if (now() >= dead_at_) link_->end(Error{Errc::timeout, "the peer was silent for too long"});
+    sends_answer_ = answers_owed_ > 0 && link_->goes_on();
     if (sends_answer_) {
       --answers_owed_;
       return answer();
     }
-    if (!link_) return "";
-    if (now() >= link_->deadline()) link_->run();
     if (auto frame = link_->send()) return frame;
-    return link_->error() ? std::nullopt : std::optional<std::string>("");
+    return link_->goes_on() ? std::optional<std::string>("") : std::nullopt;
   }
 
   bool is_text() const override { return sends_answer_; }
-  Closing closing() const override { return closing_.value_or(Closing()); }
 
+  // A peer that was turned away gets a close code of 4000 and the status of HTTP.
+  Closing closing() const override {
+    const std::optional<Denial>& denial = link_->denial();
+    return denial ? Closing{4000 + Gate::refusal_of(*denial).status, denial->reason} : Closing();
+  }
+
+  // Adoptions and revocations wake no link, so each looks at least once a tick.
   milliseconds patience() const override {
-    const bool is_greeted = link_ && link_->established();
-    return std::max((is_greeted ? std::min(link_->deadline(), dead_at_) : dead_at_) - now(), milliseconds(1));
+    return std::clamp(std::min(link_->deadline(), dead_at_) - now(), milliseconds(1),
+                      daemon_.options.node.tick_interval);
   }
 
  private:
   // What the text message is that has begun. A listed token may come as text, too.
   enum class Text { none, login, bytes };
   static constexpr std::size_t login_bytes_max = login_token_bytes_max + 1024;
+  static constexpr std::size_t turn_bytes_max = std::size_t{64} * 1024;
+  static constexpr milliseconds turn_time_max{100};
 
   milliseconds now() const { return daemon_.replica.now().monotonic; }
+  void refuse_token(std::string why) { link_->deny({Denial::Kind::bad_token, std::move(why)}); }
 
-  // Returns false once the peer was refused, or its token or access no longer holds.
-  bool goes_on() {
-    if (!closing_ && link_ && !is_allowed_()) refuse(daemon_.gate.why_lapsed(caller_));
-    return !closing_;
+  // Starts the time for the token, or for the greeting.
+  void begin_step() {
+    const milliseconds step = 2 * daemon_.options.node.handshake_timeout;
+    dead_at_ = now() + step;
+    step_ends_ = dead_at_ + step;
   }
 
-  milliseconds charge(std::size_t bytes) {
-    const std::string& name = caller_.proof.name;
-    return name.empty() ? milliseconds(0) : daemon_.quotas.take_bytes(name, bytes, now());
+  // Each byte is a sign of life, but a stranger can't stretch a step for ever. The times are doubled, because
+  // TLS shows nothing of a record before its end.
+  void note_alive() {
+    const NodeOptions& node = daemon_.options.node;
+    dead_at_ = link_->peer().admitted ? now() + 2 * node.dead_after
+                                      : std::min(now() + 2 * node.handshake_timeout, step_ends_);
+  }
+
+  // After a pause, one read of TCP takes all messages that have queued up. A WebSocket yields them one by
+  // one, so they share a turn, and only its end brings the next pause.
+  milliseconds pace(std::size_t bytes, milliseconds pause) {
+    turn_bytes_ += bytes;
+    if (pause.count() == 0 || (turn_bytes_ < turn_bytes_max && now() < turn_ends_)) return {};
+    turn_bytes_ = 0;
+    turn_ends_ = now() + pause + turn_time_max;
+    return pause;
   }
 
   void take_token(std::string_view& bytes) {
@@ -97,74 +110,49 @@ class WebPeer final : public Stream {
     token_ += part;
     bytes.remove_prefix(part.size());
     if (!token_.starts_with(token_prefix.substr(0, token_.size())))
-      return refuse(Gate::bad_token(R"(the first message must be the text {"token":"..."})"));
-    if (token_.size() < token_bytes) return;
-    try {
-      connect(daemon_.gate.identify_token(token_));
-    } catch (const Refusal& refusal) {
-      refuse(refusal);
-    }
+      return refuse_token(R"(the first message must be the text {"token":"..."})");
+    if (token_.size() == token_bytes) log_in(token_);
   }
 
-  void log_in(const std::string& message) {
+  void take_login(const std::string& message) {
     ++answers_owed_;
     if (!daemon_.gate.needs_tokens()) return;
     const auto login = document::JsonTree::parse(message, {.levels_max = 16});
     const document::JsonNode* const token = login ? login->root().member("token") : nullptr;
     if (token == nullptr || token->kind() != document::JsonKind::string)
-      throw Gate::bad_token("this daemon needs a token");
-    Caller caller = daemon_.gate.identify_token(token->string());
-    if (!link_) return connect(std::move(caller));
-    if (caller.proof.name != caller_.proof.name)
-      throw Refusal(Errc::denied, "the new token is that of another user");
-    if (caller.proof.rules != caller_.proof.rules) throw Gate::access_changed();
-    accept(std::move(caller));
+      return refuse_token("this daemon needs a token");
+    log_in(token->string());
+  }
+
+  void log_in(std::string_view token) {
+    if (!link_->is_open()) begin_step();
+    link_->log_in(token);
   }
 
   std::string answer() const {
     Json json = {{"cluster", daemon_.options.node.cluster}};
-    if (const Proof& proof = caller_.proof; proof.expires) {
-      const auto& prefix = proof.rules.writer().bytes;
-      const auto expires = std::chrono::duration_cast<milliseconds>(proof.expires->time_since_epoch());
-      json["name"] = proof.name;
+    if (const std::optional<Proof>& proof = link_->peer().proof) {
+      const auto& prefix = proof->rules.writer().bytes;
+      const auto expires = std::chrono::duration_cast<milliseconds>(proof->expires->time_since_epoch());
+      json["name"] = proof->name;
       json["writes_as"] = absl::BytesToHexString(std::string(prefix.begin(), prefix.end()));
       json["expires_in_ms"] = std::max(expires - daemon_.replica.now().wall, milliseconds(0)).count();
     }
     return json_text(json);
   }
 
-  void accept(Caller caller) {
-    caller_ = std::move(caller);
-    is_allowed_ = daemon_.gate.watch(caller_);
-  }
-
-  void connect(Caller caller) {
-    accept(std::move(caller));
-    const NodeOptions& node = daemon_.options.node;
-    SessionOptions session = node.session;
-    session.cluster = node.cluster;
-    session.keyspaces = node.keyspaces;
-    session.tick_interval = node.tick_interval;
-    session.has_hubs = !daemon_.replica.addresses().empty();
-    link_ = daemon_.replica.connect(std::move(session), wake_);
-    link_->limit_peer(caller_.proof.rules);
-    const std::string& name = caller_.proof.name;
-    link_->name_peer(name);
-    daemon_.census.add_web_peer(name.empty() ? "a WebSocket" : name, link_);
-  }
-
   Daemon& daemon_;
-  milliseconds dead_at_;  // The stream ends then, unless the peer says something before.
-  std::function<void()> wake_;
+  const std::optional<Denial> denial_;
+  std::optional<GuestLink> link_;  // Set by start().
+  milliseconds dead_at_{0};        // The stream ends then, unless the peer says something before.
+  milliseconds step_ends_{0};      // The latest time for the token, or for the greeting.
+  milliseconds turn_ends_{0};      // See pace().
+  std::size_t turn_bytes_ = 0;
   std::string token_;  // What has arrived of a listed token.
   Text text_ = Text::none;
   std::string login_;  // What has arrived of a login.
   std::size_t answers_owed_ = 0;
   bool sends_answer_ = false;  // The last part from poll() was the answer to a login.
-  Caller caller_;
-  std::function<bool()> is_allowed_;
-  std::optional<Closing> closing_;       // Set once the peer is refused.
-  std::shared_ptr<Replica::Link> link_;  // Null until the peer has proved its name.
 };
 
 }  // namespace
@@ -177,12 +165,13 @@ Response get_peer(Call& call) {
                   "the peers of this cluster must prove who they are: start the daemon with --tokens");
   if (call.request.header("sec-websocket-protocol").find("syncline") == std::string_view::npos)
     throw invalid("open a WebSocket with the subprotocol syncline");
-  const auto peer = std::make_shared<WebPeer>(call.daemon);
+  std::optional<Denial> denial;
   try {
     call.daemon.gate.check_origin(call.request);
   } catch (const Refusal& refusal) {
-    peer->refuse(refusal);
+    denial = Denial{Denial::Kind::no_access, refusal.what()};
   }
+  const auto peer = std::make_shared<WebPeer>(call.daemon, std::move(denial));
   return {.status = Response::websocket, .headers = {{"Sec-WebSocket-Protocol", "syncline"}}, .stream = peer};
 }
 

@@ -11,6 +11,7 @@
 #include "service/access/gate.h"
 #include "service/cli/commands.h"
 #include "service/data/duration.h"
+#include "service/http/server.h"
 
 namespace syncline::service {
 namespace {
@@ -39,6 +40,7 @@ NodeOptions node_options_of(const CommandLine& line) {
                                         .access_claim = line.option("jwt-access-claim")},
                                 .user = line.option("user")},
                    .proxy = line.option("proxy")};
+  node.devices_max += ServerOptions().connections_max;  // Each connection may be a device's WebSocket.
   if (line.has("jwt-algorithms")) {
     if (!node.security.jwt.enabled()) throw line.wrong("jwt-algorithms", "needs --jwt-keys");
     node.security.jwt.algorithms = line.list("jwt-algorithms");

@@ -45,7 +45,7 @@ Survey Census::take(const Node& node, const std::function<bool(std::string_view)
   for (const std::string& name : survey.keyspaces)
     keyspaces_.try_emplace(name, Seen{replica_.now().monotonic});
   std::map<std::string, PeerState> hubs;
-  for (PeerState& link : links_of(node, survey.keyspaces, devices)) {
+  for (PeerState& link : node.peers(survey.keyspaces, devices)) {
     const bool is_device = link.role == PeerState::Role::device;
     if (link.state == PeerState::State::refused) {
       survey.refused.push_back(std::move(link));
@@ -87,32 +87,6 @@ void Census::forget(const std::string& keyspace) {
   keyspaces_.erase(keyspace);
 }
 
-void Census::add_web_peer(std::string name, std::weak_ptr<Replica::Link> link) {
-  const std::lock_guard lock(mutex_);
-  web_peers_.emplace_back(std::move(name), std::move(link));
-}
-
-// Returns Node::peers(), and the peers on WebSockets as further devices.
-std::vector<PeerState> Census::links_of(const Node& node, const std::vector<std::string>& keyspaces,
-                                        std::size_t devices) {
-  std::vector<PeerState> links = node.peers(keyspaces, devices);
-  const std::size_t with_copies = links.size() + devices;
-  std::erase_if(web_peers_, [](const auto& each) { return each.second.expired(); });
-  for (const auto& [name, weak] : web_peers_) {
-    const auto link = weak.lock();
-    if (!link || !link->established()) continue;
-    links.push_back({.state = PeerState::State::connected,
-                     .role = PeerState::Role::device,
-                     .name = name,
-                     .in_sync = link->in_sync(),
-                     .lag = link->lag()});
-    if (links.size() > with_copies) continue;
-    for (const std::string& keyspace : keyspaces)
-      if (auto copy = link->peer_copy(keyspace)) links.back().copies.emplace(keyspace, std::move(*copy));
-  }
-  return links;
-}
-
 // Adds what a hub that is away had when it was last connected.
 void Census::recall(PeerState& link) const {
   const auto last = hubs_.find(link.address);
@@ -127,6 +101,7 @@ Survey::Peer Census::judge(PeerState link, const std::vector<std::string>& keysp
                            bool has_copies) {
   Survey::Peer peer{.label = !link.name.empty()      ? link.name
                              : !link.address.empty() ? link.address
+                             : link.by_websocket     ? "a WebSocket"
                                                      : link.store};
   if (has_copies)
     for (const std::string& keyspace : keyspaces) peer.by_keyspace.push_back(standing_in(keyspace, link));

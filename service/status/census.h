@@ -65,8 +65,6 @@ class Census {
   std::chrono::milliseconds lag() const { return lag_; }
   // Forgets a keyspace that was dropped.
   void forget(const std::string& keyspace);
-  // Surveys this link, too, while it lives. The node doesn't know peers on WebSockets.
-  void add_web_peer(std::string name, std::weak_ptr<Replica::Link> link);
   // Returns the number of keys, up to `keys_counted_max`.
   std::size_t count_keys(const Keyspace& keyspace);
 
@@ -80,8 +78,6 @@ class Census {
   Survey::Peer judge(PeerState link, const std::vector<std::string>& keyspaces, bool asks_link,
                      bool has_copies);
   Standing standing_in(const std::string& keyspace, const PeerState& link);
-  std::vector<PeerState> links_of(const Node& node, const std::vector<std::string>& keyspaces,
-                                  std::size_t devices);
   void recall(PeerState& link) const;
 
   Replica& replica_;
@@ -89,7 +85,6 @@ class Census {
   std::size_t ticks_to_skip_ = 0;
   std::chrono::milliseconds lag_{0};
   std::mutex mutex_;
-  std::vector<std::pair<std::string, std::weak_ptr<Replica::Link>>> web_peers_;
   std::map<std::string, Seen> keyspaces_;
   std::map<std::string, PeerState> hubs_;  // By address, with what they had when they were last connected.
 };

@@ -154,7 +154,6 @@ TEST_F(TopologyTest, DevicesChooseDifferentHubs) {
 
 TEST_F(TopologyTest, DevicesAndHubsHaveTheirOwnLimits_R_RES_1) {
   options_.peers_max = 1;
-  options_.devices_max = 2;
   const LinkPeer& hub = accepted("10.0.0.6:999", node(6), "10.0.0.6:1");
   const LinkPeer device{.node = node(7), .role = PeerState::Role::device};
   link(device), link(device);
@@ -162,21 +161,21 @@ TEST_F(TopologyTest, DevicesAndHubsHaveTheirOwnLimits_R_RES_1) {
   EXPECT_FALSE(topology_.is_overfull(device, links_));
   link(device);
   EXPECT_FALSE(topology_.is_overfull(hub, links_));
-  EXPECT_TRUE(topology_.is_overfull(device, links_));
+  EXPECT_EQ(links_.devices(), 3U);
 }
 
 TEST_F(TopologyTest, ALinkThatEndedLeavesItsPlaceToOthers_R_RES_1) {
-  options_.handshakes_max = options_.devices_max = 1;
+  options_.handshakes_max = 1;
   const LinkPeer& stranger = accepted("10.0.0.6:1001");
   EXPECT_FALSE(topology_.has_room_for(at("10.0.0.7:1001"), links_, 0));
   unlink(stranger);
   EXPECT_TRUE(topology_.has_room_for(at("10.0.0.7:1001"), links_, 0));
   const LinkPeer device{.node = node(7), .role = PeerState::Role::device};
   const LinkPeer& first = link(device);
-  const LinkPeer& second = link(device);
-  EXPECT_TRUE(topology_.is_overfull(second, links_));
+  link(device);
+  EXPECT_EQ(links_.devices(), 2U);
   unlink(first);
-  EXPECT_FALSE(topology_.is_overfull(second, links_));
+  EXPECT_EQ(links_.devices(), 1U);
 }
 
 TEST_F(TopologyTest, DoesNotWantALinkWithItself) {

@@ -1,4 +1,4 @@
-#include "net/peers/adoptions.h"
+#include "net/admission/adoptions.h"
 
 namespace syncline {
 

@@ -1,0 +1,119 @@
+#include "net/admission/admission.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace syncline {
+
+Admission::Admission(Replica& replica, const NodeOptions& options)
+    : replica_(replica),
+      devices_max_(options.devices_max),
+      bytes_per_second_(options.device_bytes_per_second),
+      changes_per_second_(options.device_changes_per_second) {}
+
+void Admission::adopt(std::string names, std::string keyspace, Milliseconds duration) {
+  const Milliseconds until = now() + duration;
+  const std::lock_guard lock(mutex_);
+  adoptions_.add(std::move(names), std::move(keyspace), until);
+  ++adoption_calls_;
+}
+
+void Admission::forget_unused() {
+  const Milliseconds time = now();
+  const std::lock_guard lock(mutex_);
+  std::erase_if(quotas_, [time](const auto& each) {
+    return each.second.bytes.is_unused(time) && each.second.changes.is_unused(time);
+  });
+}
+
+void Admission::Visit::prove(Proof proof) {
+  if (Credentials::Files files = admission_.credentials_->files(); files && files->asks_about(proof)) {
+    asking_ = std::move(files);
+    for (const std::string& keyspace : admission_.replica_.keyspaces()) asking_->answer(proof, keyspace);
+    checked_ = asking_;
+  }
+  link_.limit_peer(proof.rules);
+  link_.name_peer(proof.name);
+  peer_.proof = std::move(proof);
+}
+
+std::optional<Denial> Admission::Visit::renew(std::string_view token) {
+  charge(login_cost_bytes);
+  return admission_.credentials_->renew(*peer_.proof, token, admission_.wall());
+}
+
+bool Admission::Visit::answer_questions() {
+  if (!asking_) return false;
+  const std::vector<std::string> keyspaces = link_.take_questions();
+  for (const std::string& keyspace : keyspaces) {
+    asking_->answer(*peer_.proof, keyspace);
+    // On error, the link's error() says the reason.
+    static_cast<void>(link_.set_access(keyspace, peer_.proof->rules.of(keyspace)));
+  }
+  return !keyspaces.empty();
+}
+
+std::optional<Denial> Admission::Visit::admit() {
+  if (auto denial = check_open()) return denial;
+  if (peer_.is_device()) {
+    const std::lock_guard lock(admission_.mutex_);
+    if (admission_.devices_ >= admission_.devices_max_)
+      return Denial{Denial::Kind::no_room, "too many peers"};
+    ++admission_.devices_;
+    takes_room_ = true;
+  }
+  peer_.admitted = true;
+  start_adoptions();
+  return std::nullopt;
+}
+
+void Admission::Visit::end() {
+  if (!std::exchange(takes_room_, false)) return;
+  const std::lock_guard lock(admission_.mutex_);
+  --admission_.devices_;
+}
+
+std::optional<Denial> Admission::Visit::check() {
+  if (!peer_.proof) return std::nullopt;
+  return admission_.credentials_->check(*peer_.proof, checked_, admission_.wall());
+}
+
+std::optional<Denial> Admission::Visit::check_anew() {
+  checked_.reset();
+  return check();
+}
+
+std::optional<Denial> Admission::Visit::check_open() const {
+  if (admission_.is_open_) return std::nullopt;
+  return Denial{Denial::Kind::no_room, "the hub is paused or stops"};
+}
+
+Admission::Milliseconds Admission::Visit::charge(std::size_t bytes) {
+  if (!peer_.proof || !peer_.proof->rules.is_limited()) return {};
+  const std::uint64_t changes = peer_.is_device() ? link_.take_arrivals().changes : 0;
+  const Milliseconds now = admission_.now();
+  const std::lock_guard lock(admission_.mutex_);
+  DeviceQuotas& quotas = admission_.quotas_[peer_.proof->name];
+  const Milliseconds pause = std::max(quotas.bytes.take(bytes, admission_.bytes_per_second_, now),
+                                      quotas.changes.take(changes, admission_.changes_per_second_, now));
+  quotas.changes.forgive_after(now + DeviceQuotas::owed_max);
+  return pause;
+}
+
+void Admission::Visit::start_adoptions() {
+  if (!peer_.admitted || adoption_calls_ == admission_.adoption_calls_) return;
+  const Milliseconds now = admission_.now();
+  std::unique_lock lock(admission_.mutex_);
+  adoption_calls_ = admission_.adoption_calls_;
+  const std::vector<std::string> keyspaces = admission_.adoptions_.keyspaces_of(peer_, now);
+  lock.unlock();
+  for (const std::string& keyspace : keyspaces) link_.adopt(keyspace);
+}
+
+void Admission::Visit::handle_adopted(const PeerAdopted& adopted) {
+  const std::lock_guard lock(admission_.mutex_);
+  admission_.adoptions_.handle_adopted(peer_, adopted.keyspace);
+}
+
+}  // namespace syncline

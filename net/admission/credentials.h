@@ -1,0 +1,52 @@
+// Judges tokens, and whether what a peer or a caller has proved still holds. Any thread may call it.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "net/tls/tls_context.h"
+
+namespace syncline {
+
+// Why a node turns a peer or a caller away.
+struct Denial {
+  enum class Kind {
+    bad_token,       // A new token may help.
+    no_access,       // Only an operator can help.
+    access_changed,  // The peer may connect again at once.
+    no_room,         // The peer may try again later.
+  };
+  Kind kind{};
+  std::string reason;
+
+  Error error() const { return {kind == Kind::no_room ? Errc::limit : Errc::denied, reason}; }
+};
+
+class Credentials {
+ public:
+  using Moment = std::chrono::system_clock::time_point;
+  using Files = std::shared_ptr<const TlsContext>;
+
+  // Judges by these tokens, keys and this policy from now on.
+  void use(Files files);
+  // Returns null if no peer can prove a name.
+  Files files() const;
+
+  // Returns what a token proves. Needs files().
+  tl::expected<Proof, Denial> identify(std::string_view token, Moment now) const;
+  // Extends a proof by a newer token, which must give the same name and access. Needs files().
+  std::optional<Denial> renew(Proof& proof, std::string_view token, Moment now) const;
+  // Returns why a proof no longer holds, or nothing. `checked` keeps the files that last confirmed the
+  // access, so that most calls are cheap. Reset it to ask Security::access again.
+  std::optional<Denial> check(const Proof& proof, Files& checked, Moment now) const;
+
+ private:
+  mutable std::mutex mutex_;  // Guards `files_`.
+  Files files_;
+};
+
+}  // namespace syncline

@@ -1,0 +1,29 @@
+// What a server beside a node needs to bring devices to it, and to look at all its links.
+//
+// Internal to net/ and service/. Any thread may use it, also after the node has stopped.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "net/admission/admission.h"
+
+namespace syncline {
+
+class Board;
+class Guests;
+class Roster;
+
+struct Entrance {
+  // The result lives as long as the node.
+  static const Entrance& of(const Node& node);
+
+  std::shared_ptr<Admission> admission;
+  std::shared_ptr<Board> board;
+  std::shared_ptr<const Roster> roster;
+  SessionOptions session;  // For the link of a guest.
+  // Runs a function on the node's thread, unless the node stops first.
+  std::function<void(std::function<void(Guests&)>)> post;
+};
+
+}  // namespace syncline
