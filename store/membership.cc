@@ -13,6 +13,10 @@ Result<void> write_members(ReplicaState& state, absl::FunctionRef<void(Update&)>
   if (const auto why = state.refusal()) return tl::unexpected(*why);
   auto list = state.engine->open_keyspace(members_keyspace);
   if (!list) return tl::unexpected(list.error());
+  if (state.engine->access(**list) < Access::carry)
+    return failure(Errc::denied,
+                   "the policy doesn't let this replica change the members: do it on a hub without limits, "
+                   "or give this hub carry in syncline.members");
   Transaction transaction = state.engine->begin(**list, state.now());
   Update update(transaction);
   write(update);

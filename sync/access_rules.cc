@@ -1,11 +1,23 @@
 #include "sync/access_rules.h"
 
 #include "sync/agreed/names.h"
+#include "sync/engine.h"
 
 namespace syncline {
 namespace {
 
 bool is_system(std::string_view keyspace) { return keyspace.starts_with("syncline."); }
+
+// Returns what a limited hub may do in a system keyspace. These steer the whole cluster, so only a rule that
+// says `carry` lets the hub change them.
+Access hub_access_to(std::string_view system, const AccessRules& rules) {
+  const auto carries = [&](std::string_view name) { return rules.ruling(name).access == Access::carry; };
+  if (carries(system) || carries(members_keyspace)) return Access::carry;
+  if (system == members_keyspace) return Access::write;  // Only its own ids; see keeps_members().
+  if (system == hubs_keyspace) return Access::none;      // It keeps a list of its own.
+  // The hubs that elect the runners of bridges also tell each other about them.
+  return carries("agreed/" + std::string(system)) ? Access::carry : Access::read;
+}
 
 }  // namespace
 
@@ -35,7 +47,8 @@ bool AccessRules::needs_answer(std::string_view keyspace) const {
 
 Access AccessRules::of(std::string_view keyspace) const {
   if (!is_limited_) return Access::carry;
-  if (is_system(keyspace)) return !allows_something() ? Access::none : is_hub_ ? Access::carry : Access::read;
+  if (is_system(keyspace))
+    return !allows_something() ? Access::none : is_hub_ ? hub_access_to(keyspace, *this) : Access::read;
   if (!answers_.contains(keyspace)) return ruling(keyspace).access;
   if (!has_votes(keyspace)) return answer_about(keyspace);
   // Most applications say `none` about all names that they don't know, so that doesn't shut the votes.

@@ -148,7 +148,7 @@ std::optional<Version> Session::answer_even_in_doubt(std::string_view keyspace,
   if (!established()) return std::nullopt;
   KeyspaceSession* const each = impl_->shared.find(keyspace);
   if (each == nullptr) return std::nullopt;
-  const bool is_known = each->keyspace().believes() && each->peer().has_version() &&
+  const bool is_known = each->keyspace().takes_answers() && each->peer().has_version() &&
                         each->keyspace().names.knows_peer() &&
                         impl_->link.questions.is_answered_at_all(each->number(), question);
   impl_->shared.rest(*each);

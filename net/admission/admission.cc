@@ -33,6 +33,10 @@ void Admission::Visit::prove(Proof proof) {
     for (const std::string& keyspace : admission_.replica_.keyspaces()) asking_->answer(proof, keyspace);
     checked_ = asking_;
   }
+  // A limited hub learns its access only to keyspaces that exist, and must know that it can't change this
+  // one.
+  if (proof.rules.of(members_keyspace) == Access::write)
+    static_cast<void>(admission_.replica_.keyspace(members_keyspace));
   link_.limit_peer(proof.rules);
   link_.name_peer(proof.name);
   peer_.proof = std::move(proof);

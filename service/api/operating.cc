@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "net/admission/entrance.h"
 #include "service/api/call.h"
 
 namespace syncline::service {
@@ -48,6 +49,17 @@ std::vector<ActorId> voters_in(const std::string& list) {
   return voters;
 }
 
+// The replica knows its limits only once it has met another hub. Until then, the daemon's own policy tells.
+void check_may_change_members(const Daemon& daemon) {
+  const Credentials::Files files = Entrance::of(*daemon.node).admission->credentials()->files();
+  if (!files || files->identity().name.empty() || daemon.options.node.join.empty()) return;
+  const std::string& name = files->identity().name;
+  if (files->policy().check(name, true, members_keyspace).access == Access::carry) return;
+  throw Refusal(Errc::denied, fmt::format("the policy doesn't let '{}' change the members: do it on a hub "
+                                          "without limits, or give this hub carry in syncline.members",
+                                          name));
+}
+
 }  // namespace
 
 Response get_members(Call& call) {
@@ -63,6 +75,7 @@ Response post_members(Call& call) {
   Replica& replica = call.daemon.replica;
   if (call.has("add") == call.has("remove"))
     throw invalid("the query needs either add or remove, with the id of a store");
+  check_may_change_members(call.daemon);
   or_refuse(call.has("add")
                 ? replica.add_member(call.required("add"), call.request.parameter("label").value_or(""))
                 : replica.remove_member(call.required("remove")));

@@ -14,6 +14,7 @@
 // A writer needs none for a pass that brings only its own changes (sync/delivery/own_pass.h).
 #include <algorithm>
 
+#include "crdt/leaf_key.h"
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
 #include "sync/seed_id.h"
@@ -54,6 +55,19 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
     }
   }
   return {};
+}
+
+// Returns false if a limited hub adds or removes a member, or changes the entry of another one. It may only
+// announce the ids and the share of its own store. The link lives on, so that its other keyspaces still sync.
+bool LinkedKeyspace::keeps_members(const ChangeView& change) const {
+  if (believes() || state.name != members_keyspace) return true;
+  std::string store;
+  for (std::size_t i = 0; i < sizeof(std::uint64_t); ++i) store += fmt::format("{:02x}", link.peer.node()[i]);
+  const std::string ids = leaf_prefix(store, Type::or_set);
+  const std::string shares = leaf_prefix(store, Type::lww_map);
+  return std::all_of(change.rows.begin(), change.rows.end(), [&](const RowView& row) {
+    return row.leaf.starts_with(ids) || row.leaf.starts_with(shares);
+  });
 }
 
 // Returns whether this replica accepts the first change of an actor. If one name has too many actors, the

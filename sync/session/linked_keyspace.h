@@ -36,6 +36,9 @@ class LinkedKeyspace {
   bool takes_passes() const { return believes() || link.peer.is_adopted(state.name); }
   Result<void> check_pushed(const IndexedDot& dot, const ChangeView& change) const;
   Result<void> check_votes_stay(const ChangeView& change) const;
+  bool keeps_members(const ChangeView& change) const;
+  // Returns whether the peer's answer about what it has on disk counts. A limited hub can be a member.
+  bool takes_answers() const { return believes() || (state.name == members_keyspace && link.peer.is_hub()); }
   bool may_begin(const IndexedDot& dot, Time now) const;
 
   // ---- what devices may see (devices.cc) ----
