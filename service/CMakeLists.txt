@@ -62,6 +62,7 @@ add_library(syncline_service STATIC
   service.cc service.h
   access/file_findings.h
   access/gate.cc access/gate.h
+  access/user_view.h
   access/write_quotas.h
   dashboard/files.h "${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc"
   data/action.h

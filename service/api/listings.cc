@@ -124,6 +124,8 @@ Response get_keyspaces(Call& call) {
   Json answer = {{"total", names.size()}, {"keyspaces", Json::array()}, {"next", nullptr}};
   Troubles troubles;
   if (by_trouble && call.daemon.node) troubles = find_troubles(replica, call.survey(0));
+  if (call.caller.is_user())  // The number would tell how many other users are connected.
+    for (auto& [_, trouble] : troubles) trouble.peers = std::min<std::size_t>(trouble.peers, 1);
   if (by_trouble) answer["troubled"] = put_trouble_first(names, troubles);
   if (const auto after = call.request.parameter("after"))
     names.erase(names.begin(),
@@ -177,6 +179,7 @@ Json briefly(const Call& call, const Survey& survey, Json status) {
   Json writes = Json::array();
   Json lags = Json::array();
   for (const Trends::Point& point : call.daemon.trends.points()) {
+    if (call.caller.is_user()) break;  // They count the work of all users.
     writes.push_back(point.writes_per_second);
     lags.push_back(point.lag.count());
   }

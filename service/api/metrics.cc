@@ -181,8 +181,10 @@ Response get_metrics(Call& call) {
       })));
   expose_voters(out, call.voters());
   expose_bridges(out, call.bridges());
-  expose_node(out, daemon.node->metrics());
-  expose_daemon(out, daemon);
+  if (!call.caller.is_user()) {
+    expose_node(out, daemon.node->metrics());
+    expose_daemon(out, daemon);
+  }
   return {.body = out.take(), .type = "text/plain; version=0.0.4; charset=utf-8"};
 }
 

@@ -66,7 +66,7 @@ Response get_members(Call& call) {
   Json members = Json::array();
   for (const Member& member : or_refuse(call.daemon.replica.members()))
     members.push_back({{"id", member.id},
-                       {"label", member.label},
+                       {"label", call.caller.is_user() ? std::string() : member.label},
                        {"answered", member.self || !member.incarnations.empty()}});
   return json_response({{"self", call.daemon.replica.member_id()}, {"members", members}});
 }

@@ -22,7 +22,8 @@ JsonTypes types_asked(const Call& call) {
 void add_writes(const Call& call, const Keyspace& keyspace, const std::string& key, Json& form) {
   std::map<ActorPrefix, std::string> names;
   for (const NodeInfo& node : call.daemon.node ? call.daemon.node->nodes() : std::vector<NodeInfo>())
-    if (!node.name.empty()) names[actors_of(call.daemon.options.node.cluster, node.name)] = node.name;
+    if (!node.name.empty() && (!call.caller.is_user() || node.name == call.caller.proof.name))
+      names[actors_of(call.daemon.options.node.cluster, node.name)] = node.name;
   const std::optional<ActorId> own = keyspace.actor();
   const std::vector<LiveWrite> writes = operations::condensed(or_refuse(keyspace.describe(key)));
   const auto leaf_of = [&](std::size_t i) {

@@ -6,6 +6,7 @@
 
 #include "net/keys.h"
 #include "service/access/file_findings.h"
+#include "service/access/user_view.h"
 #include "service/api/call.h"
 #include "service/status/groups.h"
 #include "service/status/passes.h"
@@ -84,6 +85,8 @@ std::vector<PassProgress> passes_for(const Call& call) {
   std::erase_if(passes, [&](const PassProgress& pass) {
     return !pass.keyspace.starts_with(prefix) || !call.caller.may(Access::read, pass.keyspace);
   });
+  for (PassProgress& pass : passes)
+    if (pass.problem && call.caller.is_user()) pass.problem->detail = hidden_detail;
   return passes;
 }
 
@@ -156,12 +159,29 @@ std::deque<RecentNotices::Dated> notices_for(const Call& call) {
   auto notices = call.daemon.notices.all();
   std::erase_if(notices,
                 [&](const auto& each) { return !call.caller.may(Access::read, each.notice.keyspace); });
+  if (!call.caller.is_user()) return notices;
+  std::erase_if(notices, [](const auto& each) { return each.notice.kind == Notice::Kind::name_limited; });
+  for (auto& each : notices) each.notice.detail = hidden_detail;
   return notices;
+}
+
+// Lists what a user gets, so that no new kind of finding reaches users by accident.
+Json findings_for_user(const Survey& survey, const Symptoms& symptoms, const std::vector<VoterReport>& voters,
+                       const std::vector<PassProgress>& passes) {
+  Symptoms shown{.now = symptoms.now};
+  if (symptoms.refusal) shown.refusal = Error{symptoms.refusal->code, hidden_detail};
+  std::vector<Finding> found = diagnose(survey, shown);
+  diagnose_passes(passes, found);
+  for (const VoterReport& report : voters) report.diagnose(found);
+  Json findings = Json::array();
+  for (const Finding& finding : found) findings.push_back(finding_to_json(finding));
+  return findings;
 }
 
 Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& symptoms,
                       const std::vector<VoterReport>& voters, const std::vector<PassProgress>& passes,
                       const GroupReport& groups) {
+  if (call.caller.is_user()) return findings_for_user(survey, symptoms, voters, passes);
   std::vector<Finding> found = diagnose(survey, symptoms);
   groups.diagnose(found);
   diagnose_deliveries(survey.undelivered, found);
@@ -243,6 +263,7 @@ Survey Call::survey(std::size_t devices) const {
     if (!caller.is_operator) peer.link.prefixes.reset();  // They may name other customers.
   for (Survey::Peer& peer : survey.peers)
     if (!caller.may_see(peer.link.last_error)) peer.link.last_error = "an error in another keyspace";
+  if (caller.is_user()) narrow_to_user(survey, caller.proof.name);
   if (!survey.is_partial) return survey;
   // The devices of one customer must not learn the names of another customer's devices.
   std::erase_if(survey.peers, [](const Survey::Peer& peer) {
@@ -267,6 +288,8 @@ std::vector<BridgeReport> Call::bridges() const {
   });
   if (!caller.is_operator && caller.proof.rules.is_limited())
     for (BridgeReport& report : reports) report.hide_details();
+  for (BridgeReport& report : reports)
+    if (caller.is_user() && !report.hub.empty()) report.hub = "a hub";
   return reports;
 }
 
@@ -282,7 +305,9 @@ Response get_status(Call& call) {
   Daemon& daemon = call.daemon;
   const bool is_ready = daemon.check_ready().has_value();
   const bool is_brief = call.has("brief");
-  const Survey survey = is_brief ? call.brief_survey() : call.survey(Census::devices_max);
+  // A user's devices may be anywhere among all.
+  const std::size_t devices = call.caller.is_user() ? daemon.options.node.devices_max : Census::devices_max;
+  const Survey survey = is_brief ? call.brief_survey() : call.survey(devices);
   const Symptoms symptoms = symptoms_of(daemon);
   const std::vector<VoterReport> voters = call.voters();
   const std::vector<PassProgress> passes = passes_for(call);
@@ -292,11 +317,12 @@ Response get_status(Call& call) {
   store["id"] = daemon.replica.member_id();
   store["bytes"] = bytes_in(daemon.options.folder);
   if (symptoms.free_bytes) store["free_bytes"] = *symptoms.free_bytes;
+  if (call.caller.is_user()) store = Json{{"id", daemon.replica.member_id()}};
   const auto respond = [&](Json status) {
     return json_response(is_brief ? briefly(call, survey, std::move(status)) : std::move(status));
   };
   return respond({{"cluster", daemon.options.node.cluster},
-                  {"address", daemon.node->address()},
+                  {"address", call.caller.is_user() ? std::string() : daemon.node->address()},
                   {"caller", caller_to_json(call.caller)},
                   {"ready", is_ready},
                   {"equal", !daemon.is_joining && groups.is_whole() &&

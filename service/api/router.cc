@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_split.h>
 
+#include "service/access/user_view.h"
 #include "service/api/call.h"
 #include "service/api/writes.h"
 #include "service/dashboard/files.h"
@@ -226,15 +227,18 @@ Response for_browsers(Response response, const Gate& gate, const Request& reques
 
 // Returns the response of `handle`, or the one for what it throws.
 Response guarded(const Call& call, absl::FunctionRef<Response()> handle) {
+  const auto refuse = [&](const Refusal& refusal) {
+    return response_to(call.caller.is_user() ? for_user(refusal) : refusal, call.request);
+  };
   Response response;
   try {
     response = handle();
   } catch (const Refusal& refusal) {
-    response = response_to(refusal, call.request);
+    response = refuse(refusal);
   } catch (const Json::exception& error) {
     response = response_to(invalid(error.what()), call.request);
   } catch (const std::exception& error) {
-    response = response_to({500, "unknown", error.what()}, call.request);
+    response = refuse({500, "unknown", error.what()});
   }
   return for_browsers(std::move(response), call.daemon.gate, call.request);
 }

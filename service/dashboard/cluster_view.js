@@ -139,6 +139,10 @@ function showBridges(bridges = []) {
 }
 
 function showStore(store) {
+  if (!('bytes' in store)) {  // A user learns nothing about the disk.
+    fill($('store'), [element('dt', {}, 'Id'), element('dd', {}, store.id)]);
+    return;
+  }
   const damage = `${count(store.damaged_pages, 'page')} lost, ${count(store.quarantined, 'value')} in quarantine`;
   const facts = {
     Id: store.id,

@@ -33,7 +33,7 @@ async function refreshStatus() {
   try {
     const status = await askJson('v1/status?brief');
     showSummary(`${status.summary}.`, status.equal ? 'equal' : 'behind');
-    fill($('node'), `${status.cluster} · ${status.address || 'device'}`);
+    fill($('node'), `${status.cluster} · ${status.address || status.caller?.name || 'device'}`);
     const {view, keyspace} = chosenPlace();
     await (view === 'cluster' ? showCluster(status, keyspace) : offerKeyspaces(view));
     $('login').hidden = true;
