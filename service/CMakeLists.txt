@@ -90,6 +90,7 @@ add_library(syncline_service STATIC
   queries/turns.cc queries/turns.h
   status/census.cc status/census.h
   status/groups.cc status/groups.h
+  status/marks.cc status/marks.h
   status/passes.cc status/passes.h
   status/refusals.cc
   status/refusals.h

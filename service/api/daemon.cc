@@ -56,10 +56,7 @@ void Daemon::take_notices() {
 
 Result<void> Daemon::check_ready() {
   if (is_joining) {
-    const std::vector<PeerState> peers = node->peers();
-    if (node->is_attaching() || std::none_of(peers.begin(), peers.end(), [](const PeerState& peer) {
-          return peer.role != PeerState::Role::device && peer.last_synced.count() >= 0;
-        }))
+    if (node->is_attaching() || !first_sync.has_come(replica, *node))
       return failure(Errc::no_peer, "this new replica hasn't received its cluster's data yet");
     is_joining = false;
     std::remove(joining_mark(options).c_str());

@@ -14,6 +14,7 @@
 #include "service/queries/turns.h"
 #include "service/service.h"
 #include "service/status/findings.h"
+#include "service/status/marks.h"
 #include "service/status/trends.h"
 
 namespace syncline::service {
@@ -43,6 +44,9 @@ struct Daemon {
   WriteQuotas quotas;
   Journals journals;
   Census census;
+  FirstSync first_sync;
+  Marks marks;
+  Marks marks_of_users;  // Apart, so that users can't displace the marks of operators.
   Trends trends;
   RecentNotices notices;
   LentLeases leases;

@@ -221,6 +221,22 @@ GroupReport groups_for(const Call& call, const Survey& survey) {
       [&](std::string_view name) { return name.starts_with(prefix) && call.caller.may(Access::read, name); }};
 }
 
+// Returns whether all peers have exchanged with this daemon what existed at the request's mark.
+bool has_reached_mark(const Call& call, const Survey& survey, const GroupReport& groups) {
+  Daemon& daemon = call.daemon;
+  const std::string mark = call.required("mark");
+  if (mark.empty() || mark.size() > Marks::id_bytes_max) throw invalid("a mark has 1 to 64 bytes");
+  const std::string prefix = call.request.parameter("prefix").value_or("");
+  const std::string id = fmt::format("{} {} {}{}", call.caller.proof.name, mark.size(), mark, prefix);
+  const auto shows = [&](std::string_view name) {
+    return name.starts_with(prefix) && call.caller.may(Access::read, name);
+  };
+  const auto is_away = [](const Survey::Peer& peer) { return peer.overall.state == Standing::State::away; };
+  Marks& marks = call.caller.is_user() ? daemon.marks_of_users : daemon.marks;
+  return marks.is_reached(id, daemon.replica, *daemon.node, shows) && !daemon.is_joining &&
+         groups.is_whole() && std::none_of(survey.peers.begin(), survey.peers.end(), is_away);
+}
+
 Json caller_to_json(const Caller& caller) {
   if (caller.proof.name.empty()) return nullptr;
   const auto& prefix = caller.proof.rules.writer().bytes;
@@ -319,6 +335,7 @@ Response get_status(Call& call) {
   if (symptoms.free_bytes) store["free_bytes"] = *symptoms.free_bytes;
   if (call.caller.is_user()) store = Json{{"id", daemon.replica.member_id()}};
   const auto respond = [&](Json status) {
+    if (call.has("mark")) status["mark_reached"] = has_reached_mark(call, survey, groups);
     return json_response(is_brief ? briefly(call, survey, std::move(status)) : std::move(status));
   };
   return respond({{"cluster", daemon.options.node.cluster},

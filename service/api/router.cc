@@ -76,7 +76,7 @@ constexpr Route routes[] = {
     {"POST", "/v1/hold", Needs::write, Waits::for_key, post_hold, "keyspace key value ttl timeout lease"},
     {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},
     {"GET", "/v1/peer", Needs::nothing, Waits::never, get_peer},  // The token comes over the WebSocket.
-    {"GET", "/v1/status", Needs::name, Waits::for_disk, get_status, "prefix brief"},
+    {"GET", "/v1/status", Needs::name, Waits::for_disk, get_status, "prefix brief mark"},
     {"GET", "/v1/keyspaces", Needs::name, Waits::for_disk, get_keyspaces,
      "prefix contains after offset limit trouble_first offered"},
     {"GET", "/v1/peers", Needs::name, Waits::for_disk, get_peers, "keyspace prefix contains offset limit"},

@@ -1,4 +1,5 @@
 // The commands that say how a daemon is.
+#include <random>
 #include <thread>
 
 #include "service/cli/output.h"
@@ -74,18 +75,48 @@ std::string status_text(const CommandLine& line, const Json& status) {
   return text + printable(status.value("summary", "")) + ".\n";
 }
 
+// Asks for the status at a mark. Clears the mark if the daemon is too old to know marks.
+Json status_at(Client& client, const CommandLine& line, std::string& mark) {
+  try {
+    if (!mark.empty())
+      return client.ask({Client::Method::get, "/v1/status", with_options({{"mark", mark}}, line, {"prefix"})});
+  } catch (const std::runtime_error& error) {
+    if (std::string_view(error.what()).find("no parameter \"mark\"") == std::string_view::npos) throw;
+    mark.clear();
+  }
+  return client.ask({Client::Method::get, "/v1/status", with_options({}, line, {"prefix"})});
+}
+
+// Says why a wait has succeeded although the replicas aren't equal.
+std::string mark_text(const Json& status) {
+  std::string text = "All that existed when this command began has arrived, unless a hub refuses it.\n";
+  for (const Json& finding : status.at("findings"))
+    if (finding.at("level") == "error") text += "error: " + printable(finding.value("what", "")) + ".\n";
+  return text;
+}
+
 }  // namespace
 
 int run_status(const CommandLine& line) {
   Client client(line);
   if (line.has("ready")) return show(line, client.ask({Client::Method::get, "/readyz"}), "ready\n");
-  const auto until =
+  // After the mark, a quiet cluster gets a tick to become equal, which is the better report.
+  constexpr milliseconds last_tick{1'300};
+  std::random_device random;
+  std::string mark = line.has("wait-equal") ? fmt::format("{:08x}{:08x}", random(), random()) : "";
+  bool is_reached = false;
+  auto until =
       std::chrono::steady_clock::now() + parse_duration("--wait-equal", line.option("wait-equal", "0s"));
   for (milliseconds pause{10};; pause = std::min(2 * pause, milliseconds(250))) {
-    const Json status = client.ask({Client::Method::get, "/v1/status", with_options({}, line, {"prefix"})});
-    if (status.at("equal") || std::chrono::steady_clock::now() >= until) {
-      show(line, status, line.has("json") ? "" : status_text(line, status));
-      return status["equal"] ? done : answer_is_no;
+    const Json status = status_at(client, line, mark);
+    const auto now = std::chrono::steady_clock::now();
+    const bool is_equal = status.at("equal");
+    is_reached = is_reached || status.value("mark_reached", false);
+    if (is_reached) until = std::min(until, now + last_tick);
+    if (is_equal || now >= until) {
+      const std::string remark = is_reached && !is_equal ? mark_text(status) : "";
+      show(line, status, line.has("json") ? "" : status_text(line, status) + remark);
+      return is_equal || is_reached ? done : answer_is_no;
     }
     std::this_thread::sleep_for(pause);
   }

@@ -1,0 +1,132 @@
+#include "service/status/marks.h"
+
+#include <algorithm>
+
+#include "net/admission/entrance.h"
+#include "service/status/census.h"
+#include "sync/agreed/names.h"
+
+namespace syncline::service {
+namespace {
+
+// One call looks at about so many keyspaces of new links. The other links get their marks in later calls.
+constexpr std::size_t marked_at_once_max = 200'000;
+// A hub that has sent so many frames since the mark is running, and so could have opened a new keyspace.
+constexpr std::uint64_t frames_of_a_live_hub = 3;
+
+bool leads_to_device(const PeerRow& peer) { return peer.state.role == PeerState::Role::device; }
+
+// Returns whether the peer is a hub that may be about to open a keyspace that it doesn't have.
+bool may_soon_open(const PeerRow& peer, const std::string& name) {
+  const HeldPrefixes& held = peer.state.prefixes;
+  const auto covers = [&](const std::string& prefix) { return name.starts_with(prefix); };
+  return !leads_to_device(peer) && (!held || std::any_of(held->begin(), held->end(), covers));
+}
+
+std::vector<std::string> keyspaces_to_mark(const Replica& replica) {
+  std::vector<std::string> names = replica.keyspaces();
+  std::erase_if(names, has_votes);
+  names.emplace_back(members_keyspace);
+  return names;
+}
+
+}  // namespace
+
+LinkMark::LinkMark(Replica& replica, const PeerRow& peer, const std::vector<std::string>& keyspaces)
+    : since_(replica.now().monotonic), frames_(peer.link->metrics().frames_in) {
+  for (const std::string& name : keyspaces) {
+    std::optional<PeerCopy> copy = peer.link->peer_copy(name);
+    // A keyspace that the peer has just brought is shared only once this side has listed it, too.
+    if (copy ? copy->equal : !may_soon_open(peer, name) && !peer.link->peer_lists({&name, 1}).front())
+      continue;
+    if (const auto keyspace = replica.find_keyspace(name)) goals_[name].ours = keyspace->version();
+  }
+}
+
+bool LinkMark::is_reached(Replica& replica, const PeerRow& peer) {
+  const bool had_time = replica.now().monotonic >= since_ + Census::opening_time &&
+                        peer.link->metrics().frames_in >= frames_ + frames_of_a_live_hub;
+  for (auto goal = goals_.begin(); goal != goals_.end();) {
+    const auto keyspace = replica.find_keyspace(goal->first);
+    goal =
+        !keyspace || is_met(*keyspace, peer, had_time, goal->second) ? goals_.erase(goal) : std::next(goal);
+  }
+  return goals_.empty();
+}
+
+bool LinkMark::is_met(const Keyspace& keyspace, const PeerRow& peer, bool had_time, Goal& goal) {
+  const std::optional<PeerCopy> copy = peer.link->peer_copy(keyspace.name());
+  if (!copy) return had_time && peer.link->established();
+  if (copy->equal) return true;
+  if (!copy->version) return false;
+  if (!goal.theirs) goal.theirs = copy->version;
+  const Version here = keyspace.version();
+  const bool has_sent = copy->version->includes(goal.ours);
+  const bool has_received = here.includes(*goal.theirs);
+  // Without later writes, both sides must become equal. Equal versions can hide damaged data.
+  Version both = goal.ours;
+  both.merge(*goal.theirs);
+  return has_sent && has_received && !both.includes(here);
+}
+
+bool FirstSync::has_come(Replica& replica, const Node& node) {
+  const Board::Rows links = Entrance::of(node).board->links();
+  const std::lock_guard lock(mutex_);
+  std::erase_if(hubs_, [&](const auto& each) { return !links.contains(each.first); });
+  for (const auto& [number, peer] : links) {
+    if (leads_to_device(*peer) || peer->state.state != PeerState::State::connected) continue;
+    if (peer->gauges->last_synced_ms >= 0) return true;
+    if (peer->link->lists_revision() == 0) continue;
+    LinkMark& mark = hubs_.try_emplace(number, replica, *peer, keyspaces_to_mark(replica)).first->second;
+    if (mark.is_reached(replica, *peer)) return true;
+  }
+  return false;
+}
+
+Marks::Mark& Marks::find(const std::string& id) {
+  const auto found =
+      std::find_if(marks_.begin(), marks_.end(), [&](const auto& each) { return each.first == id; });
+  if (found != marks_.end()) {
+    std::rotate(found, std::next(found), marks_.end());
+  } else {
+    if (marks_.size() == count_max) marks_.pop_front();
+    marks_.emplace_back(id, Mark());
+  }
+  return marks_.back().second;
+}
+
+bool Marks::is_reached(const std::string& id, Replica& replica, const Node& node, const Shows& shows) {
+  Board::Rows links = Entrance::of(node).board->links();
+  std::erase_if(links,
+                [](const auto& each) { return each.second->state.state != PeerState::State::connected; });
+  const std::lock_guard lock(mutex_);
+  Mark& mark = find(id);
+  // Devices come and go all the time, so only those count that were there at first.
+  if (!mark.stores) {
+    mark.stores.emplace();
+    for (const auto& [_, peer] : links) mark.stores->insert(peer->state.store);
+  }
+  std::erase_if(links, [&](const auto& each) {
+    return leads_to_device(*each.second) && !mark.stores->contains(each.second->state.store);
+  });
+  std::erase_if(mark.links, [&](const auto& each) { return !links.contains(each.first); });
+  // A peer's first list opens its keyspaces here, so their names are read only after it.
+  bool is_reached =
+      std::erase_if(links, [](const auto& each) { return each.second->link->lists_revision() == 0; }) == 0;
+  std::vector<std::string> names = keyspaces_to_mark(replica);
+  std::erase_if(names, std::not_fn(shows));
+
+  std::size_t marked = 0;
+  for (const auto& [number, peer] : links) {
+    if (leads_to_device(*peer) && peer->link->in_sync()) {
+      mark.links.try_emplace(number, replica, *peer, std::vector<std::string>());
+    } else if (marked < marked_at_once_max && mark.links.try_emplace(number, replica, *peer, names).second) {
+      marked += names.size();
+    }
+    const auto link = mark.links.find(number);
+    if (link == mark.links.end() || !link->second.is_reached(replica, *peer)) is_reached = false;
+  }
+  return is_reached;
+}
+
+}  // namespace syncline::service
