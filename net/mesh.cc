@@ -180,8 +180,8 @@ void Mesh::pause() {
 
 void Mesh::resume() {
   if (state_ != State::paused) return;
-  state_ = State::running;
   links_.admission()->set_open(true);
+  state_ = State::running;
   topology_.book().retry_all(now());
   changed_ = true;
 }

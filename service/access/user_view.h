@@ -31,6 +31,11 @@ inline void narrow_to_user(Survey& survey, const std::string& user) {
 
 // Keeps the detail only if the refusal is about the user's own request.
 inline Refusal for_user(const Refusal& refusal) {
+  // The list of the members that are missing has their labels, which are often addresses.
+  if (refusal.status == status_of(Errc::timeout) &&
+      std::string_view(refusal.what()).find(" members ") != std::string_view::npos)
+    return {refusal.status, refusal.error,
+            "too few members answered in time; a write is kept and still spreads"};
   bool is_about_hub = refusal.status == 500;
   for (const Errc code : {Errc::storage, Errc::damaged, Errc::disk_full, Errc::network, Errc::closed})
     is_about_hub = is_about_hub || std::string_view(refusal.error) == name(code);

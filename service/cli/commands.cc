@@ -118,7 +118,7 @@ std::span<const Option> all_options() {
       {"sql-for-users", "", "Let users with a JWT send SQL, and not only named queries"},
       {"log-level", "LEVEL", "Log from debug, info, warning or error on (default info)"},
       {"log-format", "FORMAT", "Log as text, as plain text without times, or as json (default text)"},
-      {"wait-equal", "DURATION", "Wait so long for all peers to be equal, like 10s"},
+      {"wait-equal", "DURATION", "Wait so long for all peers to catch up, like 10s"},
       {"ready", "", "Only ask whether the daemon can serve, as a health check"},
       {"prefix", "TEXT", "Only the keyspaces that begin so"},
       {"writes", "", "Show who wrote each part, and which concurrent write won"},

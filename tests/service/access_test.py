@@ -11,7 +11,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from harness import BUILD, Case, Daemon, eventually, syncline
+from harness import BUILD, Case, Daemon, eventually, on_both_transports, syncline
 
 UPGRADE = {
     "Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
@@ -120,13 +120,15 @@ class WithoutTokens(Case):
         self.assertRegex(a.cli("status", status=1), "a WebSocket +behind")
 
 
-class WithTokens(Case):
+class TokensCase(Case):
     def setUp(self):
         super().setUp()
         self.daemon, self.tokens = self.secured_daemon(POLICY, ["nobody", "reader", "writer", "admin", "second"])
         for keyspace in ("shop", "menu", "payroll"):
             self.daemon.cli("put", keyspace, "k", "1")
 
+
+class WithTokens(TokensCase):
     def test_each_request_needs_its_right(self):
         self.daemon.cli("voters", "agreed/locks", "--found")
         callers = [None, "syncline_" + "0" * 64] + [
@@ -223,9 +225,24 @@ class WithTokens(Case):
         words = ["import", "shop", "--url", self.daemon.url, "--authority", "authority.pem"]
         self.assertEqual(syncline(*words, stdin=keys, SYNCLINE_TOKEN=self.tokens["writer"]).returncode, 0)
 
+    def test_a_web_peer_is_a_device(self):
+        stranger = WebPeer(self.daemon, "syncline_" + "0" * 64, "writer", "shop")
+        stranger.until(lambda: stranger.is_closed)
+        self.assertEqual(stranger.received, 0)
+        peer = WebPeer(self.daemon, self.tokens["writer"], "writer", "menu", "shop")
+        self.daemon.cli("put", "shop", "question", "42")
+        peer.until(lambda: self.daemon.value("answer", token=self.tokens["reader"]) == 42)
+        self.daemon.cli("get", "menu", "visitors", status=1)
+        Path("policy.txt").write_text(POLICY + "writer * none\n")
+        self.daemon.cli("reload")
+        peer.until(lambda: peer.is_closed)
+
+
+@on_both_transports
+class Devices(TokensCase):
     def test_a_daemon_can_be_a_device(self):
         device = Daemon(
-            self, "b", "--attach", self.daemon.address, "--authority", "authority.pem", "--token-file", "writer.token"
+            self, "b", "--attach", self.door(self.daemon), "--authority", "authority.pem", "--token-file", "writer.token"
         )
         eventually(lambda: device.value("k", keyspace="menu") == 1)
         self.assertRefused(device.ask("POST", "/v1/update", [{"erase": "k"}], keyspace="menu"), 403, "denied")
@@ -238,7 +255,7 @@ class WithTokens(Case):
             offline.cli("put", keyspace, "offline", "1")
         offline.stop()
         device = Daemon(
-            self, "b", "--attach", self.daemon.address, "--authority", "authority.pem", "--token-file", "writer.token"
+            self, "b", "--attach", self.door(self.daemon), "--authority", "authority.pem", "--token-file", "writer.token"
         )
 
         def states():
@@ -249,18 +266,6 @@ class WithTokens(Case):
         eventually(lambda: {"menu": "refused", "payroll": "refused", "shop": "equal"} in states())
         self.assertIn("refuses changes of this device", device.cli("doctor", status=1))
         device.cli("status", status=1)
-
-    def test_a_web_peer_is_a_device(self):
-        stranger = WebPeer(self.daemon, "syncline_" + "0" * 64, "writer", "shop")
-        stranger.until(lambda: stranger.is_closed)
-        self.assertEqual(stranger.received, 0)
-        peer = WebPeer(self.daemon, self.tokens["writer"], "writer", "menu", "shop")
-        self.daemon.cli("put", "shop", "question", "42")
-        peer.until(lambda: self.daemon.value("answer", token=self.tokens["reader"]) == 42)
-        self.daemon.cli("get", "menu", "visitors", status=1)
-        Path("policy.txt").write_text(POLICY + "writer * none\n")
-        self.daemon.cli("reload")
-        peer.until(lambda: peer.is_closed)
 
 
 unittest.main()

@@ -10,6 +10,7 @@ import shutil
 import socket
 import ssl
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -28,6 +29,14 @@ Answer = collections.namedtuple("Answer", "status body headers")
 
 def needs(program):
     return unittest.skipUnless(shutil.which(program), f"{program} isn't installed")
+
+
+def on_both_transports(case: type) -> type:
+    """Runs the tests of a class once more, with its devices on WebSockets. See Case.door()."""
+    name = case.__name__ + "OnWebSockets"
+    twin = type(name, (case,), {"by_websocket": True, "__module__": case.__module__})
+    setattr(sys.modules[case.__module__], name, twin)
+    return case
 
 
 def eventually(condition):
@@ -65,20 +74,26 @@ def apply(keys, event):
 
 
 class Daemon:
+    listen = http = "127.0.0.1:0"
+
     def __init__(self, case, folder, *options):
         self.case, self.folder, self.options = case, folder, options
         self.start()
         case.addCleanup(self.stop)
 
     def start(self):
-        listen = [] if "--attach" in self.options else ["--listen", "127.0.0.1:0"]
+        listen = [] if "--attach" in self.options else ["--listen", self.listen]
         self.process = self.case.spawn(
-            "syncline", "serve", "--data", self.folder, "--http", "127.0.0.1:0", *listen, *self.options
+            "syncline", "serve", "--data", self.folder, "--http", self.http, *listen, *self.options
         )
         line = read_line(self.process)
         self.url = re.search(r"https?://\S+", line)[0].replace("https://127.0.0.1", "https://localhost")
         self.port = int(self.url.rsplit(":")[-1])
         self.address = line.split()[-1]
+
+    def keep_ports(self) -> None:
+        """Makes later starts use the present ports, because a device with a URL finds no other."""
+        self.listen, self.http = self.address, f"127.0.0.1:{self.port}"
 
     def stop(self):
         if self.process.returncode is None:
@@ -146,6 +161,7 @@ class Daemon:
 
 class Case(unittest.TestCase):
     maxDiff = None
+    by_websocket = False
 
     def setUp(self):
         os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
@@ -154,6 +170,10 @@ class Case(unittest.TestCase):
         process = self.enterContext(subprocess.Popen(words, stdout=subprocess.PIPE, bufsize=0, **more))
         self.addCleanup(process.kill)
         return process
+
+    def door(self, hub: Daemon) -> str:
+        """Returns what a device of this test attaches to."""
+        return hub.url.replace("http", "ws", 1) if self.by_websocket else hub.address
 
     def pair(self):
         """Returns two daemons that are connected."""

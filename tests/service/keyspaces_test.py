@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
-from harness import BUILD, Case, Daemon, eventually, syncline
+from harness import BUILD, Case, Daemon, eventually, on_both_transports, syncline
 from large_cluster import DEVICES, KEYSPACES, LargeCluster
 
 POLICY = """
@@ -170,6 +170,7 @@ class Dropping(Case):
         self.assertEqual(names(a), ["agreed/jobs"])
 
 
+@on_both_transports
 class WithDevices(Case):
     def setUp(self):
         super().setUp()
@@ -177,7 +178,7 @@ class WithDevices(Case):
 
     def device(self, name):
         proof = ["--authority", "authority.pem", "--token-file", f"{name}.token"]
-        return Daemon(self, name, "--attach", self.hub.address, *proof)
+        return Daemon(self, name, "--attach", self.door(self.hub), *proof)
 
     def ask(self, caller, *request, **more):
         return self.hub.ask(*request, token=self.tokens[caller], **more)

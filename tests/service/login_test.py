@@ -403,6 +403,47 @@ class Devices(LoginCase):
         other.stop()
         self.sync(hub, device, 2)
 
+    def test_a_hub_with_only_a_login_adopts_its_users(self):
+        hub = self.hub()
+        hub.keep_ports()
+        Path("ada.jwt").write_text(self.token())
+        device = self.device(f"ws://127.0.0.1:{hub.port}")
+        self.sync(hub, device, 1)
+        hub.stop()
+        shutil.rmtree("hub")
+        hub.start()
+        eventually(lambda: syncline("--data", "hub", "adopt", "user:*", "notes/ada").returncode == 0)
+        eventually(lambda: syncline("--data", "hub", "get", "notes/ada", "down").stdout == "1\n")
+
+    def test_reports_show_a_user_no_other_user_and_no_address_and_no_disk(self):
+        self.make_certificate()
+        hub = Daemon(self, "hub", *JWT, *CERTIFICATE)
+        other = Daemon(self, "other", *JWT, *CERTIFICATE, "--join", hub.address)
+        for each in (hub, other):
+            hub.cli("members", "add", json.loads(each.cli("members", "--json"))["self"], each.address)
+        eventually(lambda: other.address in syncline("--data", "hub", "status", "--json").stdout)
+        other.stop()
+        url, token = f"wss://localhost:{hub.port}", self.token()
+        for user, door in (("ada", url), ("bob", url), ("eve", hub.address)):
+            Path(f"{user}.jwt").write_text(self.token(user))
+            proof = "--token-file", f"{user}.jwt", "--authority", "authority.pem"
+            Daemon(self, user, "--attach", door, *proof).cli("add", "shop", "n", "1")
+        eventually(lambda: hub.value("n", token=token) == 3)
+        self.assertRegex(hub.cli("status", status=1), "(?s)user:bob.*user:eve|user:eve.*user:bob")
+        for method, path, query, status in [
+            *(("GET", path, {}, 200) for path in "/v1/status /v1/peers /v1/members /v1/notices /metrics".split()),
+            ("GET", "/v1/status", {"brief": ""}, 200),
+            ("GET", "/v1/peers", {"keyspace": "shop"}, 200),
+            ("GET", "/v1/data", {"key": "n", "writes": ""}, 200),
+            ("PUT", "/v1/data", {"key": "k", "body": {"value": 1}, "confirm": "all", "timeout": "10ms"}, 504),
+        ]:
+            answer = hub.ask(method, path, token=token, **query)
+            self.assertEqual(answer.status, status, answer)
+            self.assertNotRegex(str(answer.body), r"user:(bob|eve)|127\.0|localhost|(free|store)_bytes|pages")
+        peers = hub.ask("GET", "/v1/peers", token=token).body["peers"]
+        self.assertEqual([each["peer"] for each in peers], ["hub 1", "user:ada"])
+        self.assertEqual(hub.ask("GET", "/v1/peers", token=token, contains="bob").body["total"], 0)
+
     def start_nginx(self, hub):
         """Runs the configuration from the manual, with other files and ports. Returns its port."""
         server = re.search(r"```nginx\n(.*?)```", (ROOT / "docs/login.md").read_text(), re.DOTALL)[1]
