@@ -66,7 +66,7 @@ Entrance Mesh::entrance(std::shared_ptr<Board> board) {
   const auto post = [mailbox = mailbox_, guests = &guests_](std::function<void(Guests&)> work) {
     mailbox->post([guests, work = std::move(work)] { work(*guests); });
   };
-  return {links_.admission(), std::move(board), roster(), links_.guest_session(), post};
+  return {links_.admission(), std::move(board), roster(), links_.guest_session(), post, topology_.is_device()};
 }
 
 void Mesh::start() {

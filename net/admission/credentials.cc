@@ -25,7 +25,7 @@ Credentials::Files Credentials::files() const {
   return files_;
 }
 
-tl::expected<Proof, Denial> Credentials::identify(std::string_view token, Moment now) const {
+tl::expected<Proof, Denial> Credentials::prove(std::string_view token, Moment now) const {
   const Files current = files();
   auto proof = current->check_token(token, now);
   if (!proof) {
@@ -35,8 +35,13 @@ tl::expected<Proof, Denial> Credentials::identify(std::string_view token, Moment
                is_login ? proof.error().detail
                         : "the token is unknown or has expired: ask the operator for a new one"});
   }
-  if (proof->rules.is_nothing()) return tl::unexpected(denial_of_everything(*proof));
   return std::move(*proof);
+}
+
+tl::expected<Proof, Denial> Credentials::identify(std::string_view token, Moment now) const {
+  auto proof = prove(token, now);
+  if (proof && proof->rules.is_nothing()) return tl::unexpected(denial_of_everything(*proof));
+  return proof;
 }
 
 std::optional<Denial> Credentials::renew(Proof& proof, std::string_view token, Moment now) const {

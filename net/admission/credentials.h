@@ -36,7 +36,9 @@ class Credentials {
   // Returns null if no peer can prove a name.
   Files files() const;
 
-  // Returns what a token proves. Needs files().
+  // Returns what a token proves, even if its name may do nothing. Needs files().
+  tl::expected<Proof, Denial> prove(std::string_view token, Moment now) const;
+  // Like prove(), but refuses a name that may do nothing.
   tl::expected<Proof, Denial> identify(std::string_view token, Moment now) const;
   // Extends a proof by a newer token, which must give the same name and access. Needs files().
   std::optional<Denial> renew(Proof& proof, std::string_view token, Moment now) const;

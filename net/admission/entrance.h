@@ -24,6 +24,7 @@ struct Entrance {
   SessionOptions session;  // For the link of a guest.
   // Runs a function on the node's thread, unless the node stops first.
   std::function<void(std::function<void(Guests&)>)> post;
+  bool is_device = false;  // The node itself is one.
 };
 
 }  // namespace syncline

@@ -46,13 +46,15 @@ void GuestLink::open() {
   visit_.emplace(*entrance_.admission, peer_, *link_);
 }
 
-void GuestLink::log_in(std::string_view token) {
+void GuestLink::log_in(std::string_view token, bool greets) {
   if (has_ended_) return;
   if (is_open()) {
     if (auto denial = visit_->renew(token)) deny(std::move(*denial));
     return;
   }
-  auto proof = entrance_.admission->credentials()->identify(token, Credentials::Moment(replica_.now().wall));
+  const Credentials& credentials = *entrance_.admission->credentials();
+  const Credentials::Moment wall(replica_.now().wall);
+  auto proof = greets ? credentials.prove(token, wall) : credentials.identify(token, wall);
   if (!proof) return deny(std::move(proof.error()));
   open();
   visit_->prove(std::move(*proof));
@@ -79,7 +81,10 @@ std::optional<std::string> GuestLink::send() {
   visit_->start_adoptions();
   if (now() >= link_->deadline()) link_->run();
   if (auto frame = link_->send()) return frame;
-  if (const auto error = link_->error()) end(*error);
+  if (const auto error = link_->error()) {
+    const bool is_shut_out = peer_.proof && peer_.proof->rules.is_nothing();
+    is_shut_out ? deny({Denial::Kind::no_access, error->detail}) : end(*error);
+  }
   tell_of_nodes();
   return std::nullopt;
 }

@@ -28,8 +28,9 @@ class GuestLink {
 
   // Opens the session for a peer that needs no token, and so may do everything.
   void open();
-  // Opens the session with the peer's first token, or renews the login with a later one.
-  void log_in(std::string_view token);
+  // Opens the session with the peer's first token, or renews the login with a later one. With `greets`, a
+  // name that may do nothing is refused only after its greeting, which says whether work waits there.
+  void log_in(std::string_view token, bool greets);
   bool is_open() const { return link_ != nullptr; }
   const LinkPeer& peer() const { return peer_; }
 

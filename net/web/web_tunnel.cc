@@ -197,7 +197,8 @@ void WebTunnel::send(const std::vector<std::string>& frames) {
 void WebTunnel::log_in(std::string token) {
   token_ = std::move(token);
   if (state_ != State::logging_in && state_ != State::open) return;
-  send_message(WebOpcode::text, token_.empty() ? "{}" : fmt::format(R"({{"token":"{}"}})", token_));
+  send_message(WebOpcode::text,
+               token_.empty() ? "{}" : fmt::format(R"({{"token":"{}","greets":true}})", token_));
 }
 
 bool WebTunnel::close() {

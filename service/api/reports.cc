@@ -222,7 +222,7 @@ GroupReport groups_for(const Call& call, const Survey& survey) {
 }
 
 // Returns whether all peers have exchanged with this daemon what existed at the request's mark.
-bool has_reached_mark(const Call& call, const Survey& survey, const GroupReport& groups) {
+bool has_reached_mark(const Call& call, const Survey& survey) {
   Daemon& daemon = call.daemon;
   const std::string mark = call.required("mark");
   if (mark.empty() || mark.size() > Marks::id_bytes_max) throw invalid("a mark has 1 to 64 bytes");
@@ -231,6 +231,12 @@ bool has_reached_mark(const Call& call, const Survey& survey, const GroupReport&
   const auto shows = [&](std::string_view name) {
     return name.starts_with(prefix) && call.caller.may(Access::read, name);
   };
+  const auto needs_hub = [&](std::string_view name) {
+    const auto keyspace = daemon.replica.find_keyspace(name);
+    return shows(name) && (!keyspace || keyspace->delivery().obstacle != Obstacle::no_access);
+  };
+  const GroupReport groups(daemon.replica, *daemon.node, !daemon.options.node.attach.empty(),
+                           !survey.peers.empty(), needs_hub);
   const auto is_away = [](const Survey::Peer& peer) { return peer.overall.state == Standing::State::away; };
   Marks& marks = call.caller.is_user() ? daemon.marks_of_users : daemon.marks;
   return marks.is_reached(id, daemon.replica, *daemon.node, shows) && !daemon.is_joining &&
@@ -335,7 +341,7 @@ Response get_status(Call& call) {
   if (symptoms.free_bytes) store["free_bytes"] = *symptoms.free_bytes;
   if (call.caller.is_user()) store = Json{{"id", daemon.replica.member_id()}};
   const auto respond = [&](Json status) {
-    if (call.has("mark")) status["mark_reached"] = has_reached_mark(call, survey, groups);
+    if (call.has("mark")) status["mark_reached"] = has_reached_mark(call, survey);
     return json_response(is_brief ? briefly(call, survey, std::move(status)) : std::move(status));
   };
   return respond({{"cluster", daemon.options.node.cluster},

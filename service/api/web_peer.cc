@@ -111,7 +111,7 @@ class WebPeer final : public Stream {
     bytes.remove_prefix(part.size());
     if (!token_.starts_with(token_prefix.substr(0, token_.size())))
       return refuse_token(R"(the first message must be the text {"token":"..."})");
-    if (token_.size() == token_bytes) log_in(token_);
+    if (token_.size() == token_bytes) log_in(token_, false);
   }
 
   void take_login(const std::string& message) {
@@ -121,12 +121,12 @@ class WebPeer final : public Stream {
     const document::JsonNode* const token = login ? login->root().member("token") : nullptr;
     if (token == nullptr || token->kind() != document::JsonKind::string)
       return refuse_token("this daemon needs a token");
-    log_in(token->string());
+    log_in(token->string(), login->root().member("greets") != nullptr);
   }
 
-  void log_in(std::string_view token) {
+  void log_in(std::string_view token, bool greets) {
     if (!link_->is_open()) begin_step();
-    link_->log_in(token);
+    link_->log_in(token, greets);
   }
 
   std::string answer() const {

@@ -87,9 +87,11 @@ Json status_at(Client& client, const CommandLine& line, std::string& mark) {
   return client.ask({Client::Method::get, "/v1/status", with_options({}, line, {"prefix"})});
 }
 
-// Says why a wait has succeeded although the replicas aren't equal.
+// Says what a successful wait leaves open, such as refused work.
 std::string mark_text(const Json& status) {
-  std::string text = "All that existed when this command began has arrived, unless a hub refuses it.\n";
+  std::string text;
+  if (!status.at("equal"))
+    text = "All that existed when this command began has arrived, unless a hub refuses it.\n";
   for (const Json& finding : status.at("findings"))
     if (finding.at("level") == "error") text += "error: " + printable(finding.value("what", "")) + ".\n";
   return text;
@@ -114,7 +116,7 @@ int run_status(const CommandLine& line) {
     is_reached = is_reached || status.value("mark_reached", false);
     if (is_reached) until = std::min(until, now + last_tick);
     if (is_equal || now >= until) {
-      const std::string remark = is_reached && !is_equal ? mark_text(status) : "";
+      const std::string remark = line.has("wait-equal") && (is_reached || is_equal) ? mark_text(status) : "";
       show(line, status, line.has("json") ? "" : status_text(line, status) + remark);
       return is_equal || is_reached ? done : answer_is_no;
     }

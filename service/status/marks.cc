@@ -32,8 +32,11 @@ std::vector<std::string> keyspaces_to_mark(const Replica& replica) {
 
 }  // namespace
 
-LinkMark::LinkMark(Replica& replica, const PeerRow& peer, const std::vector<std::string>& keyspaces)
-    : since_(replica.now().monotonic), frames_(peer.link->metrics().frames_in) {
+LinkMark::LinkMark(Replica& replica, const PeerRow& peer, const std::vector<std::string>& keyspaces,
+                   bool is_device)
+    : is_own_hub_(is_device && !leads_to_device(peer)),
+      since_(replica.now().monotonic),
+      frames_(peer.link->metrics().frames_in) {
   for (const std::string& name : keyspaces) {
     std::optional<PeerCopy> copy = peer.link->peer_copy(name);
     // A keyspace that the peer has just brought is shared only once this side has listed it, too.
@@ -54,15 +57,19 @@ bool LinkMark::is_reached(Replica& replica, const PeerRow& peer) {
   return goals_.empty();
 }
 
-bool LinkMark::is_met(const Keyspace& keyspace, const PeerRow& peer, bool had_time, Goal& goal) {
+bool LinkMark::is_met(const Keyspace& keyspace, const PeerRow& peer, bool had_time, Goal& goal) const {
   const std::optional<PeerCopy> copy = peer.link->peer_copy(keyspace.name());
-  if (!copy) return had_time && peer.link->established();
+  const Delivery delivery = is_own_hub_ ? keyspace.delivery() : Delivery();
+  const bool is_refused_there = delivery.state == Delivery::State::refused;
+  if (!copy) return is_refused_there || (had_time && delivery.waiting == 0 && peer.link->established());
   if (copy->equal) return true;
   if (!copy->version) return false;
   if (!goal.theirs) goal.theirs = copy->version;
   const Version here = keyspace.version();
   const bool has_sent = copy->version->includes(goal.ours);
   const bool has_received = here.includes(*goal.theirs);
+  if (is_refused_there) return has_received;
+  if (peer.link->refuses(keyspace.name())) return has_sent;
   // Without later writes, both sides must become equal. Equal versions can hide damaged data.
   Version both = goal.ours;
   both.merge(*goal.theirs);
@@ -77,7 +84,9 @@ bool FirstSync::has_come(Replica& replica, const Node& node) {
     if (leads_to_device(*peer) || peer->state.state != PeerState::State::connected) continue;
     if (peer->gauges->last_synced_ms >= 0) return true;
     if (peer->link->lists_revision() == 0) continue;
-    LinkMark& mark = hubs_.try_emplace(number, replica, *peer, keyspaces_to_mark(replica)).first->second;
+    LinkMark& mark =
+        hubs_.try_emplace(number, replica, *peer, keyspaces_to_mark(replica), Entrance::of(node).is_device)
+            .first->second;
     if (mark.is_reached(replica, *peer)) return true;
   }
   return false;
@@ -116,11 +125,13 @@ bool Marks::is_reached(const std::string& id, Replica& replica, const Node& node
   std::vector<std::string> names = keyspaces_to_mark(replica);
   std::erase_if(names, std::not_fn(shows));
 
+  const bool is_device = Entrance::of(node).is_device;
   std::size_t marked = 0;
   for (const auto& [number, peer] : links) {
     if (leads_to_device(*peer) && peer->link->in_sync()) {
-      mark.links.try_emplace(number, replica, *peer, std::vector<std::string>());
-    } else if (marked < marked_at_once_max && mark.links.try_emplace(number, replica, *peer, names).second) {
+      mark.links.try_emplace(number, replica, *peer, std::vector<std::string>(), is_device);
+    } else if (marked < marked_at_once_max &&
+               mark.links.try_emplace(number, replica, *peer, names, is_device).second) {
       marked += names.size();
     }
     const auto link = mark.links.find(number);

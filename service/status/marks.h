@@ -1,7 +1,8 @@
 // Finds out whether this replica and its peers have exchanged all that existed at some moment.
 //
 // Replicas in use are hardly ever equal. So a mark notes the versions of both sides, once for each link, and
-// is reached when each side has the other's. Later writes don't move it.
+// is reached when each side has the other's. Later writes don't move it, and work that a hub refuses doesn't
+// count.
 #pragma once
 
 #include <deque>
@@ -21,7 +22,8 @@ namespace syncline::service {
 // The mark of one link.
 class LinkMark {
  public:
-  LinkMark(Replica& replica, const PeerRow& peer, const std::vector<std::string>& keyspaces);
+  // `is_device` is about this replica.
+  LinkMark(Replica& replica, const PeerRow& peer, const std::vector<std::string>& keyspaces, bool is_device);
 
   // Once this returns true, it always does.
   bool is_reached(Replica& replica, const PeerRow& peer);
@@ -32,8 +34,9 @@ class LinkMark {
     std::optional<Version> theirs;  // Nothing until the peer has said what it has.
   };
 
-  static bool is_met(const Keyspace& keyspace, const PeerRow& peer, bool had_time, Goal& goal);
+  bool is_met(const Keyspace& keyspace, const PeerRow& peer, bool had_time, Goal& goal) const;
 
+  bool is_own_hub_;  // This replica is a device, and the peer is one of its hubs.
   std::chrono::milliseconds since_;
   std::uint64_t frames_;               // How many the peer had sent at `since_`.
   std::map<std::string, Goal> goals_;  // The keyspaces in which a side may still lack something.

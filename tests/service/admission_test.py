@@ -48,6 +48,16 @@ class Devices(SecuredCase):
         self.set_policy("ada * none", self.office)
         eventually(lambda: answer_of(self.office, "status")["peers"] == [])
 
+    def test_both_sides_report_the_work_of_a_device_without_access(self) -> None:
+        self.set_policy("ada shop write", self.office)
+        self.ada.cli("put", "payroll", "k", "1")
+        self.assertRegex(self.ada.cli("status", "--wait-equal", "50s"), "error: .*payroll")
+        self.set_policy("ada * none", self.office)
+        eventually(lambda: answer_of(self.office, "status")["peers"] == [])
+        self.ada.cli("put", "shop", "late", "1")
+        for folder, word in (("office", "ada"), ("ada", "shop")):
+            eventually(lambda: re.search(f"error: .*{word}", syncline("--data", folder, "doctor").stdout))
+
     def test_an_adoption_covers_a_device_that_connects_later(self) -> None:
         self.office.cli("put", "shop", "lost", "1")
         await_keys(self.ada, "lost")
