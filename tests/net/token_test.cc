@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/admission/guest_link.h"
 #include "net/tls/tokens.h"
 #include "tests/net/certificates.h"
 #include "tests/net/fixture.h"
@@ -55,6 +56,46 @@ TEST_F(Tokens, ProveTheNameOfADevice_R_SEC_3) {
   EXPECT_EQ(seen.role, PeerState::Role::device);
   EXPECT_TRUE(seen.encrypted);
   EXPECT_EQ(x.peers(State::connected).front().name, "hub-1");
+}
+
+// A device on a WebSocket, which has logged in and greeted.
+struct GreetedGuest {
+  GreetedGuest(Peer& hub, const NewToken& token) : link(hub.replica, *hub.node, [] {}) {
+    link.log_in(parse_token(token.device_file)->text, false);
+    Peer device;
+    const auto end = device.replica.connect({.cluster = quick().cluster, .attached = true}, [] {});
+    pause = link.receive(*end->send());
+  }
+
+  GuestLink link;
+  std::chrono::milliseconds pause{0};
+};
+
+TEST_F(Tokens, DevicesOfBothTransportsShareTheRoomOfAHub_R_RES_1) {
+  NodeOptions options = hub(ada.hub_line + bob.hub_line);
+  options.devices_max = 1;
+  Peer a(options);
+  std::optional<GreetedGuest> guest(std::in_place, a, bob);
+  ASSERT_TRUE(eventually([&] { return a.connected() == 1 && a.node->nodes().size() == 2; }));
+  EXPECT_TRUE(a.peers(State::connected).front().by_websocket);
+  Peer x(device(ada, a.address()));
+  ASSERT_TRUE(eventually([&] { return a.log.count(LogLevel::warning, "too many peers") > 0; }));
+  guest.reset();
+  ASSERT_TRUE(a.shop.wait_for(x.put("order", "tea"), patience));
+  guest.emplace(a, bob);
+  ASSERT_TRUE(guest->link.denial());
+  EXPECT_EQ(guest->link.denial()->kind, Denial::Kind::no_room);
+}
+
+TEST_F(Tokens, AGuestHasAQuotaAndEndsWhenItsHubPauses_R_SEC_3) {
+  NodeOptions options = hub(bob.hub_line);
+  options.device_bytes_per_second = 1'024;
+  Peer a(options);
+  GreetedGuest guest(a, bob);
+  EXPECT_EQ(guest.pause, Quota::pause_max);
+  EXPECT_TRUE(guest.link.goes_on());
+  a.node->pause();
+  EXPECT_TRUE(eventually([&] { return !guest.link.goes_on() && a.connected() == 0; }));
 }
 
 TEST_F(Tokens, NameThePresenceOfADevice) {

@@ -11,7 +11,8 @@ from secured_cluster import SecuredCase, answer_of, await_keys, store_of, stored
 
 
 def metric(hub: Daemon, name: str) -> int:
-    text = hub.ask("GET", "/metrics", token=re.findall(r"syncline_\w{64}", Path("bob.token").read_text())[0]).body
+    [token] = re.findall(r"syncline_\w{64}", Path("bob.token").read_text())
+    text = hub.ask("GET", "/metrics", token=token).body
     return int(re.findall(rf"\nsyncline_{re.escape(name)} (\d+)", text)[0])
 
 
@@ -111,7 +112,8 @@ class LimitedHubs(SecuredCase):
         self.office.cli("get", "unknown", "k", "--fresh", "50s", status=1)
 
         voters = answer_of(self.office, "voters", "agreed/pay", "--found")["voters"]
-        own = eventually(lambda: (got := answer_of(till, "voters", "agreed/pay")).get("voters") and got["self"])
+        eventually(lambda: answer_of(till, "voters", "agreed/pay").get("voters"))
+        own = answer_of(till, "voters", "agreed/pay")["self"]
         self.assertIn("error", answer_of(till, "voters", "agreed/pay", own, "--timeout", "1s"))
         self.assertEqual(answer_of(self.office, "voters", "agreed/pay")["voters"], voters)
 

@@ -1,4 +1,4 @@
-"""Follows each procedure of docs/operations.md while two devices write: one on the port, one on a WebSocket."""
+"""Follows each procedure of docs/operations.md while devices write, on the port and on a WebSocket."""
 
 import itertools
 import json
@@ -9,6 +9,8 @@ from pathlib import Path
 
 from harness import Daemon, eventually, syncline
 from secured_cluster import SecuredCase, answer_of, await_keys, store_of, stored
+
+PAY = "agreed/pay"
 
 
 class Writer(threading.Thread):
@@ -101,8 +103,9 @@ class Procedures(SecuredCase):
         before = stored(a)
         a.cli("backup", "monday.db")
         a.cli("erase", "shop", "order/1")
-        self.assertLessEqual(before, set(json.loads(syncline("export", "shop", "--from-backup", "monday.db").stdout)))
-        a.cli("import", "shop", stdin=syncline("export", "shop", "order/", "--from-backup", "monday.db").stdout)
+        backup = "--from-backup", "monday.db"
+        self.assertLessEqual(before, set(json.loads(syncline("export", "shop", *backup).stdout)))
+        a.cli("import", "shop", stdin=syncline("export", "shop", "order/", *backup).stdout)
         a.cli("put", "shpo", "k", '"mistaken-value"')
         a.cli("put", "shop", "card", '"secret-number"')
         for each in self.everybody():
@@ -140,13 +143,13 @@ class Procedures(SecuredCase):
 
     def test_replace_a_hub_that_was_a_member_and_a_voter(self) -> None:
         def name_voters() -> None:
-            ids = [eventually(lambda: answer_of(hub, "voters", "agreed/pay").get("self")) for hub in self.hubs]
-            eventually(lambda: "error" not in answer_of(a, "voters", "agreed/pay", *ids))
+            ids = [eventually(lambda: answer_of(hub, "voters", PAY).get("self")) for hub in self.hubs]
+            eventually(lambda: "error" not in answer_of(a, "voters", PAY, *ids))
 
         a, b, lost = self.begin("a", "b", "c")
         for hub in self.hubs:
             a.cli("members", "add", store_of(hub))
-        a.cli("voters", "agreed/pay", "--found")
+        a.cli("voters", PAY, "--found")
         name_voters()
         lost_store = store_of(lost)
         lost.kill()
@@ -160,7 +163,7 @@ class Procedures(SecuredCase):
         self.wait_equal(b)
         for device in self.devices:
             device.cli("put", "shop", "sure", "1", "--confirm", "all", "--timeout", "50s")
-            device.cli("put", "agreed/pay", device.folder, "1", "--timeout", "50s")
+            device.cli("put", PAY, device.folder, "1", "--timeout", "50s")
         self.check_nothing_is_lost()
 
     def test_restore_the_only_hub_and_adopt(self) -> None:

@@ -49,7 +49,8 @@ class SecuredCase(Case):
 
     def device(self, name: str, *hubs: Daemon) -> Daemon:
         doors = ",".join(self.door(hub) for hub in hubs)
-        return Daemon(self, name, "--attach", doors, "--authority", "authority.pem", "--token-file", f"{name}.token")
+        proof = "--authority", "authority.pem", "--token-file", f"{name}.token"
+        return Daemon(self, name, "--attach", doors, *proof)
 
     def set_policy(self, policy: str, *hubs: Daemon) -> None:
         Path("policy.txt").write_text(policy)
