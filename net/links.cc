@@ -36,7 +36,7 @@ TcpLinks::TcpLinks(TcpLink::Owner& owner, Replica& replica, const NodeOptions& o
               .mailbox = std::move(mailbox),
               .closing = std::make_shared<std::size_t>(0),
               .tls = std::move(tls),
-              .admission = std::make_shared<Admission>(replica, options)},
+              .admission = std::make_shared<PeerAdmission>(replica, options)},
       topology_(topology),
       session_(session_of(options, topology)),
       random_(options.seed),

@@ -40,7 +40,7 @@ class TcpLinks {
   // Returns the open link with this number.
   TcpLink& at(std::uint64_t number) const { return *open_.at(number); }
   const LinkPeers& peers() const { return peers_; }
-  const std::shared_ptr<Admission>& admission() const { return shared_.admission; }
+  const std::shared_ptr<PeerAdmission>& admission() const { return shared_.admission; }
   // Returns the options for the session of a GuestLink.
   SessionOptions guest_session() const;
   // Returns the name that this node proves. Empty if it has none.

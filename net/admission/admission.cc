@@ -6,20 +6,20 @@
 
 namespace syncline {
 
-Admission::Admission(Replica& replica, const NodeOptions& options)
+PeerAdmission::PeerAdmission(Replica& replica, const NodeOptions& options)
     : replica_(replica),
       devices_max_(options.devices_max),
       bytes_per_second_(options.device_bytes_per_second),
       changes_per_second_(options.device_changes_per_second) {}
 
-void Admission::adopt(std::string names, std::string keyspace, Milliseconds duration) {
+void PeerAdmission::adopt(std::string names, std::string keyspace, Milliseconds duration) {
   const Milliseconds until = now() + duration;
   const std::lock_guard lock(mutex_);
   adoptions_.add(std::move(names), std::move(keyspace), until);
   ++adoption_calls_;
 }
 
-void Admission::forget_unused() {
+void PeerAdmission::forget_unused() {
   const Milliseconds time = now();
   const std::lock_guard lock(mutex_);
   std::erase_if(quotas_, [time](const auto& each) {
@@ -27,7 +27,7 @@ void Admission::forget_unused() {
   });
 }
 
-void Admission::Visit::prove(Proof proof) {
+void PeerAdmission::Visit::prove(Proof proof) {
   if (Credentials::Files files = admission_.credentials_->files(); files && files->asks_about(proof)) {
     asking_ = std::move(files);
     for (const std::string& keyspace : admission_.replica_.keyspaces()) asking_->answer(proof, keyspace);
@@ -42,12 +42,12 @@ void Admission::Visit::prove(Proof proof) {
   peer_.proof = std::move(proof);
 }
 
-std::optional<Denial> Admission::Visit::renew(std::string_view token) {
+std::optional<Denial> PeerAdmission::Visit::renew(std::string_view token) {
   charge(login_cost_bytes);
   return admission_.credentials_->renew(*peer_.proof, token, admission_.wall());
 }
 
-bool Admission::Visit::answer_questions() {
+bool PeerAdmission::Visit::answer_questions() {
   if (!asking_) return false;
   const std::vector<std::string> keyspaces = link_.take_questions();
   for (const std::string& keyspace : keyspaces) {
@@ -58,7 +58,7 @@ bool Admission::Visit::answer_questions() {
   return !keyspaces.empty();
 }
 
-std::optional<Denial> Admission::Visit::admit() {
+std::optional<Denial> PeerAdmission::Visit::admit() {
   if (auto denial = check_open()) return denial;
   if (peer_.is_device()) {
     const std::lock_guard lock(admission_.mutex_);
@@ -72,28 +72,28 @@ std::optional<Denial> Admission::Visit::admit() {
   return std::nullopt;
 }
 
-void Admission::Visit::end() {
+void PeerAdmission::Visit::end() {
   if (!std::exchange(takes_room_, false)) return;
   const std::lock_guard lock(admission_.mutex_);
   --admission_.devices_;
 }
 
-std::optional<Denial> Admission::Visit::check() {
+std::optional<Denial> PeerAdmission::Visit::check() {
   if (!peer_.proof) return std::nullopt;
   return admission_.credentials_->check(*peer_.proof, checked_, admission_.wall());
 }
 
-std::optional<Denial> Admission::Visit::check_anew() {
+std::optional<Denial> PeerAdmission::Visit::check_anew() {
   checked_.reset();
   return check();
 }
 
-std::optional<Denial> Admission::Visit::check_open() const {
+std::optional<Denial> PeerAdmission::Visit::check_open() const {
   if (admission_.is_open_) return std::nullopt;
   return Denial{Denial::Kind::no_room, "the hub is paused or stops"};
 }
 
-Admission::Milliseconds Admission::Visit::charge(std::size_t bytes) {
+PeerAdmission::Milliseconds PeerAdmission::Visit::charge(std::size_t bytes) {
   if (!peer_.proof || !peer_.proof->rules.is_limited()) return {};
   const std::uint64_t changes = peer_.is_device() ? link_.take_arrivals().changes : 0;
   const Milliseconds now = admission_.now();
@@ -105,7 +105,7 @@ Admission::Milliseconds Admission::Visit::charge(std::size_t bytes) {
   return pause;
 }
 
-void Admission::Visit::start_adoptions() {
+void PeerAdmission::Visit::start_adoptions() {
   if (!peer_.admitted || adoption_calls_ == admission_.adoption_calls_) return;
   const Milliseconds now = admission_.now();
   std::unique_lock lock(admission_.mutex_);
@@ -115,7 +115,7 @@ void Admission::Visit::start_adoptions() {
   for (const std::string& keyspace : keyspaces) link_.adopt(keyspace);
 }
 
-void Admission::Visit::handle_adopted(const PeerAdopted& adopted) {
+void PeerAdmission::Visit::handle_adopted(const PeerAdopted& adopted) {
   const std::lock_guard lock(admission_.mutex_);
   admission_.adoptions_.handle_adopted(peer_, adopted.keyspace);
 }

@@ -1,6 +1,6 @@
 // Decides which peers a node lets in and what they may do there, whatever transport brings them.
 //
-// A node has one Admission, with what all links share: credentials, quotas, adoptions and the room for
+// A node has one PeerAdmission, with what all links share: credentials, quotas, adoptions and the room for
 // devices. Each link has a Visit, through which its transport asks. Transports decide nothing themselves.
 #pragma once
 
@@ -26,13 +26,13 @@ namespace syncline {
 inline constexpr std::size_t greeting_step_bytes = 16;
 
 // Any thread may call it.
-class Admission {
+class PeerAdmission {
  public:
   class Visit;
   using Milliseconds = std::chrono::milliseconds;
 
   // `replica` must outlive all calls.
-  Admission(Replica& replica, const NodeOptions& options);
+  PeerAdmission(Replica& replica, const NodeOptions& options);
 
   const std::shared_ptr<Credentials>& credentials() const { return credentials_; }
   // Returns the number for a new link; see LinkPeer::link.
@@ -66,10 +66,10 @@ class Admission {
 // The admission of one link: prove() if the peer has a proof, admit() after its greeting, and then end().
 //
 // Use it on the thread of the link's transport. After a Denial, the transport must end the link.
-class Admission::Visit {
+class PeerAdmission::Visit {
  public:
   // All arguments must outlive the visit, which sets `peer.proof` and `peer.admitted`.
-  Visit(Admission& admission, LinkPeer& peer, Replica::Link& link)
+  Visit(PeerAdmission& admission, LinkPeer& peer, Replica::Link& link)
       : admission_(admission), peer_(peer), link_(link) {}
   ~Visit() { end(); }
   Visit(const Visit&) = delete;
@@ -99,7 +99,7 @@ class Admission::Visit {
   void handle_adopted(const PeerAdopted& adopted);
 
  private:
-  Admission& admission_;
+  PeerAdmission& admission_;
   LinkPeer& peer_;
   Replica::Link& link_;
   Credentials::Files checked_;        // See Credentials::check().

@@ -18,7 +18,7 @@ struct Entrance {
   // The result lives as long as the node.
   static const Entrance& of(const Node& node);
 
-  std::shared_ptr<Admission> admission;
+  std::shared_ptr<PeerAdmission> admission;
   std::shared_ptr<Board> board;
   std::shared_ptr<const Roster> roster;
   SessionOptions session;  // For the link of a guest.

@@ -63,8 +63,8 @@ class GuestLink {
   const std::shared_ptr<Bell> bell_;
   const std::shared_ptr<LinkGauges> gauges_ = std::make_shared<LinkGauges>();
   LinkPeer peer_;
-  std::shared_ptr<Replica::Link> link_;    // Null until the session is open.
-  std::optional<Admission::Visit> visit_;  // Of `link_`.
+  std::shared_ptr<Replica::Link> link_;        // Null until the session is open.
+  std::optional<PeerAdmission::Visit> visit_;  // Of `link_`.
   std::optional<Denial> denial_;
   std::optional<Milliseconds> nodes_due_;    // When to tell the peer of other nodes. Nothing unless it asks.
   std::optional<std::uint64_t> nodes_told_;  // See Roster::news().

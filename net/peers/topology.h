@@ -82,7 +82,7 @@ class Topology {
   // Records that a hub's first list has arrived. Ask is_overfull() again then.
   void handle_listed(const LinkPeer& hub, Milliseconds now);
   // Returns whether there are more peers of the newcomer's kind than allowed. The hubs of this node's own
-  // groups are a kind of their own. Admission counts the devices.
+  // groups are a kind of their own. PeerAdmission counts the devices.
   bool is_overfull(const LinkPeer& newcomer, const LinkPeers& links) const;
   // For a device: returns what a hub is to it. In each group, the one with the older link sends all
   // changes, unless prefer() named the other.

@@ -60,7 +60,7 @@ class TcpLink final : private Socket::User {
     std::shared_ptr<Mailbox> mailbox;       // Rings when a link has frames to send.
     std::shared_ptr<std::size_t> closing;   // Counts sockets that linger; see Socket::linger().
     std::shared_ptr<const TlsContext> tls;  // For new links. Null if they aren't encrypted.
-    std::shared_ptr<Admission> admission;
+    std::shared_ptr<PeerAdmission> admission;
     std::size_t links = 0;    // How many are open.
     std::string login_token;  // The newest one, if this node is the device of a user.
     std::vector<char> read_buffer = std::vector<char>(std::size_t{64} * 1024);
@@ -101,7 +101,7 @@ class TcpLink final : private Socket::User {
 
   const LinkPeer& peer() const { return peer_; }
   Replica::Link& replication() { return *link_; }
-  Admission::Visit& visit() { return visit_; }
+  PeerAdmission::Visit& visit() { return visit_; }
   LinkView view() const { return {peer_, link_, gauges_}; }
   const std::shared_ptr<LinkGauges>& gauges() const { return gauges_; }
 
@@ -160,7 +160,7 @@ class TcpLink final : private Socket::User {
   const std::shared_ptr<LinkGauges> gauges_;
   std::shared_ptr<Replica::Link> link_;
   LinkPeer peer_;
-  Admission::Visit visit_;
+  PeerAdmission::Visit visit_;
   Liveness liveness_;
   Milliseconds reported_{0};        // When the session last heard that bytes have arrived.
   std::size_t greeting_bytes_ = 0;  // Read for the handshake of TLS, and then for the greeting.

@@ -61,7 +61,8 @@ TEST_F(Tokens, ProveTheNameOfADevice_R_SEC_3) {
 // A device on a WebSocket, which has logged in and greeted.
 struct GreetedGuest {
   GreetedGuest(Peer& hub, const NewToken& token) : link(hub.replica, *hub.node, [] {}) {
-    link.log_in(parse_token(token.device_file)->text, false);
+    const auto parsed = parse_token(token.device_file);
+    link.log_in(parsed->text, false);
     Peer device;
     const auto end = device.replica.connect({.cluster = quick().cluster, .attached = true}, [] {});
     pause = link.receive(*end->send());
