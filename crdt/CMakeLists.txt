@@ -29,6 +29,7 @@ syncline_library(crdt UMBRELLA
     flag_logic.h
     g_set.h
     group_bytes.h
+    hidden_leaves.h
     histogram.h
     histogram_logic.h
     hlc.h
@@ -117,6 +118,7 @@ syncline_library(crdt UMBRELLA
     document/updating.h
     dot.cc
     error.cc
+    hidden_leaves.cc
     leaf_key.cc
     leaf_map.cc
     moved_totals.cc

@@ -50,6 +50,10 @@ syncline_library(store UMBRELLA
     delivery/delivery_watch.h
     delivery/setting_aside.cc
     delivery/setting_aside.h
+    dropping/copy_questions.h
+    dropping/former_data.cc
+    dropping/former_data.h
+    dropping/guarded_drop.cc
     drops.cc
     elected_job.cc
     erasing.cc
@@ -181,6 +185,8 @@ syncline_library(store UMBRELLA
     replica/commit_window.h
     replica/device_waits.h
     replica/disk_flight.h
+    replica/hidden_sweep.cc
+    replica/hidden_sweep.h
     replica/links.cc
     replica/links.h
     replica/log_budget.cc

@@ -1,6 +1,7 @@
 // Removes what one name wrote.
 #include "sync/own/erasing.h"
 
+#include "store/dropping/former_data.h"
 #include "store/keyspace.h"
 #include "store/replica_state.h"
 #include "sync/agreed/names.h"
@@ -18,6 +19,7 @@ Result<std::size_t> Keyspace::erase_by(const ActorPrefix& writers) {
     KeyspaceState* const keyspace = turn->find(*slot_);
     if (keyspace == nullptr) return turn.fail(slot_->problem);
     if (const auto why = turn->refusal()) return turn.fail(*why);
+    if (awaits_former_data(*turn, name())) return turn.fail(former_data_error(name()));
     Transaction transaction = turn->engine->begin(*keyspace, turn->now());
     const std::size_t more = erasing.write(transaction);
     if (const auto written = turn->engine->commit(std::move(transaction)); !written)

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "fmt/core.h"
+#include "store/dropping/copy_questions.h"
+#include "store/dropping/former_data.h"
 #include "store/replica.h"
 #include "store/replica/member_watch.h"
 #include "store/replica_state.h"
@@ -26,7 +28,8 @@ std::vector<const Session*> sessions_with_hubs(const ReplicaState& state) {
 // One call of Replica::hand_over(). Use it under the replica's lock.
 class HandOver {
  public:
-  HandOver(ReplicaState& state, std::string_view prefix) : state_(state), prefix_(prefix) {}
+  HandOver(ReplicaState& state, std::string_view prefix)
+      : state_(state), prefix_(prefix), questions_(state.links) {}
 
   // Returns why the keyspaces can't be dropped now, or nothing. Only `timeout` may pass.
   std::optional<Error> why_not() {
@@ -35,11 +38,37 @@ class HandOver {
     if (auto reason = advance()) return reason;
     names_ = state_.engine->holding().leavers(prefix_);
     next_ = 0;
+    for (const std::string& name : names_) ask_older_heirs(name);
     return advance();
   }
-  const std::vector<std::string>& names() const { return names_; }
+
+  // Drops the keyspaces, and returns their number. Call it right after why_not() has returned nothing.
+  Result<std::size_t> carry_out() {
+    const std::vector<const Session*> hubs = sessions_with_hubs(state_);
+    Bequest bequest(state_);
+    for (const std::string& name : names_) {
+      const auto heir =
+          std::find_if(hubs.begin(), hubs.end(), [&](const Session* hub) { return hub->peer_holds(name); });
+      if (heir != hubs.end()) bequest.add(name, DropNote::Fate::awaited, *heir);
+    }
+    Result<void> done = bequest.write();
+    if (done) done = DropNotes(*state_.engine).add_prefix(prefix_, state_.now());
+    if (done) done = state_.drop(names_);
+    return done.map([this] { return names_.size(); });
+  }
 
  private:
+  // An heir of an older release may have dropped its copy since its last report, relying on the copy here.
+  // Returns whether all such heirs have answered.
+  bool ask_older_heirs(const std::string& name) {
+    bool have_answered = true;
+    for (const auto& link : state_.links.all()) {
+      if (!link->session || link->session->peer_guards_drops() || !link->session->peer_holds(name)) continue;
+      if (questions_.ask(link, name) == CopyQuestions::Answer::none) have_answered = false;
+    }
+    return have_answered;
+  }
+
   std::optional<Error> advance() {
     const std::vector<const Session*> hubs = sessions_with_hubs(state_);
     for (; next_ < names_.size(); ++next_) {
@@ -53,7 +82,7 @@ class HandOver {
   }
 
   // A hub that only has the keyspace is no heir, because it may be handing it over, too.
-  std::string what_is_missing(const std::string& name, std::vector<const Session*> heirs) const {
+  std::string what_is_missing(const std::string& name, std::vector<const Session*> heirs) {
     const KeyspaceState* const keyspace = state_.engine->find_keyspace(name);
     if (keyspace == nullptr) return {};
     std::erase_if(heirs, [&](const Session* hub) { return !hub->peer_holds(name); });
@@ -64,6 +93,7 @@ class HandOver {
         return fmt::format("the hub with the store {} lacks some of its changes",
                            member_id_of(heir->peer_node()));
     }
+    if (!ask_older_heirs(name)) return "a hub of an older release hasn't confirmed its copy";
     for (const Member& member : members_.all()) {
       if (member.self || !member.share.has_prefix_of(name)) continue;
       const auto has_all = [&](const auto& link) {
@@ -79,6 +109,7 @@ class HandOver {
   ReplicaState& state_;
   std::string prefix_;
   MemberWatch members_;
+  CopyQuestions questions_;
   std::vector<std::string> names_;
   std::size_t next_ = 0;  // The keyspaces before this place were ready.
 };
@@ -88,14 +119,17 @@ Result<std::size_t> wait_and_drop(Turn& turn, std::string_view prefix, std::chro
   const auto deadline =
       std::chrono::steady_clock::now() + std::clamp(timeout, std::chrono::milliseconds(0), longest);
   HandOver call(*turn, prefix);
-  for (bool is_late = false;; is_late = !turn->mutex.wait_for_change(turn.lock(), deadline)) {
+  for (bool is_late = false;; is_late = std::chrono::steady_clock::now() >= deadline) {
     // From the last look to the drop, no write may get in. So a running commit must end first.
     if (const auto idle = turn.await_writer(); !idle) return tl::unexpected(idle.error());
     const std::optional<Error> reason = call.why_not();
     if (!reason) break;
     if (reason->code != Errc::timeout || is_late) return tl::unexpected(*reason);
+    // Waking links releases the lock, so look again.
+    if (!turn->links.wake(turn.lock(), nullptr, turn->log))
+      turn->mutex.wait_for_change(turn.lock(), deadline);
   }
-  return turn->drop(call.names()).map([&] { return call.names().size(); });
+  return call.carry_out();
 }
 
 }  // namespace
@@ -123,7 +157,7 @@ std::vector<std::string> Replica::unheld() const {
     if (!engine.is_hub() || !link->session || link->session->is_to_hub()) continue;
     for (std::string& name : link->session->offered()) names.push_back(std::move(name));
   }
-  std::erase(names, aside_keyspace);
+  std::erase_if(names, is_local_keyspace);
   std::sort(names.begin(), names.end());
   names.erase(std::unique(names.begin(), names.end()), names.end());
   std::erase_if(names, [&](const std::string& name) {

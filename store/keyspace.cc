@@ -5,6 +5,7 @@
 
 #include "crdt/reading.h"
 #include "store/document_events.h"
+#include "store/dropping/former_data.h"
 #include "store/leaf_group.h"
 #include "store/replica_state.h"
 #include "store/update_batch.h"
@@ -44,22 +45,24 @@ Result<Version> Keyspace::update(std::string_view token, absl::FunctionRef<void(
 namespace {
 
 // Runs `write`, and applies what it wrote.
-[[gnu::always_inline]] inline Result<Version> run_update(ReplicaState& state, KeyspaceState& keyspace,
+[[gnu::always_inline]] inline Result<Version> run_update(ReplicaState& state, KeyspaceSlot& slot,
                                                          absl::FunctionRef<void(Update&)> write) {
-  Transaction transaction = state.engine->begin(keyspace, {.wall = state.keeper.wall_time()});
+  const bool lacks_data = !slot.is_whole && begin_without_former_data(state, slot);
+  Transaction transaction = state.engine->begin(*slot.keyspace, {.wall = state.keeper.wall_time()});
   {
     const Inside inside(state.mutex);
     Update update(transaction);
     write(update);
   }
   state.links.wake_later();
+  if (lacks_data) return commit_without_former_data(*state.engine, slot.name, std::move(transaction));
   return state.engine->commit(std::move(transaction));
 }
 
 // Like run_update(), for a replica without a file. It has nothing to commit.
-Result<Version> write_in_memory(ReplicaState& state, KeyspaceState& keyspace,
+Result<Version> write_in_memory(ReplicaState& state, KeyspaceSlot& slot,
                                 absl::FunctionRef<void(Update&)> write) {
-  Result<Version> written = run_update(state, keyspace, write);
+  Result<Version> written = run_update(state, slot, write);
   if (state.engine->has_events()) static_cast<void>(state.drain_engine());  // Only a file can fail.
   return written;
 }
@@ -69,7 +72,7 @@ Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::str
                          absl::FunctionRef<void(Update&)> write) {
   const FairLock::Pausing pausing(state.mutex.base());
   const std::size_t before = state.engine->leaf_memory_bytes(*slot.keyspace);
-  Result<Version> written = run_update(state, *slot.keyspace, write);
+  Result<Version> written = run_update(state, slot, write);
   if (written && token != nullptr) {
     UpdateTokens& tokens = state.writer.tokens();
     tokens.remember(slot.life, *token);
@@ -85,13 +88,11 @@ Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::str
                                                    absl::FunctionRef<void(Update&)> write) {
   if (turn->has_store) turn->callers.arrive();
   if (turn->find(slot) == nullptr) return turn.fail(slot.problem);
-  const bool is_repeated = token != nullptr && turn->writer.tokens().knows(slot.life, *token);
-  if (is_repeated && turn->schedule.gathers())
-    return turn.finish(Result<Version>(turn->engine->version(*slot.keyspace)));
-  if (!is_repeated)
+  const auto repeated = token != nullptr ? repeated_update(*turn, slot, *token) : std::nullopt;
+  if (repeated && turn->schedule.gathers()) return turn.finish(Result<Version>(*repeated));
+  if (!repeated)
     if (const auto refused = turn->refusal()) return turn.fail(*refused);
-  Result<Version> written =
-      is_repeated ? turn->engine->version(*slot.keyspace) : write_to(*turn, slot, token, write);
+  Result<Version> written = repeated ? *repeated : write_to(*turn, slot, token, write);
   // Even an update that wrote nothing waits, because its result may rest on changes that aren't on disk yet.
   const Result<void> stored = turn.finish_update();
   if (!stored) return tl::unexpected(stored.error());
@@ -101,13 +102,13 @@ Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::str
 [[gnu::cold]] Result<Version> refuse_write(const ReplicaState& state, const KeyspaceSlot& slot) {
   if (state.mutex.is_inside()) return tl::unexpected(inside_error());
   if (slot.name == members_keyspace) return tl::unexpected(system_error());
-  if (slot.name == aside_keyspace) return tl::unexpected(aside_error());
+  if (is_local_keyspace(slot.name)) return tl::unexpected(aside_error());
   return failure(Errc::invalid_argument, "only Keyspace::agree() writes to the votes of an agreed keyspace");
 }
 
 bool takes_updates(const ReplicaState& state, const KeyspaceSlot& slot) {
   return !state.mutex.is_inside() && slot.name != members_keyspace && !has_votes(slot.name) &&
-         slot.name != aside_keyspace;
+         !is_local_keyspace(slot.name);
 }
 
 // Makes one update of a batch, and commits nothing.
@@ -116,8 +117,8 @@ Result<Version> write_in_batch(ReplicaState& state, KeyspaceSlot& slot, const st
   if (token != nullptr && (token->empty() || token->size() > Keyspace::token_bytes_max)) return wrong_token();
   if (!takes_updates(state, slot)) return refuse_write(state, slot);
   if (state.find(slot) == nullptr) return tl::unexpected(slot.problem);
-  if (token != nullptr && state.writer.tokens().knows(slot.life, *token))
-    return state.engine->version(*slot.keyspace);
+  if (token != nullptr)
+    if (auto repeated = repeated_update(state, slot, *token)) return *std::move(repeated);
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
   return write_to(state, slot, token, write);
 }
@@ -153,7 +154,7 @@ Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef
   Turn turn(state_);
   if (token != nullptr || turn->has_store || slot_->keyspace == nullptr)
     return write_and_commit(turn, *slot_, token, write);
-  Result<Version> written = write_in_memory(*turn, *slot_->keyspace, write);
+  Result<Version> written = write_in_memory(*turn, *slot_, write);
   turn.finish();
   return written;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/dropping/former_data.h"
 #include "store/replica_state.h"
 #include "sync/agreed/names.h"
 #include "sync/seed.h"
@@ -47,22 +48,28 @@ Result<Version> apply_first_change(ReplicaState& state, KeyspaceState& keyspace,
     const auto seed = Seed::make(name, state.engine->options(), write);
     return seed ? state.engine->seed(keyspace, *seed) : tl::unexpected(seed.error());
   }
+  const bool lacks_data = awaits_former_data(state, name);
   Transaction transaction = state.engine->begin(keyspace, {.wall = state.keeper.wall_time()});
   write(transaction);
+  if (lacks_data) return commit_without_former_data(*state.engine, name, std::move(transaction));
   return state.engine->commit(std::move(transaction));
 }
 
 // Keeps the lock until the store has taken the change, so that no link can announce the keyspace before.
 Result<Version> create_on_trial(ReplicaState& state, std::string_view name,
                                 const KeyspaceAdmin::FirstChange& change) {
+  if (change.token)
+    if (auto repeated = repeated_since_drop(state, name, *change.token)) return *std::move(repeated);
   if (const auto refused = state.refusal()) return tl::unexpected(*refused);
   const auto keyspace = state.engine->begin_trial(name);
   if (!keyspace) return tl::unexpected(keyspace.error());
   std::optional<KeyspaceTrial> trial(std::in_place, state, name);
   Result<Version> written = apply_first_change(state, **keyspace, name, change);
   if (!written) return written;
+  KeyspaceSlot& slot = state.slot(name);
+  // Once hubs have the new keyspace, they no longer show that the former one is gone.
+  if (state.find(slot) != nullptr) begin_without_former_data(state, slot);
   if (change.token) {
-    const KeyspaceSlot& slot = state.slot(name);
     state.writer.tokens().remember(slot.life, *change.token);
     if (state.has_store) state.writer.tokens().store_later(slot.life, slot.name, *change.token);
   }
@@ -71,6 +78,12 @@ Result<Version> create_on_trial(ReplicaState& state, std::string_view name,
     trial.reset();
   });
   return stored ? written : tl::unexpected(stored.error());
+}
+
+bool is_listed_by_hub(const Links& links, std::string_view name) {
+  return std::any_of(links.all().begin(), links.all().end(), [name](const auto& link) {
+    return link->session && link->session->is_to_hub() && link->session->peer_lists(name);
+  });
 }
 
 }  // namespace
@@ -90,6 +103,30 @@ std::optional<Result<Version>> KeyspaceAdmin::create(std::string_view name, cons
 Keyspace KeyspaceAdmin::handle(std::string_view name) const {
   const auto lock = state_->mutex.lock();
   return {state_, state_->slot(name)};
+}
+
+Result<void> KeyspaceAdmin::check_whole(std::string_view name) const {
+  {
+    const auto lock = state_->mutex.lock_to_read();  // Most calls needn't wait for a long write.
+    if (state_->closed() || DropNotes(*state_->engine).empty()) return {};
+    const auto slot = state_->slots.find(name);
+    if (slot != state_->slots.end() && slot->second.is_whole) return {};
+  }
+  const auto lock = state_->mutex.lock();
+  if (state_->closed() || !awaits_former_data(*state_, name)) return {};
+  return tl::unexpected(former_data_error(name));
+}
+
+void KeyspaceAdmin::wait_whole(std::string_view name, std::chrono::milliseconds timeout) const {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  auto lock = state_->mutex.lock();
+  while (!state_->closed() && is_listed_by_hub(state_->links, name) && awaits_former_data(*state_, name))
+    if (!state_->mutex.wait_for_change(lock, deadline)) return;
+}
+
+bool KeyspaceAdmin::is_on_hub(std::string_view name) const {
+  const auto lock = state_->mutex.lock();
+  return is_listed_by_hub(state_->links, name);
 }
 
 KeyspaceAdmin::Lags KeyspaceAdmin::lags() const {

@@ -3,11 +3,13 @@
 // Internal to store/ and service/. Any thread may call it, but not inside an update or a read.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -32,6 +34,11 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
     std::optional<std::string> token{};  // As for Keyspace::update().
     bool is_seed = false;                // Writes like Keyspace::seed().
   };
+  // What linked hubs last reported about one keyspace.
+  struct Copies {
+    std::size_t hubs = 0;   // How many have all of a version.
+    bool has_heir = false;  // drop_copies() may rely on one of them.
+  };
 
   // May outlive the replica.
   explicit KeyspaceAdmin(Replica& replica) : state_(replica.state_) {}
@@ -44,8 +51,18 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
   // Returns a handle on a keyspace that need not exist. A watch on it gets the first change of create(), but
   // may miss changes if a peer brings the keyspace. Takes some memory for good.
   Keyspace handle(std::string_view name) const;
-  // Like Replica::drop_keyspace(), but fails with `aborted` if the keyspace has a change that `saved` lacks.
-  Result<void> drop_within(std::string_view name, const Version& saved) const;
+  Copies copies(std::string_view name, const Version& version) const;
+  // Drops these keyspaces and their votes in one commit, once a hub has confirmed for each that it keeps all
+  // changes. Drops nothing if it fails with `no_peer` or `timeout` because no hub confirms, or with `aborted`
+  // because of newer changes. Also fails like Replica::drop_keyspace(). On a hub, later updates behave as
+  // after Replica::hand_over().
+  Result<void> drop_copies(std::span<const std::string> names, std::chrono::milliseconds timeout) const;
+  // Fails with `no_peer` if the keyspace, which need not exist, lacks data that this replica left to others.
+  Result<void> check_whole(std::string_view name) const;
+  // Waits until check_whole() succeeds, while a linked hub has the keyspace. The keyspace must be open.
+  void wait_whole(std::string_view name, std::chrono::milliseconds timeout) const;
+  // Returns whether a linked hub has the keyspace.
+  bool is_on_hub(std::string_view name) const;
   // Returns the keyspaces in which a linked peer isn't known to be equal, without those that a new link
   // hasn't compared yet. O(links + what is returned), however many keyspaces are equal.
   Lags lags() const;

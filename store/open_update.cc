@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "store/dropping/former_data.h"
 #include "store/replica_state.h"
 #include "sync/agreed/names.h"
 
@@ -26,9 +27,10 @@ class OpenUpdate::Writing {
 
   Result<void> open() {
     if (turn_->find(slot_) == nullptr) return turn_.fail(slot_.problem);
-    is_repeated_ = token_ && turn_->writer.tokens().knows(slot_.life, *token_);
-    if (!is_repeated_)
+    if (token_) repeated_ = repeated_update(*turn_, slot_, *token_);
+    if (!repeated_)
       if (const auto refused = turn_->refusal()) return turn_.fail(*refused);
+    lacks_data_ = !slot_.is_whole && begin_without_former_data(*turn_, slot_);
     if (turn_->has_store) pausing_.emplace(turn_->mutex.base());
     bytes_before_ = turn_->engine->leaf_memory_bytes(*slot_.keyspace);
     transaction_.emplace(turn_->engine->begin(*slot_.keyspace, {.wall = turn_->keeper.wall_time()}));
@@ -36,12 +38,12 @@ class OpenUpdate::Writing {
   }
 
   Transaction& transaction() { return *transaction_; }
-  bool is_repeated() const { return is_repeated_; }
+  bool is_repeated() const { return repeated_.has_value(); }
 
   Result<Version> commit() {
-    if (is_repeated_) drop_writes();
-    Result<Version> written = is_repeated_ ? turn_->engine->version(*slot_.keyspace) : apply_writes();
-    if (is_repeated_ && turn_->schedule.gathers()) return turn_.finish(std::move(written));
+    if (repeated_) drop_writes();
+    Result<Version> written = repeated_ ? *repeated_ : apply_writes();
+    if (repeated_ && turn_->schedule.gathers()) return turn_.finish(std::move(written));
     if (!turn_->has_store) {
       if (turn_->engine->has_events()) static_cast<void>(turn_->drain_engine());  // Only a file can fail.
       return turn_.finish(std::move(written));
@@ -64,7 +66,9 @@ class OpenUpdate::Writing {
 
   Result<Version> apply_writes() {
     turn_->links.wake_later();
-    Result<Version> written = turn_->engine->commit(*std::move(transaction_));
+    Result<Version> written =
+        lacks_data_ ? commit_without_former_data(*turn_->engine, slot_.name, *std::move(transaction_))
+                    : turn_->engine->commit(*std::move(transaction_));
     drop_writes();
     if (written && token_) {
       turn_->writer.tokens().remember(slot_.life, *token_);
@@ -81,13 +85,14 @@ class OpenUpdate::Writing {
   std::optional<FairLock::Pausing> pausing_;
   std::optional<Transaction> transaction_;  // Exists while the update is open.
   std::size_t bytes_before_ = 0;
-  bool is_repeated_ = false;
+  std::optional<Version> repeated_;  // The answer, if the token is known.
+  bool lacks_data_ = false;          // See begin_without_former_data().
 };
 
 Result<OpenUpdate> OpenUpdate::begin(Keyspace keyspace, std::optional<std::string_view> token) {
   const bool has_bad_token = token && (token->empty() || token->size() > Keyspace::token_bytes_max);
   if (has_bad_token || keyspace.state_->mutex.is_inside() || keyspace.name() == members_keyspace ||
-      keyspace.name() == aside_keyspace || has_votes(keyspace.name())) {
+      is_local_keyspace(keyspace.name()) || has_votes(keyspace.name())) {
     const auto nothing = [](Update&) {};  // update() refuses these calls, too, and has the messages.
     return tl::unexpected((token ? keyspace.update(*token, nothing) : keyspace.update(nothing)).error());
   }

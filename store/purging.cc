@@ -1,6 +1,7 @@
 // Removes erased and overwritten values from a replica's store; see docs/operations.md.
 #include "store/companion.h"
 #include "store/file/sqlite_store.h"
+#include "store/replica/hidden_sweep.h"
 #include "store/replica_state.h"
 
 namespace syncline {
@@ -30,8 +31,11 @@ Result<Purged> purge_state(ReplicaState& state) {
 
 Result<Purged> Replica::purge() {
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  const Result<std::uint64_t> hidden = sweep_hidden_leaves(state_);
+  if (!hidden) return tl::unexpected(hidden.error());
   Turn turn(state_);
   Result<Purged> purged = purge_state(*turn);
+  if (purged) purged->hidden_kept = *hidden;
   const auto companions = turn.finish(turn->companions.all());
   for (const auto& companion : companions) {
     if (!purged) break;

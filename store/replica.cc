@@ -6,9 +6,10 @@
 
 #include "store/companion.h"
 #include "store/delivery/setting_aside.h"
+#include "store/dropping/former_data.h"
 #include "store/file/sqlite_backup.h"
-#include "store/keyspace_admin.h"
 #include "store/record_backup.h"
+#include "store/replica/hidden_sweep.h"
 #include "store/replica/only_here.h"
 #include "store/replica/voter_facts.h"
 #include "store/replica_state.h"
@@ -172,6 +173,7 @@ Result<void> let_go_of(ReplicaState& state, std::string_view name) {
     state.watched_indexes.drop(&slot);
     slot.life = state.writer.tokens().begin_life();
     state.writer.tokens().drop_unsaved(name);
+    slot.is_whole = false;
     slot.collecting.reset();
     slot.leases.reset();
   }
@@ -214,7 +216,7 @@ std::vector<std::string> Replica::keyspaces() const {
   std::vector<std::string> names = state_->engine->keyspace_names();
   std::erase(names, members_keyspace);
   std::erase(names, hubs_keyspace);
-  std::erase(names, aside_keyspace);
+  std::erase_if(names, is_local_keyspace);
   return names;
 }
 
@@ -223,17 +225,11 @@ Result<void> Replica::drop_keyspace(std::string_view name) {
   if (name == members_keyspace) return tl::unexpected(system_error());
   Turn turn(state_);
   if (const auto idle = turn.await_writer(); !idle) return turn.fail(idle.error());
-  return turn.finish(drop(*turn, name));
-}
-
-Result<void> KeyspaceAdmin::drop_within(std::string_view name, const Version& saved) const {
-  if (name == members_keyspace) return tl::unexpected(system_error());
-  Turn turn(state_);
-  if (const auto idle = turn.await_writer(); !idle) return turn.fail(idle.error());
-  const KeyspaceState* const keyspace = turn->engine->find_keyspace(name);
-  if (keyspace != nullptr && !saved.includes(turn->engine->version(*keyspace)))
-    return turn.fail({Errc::aborted, "the keyspace has changed meanwhile"});
-  return turn.finish(drop(*turn, name));
+  Bequest bequest(*turn);
+  bequest.add_unchecked(std::string(name));
+  Result<void> dropped = drop(*turn, name);
+  if (dropped) bequest.try_commit();
+  return turn.finish(std::move(dropped));
 }
 
 Result<std::string> Replica::only_here(std::string_view name) {
@@ -423,6 +419,10 @@ Result<void> back_up(const std::shared_ptr<ReplicaState>& state, bool copies_fil
 
 Result<void> Replica::backup(const std::string& path) {
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  // A backup must rescue the data even if this fails.
+  if (const auto swept = sweep_hidden_leaves(state_); !swept)
+    log(LogLevel::warning, "the backup may have edits inside erased documents or elements",
+        {{"detail", swept.error().detail}});
   bool in_file = false;
   {
     const auto lock = state_->mutex.lock();

@@ -52,6 +52,9 @@ enum class Durability {
 struct Purged {
   // Own changes that stay whole, with all their values, because no hub is known to have them.
   std::uint64_t changes_kept = 0;
+  // Leaves with edits inside erased documents or elements that stay, because this replica can't write there.
+  // Purge a hub, let this replica sync, and purge it again.
+  std::uint64_t hidden_kept = 0;
 };
 
 struct ReplicaOptions {
@@ -202,6 +205,9 @@ class SYNCLINE_EXPORT Replica {
   //
   // Fails with `invalid_argument` if `hold` is empty or covers `prefix`, and with `timeout`, which names what
   // is missing. Nothing is dropped then. Also fails like drop_keyspace().
+  //
+  // Afterwards, an update under the prefix fails with `no_peer` if it reads or removes something, until its
+  // keyspace has got the data from a hub again. drop_keyspace() ends that wait. Update tokens stay valid.
   Result<std::size_t> hand_over(std::string_view prefix, std::chrono::milliseconds timeout);
 
   // ---- members; see "Members" in docs/guide.md ----
@@ -309,7 +315,7 @@ class SYNCLINE_EXPORT Replica {
   // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
   // rewrites the file. Peers keep their own copies; docs/operations.md lists what else remains.
   // Afterwards, older versions are `version_too_old`, and links may have to connect again. The tables of
-  // queries are built again.
+  // queries are built again. Edits inside erased documents and elements are removed by ordinary changes.
   //
   // All other calls wait meanwhile. Needs room for two more copies of the data. Fails with `disk_full`,
   // `damaged` or `storage`, and loses no data then.

@@ -56,6 +56,7 @@ struct KeyspaceSlot {
   Error problem{Errc::closed, "the keyspace isn't open"};
   Watchers watchers;
   UpdateTokens::Life life = 0;  // Changes when the keyspace is dropped, so that older tokens become void.
+  bool is_whole = false;        // It is known to wait for no data from before a drop (former_data.h).
   // Why updates that had already returned were undone. flush() reports it.
   std::optional<Error> undone;
   std::unique_ptr<CollectingWalk> collecting;  // Null before the first walk.
@@ -193,7 +194,8 @@ inline Error system_error() {
 }
 
 inline Error aside_error() {
-  return Error{Errc::invalid_argument, "work that was set aside is changed by Replica::dismiss() only"};
+  return Error{Errc::invalid_argument,
+               "only the replica changes this keyspace; Replica::dismiss() removes work that was set aside"};
 }
 
 // While this exists and `is_on`, the engine shows only what is on disk.

@@ -86,6 +86,8 @@ syncline_library(sync
     delivery/turned_away.h
     own/deliveries.cc
     own/deliveries.h
+    own/drop_notes.cc
+    own/drop_notes.h
     own/erasing.cc
     own/erasing.h
     own/front_links.h
@@ -103,6 +105,8 @@ syncline_library(sync
     own/sent_rounds.h
     own/taking_back.cc
     own/unshared.h
+    own/work_of_others.cc
+    own/work_of_others.h
     pass/actor_ids.h
     pass/digest_pass.cc
     pass/dot_bits.h

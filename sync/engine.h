@@ -61,6 +61,12 @@ inline constexpr std::string_view members_keyspace = "syncline.members";
 inline constexpr std::string_view hubs_keyspace = "syncline.hubs";
 // The system keyspace with the work that was set aside. No link shares it.
 inline constexpr std::string_view aside_keyspace = "syncline.aside";
+// The system keyspace with notes about dropped keyspaces.
+inline constexpr std::string_view dropped_keyspace = "syncline.dropped";
+// Returns whether a keyspace has facts about this store. No link serves it, and apps don't see it.
+inline bool is_local_keyspace(std::string_view name) {
+  return name == aside_keyspace || name == dropped_keyspace;
+}
 
 SYNCLINE_DEPRECATED_USE_BEGIN
 struct EngineOptions {

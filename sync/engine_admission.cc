@@ -5,7 +5,7 @@ namespace syncline {
 
 bool Engine::Impl::takes_offer(std::string_view name, const AccessRules& peer, Time now, bool& lacks_room) {
   if (name == members_keyspace || name == hubs_keyspace) return true;
-  if (name == aside_keyspace) return false;
+  if (is_local_keyspace(name)) return false;
   if (!admission.holding.covers(name)) return false;
   if (!admission.holding.has_room(keyspaces.size())) {
     ++metrics.offers_declined;

@@ -31,7 +31,7 @@ void HeldKeyspaces::note_dropped(std::string_view name) {
 }
 
 void HeldKeyspaces::note_opened(std::string_view name) {
-  if (name == aside_keyspace) return;
+  if (is_local_keyspace(name)) return;
   if (const auto it = dropped_.find(name); it != dropped_.end()) dropped_.erase(it);
   if (!prefixes_.is_narrow() || prefixes_.covers(name) || name == members_keyspace || name == hubs_keyspace)
     return;

@@ -56,6 +56,12 @@ class SYNCLINE_EXPORT HeldKeyspaces {
   // Returns whether a running hand-over concerns this keyspace.
   bool is_leaving(std::string_view name) const { return !leaving_.empty() && find_leaving(name); }
 
+  // ---- dropping; see KeyspaceAdmin::drop_copies() ----
+  // Begins and ends the wait for another hub's copy. Meanwhile, answers about the keyspace are in doubt.
+  void begin_dropping(std::string_view name) { dropping_.emplace(name); }
+  void end_dropping(std::string_view name) { dropping_.erase(dropping_.find(name)); }
+  bool is_dropping(std::string_view name) const { return dropping_.contains(name); }
+
  private:
   using Names = std::set<std::string, std::less<>>;
 
@@ -68,6 +74,7 @@ class SYNCLINE_EXPORT HeldKeyspaces {
   Names others_;                      // Open, and outside the prefixes. Empty unless these are narrow.
   std::optional<MemberShare> share_;  // Nothing if it is outdated.
   std::multiset<std::string, std::less<>> leaving_;
+  std::multiset<std::string, std::less<>> dropping_;
 };
 
 }  // namespace syncline

@@ -72,7 +72,7 @@ ActorId seed_id(std::string_view keyspace, const ActorId& writer, std::span<cons
 
 bool takes_seeds(std::string_view keyspace) {
   return !is_agreed(keyspace) && !has_votes(keyspace) && keyspace != members_keyspace &&
-         keyspace != hubs_keyspace && keyspace != aside_keyspace;
+         keyspace != hubs_keyspace && !is_local_keyspace(keyspace);
 }
 
 bool is_seed(std::string_view keyspace, const ActorId& actor, const ChangeView& change) {

@@ -187,6 +187,8 @@ bool Session::peer_holds(std::string_view keyspace) const {
 
 bool Session::peer_excludes(std::string_view keyspace) const { return impl_->link.peer.excludes(keyspace); }
 
+bool Session::peer_guards_drops() const { return impl_->link.peer.guards_drops(); }
+
 bool Session::must_answer() const { return impl_->link.questions.must_answer(); }
 
 bool Session::is_to_active_hub() const {

@@ -237,6 +237,8 @@ class SYNCLINE_EXPORT Session {
   bool peer_holds(std::string_view keyspace) const;
   // Returns whether the peer has announced prefixes, and none covers this name.
   bool peer_excludes(std::string_view keyspace) const;
+  // Returns Hello::guards_drops of the peer.
+  bool peer_guards_drops() const;
   // Returns whether the peer has asked what this replica has on disk, and wasn't answered yet.
   bool must_answer() const;
   // Returns whether this replica is a device, and the peer is a hub to which it pushes its changes.

@@ -4,7 +4,9 @@
 #include <cstring>
 #include <utility>
 
+#include "crdt/flag_logic.h"
 #include "crdt/leaf_key.h"
+#include "crdt/set_logic.h"
 #include "sync/engine.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/leaf_value.h"
@@ -193,6 +195,7 @@ void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
 }
 
 bool Transaction::remove(Slot slot) {
+  scratch_->has_looked = true;
   Op& op = scratch_->ops[slot.index];
   keyspace_->indexes().forget_page(*keyspace_, op.leaf);
   if (op.write == Write::edit) {
@@ -206,6 +209,22 @@ bool Transaction::remove(Slot slot) {
 }
 
 void Transaction::remove_only_of(const ActorPrefix& writers) { scratch_->removes_of = writers; }
+
+bool Transaction::depends_on_state() const {
+  const auto must_replace = [](const Op& op) {
+    const auto object = object_leaf(op.leaf);
+    return object && (object->type == Type::mv_register ||
+                      (object->type == Type::rw_set && op.payload != removed_mark) ||
+                      (object->type == Type::dw_flag && op.payload != off_mark));
+  };
+  return scratch_->has_looked || std::any_of(scratch_->ops.begin(), scratch_->ops.end(), must_replace);
+}
+
+void Transaction::regardless_of_state(absl::FunctionRef<void()> work) {
+  const bool had_looked = scratch_->has_looked;
+  work();
+  if (!failed()) scratch_->has_looked = had_looked;
+}
 
 // ---- runs ----
 
@@ -252,6 +271,7 @@ void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
 }
 
 sequence::Index& Transaction::index(std::string_view object) {
+  scratch_->has_looked = true;
   sequence::Index* const last = keyspace_->indexes().write_again(*keyspace_, object);
   return last != nullptr ? *last : open_index(object);
 }
@@ -275,6 +295,18 @@ const sequence::Index* Transaction::written_index(std::string_view object) const
 
 // ---- reading ----
 
+void Transaction::for_each_logged(const ActorPrefix& writers,
+                                  absl::FunctionRef<void(std::string_view, std::string_view)> see) const {
+  ChangeReader reader;
+  for (std::uint64_t number = keyspace_->log.begin(); number < keyspace_->log.end(); ++number) {
+    const LogEntry entry = keyspace_->log[number];
+    if (!entry.whole || !writers.begins(keyspace_->actors[entry.actor])) continue;
+    const ChangeView change = reader.read(entry);
+    for (const RowView& row : change.rows)
+      if (row.has_payload) see(row.leaf, row.payload);
+  }
+}
+
 void Transaction::each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&)> fn) const {
   const Op& op = scratch_->ops[slot.index];
   if (op.write == Write::put) {
@@ -290,6 +322,7 @@ void Transaction::each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&
 }
 
 void Transaction::each_live(std::string_view leaf, absl::FunctionRef<void(const LiveDotView&)> fn) const {
+  scratch_->has_looked = true;
   if (const auto& index = scratch_->index; !index.empty()) {
     if (const auto it = index.find(leaf); it != index.end()) return each_live(Slot{it->second}, fn);
   } else {
@@ -321,6 +354,7 @@ void Transaction::scan_from(
 void Transaction::scan_values(std::string_view prefix, std::string_view from,
                               absl::FunctionRef<bool(std::string_view, std::string_view)> stored,
                               absl::FunctionRef<bool(std::string_view, const LiveDotView&)> pending) const {
+  scratch_->has_looked = true;
   if (scratch_->reads) scratch_->reads->add_range(from, prefix_end(prefix));
   auto& by_leaf = scratch_->by_leaf;
   for (auto i = static_cast<std::uint32_t>(by_leaf.size()); i < scratch_->ops.size(); ++i)

@@ -95,6 +95,14 @@ class SYNCLINE_EXPORT Transaction {
   void scan_from(
       std::string_view prefix, std::string_view from,
       absl::FunctionRef<bool(std::string_view leaf, std::span<const LiveDotView> live)> visit) const;
+  // Calls `see` for each payload that these writers wrote, as far as the recent log has their changes.
+  void for_each_logged(const ActorPrefix& writers,
+                       absl::FunctionRef<void(std::string_view leaf, std::string_view payload)> see) const;
+  // Returns whether the change has its effect only if the keyspace has its data: the change has read or
+  // removed something, or must replace a value that would beat it. O(open leaves).
+  bool depends_on_state() const;
+  // Calls `work`, whose reads and removals don't count for depends_on_state().
+  void regardless_of_state(absl::FunctionRef<void()> work);
   // Makes the transaction fail: it won't commit. Keeps only the first error.
   void fail(Error error);
   bool failed() const;
@@ -109,6 +117,7 @@ class SYNCLINE_EXPORT Transaction {
  private:
   friend class Council;
   friend class Engine;
+  friend bool only_removes(const Transaction& transaction);
   Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, const ActorId& self, std::uint64_t hlc);
   Transaction(const Transaction&) = default;
 

@@ -58,6 +58,7 @@ struct TransactionScratch {
   std::chrono::milliseconds drift_max{0};  // The engine sets it once.
   LeafLimits leaf_limits;                  // The engine sets them once.
   bool open = false;
+  bool has_looked = false;  // It has read or removed something; see Transaction::depends_on_state().
 
   // Buffers for Engine::commit().
   std::vector<OrderedOp> order;
@@ -77,7 +78,7 @@ struct TransactionScratch {
     error.reset();
     reads.reset();
     removes_of.reset();
-    open = false;
+    open = has_looked = false;
   }
 };
 

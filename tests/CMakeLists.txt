@@ -57,6 +57,9 @@ find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND)
   add_test(NAME mutants_test COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/mutants/run" --check)
   set_tests_properties(mutants_test PROPERTIES TIMEOUT 60)
+  add_test(NAME drops_search_test
+    COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/sync/drops_search_test.py")
+  set_tests_properties(drops_search_test PROPERTIES TIMEOUT 120)
 endif()
 
 # Each public header compiles alone.

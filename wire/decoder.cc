@@ -208,6 +208,7 @@ struct Decoder::State {
 
   Result<void> take(schema::Hello::Reader root, Hello& hello) const {
     hello.protocol = root.getProtocol();
+    hello.guards_drops = root.getGuardsDrops();
     hello.reads = root.getReads();
     hello.attached = root.getAttached();
     hello.has_waiting = root.getHasWaiting();

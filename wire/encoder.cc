@@ -109,6 +109,7 @@ struct Encoder::State {
           root.setCluster(as_data(hello.cluster));
           root.setNode(as_data(node));
           root.setAddress(as_data(hello.address));
+          root.setGuardsDrops(hello.guards_drops);
           root.setReads(hello.reads);
           root.setAttached(hello.attached);
           root.setHasWaiting(hello.has_waiting);

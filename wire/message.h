@@ -150,6 +150,7 @@ struct Hello {
   std::string address;                  // Where peers can dial the sender; empty if they can't.
   bool attached = false;                // The sender is a device, and the receiver is one of its hubs.
   bool has_waiting = false;             // The device has changes that no hub is known to have.
+  bool guards_drops = false;            // The sender asks before a drop relies on the receiver's copy.
 };
 
 // Chooses which changes are pushed on this connection. Holds until the sender's next Feed.

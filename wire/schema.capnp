@@ -17,6 +17,7 @@ struct Hello {
   reads @4 :UInt16;  # Bits for each optional feature that the sender can read.
   attached @5 :Bool;
   hasWaiting @6 :Bool;
+  guardsDrops @7 :Bool;
 }
 
 struct Feed {

@@ -52,11 +52,11 @@ struct Call {
   Keyspace keyspace() const {
     const std::string name = required("keyspace");
     auto found = daemon.replica.find_keyspace(name);
-    if (!found)
-      throw not_found("keyspace \"" + name + "\" here" +
-                      (is_agreed(name) ? ": an operator must found it" : ""));
+    if (!found) throw missing_keyspace(name);
     return std::move(*found);
   }
+  // Returns the refusal for a keyspace that isn't here, with the reason if one is known.
+  Refusal missing_keyspace(const std::string& name) const;
   // Returns a survey of the keyspaces that the caller may read; see Census::take().
   Survey survey(std::size_t devices) const;
   // Like survey(), but compares the keyspaces of devices one by one only if it must.

@@ -13,7 +13,8 @@ namespace syncline::service {
 namespace {
 
 constexpr std::size_t named_keyspaces_max = 100;  // An answer only counts further ones.
-constexpr std::size_t compared_at_once = 256;
+// A drop waits this long for the answers of hubs, and a millisecond for each keyspace.
+constexpr milliseconds drop_patience{5'000};
 
 // Returns true if the request shall take effect, and false for a dry run.
 bool is_meant(const Call& call, const std::string& subject) {
@@ -33,6 +34,10 @@ std::string own_keyspace(const Call& call) {
   if (!call.caller.may(Access::write, name))
     throw Refusal(Errc::denied,
                   fmt::format("the policy doesn't let '{}' write \"{}\"", call.caller.proof.name, name));
+  // A keyspace that was dropped before can still be given up, so that writes no longer wait for its data.
+  Replica& replica = call.daemon.replica;
+  if (call.has("last_copy") && call.has("really") && !KeyspaceAdmin(replica).check_whole(name))
+    replica.keyspace(name);
   call.keyspace();
   return name;
 }
@@ -62,23 +67,16 @@ Refusal stopped_halfway(const Error& error, const std::string& keyspace) {
 struct Dropping {
   Keyspace keyspace;
   Version version;
-  std::size_t copies = 0;  // Connected hubs that have all of `version`.
+  KeyspaceAdmin::Copies copies{};
   bool is_only_voter = false;
 
-  bool loses_data() const { return is_only_voter || (copies == 0 && !version.empty()); }
+  bool loses_data() const { return is_only_voter || (!copies.has_heir && !version.empty()); }
 };
 
-Dropping plan_drop(Replica& replica, const Keyspace& keyspace, const std::vector<PeerState>& peers) {
+Dropping plan_drop(Replica& replica, const Keyspace& keyspace) {
   const std::string& name = keyspace.name();
   Dropping dropping{keyspace, keyspace.version()};
-  std::set<std::string> stores;  // A hub may have two links for a moment.
-  for (const PeerState& peer : peers) {
-    const auto copy = peer.copies.find(name);
-    if (copy == peer.copies.end()) continue;
-    if (const auto& version = copy->second.version; version && version->includes(dropping.version))
-      stores.insert(peer.store);
-  }
-  dropping.copies = stores.size();
+  dropping.copies = KeyspaceAdmin(replica).copies(name, dropping.version);
   const std::vector<Voter> voters = replica.voting(name).voters;
   dropping.is_only_voter = std::any_of(voters.begin(), voters.end(),
                                        [](const Voter& each) { return each.state == Voter::State::self; });
@@ -92,14 +90,9 @@ Dropping plan_drop(Replica& replica, const Keyspace& keyspace, const std::vector
 // Returns those that would lose data first.
 std::vector<Dropping> plan_drops(Daemon& daemon, std::span<const std::string> names) {
   std::vector<Dropping> plan;
-  while (!names.empty()) {
-    const auto some = names.first(std::min(names.size(), compared_at_once));
-    const std::vector<PeerState> peers = daemon.node->peers({some.begin(), some.end()}, 0);
-    for (const std::string& name : some)
-      if (const auto keyspace = daemon.replica.find_keyspace(name))
-        plan.push_back(plan_drop(daemon.replica, *keyspace, peers));
-    names = names.subspan(some.size());
-  }
+  for (const std::string& name : names)
+    if (const auto keyspace = daemon.replica.find_keyspace(name))
+      plan.push_back(plan_drop(daemon.replica, *keyspace));
   std::stable_partition(plan.begin(), plan.end(), [](const Dropping& each) { return each.loses_data(); });
   return plan;
 }
@@ -111,7 +104,7 @@ Json drops_to_json(Daemon& daemon, const std::vector<Dropping>& plan) {
     rows.push_back({{"name", member_name(each.keyspace.name())},
                     {"keys", keys},
                     {"more_keys", keys == Census::keys_counted_max},
-                    {"copies", each.copies},
+                    {"copies", each.copies.hubs},
                     {"last_copy", each.loses_data()}});
   }
   const auto last_copies =
@@ -119,16 +112,43 @@ Json drops_to_json(Daemon& daemon, const std::vector<Dropping>& plan) {
   return {{"keyspaces", std::move(rows)}, {"keyspaces_total", plan.size()}, {"last_copies", last_copies}};
 }
 
-Result<void> carry_out(Daemon& daemon, const Dropping& dropping, bool may_lose_data) {
-  Replica& replica = daemon.replica;
-  const std::string& name = dropping.keyspace.name();
+void report_drop(const Call& call, const std::string& name) {
+  call.daemon.census.forget(name);
+  log_removal(call, "dropped a keyspace", {{"keyspace", name}});
+}
+
+void give_up(const Call& call, const std::string& name) {
+  Replica& replica = call.daemon.replica;
+  Result<void> dropped;
   // The votes go first, so that the replica never votes without the data.
   if (is_agreed(name) && replica.find_keyspace(votes_about(name)))
-    if (auto dropped = replica.drop_keyspace(votes_about(name)); !dropped) return dropped;
-  auto dropped = may_lose_data ? replica.drop_keyspace(name)
-                               : KeyspaceAdmin(replica).drop_within(name, dropping.version);
-  if (dropped) daemon.census.forget(name);
-  return dropped;
+    dropped = replica.drop_keyspace(votes_about(name));
+  if (dropped) dropped = replica.drop_keyspace(name);
+  if (!dropped) throw stopped_halfway(dropped.error(), name);
+  report_drop(call, name);
+}
+
+Refusal last_copy_refusal(const Dropping& dropping) {
+  const bool are_unfit = dropping.copies.hubs > 0 && !dropping.copies.has_heir;
+  return {409, "last_copy",
+          fmt::format("no connected hub could replace this copy of \"{}\": {}, or give up the data with "
+                      "--last-copy",
+                      dropping.keyspace.name(),
+                      are_unfit ? "upgrade a hub that has a copy and let its --keyspaces cover it"
+                                : "wait for syncline status --wait-equal")};
+}
+
+void drop_spare_copies(const Call& call, const std::vector<std::string>& names) {
+  const Result<void> dropped =
+      KeyspaceAdmin(call.daemon.replica).drop_copies(names, drop_patience + milliseconds(std::ssize(names)));
+  if (!dropped) {
+    const Error& error = dropped.error();
+    if (error.code == Errc::aborted) throw Refusal(409, "changed", error.detail);
+    if (error.code != Errc::no_peer && error.code != Errc::timeout)
+      throw stopped_halfway(error, names.front());
+    throw Refusal(409, "last_copy", error.detail + ": try again, or give up the data with --last-copy");
+  }
+  for (const std::string& name : names) report_drop(call, name);
 }
 
 // ---- erase by a name ----
@@ -168,6 +188,14 @@ bool is_connected_name(const Call& call, const std::string& name) {
 }
 
 }  // namespace
+
+Refusal Call::missing_keyspace(const std::string& name) const {
+  const Result<void> whole = KeyspaceAdmin(daemon.replica).check_whole(name);
+  const std::string reason = is_agreed(name) ? ": an operator must found it"
+                             : whole         ? ""
+                                             : fmt::format(" ({})", whole.error().detail);
+  return not_found(fmt::format("keyspace \"{}\" here{}", name, reason));
+}
 
 // The bridge would open the keyspace again, empty. An export would then remove all keys from its topic.
 void check_no_bridge_uses(const Daemon& daemon, const std::function<bool(const std::string&)>& is_dropped) {
@@ -212,19 +240,12 @@ Response post_drop(Call& call) {
   const bool may_lose_data = call.has("last_copy");
   if (!call.request.parameter("last_copy").value_or("").empty())
     throw invalid("the parameter last_copy takes no value");
-  if (plan.front().loses_data() && !may_lose_data)
-    throw Refusal(409, "last_copy",
-                  fmt::format("no connected hub could replace this copy of \"{}\": wait for syncline status "
-                              "--wait-equal, or give up the data with --last-copy",
-                              plan.front().keyspace.name()));
+  if (plan.front().loses_data() && !may_lose_data) throw last_copy_refusal(plan.front());
   or_refuse(daemon.replica.check_writable());
-  for (const Dropping& each : plan) {
-    const std::string& name = each.keyspace.name();
-    const Result<void> dropped = carry_out(daemon, each, may_lose_data);
-    if (!dropped && dropped.error().code == Errc::aborted && &each == &plan.front())
-      throw Refusal(409, "changed", fmt::format("\"{}\" was just written to: stop its writers first", name));
-    if (!dropped) throw stopped_halfway(dropped.error(), name);
-    log_removal(call, "dropped a keyspace", {{"keyspace", name}});
+  if (may_lose_data) {
+    for (const Dropping& each : plan) give_up(call, each.keyspace.name());
+  } else {
+    drop_spare_copies(call, names);
   }
   return json_response(answer);
 }

@@ -163,7 +163,10 @@ Response post_backup(Call& call) {
 Response post_purge(Call& call) {
   const std::lock_guard lock(backup_mutex);
   if (!call.daemon.options.folder.empty()) clear_backup_folder(call.daemon);
-  return json_response({{"changes_kept", or_refuse(call.daemon.replica.purge()).changes_kept}});
+  const Purged purged = or_refuse(call.daemon.replica.purge());
+  Json answer = {{"changes_kept", purged.changes_kept}};
+  if (purged.hidden_kept > 0) answer["hidden_kept"] = purged.hidden_kept;
+  return json_response(answer);
 }
 
 }  // namespace syncline::service

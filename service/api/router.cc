@@ -262,9 +262,15 @@ SmallWrites::Job small_write(const Route& route, const std::shared_ptr<std::pair
   const auto join = [&route, job, write](UpdateBatch& batch) {
     try {
       CheckedWrite& checked = write->emplace(job->first, route.plan(job->first));
-      if (checked.join(batch)) return true;
-      const Result<Version> written = checked.run();
-      job->second(guarded(job->first, [&] { return checked.answer(written); }));
+      const auto alone = [job, write] {
+        job->second(guarded(job->first, [&] { return (*write)->answer((*write)->run()); }));
+      };
+      if (!checked.may_fetch()) {
+        if (checked.join(batch)) return true;
+        alone();
+      } else if (!job->first.daemon.waiting_workers.run(alone)) {
+        throw Refusal(Errc::limit, "too many requests are waiting: try again");
+      }
       return false;
     } catch (const std::exception&) {
       job->second(guarded(job->first, []() -> Response { throw; }));

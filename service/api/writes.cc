@@ -12,6 +12,7 @@ namespace syncline::service {
 namespace {
 
 constexpr std::size_t once_bytes_max = 128;
+constexpr milliseconds fetch_patience{5'000};
 
 // Returns the keyspace of a write, or nothing if the write has to create it.
 std::optional<Keyspace> keyspace_to_write(const Call& call, const Operations& operations) {
@@ -105,11 +106,12 @@ CheckedWrite::CheckedWrite(const Call& call, Operations operations)
       quorum_(quorum_of(call)),
       timeout_(call.wait_of("timeout")),
       is_seed_(is_seed_request(call, operations_)),
-      keyspace_(keyspace_to_write(call, operations_)) {}
+      keyspace_(keyspace_to_write(call, operations_)),
+      may_fetch_(!KeyspaceAdmin(call.daemon.replica).check_whole(call.required("keyspace"))) {}
 
 void CheckedWrite::apply(Update& update) {
   is_repeated_ = false;
-  operations_.apply(update);
+  operations_.apply(update, puts_);
   if (!update.failed()) differing_ = operations_.differing_keys(update);
 }
 
@@ -128,14 +130,40 @@ std::optional<Result<Version>> CheckedWrite::create_keyspace() {
   std::optional<Result<Version>> written;
   daemon.journals.follow_creation(name, [&] {
     written = KeyspaceAdmin(daemon.replica).create(name, {write, token_, is_seed_});
-    is_created = written && written->has_value();
+    is_created = written && written->has_value() && !is_repeated_;
     return is_created;
   });
   keyspace_ = daemon.replica.find_keyspace(name);
   return written;
 }
 
+// Gets the keyspace back from the hubs that have it, if one is connected.
+void CheckedWrite::fetch() {
+  Daemon& daemon = call_.daemon;
+  const KeyspaceAdmin admin(daemon.replica);
+  const std::string name = call_.required("keyspace");
+  if (!admin.is_on_hub(name)) return;
+  if (!keyspace_) {
+    if (!call_.caller.may(Access::carry, name))
+      daemon.quotas.take_keyspace(call_.caller.proof.name, daemon.replica.now().monotonic);
+    keyspace_ = daemon.replica.keyspace(name);
+    daemon.journals.handle_created(name);
+  }
+  admin.wait_whole(name, std::min(timeout_, fetch_patience));
+}
+
 Result<Version> CheckedWrite::run() {
+  Result<Version> written = attempt();
+  // Only an open keyspace can confirm a repeated write.
+  const bool needs_data = written ? is_repeated_ && quorum_ : written.error().code == Errc::no_peer;
+  if (!may_fetch_ || !needs_data) return written;
+  fetch();
+  puts_ = Operations::PlainPuts::assume_register;
+  is_repeated_ = true;
+  return attempt();
+}
+
+Result<Version> CheckedWrite::attempt() {
   while (!keyspace_)
     if (auto written = create_keyspace()) return *std::move(written);
   const auto write = [this](Update& update) { apply(update); };

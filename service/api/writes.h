@@ -21,6 +21,8 @@ class CheckedWrite {
   // `call` must outlive it.
   CheckedWrite(const Call& call, Operations operations);
 
+  // Returns whether run() may wait for data that this hub has left to others. Don't join() then.
+  bool may_fetch() const { return may_fetch_; }
   // Makes the change, and waits for its commit.
   Result<Version> run();
   // Leaves that to a batch. Returns false if the keyspace is new, so that run() must create it. Not for seeds
@@ -32,6 +34,8 @@ class CheckedWrite {
  private:
   void apply(Update& update);
   std::optional<Result<Version>> create_keyspace();
+  Result<Version> attempt();
+  void fetch();
 
   const Call& call_;
   Operations operations_;
@@ -40,6 +44,8 @@ class CheckedWrite {
   milliseconds timeout_;
   bool is_seed_;
   std::optional<Keyspace> keyspace_;  // Empty until a write has created it.
+  bool may_fetch_;
+  Operations::PlainPuts puts_ = Operations::PlainPuts::need_data;
   bool is_repeated_ = true;
   Json differing_;
   std::exception_ptr thrown_;  // By apply(), within a batch.

@@ -115,6 +115,13 @@ int run_purge(const CommandLine& line) {
   if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "The daemon writes its whole store anew...\n");
   const Json answer = Client(line).ask(
       {.method = Client::Method::post, .path = "/v1/purge", .patience = whole_store_patience});
+  if (answer.contains("hidden_kept")) {
+    show(line, answer,
+         fmt::format("Purged this store, except for {} edits inside erased documents or elements, where it "
+                     "can't write: purge a hub, let this daemon sync, and purge again.\n",
+                     answer["hidden_kept"].dump()));
+    return answer_is_no;
+  }
   const auto kept = answer.at("changes_kept").get<std::uint64_t>();
   show(line, answer,
        kept == 0

@@ -156,8 +156,11 @@ void Operations::write_value(std::string_view key, const Json& form, JsonWrite m
   steps_.emplace_back(
       [json = writing_of(key, form), mode](Update& update) { update.write_json(json, mode); });
   untyped_.erase(std::string(key));
-  if (mode != JsonWrite::replace || form.contains("type")) return;
   const std::string text = json_text(form["value"]);
+  const bool is_single = !text.starts_with('[') && !text.starts_with('{');
+  if (is_single && form.value("type", "lww_register") == "lww_register")
+    plain_puts_.insert(steps_.size() - 1);
+  if (mode != JsonWrite::replace || form.contains("type")) return;
   if (text.find_first_of("[{") == std::string::npos) return;
   if (Json given = Json::parse(text, nullptr, false); may_read_differently(given))
     untyped_.emplace(key, std::move(given));
@@ -179,7 +182,7 @@ bool Operations::expects_a_key() const {
                      [](const Condition& each) { return each.must_match && !each.tags.matches(""); });
 }
 
-void Operations::apply(Update& update) const {
+void Operations::apply(Update& update, PlainPuts puts) const {
   for (const auto& [key, tags, must_match] : conditions_) {
     const std::string tag = key_tag(update, key);
     if (must_match ? tags.matches(tag) : tag.empty() || !tags.matches(tag)) continue;
@@ -188,8 +191,11 @@ void Operations::apply(Update& update) const {
                                                                  : "has changed: read it again";
     return update.fail({Errc::aborted, fmt::format("the key \"{}\" {}", key, reason)});
   }
-  for (const auto& step : steps_)
-    if (!update.failed()) step(update);
+  for (std::size_t i = 0; i < steps_.size() && !update.failed(); ++i) {
+    const auto step = [&] { steps_[i](update); };
+    const bool is_blind = puts == PlainPuts::assume_register && plain_puts_.contains(i);
+    is_blind ? update.leaves().regardless_of_state(step) : step();
+  }
 }
 
 Json Operations::differing_keys(Update& update) const {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,10 @@ namespace syncline::service {
 
 class Operations {
  public:
+  // What a put of a single value does in a keyspace that waits for its data (Replica::hand_over()). It would
+  // replace a register at its key, but no other type.
+  enum class PlainPuts { need_data, assume_register };
+
   // Parses the body of POST /v1/update; docs/http.md lists the operations. Throws a Refusal.
   static Operations parse(const Json& list);
 
@@ -29,7 +34,7 @@ class Operations {
   bool has_conditions() const { return !conditions_.empty(); }
   bool expects_a_key() const;
   // Runs the operations. Fails the update with `aborted` if a condition doesn't hold.
-  void apply(Update& update) const;
+  void apply(Update& update, PlainPuts puts = PlainPuts::need_data) const;
   // Returns each key that was put without a type and that reads differently from what was given, with its
   // value. An array becomes a sorted set, and empty containers vanish. Call it after apply().
   Json differing_keys(Update& update) const;
@@ -46,6 +51,7 @@ class Operations {
 
   std::vector<Condition> conditions_;
   std::vector<std::function<void(Update&)>> steps_;
+  std::set<std::size_t> plain_puts_;     // Places in `steps_`.
   std::map<std::string, Json> untyped_;  // By key: values that may read differently.
 };
 

@@ -10,7 +10,7 @@
 namespace syncline {
 
 Result<void> drop_and_set_aside(ReplicaState& state, std::string_view name) {
-  if (name == aside_keyspace) return tl::unexpected(aside_error());
+  if (is_local_keyspace(name)) return tl::unexpected(aside_error());
   const KeyspaceState* const keyspace = state.engine->find_keyspace(name);
   DeliveryDesk& desk = state.engine->delivery_desk();
   const bool has_work = keyspace != nullptr && has_delivery(name) && !is_agreed(name) &&

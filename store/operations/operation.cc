@@ -137,7 +137,9 @@ class ObjectWriter {
 void apply(Transaction& transaction, const Operation& operation) {
   if (operation.types.empty()) transaction.fail({Errc::invalid_argument, "an operation must name a type"});
   if (transaction.failed()) return;
-  const Path::Target target = operation.path.to_write(transaction, operation.types, operation.others);
+  Path::Target target;
+  transaction.regardless_of_state(
+      [&] { target = operation.path.to_write(transaction, operation.types, operation.others); });
   if (transaction.failed()) return;
   const Place place = Place::at(target.place);
   if (target.type == Type::document) return apply_to_document(transaction, place, operation);

@@ -60,7 +60,7 @@ std::set<std::string> keys_only_here(ReplicaState& state, std::string_view name,
 
 Result<std::string> read_only_here(ReplicaState& state, std::string_view name) {
   const KeyspaceState* const keyspace = state.closed() ? nullptr : state.engine->find_keyspace(name);
-  if (keyspace == nullptr || name == aside_keyspace)
+  if (keyspace == nullptr || is_local_keyspace(name))
     return failure(Errc::invalid_argument, fmt::format("there is no keyspace \"{}\" here", name));
   const DeliveryDesk& desk = state.engine->delivery_desk();
   const bool has_hub =

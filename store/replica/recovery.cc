@@ -13,7 +13,7 @@ namespace {
 // Voters decide what is fresh in an agreed keyspace, and they have a proof of their own.
 bool is_read_by_majority(std::string_view keyspace) {
   return keyspace != members_keyspace && keyspace != hubs_keyspace && !is_agreed(keyspace) &&
-         keyspace != aside_keyspace && !has_votes(keyspace);
+         !is_local_keyspace(keyspace) && !has_votes(keyspace);
 }
 
 Version version_on_disk(Engine& engine, std::string_view name) {

@@ -100,7 +100,7 @@ Result<void> Engine::write_as(const ActorPrefix& prefix, Time now, std::vector<A
   impl.work.writes_as = prefix;
   for (const auto& each : impl.keyspaces.all()) {
     KeyspaceState& keyspace = *each;
-    if (keyspace.name == aside_keyspace) continue;
+    if (is_local_keyspace(keyspace.name)) continue;
     if (std::binary_search(kept.begin(), kept.end(), keyspace.name)) continue;
     const auto& unsent = keyspace.own_work.unsent();
     const bool moves = std::any_of(unsent.begin(), unsent.end(), [&](const OwnWork::Unsent& stretch) {

@@ -29,24 +29,19 @@ std::size_t Erasing::write(Transaction& transaction) {
     const auto object = object_leaf(leaf);
     if (!object || !is_known(object->type) || object->type == Type::bounded_counter) continue;
     const bool removed = is_resettable_counter(object->type) ? reset_share(transaction, leaf)
-                         : !sequence::object_of_page(leaf).empty()
-                             ? remove_content(transaction, leaf)
-                             : transaction.remove(transaction.open(leaf));
+                                                             : remove_needless(transaction, leaf);
     if (removed) ++erased;
   }
   return erased;
 }
 
-// Leaves the headers of a text or list, because the content of other writers may hang on them.
-bool Erasing::remove_content(Transaction& transaction, const std::string& page) const {
-  const auto slot = transaction.open(page);
-  std::vector<Dot> content;
-  transaction.for_each_live(slot, [&](const LiveDotView& live) {
-    if (writers_.begins(live.dot.actor) && !sequence::header_from({live.dot, {live.stamp, live.bytes}}))
-      content.push_back(live.dot);
-  });
-  for (const Dot& dot : content) transaction.remove(slot, dot, 1);
-  return !content.empty();
+bool Erasing::remove_needless(Transaction& transaction, const std::string& leaf) {
+  const WorkOfOthers::Verdict verdict = others_.judge(transaction, leaf);
+  if (verdict.needless.empty()) return false;
+  const auto slot = transaction.open(leaf);
+  if (!verdict.keeps_some) return transaction.remove(slot);
+  for (const Dot& dot : verdict.needless) transaction.remove(slot, dot, 1);
+  return true;
 }
 
 // Works like counter_reset() for one share.

@@ -45,7 +45,7 @@ bool KeyspaceState::purge_log() {
 }
 
 void KeyspaceState::note_named_writer() {
-  if (name == aside_keyspace) return;
+  if (is_local_keyspace(name)) return;
   if (!work_.writes_as || work_.is_hub || deliveries.are_tracked()) return;
   deliveries.set_device(true);
   note_unrecorded();

@@ -21,7 +21,7 @@ constexpr std::chrono::minutes quota_pause{1};
 }  // namespace
 
 bool KeyspaceAnnouncer::is_served(const std::string& name) const {
-  if (name == aside_keyspace) return false;
+  if (is_local_keyspace(name)) return false;
   if (link_.is_inner()) return lent_.contains(name) || name == members_keyspace;
   if (name == hubs_keyspace)
     return link_.peer.rules().of(name) == Access::carry && !link_.peer.is_attached() && !link_.options.attached;

@@ -17,6 +17,9 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
   hello.cluster = link.options.cluster;
   hello.node = link.options.node;
   hello.address = link.options.address;
+  // Without this replica's prefixes, the peer can't tell which keyspaces it may hand over.
+  const KeyspacePrefixes& held = link.core.admission.holding.prefixes();
+  hello.guards_drops = !held.is_narrow() || (held.fit_message() && link.options.keyspaces.empty());
   hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
                 Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
                 Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops | Hello::reads_beacons;

@@ -26,6 +26,7 @@ class SessionPeer {
   void handle_hello(const Hello& hello) {
     node_ = hello.node;
     std::memcpy(&store_, node_.data(), sizeof store_);
+    guards_drops_ = hello.guards_drops;
     features_ = hello.reads;
     is_attached_ = hello.attached;
   }
@@ -39,6 +40,7 @@ class SessionPeer {
 
   // ---- what it holds ----
   bool is_hub() const { return !is_attached_ && rules_.may_introduce(); }
+  bool guards_drops() const { return guards_drops_; }
   // Takes the prefixes of its first list. What a device announces means nothing.
   void handle_prefixes(const HeldPrefixes& prefixes) {
     if (prefixes && is_hub()) prefixes_.emplace(*prefixes);
@@ -82,6 +84,7 @@ class SessionPeer {
  private:
   std::array<std::uint8_t, 16> node_{};
   std::uint64_t store_ = 0;
+  bool guards_drops_ = false;
   std::uint16_t features_ = 0;
   bool is_attached_ = false;
   Feed::Kind wants_ = Feed::Kind::below;

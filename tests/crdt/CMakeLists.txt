@@ -45,7 +45,7 @@ syncline_test(sequence_search_test
 syncline_test(wrong_clock_search_test SOURCES wrong_clock_search_test.cc LINKS syncline::crdt LABELS full DEEP)
 syncline_test(document_test
   SOURCES document_golden_test.cc document_lies_test.cc document_merge_test.cc document_values_test.cc
-    random_json.h writers.h
+    hidden_leaves_test.cc random_json.h writers.h
   LINKS syncline::crdt nlohmann_json::nlohmann_json
   MAY_SKIP)
 target_compile_definitions(document_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -26,6 +26,8 @@ syncline_test(watch_test
   SOURCES
     confirm_test.cc
     device_waits_test.cc
+    erase_by_test.cc
+    former_data_test.cc
     groups_test.cc
     harness.h
     linked_replicas.h
@@ -39,7 +41,7 @@ syncline_test(watch_test
     watch_since_test.cc
     watch_test.cc
     watch_versions_test.cc
-  LINKS syncline::store)
+  LINKS syncline::store nlohmann_json::nlohmann_json)
 syncline_test(lease_test
   SOURCES
     boot_clock_test.cc

@@ -1,0 +1,22 @@
+// Removes the hidden leaves (crdt/hidden_leaves.h) of all keyspaces, before a purge or a backup.
+//
+// It writes ordinary changes. If only this store lacked the leaves, peers would take that for damage, and a
+// repair would bring them back (I6).
+//
+// Internal to store/.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "crdt/error.h"
+
+namespace syncline {
+
+struct ReplicaState;
+
+// Returns how many hidden leaves stay, because this replica may not write there or its disk is full. Logs a
+// warning for those, and for keyspaces that it can't read. Takes the lock for one slice at a time. O(leaves).
+Result<std::uint64_t> sweep_hidden_leaves(const std::shared_ptr<ReplicaState>& state);
+
+}  // namespace syncline
