@@ -23,10 +23,14 @@ namespace {
 // Binds the replica to the cluster, and to the name in the node's certificate. Peers that limit this node
 // accept only changes under ids of its name.
 Result<void> bind_replica(Replica& replica, const std::string& cluster, const Mesh& mesh, bool is_hub) {
-  if (auto bound = replica.bind_cluster(cluster); !bound) return bound;
+  // A full disk must not keep a node from serving. Its next start stores what this one couldn't.
+  if (auto bound = replica.bind_cluster(cluster); !bound && bound.error().code != Errc::disk_full)
+    return bound;
   if (is_hub) replica.declare_hub();
   Identity identity = mesh.identity();
-  return identity.writer ? replica.write_as(*identity.writer, std::move(identity.former)) : Result<void>();
+  auto named =
+      identity.writer ? replica.write_as(*identity.writer, std::move(identity.former)) : Result<void>();
+  return named || named.error().code == Errc::disk_full ? Result<void>() : named;
 }
 
 Result<void> check_is_here(const Replica& replica, std::string_view keyspace) {

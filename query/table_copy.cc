@@ -84,6 +84,8 @@ Result<void> TableCopy::open() {
     context_.host.log(LogLevel::info, "tables are built again", done.error().detail);
     done = discard().and_then([this] { return connect(); });
   }
+  if (!done && done.error().code == Errc::disk_full && location_.storage == Storage::file)
+    done = leave_full_disk().and_then([this] { return connect(); });
   if (!done) sql_.reset();
   return done;
 }
@@ -136,6 +138,15 @@ Result<void> TableCopy::discard() {
   return {};
 }
 
+// Leaves the file's room to the store. The tables return to a file when they are next opened.
+Result<void> TableCopy::leave_full_disk() {
+  context_.host.log(LogLevel::warning, "tables are built again",
+                    "the disk is full, so they use a temporary file");
+  Result<void> discarded = discard();
+  if (discarded) location_.storage = Storage::scratch;
+  return discarded;
+}
+
 // Gives up the database after SQLite failed. Damage in an old one is no error, because a build repairs it.
 Result<void> TableCopy::recover(const Error& error) {
   if (error.code == Errc::closed) {
@@ -143,6 +154,7 @@ Result<void> TableCopy::recover(const Error& error) {
     state_ = State::absent;
     return tl::unexpected(error);
   }
+  if (error.code == Errc::disk_full && location_.storage == Storage::file) return leave_full_disk();
   const bool can_repair = error.code == Errc::damaged && !sql_->is_new;
   context_.host.log(LogLevel::warning, "tables are built again", error.detail);
   Result<void> discarded = discard();
@@ -185,7 +197,8 @@ Result<void> TableCopy::write(const RowReader::Slice& slice) {
     }
     for (const RowUpdate& row : update.rows)
       if (done) done = sql_->writers[row.table].write(update.keyspace, row);
-    if (done && update.is_finished) done = sql_->cursors->put(update.keyspace, update.cursor);
+    if (done && update.is_finished && sql_->cursors)
+      done = sql_->cursors->put(update.keyspace, update.cursor);
     if (!done) return done;
   }
   return {};

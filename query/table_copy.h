@@ -71,11 +71,12 @@ class TableCopy {
   Result<void> write(const RowReader::Slice& slice);
   Result<void> index_or_commit();
   Result<void> commit();
+  Result<void> leave_full_disk();
   Result<void> recover(const Error& error);
 
   Context& context_;
   const Declaration& declaration_;
-  const Location location_;
+  Location location_;
   RowReader reader_;
   StaleKeys stale_;
   State state_ = State::absent;

@@ -41,6 +41,7 @@ add_subdirectory(bridges)
 
 add_library(syncline_service STATIC
   api/backup_api.cc api/backup_api.h
+  api/backup_file.h
   api/call.h
   api/daemon.cc api/daemon.h
   api/deliveries.cc

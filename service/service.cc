@@ -10,6 +10,7 @@
 #include "net/check_options.h"
 #include "net/peers/address.h"
 #include "net/tls/tls_context.h"
+#include "service/api/backup_file.h"
 #include "service/api/daemon.h"
 #include "service/api/router.h"
 
@@ -61,6 +62,7 @@ struct Service::Impl {
 Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions options) {
   const auto server_options = server_options_of(options);
   if (!server_options) return tl::unexpected(server_options.error());
+  if (!options.folder.empty()) remove_backup_file(options.folder);
   auto impl = std::make_unique<Impl>(replica, std::move(options));
   Daemon& daemon = impl->daemon;
   if (const auto read = daemon.gate.reload(); !read) return tl::unexpected(read.error());

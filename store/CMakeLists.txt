@@ -112,6 +112,13 @@ syncline_library(store UMBRELLA
     file/continuation.h
     file/deferred_io.cc
     file/deferred_io.h
+    file/disk_reserve.cc
+    file/disk_reserve.h
+    file/draft.cc
+    file/draft.h
+    file/file_room.h
+    file/foreign_merge.cc
+    file/foreign_merge.h
     file/former_leaves.h
     file/gathered_writes.h
     file/head_sum.h
@@ -120,6 +127,7 @@ syncline_library(store UMBRELLA
     file/leaf_cache.h
     file/leaf_page.cc
     file/leaf_page.h
+    file/making_room.cc
     file/merged_blocks.cc
     file/merged_blocks.h
     file/page_scrub.cc
@@ -232,10 +240,14 @@ syncline_library(store UMBRELLA
     replica/stale_set.h
     open_update.cc
     open_update.h
+    system/file_lock.cc
+    system/file_lock.h
     system/files${for_system}.cc
     system/files.h
     system/machine${for_system}.cc
     system/machine.h
+    system/publishing.cc
+    system/publishing.h
   LINKS
     syncline::sync
   PRIVATE_LINKS

@@ -46,7 +46,7 @@ void ReplicaState::put_off() {
 }
 
 void ReplicaState::commit_later() {
-  if (writer.refusal()) return;  // No commit would end the wait.
+  if (writer.state() == RecordWriter::State::refusing) return;  // No commit would end the wait.
   if (!schedule.gathers()) {
     commit_within(put_off_patience);
   } else if (schedule.gather(keeper.chore_time())) {
@@ -128,8 +128,19 @@ Result<void> ReplicaState::drain(Commit when, Hold hold) {
       break;
     }
   }
+  if (!writer.is_busy() && writer.take_need_for_log_room()) free_log_room();
   if (writer.begin_merge()) static_cast<void>(complete(hold));  // On error, the next commit reports it.
   return first;
+}
+
+// Drops the recent logs as a purge does, because they keep the room of erased values. On error, the next
+// write reports it.
+void ReplicaState::free_log_room() {
+  if (admit_removal() || !drain(Commit::now, Hold::keep) || engine->has_record() || admit_removal()) return;
+  engine->purge();
+  if (!links.follows(engine->generation()))
+    links.follow(engine->generation(), {Errc::closed, "this replica made room on its disk: connect again"});
+  static_cast<void>(drain(Commit::now, Hold::keep));
 }
 
 // The council acts before the commit, so that the commit takes its votes along.

@@ -18,7 +18,7 @@ Result<std::size_t> Keyspace::erase_by(const ActorPrefix& writers) {
     Turn turn(state_);
     KeyspaceState* const keyspace = turn->find(*slot_);
     if (keyspace == nullptr) return turn.fail(slot_->problem);
-    if (const auto why = turn->refusal()) return turn.fail(*why);
+    if (const auto why = turn->admit_removal()) return turn.fail(*why);
     if (awaits_former_data(*turn, name())) return turn.fail(former_data_error(name()));
     Transaction transaction = turn->engine->begin(*keyspace, turn->now());
     const std::size_t more = erasing.write(transaction);

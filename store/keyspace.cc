@@ -54,6 +54,7 @@ namespace {
     Update update(transaction);
     write(update);
   }
+  if (state.writer.refusal()) state.screen_update(transaction);
   state.links.wake_later();
   if (lacks_data) return commit_without_former_data(*state.engine, slot.name, std::move(transaction));
   return state.engine->commit(std::move(transaction));
@@ -91,7 +92,7 @@ Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::str
   const auto repeated = token != nullptr ? repeated_update(*turn, slot, *token) : std::nullopt;
   if (repeated && turn->schedule.gathers()) return turn.finish(Result<Version>(*repeated));
   if (!repeated)
-    if (const auto refused = turn->refusal()) return turn.fail(*refused);
+    if (const auto refused = turn->update_refusal()) return turn.fail(*refused);
   Result<Version> written = repeated ? *repeated : write_to(*turn, slot, token, write);
   // Even an update that wrote nothing waits, because its result may rest on changes that aren't on disk yet.
   const Result<void> stored = turn.finish_update();
@@ -119,7 +120,7 @@ Result<Version> write_in_batch(ReplicaState& state, KeyspaceSlot& slot, const st
   if (state.find(slot) == nullptr) return tl::unexpected(slot.problem);
   if (token != nullptr)
     if (auto repeated = repeated_update(state, slot, *token)) return *std::move(repeated);
-  if (const auto refused = state.refusal()) return tl::unexpected(*refused);
+  if (const auto refused = state.update_refusal()) return tl::unexpected(*refused);
   return write_to(state, slot, token, write);
 }
 

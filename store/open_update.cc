@@ -29,7 +29,7 @@ class OpenUpdate::Writing {
     if (turn_->find(slot_) == nullptr) return turn_.fail(slot_.problem);
     if (token_) repeated_ = repeated_update(*turn_, slot_, *token_);
     if (!repeated_)
-      if (const auto refused = turn_->refusal()) return turn_.fail(*refused);
+      if (const auto refused = turn_->update_refusal()) return turn_.fail(*refused);
     lacks_data_ = !slot_.is_whole && begin_without_former_data(*turn_, slot_);
     if (turn_->has_store) pausing_.emplace(turn_->mutex.base());
     bytes_before_ = turn_->engine->leaf_memory_bytes(*slot_.keyspace);
@@ -65,6 +65,7 @@ class OpenUpdate::Writing {
   }
 
   Result<Version> apply_writes() {
+    turn_->screen_update(*transaction_);
     turn_->links.wake_later();
     Result<Version> written =
         lacks_data_ ? commit_without_former_data(*turn_->engine, slot_.name, *std::move(transaction_))

@@ -7,20 +7,29 @@
 namespace syncline {
 namespace {
 
+Result<void> commit_purged(ReplicaState& state) {
+  if (const auto refused = state.admit_removal()) return tl::unexpected(*refused);
+  return state.drain_engine(ReplicaState::Commit::now);
+}
+
 Result<Purged> purge_state(ReplicaState& state) {
   if (state.closed()) return failure(Errc::closed, "the replica was closed");
-  if (const auto refused = state.refusal()) return tl::unexpected(*refused);
-  auto done = state.drain_engine(ReplicaState::Commit::now);
+  auto done = commit_purged(state);
   if (!done) return tl::unexpected(done.error());
   const Purged purged{.changes_kept = state.engine->purge()};
   if (!state.links.follows(state.engine->generation()))
     state.links.follow(state.engine->generation(), {Errc::closed, "this replica was purged: connect again"});
-  done = state.drain_engine(ReplicaState::Commit::now);
+  done = commit_purged(state);
   while (done && state.engine->is_untidy()) {  // What large passes left may have erased values, too.
     done = state.engine->tidy();
-    if (done) done = state.drain_engine(ReplicaState::Commit::now);
+    if (done) done = commit_purged(state);
   }
   if (done && state.file.store()) done = state.file.store()->compact();
+  if (!done && done.error().code == Errc::disk_full && state.file.store())
+    done.error().detail =
+        "the disk is too full for the purge, which needs room for two copies of the data that remains: "
+        "erase or drop more data, or make room on the disk";
+  state.writer.ask_soon();
   state.file.report_damage(*state.engine, state.log);
   if (done) done = state.companions.remove_closed_files(state);
   if (!done) return tl::unexpected(done.error());

@@ -34,10 +34,7 @@ Result<std::unique_ptr<RecordBackup>> RecordBackup::begin(const ReplicaState& st
   return backup;
 }
 
-RecordBackup::~RecordBackup() {
-  copy_.reset();
-  remove_unfinished(unfinished());
-}
+RecordBackup::~RecordBackup() = default;
 
 Result<bool> RecordBackup::step() {
   if (!waiting_.empty() && state_.engine->generation() == generation_) {
@@ -52,8 +49,10 @@ Result<bool> RecordBackup::step() {
 
 Result<void> RecordBackup::save_step() {
   if (!copy_) {
-    remove_unfinished(unfinished());  // An interrupted backup may have left one.
-    auto opened = SqliteStore::open({.path = unfinished(), .side_files = false});
+    auto draft = begin_backup_draft(path_);
+    if (!draft) return tl::unexpected(draft.error());
+    draft_ = std::move(*draft);
+    auto opened = SqliteStore::open({.path = draft_->name(), .side_files = false});
     if (!opened) return tl::unexpected(opened.error());
     copy_ = std::move(*opened);
   }
@@ -136,10 +135,6 @@ Result<KeyspaceRecord> RecordBackup::read_rest(KeyspaceState& keyspace, bool& ag
 }
 
 // The unfinished copy still has the bytes of leaves that the last step replaced.
-Result<void> RecordBackup::finish() {
-  CompactCopy compact(*copy_);
-  const auto made = compact.make();
-  return made ? compact.rename_to(path_) : made;
-}
+Result<void> RecordBackup::finish() { return write_compact_copy(*copy_, path_); }
 
 }  // namespace syncline

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "crdt/version.h"
+#include "store/file/draft.h"
 #include "store/file/sqlite_store.h"
 
 namespace syncline {
@@ -42,13 +43,13 @@ class RecordBackup {
 
  private:
   RecordBackup(const ReplicaState& state, std::string path) : state_(state), path_(std::move(path)) {}
-  std::string unfinished() const { return path_ + ".part"; }
   Result<void> read_slice(KeyspaceState& keyspace);
   Result<void> read_last_slice();
   Result<KeyspaceRecord> read_rest(KeyspaceState& keyspace, bool& again) const;
 
   const ReplicaState& state_;
   std::string path_;
+  std::unique_ptr<Draft> draft_;
   std::unique_ptr<SqliteStore> copy_;  // Null before the first save_step().
   Record slice_;
   std::size_t changes_kept_ = 0;

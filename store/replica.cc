@@ -183,7 +183,7 @@ Result<void> let_go_of(ReplicaState& state, std::string_view name) {
 }  // namespace
 
 Result<void> ReplicaState::drop(std::span<const std::string> names, absl::FunctionRef<void()> when_gone) {
-  if (const auto refused = refusal()) return tl::unexpected(*refused);
+  if (const auto refused = admit_removal()) return tl::unexpected(*refused);
   if (auto noted = recovery.doubt(*this, names); !noted) return noted;
   for (const std::string& name : names)
     if (auto dropped = let_go_of(*this, name); !dropped) return dropped;
@@ -429,11 +429,15 @@ Result<void> Replica::backup(const std::string& path) {
     // After a failed sync, the file's pages have a commit that was undone.
     in_file = state_->file.store() != nullptr && !state_->file.store()->hides_commit();
   }
-  if (in_file)
-    return back_up(state_, true, [&](ReplicaState& state) {
-      return SqliteBackup::begin(state.file.store(), *state.engine, path);
-    });
-  return back_up(state_, false, [&](ReplicaState& state) { return RecordBackup::begin(state, path); });
+  const auto of_file = [&](ReplicaState& state) {
+    return SqliteBackup::begin(state.file.store(), *state.engine, path);
+  };
+  const auto of_records = [&](ReplicaState& state) { return RecordBackup::begin(state, path); };
+  Result<void> done = in_file ? back_up(state_, true, of_file) : back_up(state_, false, of_records);
+  if (done || done.error().code != Errc::disk_full) return done;
+  return failure(Errc::disk_full, "the disk is too full for the backup " + path +
+                                      ", which needs room for two copies of the store: make room, or close "
+                                      "the store and copy its files to another disk");
 }
 
 }  // namespace syncline

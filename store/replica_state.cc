@@ -6,6 +6,7 @@
 #include "store/file/sqlite_store.h"
 #include "sync/agreed/names.h"
 #include "sync/delivery/delivery_desk.h"
+#include "sync/removals.h"
 
 namespace syncline {
 namespace {
@@ -64,6 +65,23 @@ std::optional<Error> ReplicaState::refusal() {
   if (writer.refusal()) return writer.refusal();
   const auto logs = need_logs();
   return logs ? std::nullopt : std::optional(logs.error());
+}
+
+std::optional<Error> ReplicaState::update_refusal() {
+  std::optional<Error> refused = refusal();
+  if (refused && writer.takes_removals() && need_logs()) refused.reset();
+  return refused;
+}
+
+std::optional<Error> ReplicaState::admit_removal() {
+  std::optional<Error> refused = update_refusal();
+  if (!refused && writer.refusal()) writer.admit_removal();
+  return refused;
+}
+
+void ReplicaState::screen_update(Transaction& transaction) {
+  if (!writer.refusal() || transaction.failed()) return;
+  only_removes(transaction) ? writer.admit_removal() : transaction.fail(*writer.refusal());
 }
 
 Result<void> ReplicaState::need_logs() {

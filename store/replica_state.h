@@ -133,6 +133,13 @@ struct ReplicaState {
   std::optional<Result<void>> await_commit();
   // Returns why nothing can be written now, or nothing. Asks the store again from time to time.
   std::optional<Error> refusal();
+  // Like refusal(), for a change that frees room. A full disk doesn't refuse it. Keep the lock until the
+  // engine has the change.
+  std::optional<Error> admit_removal();
+  // Like refusal(), for an update that may turn out to free room. Call screen_update() before its commit.
+  std::optional<Error> update_refusal();
+  // Fails the transaction if the disk is full, unless it only removes data.
+  void screen_update(Transaction& transaction);
   // Loads the recent logs, unless that was done before. Call it before writing, connecting to peers, or
   // asking what changed. Fails like LogBudget::load().
   Result<void> need_logs();
@@ -176,6 +183,7 @@ struct ReplicaState {
   Result<void> begin_commit();
   Result<void> complete(Hold hold);
   void end_commit(const Result<void>& done, bool has_waited);
+  void free_log_room();
   void fail_commit(const Error& error);
   bool handle_events();
   void queue_changes(std::vector<LeavesChanged> changes);

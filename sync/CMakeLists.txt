@@ -143,6 +143,7 @@ syncline_library(sync
     pass/stamps_ahead.h
     record.cc
     access_rules.cc
+    removals.h
     run_edits.cc
     empty_ranges.h
     run_edits.h

@@ -8,6 +8,7 @@
 #include "crdt/leaf_key.h"
 #include "crdt/set_logic.h"
 #include "sync/engine.h"
+#include "sync/removals.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/live_views.h"
@@ -364,6 +365,31 @@ void Transaction::scan_values(std::string_view prefix, std::string_view from,
   };
   const auto scanned = MergedScan(*scratch_, prefix, stored, put).run(keyspace_->leaves, from);
   if (!scanned && !scratch_->error) scratch_->error = scanned.error();
+}
+
+bool only_removes(const Transaction& transaction) {
+  using Write = TransactionScratch::Write;
+  constexpr std::size_t remainder_bytes_max = 32;
+  TransactionScratch& scratch = *transaction.scratch_;
+  std::size_t removed = 0;
+  std::size_t added = 0;
+  for (const TransactionScratch::Op& op : scratch.ops) {
+    if (op.write == Write::none) continue;
+    std::size_t before = 0;  // A shorter value that replaces another one is still new data.
+    std::size_t after = op.payload.size();
+    if (op.write == Write::edit) {
+      before = op.known.value.size();
+      after = scratch.edits.value(op.edit, op.known.value).size();
+    }
+    if (op.write == Write::remove || after < before) {
+      ++removed;
+    } else if (after - before <= remainder_bytes_max) {
+      ++added;
+    } else {
+      return false;
+    }
+  }
+  return added <= removed;
 }
 
 }  // namespace syncline

@@ -187,6 +187,11 @@ bool is_connected_name(const Call& call, const std::string& name) {
          });
 }
 
+void check_takes_removals(Replica& replica) {
+  const Result<void> writable = replica.check_writable();
+  if (!writable && writable.error().code != Errc::disk_full) or_refuse(writable);
+}
+
 }  // namespace
 
 Refusal Call::missing_keyspace(const std::string& name) const {
@@ -241,7 +246,7 @@ Response post_drop(Call& call) {
   if (!call.request.parameter("last_copy").value_or("").empty())
     throw invalid("the parameter last_copy takes no value");
   if (plan.front().loses_data() && !may_lose_data) throw last_copy_refusal(plan.front());
-  or_refuse(daemon.replica.check_writable());
+  check_takes_removals(daemon.replica);
   if (may_lose_data) {
     for (const Dropping& each : plan) give_up(call, each.keyspace.name());
   } else {
@@ -257,7 +262,7 @@ Response post_erase_by(Call& call) {
   const bool is_connected = is_connected_name(call, writer);
   const ActorPrefix writers = actors_of(call.daemon.options.node.cluster, writer);
   const std::vector<std::string> names = own_keyspaces(call);
-  or_refuse(call.daemon.replica.check_writable());
+  check_takes_removals(call.daemon.replica);
   Json rows = Json::array();
   std::size_t keyspaces = 0;
   std::size_t values = 0;

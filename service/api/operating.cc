@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "net/admission/entrance.h"
+#include "service/api/backup_file.h"
 #include "service/api/call.h"
 
 namespace syncline::service {
@@ -28,14 +29,7 @@ class FileStream final : public Stream {
   std::ifstream file_;
 };
 
-std::mutex backup_mutex;  // Guards the folder of unfinished backups.
-
-// Deletes what a daemon that was killed during a backup has left. Returns the folder's path.
-std::string clear_backup_folder(const Daemon& daemon) {
-  std::string folder = daemon.options.folder + "/unfinished-backup";
-  std::filesystem::remove_all(folder);
-  return folder;
-}
+std::mutex backup_mutex;  // Guards the file of backup_file_in().
 
 std::vector<ActorId> voters_in(const std::string& list) {
   std::vector<ActorId> voters;
@@ -150,19 +144,19 @@ Response post_scrub(Call& call) {
 // The caller gets the bytes and names no path, because a daemon often may write only to its own folder.
 Response post_backup(Call& call) {
   const std::lock_guard lock(backup_mutex);
-  const std::string folder = clear_backup_folder(call.daemon);
-  std::filesystem::create_directory(folder);
-  const Result<void> made = call.daemon.replica.backup(folder + "/replica.db");
+  const std::string& folder = call.daemon.options.folder;
+  remove_backup_file(folder);
+  const Result<void> made = call.daemon.replica.backup(backup_file_in(folder));
   Response response{.type = "application/vnd.sqlite3",
-                    .stream = std::make_shared<FileStream>(folder + "/replica.db")};
-  std::filesystem::remove_all(folder);
+                    .stream = std::make_shared<FileStream>(backup_file_in(folder))};
+  remove_backup_file(folder);
   or_refuse(made);
   return response;
 }
 
 Response post_purge(Call& call) {
   const std::lock_guard lock(backup_mutex);
-  if (!call.daemon.options.folder.empty()) clear_backup_folder(call.daemon);
+  if (!call.daemon.options.folder.empty()) remove_backup_file(call.daemon.options.folder);
   const Purged purged = or_refuse(call.daemon.replica.purge());
   Json answer = {{"changes_kept", purged.changes_kept}};
   if (purged.hidden_kept > 0) answer["hidden_kept"] = purged.hidden_kept;

@@ -1,10 +1,11 @@
 // The commands by which operators look after a cluster.
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
-#include <cstring>
 
 #include "service/cli/output.h"
+#include "store/system/publishing.h"
 
 namespace syncline::service {
 namespace {
@@ -14,35 +15,36 @@ constexpr std::chrono::hours whole_store_patience{24};
 // A file that gets its name only when it is complete and on disk. Only its owner can read it.
 class NewFile {
  public:
-  explicit NewFile(std::string path) : path_(std::move(path)), unfinished_(path_ + ".unfinished-XXXXXX") {
+  explicit NewFile(std::string path) : path_(std::move(path)), file_(os::File::open_unnamed(path_, 0600)) {
     if (::access(path_.c_str(), F_OK) == 0) throw invalid(path_ + " exists already: choose another name");
-    file_ = ::mkstemp(unfinished_.data());
-    check(file_ >= 0);
-  }
-  NewFile(const NewFile&) = delete;
-  ~NewFile() {
-    ::close(file_);
-    ::unlink(unfinished_.c_str());
+    if (!file_) check(file_.error());
   }
 
   void write(std::string_view bytes) {
-    while (!bytes.empty()) {
-      const ssize_t written = ::write(file_, bytes.data(), bytes.size());
-      check(written > 0);
-      bytes.remove_prefix(static_cast<std::size_t>(written));
-    }
+    check(file_->write_at(size_, bytes));
+    size_ += std::ssize(bytes);
   }
-  void finish() { check(::fsync(file_) == 0 && std::rename(unfinished_.c_str(), path_.c_str()) == 0); }
+  // Signals wait meanwhile, because some file systems need a copy under another name.
+  void finish() {
+    sigset_t all, before;
+    sigfillset(&all);
+    ::pthread_sigmask(SIG_BLOCK, &all, &before);
+    const std::error_code error = os::publish(*file_, path_);
+    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    check(error);
+  }
 
  private:
-  void check(bool succeeded) const {
-    if (!succeeded)
-      throw Refusal(Errc::storage, fmt::format("{} can't be written: {}", path_, std::strerror(errno)));
+  void check(std::error_code error) const {
+    if (!error) return;
+    const char* const remedy =
+        error == std::errc::no_space_on_device ? ": make room, or choose another disk" : "";
+    throw Refusal(Errc::storage, fmt::format("{} can't be written: {}{}", path_, error.message(), remedy));
   }
 
   const std::string path_;
-  std::string unfinished_;
-  int file_ = -1;
+  const os::OrError<os::File> file_;
+  std::int64_t size_ = 0;
 };
 
 }  // namespace

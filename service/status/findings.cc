@@ -29,13 +29,17 @@ std::string peer_text(const Survey::Peer& peer, std::chrono::milliseconds now) {
 
 void diagnose_store(const Symptoms& symptoms, std::vector<Finding>& findings) {
   if (symptoms.refusal) {
-    findings.push_back({LogLevel::error, "The store takes no writes: " + symptoms.refusal->detail,
-                        "Make room on the disk, or replace it. Reads still work."});
+    findings.push_back(
+        {LogLevel::error, "The store takes no writes: " + symptoms.refusal->detail,
+         symptoms.refusal->code == Errc::disk_full
+             ? "Make room on the disk, or erase keys or drop a keyspace at this daemon. Reads still work."
+             : "Check the disk, and then restart the daemon. Reads still work."});
   }
   if (symptoms.free_bytes && *symptoms.free_bytes < free_bytes_min) {
     findings.push_back({LogLevel::warning,
                         fmt::format("The disk has only {} MiB left", *symptoms.free_bytes >> 20),
-                        "Make room. When the disk is full, the daemon refuses writes."});
+                        "Make room, or the daemon will refuse new data. The store reuses the room of erased "
+                        "data, and syncline purge returns that room to the disk."});
   }
   if (symptoms.health.damaged_pages > 0) {
     findings.push_back({LogLevel::error,

@@ -51,7 +51,7 @@ Result<void> Replica::dismiss(std::uint64_t id) {
   if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
   Turn turn(state_);
   if (const auto idle = turn.await_writer(); !idle) return turn.fail(idle.error());
-  if (const auto refused = turn->refusal()) return turn.fail(*refused);
+  if (const auto refused = turn->admit_removal()) return turn.fail(*refused);
   if (const auto removed = turn->aside.remove(*turn->engine, id); !removed) return turn.fail(removed.error());
   const Result<void> stored = turn->share_commit(ReplicaState::Commit::now);
   turn->delivery_watch.notify_aside(*turn);

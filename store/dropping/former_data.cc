@@ -109,7 +109,7 @@ void Bequest::add_unchecked(const std::string& name) {
 }
 
 Result<void> Bequest::write() {
-  if (const auto refused = state_.refusal()) return tl::unexpected(*refused);
+  if (const auto refused = state_.admit_removal()) return tl::unexpected(*refused);
   DropNotes notes(*state_.engine);
   const Time now = state_.now();
   for (const Entry& entry : entries_) {

@@ -1,5 +1,6 @@
 #include "store/file/checked_files.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstring>
@@ -7,6 +8,7 @@
 
 #include "crdt/error.h"
 #include "fmt/core.h"
+#include "store/file/draft.h"
 #include "store/file/gathered_writes.h"
 #include "store/file/leaf_page.h"
 #include "sync/state/digest.h"
@@ -20,6 +22,8 @@ struct CheckedFilesCalls {
     sqlite3_file base;
     CheckedFiles* owner;
     bool has_pages;
+    bool is_log;
+    const char* lock_path;     // Null if the layer below locks the file. SQLite keeps it until close().
     GatheredWrites* gathered;  // Null unless this is the log. close() deletes it.
     sqlite3_file* below() { return reinterpret_cast<sqlite3_file*>(this + 1); }
   };
@@ -67,6 +71,11 @@ struct CheckedFilesCalls {
   }
   static void look_at_damaged(Handle& handle, char* bytes, std::size_t size, sqlite3_int64 offset) {
     CheckedFiles& owner = *handle.owner;
+    if (owner.checks_ == CheckedFiles::Checks::listed) {
+      owner.failed_pages_.insert(offset);
+      owner.has_only_flips_ = owner.has_only_flips_ && mend(bytes, size, offset);
+    }
+    if (owner.checks_ != CheckedFiles::Checks::full) return;
     const std::uint64_t hash = hash_bytes({bytes, size}, 0);
     const auto known = owner.looked_at_.find(offset);
     if (known != owner.looked_at_.end() && known->second == hash) return;
@@ -86,12 +95,30 @@ struct CheckedFilesCalls {
     for (const StoredLeaf& leaf : *leaves) suspect.leaves.emplace_back(leaf.keyspace, std::string(leaf.leaf));
   }
 
+  // The header of a commit's last frame says how many pages the database has then:
+  // https://sqlite.org/fileformat2.html#walformat
+  static bool secure_room(CheckedFiles& owner, const unsigned char* bytes, int size, sqlite3_int64 offset) {
+    constexpr int log_header = 32, frame_header = 24, page = 4'096;
+    if (size != frame_header || offset % (frame_header + page) != log_header) return true;
+    std::int64_t pages = 0;
+    for (int i = 4; i < 8; ++i) pages = pages << 8 | bytes[i];
+    if (pages == 0) return true;
+    if (owner.lock_ && !owner.room_.secure(owner.lock_->file(), pages * page)) return false;
+    owner.database_bytes_ = pages * page;
+    return true;
+  }
+
   static int open(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags, int* out_flags) {
     Handle& handle = handle_of(file);
     handle.base.pMethods = nullptr;
     handle.owner = &owner_of(vfs);
     handle.has_pages = (flags & SQLITE_OPEN_MAIN_DB) != 0;
-    const int code = below(vfs)->xOpen(below(vfs), name, handle.below(), flags, out_flags);
+    handle.is_log = (flags & SQLITE_OPEN_WAL) != 0;
+    const bool is_draft = Draft::owns(name);
+    handle.lock_path = handle.has_pages && handle.owner->has_real_files_ && !is_draft ? name : nullptr;
+    if (is_draft && out_flags != nullptr) *out_flags = flags;
+    const int code = is_draft ? Draft::open(name, handle.below())
+                              : below(vfs)->xOpen(below(vfs), name, handle.below(), flags, out_flags);
     if (handle.below()->pMethods != nullptr) handle.base.pMethods = &methods;
     if (code == SQLITE_OK) io_of(file).handle_opened(handle.below(), flags);
     // Unless overwriting is safe, SQLite writes the rest of a commit's padding after the sync.
@@ -105,14 +132,18 @@ struct CheckedFilesCalls {
     return code;
   }
   static int remove(sqlite3_vfs* vfs, const char* name, int sync) {
+    if (Draft::owns(name)) return SQLITE_OK;
     if (owner_of(vfs).deferred_.needs_log()) return SQLITE_IOERR_DELETE;
     return below(vfs)->xDelete(below(vfs), name, sync);
   }
   static int access(sqlite3_vfs* vfs, const char* name, int flags, int* out) {
-    return below(vfs)->xAccess(below(vfs), name, flags, out);
+    *out = 0;
+    return Draft::owns(name) ? SQLITE_OK : below(vfs)->xAccess(below(vfs), name, flags, out);
   }
   static int full_name(sqlite3_vfs* vfs, const char* name, int size, char* out) {
-    return below(vfs)->xFullPathname(below(vfs), name, size, out);
+    if (!Draft::owns(name)) return below(vfs)->xFullPathname(below(vfs), name, size, out);
+    sqlite3_snprintf(size, out, "%s", name);
+    return SQLITE_OK;
   }
   static int randomness(sqlite3_vfs* vfs, int size, char* out) {
     return below(vfs)->xRandomness(below(vfs), size, out);
@@ -129,6 +160,7 @@ struct CheckedFilesCalls {
   static int close(sqlite3_file* file) {
     delete handle_of(file).gathered;  // Bytes that still wait belong to no commit.
     io_of(file).handle_closing(below(file));
+    if (handle_of(file).lock_path != nullptr) handle_of(file).owner->lock_.reset();
     return below(file)->pMethods->xClose(below(file));
   }
   static int read(sqlite3_file* file, void* out, int size, sqlite3_int64 offset) {
@@ -143,6 +175,8 @@ struct CheckedFilesCalls {
   }
   static int write(sqlite3_file* file, const void* data, int size, sqlite3_int64 offset) {
     Handle& handle = handle_of(file);
+    if (handle.is_log && !secure_room(*handle.owner, static_cast<const unsigned char*>(data), size, offset))
+      return SQLITE_FULL;
     if (handle.gathered != nullptr)
       return handle.gathered->add({static_cast<const char*>(data), static_cast<std::size_t>(size)}, offset);
     if (io_of(file).is_merging(below(file))) return io_of(file).copy_later(data, offset);
@@ -156,6 +190,7 @@ struct CheckedFilesCalls {
                              offset);
   }
   static int truncate(sqlite3_file* file, sqlite3_int64 size) {
+    if (handle_of(file).lock_path != nullptr) handle_of(file).owner->room_.note_truncated();
     const int code = flush(file);
     return code != SQLITE_OK ? code : io_of(file).truncate(below(file), size);
   }
@@ -167,11 +202,24 @@ struct CheckedFilesCalls {
     const int code = flush(file);
     return code != SQLITE_OK ? code : io_of(file).file_size(below(file), out);
   }
-  static int lock(sqlite3_file* file, int level) { return below(file)->pMethods->xLock(below(file), level); }
+  // The first lock of any level is exclusive, and lasts until the file is closed.
+  static int lock(sqlite3_file* file, int level) {
+    Handle& handle = handle_of(file);
+    if (handle.lock_path != nullptr && !handle.owner->lock_) {
+      auto taken = os::FileLock::take(handle.lock_path);
+      if (!taken) return SQLITE_BUSY;
+      handle.owner->lock_ = std::move(*taken);
+      if (!handle.owner->lock_) handle.lock_path = nullptr;
+    }
+    return handle.lock_path != nullptr ? SQLITE_OK : below(file)->pMethods->xLock(below(file), level);
+  }
   static int unlock(sqlite3_file* file, int level) {
+    if (handle_of(file).lock_path != nullptr) return SQLITE_OK;
     return below(file)->pMethods->xUnlock(below(file), level);
   }
   static int is_reserved(sqlite3_file* file, int* out) {
+    *out = 0;
+    if (handle_of(file).lock_path != nullptr) return SQLITE_OK;
     return below(file)->pMethods->xCheckReservedLock(below(file), out);
   }
   static int control(sqlite3_file* file, int operation, void* argument) {
@@ -210,11 +258,13 @@ CheckedFiles::CheckedFiles(const std::string& base, bool syncs_commits)
     : base_(sqlite3_vfs_find(base.empty() ? nullptr : base.c_str())),
       name_(fmt::format("syncline-{}", static_cast<const void*>(this))),
       syncs_commits_(syncs_commits),
+      has_real_files_(base.empty()),
       deferred_(CheckedFilesCalls::seal) {
   SYNCLINE_ASSERT(base_ != nullptr);
   static_assert(sizeof(CheckedFilesCalls::Handle) % sizeof(void*) == 0);  // Aligns the file behind it.
   vfs_.iVersion = 1;
-  vfs_.szOsFile = static_cast<int>(sizeof(CheckedFilesCalls::Handle)) + base_->szOsFile;
+  vfs_.szOsFile =
+      static_cast<int>(sizeof(CheckedFilesCalls::Handle)) + std::max(base_->szOsFile, Draft::file_bytes);
   vfs_.mxPathname = base_->mxPathname;
   vfs_.zName = name_.c_str();
   vfs_.pAppData = this;
@@ -227,6 +277,11 @@ CheckedFiles::CheckedFiles(const std::string& base, bool syncs_commits)
   vfs_.xCurrentTime = CheckedFilesCalls::now;
   vfs_.xGetLastError = CheckedFilesCalls::last_error;
   sqlite3_vfs_register(&vfs_, 0);
+}
+
+int CheckedFiles::write_checksum(sqlite3_file* file, const std::string& page, std::int64_t offset) {
+  const std::uint64_t sum = CheckedFilesCalls::checksum(page, offset);
+  return file->pMethods->xWrite(file, &sum, checksum_bytes, offset + std::ssize(page) - checksum_bytes);
 }
 
 int CheckedFiles::read_page(sqlite3_file* file, std::string& page, std::int64_t offset) {

@@ -7,6 +7,8 @@
 // But a record that isn't found may have been on a damaged page. So check take_suspects() and damaged_pages()
 // before you treat a record as absent. The write-ahead log has SQLite's own checksums.
 //
+// The layer also locks the file (file_lock.h), secures its growth (file_room.h), and opens drafts (draft.h).
+//
 // Internal to store/.
 #pragma once
 
@@ -14,11 +16,15 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "store/file/deferred_io.h"
+#include "store/file/file_room.h"
+#include "store/system/file_lock.h"
 
 namespace syncline {
 
@@ -28,6 +34,12 @@ class CheckedFiles {
   // are whole.
   struct Suspect {
     std::vector<std::pair<std::int64_t, std::string>> leaves;  // Keyspace and leaf.
+  };
+  // What happens to a page that fails its checksum.
+  enum class Checks {
+    full,    // It is repaired or reported.
+    listed,  // It is listed in failed_pages(). A flipped bit is repaired, but not in the file.
+    none,
   };
   static constexpr int checksum_bytes = 8;
 
@@ -51,6 +63,21 @@ class CheckedFiles {
   // Counts a suspect as damaged, because SQLite doesn't find all of its leaves.
   void give_up() { ++damaged_pages_; }
 
+  void set_checks(Checks checks) { checks_ = checks; }
+  // Returns the offsets of the pages that failed under Checks::listed.
+  const std::set<std::int64_t>& failed_pages() const { return failed_pages_; }
+  // Returns whether one flipped bit explains each of them.
+  bool has_only_flips() const { return has_only_flips_; }
+
+  // Returns the size of the database after the newest commit that was tried, or 0 before the first one.
+  std::int64_t database_bytes() const { return database_bytes_; }
+  // Frees the room that failed commits have taken. Call it only when the log is merged.
+  void trim() {
+    if (lock_) room_.trim(lock_->file());
+  }
+
+  // Writes the checksum for a page that the file has at `offset`, and nothing else.
+  static int write_checksum(sqlite3_file* file, const std::string& page, std::int64_t offset);
   // Reads a page of an open database as it is on disk, without repairing it. is_whole() then checks it.
   static int read_page(sqlite3_file* file, std::string& page, std::int64_t offset);
   static bool is_whole(const std::string& page, std::int64_t offset);
@@ -61,6 +88,13 @@ class CheckedFiles {
   sqlite3_vfs vfs_{};
   std::string name_;
   bool syncs_commits_;
+  bool has_real_files_;
+  std::unique_ptr<os::FileLock> lock_;
+  FileRoom room_;
+  std::int64_t database_bytes_ = 0;
+  Checks checks_ = Checks::full;
+  std::set<std::int64_t> failed_pages_;
+  bool has_only_flips_ = true;
   DeferredIo deferred_;
   std::string page_;  // Buffer for a page with its checksum.
   std::uint64_t damaged_pages_ = 0;

@@ -1,54 +1,30 @@
 #include "store/file/compacting.h"
 
-#include <system_error>
-
-#include "fmt/core.h"
-#include "store/file/sqlite_backup.h"
-#include "store/system/files.h"
+#include "store/file/draft.h"
+#include "store/file/foreign_merge.h"
 
 namespace syncline {
 namespace {
 
-// Opens the file, and waits until it is on disk.
-Result<void> open_and_sync(const std::string& path, os::File::Use use, unsigned rights) {
-  const auto file = os::File::open(path, use, rights);
-  const std::error_code error = file ? file->sync() : file.error();
-  if (!error) return {};
-  return failure(os::is_lack_of_space(error) ? Errc::disk_full : Errc::storage,
-                 fmt::format("writing {}: {}", path, error.message()));
-}
-
-void remove_database(const std::string& path) {
-  for (const char* const end : {"", "-journal"}) (void)os::remove_file(path + end);
-}
-
-}  // namespace
-
-// SQLite knows the absolute path, which still holds after the program has changed its folder.
-CompactCopy::CompactCopy(SqliteStore& store)
-    : store_(store),
-      path_(std::string(sqlite3_db_filename(store.database().connection().get(), "main")) + "-compact") {}
-
-CompactCopy::~CompactCopy() { remove_database(path_); }
-
-Result<void> CompactCopy::make() {
-  SqliteDatabase& database = store_.database();
-  remove_database(path_);  // A process that was killed may have left it.
-  const auto facts = os::facts_of(sqlite3_db_filename(database.connection().get(), "main"));
-  auto done = open_and_sync(path_, os::File::Use::create_new, facts ? facts->rights : 0600);
-  if (done) done = database.end_reading();
-  if (!done) return done;
+Result<std::unique_ptr<Draft>> make_compact_draft(SqliteStore& store, const std::string& path,
+                                                  unsigned rights) {
+  SqliteDatabase& database = store.database();
+  auto draft = Draft::beside(path, rights);
+  if (!draft) return draft;
+  if (auto ended = database.end_reading(); !ended) return tl::unexpected(ended.error());
   auto vacuum = database.connection().prepare("VACUUM INTO ?");
   if (!vacuum) return tl::unexpected(vacuum.error());
-  done = vacuum->bind(SqlText{path_}).run();
+  auto done = vacuum->bind(SqlText{(*draft)->name()}).run();
   // The copy's pages have new checksums, so it would hide that rows are missing.
-  return done ? store_.check_pages() : done;
+  if (done) done = store.check_pages();
+  if (!done) return tl::unexpected(done.error());
+  return draft;
 }
 
-Result<void> CompactCopy::write_back() {
-  SqliteDatabase& database = store_.database();
+// Replaces the database's pages with those of the draft, in one transaction.
+Result<void> write_draft_back(const Draft& draft, SqliteDatabase& database) {
   if (auto ended = database.end_reading(); !ended) return ended;
-  const auto from = Connection::open(path_, database.files().vfs());
+  const auto from = Connection::open(draft.name(), database.files().vfs());
   if (!from) return tl::unexpected(from.error());
   sqlite3* const to = database.connection().get();
   sqlite3_backup* const copy = sqlite3_backup_init(to, "main", from->get(), "main");
@@ -59,26 +35,31 @@ Result<void> CompactCopy::write_back() {
   return tl::unexpected(sqlite_error(to, "writing the store anew"));
 }
 
-Result<void> CompactCopy::rename_to(const std::string& path) {
-  const auto synced = open_and_sync(path_, os::File::Use::write, 0);
-  return synced ? rename_synced(path_, path) : synced;
+}  // namespace
+
+Result<void> write_compact_copy(SqliteStore& store, const std::string& path) {
+  if (auto marked = mark_closed(store.database().connection()); !marked) return marked;
+  const auto draft = make_compact_draft(store, path, 0644);
+  return draft ? (*draft)->publish() : tl::unexpected(draft.error());
 }
 
 Result<void> SqliteStore::compact() {
   if (state_ == State::stopped) return tl::unexpected(failure_);
   if (database_->options().path == ":memory:") return {};
-  Result<void> done;
-  {
-    CompactCopy copy(*this);
-    if (auto made = copy.make(); !made) return made;
-    done = copy.write_back();
-  }
-  if (done) done = database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE);
-  // The files have changed later than a voter's seal allows. Each transaction renews the seal.
-  if (done) done = transact([] { return Result<void>(); });
-  if (!done && done.error().code != Errc::disk_full) stop(done.error());
-  scrub_from_start();
-  return done;
+  return retry_with_reserve([this]() -> Result<void> {
+    if (auto swept = sweep_dropped(); !swept) return swept;
+    auto draft = make_compact_draft(*this, database_->path(), 0600);
+    if (!draft) return tl::unexpected(draft.error());
+    Result<void> done = write_draft_back(**draft, *database_);
+    draft->reset();
+    if (done) done = database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE);
+    // The files have changed later than a voter's seal allows. Each transaction renews the seal.
+    if (done) done = transact([] { return Result<void>(); });
+    if (!done && done.error().code != Errc::disk_full) stop(done.error());
+    if (done) reserve_.fit();
+    scrub_from_start();
+    return done;
+  });
 }
 
 }  // namespace syncline

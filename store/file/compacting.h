@@ -13,25 +13,8 @@
 
 namespace syncline {
 
-// A file beside a store that has only the store's rows, and the store's permissions.
-class CompactCopy {
- public:
-  explicit CompactCopy(SqliteStore& store);
-  // Deletes the file, unless it was renamed.
-  ~CompactCopy();
-  CompactCopy(const CompactCopy&) = delete;
-  CompactCopy& operator=(const CompactCopy&) = delete;
-
-  // Writes the file. Fails with `disk_full`, `storage`, or `damaged` if a page's rows may be missing.
-  Result<void> make();
-  // Replaces the store's pages with those of the copy, in one transaction.
-  Result<void> write_back();
-  // Waits until the file is on disk, and gives it this name.
-  Result<void> rename_to(const std::string& path);
-
- private:
-  SqliteStore& store_;
-  std::string path_;
-};
+// Writes a file at `path` that has only the store's rows. The file appears when it is whole and on disk.
+// Fails with `disk_full`, `storage`, or `damaged` if a page's rows may be missing.
+Result<void> write_compact_copy(SqliteStore& store, const std::string& path);
 
 }  // namespace syncline

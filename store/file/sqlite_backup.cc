@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "fmt/core.h"
 #include "store/file/compacting.h"
 #include "store/file/sqlite_staging.h"
 #include "store/file/sqlite_write.h"
@@ -15,18 +14,10 @@ constexpr int backup_step_pages = 256;
 
 }  // namespace
 
-Result<void> rename_synced(const std::string& from, const std::string& to) {
-  const auto failed = [](std::string_view doing, const std::string& path, std::error_code error) {
-    const Errc code = os::is_lack_of_space(error) ? Errc::disk_full : Errc::storage;
-    return failure(code, fmt::format("{} {}: {}", doing, path, error.message()));
-  };
-  if (const auto error = os::rename_file(from, to)) return failed("renaming", from, error);
-  if (const auto error = os::Folder::around(to).sync()) return failed("syncing the folder of", to, error);
-  return {};
-}
-
-void remove_unfinished(const std::string& path) {
-  for (const char* const end : {"", "-wal", "-journal"}) os::remove_file(path + end);
+Result<std::unique_ptr<Draft>> begin_backup_draft(const std::string& path) {
+  for (const char* const end : {"", "-wal", "-journal", "-compact", "-compact-journal"})
+    os::remove_file(path + ".part" + end);
+  return Draft::beside(path, 0600);
 }
 
 Result<std::unique_ptr<SqliteBackup>> SqliteBackup::begin(std::shared_ptr<SqliteStore> store, Engine& engine,
@@ -34,13 +25,13 @@ Result<std::unique_ptr<SqliteBackup>> SqliteBackup::begin(std::shared_ptr<Sqlite
   if (os::exists(path))
     return failure(Errc::invalid_argument, path + " already exists, and a backup overwrites nothing");
   std::unique_ptr<SqliteBackup> backup(new SqliteBackup(std::move(store), engine, std::move(path)));
-  remove_unfinished(backup->unfinished());  // An interrupted backup may have left one.
+  auto draft = begin_backup_draft(backup->path_);
+  if (!draft) return tl::unexpected(draft.error());
+  backup->draft_ = std::move(*draft);
   backup->files_ = std::make_unique<CheckedFiles>(backup->store_->database().options().vfs);
-  auto to = Connection::open(backup->unfinished(), backup->files_->vfs());
+  auto to = Connection::open(backup->draft_->name(), backup->files_->vfs());
   if (!to) return tl::unexpected(to.error());
   backup->to_ = std::move(*to);
-  // The last step would sync the whole copy under the lock. It is only the source of what finish() writes.
-  if (auto set = backup->to_->execute("PRAGMA synchronous=OFF"); !set) return tl::unexpected(set.error());
   backup->copy_ =
       sqlite3_backup_init(backup->to_->get(), "main", backup->store_->database().connection().get(), "main");
   if (backup->copy_ == nullptr) return tl::unexpected(sqlite_error(backup->to_->get(), "the backup"));
@@ -49,8 +40,6 @@ Result<std::unique_ptr<SqliteBackup>> SqliteBackup::begin(std::shared_ptr<Sqlite
 
 SqliteBackup::~SqliteBackup() {
   if (copy_ != nullptr) sqlite3_backup_finish(copy_);
-  to_.reset();
-  remove_unfinished(unfinished());
 }
 
 bool SqliteBackup::needs_commit() const {
@@ -63,7 +52,8 @@ Result<bool> SqliteBackup::step() {
   const int code = sqlite3_backup_step(copy_, backup_step_pages);
   if (auto checked = store_->check_pages(); !checked) return tl::unexpected(checked.error());
   if (code == SQLITE_OK) return true;
-  const bool done = code == SQLITE_DONE && sqlite3_backup_finish(std::exchange(copy_, nullptr)) == SQLITE_OK;
+  // Only this call tells the connection why a step failed.
+  const bool done = sqlite3_backup_finish(std::exchange(copy_, nullptr)) == SQLITE_OK && code == SQLITE_DONE;
   if (!done) return tl::unexpected(sqlite_error(to_->get(), "the backup"));
   to_.reset();
   for (const std::string& name : engine_.keyspace_names()) {
@@ -104,14 +94,13 @@ Result<void> SqliteBackup::replace_logs(SqliteDatabase& copy) const {
 }
 
 Result<void> SqliteBackup::finish() {
-  auto copied =
-      SqliteStore::open({.path = unfinished(), .vfs = store_->database().options().vfs, .side_files = false});
+  auto copied = SqliteStore::open(
+      {.path = draft_->name(), .vfs = store_->database().options().vfs, .side_files = false});
   if (!copied) return tl::unexpected(copied.error());
-  CompactCopy compact(**copied);
   auto done = (*copied)->forget_identity();
   if (done) done = replace_logs((*copied)->database());
-  if (done) done = compact.make();
-  return done ? compact.rename_to(path_) : done;
+  if (done) done = (*copied)->sweep_dropped();
+  return done ? write_compact_copy(**copied, path_) : done;
 }
 
 }  // namespace syncline

@@ -6,15 +6,15 @@
 #include <string>
 #include <vector>
 
+#include "store/file/draft.h"
 #include "store/file/sqlite_store.h"
 #include "sync/engine.h"
 
 namespace syncline {
 
-// Renames a file and waits until the new name is on disk.
-Result<void> rename_synced(const std::string& from, const std::string& to);
-// Deletes an unfinished copy, and the files that SQLite keeps beside it.
-void remove_unfinished(const std::string& path);
+// Makes the draft from which a backup to `path` is written. Deletes what an interrupted backup of an earlier
+// version left there.
+Result<std::unique_ptr<Draft>> begin_backup_draft(const std::string& path);
 
 // A copy that is being made. Writing may go on between its steps, and the copy is consistent all the same. It
 // has no identity, so that it becomes a separate replica. It lacks what Engine::purge() would drop.
@@ -41,13 +41,13 @@ class SqliteBackup {
  private:
   SqliteBackup(std::shared_ptr<SqliteStore> store, Engine& engine, std::string path)
       : store_(std::move(store)), engine_(engine), path_(std::move(path)) {}
-  std::string unfinished() const { return path_ + ".part"; }
   Result<void> replace_logs(SqliteDatabase& copy) const;
 
   std::shared_ptr<SqliteStore> store_;
   Engine& engine_;
   std::string path_;
   std::vector<KeyspaceRecord> kept_;  // The logs and fingerprints for the copy, as of the last step.
+  std::unique_ptr<Draft> draft_;
   std::unique_ptr<CheckedFiles> files_;
   std::optional<Connection> to_;
   sqlite3_backup* copy_ = nullptr;

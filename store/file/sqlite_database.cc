@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "fmt/core.h"
+#include "store/file/foreign_merge.h"
 #include "store/file/side_files.h"
 #include "store/file/sqlite_schema.h"
 
@@ -39,11 +40,10 @@ Result<void> check_format(Connection& connection, const std::string& path) {
     if (!*answer) return tl::unexpected(answer->error());
   if (*id == 0 && *tables == 0) return make_tables(connection);
   if (*id != store_application_id) return failure(Errc::storage, path + " isn't a Syncline store");
-  if (*format == store_format + store_shows_merged) return {};
-  if (*format > store_format)
+  if (!is_known_format(*format))
     return failure(Errc::unsupported,
                    fmt::format("{} has format {}; this version reads up to {}", path, *format, store_format));
-  return *format == store_format ? Result<void>() : migrate(connection, *format);
+  return *format >= store_format ? Result<void>() : migrate(connection, *format);
 }
 
 Result<void> set_up(Connection& connection, const SqliteStoreOptions& options) {
@@ -56,8 +56,13 @@ Result<void> set_up(Connection& connection, const SqliteStoreOptions& options) {
       "wal_autocheckpoint=0;"
       "PRAGMA journal_size_limit={}; PRAGMA synchronous={}",
       options.checkpoint_pages * 4096, options.relaxed ? "NORMAL" : "FULL");
-  if (auto done = connection.execute(pragmas); !done) return done;
-  return check_format(connection, options.path);
+  auto done = connection.execute(pragmas);
+  // A backup's first opening changes its header, and a full disk has no room for the journal of that.
+  if (!done && done.error().code == Errc::disk_full)
+    done = connection.execute("PRAGMA journal_mode=MEMORY;" + pragmas);
+  const int code = sqlite3_errcode(connection.get()) & 0xff;
+  if (!done && (code == SQLITE_BUSY || code == SQLITE_LOCKED)) return tl::unexpected(busy(options));
+  return done;
 }
 
 std::int64_t offset_of(std::int64_t number) {
@@ -70,17 +75,47 @@ tl::unexpected<Error> unreadable_page() {
 
 }  // namespace
 
-Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::open(const SqliteStoreOptions& options) {
+Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::connect(const SqliteStoreOptions& options,
+                                                                CheckedFiles::Checks checks) {
   auto files = std::make_unique<CheckedFiles>(options.vfs, !options.relaxed);
+  files->set_checks(checks);
   auto connection = Connection::open(options.path, files->vfs());
   if (!connection) return tl::unexpected(connection.error());
-  if (auto done = set_up(*connection, options); !done) {
-    const int code = sqlite3_errcode(connection->get()) & 0xff;
-    if (code == SQLITE_BUSY || code == SQLITE_LOCKED) return tl::unexpected(busy(options));
-    return tl::unexpected(done.error());
-  }
-  std::unique_ptr<SqliteDatabase> database(
+  if (auto done = set_up(*connection, options); !done) return tl::unexpected(done.error());
+  return std::unique_ptr<SqliteDatabase>(
       new SqliteDatabase(options, std::move(files), std::move(*connection)));
+}
+
+// Each way to check pages takes a new connection, because SQLite keeps the pages that it has read.
+Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::connect_recovered(const SqliteStoreOptions& options) {
+  using Checks = CheckedFiles::Checks;
+  auto first = connect(options, Checks::listed);
+  if (!first) return first;
+  const auto read = read_marked_pages((*first)->connection_);
+  const std::set<std::int64_t> failed = (*first)->files_->failed_pages();
+  if (failed.empty()) {
+    if (!read) return tl::unexpected(read.error());
+    (*first)->files_->set_checks(Checks::full);
+    return first;
+  }
+  const bool has_only_flips = (*first)->files_->has_only_flips();
+  first->reset();
+  if (!has_only_flips) {
+    const auto unchecked = connect(options, Checks::none);
+    if (!unchecked) return tl::unexpected(unchecked.error());
+    const auto restored = restore_page_checksums((*unchecked)->connection_, failed);
+    // The next connection finds real damage again, and reports it.
+    if (!restored && restored.error().code != Errc::damaged) return tl::unexpected(restored.error());
+  }
+  return connect(options, Checks::full);
+}
+
+Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::open(const SqliteStoreOptions& options) {
+  auto connected = connect_recovered(options);
+  if (!connected) return connected;
+  std::unique_ptr<SqliteDatabase> database = std::move(*connected);
+  if (auto done = check_format(database->connection_, options.path); !done)
+    return tl::unexpected(done.error());
   if (auto done = database->statements_.prepare(database->connection_); !done)
     return tl::unexpected(done.error());
   sqlite3_wal_hook(database->connection_.get(), &SqliteDatabase::count_log_pages, database.get());
@@ -100,10 +135,12 @@ Result<void> SqliteDatabase::end_reading() {
 
 Result<void> SqliteDatabase::begin_writing() {
   if (auto ended = end_reading(); !ended) return ended;
-  return statements_[Sql::begin_writing].bind().run();
+  auto begun = statements_[Sql::begin_writing].bind().run();
+  return begun && !std::exchange(is_log_marked_, true) ? mark_log(connection_) : begun;
 }
 
 void SqliteDatabase::roll_back() {
+  is_log_marked_ = false;
   if (sqlite3_get_autocommit(connection_.get()) == 0) static_cast<void>(connection_.execute("ROLLBACK"));
 }
 
@@ -127,6 +164,7 @@ int SqliteDatabase::count_log_pages(void* database, sqlite3*, const char*, int p
 }
 
 Result<void> SqliteDatabase::merge_log(int mode) {
+  is_log_marked_ = false;
   if (auto ended = end_reading(); !ended) return ended;
   if (sqlite3_wal_checkpoint_v2(connection_.get(), nullptr, mode, nullptr, nullptr) == SQLITE_OK) return {};
   return tl::unexpected(sqlite_error(connection_.get(), "merging the write-ahead log"));

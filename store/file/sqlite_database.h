@@ -43,6 +43,8 @@ class SqliteDatabase {
   SqliteDatabase& operator=(const SqliteDatabase&) = delete;
 
   const SqliteStoreOptions& options() const { return options_; }
+  // Returns the absolute path, which still holds after the program has changed its folder.
+  std::string path() const { return sqlite3_db_filename(connection_.get(), "main"); }
   Connection& connection() { return connection_; }
   Statements& statements() { return statements_; }
   Statement& operator[](Sql which) { return statements_[which]; }
@@ -88,6 +90,9 @@ class SqliteDatabase {
  private:
   SqliteDatabase(SqliteStoreOptions options, std::unique_ptr<CheckedFiles> files, Connection connection)
       : options_(std::move(options)), files_(std::move(files)), connection_(std::move(connection)) {}
+  static Result<std::unique_ptr<SqliteDatabase>> connect(const SqliteStoreOptions& options,
+                                                         CheckedFiles::Checks checks);
+  static Result<std::unique_ptr<SqliteDatabase>> connect_recovered(const SqliteStoreOptions& options);
   static int count_log_pages(void* database, sqlite3* db, const char* schema, int pages);
   Result<void> set_page_cache(std::size_t bytes);
   sqlite3_file* file() const;
@@ -96,7 +101,8 @@ class SqliteDatabase {
   std::unique_ptr<CheckedFiles> files_;
   Connection connection_;
   Statements statements_;
-  int log_pages_ = 0;  // Number of pages in the write-ahead log.
+  bool is_log_marked_ = false;  // See mark_log().
+  int log_pages_ = 0;           // Number of pages in the write-ahead log.
 };
 
 }  // namespace syncline

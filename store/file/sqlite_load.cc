@@ -31,8 +31,6 @@ Result<std::int64_t> load_facts(SqliteDatabase& database, Head& head) {
   while (head.store_id == 0)
     if (const auto drawn = os::draw_random(&head.store_id, sizeof head.store_id); !drawn)
       return tl::unexpected(drawn.error());
-  auto named = database[Sql::put_meta].bind(SqlText{"store"}, signed_of(head.store_id)).run();
-  if (!named) return tl::unexpected(named.error());
   return scrubbed;
 }
 

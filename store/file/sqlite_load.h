@@ -20,8 +20,8 @@ struct WrittenHead {
   bool has_votes = false;
 };
 
-// Adds the facts about the whole store to `head`, and returns the last page that was scrubbed. Gives a new
-// store its id.
+// Adds the facts about the whole store to `head`, and returns the last page that was scrubbed. Draws an id
+// for a new store, which the caller must save.
 Result<std::int64_t> load_facts(SqliteDatabase& database, Head& head);
 // Adds the heads of keyspaces to `head`, to `numbers` and to `state`. Returns those with a writer.
 Result<std::vector<WrittenHead>> load_keyspaces(SqliteDatabase& database, RowNumbers& numbers,

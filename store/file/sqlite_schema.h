@@ -1,6 +1,8 @@
 // The tables of a store, as `.schema` shows them. Internal to store/.
 #pragma once
 
+#include <cstdint>
+
 namespace syncline {
 
 // Identifies the file for file(1) and for people: "SLst".
@@ -17,6 +19,13 @@ constexpr int store_format = 5;
 // Is added to the format while merged leaves cover those of a keyspace, so that earlier versions refuse the
 // file.
 constexpr int store_shows_merged = 1'000;
+// Is added instead while rows of a dropped keyspace remain. An earlier version could give them to a new one.
+constexpr int store_has_dropped_rows = 2'000;
+
+constexpr bool is_known_format(std::int64_t format) {
+  return format <= store_format || format == store_format + store_shows_merged ||
+         format == store_format + store_has_dropped_rows;
+}
 
 // A file gets this table with its first large pass. Earlier versions ignore it.
 constexpr const char* store_schema_merged = R"sql(

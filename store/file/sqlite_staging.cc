@@ -53,20 +53,6 @@ Result<void> sweep_staged_rows(SqliteDatabase& database, std::int64_t keyspace) 
 
 constexpr const char* showing_query = "SELECT substr(name, 7) FROM meta WHERE name GLOB 'shows *'";
 
-// An earlier version would read the leaves without the merged ones. So the file has another format while any
-// keyspace shows merged leaves.
-Result<void> set_shows_merged(SqliteDatabase& database, std::int64_t keyspace, bool shows) {
-  Connection& connection = database.connection();
-  auto done =
-      connection.execute(shows ? fmt::format("INSERT OR REPLACE INTO meta VALUES ('shows {}', 1)", keyspace)
-                               : fmt::format("DELETE FROM meta WHERE name = 'shows {}'", keyspace));
-  if (!done) return done;
-  const auto showing = connection.integer("SELECT count(*) FROM meta WHERE name GLOB 'shows *'");
-  if (!showing) return tl::unexpected(showing.error());
-  return connection.execute(
-      fmt::format("PRAGMA user_version={}", store_format + (*showing > 0 ? store_shows_merged : 0)));
-}
-
 // A shown leaf leaves its table at once. Readers must find it among the leaves until the commit is on disk.
 Result<void> write_merged_leaves(SqliteDatabase& database, StoredLeaves& leaves, std::int64_t keyspace,
                                  const KeyspaceRecord& part) {
@@ -179,7 +165,7 @@ Result<void> load_staging(SqliteDatabase& database, absl::FunctionRef<KeyspaceHe
     if (*is_whole) {
       room -= pass.bytes;
     } else if (auto done = database[Sql::clear_staged].bind(id).run(); !done) {
-      return done;
+      if (done.error().code != Errc::disk_full) return done;  // Otherwise the next pass clears the rows.
     }
   }
   const auto mark_heads = [&](const char* query, bool KeyspaceHead::*flag) -> Result<void> {
@@ -197,6 +183,31 @@ Result<void> load_staging(SqliteDatabase& database, absl::FunctionRef<KeyspaceHe
 }
 
 // ---- writing ----
+
+// An earlier version would read the leaves without the merged ones. So the file has another format while any
+// keyspace shows merged leaves.
+Result<void> set_shows_merged(SqliteDatabase& database, std::int64_t keyspace, bool shows) {
+  Connection& connection = database.connection();
+  auto done =
+      connection.execute(shows ? fmt::format("INSERT OR REPLACE INTO meta VALUES ('shows {}', 1)", keyspace)
+                               : fmt::format("DELETE FROM meta WHERE name = 'shows {}'", keyspace));
+  if (!done) return done;
+  const auto showing = connection.integer("SELECT count(*) FROM meta WHERE name GLOB 'shows *'");
+  if (!showing) return tl::unexpected(showing.error());
+  const auto dropped = connection.integer("SELECT count(*) FROM meta WHERE name GLOB 'dropped *'");
+  if (!dropped) return tl::unexpected(dropped.error());
+  const int added = *dropped > 0 ? store_has_dropped_rows : *showing > 0 ? store_shows_merged : 0;
+  return connection.execute(fmt::format("PRAGMA user_version={}", store_format + added));
+}
+
+Result<void> mark_passes_as_dropped(SqliteDatabase& database) {
+  const auto passes = list_stored_passes(database);
+  if (!passes) return tl::unexpected(passes.error());
+  for (const auto& [id, pass] : *passes)
+    if (!pass.rows.empty())
+      if (auto done = drop_staged_rows(database, id); !done) return done;
+  return {};
+}
 
 Result<void> write_staging(SqliteDatabase& database, StoredLeaves& leaves, std::int64_t keyspace,
                            const KeyspaceRecord& part) {

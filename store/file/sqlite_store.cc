@@ -4,10 +4,10 @@
 #include <map>
 #include <utility>
 
+#include "store/file/foreign_merge.h"
 #include "store/file/record_sums.h"
 #include "store/file/side_files.h"
 #include "store/file/sqlite_load.h"
-#include "store/file/sqlite_write.h"
 #include "store/leaf_group.h"
 #include "sync/agreed/names.h"
 #include "sync/engine.h"
@@ -38,6 +38,9 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions option
   if (!database) return tl::unexpected(database.error());
   std::unique_ptr<SqliteStore> store(new SqliteStore(std::move(*database)));
   if (!options.side_files) return store;
+  for (const char* const end :
+       {"-compact", "-compact-journal"})  // Purges of earlier versions may leave these.
+    os::remove_file(store->database_->path() + end);
   auto side_files = SideFilesOnDisk::open(options.path);
   if (!side_files) return tl::unexpected(side_files.error());
   if (*side_files) store->proven_.use(std::move(*side_files), start);
@@ -56,6 +59,8 @@ Result<void> SqliteStore::close() {
     if (auto done = (*database_)[Sql::put_meta].bind(SqlText{"scrubbed"}, scrub_.last()).run(); !done)
       return done;
   if (auto done = seal_.close(*database_); !done) return done;
+  if (auto done = mark_closed(database_->connection()); !done && done.error().code != Errc::disk_full)
+    return done;
   const auto merged = database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE);
   // A relaxed store never keeps its vote when the machine restarts.
   return merged && !database_->options().relaxed ? proven_.close() : merged;
@@ -75,10 +80,16 @@ Result<void> SqliteStore::load_head(Head& head) {
   if (!was_opened) return tl::unexpected(was_opened.error());
   const auto scrubbed = load_facts(*database_, head);
   if (!scrubbed) return tl::unexpected(scrubbed.error());
+  if (!*was_opened) unsaved_id_ = head.store_id;
+  if (auto saved = save_id(); !saved && saved.error().code != Errc::disk_full) return saved;
   scrub_.continue_after(*scrubbed);
   const auto written = load_keyspaces(*database_, numbers_, proven_, head);
   if (!written) return tl::unexpected(written.error());
   if (auto done = take_up_writers(head, *written, *was_opened); !done) return done;
+  if (database_->options().side_files && database_->options().vfs.empty()) reserve_.open();
+  if (auto swept = retry_with_reserve([this] { return sweep_dropped(); });
+      !swept && swept.error().code != Errc::disk_full)
+    return swept;
   if (auto done = load_contents(*database_, numbers_, leaves_.quarantine(), head); !done) return done;
   return leaves_.check_pages();
 }
@@ -119,8 +130,19 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
                                                        : done;  // The first vote tries again.
 }
 
-// Does what a full disk kept take_up_writers() from doing. Call it before the first record.
+Result<void> SqliteStore::save_id() {
+  if (!unsaved_id_) return {};
+  auto done = leaves_.check_pages();  // A damaged page may hide the id that the store has.
+  if (done) done = database_->begin_writing();
+  if (done) done = (*database_)[Sql::put_meta].bind(SqlText{"store"}, signed_of(*unsaved_id_)).run();
+  if (done) done = database_->commit();
+  done ? unsaved_id_.reset() : database_->roll_back();
+  return done;
+}
+
+// Does what a full disk kept load() from doing. Call it before the first record.
 Result<void> SqliteStore::finish_opening() {
+  if (auto saved = save_id(); !saved) return saved;
   if (unforgotten_.empty()) return {};
   if (auto forgotten = forget_writers(unforgotten_); !forgotten) return forgotten;
   unforgotten_.clear();
@@ -274,6 +296,7 @@ Result<void> SqliteStore::commit(const Record& record) {
   Result<void> done = put_record(record, Sync::now);
   if (!done) return done;
   note(record);
+  return_reserve();
   merge_log_if_due();
   return done;
 }
@@ -302,13 +325,13 @@ Result<void> SqliteStore::finish(const Record& record, Result<void> synced) {
   }
   note(record);
   if (!record.keyspaces.empty()) leaves_.show_written();
+  return_reserve();
   return synced;
 }
 
 Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
   if (state_ == State::stopped) return tl::unexpected(failure_);
-  const auto write = [&] { return write_record(record, numbers_, *database_, leaves_, proven_); };
-  const auto make_room = [&] { return database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE).has_value(); };
+  const auto write = [&] { return write_within_room(record); };
   const bool votes =
       std::any_of(record.keyspaces.begin(), record.keyspaces.end(),
                   [](const KeyspaceRecord& part) { return part.self && has_votes(part.name); });
@@ -323,8 +346,12 @@ Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
   };
   Result<void> done = attempt();
   if (!done && done.error().code == Errc::disk_full && make_room()) done = attempt();
+  if (!done && done.error().code == Errc::disk_full && reserve_.exists())
+    done = put_with_reserve(record, attempt);
+  if (state_ == State::stopped) return tl::unexpected(failure_);
   if (done) {
     has_voted_ = votes;
+    if (!expects_removal_ && record.sequence != 0) state_ = State::writing;
   } else if (done.error().code == Errc::disk_full) {
     state_ = State::full;
   } else {
@@ -381,9 +408,7 @@ void SqliteStore::finish_merge(const Result<void>& synced) {
 
 bool SqliteStore::ready() {
   if (state_ != State::full) return state_ == State::writing;
-  // Writes another value each time, because SQLite doesn't write unchanged pages.
-  const auto done =
-      transact([this] { return (*database_)[Sql::put_meta].bind(SqlText{"tried"}, ++tries_).run(); });
+  const auto done = look_for_room();
   if (done) {
     state_ = State::writing;
   } else if (done.error().code != Errc::disk_full) {

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/file/disk_reserve.h"
 #include "store/file/page_scrub.h"
 #include "store/file/proven_state.h"
 #include "store/file/row_numbers.h"
@@ -87,6 +88,14 @@ class SqliteStore final : public RecordStore {
   // Rewrites the file, and empties the write-ahead log, so that no deleted row remains (compacting.h).
   Result<void> compact();
 
+  // ---- on a full disk (making_room.cc) ----
+  // Says whether the next records remove data, whatever they look like. They may then use the reserve.
+  void expect_removal(bool is_expected) { expects_removal_ = is_expected; }
+  // Returns true once if data was erased on a full disk. The recent logs still have that data.
+  bool take_need_for_log_room();
+  // Deletes the rows that drops on a full disk have left.
+  Result<void> sweep_dropped();
+
   // ---- for copies of the file ----
   SqliteDatabase& database() { return *database_; }
   // Fails if a damaged page was read that has unknown content.
@@ -102,6 +111,21 @@ class SqliteStore final : public RecordStore {
   enum class Sync { now, later };
   enum class Owed { nothing, commit, merge };  // What sync() has to finish.
 
+  // none -> met: a record found no room. met -> erasing: a record erased data. take_need_for_log_room() ends
+  // it.
+  enum class Shortage { none, met, erasing };
+
+  Result<void> write_within_room(const Record& record);
+  Result<void> put_with_reserve(const Record& record, absl::FunctionRef<Result<void>()> attempt);
+  Result<void> cut_logs_ahead(const Record& record);
+  bool make_room();
+  void return_reserve();
+  Result<void> retry_with_reserve(absl::FunctionRef<Result<void>()> work);
+  Result<void> look_for_room();
+  Result<void> delete_in_slices(std::string_view table, std::string_view key, std::string_view condition);
+  Result<void> sweep_passes();
+
+  Result<void> save_id();
   Result<void> await_disk();
   Result<void> write_transaction(absl::FunctionRef<Result<void>()> write);
   Result<void> transact_later(absl::FunctionRef<Result<void>()> write);
@@ -132,6 +156,10 @@ class SqliteStore final : public RecordStore {
   SqliteStaging staging_{*database_, numbers_, leaves_};
   PageScrub scrub_;
   VoteSealer seal_;
+  DiskReserve reserve_{*database_};
+  Shortage shortage_ = Shortage::none;
+  bool expects_removal_ = false;
+  std::optional<std::uint64_t> unsaved_id_;  // The id of a new store, until the disk has room for it.
   std::vector<WrittenHead> unforgotten_;  // Heads whose writers must leave the file before the next record.
   State state_ = State::writing;
   Error failure_{Errc::storage, {}};  // Why the store stopped.

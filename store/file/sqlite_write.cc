@@ -96,24 +96,35 @@ Result<void> write_tokens(SqliteDatabase& database, const std::vector<TokenRecor
   return database[Sql::cut_tokens].bind(number - 1 - std::int64_t{Record::tokens_max}).run();
 }
 
-Result<void> drop(SqliteDatabase& database, ProvenState& state, std::string_view name,
-                  const KnownKeyspace& known, std::uint64_t hlc) {
-  const std::int64_t id = known.id;
-  // The timestamp of the keyspace is removed, too. Keeps it here, so that our clock doesn't go back.
-  if (auto done = database[Sql::put_meta].bind(SqlText{"hlc"}, signed_of(hlc)).run(); !done) return done;
+Result<void> delete_dropped_rows(SqliteDatabase& database, std::string_view name,
+                                 const KnownKeyspace& known) {
   // Removes entries by number, because the log of all keyspaces may be long. The next opening skips those
   // that weren't loaded.
   for (std::size_t i = 0; i < known.log.size(); ++i)
     if (auto done = database[Sql::cut_log].bind(known.log[i]).run(); !done) return done;
   Connection& connection = database.connection();
-  for (const char* table : {"leaves", "quarantine", "actors", "prints"})
-    if (auto done = connection.execute(fmt::format("DELETE FROM {} WHERE keyspace = {}", table, id)); !done)
-      return done;
-  if (auto done = drop_staging(database, id); !done) return done;
-  state.set_head(id, std::nullopt);
+  if (auto done = drop_staging(database, known.id); !done) return done;
   auto forget = connection.prepare("DELETE FROM tokens WHERE keyspace = ?");
   if (!forget) return tl::unexpected(forget.error());
   if (auto done = forget->bind(SqlText{name}).run(); !done) return done;
+  return connection.execute(fmt::format("DELETE FROM leaves WHERE keyspace = {}", known.id));
+}
+
+Result<void> note_dropped_rows(SqliteDatabase& database, std::string_view name, std::int64_t id,
+                               std::int64_t tokens_end) {
+  const std::string fact = fmt::format("dropped {:019} {}", id, tokens_end);
+  auto done = database[Sql::put_meta].bind(SqlText{fact}, SqlText{name}).run();
+  return done ? set_shows_merged(database, id, false) : done;
+}
+
+Result<void> drop_head(SqliteDatabase& database, ProvenState& state, std::int64_t id, std::uint64_t hlc) {
+  // The timestamp of the keyspace is removed, too. Keeps it here, so that our clock doesn't go back.
+  if (auto done = database[Sql::put_meta].bind(SqlText{"hlc"}, signed_of(hlc)).run(); !done) return done;
+  Connection& connection = database.connection();
+  for (const char* table : {"quarantine", "actors", "prints"})
+    if (auto done = connection.execute(fmt::format("DELETE FROM {} WHERE keyspace = {}", table, id)); !done)
+      return done;
+  state.set_head(id, std::nullopt);
   return connection.execute(
       fmt::format("DELETE FROM meta WHERE name = 'repairs {0}'; DELETE FROM keyspaces WHERE id = {0}", id));
 }
@@ -130,6 +141,23 @@ Result<void> write_facts(SqliteDatabase& database, const Record& record) {
 }
 
 }  // namespace
+
+Result<std::optional<DroppedKeyspace>> last_dropped(SqliteDatabase& database) {
+  auto row = database.connection().prepare(
+      "SELECT substr(name, 9, 19), substr(name, 29), hex(value) FROM meta WHERE name GLOB 'dropped *' "
+      "ORDER BY name DESC");
+  if (!row) return tl::unexpected(row.error());
+  const auto found = row->step();
+  if (!found) return tl::unexpected(found.error());
+  if (!*found) return std::nullopt;
+  return DroppedKeyspace{row->integer(0), row->integer(1), std::string(row->bytes(2))};
+}
+
+Result<void> forget_dropped(SqliteDatabase& database, const DroppedKeyspace& dropped) {
+  auto done = database.connection().execute(
+      "DELETE FROM meta WHERE name = (SELECT max(name) FROM meta WHERE name GLOB 'dropped *')");
+  return done ? set_shows_merged(database, dropped.id, false) : done;
+}
 
 Result<void> write_prints(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part) {
   for (const auto& [actor, prints] : part.prints) {
@@ -151,7 +179,7 @@ Result<void> append_log_entry(SqliteDatabase& database, std::int64_t number, std
 }
 
 Result<void> write_record(const Record& record, const RowNumbers& numbers, SqliteDatabase& database,
-                          StoredLeaves& leaves, ProvenState& state) {
+                          StoredLeaves& leaves, ProvenState& state, DroppedRows rows) {
   if (auto done = write_facts(database, record); !done) return done;
   std::int64_t log_number = numbers.next_log;
   std::int64_t keyspace_number = numbers.next_keyspace;
@@ -160,8 +188,12 @@ Result<void> write_record(const Record& record, const RowNumbers& numbers, Sqlit
     const KnownKeyspace* const stored = dropped.contains(part.name) ? nullptr : numbers.find(part.name);
     if (part.dropped) {
       dropped.insert(part.name);
-      if (stored != nullptr)
-        if (auto done = drop(database, state, part.name, *stored, record.hlc); !done) return done;
+      if (stored == nullptr) continue;
+      auto done = rows == DroppedRows::go
+                      ? delete_dropped_rows(database, part.name, *stored)
+                      : note_dropped_rows(database, part.name, stored->id, numbers.next_token);
+      if (done) done = drop_head(database, state, stored->id, record.hlc);
+      if (!done) return done;
       continue;
     }
     const KnownKeyspace fresh{stored == nullptr ? keyspace_number++ : 0, {}, {}};

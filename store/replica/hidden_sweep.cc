@@ -68,7 +68,7 @@ class HiddenSweep {
   static Result<void> remove(ReplicaState& state, KeyspaceState& keyspace,
                              const std::vector<std::string>& leaves) {
     if (leaves.empty()) return {};
-    if (const auto refused = state.refusal()) return tl::unexpected(*refused);
+    if (const auto refused = state.admit_removal()) return tl::unexpected(*refused);
     Transaction transaction = state.engine->begin(keyspace, state.now());
     for (const std::string& leaf : leaves) transaction.remove(transaction.open(leaf));
     if (const auto written = state.engine->commit(std::move(transaction)); !written)

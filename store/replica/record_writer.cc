@@ -25,14 +25,16 @@ void RecordWriter::release_store() {
 
 RecordWriter::State RecordWriter::state() const {
   if (!store_) return State::in_memory;
-  return refusal_ ? State::refusing : State::writing;
+  return refusal_ && !is_removing_ ? State::refusing : State::writing;
 }
 
 Result<void> RecordWriter::begin_commit(Engine& engine, FairLock& lock, bool has_waited) {
   while (auto record = next_record(engine)) {
     if (file_ != nullptr) {
       const FairLock::Pausing pausing(lock);
+      file_->expect_removal(is_removing_);
       auto written = file_->write(*record);
+      file_->expect_removal(false);
       if (written) flight_ = std::make_shared<DiskFlight>(*file_, std::move(record), has_waited);
       return written;
     }
@@ -61,6 +63,10 @@ Result<void> RecordWriter::finish(Engine& engine) {
   const bool had_record = engine.has_record();
   note_committed(*record, engine);
   if (!had_record && engine.has_record()) flight->note_sequel();
+  if (is_removing_) {
+    is_removing_ = engine.has_record() || !tokens_.unsaved().empty();
+    ask_soon();
+  }
   return {};
 }
 
@@ -103,14 +109,18 @@ void RecordWriter::note_committed(const Record& record, Engine& engine) {
 void RecordWriter::refuse(const Error& error) {
   tokens_.undo_unsaved();
   refusal_ = error;
+  is_removing_ = false;
   ask_at_ = {};
 }
 
 bool RecordWriter::ask_again(std::chrono::milliseconds now) {
-  if (!refusal_ || now < ask_at_) return false;
+  if (!refusal_ || now < ask_at_ || flight_) return false;
   ask_at_ = now + ask_interval;
   if (store_->ready()) refusal_.reset();
+  if (!refusal_) is_removing_ = false;
   return true;
 }
+
+bool RecordWriter::take_need_for_log_room() { return file_ != nullptr && file_->take_need_for_log_room(); }
 
 }  // namespace syncline

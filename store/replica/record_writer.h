@@ -26,7 +26,8 @@ class SqliteStore;
 class RecordWriter {
  public:
   // in_memory: there is no store, and nothing to write.
-  // writing <-> refusing: a commit failed. Nothing is written until the store is ready again.
+  // writing <-> refusing: a commit failed. Nothing is written until the store is ready again, or
+  // until admit_removal().
   enum class State { in_memory, writing, refusing };
 
   // `logs_bytes_max` limits the recent logs of all keyspaces together; see LogBudget.
@@ -73,6 +74,14 @@ class RecordWriter {
   bool ask_again(std::chrono::milliseconds now);
   // Returns why nothing can be written, or nothing.
   const std::optional<Error>& refusal() const { return refusal_; }
+  // Returns whether the refusal spares removals: the disk is only full, and the store has a reserve.
+  bool takes_removals() const { return file_ != nullptr && refusal_ && refusal_->code == Errc::disk_full; }
+  // Goes on writing until the engine's changes are on disk. refusal() keeps other changes out meanwhile.
+  void admit_removal() { is_removing_ = true; }
+  // Makes the next ask_again() ask, because there may be room now.
+  void ask_soon() { ask_at_ = {}; }
+  // See SqliteStore::take_need_for_log_room().
+  bool take_need_for_log_room();
 
  private:
   std::optional<Record> next_record(Engine& engine) const;
@@ -86,6 +95,7 @@ class RecordWriter {
   std::optional<std::string> doubts_;  // Until they are on disk.
   LogBudget logs_;
   std::optional<Error> refusal_;
+  bool is_removing_ = false;  // See admit_removal().
   std::chrono::milliseconds ask_at_{0};
 };
 

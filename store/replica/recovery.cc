@@ -182,9 +182,9 @@ bool Recovery::end_rounds(ReplicaState& state) {
 Result<void> Recovery::save(ReplicaState& state) {
   save_at_.reset();
   if (state.writer.store() == nullptr) return {};
-  const std::optional<Error>& refused = state.writer.refusal();
-  Result<void> saved =
-      refused ? tl::unexpected(*refused) : state.writer.store_doubts(state.engine->doubts().to_bytes());
+  const bool is_refused = state.writer.state() == RecordWriter::State::refusing;
+  Result<void> saved = is_refused ? tl::unexpected(*state.writer.refusal())
+                                  : state.writer.store_doubts(state.engine->doubts().to_bytes());
   if (state.writer.has_unsaved_doubts()) state.commit_later();
   if (!saved) save_at_ = state.now().monotonic + patience;
   return saved;

@@ -116,6 +116,21 @@ OrError<File> File::open(const std::string& path, Use use, unsigned rights) {
   return File(descriptor);
 }
 
+OrError<File> File::open_unnamed(const std::string& path, unsigned rights) {
+#ifdef O_TMPFILE
+  const std::filesystem::path parent = std::filesystem::path(path).parent_path();
+  const int unnamed = ::open(parent.empty() ? "." : parent.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, rights);
+  if (unnamed >= 0) return File(unnamed);
+#endif
+  for (int number = 0;; ++number) {  // The file has this name only while it is empty.
+    const std::string name = path + ".new" + std::to_string(number);
+    File file(::open(name.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, rights));
+    if (file.descriptor_ < 0 && errno == EEXIST) continue;
+    if (file.descriptor_ < 0 || ::unlink(name.c_str()) != 0) return tl::unexpected(last_error());
+    return file;
+  }
+}
+
 File::~File() {
   if (descriptor_ >= 0) ::close(descriptor_);
 }
@@ -138,16 +153,41 @@ bool File::read_at(std::int64_t offset, std::span<char> out) const {
   return true;
 }
 
-bool File::write_beginning(std::string_view bytes) const {
-  for (off_t at = 0; !bytes.empty();) {
-    const auto written = ::pwrite(descriptor_, bytes.data(), bytes.size(), at);
+std::error_code File::write_at(std::int64_t offset, std::string_view bytes) const {
+  while (!bytes.empty()) {
+    const auto written = ::pwrite(descriptor_, bytes.data(), bytes.size(), offset);
     if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return false;
-    at += written;
+    if (written <= 0) return written < 0 ? last_error() : std::make_error_code(std::errc::io_error);
+    offset += written;
     bytes.remove_prefix(static_cast<std::size_t>(written));
   }
-  return true;
+  return {};
 }
+
+std::error_code File::resize(std::int64_t size) const {
+  return error_of_call(::ftruncate(descriptor_, size));
+}
+
+#ifdef __linux__
+std::error_code File::allocate(std::int64_t offset, std::int64_t size) const {
+  while (::fallocate(descriptor_, FALLOC_FL_KEEP_SIZE, offset, size) != 0)
+    if (errno != EINTR) return last_error();
+  return {};
+}
+
+std::error_code File::link_to(const std::string& path) const {
+  const std::string self = "/proc/self/fd/" + std::to_string(descriptor_);
+  return error_of_call(::linkat(AT_FDCWD, self.c_str(), AT_FDCWD, path.c_str(), AT_SYMLINK_FOLLOW));
+}
+#else
+std::error_code File::allocate(std::int64_t /*offset*/, std::int64_t /*size*/) const {
+  return std::make_error_code(std::errc::not_supported);
+}
+
+std::error_code File::link_to(const std::string& /*path*/) const {
+  return std::make_error_code(std::errc::not_supported);
+}
+#endif
 
 std::error_code File::sync() const {
 #ifdef __APPLE__
@@ -231,6 +271,13 @@ std::error_code Folder::remove(const std::string& name) const {
 }
 
 // ---- paths ----
+
+std::optional<std::uint64_t> free_bytes(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(path, error);
+  if (error || space.capacity == 0) return std::nullopt;
+  return space.available;
+}
 
 std::string name_in_folder(const std::string& path) { return std::filesystem::path(path).filename(); }
 

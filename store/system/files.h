@@ -1,6 +1,6 @@
 // Files and folders, as each operating system offers them. Internal to store/ and query/.
 //
-// Only store/system/ calls the system. SQLite opens, locks and syncs the database itself.
+// Only store/system/ calls the system. SQLite opens and syncs the database itself.
 #pragma once
 
 #include <chrono>
@@ -48,6 +48,8 @@ class SYNCLINE_EXPORT File {
   enum class Use { read, write, create_new, read_and_write_or_create };
 
   static OrError<File> open(const std::string& path, Use use, unsigned rights = 0644);
+  // Makes a file in the folder of `path` that has no name. It vanishes when it is closed or the process ends.
+  static OrError<File> open_unnamed(const std::string& path, unsigned rights);
   File() = default;
   File(File&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
   File& operator=(File&& other) noexcept {
@@ -63,7 +65,13 @@ class SYNCLINE_EXPORT File {
   // Fills `out` with the bytes from `offset` on. Returns false on failure, or if the file ends too soon.
   bool read_at(std::int64_t offset, std::span<char> out) const;
   // Overwrites the first bytes of the file. Returns false on failure.
-  bool write_beginning(std::string_view bytes) const;
+  bool write_beginning(std::string_view bytes) const { return !write_at(0, bytes); }
+  std::error_code write_at(std::int64_t offset, std::string_view bytes) const;
+  std::error_code resize(std::int64_t size) const;
+  // Takes room on the disk for these bytes, and keeps the file's size. Not all systems can do that.
+  std::error_code allocate(std::int64_t offset, std::int64_t size) const;
+  // Gives a file of open_unnamed() a name that doesn't exist yet. Not all systems can do that.
+  std::error_code link_to(const std::string& path) const;
   // Waits until the file would survive a power failure.
   std::error_code sync() const;
   // Leaves out the time of birth.
@@ -74,6 +82,7 @@ class SYNCLINE_EXPORT File {
   std::optional<std::uint64_t> file_system() const;
 
  private:
+  friend class FileLock;
   friend class Folder;
   explicit File(int descriptor) : descriptor_(descriptor) {}
 
@@ -103,6 +112,8 @@ class Folder {
   std::error_code error_;  // Why the folder couldn't be opened.
 };
 
+// Returns how many bytes this process can add to the disk that has `path`, without regard to quotas.
+std::optional<std::uint64_t> free_bytes(const std::string& path);
 // Returns the last part of a path.
 std::string name_in_folder(const std::string& path);
 // Puts the working folder before a relative path. Returns an empty path on failure.

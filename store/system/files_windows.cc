@@ -137,6 +137,17 @@ OrError<File> File::open(const std::string& path, Use use, unsigned /*rights*/) 
   return File(*descriptor);
 }
 
+// The file has a name until Windows closes it, which it also does for a killed process.
+OrError<File> File::open_unnamed(const std::string& path, unsigned /*rights*/) {
+  for (int number = 0;; ++number) {
+    const auto descriptor =
+        open_descriptor(path + ".new" + std::to_string(number), GENERIC_READ | GENERIC_WRITE, CREATE_NEW,
+                        FILE_FLAG_DELETE_ON_CLOSE);
+    if (descriptor) return File(*descriptor);
+    if (descriptor.error().value() != ERROR_FILE_EXISTS) return tl::unexpected(descriptor.error());
+  }
+}
+
 File::~File() {
   if (descriptor_ >= 0) ::_close(descriptor_);
 }
@@ -157,12 +168,29 @@ bool File::read_at(std::int64_t offset, std::span<char> out) const {
   return true;
 }
 
-bool File::write_beginning(std::string_view bytes) const {
-  OVERLAPPED beginning{};
+std::error_code File::write_at(std::int64_t offset, std::string_view bytes) const {
+  OVERLAPPED place{};
+  place.Offset = static_cast<DWORD>(offset);
+  place.OffsetHigh = static_cast<DWORD>(offset >> 32);
   DWORD size = 0;
-  return ::WriteFile(handle_of(descriptor_), bytes.data(), static_cast<DWORD>(bytes.size()), &size,
-                     &beginning) &&
-         size == bytes.size();
+  if (!::WriteFile(handle_of(descriptor_), bytes.data(), static_cast<DWORD>(bytes.size()), &size, &place))
+    return last_error();
+  return size == bytes.size() ? std::error_code() : std::make_error_code(std::errc::io_error);
+}
+
+std::error_code File::resize(std::int64_t size) const {
+  FILE_END_OF_FILE_INFO end{};
+  end.EndOfFile.QuadPart = size;
+  return error_of_call(
+      ::SetFileInformationByHandle(handle_of(descriptor_), FileEndOfFileInfo, &end, sizeof end));
+}
+
+std::error_code File::allocate(std::int64_t /*offset*/, std::int64_t /*size*/) const {
+  return std::make_error_code(std::errc::not_supported);
+}
+
+std::error_code File::link_to(const std::string& /*path*/) const {
+  return std::make_error_code(std::errc::not_supported);
 }
 
 std::error_code File::sync() const {
@@ -226,6 +254,13 @@ std::error_code Folder::remove(const std::string& name) const {
 }
 
 // ---- paths ----
+
+std::optional<std::uint64_t> free_bytes(const std::string& path) {
+  const std::filesystem::path folder = std::filesystem::path(wide(absolute_path(path))).parent_path() / L"";
+  ULARGE_INTEGER bytes{};
+  if (!::GetDiskFreeSpaceExW(folder.c_str(), &bytes, nullptr, nullptr)) return std::nullopt;
+  return bytes.QuadPart;
+}
 
 std::string name_in_folder(const std::string& path) {
   return narrow(std::filesystem::path(wide(path)).filename());

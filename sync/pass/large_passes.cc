@@ -170,16 +170,18 @@ bool Engine::Impl::awaits_slice() const {
   return std::any_of(work.passes.users().begin(), work.passes.users().end(), is_waiting);
 }
 
-// Call it before the keyspace undoes anything. Small passes cost little, so they need no pause.
+// Call it before the keyspace undoes anything. Gives up the keyspace's pass, whichever record found no room,
+// because the store deletes all staged rows then.
 void Engine::Impl::pause_for_disk(KeyspaceState& keyspace, const Error& error) {
-  if (!keyspace.has_unpersisted()) return;
-  const PassSlot& slot = keyspace.passes.slot;
-  const StagedPass* const pass = slot.is_free() ? slot.parked() : slot.current();  // Its session may be gone.
-  const bool is_large = pass != nullptr && (pass->is_spilled() ||
-                                            keyspace.passes.stored_rows > PassStaging::rows_cleared_at_once);
-  if (error.code != Errc::disk_full || (!is_large && !keyspace.is_showing_pass())) return;
+  if (error.code != Errc::disk_full) return;
+  PassSlot& slot = keyspace.passes.slot;
+  const bool is_staged = keyspace.passes.stored_rows > 0 || slot.merge() != nullptr;
+  const bool is_merged = keyspace.passes.merged != keyspace.persisted_passes() || keyspace.is_showing_pass();
+  if (!is_staged && !is_merged) return;
   keyspace.pause_passes({Errc::disk_full, "the disk has no room for the pass: " + error.detail},
-                        keyspace.passes.slot.last_progress());
+                        slot.last_progress());
+  slot.vacate(PassSlot::Chunks::drop);
+  keyspace.stage_for_record({}, true);
 }
 
 // ---- the engine's interface ----

@@ -148,7 +148,8 @@ syncline_test(store_parts_test
     update_tokens_test.cc
     waker_test.cc
   LINKS syncline::store syncline_dep::absl)
-syncline_test(kill_test SOURCES child.h harness.h kill_test.cc LINKS syncline::store DEEP SOAK)
+syncline_test(kill_test SOURCES child.h file_fixture.h harness.h kill_test.cc neighbours_test.cc
+  LINKS syncline::store syncline_dep::sqlite DEEP SOAK)
 
 # Makes the sample store and checks it: see tests/earlier_commit.
 add_executable(sample_store sample_store.cc sample_store.h)

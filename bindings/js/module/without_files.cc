@@ -13,6 +13,7 @@ namespace {
 Result<void> SqliteStore::write(const Record&) { has_no_file(); }
 Result<void> SqliteStore::sync() { has_no_file(); }
 Result<void> SqliteStore::finish(const Record&, Result<void>) { has_no_file(); }
+bool SqliteStore::take_need_for_log_room() { has_no_file(); }
 bool SqliteStore::begin_merge() { has_no_file(); }
 void SqliteStore::finish_merge(const Result<void>&) { has_no_file(); }
 Result<bool> SqliteStore::was_voter(const ActorId&) { has_no_file(); }

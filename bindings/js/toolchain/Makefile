@@ -33,7 +33,7 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 rooms   := crdt wire sync store
 folders := $(filter-out store/file,$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
 unused  := $(addprefix store/,record_backup.cc elected_job.cc json_writer.cc json_outline.cc untyped_json.cc \
-           operations/json.cc system/files.cc)
+           operations/json.cc system/file_lock.cc system/files.cc system/publishing.cc)
 # The ways of a write and of its events leave their folders, to be compiled for speed.
 writing  := $(addprefix sync/,engine_commit.cc transaction.cc run_edits.cc)
 watching := $(addprefix store/,keyspace.cc replica_state.cc watching.cc sequence_events.cc leaf_group.cc \

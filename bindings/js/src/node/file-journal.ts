@@ -142,8 +142,7 @@ export class FileJournal implements OwnJournal {
       await this.#file?.close(); // Windows doesn't replace an open file.
       await rename(path, join(this.#folder, JOURNAL));
     } finally {
-      await draft.close();
-      await rm(path, { force: true });
+      await draft.close().finally(() => rm(path, { force: true }));
     }
     await this.#openFile();
   }

@@ -1,0 +1,11 @@
+// Tells the updates that a full disk can take from the others. Internal to sync/ and store/.
+#pragma once
+
+#include "sync/transaction.h"
+
+namespace syncline {
+
+// Returns whether a transaction only removes data. It may put the few bytes that some types leave behind.
+SYNCLINE_EXPORT bool only_removes(const Transaction& transaction);
+
+}  // namespace syncline
