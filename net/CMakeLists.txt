@@ -13,8 +13,6 @@ syncline_library(net UMBRELLA
   SOURCES
     admission/admission.cc
     admission/admission.h
-    admission/adoptions.cc
-    admission/adoptions.h
     admission/credentials.cc
     admission/credentials.h
     admission/entrance.h
@@ -66,6 +64,8 @@ syncline_library(net UMBRELLA
     peers/address.h
     peers/address_book.cc
     peers/address_book.h
+    peers/adoptions.cc
+    peers/adoptions.h
     peers/expiry_watch.h
     peers/failed_handshakes.h
     peers/link_peer.h

@@ -15,8 +15,8 @@
 #include <string>
 #include <string_view>
 
-#include "net/admission/adoptions.h"
 #include "net/admission/credentials.h"
+#include "net/peers/adoptions.h"
 #include "net/peers/quota.h"
 
 namespace syncline {

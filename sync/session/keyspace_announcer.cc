@@ -24,7 +24,8 @@ bool KeyspaceAnnouncer::is_served(const std::string& name) const {
   if (is_local_keyspace(name)) return false;
   if (link_.is_inner()) return lent_.contains(name) || name == members_keyspace;
   if (name == hubs_keyspace)
-    return link_.peer.rules().of(name) == Access::carry && !link_.peer.is_attached() && !link_.options.attached;
+    return link_.peer.rules().of(name) == Access::carry && !link_.peer.is_attached() &&
+           !link_.options.attached;
   return link_.peer.rules().of(name) > Access::none &&
          (link_.options.keyspaces.empty() || name == members_keyspace ||
           std::binary_search(link_.options.keyspaces.begin(), link_.options.keyspaces.end(), name));

@@ -1,5 +1,5 @@
 // Which devices a call of Node::adopt() covers, and for how long.
-#include "net/admission/adoptions.h"
+#include "net/peers/adoptions.h"
 
 #include <gtest/gtest.h>
 

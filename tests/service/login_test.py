@@ -431,7 +431,8 @@ class Devices(LoginCase):
         eventually(lambda: hub.value("n", token=token) == 3)
         self.assertRegex(hub.cli("status", status=1), "(?s)user:bob.*user:eve|user:eve.*user:bob")
         for method, path, query, status in [
-            *(("GET", path, {}, 200) for path in "/v1/status /v1/peers /v1/members /v1/notices /metrics".split()),
+            *(("GET", path, {}, 200) for path in "/v1/status /v1/peers /v1/members /v1/notices".split()),
+            ("GET", "/metrics", {}, 200),
             ("GET", "/v1/status", {"brief": ""}, 200),
             ("GET", "/v1/peers", {"keyspace": "shop"}, 200),
             ("GET", "/v1/data", {"key": "n", "writes": ""}, 200),

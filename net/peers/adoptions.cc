@@ -1,4 +1,4 @@
-#include "net/admission/adoptions.h"
+#include "net/peers/adoptions.h"
 
 namespace syncline {
 
