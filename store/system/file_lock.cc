@@ -35,10 +35,13 @@ bool set_file_lock(int descriptor, bool is_held) {
   // Apple's systems keep these locks and POSIX locks in one list.
   return ::flock(descriptor, is_held ? LOCK_EX | LOCK_NB : LOCK_UN) == 0;
 #else
-  struct flock whole {};
-  whole.l_type = static_cast<short>(is_held ? F_WRLCK : F_UNLCK);
-  whole.l_whence = SEEK_SET;
-  return ::fcntl(descriptor, F_OFD_SETLK, &whole) == 0;
+  struct flock range {};
+  range.l_type = static_cast<short>(is_held ? F_WRLCK : F_UNLCK);
+  range.l_whence = SEEK_SET;
+  // These are the bytes that SQLite locks and never uses. Some file systems refuse to read locked bytes.
+  range.l_start = 1 << 30;
+  range.l_len = 512;
+  return ::fcntl(descriptor, F_OFD_SETLK, &range) == 0;
 #endif
 }
 
