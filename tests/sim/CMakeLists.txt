@@ -49,6 +49,7 @@ syncline_test(sim_tabs_test
 # Does work arrive?
 syncline_test(sim_delivery_test
   SOURCES
+    delivery/bad_days.cc delivery/bad_days.h delivery/bad_days_test.cc
     delivery/fleet.cc delivery/fleet.h
     delivery/narrow_link_test.cc
     delivery/small_disk.h

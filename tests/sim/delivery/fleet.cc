@@ -60,15 +60,6 @@ Fleet::Host Fleet::add_device(const std::optional<NarrowLink>& narrow) {
   return device;
 }
 
-Replica::Link* Fleet::link(Host host, Host peer) {
-  Replica::Link* open = nullptr;
-  network_.for_each_end([&](Host here, Host there, End& end) {
-    Replica::Link& each = static_cast<Plug&>(end).link();
-    if (here == host && there == peer && each.established()) open = &each;
-  });
-  return open;
-}
-
 // ---- machines ----
 
 void Fleet::start(Host host) {
@@ -91,12 +82,20 @@ void Fleet::restart(Host host, const std::optional<SmallDisk>& replacement) {
   start(host);
 }
 
-void Fleet::set_online(Host host, bool is_online) {
+bool Fleet::set_online(Host host, bool is_online) {
   Station& machine = machines_[host];
   if (is_online && !is_hub(host) && !machine.has_name)
     is_online = machine.has_name = machine.replica->write_as(prefix_of(host)).has_value();
   machine.is_online = is_online;
   is_online ? network_.dial_all() : network_.drop(host);
+  return is_online;
+}
+
+void Fleet::adopt(Host device, const std::string& keyspace) {
+  machines_[device].to_adopt = keyspace;
+  network_.for_each_end([&](Host, Host peer, End& end) {
+    if (peer == device) static_cast<Plug&>(end).link().adopt(keyspace);
+  });
 }
 
 void Fleet::set_access(Host device, Access access) {
@@ -131,15 +130,27 @@ std::unique_ptr<End> Fleet::connect(Host host, Host peer) {
   if (!is_hub(peer)) {
     // A device without access still gets a link, as most policies have some keyspace for everyone.
     link->limit_peer(AccessRules({{"shop*", access(peer)}, {"menu", Access::read}}, prefix_of(peer)));
-    link->name_peer("device-" + std::to_string(peer));
+    link->name_peer(name_of(peer));
   }
   return std::make_unique<Plug>(std::move(link));
 }
 
 void Fleet::settle(Host host) {
   if (replica(host).deadline() <= clock_.read(now()).monotonic) replica(host).run();
-  if (!is_hub(host)) choose_hubs(host);
+  is_hub(host) ? tend_adoptions(host) : choose_hubs(host);
   network_.pump(host);
+}
+
+void Fleet::tend_adoptions(Host hub) {
+  network_.for_each_end([&](Host here, Host peer, End& end) {
+    if (here != hub) return;
+    Replica::Link& link = static_cast<Plug&>(end).link();
+    std::string& keyspace = machines_[peer].to_adopt;
+    while (const auto event = link.poll_event()) {
+      if (std::holds_alternative<PeerGreeted>(*event) && !keyspace.empty()) link.adopt(keyspace);
+      if (std::holds_alternative<PeerAdopted>(*event)) keyspace.clear();
+    }
+  });
 }
 
 // Makes one linked hub the active one, as a Node does.

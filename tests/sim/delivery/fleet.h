@@ -37,10 +37,12 @@ class Fleet : private Hosts {
   Replica& replica(Host host) { return *machines_[host].replica; }
   SmallDisk& disk(Host host) { return *machines_[host].disk; }
   Network& network() { return network_; }
-  // Returns the host's end of its link to the peer, or null unless both have greeted.
-  Replica::Link* link(Host host, Host peer);
+  static std::string name_of(Host device) { return "device-" + std::to_string(device); }
 
-  void set_online(Host host, bool is_online);
+  // Returns whether the host is online now. A device stays offline if it can't take its name.
+  bool set_online(Host host, bool is_online);
+  // Lets the hubs take all that the device has in a keyspace, once. It may take several connections.
+  void adopt(Host device, const std::string& keyspace);
   // Changes what all hubs let the device do, which ends its links.
   void set_access(Host device, Access access);
   Access access(Host device) const { return machines_[device].access; }
@@ -63,6 +65,7 @@ class Fleet : private Hosts {
     Access access = Access::write;
     bool is_online = false;
     bool has_name = false;
+    std::string to_adopt;  // A keyspace, or empty.
   };
   class Plug;
 
@@ -75,6 +78,7 @@ class Fleet : private Hosts {
 
   bool is_hub(Host host) const { return host < hubs(); }
   void start(Host host);
+  void tend_adoptions(Host hub);
   void choose_hubs(Host device);
 
   Options options_;

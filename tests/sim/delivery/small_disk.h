@@ -1,7 +1,8 @@
 // A simulated disk with little room.
 #pragma once
 
-#include <cstddef>
+#include <cstdint>
+#include <iterator>
 #include <optional>
 
 #include "sim/disk.h"
@@ -10,35 +11,38 @@ namespace syncline::sim {
 
 class SmallDisk : public Disk {
  public:
-  // Refuses each record that would let the content grow by more than this from now on.
-  void leave_room(std::size_t bytes) { capacity_ = bytes_of(*this) + bytes; }
-  void make_room() { capacity_.reset(); }
-  bool is_small() const { return capacity_.has_value(); }
+  // Lets the leaves and the staged chunks grow by only so many bytes from now on.
+  void leave_room(std::uint64_t bytes) { room_ = static_cast<std::int64_t>(bytes); }
+  void make_room() { room_.reset(); }
+  bool is_small() const { return room_.has_value(); }
 
   Result<void> commit(const Record& record) override {
-    if (capacity_) {
-      Disk trial = static_cast<const Disk&>(*this);
-      if (trial.commit(record) && bytes_of(trial) > *capacity_)
-        return failure(Errc::disk_full, "the simulated disk is too small");
-    }
+    if (!room_) return Disk::commit(record);
+    std::int64_t left = *room_;
+    for (const KeyspaceRecord& part : record.keyspaces) left -= growth_by(part);
+    if (left < 0) return failure(Errc::disk_full, "the simulated disk is too small");
+    room_ = left;
     return Disk::commit(record);
   }
 
  private:
-  static std::size_t bytes_of(Disk& disk) {
-    std::size_t bytes = 0;
-    for (const KeyspaceHead& keyspace : disk.head().keyspaces) {
-      for (const LogRecord& entry : keyspace.log) bytes += entry.bytes.size();
-      for (const std::string& row : keyspace.staged) bytes += row.size();
-      static_cast<void>(disk.scan(keyspace.name, "", [&](std::string_view leaf, std::string_view value) {
-        bytes += leaf.size() + value.size();
-        return true;
-      }));
-    }
+  std::int64_t growth_by(const KeyspaceRecord& part) {
+    std::int64_t bytes = 0;
+    for (const auto& [key, value] : part.leaves)
+      bytes += std::ssize(value) - std::ssize(leaf(part.name, key).value_or(""));
+    for (const std::string& row : part.staged) bytes += std::ssize(row);
+    const KeyspaceHead* const stored = keyspace(part.name);
+    if (stored != nullptr && (part.staged_cleared || part.dropped))
+      for (const std::string& row : stored->staged) bytes -= std::ssize(row);
+    const auto release = [&](std::string_view, std::string_view value) {
+      bytes -= std::ssize(value);
+      return true;
+    };
+    if (part.dropped) static_cast<void>(scan(part.name, "", release));
     return bytes;
   }
 
-  std::optional<std::size_t> capacity_;
+  std::optional<std::int64_t> room_;
 };
 
 }  // namespace syncline::sim
