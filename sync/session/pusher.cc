@@ -5,6 +5,17 @@
 #include "fmt/core.h"
 
 namespace syncline {
+namespace {
+
+// Returns how long the next push may take to the active hub at 8 kbit/s, or 0 for a small one. A second copy
+// for the reserve hub would share that link.
+std::chrono::milliseconds upload_time(const RecentLog& log, std::uint64_t place, std::size_t push_bytes) {
+  std::size_t bytes = 0;
+  for (; place < log.end() && bytes < push_bytes; ++place) bytes += log[place].size();
+  return std::chrono::milliseconds(bytes < SlowStart::first_bytes ? 0 : std::min(bytes, push_bytes));
+}
+
+}  // namespace
 
 bool Pusher::send(Time now) {
   const std::vector<LogEntry> entries = take_entries(now);
@@ -115,9 +126,11 @@ void Pusher::tend_deliveries(Time now) {
     was_sent = peer_.sent()[entry.actor] >= entry.first;
     is_coming = link_.peer.gives() == Feed::Kind::none && !keyspace_.state.deliveries.is_open(entry);
   }
-  const Millis patience = was_sent || is_coming                    ? 2 * link_.options.tick_interval
-                          : link_.peer.gives() == Feed::Kind::none ? link_.options.pass_grace
-                                                                   : Millis{0};
+  Millis patience = was_sent || is_coming                    ? 2 * link_.options.tick_interval
+                    : link_.peer.gives() == Feed::Kind::none ? link_.options.pass_grace
+                                                             : Millis{0};
+  if (lacking && !was_sent && link_.peer.gives() == Feed::Kind::none)
+    patience += upload_time(keyspace_.state.log, *lacking, link_.options.push_bytes);
   switch (redelivery_.next(lacking, was_sent, now.monotonic, patience)) {
     case Redelivery::Step::none:
       return;

@@ -86,6 +86,16 @@ TEST(NarrowLink, ARequestBehindAnUploadIsNotRepeated) {
   }
 }
 
+TEST(NarrowLink, AnUploadGoesToOneOfTwoHubs) {
+  expect_little_waste(
+      [](Outpost& post) {
+        post.fill(first_hub, "shop", 1);
+        post.sync();
+        post.fill(post.device, "shop", 200);
+      },
+      far_away, 2);
+}
+
 TEST(NarrowLink, ASketchMayTakeLongerThanTheTimeout) {
   Outpost post(NarrowLink{.delay = 4 * second});
   post.fill(first_hub, "shop", 200);
