@@ -5,6 +5,7 @@ add_library(syncline_c SHARED
   agreeing.cc
   call.cc
   call.h
+  delivering.cc
   documents.cc
   handles.h
   json.h

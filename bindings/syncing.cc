@@ -110,6 +110,21 @@ sl_code sl_node_reload(sl_node* node) {
   return call([&] { take(required(node, "node").node.reload()); });
 }
 
+sl_code sl_node_adopt(sl_node* node, sl_text names, sl_text keyspace, uint32_t duration_ms) {
+  return call([&] {
+    Node& hub = required(node, "node").node;
+    take(hub.adopt(std::string(view(names)), std::string(view(keyspace)),
+                   std::chrono::milliseconds(duration_ms)));
+  });
+}
+
+sl_code sl_node_erase_by(sl_node* node, sl_text name, sl_text keyspace, uint64_t* values) {
+  return call([&] {
+    const std::size_t erased = take(required(node, "node").node.erase_by(view(name), view(keyspace)));
+    if (values != nullptr) *values = erased;
+  });
+}
+
 sl_code sl_write_as(sl_replica* replica, sl_text cluster, sl_text name) {
   return call([&] {
     Replica& device = unwrap(replica);

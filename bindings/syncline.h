@@ -108,6 +108,7 @@ sl_code sl_member(sl_replica* replica, sl_text id, sl_text label, int listed);
 sl_code sl_keyspace_open(sl_replica* replica, sl_text name, sl_keyspace** keyspace);
 void sl_keyspace_free(sl_keyspace* keyspace);
 // Removes a keyspace from this replica. Other replicas keep it. Only links to older versions may end.
+// A device sets its waiting work aside, like sl_start_over().
 sl_code sl_keyspace_drop(sl_replica* replica, sl_text name);
 
 // ---- writing ----
@@ -315,6 +316,36 @@ sl_code sl_watch_log(sl_replica* replica, sl_watcher notify, void* context, sl_s
 // Ends the watch. If the watcher is running on another thread, waits for it.
 void sl_unwatch(sl_subscription* subscription);
 
+// ---- delivery; docs/delivery.md shows the JSON ----
+
+// Returns how a device's keyspace stands with its hubs: "state", "loaded", "connected", "access", "progress",
+// "waiting", "cause", "reason" and "remedy".
+sl_code sl_delivery(sl_keyspace* keyspace, sl_bytes* json);
+// Returns a JSON array with sl_delivery() of each keyspace.
+sl_code sl_deliveries(sl_replica* replica, sl_bytes* json);
+// Calls `notify` with sl_delivery() of a keyspace whose state has changed. A slow watcher skips states.
+sl_code sl_watch_deliveries(sl_replica* replica, sl_watcher notify, void* context,
+                            sl_subscription** subscription);
+// Waits until the first sync has come. Fails with sl_timeout. Fails at once if it can't come: with sl_denied
+// without access, with sl_no_peer if no hub holds the keyspace, and with sl_limit for a quota.
+sl_code sl_wait_loaded(sl_keyspace* keyspace, uint32_t timeout_ms);
+// Returns a JSON object with the keys that this device has changed and its hub lacks. A removed key is null.
+// Fails with sl_no_peer unless a hub has once answered about the keyspace.
+sl_code sl_only_here(sl_replica* replica, sl_text keyspace, sl_bytes* json);
+// Sets a device's waiting work aside, empties the keyspace, and gets the hub's state. Returns and fails like
+// sl_only_here(), but `json` may be null. Fails with sl_limit if the list of sl_set_aside() is full.
+sl_code sl_start_over(sl_replica* replica, sl_text keyspace, sl_bytes* json);
+// Returns a JSON array of the work that was set aside, oldest first. Each item has "id", "keyspace", "time",
+// "cause", "reason" and "values", and stays until sl_dismiss().
+sl_code sl_set_aside(sl_replica* replica, sl_bytes* json);
+sl_code sl_dismiss(sl_replica* replica, uint64_t id);
+// Calls `notify` with {"set_aside":true} when sl_set_aside() may have changed.
+sl_code sl_watch_set_aside(sl_replica* replica, sl_watcher notify, void* context,
+                           sl_subscription** subscription);
+// Returns a JSON array of the work that this hub doesn't take. Each item has "device", "store", "keyspace",
+// "cause", "reason" and "remedy".
+sl_code sl_refused_work(sl_replica* replica, sl_bytes* json);
+
 // ---- queues ----
 // A queue keeps messages for a thread of your choice, so that the library's threads never run your code. Pass
 // sl_queue_push() as a watcher, and the queue as its context. A writer may call these functions.
@@ -382,6 +413,10 @@ sl_code sl_found(sl_replica* replica, sl_text keyspace);
 sl_code sl_voters(sl_replica* replica, sl_text keyspace, sl_bytes* json);
 // Replaces the voters by a JSON array of ids. Call it on a voter. Fails like sl_agree().
 sl_code sl_set_voters(sl_replica* replica, sl_text keyspace, sl_text ids, uint32_t timeout_ms);
+// Gives up this replica's copy of an agreed keyspace, and gets it from peers again. Returns the data that it
+// gave up. Fails with sl_no_peer unless a peer has the keyspace, and with sl_denied on a voter unless a peer
+// follows another order.
+sl_code sl_rejoin(sl_replica* replica, sl_text keyspace, sl_bytes* json);
 // Like sl_write(), but a majority of the voters decides. Runs `write` again if data that it read has changed.
 // Fails with sl_no_peer if no voter can be asked. After sl_timeout, the change may still take effect.
 sl_code sl_agree(sl_keyspace* keyspace, sl_writer write, void* context, uint32_t timeout_ms,
@@ -415,6 +450,12 @@ sl_code sl_node_wait(sl_node* node, uint32_t timeout_ms);
 sl_code sl_node_log_in(sl_node* node, sl_text token);
 // Reads the node's security files again. If one can't be used, nothing changes.
 sl_code sl_node_reload(sl_node* node);
+// Lets each device that connects within `duration_ms` bring this hub all that it has in a keyspace, once.
+// `names` is a name, or the beginning of names and '*'. Such a device could forge any data there.
+sl_code sl_node_adopt(sl_node* node, sl_text names, sl_text keyspace, uint32_t duration_ms);
+// Removes what a name wrote in a keyspace, on all replicas. Returns the number of values, unless `values` is
+// null. After an error, some may be removed already.
+sl_code sl_node_erase_by(sl_node* node, sl_text name, sl_text keyspace, uint64_t* values);
 
 // ---- syncing over a transport of your own ----
 // After sl_connect(), sl_receive() and `wake`, call sl_run(), and then sl_send() until it returns 0 bytes.

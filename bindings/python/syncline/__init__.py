@@ -2,6 +2,7 @@
 
 from . import _native
 from ._agreed import Lease
+from ._delivery import Delivery, Progress, RefusedWork, SetAside
 from ._documents import Doc
 from ._errors import (
     AbortedError,
@@ -44,6 +45,7 @@ __all__ = [
     "ClosedError",
     "Counter",
     "DamagedError",
+    "Delivery",
     "DeniedError",
     "DiskFullError",
     "Doc",
@@ -66,12 +68,15 @@ __all__ = [
     "NoRightsError",
     "Node",
     "Other",
+    "Progress",
+    "RefusedWork",
     "Register",
     "Replica",
     "Row",
     "RowChanges",
     "Rows",
     "Set",
+    "SetAside",
     "Span",
     "StorageError",
     "Stream",

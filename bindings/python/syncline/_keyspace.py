@@ -7,6 +7,7 @@ from typing import Any, Literal, NamedTuple
 
 from . import _native
 from ._agreed import Lease
+from ._delivery import Delivery, delivery_of
 from ._documents import Doc, live
 from ._errors import InvalidArgumentError, WrongTypeError
 from ._events import Batch, batch_of
@@ -260,6 +261,11 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         return _native.sl_pending(self._target)
 
     @property
+    def delivery(self) -> Delivery:
+        """How this keyspace stands with the hubs; see docs/delivery.md."""
+        return delivery_of(decode_json(_native.sl_delivery(self._target)))
+
+    @property
     def repairs(self) -> int:
         """How often data was repaired. Versions don't show that, so store this number with a version."""
         return _native.sl_repairs(self._target)
@@ -279,6 +285,13 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         self, version: str | None = None, goal: Goal = "here", timeout: float | None = None
     ) -> None:
         await in_thread(lambda: self.wait(version, goal, timeout))
+
+    def wait_loaded(self, timeout: float | None = None) -> None:
+        """Waits for the first sync. Raises at once if it can't come, such as DeniedError without access."""
+        _native.sl_wait_loaded(self._target, milliseconds(timeout))
+
+    async def wait_loaded_async(self, timeout: float | None = None) -> None:
+        await in_thread(lambda: self.wait_loaded(timeout))
 
     def catch_up(self, timeout: float | None = None) -> None:
         """Waits until this replica has each change that a majority of the members has now."""

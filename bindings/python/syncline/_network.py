@@ -40,6 +40,14 @@ class Node:
         """Reads the security files again."""
         _native.sl_node_reload(self._handle)
 
+    def adopt(self, names: str, keyspace: str, duration: float = 3600) -> None:
+        """Lets these devices, such as "till/*", bring this hub all that they have. They could forge data."""
+        _native.sl_node_adopt(self._handle, names, keyspace, milliseconds(duration))
+
+    def erase_by(self, name: str, keyspace: str) -> int:
+        """Removes what a name wrote, on all replicas. Returns the number of values."""
+        return _native.sl_node_erase_by(self._handle, name, keyspace)
+
     def stop(self) -> None:
         close_and_wait(self._handle)
 

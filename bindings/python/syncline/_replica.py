@@ -6,11 +6,12 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from . import _native
+from ._delivery import Delivery, RefusedWork, SetAside, delivery_of, refused_work_of, set_aside_of
 from ._keyspace import Keyspace
 from ._library import check_usable_after_fork, close_and_wait, in_thread
 from ._network import Link, Node
 from ._queries import Tables
-from ._streams import Mailbox, forward_log
+from ._streams import Mailbox, Stream, forward_log
 from ._values import decode_json, encode_json, encode_options, file_name, milliseconds
 
 
@@ -44,7 +45,7 @@ class Replica:
         return Keyspace(_native.sl_keyspace_open(self._handle, name), name)
 
     def drop_keyspace(self, name: str) -> None:
-        """Removes a keyspace from this replica. Other replicas keep it."""
+        """Removes a keyspace from this replica. Other replicas keep it. Waiting work is set aside."""
         _native.sl_keyspace_drop(self._handle, name)
 
     def _status(self) -> dict[str, Any]:
@@ -114,6 +115,42 @@ class Replica:
         check_usable_after_fork("OpenSSL")
         _native.sl_write_as(self._handle, cluster, name)
 
+    # ---- delivery; see docs/delivery.md ----
+
+    def deliveries(self) -> list[Delivery]:
+        """Returns the state of each keyspace."""
+        return [delivery_of(each) for each in decode_json(_native.sl_deliveries(self._handle))]
+
+    def watch_deliveries(self) -> Stream[Delivery]:
+        """Reports the state of a keyspace whenever it has changed."""
+        mailbox = Mailbox()
+        return Stream(mailbox, [_native.sl_watch_deliveries(self._handle, mailbox.handle)], delivery_of)
+
+    def only_here(self, keyspace: str) -> dict[str, Any]:
+        """Returns the keys that this device has changed and its hub lacks. A removed key has None."""
+        return dict(decode_json(_native.sl_only_here(self._handle, keyspace)))
+
+    def start_over(self, keyspace: str) -> dict[str, Any]:
+        """Sets only_here() aside and returns it. Empties the keyspace, which then gets the hub's state."""
+        return dict(decode_json(_native.sl_start_over(self._handle, keyspace)))
+
+    def set_aside(self) -> list[SetAside]:
+        """Returns the work that was set aside, oldest first. Each item stays until dismiss()."""
+        return [set_aside_of(each) for each in decode_json(_native.sl_set_aside(self._handle))]
+
+    def dismiss(self, id: int) -> None:
+        _native.sl_dismiss(self._handle, id)
+
+    def watch_set_aside(self) -> Stream[list[SetAside]]:
+        """Reports set_aside() whenever it may have changed."""
+        mailbox = Mailbox()
+        watch = _native.sl_watch_set_aside(self._handle, mailbox.handle)
+        return Stream(mailbox, [watch], lambda _: self.set_aside())
+
+    def refused_work(self) -> list[RefusedWork]:
+        """Returns the work of devices that this hub doesn't take."""
+        return [refused_work_of(each) for each in decode_json(_native.sl_refused_work(self._handle))]
+
     # ---- agreed keyspaces; see docs/agreed.md ----
 
     def found(self, name: str) -> Keyspace:
@@ -132,6 +169,10 @@ class Replica:
 
     async def set_voters_async(self, keyspace: str, ids: Iterable[str], timeout: float | None = 30) -> None:
         await in_thread(lambda: self.set_voters(keyspace, ids, timeout))
+
+    def rejoin(self, keyspace: str) -> dict[str, Any]:
+        """Gives up this copy of an agreed keyspace, and gets it from peers again. Returns what it had."""
+        return dict(decode_json(_native.sl_rejoin(self._handle, keyspace)))
 
     # ---- the end ----
 

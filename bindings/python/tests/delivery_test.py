@@ -1,0 +1,97 @@
+"""The state of delivery and the ways out, on a hub with a policy and its device."""
+
+import asyncio
+import subprocess
+from pathlib import Path
+
+import syncline
+from support import BUILD, PATIENCE, Case, eventually
+
+
+class Delivery(Case):
+    def setUp(self):
+        super().setUp()
+        for words in (["authority", "default"], ["node", "hub"], ["device", "till"]):
+            subprocess.run([BUILD / "tools/syncline-keys", *words], check=True, capture_output=True)
+        Path("policy").write_text("till shop write\n")
+        self.start_hub()
+        self.hub.keyspace("shop")["menu"] = ["tea"]
+
+    def start(self, db, name, **options):
+        files = {"authority": "authority.pem", "certificate": f"{name}.pem", "key": f"{name}.key"}
+        return db.start_node(tick_interval=0.05, **files, **options)
+
+    def start_hub(self, path=None):
+        self.hub = self.open(path)
+        self.node = self.start(self.hub, "hub", listen="127.0.0.1:0", policy="policy")
+
+    def attach(self):
+        node = self.start(self.db, "till", attach=self.node.address)
+        self.shop.wait_loaded(PATIENCE)
+        return node
+
+    def assert_refused(self, cause):
+        eventually(lambda: (self.shop.delivery.state, self.shop.delivery.cause) == ("refused", cause))
+        self.assertTrue(self.shop.delivery.remedy)
+        expected = [("till", "shop", cause)]
+        eventually(lambda: [(w.device, w.keyspace, w.cause) for w in self.hub.refused_work()] == expected)
+
+    def test_loading_differs_from_empty_and_forbidden(self):
+        self.assertEqual(self.shop.delivery[:5], ("shop", "offline", False, False, None))
+        self.assertRaises(TimeoutError, self.shop.wait_loaded, 0)
+        with self.db.watch_deliveries() as states:
+            self.attach()
+            self.assertEqual(self.shop["menu"], ["tea"])
+            self.assertEqual(next(each for each in states if each.state == "synced").access, "write")
+        with self.assertRaises(syncline.DeniedError):
+            asyncio.run(self.db.keyspace("payroll").wait_loaded_async(PATIENCE))
+        self.assertEqual([each.cause for each in self.db.deliveries()], ["no_access", None])
+
+    def test_a_demoted_device_starts_over_and_keeps_its_work(self):
+        self.attach().stop()
+        self.shop["order"] = {"tea": 2}
+        Path("policy").write_text("till shop read\n")
+        self.node.reload()
+        self.attach()
+        self.assert_refused("read_only")
+        work = {"order": {"tea": 2}}
+        self.assertEqual(self.db.only_here("shop"), work)
+        with self.db.watch_set_aside() as lists:
+            self.assertEqual(self.db.start_over("shop"), work)
+            [item] = lists.next(PATIENCE)
+        self.assertEqual((item.keyspace, item.cause, item.values), ("shop", "read_only", work))
+        self.shop.wait_loaded(PATIENCE)
+        self.assertEqual(list(self.shop), ["menu"])
+        self.db.dismiss(item.id)
+        self.assertEqual(self.db.set_aside(), [])
+        self.assertRaises(ValueError, self.db.dismiss, item.id)
+
+    def test_a_drop_sets_waiting_work_aside(self):
+        self.attach().stop()
+        del self.shop["menu"]
+        self.db.drop_keyspace("shop")
+        self.assertEqual([item.values for item in self.db.set_aside()], [{"menu": None}])
+
+    def test_a_restored_hub_adopts_a_device_and_can_erase_its_work(self):
+        self.hub.backup("backup.db")
+        self.hub.keyspace("shop").register("lost").set(1)
+        self.attach().stop()
+        self.shop.register("sale").set(2)
+        self.hub.close()
+        self.start_hub("backup.db")
+        self.attach()
+        self.assert_refused("hub_lost_data")
+        self.node.adopt("till", "shop")
+        eventually(lambda: self.shop.delivery.state == "synced" and not self.hub.refused_work())
+        self.assertEqual(self.node.erase_by("till", "shop"), 1)
+        self.assertEqual(list(self.hub.keyspace("shop")), ["lost", "menu"])
+
+    def test_a_replica_rejoins_an_agreed_keyspace(self):
+        voter = self.open()
+        version = voter.found("agreed/seats").agree(lambda tx: tx.register("a1").set("ada"))
+        seats = self.db.keyspace("agreed/seats")
+        self.join(voter, self.db)
+        seats.wait(version, timeout=PATIENCE)
+        self.assertIn("a1", self.db.rejoin("agreed/seats"))
+        seats.wait(version, timeout=PATIENCE)
+        self.assertEqual(seats.register("a1").get(), "ada")
