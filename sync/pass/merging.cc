@@ -306,7 +306,7 @@ KeyspaceState::Merged KeyspaceState::end_merge(Merging& merging,
   const Merged& outcome = merging.outcome;
   if (outcome.mended > 0 || (merging.changed && (pass.is_repair() || outcome.reused > 0))) ++passes.repairs;
   ++passes.merged;
-  passes.pause.reset();
+  if (in_memory()) passes.pause.reset();  // Otherwise the disk must take the pass first.
   note_unrecorded();
   handle_written();
   return std::move(merging.outcome);

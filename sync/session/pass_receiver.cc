@@ -32,6 +32,9 @@ void PassReceiver::plan(Time now) {
   if (keyspace_.state.leaf_digests.is_distrusted() && keyspace_.believes() && peer_.has_version() &&
       !needs_.wants_repair() && is_idle())
     needs_.want_repair(link_.options.tick_interval);
+  // Pushes may have brought what a dropped pass didn't.
+  std::unique_ptr<PassPause>& pause = keyspace_.state.passes.pause;
+  if (pause != nullptr && slot().is_free() && pause->is_outdated(now.monotonic)) pause.reset();
   note_lag(now);
   const Millis grace = link_.options.pass_grace;
   const bool repair_due = needs_.is_repair_due(now.monotonic);

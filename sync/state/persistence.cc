@@ -108,6 +108,7 @@ std::optional<KeyspaceRecord> KeyspaceState::take_record(std::uint64_t sequence)
 
 bool KeyspaceState::handle_persisted(std::uint64_t sequence) {
   const Digest context_before = persisted_digests().context;
+  const std::uint64_t passes_before = persisted_passes();
   const auto flight = records_.handle_persisted(sequence);
   if (!flight) return false;
   const bool was_showing_pass = is_showing_pass();
@@ -119,7 +120,9 @@ bool KeyspaceState::handle_persisted(std::uint64_t sequence) {
   }
   leaf_digests.handle_persisted(flight->range_deltas);
   feed.handle_persisted(flight->events);
-  delivery.handle_persisted(sequence, persisted_digests().context != context_before);
+  const bool has_changes = persisted_digests().context != context_before;
+  delivery.handle_persisted(sequence, has_changes);
+  if (has_changes && persisted_passes() > passes_before) passes.pause.reset();
   remember_pair();
   return flight->took_back;
 }

@@ -39,7 +39,7 @@ std::string BadDays::play() {
       trouble_device(devices_[static_cast<std::size_t>(rng_.below(devices_.size()))]);
     }
     fleet_.network().disturb();
-    fleet_.run_for(draw_length(rng_, 10 * millisecond, 10 * second));
+    fleet_.run_for(rng_.below(rng_.one_in(4) ? 10 * second : second / 2));
   }
   const std::string complaint = recover();
   const std::string& finding = fleet_.finding().empty() ? complaint : fleet_.finding();
