@@ -4,6 +4,18 @@
 #include <utility>
 
 namespace syncline {
+namespace {
+
+// Returns whether a device's change must wait, because this keyspace's commits keep failing. Each failure
+// ends all links, so a slow one would never get beyond its greeting.
+bool rests_after_failures(const LinkedKeyspace& keyspace, Time now) {
+  constexpr int rest_ticks = 10;
+  const LinkContext& link = keyspace.link;
+  return keyspace.state.delivery.keeps_failing() && link.peer.is_attached() &&
+         now.monotonic < link.began + rest_ticks * link.options.tick_interval;
+}
+
+}  // namespace
 
 // ---- beginning, resting and ending ----
 
@@ -179,7 +191,8 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
     meet_strangers();
   } else if (!gate_.is_surprised_by(IndexedDot{mapped->actor, last}) && gate_.may_merge() && !is_apart() &&
              keyspace_.keeps_members(change) && !keyspace_.is_rival(first.actor) &&
-             offered.admit(*mapped, link_.translator.strangers()) && is_within_quota()) {
+             !rests_after_failures(keyspace_, now) && offered.admit(*mapped, link_.translator.strangers()) &&
+             is_within_quota()) {
     const auto origin = link_.peer.is_attached() || !keyspace_.believes() ? Origin::below : Origin::elsewhere;
     const auto applied =
         link_.core.receive_change(keyspace_.state, *mapped, link_.translator.strangers(), origin, now);

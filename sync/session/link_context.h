@@ -29,6 +29,7 @@ struct LinkContext {
         core(*of.impl_),
         options(sorted(std::move(chosen))),
         generation(core.generation),
+        began(now.monotonic),
         outbox(sending_limits(options)),
         requests(now.monotonic),
         borrower(options.pass_timeout),
@@ -48,6 +49,7 @@ struct LinkContext {
   Engine::Impl& core;
   const SessionOptions options;    // With sorted `keyspaces`.
   const std::uint64_t generation;  // The engine's, when the link began.
+  const std::chrono::milliseconds began;
 
   SessionPeer peer;
   Outbox outbox;

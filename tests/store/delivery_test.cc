@@ -249,6 +249,7 @@ TEST_F(Refused, WhileTheCommitsOfTheHubFail) {
   EXPECT_EQ(hub_says(), "ada/shop: hub_cannot_write");
   disk->is_full = false;
   connect();
+  run(30s);  // The hub lets its links work for a while before it tries again.
   EXPECT_EQ(device_says(), "synced 0");
   EXPECT_EQ(hub_says(), "");
 }
