@@ -228,6 +228,7 @@ bool Session::established() const { return impl_->is_open() && !impl_->is_void()
 
 bool Session::in_sync() const {
   if (!established() || !impl_->shared.is_ticking() || impl_->announcer.lacks_offer()) return false;
+  if (impl_->announcer.awaits_creation()) return false;
   impl_->shared.look_for_changes();
   return impl_->shared.are_equal() && !impl_->announcer.has_news() && !impl_->announcer.awaits_answer();
 }

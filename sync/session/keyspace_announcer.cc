@@ -17,6 +17,12 @@ constexpr std::size_t offers_asked_max = 4'096;
 constexpr int opening_ticks = 3;
 // After this time, an offer that a limit has stopped gets another try.
 constexpr std::chrono::minutes quota_pause{1};
+// An older hub doesn't say that it declines a keyspace, so a device waits for only so many of its ticks.
+constexpr std::uint64_t creation_ticks = 10;
+
+std::uint64_t ticks_heard_on(const LinkContext& link) {
+  return link.metrics.ticks_equal + link.metrics.ticks_unequal;
+}
 
 }  // namespace
 
@@ -71,6 +77,24 @@ void KeyspaceAnnouncer::announce(std::vector<KeyspaceState*> fresh) {
   }
   if (shared_.lists().announced() == 0 || !message.names.empty()) link_.outbox.send(message);
   for (KeyspaceState* const keyspace : fresh) shared_.list_here(*keyspace);
+  if (!link_.options.attached) return;
+  for (const KeyspaceState* const keyspace : fresh) {
+    if (!has_delivery(keyspace->name) || shared_.number_of(keyspace->name) != KeyspaceLists::none) continue;
+    unshared_.push_back(keyspace->name);
+    unshared_at_ = ticks_heard_on(link_);
+  }
+}
+
+bool KeyspaceAnnouncer::awaits_creation() {
+  const auto& held = link_.peer.prefixes();
+  const bool may_come = held && ticks_heard_on(link_) < unshared_at_ + creation_ticks;
+  for (; may_come && !unshared_.empty(); unshared_.pop_back()) {
+    const std::string& name = unshared_.back();
+    const bool is_settled = shared_.number_of(name) != KeyspaceLists::none || link_.obstacles.of(name).heard;
+    if (!is_settled && held->covers(name) && link_.engine.find_keyspace(name) != nullptr) return true;
+  }
+  unshared_ = std::vector<std::string>();
+  return false;
 }
 
 // Returns nothing unless this replica opens and serves every keyspace under its prefixes.

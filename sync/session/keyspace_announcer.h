@@ -46,6 +46,8 @@ class KeyspaceAnnouncer {
   [[nodiscard]] bool withdraw(const KeyspaceState& dropped);
   // Returns whether the peer hasn't answered a withdrawal yet.
   bool awaits_answer() const { return !unanswered_.empty(); }
+  // Returns whether this replica is a device, and its hub is about to create a keyspace from our list.
+  bool awaits_creation();
 
   // ---- the peer's list ----
   // Fails if the list is too long, has an impossible or a repeated name, or lacks one that is withdrawn.
@@ -82,6 +84,8 @@ class KeyspaceAnnouncer {
   std::deque<std::string> unanswered_;  // Names that we withdrew, in that order...
   std::set<std::string> withdrawn_;     // ...and the same ones, sorted.
   std::set<std::string> lent_;          // The keyspaces that an inner link serves.
+  std::vector<std::string> unshared_;   // Names that the hub lacked when a device listed them...
+  std::uint64_t unshared_at_ = 0;       // ...and how many ticks had arrived by the last one.
   std::size_t withdrawals_heard_ = 0;
   std::multimap<std::chrono::milliseconds, std::string> unopened_;  // Offers of a device, by their next look.
   std::vector<std::string> access_questions_;

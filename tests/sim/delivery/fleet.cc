@@ -60,6 +60,14 @@ Fleet::Host Fleet::add_device(const std::optional<NarrowLink>& narrow) {
   return device;
 }
 
+bool Fleet::is_in_sync(Host host) {
+  bool is_equal = false;
+  network_.for_each_end([&](Host here, Host, End& end) {
+    is_equal = is_equal || (here == host && static_cast<Plug&>(end).link().in_sync());
+  });
+  return is_equal;
+}
+
 // ---- machines ----
 
 void Fleet::start(Host host) {

@@ -37,6 +37,8 @@ class Fleet : private Hosts {
   Replica& replica(Host host) { return *machines_[host].replica; }
   SmallDisk& disk(Host host) { return *machines_[host].disk; }
   Network& network() { return network_; }
+  // Returns whether a link of the host is in sync.
+  bool is_in_sync(Host host);
   static std::string name_of(Host device) { return "device-" + std::to_string(device); }
 
   // Returns whether the host is online now. A device stays offline if it can't take its name.

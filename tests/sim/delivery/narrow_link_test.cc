@@ -119,6 +119,15 @@ TEST(NarrowLink, ProgressGrowsWithinAChunk) {
   }
 }
 
+TEST(NarrowLink, IsNotInSyncBeforeTheHubHasCreatedAKeyspace) {
+  Outpost post(far_away);
+  post.fill(post.device, "shop", 1);
+  post.replica(post.device).keyspace("forbidden");
+  post.set_online(post.device, true);
+  ASSERT_TRUE(post.run_until([&] { return post.is_in_sync(post.device); }, 60 * second));
+  EXPECT_TRUE(post.is_equal());
+}
+
 TEST(BreakingLink, CarriesAFirstSyncAndAnUpload) {
   for (const Fleet::Host hubs : {1U, 2U}) {
     Outpost post(breaking, hubs);
