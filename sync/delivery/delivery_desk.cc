@@ -88,6 +88,7 @@ std::optional<Obstacle> DeliveryDesk::obstacle_to_loading(const KeyspaceState& k
 }
 
 Version DeliveryDesk::delivered(const KeyspaceState& keyspace) const {
+  if (keyspace.delivery.awaits_first_sync() && !has_met_hub(keyspace)) return {};
   const std::vector<IndexedRange> dots = keyspace.delivery.waiting(keyspace);
   std::vector<Version::Entry> entries;
   for (IndexedDot last : keyspace.version().since({})) {

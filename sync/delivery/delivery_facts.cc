@@ -42,7 +42,12 @@ void DeliveryFacts::lower(const LocalVersion& hubs) {
 }
 
 std::vector<IndexedRange> DeliveryFacts::waiting(const KeyspaceState& keyspace) const {
-  return knows_hubs_ ? own_beyond(keyspace, at_hubs_) : keyspace.pending_dots();
+  if (knows_hubs_) return own_beyond(keyspace, at_hubs_);
+  if (!awaits_first_sync() || !has_met_hub()) return keyspace.pending_dots();
+  // No hub has served the keyspace. The pending dots would leave out what the log no longer has.
+  std::vector<IndexedRange> all;
+  for (const IndexedDot& last : keyspace.version().since({})) all.push_back({last.actor, 1, last.counter});
+  return all;
 }
 
 std::vector<IndexedRange> DeliveryFacts::own_beyond(const KeyspaceState& keyspace,
