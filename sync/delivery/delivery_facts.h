@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "crdt/error.h"
@@ -48,6 +49,17 @@ class DeliveryFacts {
   // Returns the own dots that this version lacks.
   std::vector<IndexedRange> own_beyond(const KeyspaceState& keyspace, const LocalVersion& hub) const;
 
+  // ---- a change that a breaking link may never finish ----
+  // Notes that a link has pushed a large change that the hub needs next.
+  void note_large_push(const IndexedDot& first) {
+    if (std::exchange(large_change_, first) != first) large_pushes_ = 0;
+    if (large_pushes_ < failures_max) ++large_pushes_;
+  }
+  // Returns the first dot of the last change that several links have pushed.
+  std::optional<IndexedDot> pushed_in_vain() const {
+    return large_pushes_ == failures_max ? std::optional(large_change_) : std::nullopt;
+  }
+
   // ---- records; docs/protocol/ describes the bytes ----
   // Returns what stands at the start of KeyspaceRecord::unsent. Empty unless has_met_hub().
   std::string to_bytes(const KeyspaceState& keyspace) const;
@@ -73,12 +85,14 @@ class DeliveryFacts {
 
   LocalVersion at_hubs_;
   std::vector<IndexedRange> recorded_;  // waiting() of the last record.
+  IndexedDot large_change_;
   std::uint64_t first_sync_record_ = 0;
   std::optional<Access> access_;
   std::optional<Obstacle> obstacle_;
   FirstSync first_sync_ = FirstSync::awaited;
   bool knows_hubs_ = false;  // Otherwise `at_hubs_` means nothing.
   std::uint8_t failures_ = 0;
+  std::uint8_t large_pushes_ = 0;
 };
 
 }  // namespace syncline

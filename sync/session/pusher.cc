@@ -54,6 +54,11 @@ std::vector<LogEntry> Pusher::take_entries(Time now) {
       status_.request(StatusSender::Reason::tell);  // Then the peer asks for one.
       continue;
     }
+    if (link_.options.attached && entry.size() > SlowStart::first_bytes && !has_pushed_large_) {
+      if (!entries.empty() || awaits_pass(now)) break;  // It must not hold up the changes before it.
+      keyspace_.state.delivery.note_large_push({entry.actor, entry.first});
+      has_pushed_large_ = true;
+    }
     peer_.note_sent(IndexedDot{entry.actor, entry.last()});
     bytes += entry.size();
     entries.push_back(entry);
@@ -89,6 +94,21 @@ bool Pusher::needs_pass(const LogEntry& entry) const {
   const bool is_too_large = !is_writer && entry.size() > link_.options.limits.message_bytes_max / 4;
   // An older peer can't read runs.
   return is_too_large || (entry.has_runs && !link_.peer.reads(Hello::reads_runs));
+}
+
+// Returns whether earlier links broke before a large change had arrived. A push starts again on each link,
+// but a pass continues.
+bool Pusher::prefers_pass() const {
+  const std::optional<IndexedDot> first = keyspace_.state.delivery.pushed_in_vain();
+  const bool is_front = keyspace_.state.own_work.borrowed_at().has_value();  // A keeper takes only pushes.
+  return first && !is_front && !has_pushed_large_ && !peer_.version().known.contains(*first);
+}
+
+// Returns whether that change must wait, because the hub has promised to ask for a pass, or may still do so.
+bool Pusher::awaits_pass(Time now) const {
+  constexpr int answer_ticks = 20;
+  return prefers_pass() && (link_.obstacles.of(keyspace_.state.name).is_pass_agreed() ||
+                            now.monotonic < link_.began + answer_ticks * link_.options.tick_interval);
 }
 
 void Pusher::handle_feed() {
@@ -168,7 +188,8 @@ std::optional<Obstacle> Pusher::find_gap() const {
 void Pusher::watch_gap(Time now) {
   const std::optional<Obstacle> found = find_gap();
   const std::string& name = keyspace_.state.name;
-  const bool offers_pass = found == Obstacle::log_lost && link_.peer.gives() != Feed::Kind::none;
+  const bool offers_pass =
+      (found ? found == Obstacle::log_lost : prefers_pass()) && link_.peer.gives() != Feed::Kind::none;
   using enum LinkObstacles::OwnPass;
   if (link_.obstacles.say_pass(name, offers_pass ? yes : no)) {
     status_.request(StatusSender::Reason::ask);  // The hub looks at the offer when a status comes.

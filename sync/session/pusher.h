@@ -69,6 +69,8 @@ class Pusher {
   bool may_push(std::uint64_t number) const;
   bool is_unwelcome_seed(const LogEntry& entry) const;
   bool needs_pass(const LogEntry& entry) const;
+  bool prefers_pass() const;
+  bool awaits_pass(Time now) const;
   std::optional<Obstacle> find_gap() const;
   void watch_gap(Time now);
   void report_refusal(std::uint64_t place, Obstacle obstacle);
@@ -81,6 +83,7 @@ class Pusher {
 
   std::uint64_t cursor_;  // The next entry of the log to look at.
   Redelivery redelivery_;
+  bool has_pushed_large_ = false;
   std::uint64_t question_ = 0;  // The last one that `redelivery_` has asked for.
 
   // Something that the hub lacks and that no push can bring.

@@ -138,6 +138,19 @@ TEST(BreakingLink, CarriesAFirstSyncAndAnUpload) {
   }
 }
 
+// Taking its name turns all earlier work of a device into one change.
+TEST(BreakingLink, CarriesAChangeThatIsLargerThanAnyConnection) {
+  for (const Access access : {Access::write, Access::carry}) {
+    for (const Fleet::Host hubs : {1U, 2U}) {
+      Outpost post(breaking, hubs);
+      post.set_access(post.device, access);
+      post.fill(first_hub, "shop", 20);
+      post.fill(post.device, "shop", 100);
+      post.sync();
+    }
+  }
+}
+
 TEST(BreakingLink, AFirstSyncEndsAlthoughEachConnectionMeetsAnotherHub) {
   Outpost post(breaking, 2);
   post.fill(first_hub, "shop", 200);
