@@ -42,10 +42,11 @@ set(SYNCLINE_HARDENING_COMPILE_FLAGS)
 set(SYNCLINE_HARDENING_LINK_FLAGS)
 if(SYNCLINE_HARDENING)
   # After the OpenSSF guide for C and C++. Left out: -z nodlopen, for language
-  # bindings load the library at run time.
+  # bindings load the library at run time; and -fno-delete-null-pointer-checks,
+  # with which g++ can't compile Abseil's hash tables from version 20240722 on.
   syncline_probe_flags(SYNCLINE_HARDENING_COMPILE_FLAGS COMPILER
     -fstrict-flex-arrays=3 -fstack-clash-protection -fstack-protector-strong -fcf-protection=full
-    -mbranch-protection=standard -fno-delete-null-pointer-checks -fno-strict-overflow -fno-strict-aliasing
+    -mbranch-protection=standard -fno-strict-overflow -fno-strict-aliasing
     -ftrivial-auto-var-init=zero -Werror=format-security -Wtrampolines -Wbidi-chars=any)
   syncline_probe_flags(SYNCLINE_HARDENING_LINK_FLAGS LINKER
     -Wl,-z,noexecstack -Wl,-z,relro -Wl,-z,now -Wl,--as-needed -Wl,--no-copy-dt-needed-entries)
@@ -82,6 +83,10 @@ endfunction()
 function(syncline_private_flags target)
   target_compile_options(${target} PRIVATE ${SYNCLINE_WARNINGS} ${SYNCLINE_CALL_FLAGS} ${SYNCLINE_HARDENING_COMPILE_FLAGS})
   target_compile_options(${target} PRIVATE ${SYNCLINE_PORT_FLAGS})
+  # From fmt 12.2 on, fmt/core.h declares fmt::format() only with this.
+  if(SYNCLINE_fmt_VERSION VERSION_GREATER_EQUAL 12)
+    target_compile_definitions(${target} PRIVATE FMT_DEPRECATED_HEAVY_CORE)
+  endif()
   syncline_outer_options(outer)
   target_compile_options(${target} PRIVATE ${outer})
   if(SYNCLINE_WERROR)
