@@ -47,6 +47,7 @@ include(SynclineDependencies)
 include(SynclineFlags)
 include(SynclineTargets)
 include(SynclineBridges)
+include(SynclineBuildDependencies)
 
 # In the order in which they may know each other.
 add_subdirectory(crdt)

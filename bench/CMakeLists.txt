@@ -1,12 +1,4 @@
 # Benchmarks, which only the target `benchmarks` builds. docs/performance.md shows their results.
-find_package(benchmark QUIET CONFIG)
-if(NOT benchmark_FOUND)
-  message(FATAL_ERROR "the benchmarks need Google Benchmark (Debian: apt-get install libbenchmark-dev); or set SYNCLINE_BENCH=OFF")
-endif()
-find_package(nlohmann_json 3.11 QUIET CONFIG)
-if(NOT nlohmann_json_FOUND)
-  message(FATAL_ERROR "the benchmarks need nlohmann-json (Debian: apt-get install nlohmann-json3-dev); or set SYNCLINE_BENCH=OFF")
-endif()
 
 add_custom_target(benchmarks)
 

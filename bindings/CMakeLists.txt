@@ -1,5 +1,4 @@
 # The C interface: syncline.h and libsyncline.so. It is always shared, because other languages load it at run time.
-find_package(nlohmann_json 3.11 REQUIRED CONFIG)
 
 add_library(syncline_c SHARED
   agreeing.cc

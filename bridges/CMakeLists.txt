@@ -4,7 +4,6 @@
 # syncline_http_bridge(<name> <more sources...>): a bridge to a system that speaks JSON over HTTP. It has a mirror, an
 # order, and the client of both.
 function(syncline_http_bridge name)
-  find_package(nlohmann_json 3.11 REQUIRED CONFIG)
   syncline_library(${name} UMBRELLA
     FOLDER bridges/${name}
     HEADERS

@@ -9,15 +9,56 @@ if(NOT PkgConfig_FOUND)
   message(FATAL_ERROR "syncline needs pkg-config (Debian: apt-get install pkg-config)")
 endif()
 
-# syncline_find(<name> <Debian package> <pkg-config modules...>)
+# The Debian packages of the libraries that weren't found.
+set(SYNCLINE_MISSING)
+
+# Stops if libraries are missing, with one message that names them all.
+function(syncline_report_missing)
+  if(NOT SYNCLINE_MISSING)
+    return()
+  endif()
+  set(names  # For apt, dnf and Homebrew.
+    libabsl-dev:abseil-cpp-devel:abseil
+    libbenchmark-dev:google-benchmark-devel:google-benchmark
+    libboost-dev:boost-devel:boost
+    libcapnp-dev:capnproto-devel:capnp
+    libcurl4-openssl-dev:libcurl-devel:curl
+    libexpected-dev:expected-devel:tl-expected
+    libfmt-dev:fmt-devel:fmt
+    libgmock-dev:gmock-devel:googletest
+    libmd-dev:libmd-devel:libmd
+    librdkafka-dev:librdkafka-devel:librdkafka
+    libsqlite3-dev:sqlite-devel:sqlite
+    libssl-dev:openssl-devel:openssl@3
+    libtomlplusplus-dev:tomlplusplus-devel:tomlplusplus
+    libutf8proc-dev:utf8proc-devel:utf8proc
+    libuv1-dev:libuv-devel:libuv
+    libxxhash-dev:xxhash-devel:xxhash
+    libzstd-dev:libzstd-devel:zstd
+    nlohmann-json3-dev:json-devel:nlohmann-json)
+  list(JOIN SYNCLINE_MISSING "|" missing)
+  list(FILTER names INCLUDE REGEX "^(${missing}):")
+  set(commands "")
+  set(column 1)
+  foreach(manager IN ITEMS apt-get dnf brew)
+    list(TRANSFORM names REPLACE "(.+):(.+):(.+)" "\\${column}" OUTPUT_VARIABLE packages)
+    list(JOIN packages " " packages)
+    string(APPEND commands "  ${manager} install ${packages}\n")
+    math(EXPR column "${column} + 1")
+  endforeach()
+  message(FATAL_ERROR "syncline needs libraries that are missing or too old. Run one of these:\n${commands}" ${ARGN})
+endfunction()
+
+# syncline_find(<name> <Debian package> <pkg-config modules...>). Call syncline_report_missing() afterwards.
 macro(syncline_find name package)
   if(NOT TARGET syncline_dep::${name})
     pkg_check_modules(SYNCLINE_${name} QUIET IMPORTED_TARGET ${ARGN})
-    if(NOT SYNCLINE_${name}_FOUND)
-      message(FATAL_ERROR "syncline needs ${ARGN}, unknown to pkg-config (Debian: apt-get install ${package})")
+    if(SYNCLINE_${name}_FOUND)
+      add_library(syncline_dep::${name} INTERFACE IMPORTED)
+      target_link_libraries(syncline_dep::${name} INTERFACE PkgConfig::SYNCLINE_${name})
+    else()
+      list(APPEND SYNCLINE_MISSING ${package})
     endif()
-    add_library(syncline_dep::${name} INTERFACE IMPORTED)
-    target_link_libraries(syncline_dep::${name} INTERFACE PkgConfig::SYNCLINE_${name})
   endif()
 endmacro()
 
@@ -37,7 +78,7 @@ if(NOT TARGET syncline_dep::expected)
   find_path(SYNCLINE_EXPECTED_INCLUDE_DIR tl/expected.hpp)
   mark_as_advanced(SYNCLINE_EXPECTED_INCLUDE_DIR)
   if(NOT SYNCLINE_EXPECTED_INCLUDE_DIR)
-    message(FATAL_ERROR "syncline needs tl/expected.hpp (Debian: apt-get install libexpected-dev)")
+    list(APPEND SYNCLINE_MISSING libexpected-dev)
   endif()
   add_library(syncline_dep::expected INTERFACE IMPORTED)
   target_include_directories(syncline_dep::expected SYSTEM INTERFACE "${SYNCLINE_EXPECTED_INCLUDE_DIR}")

@@ -10,11 +10,6 @@ function(syncline_demo name)
   syncline_compile_together(${name})
 endfunction()
 
-find_package(nlohmann_json 3.11 QUIET CONFIG)
-if(NOT nlohmann_json_FOUND)
-  message(FATAL_ERROR "the demos need nlohmann_json (Debian: apt-get install nlohmann-json3-dev); or set SYNCLINE_DEMOS=OFF")
-endif()
-
 # Peers that replay a history and prove that they agree. The parts that can be tested alone are a
 # library.
 add_library(gossip_parts STATIC

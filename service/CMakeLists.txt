@@ -1,13 +1,5 @@
 # The program `syncline`: a daemon with an HTTP API and a dashboard, and the commands that talk to it.
 # docs/architecture.md explains the daemon.
-find_package(nlohmann_json 3.11 REQUIRED CONFIG)
-find_path(SYNCLINE_BOOST_INCLUDE_DIR boost/beast/websocket.hpp)
-mark_as_advanced(SYNCLINE_BOOST_INCLUDE_DIR)
-if(NOT SYNCLINE_BOOST_INCLUDE_DIR)
-  message(FATAL_ERROR "the daemon needs the headers of Boost (Debian: apt-get install libboost-dev); or set SYNCLINE_SERVICE=OFF")
-endif()
-syncline_find(curl libcurl4-openssl-dev libcurl)
-syncline_find(toml libtomlplusplus-dev tomlplusplus>=3.3)
 
 add_library(syncline_http STATIC
   http/channel.cc http/channel.h

@@ -1,8 +1,4 @@
 # Stores replicas on disk. A Replica is what an offline app opens.
-find_package(nlohmann_json 3.11 QUIET CONFIG)
-if(NOT nlohmann_json_FOUND)
-  message(FATAL_ERROR "syncline needs nlohmann_json (Debian: apt-get install nlohmann-json3-dev)")
-endif()
 
 set(for_system)
 if(WIN32)

@@ -1,8 +1,4 @@
 # Mirrors the folders. A folder's file lists its tests by syncline_test().
-find_package(GTest QUIET CONFIG)
-if(NOT GTest_FOUND)
-  message(FATAL_ERROR "the tests need GoogleTest (Debian: apt-get install libgtest-dev libgmock-dev); or set SYNCLINE_TESTS=OFF")
-endif()
 
 include(SynclineTests)
 

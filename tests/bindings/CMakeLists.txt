@@ -1,5 +1,4 @@
 # These tests see only syncline.h and the shared library.
-find_package(nlohmann_json 3.11 REQUIRED CONFIG)
 syncline_test(bindings_test
   SOURCES c_replica.h data_test.cc documents_test.cc misuse_test.cc queries_test.cc sequences_test.cc syncing_test.cc
     wrapping_test.cc

@@ -21,7 +21,6 @@ function(server_test name)
 endfunction()
 
 if(etcd IN_LIST SYNCLINE_BRIDGES)
-  find_package(nlohmann_json 3.11 REQUIRED CONFIG)
   server_test(etcd_test etcd_example_test.cc etcd_order_test.cc etcd_test.cc web.h
     LINKS syncline::etcd syncline_dep::curl nlohmann_json::nlohmann_json)
 endif()

@@ -1,5 +1,6 @@
 """An app that contains Syncline's sources builds only what it links. Ninja plans the build and runs none."""
 
+import os
 import re
 import subprocess
 import tempfile
@@ -52,6 +53,15 @@ class Embedding(unittest.TestCase):
     def test_an_app_with_syncline_in_a_folder_builds_only_what_it_links(self):
         self.configure("crdt", fetch=False)
         self.assertEqual(self.planned(), {"crdt"})
+
+    def test_one_message_names_all_missing_libraries(self):
+        nothing = os.environ | {"PKG_CONFIG_LIBDIR": str(self.app), "PKG_CONFIG_PATH": ""}
+        command = ["cmake", "-G", "Ninja", "-S", self.app, "-B", self.app / "bare", "-DLIBRARY=crdt"]
+        printed = subprocess.run(command, env=nothing, capture_output=True, text=True).stderr
+        self.assertEqual(printed.count("CMake Error"), 1, printed)
+        self.assertRegex(printed, r"apt-get install libabsl-dev .* libzstd-dev")
+        self.assertRegex(printed, r"dnf install abseil-cpp-devel .* libzstd-devel")
+        self.assertRegex(printed, r"brew install abseil .* zstd")
 
     def test_the_other_targets_stay_available(self):
         self.configure("crdt")

@@ -1,5 +1,4 @@
 # Tests of crdt/.
-find_package(nlohmann_json 3.11 REQUIRED CONFIG)
 syncline_test(crdt_foundation_test
   SOURCES causal_context_test.cc foundation_test.cc value_test.cc
   LINKS syncline::crdt)

@@ -2,7 +2,6 @@
 if(NOT SYNCLINE_DEMOS)
   return()
 endif()
-find_package(nlohmann_json 3.11 REQUIRED CONFIG)
 
 syncline_test(gossip_parts_test
   SOURCES

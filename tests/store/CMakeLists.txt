@@ -1,5 +1,4 @@
 # Tests of store/.
-find_package(nlohmann_json 3.11 REQUIRED CONFIG)
 syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
 # The data types and versions of one replica.
 syncline_test(keyspace_test
