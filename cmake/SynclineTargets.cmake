@@ -124,9 +124,10 @@ function(syncline_precompile_library_headers target)
 endfunction()
 
 # syncline_compile_together(<target>): compiles up to 12 sources of the target as one. They then share the work
-# for templates, which is most of the work. Their names in unnamed namespaces must differ.
+# for templates, which is most of the work. Their names in unnamed namespaces must differ. An app that contains
+# Syncline gets these batches unless it sets CMAKE_UNITY_BUILD itself.
 function(syncline_compile_together target)
-  if(SYNCLINE_PRECOMPILE)
+  if(SYNCLINE_PRECOMPILE OR NOT (PROJECT_IS_TOP_LEVEL OR DEFINED CMAKE_UNITY_BUILD))
     set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
     target_compile_options(${target} PRIVATE -Wno-shadow $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
   endif()

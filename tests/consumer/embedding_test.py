@@ -54,6 +54,11 @@ class Embedding(unittest.TestCase):
         self.configure("crdt", fetch=False)
         self.assertEqual(self.planned(), {"crdt"})
 
+    def test_an_app_compiles_syncline_in_batches(self):
+        self.configure("store")
+        units = output_of("ninja", "-C", self.app / "build", "-n").count("CMakeFiles/syncline_store.dir/")
+        self.assertIn(units, range(1, len(list((ROOT / "store").rglob("*.cc"))) // 3))
+
     def test_one_message_names_all_missing_libraries(self):
         nothing = os.environ | {"PKG_CONFIG_LIBDIR": str(self.app), "PKG_CONFIG_PATH": ""}
         command = ["cmake", "-G", "Ninja", "-S", self.app, "-B", self.app / "bare", "-DLIBRARY=crdt"]
