@@ -7,6 +7,8 @@ MINUTES ?= 60
 SEED ?= 1000000
 # Where `make web` keeps the WebAssembly compiler, which takes 2 GB.
 WEB_TOOLS ?= build/web-tools
+# Tests find the servers that cmake/install-servers has unpacked.
+export PATH := $(PATH):$(CURDIR)/build/servers/usr/bin
 
 .PHONY: help demo syncline peer pad picture test test-searches test-full asan tsan tsan-quick clang asan-clang asan-quick asan-core asan-core-build shared test-all bench deep soak fuzz mutants cluster upgrade packages test-packages same-trace lint tidy format clean deps deps-test deps-clang deps-lint
 
@@ -44,8 +46,8 @@ help:
 
 deps:
 	@cmake/install-packages build bridges
-deps-test:
-	@cmake/install-packages build bridges servers
+deps-test: deps
+	@cmake/install-servers build/servers
 deps-clang:
 	@cmake/install-packages build bridges clang
 deps-lint:
