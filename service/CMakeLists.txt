@@ -62,6 +62,7 @@ add_library(syncline_service STATIC
   data/document_operations.cc data/document_operations.h
   data/duration.h
   data/exact_json.cc data/exact_json.h
+  data/extra_members.cc data/extra_members.h
   data/formats.cc data/formats.h
   data/key_form.cc data/key_form.h
   data/operations.cc data/operations.h

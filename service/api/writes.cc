@@ -6,6 +6,7 @@
 #include "service/api/reads.h"
 #include "service/api/seeding.h"
 #include "service/data/exact_json.h"
+#include "service/data/extra_members.h"
 #include "store/keyspace_admin.h"
 
 namespace syncline::service {
@@ -47,17 +48,6 @@ std::optional<Quorum> quorum_of(const Call& call) {
   if (members > 0 && quorum.of(members) <= members) return quorum;
   throw invalid(
       fmt::format("confirm={} needs more than the {} members: see syncline members", *text, members));
-}
-
-// Refuses a misspelt member. Accepts those that a GET returns, so that a caller can write back what it read.
-void check_members(const Json& form) {
-  constexpr std::string_view known[] = {"value",  "type",         "spans",   "items",
-                                        "writes", "writes_total", "formats", "places"};
-  if (!form.contains("value")) return;  // Operations::write() has advice for that.
-  for (const auto& member : form.items())
-    if (std::find(std::begin(known), std::end(known), member.key()) == std::end(known))
-      throw invalid(fmt::format(R"(there is no member {:.100}: the JSON takes "value" and "type")",
-                                json_text(member.key())));
 }
 
 Refusal lost_lease() { return not_found("such lease: it was released or lost"); }
@@ -193,6 +183,7 @@ Response CheckedWrite::answer(const Result<Version>& written) {
   const Version version = or_refuse(written);
   Json answer = {{"repeated", is_repeated_}};
   if (!differing_.empty()) answer["reads_as"] = call_.has("key") ? differing_.front() : differing_;
+  if (!operations_.warning().empty()) answer["warning"] = operations_.warning();
   if (!quorum_) return json_response(answer);
   if (!keyspace_) throw Refusal(Errc::timeout, "the keyspace was dropped after the write");
   const auto reached = keyspace_->confirm(version, *quorum_, timeout_);
@@ -211,7 +202,7 @@ Operations write_key(Call& call) {
     operations.erase(key);
   } else {
     const Json form = parse_writes(request.body);
-    check_members(form);
+    operations.set_warning(check_members(form));
     operations.write(key, form, request.method == "PUT" ? JsonWrite::replace : JsonWrite::patch);
   }
   return operations;

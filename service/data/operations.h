@@ -31,6 +31,10 @@ class Operations {
   void edit(operations::Operation operation);
   void erase(std::string key);
 
+  // The warning is for the answer, and empty if there is none.
+  void set_warning(std::string text) { warning_ = std::move(text); }
+  const std::string& warning() const { return warning_; }
+
   bool has_conditions() const { return !conditions_.empty(); }
   bool expects_a_key() const;
   // Runs the operations. Fails the update with `aborted` if a condition doesn't hold.
@@ -53,6 +57,7 @@ class Operations {
   std::vector<std::function<void(Update&)>> steps_;
   std::set<std::size_t> plain_puts_;     // Places in `steps_`.
   std::map<std::string, Json> untyped_;  // By key: values that may read differently.
+  std::string warning_;
 };
 
 }  // namespace syncline::service
