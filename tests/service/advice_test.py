@@ -161,6 +161,7 @@ class Mistakes(Case):
             (hub.address, "unlisted", "token", "add its line to the hub's --tokens"),
             (f"wss://localhost:{hub.port}", "unlisted", "token", "add its line to the hub's --tokens"),
             (hub.address, "till", "policy", "the hub's --policy"),
+            (f"wss://localhost:{hub.port}", "till", "policy", "the hub's --policy"),
             (without_tokens.address, "till", "certificate required", "give the hub --tokens"),
         ]:
             device = self.daemon(

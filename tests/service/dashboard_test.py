@@ -11,7 +11,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from harness import BUILD, PATIENCE, Case, Daemon, eventually, needs, read_line
+from harness import BUILD, PATIENCE, Case, Daemon, also_on_websockets, eventually, needs, read_line
 from large_cluster import DEVICES, KEYSPACES, LargeCluster
 
 try:
@@ -162,9 +162,10 @@ class Dashboard(Case):
         self.find("#source-search").send_keys(late)
         self.wait_for("#source", f"^keyspace {late}$")
 
+    @also_on_websockets
     def test_a_keyspace_that_no_hub_holds_comes_first(self):
         hub = Daemon(self, "hub", "--keyspaces", "east/")
-        device = Daemon(self, "device", "--attach", hub.address)
+        device = Daemon(self, "device", "--attach", self.door(hub))
         for keyspace in ("east/shop", "west/shop"):
             device.update({"reg": "k", "set": 1}, keyspace=keyspace)
         self.browser.get(device.url)

@@ -4,7 +4,7 @@ import json
 import threading
 import unittest
 
-from harness import IS_SMALL, PATIENCE, Case, Daemon, eventually, syncline
+from harness import IS_SMALL, PATIENCE, Case, Daemon, also_on_websockets, eventually, syncline
 
 
 def status_of(daemon, **query):
@@ -63,12 +63,19 @@ class Groups(Case):
                 lambda: sum(m["answered"] for m in hub.ask("GET", "/v1/members").body["members"]) == len(hubs)
             )
 
+    def doors(self, first, hubs):
+        """A device finds all hubs from one address, but needs each URL."""
+        return ",".join(map(self.door, hubs)) if self.by_websocket else first.address
+
     def restart(self, hub, prefixes):
+        if self.by_websocket:
+            hub.keep_ports()
         hub.stop()
         hub.options = ("--keyspaces", prefixes)
         hub.start()
         eventually(lambda: len(hubs_of(hub)) >= 3)
 
+    @also_on_websockets
     def test_each_device_gets_the_data_of_both_groups(self):
         a1, _, b1, _ = hubs = self.hubs("a/", "a/", "b/", "b/")
         self.add_members(hubs)
@@ -76,14 +83,15 @@ class Groups(Case):
         b1.cli("put", "b/shop", "key", "2", "--confirm", "all", "--timeout", "50s")
         a1.cli("put", "a/shop", "key", "3", "--confirm", "3", status=2)
         for number in range(2 if IS_SMALL else 12):
-            device = Daemon(self, f"device{number}", "--attach", hubs[number % 4].address)
+            device = Daemon(self, f"device{number}", "--attach", self.doors(hubs[number % 4], hubs))
             device.cli("status", "--wait-equal", "50s")
             self.assertEqual([device.value("key", keyspace=name) for name in ("a/shop", "b/shop")], [1, 2])
             eventually(lambda: hubs_of(device) == ["a/", "a/", "b/", "b/"])
 
+    @also_on_websockets
     def test_status_and_doctor_name_keyspaces_without_a_hub(self):
         (hub,) = self.hubs("a/")
-        device = Daemon(self, "device", "--attach", hub.address)
+        device = Daemon(self, "device", "--attach", self.door(hub))
         device.cli("put", "a/shop", "key", "1")
         device.cli("status", "--wait-equal", "50s")
         device.cli("put", "c/shop", "key", "1")
@@ -102,16 +110,21 @@ class Groups(Case):
         self.assertEqual(sum(each["what"].endswith(" and 111 more") for each in status["findings"]), 1)
         self.assertEqual(status_of(device, prefix="d/99")["unheld"], ["d/99"])
 
-        Daemon(self, "other", "--keyspaces", "c/,d/", "--join", hub.address)
+        other = Daemon(self, "other", "--keyspaces", "c/,d/", "--join", hub.address)
+        if self.by_websocket:
+            device.stop()
+            device = Daemon(self, "device", "--attach", self.doors(hub, [hub, other]))
+            eventually(lambda: len(hubs_of(device)) == 2)
         eventually(lambda: status_of(device)["unheld_total"] == 0)
 
+    @also_on_websockets
     def test_a_prefix_moves_under_load_without_losing_a_write(self):
         a1, a2, b1, b2 = hubs = self.hubs("a/,x/", "a/,x/", "b/", "b/")
         self.add_members(hubs)
         moved = ["x/1", "x/2"]
         # The first device stays with the old group for a/shop. The second one has to leave it.
-        both = Daemon(self, "both", "--attach", a1.address, "--keyspaces", "a/,x/")
-        only = Daemon(self, "only", "--attach", a2.address, "--keyspaces", "x/")
+        both = Daemon(self, "both", "--attach", self.doors(a1, hubs), "--keyspaces", "a/,x/")
+        only = Daemon(self, "only", "--attach", self.doors(a2, hubs), "--keyspaces", "x/")
         writers = [Writer(both, [*moved, "a/shop"]), Writer(only, moved)]
         for writer in writers:
             self.addCleanup(writer.end)

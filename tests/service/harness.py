@@ -39,6 +39,21 @@ def on_both_transports(case: type) -> type:
     return case
 
 
+class also_on_websockets:
+    """Like on_both_transports(), for one test."""
+
+    def __init__(self, test):
+        self.test = test
+
+    def __set_name__(self, owner: type, name: str) -> None:
+        def twin(case):
+            case.by_websocket = True
+            self.test(case)
+
+        setattr(owner, name, self.test)
+        setattr(owner, name + "_on_websockets", twin)
+
+
 def eventually(condition):
     """Returns the first true result of `condition`."""
     until = time.monotonic() + PATIENCE

@@ -27,7 +27,9 @@ class LargeCluster:
         for name in self.devices:
             with mock.patch.dict(os.environ, faults if name == self.late_device else {}):
                 proof = ["--authority", "authority.pem", "--token-file", f"{name}.token"]
-                device = Daemon(case, name, "--attach", self.hub.address, *proof)
+                by_websocket = self.devices.index(name) % 2 == 1
+                door = self.hub.url.replace("http", "ws", 1) if by_websocket else self.hub.address
+                device = Daemon(case, name, "--attach", door, *proof)
         eventually(lambda: device.value("sold", keyspace=self.late_keyspace) == 1)
         eventually(lambda: self.get("/v1/peers", limit=1)["total"] == DEVICES)
         eventually(lambda: self.get("/v1/status", brief="")["equal"])

@@ -6,7 +6,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from harness import Case, Daemon, eventually, syncline
+from harness import Case, Daemon, eventually, on_both_transports, syncline
 
 PAY = {"counter": "paid", "add": 10}
 
@@ -114,13 +114,14 @@ class AfterAHandOver(Case):
         self.assertFalse(self.old.update(PAY, {"erase": "d"}, once="7")["repeated"])
 
 
+@on_both_transports
 class HiddenEdits(Case):
     def test_writers_remove_them_and_readers_report_them(self) -> None:
         hub, _ = self.secured_daemon("phone shop write\nclerk shop read\n", ["phone", "clerk"])
 
         def device(name: str) -> Daemon:
             proof = ["--authority", "authority.pem", "--token-file", f"{name}.token"]
-            return Daemon(self, name, "--attach", hub.address, *proof)
+            return Daemon(self, name, "--attach", self.door(hub), *proof)
 
         first = [
             {"document": "d", "put": {}},
