@@ -84,6 +84,7 @@ syncline_test(delivery_test
     harness.h
     set_aside_test.cc
   LINKS syncline::store)
+target_compile_definitions(watch_test PRIVATE SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 target_compile_definitions(delivery_test PRIVATE SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 syncline_test(journal_test SOURCES journal_test.cc sample_journal.h LINKS syncline::store)
 target_compile_definitions(journal_test PRIVATE SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")

@@ -1,5 +1,6 @@
 // Updates at a hub that has handed their keyspace over, and drops that rely on other hubs.
 #include <array>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -156,11 +157,8 @@ TEST(DropNotes, KeepTheirBytes) {
                  absl::BytesToHexString(std::string(live.front().bytes)) + "\n";
         return true;
       });
-  EXPECT_EQ(lines,
-            "6b657973706163652fee591d7f42658293b5bb231c75fff9b50001050001 "
-            "611030313233343536373839616263646566014141414141414141414141414141414105\n"
-            "7072656669782f361757e6040c0546eedf814ad788411c0001050001 782f\n"
-            "746f6b656e2fee591d7f42658293b5bb231c75fff9b5000105df8cf80227ec3237922df0ecd88385c50001 \n");
+  std::ifstream golden(SYNCLINE_GOLDEN_JOURNAL "/drop-notes-1.txt");
+  EXPECT_EQ(lines, std::string(std::istreambuf_iterator<char>(golden), {}));
   const std::string bytes = note.to_bytes();
   EXPECT_EQ(DropNote::from_bytes(bytes).value().to_bytes(), bytes);
   for (std::size_t size = 0; size < bytes.size(); ++size)

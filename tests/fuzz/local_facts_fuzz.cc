@@ -1,0 +1,62 @@
+// Fuzzes what a store remembers for itself: its state of delivery, and the notes of dropped keyspaces. Both
+// parsers get each input.
+#include <gtest/gtest.h>
+
+#include "sync/own/drop_notes.h"
+#include "sync/state/keyspace_state.h"
+#include "tests/fuzz/target.h"
+#include "tests/sync/peers.h"
+
+namespace syncline::fuzz {
+namespace {
+
+// Returns a replica that has written under three actors.
+const Peer& three_writers() {
+  static const Peer* const peer = [] {
+    static Peer made(1, {}, true);
+    for (int run = 0; run < 3; ++run) {
+      made.put({}, {leaf("a"), leaf("b")});
+      made.persist();
+      made.restart();
+    }
+    return &made;
+  }();
+  return *peer;
+}
+
+bool read_delivery_facts(std::string_view input) {
+  const KeyspaceState& shop = *three_writers().shop;
+  DeliveryFacts facts;
+  if (!facts.restore(input, shop) || !facts.has_met_hub()) return false;
+  for (const IndexedRange& range : facts.waiting(shop)) EXPECT_TRUE(shop.version().contains(range.last()));
+  const std::string bytes = facts.to_bytes(shop);
+  DeliveryFacts again;
+  EXPECT_TRUE(again.restore(bytes, shop));
+  EXPECT_EQ(again.to_bytes(shop), bytes);
+  return true;
+}
+
+bool read_drop_note(std::string_view input) {
+  const auto note = DropNote::from_bytes(input);
+  if (!note) return false;
+  const std::string bytes = note->to_bytes();
+  EXPECT_EQ(DropNote::from_bytes(bytes).value().to_bytes(), bytes);
+  return true;
+}
+
+bool read_local_facts(std::string_view input) {
+  const bool is_note = read_drop_note(input);
+  return read_delivery_facts(input) || is_note;
+}
+
+std::string some_local_facts(sim::Rng& rng) {
+  if (rng.one_in(2)) return DropNote{DropNote::Fate::awaited, "heir", three_writers().version()}.to_bytes();
+  DeliveryFacts facts;
+  facts.set_access(static_cast<Access>(rng.below(4)));
+  return facts.to_bytes(*three_writers().shop);
+}
+
+const AddTargets local_facts({{.name = "local_facts", .run = read_local_facts, .seed = some_local_facts}});
+
+}  // namespace
+}  // namespace syncline::fuzz
