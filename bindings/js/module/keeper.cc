@@ -171,10 +171,4 @@ SYNCLINE_CALL(device_pending) double device_pending(Replica* device) {
   return keyspace ? static_cast<double>(keyspace->pending_changes()) : 0;
 }
 
-// Returns an Access.
-SYNCLINE_CALL(device_access) int device_access(Replica* device) {
-  const auto keyspace = device->find_keyspace(Input().bytes());
-  return static_cast<int>(keyspace ? keyspace->access() : Access::carry);
-}
-
 }  // namespace syncline::web

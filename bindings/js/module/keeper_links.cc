@@ -98,9 +98,6 @@ SYNCLINE_CALL(link_is_established) int link_is_established(const Replica::Link* 
 SYNCLINE_CALL(link_is_in_sync) int link_is_in_sync(const Replica::Link* link) {
   return link->in_sync() ? 1 : 0;
 }
-SYNCLINE_CALL(link_is_refused) int link_is_refused(const Replica::Link* link) {
-  return link->is_refused() ? 1 : 0;
-}
 SYNCLINE_CALL(link_tick) void link_tick(Replica::Link* link) { link->tick_now(); }
 
 // Input: a keyspace and a version.

@@ -3,11 +3,11 @@ import { SynclineError } from '../core/errors.js';
 import type { Front } from '../core/replication.js';
 import { Deferred } from '../link/deferred.js';
 import { errorOf } from '../link/problem.js';
-import type { Loss } from '../link/status.js';
+import type { Loss, Work } from '../link/status.js';
 import type { Workspace } from '../link/workspace.js';
 import { KeeperLine } from './keeper-line.js';
 import { exchangeMarker } from './marker.js';
-import type { Loan, News, ToFront, Wish } from './messages.js';
+import type { Hello, Loan, News, Question, ToFront, Wish } from './messages.js';
 
 const LOSSES: Record<Loss, string> = {
   evicted: 'the browser removed the stored data',
@@ -21,6 +21,8 @@ interface Borrowed {
   readonly loaded: Deferred;
   /** The newest change whose saving is watched, with the version that includes it. */
   mark: { number: number; version: Uint8Array } | undefined;
+  /** The keeper's version after the first sync, until this front has it. */
+  firstSync: 'awaited' | Uint8Array | 'here';
 }
 
 export class Borrower {
@@ -28,7 +30,7 @@ export class Borrower {
   readonly #front: Front;
   readonly #workspace: Workspace;
   readonly #keyspaces = new Map<string, Borrowed>();
-  readonly #questions = new Map<number, { keyspace: string | undefined; done: Deferred }>();
+  readonly #questions = new Map<number, { question: Question; done: Deferred }>();
   #lastQuestion = 0;
   #line: KeeperLine | undefined;
   #store: string | undefined;
@@ -51,11 +53,13 @@ export class Borrower {
   }
 
   /** Replaces the line, and returns what the hello must say about it. */
-  openLine(receive: (message: ToFront) => void): { line: string; keyspaces: string[] } {
+  openLine(receive: (message: ToFront) => void): Pick<Hello, 'line' | 'keyspaces' | 'held'> {
     this.closeLine();
     const line = (this.#line = new KeeperLine(receive));
-    for (const [id, { keyspace }] of this.#questions) line.post({ type: 'ask-hub', id, keyspace });
-    return { line: line.name, keyspaces: [...this.#keyspaces.keys()] };
+    for (const [id, { question }] of this.#questions) line.post({ ...question, id });
+    const keyspaces = [...this.#keyspaces.keys()];
+    const held = keyspaces.filter((name) => this.#keyspaces.get(name)?.state !== 'asked');
+    return { line: line.name, keyspaces, held: { store: this.#store, keyspaces: held } };
   }
 
   closeLine(): void {
@@ -66,7 +70,7 @@ export class Borrower {
   load(keyspace: string): Promise<void> {
     let borrowed = this.#keyspaces.get(keyspace);
     if (!borrowed) {
-      borrowed = { state: 'asked', loaded: new Deferred(), mark: undefined };
+      borrowed = { state: 'asked', loaded: new Deferred(), mark: undefined, firstSync: 'awaited' };
       this.#keyspaces.set(keyspace, borrowed);
       this.#line?.post({ type: 'borrow', keyspace });
     }
@@ -82,10 +86,10 @@ export class Borrower {
     }
   }
 
-  askHub(keyspace: string | undefined): Promise<void> {
+  ask(question: Question): Promise<void> {
     const [id, done] = [++this.#lastQuestion, new Deferred()];
-    this.#questions.set(id, { keyspace, done });
-    this.#line?.post({ type: 'ask-hub', id, keyspace });
+    this.#questions.set(id, { question, done });
+    this.#line?.post({ ...question, id });
     return done.promise;
   }
 
@@ -98,11 +102,19 @@ export class Borrower {
 
   handleNews(news: News): void {
     const isOtherStore = this.#noteStore(news);
+    if (news.setAside !== undefined) this.#workspace.setAside.replace(news.setAside);
     for (const loan of news.loans) this.#borrow(loan, isOtherStore);
+    for (const [name, version] of news.firstSyncs) {
+      const borrowed = this.#keyspaces.get(name);
+      if (borrowed && borrowed.firstSync !== 'here') borrowed.firstSync = version;
+    }
     this.#line?.receive(this.#front, news.frames);
     this.#noteLoaded();
     this.#noteSaved();
-    this.#workspace.handleReport(news.report);
+    this.#workspace.handleReport({
+      ...news.report,
+      work: news.report.work.map((work) => this.#asSeenHere(work)),
+    });
   }
 
   /** Sends what is new. Returns the milliseconds until the next call is due, or undefined if the line is dead. */
@@ -143,12 +155,25 @@ export class Borrower {
       borrowed?.loaded.reject(errorOf(loan.problem));
       return;
     }
+    if ('wasDropped' in loan) {
+      this.#workspace.handleGivenUp(loan.keyspace, 'drop');
+      this.#front.drop(loan.keyspace);
+      this.#keyspaces.delete(loan.keyspace);
+      borrowed?.loaded.reject(new SynclineError('closed', `the keyspace "${loan.keyspace}" was dropped`));
+      return;
+    }
     const hasStartedOver = this.#front.borrow(loan.keyspace, loan.bytes);
     if (!borrowed) return;
     if (borrowed.state === 'asked') borrowed.state = 'loading';
+    if (hasStartedOver) borrowed.firstSync = 'awaited';
     if (!hasStartedOver || !open) return;
     borrowed.mark = undefined;
     if (isOtherStore) return;
+    // The list also tells of earlier keepers.
+    if (loan.wasGivenUp || this.#workspace.setAside.list().some((item) => item.keyspace === loan.keyspace)) {
+      this.#workspace.handleGivenUp(loan.keyspace, 'start-over');
+      return;
+    }
     this.#workspace.board.setLost('copied');
     open.progress.noteLost(
       'saved',
@@ -156,8 +181,18 @@ export class Borrower {
     );
   }
 
+  // In a tab, the first sync counts only when its data has come on from the keeper.
+  #asSeenHere(work: Work): Work {
+    const { delivery } = work;
+    if (!delivery.loaded || (this.#keyspaces.get(work.keyspace)?.firstSync ?? 'here') === 'here') return work;
+    const state = delivery.state === 'sending' || delivery.state === 'synced' ? 'loading' : delivery.state;
+    return { ...work, delivery: { ...delivery, loaded: false, state } };
+  }
+
   #noteLoaded(): void {
     for (const [name, borrowed] of this.#keyspaces) {
+      if (typeof borrowed.firstSync !== 'string' && this.#front.has(name, borrowed.firstSync))
+        borrowed.firstSync = 'here';
       if (borrowed.state !== 'loading' || !this.#front.isLoaded(name)) continue;
       borrowed.state = 'ready';
       borrowed.loaded.resolve();

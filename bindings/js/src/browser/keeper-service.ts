@@ -3,6 +3,7 @@ import type { Keeper } from '../core/replication.js';
 import { Gate, type Journal, type Outbox } from '../link/gate.js';
 import { type Problem, problemOf } from '../link/problem.js';
 import { Uplink } from '../link/uplink.js';
+import { Commands } from './commands.js';
 import { dialFromBrowser } from './dial.js';
 import {
   Channel,
@@ -33,6 +34,7 @@ export class KeeperService {
   readonly #gate: Gate;
   readonly #uplink: Uplink;
   readonly #tokens: TokenRelay;
+  readonly #commands: Commands;
   readonly #fronts = new Map<number, ServedFront>();
   #wish: Wish;
   #lastReport = '';
@@ -46,6 +48,9 @@ export class KeeperService {
       this.#guard(this.#handleLobby.bind(this, message));
     });
     this.#tokens = new TokenRelay(this.#lobby);
+    this.#commands = new Commands(keeper, () => {
+      for (const front of this.#fronts.values()) this.#drop(front);
+    });
     this.#gate = new Gate(keeper, journal, {
       collect: this.#collect.bind(this),
       handleFull: (problem) => {
@@ -94,6 +99,8 @@ export class KeeperService {
     const front = new ServedFront(hello, this.#parts.keeper.connectFront(hello.slot), {
       key: this.#parts.settings.key,
       keeper: this.#parts.id,
+      replica: this.#parts.keeper,
+      hasGivenUp: (keyspace) => this.#commands.hasGivenUp(keyspace),
       handleMessage: (from, message) => {
         this.#guard(this.#handleFront.bind(this, from, message));
       },
@@ -114,6 +121,9 @@ export class KeeperService {
         break;
       case 'borrow':
         front.lend(message.keyspace);
+        break;
+      case 'command':
+        front.answer(message.id, this.#commands.run(`${front.tab}/${String(message.id)}`, message.command));
         break;
       case 'ask-hub':
         this.#uplink.askHub(front, message.keyspace, (problem) => {

@@ -1,4 +1,5 @@
 // What tabs and the keeper tell each other. docs/internals/tabs.md describes the conversation.
+import type { Command } from '../core/delivery.js';
 import type { Identity } from '../link/options.js';
 import type { Problem } from '../link/problem.js';
 import type { Report } from '../link/status.js';
@@ -19,6 +20,8 @@ export interface Hello {
   /** The name of the channel on which the front waits. */
   readonly line: string;
   readonly keyspaces: readonly string[];
+  /** Those of them that a keeper of this store has lent before. Older releases leave it out. */
+  readonly held?: { readonly store: string | undefined; readonly keyspaces: readonly string[] };
   readonly wish: Wish;
 }
 
@@ -36,7 +39,10 @@ export type LobbyMessage =
   | { type: 'census'; id: string }
   | { type: 'count'; id: string; unsaved: number; unsynced: number };
 
-export type Loan = { keyspace: string; bytes: Uint8Array } | { keyspace: string; problem: Problem };
+export type Loan =
+  | { keyspace: string; bytes: Uint8Array; wasGivenUp: boolean }
+  | { keyspace: string; wasDropped: true }
+  | { keyspace: string; problem: Problem };
 
 /** One round of the keeper's gate. It comes at least once a second. */
 export interface News {
@@ -46,6 +52,10 @@ export interface News {
   readonly loans: readonly Loan[];
   readonly frames: readonly Uint8Array[];
   readonly report: Report;
+  /** Versions that include the first sync, by keyspace. Each comes once after a loan. */
+  readonly firstSyncs: readonly (readonly [string, Uint8Array])[];
+  /** The list as JSON, if it is new on this line. */
+  readonly setAside: string | undefined;
   readonly wish: Wish;
 }
 
@@ -54,7 +64,11 @@ export type ToFront = News | { type: 'answer'; id: number; problem: Problem | un
 export type ToKeeper =
   | { type: 'frames'; frames: readonly Uint8Array[]; newsSeen: number; wish: Wish }
   | { type: 'borrow'; keyspace: string }
-  | { type: 'ask-hub'; id: number; keyspace: string | undefined };
+  | (Question & { id: number });
+
+/** A message that gets an `answer`. */
+export type Question =
+  { type: 'ask-hub'; keyspace: string | undefined } | { type: 'command'; command: Command };
 
 /** A deposed keeper may still use a line, so each message on it names its keeper. */
 export interface OnLine<Message> {

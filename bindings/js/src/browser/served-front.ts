@@ -1,7 +1,7 @@
 // The keeper's end of the line to one front.
-import type { FrontLink } from '../core/replication.js';
+import type { FrontLink, Keeper } from '../core/replication.js';
 import type { Outbox } from '../link/gate.js';
-import { problemOf } from '../link/problem.js';
+import { type Problem, problemOf } from '../link/problem.js';
 import { lockNames } from './locks.js';
 import {
   Channel,
@@ -21,6 +21,8 @@ const FAREWELL_MS = 1_000;
 export interface FrontHost {
   readonly key: string;
   readonly keeper: string;
+  readonly replica: Keeper;
+  hasGivenUp(keyspace: string): boolean;
   handleMessage(front: ServedFront, message: ToKeeper): void;
   /** Reports that the front's page or link has ended. */
   handleGone(front: ServedFront): void;
@@ -34,6 +36,10 @@ export class ServedFront {
   readonly #line: Channel<OnLine<ToFront>, OnLine<ToKeeper>>;
   readonly #closed = new AbortController();
   readonly #loans: Loan[] = [];
+  /** The lent keyspaces whose first sync the front has yet to hear of. */
+  readonly #loading = new Set<string>();
+  readonly #answers: ToFront[] = [];
+  #setAside: string | undefined;
   #newsSent = 0;
   #newsSeen = 0;
 
@@ -45,7 +51,12 @@ export class ServedFront {
     this.#line = new Channel(hello.line, ({ keeper, message }) => {
       if (keeper === host.keeper) host.handleMessage(this, message);
     });
-    for (const keyspace of hello.keyspaces) this.lend(keyspace);
+    const dropped = new Set(hello.held?.store === host.replica.storeId ? hello.held.keyspaces : []);
+    for (const keyspace of host.replica.keyspaces()) dropped.delete(keyspace);
+    for (const keyspace of hello.keyspaces) {
+      if (dropped.has(keyspace)) this.#loans.push({ keyspace, wasDropped: true });
+      else this.lend(keyspace);
+    }
     const leave = (): void => void setTimeout(host.handleGone.bind(host, this), FAREWELL_MS);
     navigator.locks
       .request(lockNames.tab(host.key, hello.tab), { signal: this.#closed.signal }, leave)
@@ -54,10 +65,20 @@ export class ServedFront {
 
   lend(keyspace: string): void {
     try {
-      this.#loans.push({ keyspace, bytes: this.#link.lend(keyspace) });
+      this.#loans.push({
+        keyspace,
+        bytes: this.#link.lend(keyspace),
+        wasGivenUp: this.#host.hasGivenUp(keyspace),
+      });
+      this.#loading.add(keyspace);
     } catch (thrown) {
       this.#loans.push({ keyspace, problem: problemOf(thrown, 'invalid_argument') });
     }
+  }
+
+  /** Answers a command after the next news. */
+  answer(id: number, problem: Problem | undefined): void {
+    this.#answers.push({ type: 'answer', id, problem });
   }
 
   receive(frames: readonly Uint8Array[], newsSeen: number): void {
@@ -69,14 +90,25 @@ export class ServedFront {
    * Adds the news for the front, if there is any or `isDue` is set. Returns the milliseconds until the next call is
    * due.
    */
-  collect(outbox: Outbox, common: Omit<News, 'loans' | 'frames'>, isDue: boolean): number {
+  collect(
+    outbox: Outbox,
+    common: Omit<News, 'loans' | 'frames' | 'firstSyncs' | 'setAside'>,
+    isDue: boolean,
+  ): number {
     if (this.#newsSent - this.#newsSeen >= UNSEEN_NEWS_MAX) return Infinity;
     const frames = this.#link.takeFrames();
     const loans = this.#loans.splice(0);
-    if (isDue || this.#newsSent === 0 || frames.length > 0 || loans.length > 0) {
+    const { replica } = this.#host;
+    const firstSyncs = common.report.work
+      .filter(({ keyspace, delivery }) => delivery.loaded && this.#loading.delete(keyspace))
+      .map(({ keyspace }) => [keyspace, replica.version(keyspace)] as const);
+    const setAside = replica.setAside() === this.#setAside ? undefined : replica.setAside();
+    this.#setAside = replica.setAside();
+    if (isDue || setAside !== undefined || frames.length + loans.length + firstSyncs.length > 0) {
       ++this.#newsSent;
-      outbox.push(this.post.bind(this, { ...common, loans, frames }));
+      outbox.push(this.post.bind(this, { ...common, loans, frames, firstSyncs, setAside }));
     }
+    for (const answer of this.#answers.splice(0)) outbox.push(this.post.bind(this, answer));
     if (this.#link.error) outbox.push(this.#host.handleGone.bind(this.#host, this));
     return frames.length > 0 ? 0 : this.#link.dueIn();
   }

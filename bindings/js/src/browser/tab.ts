@@ -1,4 +1,5 @@
 // A database in one tab. It finds the keeper, replaces a silent or older one, and reports what goes wrong.
+import type { Command } from '../core/delivery.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { Front } from '../core/replication.js';
 import { Deferred } from '../link/deferred.js';
@@ -91,7 +92,14 @@ export class Tab implements Backend {
   }
 
   askHub(keyspace?: string): Promise<void> {
-    return this.#borrower.askHub(keyspace);
+    return this.#borrower.ask({ type: 'ask-hub', keyspace });
+  }
+
+  async run(command: Command): Promise<void> {
+    // A tab that answers the census has sent its changes, so the keeper sets them aside, too.
+    if (command.kind !== 'dismiss') await this.countUnsynced();
+    if (this.#workspace.ending) throw this.#workspace.ending;
+    await this.#borrower.ask({ type: 'command', command });
   }
 
   setOnline(online: boolean): void {
@@ -171,6 +179,11 @@ export class Tab implements Backend {
     if (message.type !== 'news') return;
     this.#watchdog.noteHeard();
     this.#adoptWish(message.wish);
+    // The keeper of an older build knows no deliveries. It may have the same release number.
+    if (!Object.hasOwn(message, 'firstSyncs')) {
+      this.#election.takeOver();
+      return;
+    }
     this.#borrower.handleNews(message);
     const { unsaved, storage } = this.#workspace.board.status;
     // A keeper may start well and still fail at each attempt to save our changes.

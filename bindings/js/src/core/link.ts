@@ -11,7 +11,6 @@ interface LinkCalls {
   link_error(link: number): number;
   link_is_established(link: number): number;
   link_is_in_sync(link: number): number;
-  link_is_refused(link: number): number;
   link_tick(link: number): void;
   link_peer_has(link: number): number;
 }
@@ -79,11 +78,6 @@ export class Link {
     if (this.#handle === 0 || this.calls.link_error(this.#handle) !== 0) return 'ended';
     if (this.calls.link_is_established(this.#handle) === 0) return 'greeting';
     return this.calls.link_is_in_sync(this.#handle) === 0 ? 'syncing' : 'synced';
-  }
-
-  /** Whether the peer is a hub that shares no keyspace, or that doesn't accept a change. */
-  get isRefused(): boolean {
-    return this.#handle !== 0 && this.calls.link_is_refused(this.#handle) !== 0;
   }
 
   /** Returns whether the peer has said that all of this version is on its disk. */

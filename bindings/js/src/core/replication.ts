@@ -1,6 +1,7 @@
 // The two kinds of replicas in a browser: a keeper with a journal, and a front in memory for each tab. Nothing
 // here has timers or does I/O. docs/internals/hubs.md explains the rules.
 import type { Core } from './core.js';
+import type { Command, Delivery } from './delivery.js';
 import { invalidArgument, SynclineError } from './errors.js';
 import { FrontLink, Link } from './link.js';
 import { closeReplica, type ReplicaRef } from './replica.js';
@@ -16,12 +17,19 @@ interface ReplicationCalls {
   keeper_write_as(keeper: number): number;
   keeper_keyspaces(keeper: number): void;
   keeper_notices(keeper: number): void;
+  keeper_delivery(keeper: number): void;
+  keeper_delivery_mark(keeper: number): number;
+  keeper_check_loading(keeper: number): number;
+  keeper_note_denied(keeper: number): void;
+  keeper_start_over(keeper: number): number;
+  keeper_set_aside(keeper: number): number;
+  keeper_dismiss(keeper: number, id: number): number;
   front_open(): number;
   front_borrow(front: number): number;
   device_version(device: number): void;
   device_has(device: number): number;
   device_pending(device: number): number;
-  device_access(device: number): number;
+  device_drop(device: number): number;
   link_to_hub(keeper: number): number;
   link_to_front(keeper: number, slot: number): number;
   link_to_keeper(front: number): number;
@@ -30,11 +38,8 @@ interface ReplicationCalls {
 /** How many fronts a keeper can have at once. Their slots are numbered from 0 on. */
 export const SLOTS_MAX = 48;
 
-// Both are in the order of their enums in C++.
-const accesses = ['none', 'read', 'write', 'carry'] as const;
+// In the order of the enum in C++.
 const onDamage = { fail: 0, dropUnfinishedEnd: 1, keepBeginning: 2 } as const;
-
-export type Access = (typeof accesses)[number];
 
 /** With each of these options, the keeper may have to write and lend under fresh actors. */
 export interface JournalOptions {
@@ -50,15 +55,6 @@ export interface JournalEntry {
   bytes: Uint8Array;
   /** The entry has the whole store. Delete all earlier entries in the transaction that saves it. */
   replaces: boolean;
-}
-
-/** The changes of a keyspace that no hub has. */
-export interface Work {
-  unsynced: number;
-  /** How many of them wait because `access` is too low. */
-  refused: number;
-  /** What the hub allowed last; `carry` before the first contact. */
-  access: Access;
 }
 
 export interface Notice {
@@ -133,6 +129,8 @@ export class Keeper extends Device {
   /** Whether open() has dropped a part of the journal. */
   readonly wasSalvaged: boolean;
   readonly #journal: number;
+  readonly #deliveries = new Map<string, { mark: number; delivery: Delivery }>();
+  #setAside: string | undefined;
   #name = '';
 
   private constructor(core: Core, handle: number, journal: number, storeId: string) {
@@ -201,11 +199,45 @@ export class Keeper extends Device {
     return this.core.answer().read() as readonly string[];
   }
 
-  /** Is also right after a restart without a hub. Takes time for each unsynced change. */
-  work(keyspace: string): Work {
-    const unsynced = this.calls.device_pending(this.about(keyspace));
-    const access = accesses[this.calls.device_access(this.about(keyspace))] ?? 'none';
-    return { unsynced, refused: access === 'none' || access === 'read' ? unsynced : 0, access };
+  /** Is also right after a restart without a hub. */
+  delivery(keyspace: string): Delivery {
+    const mark = this.calls.keeper_delivery_mark(this.about(keyspace));
+    const known = this.#deliveries.get(keyspace);
+    if (mark >= 0 && known?.mark === mark) return known.delivery;
+    this.calls.keeper_delivery(this.about(keyspace));
+    const delivery = this.core.answer().read() as Delivery;
+    this.#deliveries.set(keyspace, { mark, delivery });
+    return delivery;
+  }
+
+  /** Throws if the keyspace's first sync can't come at present. */
+  checkLoading(keyspace: string): void {
+    this.core.check(this.calls.keeper_check_loading(this.about(keyspace)));
+  }
+
+  /** Notes that the hub doesn't let this user in. Close the link first. */
+  noteDenied(): void {
+    this.calls.keeper_note_denied(this.handle);
+  }
+
+  /** Returns the work that was set aside, as JSON. */
+  setAside(): string {
+    if (this.#setAside !== undefined) return this.#setAside;
+    this.core.check(this.calls.keeper_set_aside(this.handle));
+    return (this.#setAside = this.core.answer().text());
+  }
+
+  run(command: Command): void {
+    this.#setAside = undefined;
+    if (command.kind === 'dismiss') {
+      this.core.check(this.calls.keeper_dismiss(this.handle, command.id));
+      return;
+    }
+    this.#deliveries.delete(command.keyspace);
+    const handle = this.about(command.keyspace);
+    this.core.check(
+      command.kind === 'drop' ? this.calls.device_drop(handle) : this.calls.keeper_start_over(handle),
+    );
   }
 
   /** Returns the notices since the last call. */
@@ -247,10 +279,20 @@ export class Front extends Device {
   isLoaded(keyspace: string): boolean {
     const awaited = this.#awaited.get(keyspace);
     if (awaited === undefined || awaited === 'loaded') return awaited === 'loaded';
-    this.core.input().text(keyspace).bytes(awaited);
-    if (this.core.check(this.calls.device_has(this.handle)) === 0) return false;
+    if (!this.has(keyspace, awaited)) return false;
     this.#awaited.set(keyspace, 'loaded');
     return true;
+  }
+
+  has(keyspace: string, version: Uint8Array): boolean {
+    this.core.input().text(keyspace).bytes(version);
+    return this.core.check(this.calls.device_has(this.handle)) !== 0;
+  }
+
+  /** Removes a keyspace that the keeper has dropped. */
+  drop(keyspace: string): void {
+    this.core.check(this.calls.device_drop(this.about(keyspace)));
+    this.#awaited.delete(keyspace);
   }
 
   /** Makes a link to the keeper, over which the unsaved changes go again. Close the former link first. */

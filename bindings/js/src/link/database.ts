@@ -1,19 +1,25 @@
 // The object that open() returns.
 import type { Core } from '../core/core.js';
-import { SynclineError } from '../core/errors.js';
+import { invalidArgument, SynclineError } from '../core/errors.js';
 import type { LinkedKeyspace } from '../linked/index.js';
+import type { SetAside } from './set-aside.js';
 import type { Status } from './status.js';
 import type { Backend, Workspace } from './workspace.js';
 
 export interface LogoutOptions {
-  /** Is called if logging out would discard changes. Return true to go on. */
-  confirm?: ((work: { unsynced: number }) => boolean | Promise<boolean>) | undefined;
+  /**
+   * Is called if logging out would discard work. Return true to go on. If work was set aside, `setAside` counts
+   * those items, and `unsynced` includes them.
+   */
+  confirm?: ((work: { unsynced: number; setAside?: number }) => boolean | Promise<boolean>) | undefined;
 }
 
 /** One user's data on this device. It works without a network for any time. */
 export class Database {
   readonly name: string;
   readonly user: string | undefined;
+  /** The work that startOver() and drop() have set aside. It stays on this device until it is dismissed. */
+  readonly setAside: SetAside;
   readonly #workspace: Workspace;
   readonly #backend: Backend;
   #stopped: Promise<void> | undefined;
@@ -24,6 +30,11 @@ export class Database {
     this.user = user;
     this.#workspace = workspace;
     this.#backend = backend;
+    this.setAside = {
+      list: () => workspace.setAside.list(),
+      watch: (notify) => workspace.setAside.watch(notify),
+      dismiss: (id) => this.#dismiss(id),
+    };
   }
 
   /** @internal */
@@ -63,6 +74,23 @@ export class Database {
     return this.#workspace.open(name, this.#backend) as unknown as LinkedKeyspace<Schema>;
   }
 
+  /**
+   * Sets the waiting work of a keyspace aside, and empties the keyspace in all tabs. It then loads the hub's data
+   * again, which loaded() waits for. Works offline. Rejects like saved(), with `limit` if the list is full, and with
+   * `invalid_argument` if this device lacks the keyspace.
+   */
+  startOver(keyspace: string): Promise<void> {
+    return this.#giveUp('start-over', keyspace);
+  }
+
+  /**
+   * Like startOver(), but removes the keyspace from this device, if it is there. Its objects then throw `closed` in
+   * all tabs. The hub keeps its data.
+   */
+  drop(keyspace: string): Promise<void> {
+    return this.#giveUp('drop', keyspace);
+  }
+
   /** Disconnects all tabs from the hub, or connects them at once. The choice ends with the last tab. */
   setOnline(online: boolean): void {
     this.#checkOpen();
@@ -79,8 +107,8 @@ export class Database {
 
   /**
    * Resolves when a hub has this tab's changes, and all that were saved on this device before. Waits for as
-   * long as the device is offline, or the hub doesn't serve the user or the keyspace; `status` shows that.
-   * Rejects like saved(), with `denied` if the user may only read, and with `no_peer` without a hub.
+   * long as the device is offline. Rejects like saved(), with `denied` while the hub refuses some of these changes,
+   * and with `no_peer` without a hub. Doesn't wait for work that was set aside.
    */
   async synced(): Promise<void> {
     await this.saved();
@@ -106,20 +134,37 @@ export class Database {
   async logout({ confirm }: LogoutOptions = {}): Promise<boolean> {
     if (this.#isLoggedOut()) return true;
     this.#checkOpen();
-    const unsynced = await this.#backend.countUnsynced();
+    const waiting = await this.#backend.countUnsynced();
+    const setAside = this.setAside.list().length;
+    const unsynced = waiting + setAside;
+    const advice = setAside > 0 ? 'dismiss what was set aside' : 'wait for synced()';
     if (unsynced > 0) {
       if (!confirm)
         throw new SynclineError(
           'unsynced',
-          `logging out would discard changes that no hub has (${String(unsynced)}): wait for synced(), or pass \`confirm\``,
+          `logging out would discard changes that no hub has (${String(unsynced)}): ${advice}, or pass \`confirm\``,
         );
-      if (!(await confirm({ unsynced }))) return false;
+      if (!(await confirm(setAside > 0 ? { unsynced, setAside } : { unsynced }))) return false;
     }
     if (this.#isLoggedOut()) return true;
     this.#checkOpen();
     this.#workspace.end('logged_out');
     await (this.#stopped = this.#backend.stop(true));
     return true;
+  }
+
+  async #giveUp(kind: 'start-over' | 'drop', keyspace: string): Promise<void> {
+    if (typeof keyspace !== 'string') throw invalidArgument('the name of a keyspace', keyspace);
+    await this.saved();
+    this.#checkOpen();
+    await this.#backend.run({ kind, keyspace });
+  }
+
+  async #dismiss(id: number): Promise<void> {
+    if (!Number.isSafeInteger(id) || id < 1) throw invalidArgument('the id of an item', id);
+    await Promise.resolve();
+    this.#checkOpen();
+    await this.#backend.run({ kind: 'dismiss', id });
   }
 
   #isLoggedOut(): boolean {

@@ -109,6 +109,7 @@ export class HubConnection {
     const wasConnected = this.#state === 'connected';
     if (performance.now() - this.#linkedAt > STABLE_MS) this.#failures = 0;
     this.#disconnect();
+    if (kind === 'forbidden' && problem.code === 'denied') this.#keeper.noteDenied();
     // A token that expires on an open link is no refusal yet, because the next token may be good.
     const isRefused = kind === 'forbidden' || (kind === 'unauthorized' && !wasConnected);
     this.#show(isRefused ? kind : 'connecting', problem);

@@ -63,6 +63,11 @@ export class Progress {
     this.#synced = this.#saved;
   }
 
+  /** Notes that the hub has lost changes, so that its earlier answers don't count. */
+  doubtSynced(): void {
+    this.#synced = 0;
+  }
+
   /** Notes that all changes are gone that haven't reached this stage. */
   noteLost(unless: 'saved' | 'synced', error: SynclineError): void {
     this.#losses.push({ after: unless === 'saved' ? this.#saved : this.#synced, last: this.#written, error });
@@ -89,6 +94,8 @@ export class Progress {
     await this.whenSaved(number);
     if (number <= this.#synced) return;
     await this.#askHub();
+    const loss = this.#lossOf(number);
+    if (loss) throw loss;
     this.#synced = Math.max(this.#synced, number);
   }
 

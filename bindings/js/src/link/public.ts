@@ -3,4 +3,6 @@ export * from '../data/index.js';
 export * from '../linked/index.js';
 export type { Database, LogoutOptions } from './database.js';
 export type { OpenOptions, TokenSource } from './options.js';
+export type { Access, Cause, Delivery, SetAsideItem } from '../core/delivery.js';
+export type { SetAside } from './set-aside.js';
 export type { ConnectionState, Loss, Status, StorageState } from './status.js';

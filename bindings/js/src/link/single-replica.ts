@@ -1,4 +1,5 @@
 // A database whose application edits the keeper's replica directly: in Node, and in memory.
+import type { Command } from '../core/delivery.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { Keeper } from '../core/replication.js';
 import { Deferred } from './deferred.js';
@@ -23,6 +24,8 @@ export class SingleReplica implements Backend {
   readonly #gate: Gate;
   readonly #uplink: Uplink;
   readonly #questions = new Set<Deferred>();
+  /** The commands whose effect the next round saves. */
+  readonly #commands: Deferred[] = [];
   #stopped: Promise<void> | undefined;
 
   constructor(keeper: Keeper, journal: OwnJournal, access: HubAccess, workspace: Workspace) {
@@ -39,6 +42,7 @@ export class SingleReplica implements Backend {
     this.#uplink = new Uplink(keeper, access, this.wake.bind(this));
     workspace.setStorage(journal === NO_JOURNAL ? 'memory' : 'ok');
     workspace.board.setPersistent(journal !== NO_JOURNAL);
+    workspace.setAside.replace(keeper.setAside());
     workspace.handleReport(this.#uplink.report());
     this.wake();
   }
@@ -62,6 +66,16 @@ export class SingleReplica implements Backend {
       if (problem) done.reject(errorOf(problem));
       else done.resolve();
     });
+    await done.promise.finally(() => this.#questions.delete(done));
+  }
+
+  async run(command: Command): Promise<void> {
+    this.#keeper.run(command);
+    if (command.kind !== 'dismiss') this.#workspace.handleGivenUp(command.keyspace, command.kind);
+    const done = new Deferred();
+    this.#questions.add(done);
+    this.#commands.push(done);
+    this.wake();
     await done.promise.finally(() => this.#questions.delete(done));
   }
 
@@ -94,7 +108,10 @@ export class SingleReplica implements Backend {
     for (const { progress } of open) outbox.push(progress.noteSaved.bind(progress, progress.written));
     const report = this.#uplink.report();
     outbox.push(this.#workspace.handleReport.bind(this.#workspace, report));
+    const { setAside } = this.#workspace;
+    outbox.push(setAside.replace.bind(setAside, this.#keeper.setAside()));
     this.#uplink.collectAnswers(outbox, report);
+    for (const done of this.#commands.splice(0)) outbox.push(done.resolve);
     return dueIn;
   }
 

@@ -1,4 +1,5 @@
 // What a database reports about its connection, its disk and its unfinished work.
+import type { Delivery } from '../core/delivery.js';
 import type { SynclineError } from '../core/errors.js';
 import { errorOf, type Problem, reportUncaught } from './problem.js';
 
@@ -44,14 +45,20 @@ export interface Status {
   readonly persistent: boolean;
   /** The reason for the state of `storage`, or else of `connection`, or else for `refused`. */
   readonly error: SynclineError | null;
+  /** The state of each keyspace on this device, sorted by name. */
+  readonly deliveries: readonly Delivery[];
 }
 
-/** The unfinished work in one keyspace of the keeper. */
+/** The unfinished work in one keyspace of the keeper. Tabs of older releases know only the first four members. */
 export interface Work {
   readonly keyspace: string;
   readonly unsynced: number;
   readonly refused: number;
-  readonly access: 'none' | 'read' | 'write' | 'carry';
+  /** Only `read` stops writes. A user without any access writes on, and that work waits. */
+  readonly access: 'read' | 'carry';
+  readonly delivery: Delivery;
+  /** Why the first sync can't come at present. */
+  readonly loadingProblem: Problem | null;
 }
 
 /** The keeper's part of the status. It describes only what is on disk. */
@@ -61,14 +68,33 @@ export interface Report {
   readonly work: readonly Work[];
 }
 
-function reuse(former: readonly string[] | undefined, names: string[]): readonly string[] {
-  const isEqual = former?.length === names.length && names.every((name, at) => name === former[at]);
-  return isEqual ? former : Object.freeze(names);
+function reuse<T>(former: readonly T[] | undefined, items: T[]): readonly T[] {
+  const isEqual = former?.length === items.length && items.every((item, at) => item === former[at]);
+  return isEqual ? former : Object.freeze(items);
 }
+
+function isAlike<T extends object>(a: T, b: T): boolean {
+  return (Object.keys(a) as (keyof T)[]).every((key) => a[key] === b[key]);
+}
+
+// The state of a keyspace that the keeper hasn't reported yet.
+const UNREPORTED = {
+  state: 'offline',
+  loaded: false,
+  connected: false,
+  access: null,
+  progress: null,
+  waiting: 0,
+  cause: null,
+  reason: null,
+  remedy: null,
+} as const;
 
 /** Collects the parts of the status, and tells watchers once for each batch of updates. */
 export class StatusBoard {
-  readonly #countUnsaved: () => number;
+  readonly #countUnsaved: (keyspace?: string) => number;
+  readonly #deliveries = new Map<string, Delivery>();
+  #work = new Map<string, Work>();
   readonly #watchers = new Set<{ notify: (status: Status) => void }>();
   #report: Report = { connection: 'offline', problem: null, work: [] };
   #storage: StorageState = 'ok';
@@ -80,7 +106,7 @@ export class StatusBoard {
   #isStale = true;
   #isQueued = false;
 
-  constructor(countUnsaved: () => number) {
+  constructor(countUnsaved: (keyspace?: string) => number) {
     this.#countUnsaved = countUnsaved;
   }
 
@@ -89,9 +115,31 @@ export class StatusBoard {
     this.#isStale = false;
     const former = this.#status;
     const next = this.#compose(former);
-    const keys = Object.keys(next) as (keyof Status)[];
-    this.#status = former && keys.every((key) => former[key] === next[key]) ? former : Object.freeze(next);
+    this.#status = former && isAlike(former, next) ? former : Object.freeze(next);
     return this.#status;
+  }
+
+  workIn(keyspace: string): Work | undefined {
+    return this.#work.get(keyspace);
+  }
+
+  /** Adds this tab's unsaved changes to the keeper's state. Returns the same object until it changes. */
+  delivery(keyspace: string): Delivery {
+    const next = { keyspace, ...(this.#work.get(keyspace)?.delivery ?? UNREPORTED) };
+    const waiting = next.waiting + this.#countUnsaved(keyspace);
+    const connected = next.connected && this.#report.connection !== 'offline';
+    let { state, progress }: Delivery = next;
+    if (waiting > 0 && state === 'synced') state = 'sending';
+    if (waiting > 0 && state === 'unavailable') state = 'refused';
+    if (!connected && !next.cause) state = 'offline';
+    const former = this.#deliveries.get(keyspace);
+    if (progress)
+      progress =
+        former?.progress && isAlike(former.progress, progress) ? former.progress : Object.freeze(progress);
+    const delivery = Object.freeze({ ...next, state, connected, progress, waiting });
+    if (former && isAlike(former, delivery)) return former;
+    this.#deliveries.set(keyspace, delivery);
+    return delivery;
   }
 
   watch(notify: (status: Status) => void): () => void {
@@ -103,6 +151,7 @@ export class StatusBoard {
 
   setReport(report: Report): void {
     this.#report = report;
+    this.#work = new Map(report.work.map((work) => [work.keyspace, work]));
     this.touch();
   }
 
@@ -157,6 +206,7 @@ export class StatusBoard {
     const formerError = former?.error ?? null;
     const isSameError = problem?.code === formerError?.code && problem?.message === formerError?.message;
     const names = (all: readonly Work[]): string[] => all.map((each) => each.keyspace);
+    const shown = names(work).filter((name) => !name.startsWith('votes/'));
     return {
       connection,
       storage: this.#storage,
@@ -167,6 +217,10 @@ export class StatusBoard {
       lost: this.#lost,
       persistent: this.#persistent,
       error: isSameError ? formerError : problem && errorOf(problem),
+      deliveries: reuse(
+        former?.deliveries,
+        shown.map((name) => this.delivery(name)),
+      ),
     };
   }
 }

@@ -1,9 +1,10 @@
 // The keeper's side towards the hub: the connection, the report of unsynced work, and waits for the hub.
+import type { Delivery } from '../core/delivery.js';
 import type { Keeper } from '../core/replication.js';
 import type { Outbox } from './gate.js';
 import { HubConnection } from './hub-connection.js';
 import type { HubAccess } from './hub-socket.js';
-import type { Problem } from './problem.js';
+import { type Problem, problemOf } from './problem.js';
 import type { Report, Work } from './status.js';
 
 /** Receives nothing if the hub has the changes, and otherwise the reason why it won't get them. */
@@ -14,15 +15,19 @@ interface Wait {
   /** What the hub isn't known to have yet, by keyspace. */
   readonly versions: Map<string, Uint8Array>;
   readonly answer: Answer;
+  readonly since: number;
 }
 
-// A hub says nothing about a keyspace that it doesn't serve. After so long, its silence counts as a refusal.
-const IGNORED_AFTER_MS = 3_000;
-const EMPTY_VERSION = Uint8Array.of(0);
+// An operator's remedy may be on its way. So a new wait outlasts a refusal for this long, unless rights lack.
+const REMEDY_MS = 3_000;
+const NO_HUB: Problem = {
+  code: 'no_peer',
+  message: 'the database has no hub: open it with the option `hub`',
+};
 
-function refusal({ keyspace }: Work): Problem {
-  const message = `the hub doesn't accept this user's changes to the keyspace "${keyspace}": check its policy`;
-  return { code: 'denied', message };
+function refusal({ keyspace, reason, remedy }: Delivery): Problem {
+  const what = `the hub doesn't accept this user's changes to the keyspace "${keyspace}"`;
+  return { code: 'denied', message: `${what}, because ${String(reason)}: ${String(remedy)}` };
 }
 
 export class Uplink {
@@ -31,7 +36,6 @@ export class Uplink {
   readonly #connection: HubConnection;
   readonly #wake: () => void;
   readonly #waits = new Set<Wait>();
-  readonly #ignoredSince = new Map<string, number>();
 
   constructor(keeper: Keeper, access: HubAccess, wake: () => void) {
     this.#keeper = keeper;
@@ -47,7 +51,7 @@ export class Uplink {
   /** Calls `answer` once the hub has all that the keeper has now, in one keyspace or in all. */
   askHub(asker: object, keyspace: string | undefined, answer: Answer): void {
     if (!this.#hasHub) {
-      answer({ code: 'no_peer', message: 'the database has no hub: open it with the option `hub`' });
+      answer(NO_HUB);
       return;
     }
     const names = keyspace === undefined ? this.#keeper.keyspaces() : [keyspace];
@@ -55,6 +59,7 @@ export class Uplink {
       asker,
       versions: new Map(names.map((name) => [name, this.#keeper.version(name)])),
       answer,
+      since: performance.now(),
     });
     this.#wake();
   }
@@ -73,7 +78,7 @@ export class Uplink {
   report(): Report {
     const work = this.#keeper.keyspaces().map((keyspace) => this.#workIn(keyspace));
     const refused = work.find((each) => each.refused > 0);
-    const problem = this.#connection.problem ?? (refused ? refusal(refused) : null);
+    const problem = this.#connection.problem ?? (refused ? refusal(refused.delivery) : null);
     return { connection: this.#connection.state, problem, work };
   }
 
@@ -83,10 +88,9 @@ export class Uplink {
       let problem: Problem | undefined;
       for (const [keyspace, version] of wait.versions) {
         const work = report.work.find((each) => each.keyspace === keyspace);
-        // A hub that only ignores the keyspace may just be slow, so that wait goes on.
-        if (work && work.refused > 0 && !this.#ignoredSince.has(keyspace)) problem = refusal(work);
-        else if (!work?.unsynced || this.#connection.link?.peerHas(keyspace, version))
+        if (!work?.unsynced || this.#connection.link?.peerHas(keyspace, version))
           wait.versions.delete(keyspace);
+        else if (this.#isRefused(work.delivery, wait)) problem = refusal(work.delivery);
       }
       if (!problem && wait.versions.size > 0) continue;
       this.#waits.delete(wait);
@@ -94,15 +98,35 @@ export class Uplink {
     }
   }
 
+  #isRefused({ state, cause, connected }: Delivery, { since }: Wait): boolean {
+    if (state !== 'refused') return false;
+    // The verdict is that of an earlier link. If the hub is about to give a new one, that counts.
+    const { state: connection, problem } = this.#connection;
+    if (!connected) return connection === 'offline' || problem !== null;
+    return cause === 'read_only' || cause === 'no_access' || performance.now() - since >= REMEDY_MS;
+  }
+
   #workIn(keyspace: string): Work {
-    const work = { keyspace, ...this.#keeper.work(keyspace) };
-    const link = this.#connection.link;
-    if (work.unsynced === work.refused || !link?.isRefused || link.peerHas(keyspace, EMPTY_VERSION)) {
-      this.#ignoredSince.delete(keyspace);
-      return work;
+    const delivery = this.#keeper.delivery(keyspace);
+    const { state, waiting, access } = delivery;
+    return {
+      keyspace,
+      unsynced: waiting,
+      refused: state === 'refused' ? waiting : 0,
+      access: access === 'read' ? access : 'carry',
+      delivery,
+      loadingProblem: this.#loadingProblem(delivery),
+    };
+  }
+
+  #loadingProblem({ keyspace, loaded, cause, progress }: Delivery): Problem | null {
+    if (loaded) return null;
+    if (!this.#hasHub) return NO_HUB;
+    try {
+      if (cause ?? progress) this.#keeper.checkLoading(keyspace);
+    } catch (thrown) {
+      return problemOf(thrown, 'crashed');
     }
-    const since = this.#ignoredSince.get(keyspace) ?? performance.now();
-    this.#ignoredSince.set(keyspace, since);
-    return performance.now() - since < IGNORED_AFTER_MS ? work : { ...work, refused: work.unsynced };
+    return this.#connection.state === 'forbidden' ? this.#connection.problem : null;
   }
 }

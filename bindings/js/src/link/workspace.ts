@@ -1,10 +1,13 @@
 // The state that the application sees: its open keyspaces, the progress of its changes, and the status.
+import type { Command } from '../core/delivery.js';
 import { SynclineError } from '../core/errors.js';
 import type { ReplicaRef } from '../core/replica.js';
 import { LinkedKeyspace } from '../linked/index.js';
+import { FirstSync } from './first-sync.js';
 import { errorOf, type Problem } from './problem.js';
 import { Progress } from './progress.js';
-import { type Report, StatusBoard, type StorageState, type Work } from './status.js';
+import { SetAsideCopy } from './set-aside.js';
+import { type Report, StatusBoard, type StorageState } from './status.js';
 
 /** The replica behind a database, with the machinery that saves and syncs it. */
 export interface Backend {
@@ -15,6 +18,8 @@ export interface Backend {
   wake(): void;
   /** Resolves when a hub has all that is saved in the keyspace now, or in all keyspaces. */
   askHub(keyspace?: string): Promise<void>;
+  /** Lets the keeper run a command. Resolves when its effect is on disk, and shows in this tab. */
+  run(command: Command): Promise<void>;
   setOnline(online: boolean): void;
   /** Counts the changes on this device that no hub has, including the unsaved ones of other tabs. */
   countUnsynced(): Promise<number>;
@@ -25,17 +30,24 @@ export interface Backend {
 export interface OpenKeyspace {
   readonly keyspace: LinkedKeyspace;
   readonly progress: Progress;
+  readonly firstSync: FirstSync;
 }
 
 export class Workspace {
-  readonly board = new StatusBoard(() => this.#countUnsaved());
+  readonly board = new StatusBoard((name) => this.#countUnsaved(name));
+  readonly setAside = new SetAsideCopy();
   readonly #open = new Map<string, OpenKeyspace>();
-  #access = new Map<string, Work['access']>();
+  #revision = 0;
   #obstacle: SynclineError | undefined;
   #ending: SynclineError | undefined;
 
   get keyspaces(): ReadonlyMap<string, OpenKeyspace> {
     return this.#open;
+  }
+
+  /** Grows whenever `keyspaces` gains or loses one. */
+  get revision(): number {
+    return this.#revision;
   }
 
   /** The error that all calls throw, once the database has ended. */
@@ -50,10 +62,10 @@ export class Workspace {
     if (known) return known.keyspace;
     const progress = new Progress(() => (this.#ending ? Promise.reject(this.#ending) : backend.askHub(name)));
     progress.setObstacle(this.#obstacle);
+    const firstSync = new FirstSync();
     const keyspace = new LinkedKeyspace(backend.replica, name, {
       checkWritable: () => {
-        const access = this.#access.get(name);
-        if (access === 'none' || access === 'read')
+        if (this.board.workIn(name)?.access === 'read')
           throw new SynclineError('denied', `the hub doesn't let this user write to the keyspace "${name}"`);
       },
       wrote: (changed) => {
@@ -61,11 +73,16 @@ export class Workspace {
         this.board.touch();
         return progress.noteWritten(changed);
       },
+      delivery: () => this.board.delivery(name),
+      watchStatus: (notify) => this.board.watch(notify),
+      whenLoaded: (options) => firstSync.wait(options),
       pump: () => {
         backend.wake();
       },
     });
-    this.#open.set(name, { keyspace, progress });
+    this.#open.set(name, { keyspace, progress, firstSync });
+    ++this.#revision;
+    this.#follow(name);
     backend.wake();
     return keyspace;
   }
@@ -73,10 +90,24 @@ export class Workspace {
   /** Takes the keeper's report. It must cover all changes that were noted as saved. */
   handleReport(report: Report): void {
     if (this.#ending) return;
-    this.#access = new Map(report.work.map((work) => [work.keyspace, work.access]));
-    for (const work of report.work)
-      if (work.unsynced === 0 && work.refused === 0) this.#open.get(work.keyspace)?.progress.noteSynced();
     this.board.setReport(report);
+    for (const name of this.#open.keys()) this.#follow(name);
+  }
+
+  /** Notes that the keeper has started over in a keyspace, or has dropped it. */
+  handleGivenUp(name: string, kind: 'start-over' | 'drop'): void {
+    const open = this.#open.get(name);
+    if (!open) return;
+    const message = `the waiting changes of the keyspace "${name}" were given up: \`setAside\` has the saved ones`;
+    open.progress.noteLost('synced', new SynclineError('denied', message));
+    open.firstSync.set('awaited');
+    this.board.touch();
+    if (kind === 'start-over') return;
+    const ending = new SynclineError('closed', `the keyspace "${name}" was dropped: open it again to use it`);
+    this.#open.delete(name);
+    ++this.#revision;
+    open.firstSync.set(ending);
+    open.keyspace.end(ending);
   }
 
   /** Shows the state of the disk. While there is a problem, waits for unsaved changes fail with it. */
@@ -99,12 +130,14 @@ export class Workspace {
     const message = storage === 'logged_out' ? 'the user has logged out' : 'the database is closed';
     const ending = errorOf(problem ?? { code: 'closed', message });
     this.#ending = ending;
-    for (const { keyspace, progress } of this.#open.values()) {
+    for (const { keyspace, progress, firstSync } of this.#open.values()) {
+      firstSync.set(ending);
       progress.setObstacle(ending);
       keyspace.end(ending);
     }
     if (storage === 'logged_out') {
       this.#open.clear();
+      this.setAside.replace('[]');
       this.board.setReport({ connection: 'offline', problem: null, work: [] });
     }
     this.board.setConnection('offline');
@@ -112,7 +145,19 @@ export class Workspace {
     return ending;
   }
 
-  #countUnsaved(): number {
+  // Tells the waits of a keyspace what the keeper has reported.
+  #follow(name: string): void {
+    const [open, work] = [this.#open.get(name), this.board.workIn(name)];
+    if (!open || !work) return;
+    const { waiting, cause, loaded } = work.delivery;
+    if (waiting === 0) open.progress.noteSynced();
+    else if (cause === 'hub_lost_data' || cause === 'log_lost') open.progress.doubtSynced();
+    if (work.loadingProblem) open.firstSync.set(errorOf(work.loadingProblem));
+    else open.firstSync.set(loaded ? 'loaded' : 'awaited');
+  }
+
+  #countUnsaved(name?: string): number {
+    if (name !== undefined) return this.#open.get(name)?.progress.unsaved ?? 0;
     let sum = 0;
     for (const { progress } of this.#open.values()) sum += progress.unsaved;
     return sum;

@@ -1,3 +1,4 @@
+import type { Delivery } from '../core/delivery.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { KeyspaceHost } from '../data/binding.js';
@@ -9,6 +10,9 @@ import { type WaitOptions, Waits } from './waits.js';
 export interface LinkedHost extends KeyspaceHost {
   /** Says that links may have frames, or an earlier deadline. The host must send soon, but not inside this call. */
   pump(): void;
+  delivery(): Delivery;
+  watchStatus(notify: () => void): () => void;
+  whenLoaded(options: WaitOptions): Promise<void>;
 }
 
 export interface ConfirmOptions extends WaitOptions {
@@ -26,6 +30,7 @@ export interface Reached {
 /** A keyspace of a database that has peers. It adds presence, and calls that wait for the peers. */
 export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   readonly #presence: KeyspacePresence;
+  readonly #host: LinkedHost;
   readonly #waits: Waits;
   #replica: ReplicaRef | undefined;
 
@@ -36,10 +41,33 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
       host.pump();
     };
     this.#replica = replica;
+    this.#host = host;
     this.#waits = new Waits(pump);
     this.#presence = new KeyspacePresence(pump);
     this.#presence.attach(replica.core, this.handle);
     this.#presence.tend();
+  }
+
+  /** How the keyspace stands with the hub. It is frozen, and the same object until it changes. */
+  get delivery(): Delivery {
+    return this.#host.delivery();
+  }
+
+  /** Calls `notify` after `delivery` has changed. Returns a function that stops the calls. */
+  watchDelivery(notify: (delivery: Delivery) => void): () => void {
+    let last = this.delivery;
+    return this.#host.watchStatus(() => {
+      if (last !== this.delivery) notify((last = this.delivery));
+    });
+  }
+
+  /**
+   * Resolves when the first sync has come, and this tab can read its data. From then on it resolves at once, also
+   * offline. Waits without a limit unless `timeout` is given. Rejects with `denied` without access, with `limit`
+   * beyond a quota, and with `no_peer` if there is no hub or the hub doesn't hold the keyspace.
+   */
+  loaded(options: WaitOptions = {}): Promise<void> {
+    return this.#host.whenLoaded(options);
   }
 
   /** Cursors, and who is here. */
@@ -68,7 +96,13 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
    */
   async catchUp(options: WaitOptions = {}): Promise<void> {
     const [replica, handle] = this.#bound();
-    await this.#waits.add(replica, { begin: (calls, ms) => calls.wait_catch_up(handle, ms) }, options);
+    try {
+      await this.#waits.add(replica, { begin: (calls, ms) => calls.wait_catch_up(handle, ms) }, options);
+    } catch (thrown) {
+      if (!(thrown instanceof SynclineError) || !thrown.message.includes('add_member()')) throw thrown;
+      const advice = 'add some on the hub, or wait for the first sync with loaded()';
+      throw new SynclineError(thrown.code, `there are no members to ask: ${advice}`);
+    }
   }
 
   /**

@@ -36,7 +36,7 @@ interface OpenWait {
   readonly unlisten: () => void;
 }
 
-const TIMER_MAX = 2 ** 31 - 1; // A longer setTimeout() fires at once.
+export const TIMER_MAX = 2 ** 31 - 1; // A longer setTimeout() fires at once.
 
 /** The open waits of one keyspace. Turns the module's polling into promises. */
 export class Waits {

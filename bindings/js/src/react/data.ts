@@ -1,9 +1,10 @@
 import { useMemo, useSyncExternalStore } from 'react';
+import type { Delivery, SetAsideItem } from '../core/delivery.js';
 import { SynclineError } from '../core/errors.js';
 import type { Frozen, Keyspace } from '../data/index.js';
 import type { Database } from '../link/database.js';
 import type { Status } from '../link/status.js';
-import type { Presence, Visitor } from '../linked/index.js';
+import type { LinkedKeyspace, Presence, Visitor } from '../linked/index.js';
 
 interface Source<T> {
   /** Returns the same object for as long as nothing has changed. */
@@ -83,6 +84,22 @@ export function useEntries<Schema>(keyspace: Keyspace<Schema>, prefix = ''): rea
 /** Returns the state of the connection, the disk and unfinished work. */
 export function useStatus(db: Database): Status {
   return useSource(() => ({ read: () => db.status, watch: (notify) => db.watchStatus(notify) }), [db]);
+}
+
+/** Returns how a keyspace stands with the hub. */
+export function useDelivery<Schema>(keyspace: LinkedKeyspace<Schema>): Delivery {
+  return useSource(
+    () => ({ read: () => keyspace.delivery, watch: (notify) => keyspace.watchDelivery(notify) }),
+    [keyspace],
+  );
+}
+
+/** Returns the work that was set aside. */
+export function useSetAside({ setAside }: Database): readonly SetAsideItem[] {
+  return useSource(
+    () => ({ read: () => setAside.list(), watch: (notify) => setAside.watch(notify) }),
+    [setAside],
+  );
 }
 
 /** Returns the other tabs that have set a presence value in this keyspace. */

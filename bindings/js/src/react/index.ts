@@ -1,3 +1,3 @@
 // syncline/react: hooks that render a component again when its data changes.
-export { useEntries, useKeys, usePresence, useStatus, useValue } from './data.js';
+export { useDelivery, useEntries, useKeys, usePresence, useSetAside, useStatus, useValue } from './data.js';
 export { type QueryState, useQuery } from './query.js';

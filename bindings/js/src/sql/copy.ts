@@ -47,6 +47,16 @@ export class Copy {
     if (!this.#feeds.has(keyspace.name)) this.#feeds.set(keyspace.name, new Feed(keyspace, declared, wake));
   }
 
+  /** Removes the rows of a keyspace that was dropped. */
+  forget(name: string): void {
+    this.#feeds.get(name)?.stop();
+    this.#feeds.delete(name);
+    const keyspace = { utf8: new TextEncoder().encode(name) };
+    this.#connection.transact(() => {
+      for (const writer of this.#writers) writer.eraseKeyspace(keyspace);
+    });
+  }
+
   /** Writes stale rows until `deadline` on the clock of `performance.now()`. Returns whether none is left. */
   catchUp(deadline = Infinity): boolean {
     for (const [name, feed] of this.#feeds) {

@@ -46,6 +46,7 @@ export class Tables {
   readonly #keyspaces = new Map<string, Keyspace | undefined>();
   readonly #stopWatching: () => void;
   readonly #stopWatchingSqlite: () => void;
+  #revision = 0;
   #ending: SynclineError | undefined;
 
   private constructor(db: Database, context: Omit<Context, 'wake'>) {
@@ -74,7 +75,7 @@ export class Tables {
     const tables = new Tables(db, { sqlite, limits, declared: new Declared(db.core, declaration) });
     try {
       for (const [name, sql] of tables.#queries) tables.#checkNamed(name, sql);
-      await tables.#load();
+      await tables.#load(tables.#context.declared.layout.keyspaces);
       while (!tables.#current().catchUp(performance.now() + sliceMs))
         await new Promise((resume) => setTimeout(resume));
       return tables;
@@ -138,11 +139,11 @@ export class Tables {
     }
   }
 
-  /** Opens the keyspaces that the declaration names, and those on this device that it covers. */
-  async #load(): Promise<void> {
+  /** Opens these keyspaces, and those on this device that the declaration covers. */
+  async #load(named: readonly string[] = []): Promise<void> {
     const { declared } = this.#context;
     const stored = this.#db.status.keyspaces.filter((name) => declared.covers(this.#db.core, name));
-    await Promise.all([...declared.layout.keyspaces, ...stored].map((name) => this.#db.keyspace(name)));
+    await Promise.all([...named, ...stored].map((name) => this.#db.keyspace(name)));
     this.#live.wake();
   }
 
@@ -152,7 +153,13 @@ export class Tables {
     const ending = this.#ending ?? workspace.ending ?? this.#context.sqlite.failure;
     if (ending) throw ending;
     if (core.isUpdating) throw wrongQuery("a query can't run inside an update: run it before or after");
-    if (workspace.keyspaces.size === this.#keyspaces.size) return;
+    if (workspace.revision === this.#revision) return;
+    for (const [name, keyspace] of this.#keyspaces) {
+      if (!keyspace || workspace.keyspaces.get(name)?.keyspace === keyspace) continue;
+      for (const copy of [this.#all, this.#narrow.get(name)]) copy?.forget(name);
+      this.#keyspaces.delete(name);
+    }
+    this.#revision = workspace.revision;
     for (const [name, { keyspace }] of workspace.keyspaces) {
       if (this.#keyspaces.has(name)) continue;
       const isCovered = this.#context.declared.covers(core, name);

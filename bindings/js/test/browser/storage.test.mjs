@@ -318,3 +318,39 @@ test('a page renews its token on the open socket', async (t) => {
   await add(page, 1, 'synced');
   assert.equal(await site.hub.value('renewal', 'n'), 1);
 });
+
+test('two tabs start over, see the list and drop a keyspace together', async () => {
+  const pages = [await tab('aside'), await tab('aside')];
+  const [first, second] = pages;
+  const values = (page) => page.evaluate(() => window.db.setAside.list().map((item) => item.values));
+  await add(first, 1, 'synced');
+  await first.evaluate(() => {
+    window.db.setOnline(false);
+    window.outcome = window.data
+      .counter('n')
+      .add(10)
+      .synced()
+      .catch((error) => error.code);
+  });
+  await second.evaluate(() => window.db.startOver('aside'));
+  assert.equal(await first.evaluate(() => window.outcome), 'denied');
+  for (const page of pages) {
+    assert.deepEqual([await values(page), await status(page, 'lost')], [[{ n: 11 }], null]);
+    await page.evaluate(() => void (window.seen = window.data.loaded().then(() => window.data.get('n'))));
+  }
+  await first.evaluate(() => window.db.setOnline(true));
+  for (const page of pages) assert.equal(await page.evaluate(() => window.seen), 1);
+  await add(second, 100, 'synced');
+  await first.evaluate(() => window.db.setAside.dismiss(1));
+  await until(() => values(second), []);
+
+  await first.evaluate(() => window.db.drop('aside'));
+  for (const page of pages) {
+    await until(() => status(page, 'keyspaces'), []);
+    await assert.rejects(count(page), /was dropped/);
+  }
+  await first.close();
+  await second.evaluate(async () => (window.data = await window.db.keyspace('aside')).loaded());
+  await add(second, 1_000, 'synced');
+  assert.deepEqual([await count(second), await status(second, 'lost')], [1_101, null]);
+});

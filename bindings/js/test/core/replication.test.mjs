@@ -57,7 +57,8 @@ test('a change is saved by the keeper, reaches another tab, and survives a resta
   const again = Keeper.open(core, save(keeper, journal));
   assert.equal(again.storeId, keeper.storeId);
   assert.deepEqual(again.keyspaces(), ['shop']);
-  assert.deepEqual(again.work('shop'), { unsynced: 1, refused: 0, access: 'carry' });
+  const { state, waiting, access } = again.delivery('shop');
+  assert.deepEqual([state, waiting, access], ['offline', 1, null]);
   const front = Front.open(core);
   const link = join(again, front);
   assert.equal(front.isLoaded('shop'), false);
@@ -116,7 +117,7 @@ test('work counts as synced once a peer has it, also after a restart', () => {
   assert.equal(atHub.get('stock'), 2);
   assert.equal(link.peerHas('shop', keeper.version('shop')), true);
   assert.ok(link.dueIn() <= 1000);
-  assert.equal(Keeper.open(core, save(keeper, [])).work('shop').unsynced, 0);
+  assert.equal(Keeper.open(core, save(keeper, [])).delivery('shop').waiting, 0);
 });
 
 test('the journal of the native library opens, and damage is reported or salvaged', () => {

@@ -126,8 +126,8 @@ for (const access of ['read', 'none'])
     const change = shop.counter('n').add(1);
     db.setOnline(true);
     await until(() => [db.status.refused, db.status.error?.code], [[name], 'denied']);
+    await assert.rejects(change.synced(), { code: 'denied' });
     if (access === 'read') {
-      await assert.rejects(change.synced(), { code: 'denied' });
       assert.throws(() => shop.counter('n').add(1), { code: 'denied' });
       shop.seed(defaults);
       assert.throws(() => shop.seed((tx) => tx.counter('n').add(5)), { code: 'denied' });

@@ -6,7 +6,16 @@ import { test } from 'node:test';
 import { act, createElement, StrictMode } from 'react';
 import { renderToString } from 'react-dom/server';
 
-import { useEntries, useKeys, usePresence, useQuery, useStatus, useValue } from '../../dist/react/index.js';
+import {
+  useDelivery,
+  useEntries,
+  useKeys,
+  usePresence,
+  useQuery,
+  useSetAside,
+  useStatus,
+  useValue,
+} from '../../dist/react/index.js';
 import { openTables } from '../../dist/sql/index.js';
 import { startSite } from '../browser/harness/site.mjs';
 import { until } from '../browser/harness/until.mjs';
@@ -104,6 +113,23 @@ test('hooks keep their last values after the database is closed', async (t) => {
     [storage, value, keys, rows, error.code],
     ['closed', { n: 1 }, ['a', 'b'], [{ n: 2 }], 'closed'],
   );
+  await seen.unmount();
+});
+
+test('useDelivery and useSetAside follow waiting work into the list, and a drop empties a query', async (t) => {
+  const { db, shop, tables } = await openOrders(t);
+  const seen = await render(() => [
+    useDelivery(shop).waiting > 0,
+    useSetAside(db).length,
+    useQuery(tables, 'SELECT key FROM orders').rows.length,
+  ]);
+  assert.deepEqual(seen.value, [true, 0, 2]);
+  await act(async () => {
+    await db.drop(shop.name);
+    await new Promise((resume) => setTimeout(resume));
+  });
+  assert.deepEqual(seen.value, [false, 1, 0]);
+  assert.deepEqual(db.status.keyspaces, []);
   await seen.unmount();
 });
 

@@ -1,7 +1,7 @@
 // The real daemon on loopback, with a login that signs JWTs.
 import { execFileSync, spawn } from 'node:child_process';
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { renameSync, writeFileSync } from 'node:fs';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { daemonProgram, endProcess, scratchFolder } from './programs.mjs';
@@ -61,6 +61,13 @@ export async function startHub({ policy = 'user:* * write', origins = [] } = {})
         if (child.exitCode !== null) throw new Error(`the daemon has ended: ${output}`);
         return /http:\/\/(127\.0\.0\.1:\d+)\D/.exec(output)?.[1];
       });
+    },
+
+    /** Starts the daemon again without its data. */
+    async wipe() {
+      await hub.stop();
+      rmSync(join(folder, 'data'), { recursive: true });
+      await hub.start();
     },
 
     async stop() {

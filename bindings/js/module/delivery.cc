@@ -1,0 +1,67 @@
+// The state of delivery, and the ways out of refused work. src/core/replication.ts calls them.
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+#include "bindings/js/module/boundary.h"
+#include "store/replica.h"
+
+namespace syncline::web {
+namespace {
+
+// Input: a keyspace.
+Delivery delivery_of_input(Replica& keeper) {
+  const auto keyspace = keeper.find_keyspace(Input().bytes());
+  return keyspace ? keyspace->delivery() : Delivery();
+}
+
+}  // namespace
+
+SYNCLINE_CALL(keeper_delivery) void keeper_delivery(Replica* keeper) {
+  answer().json(delivery_json(delivery_of_input(*keeper)));
+}
+
+// Returns a number that stays equal while the answer of keeper_delivery() does, or -1 while data arrives.
+// Each keystroke asks about all keyspaces, and this costs far less than their JSON.
+SYNCLINE_CALL(keeper_delivery_mark) double keeper_delivery_mark(Replica* keeper) {
+  const Delivery now = delivery_of_input(*keeper);
+  if (now.progress) return -1;
+  const std::uint64_t access = now.access ? static_cast<std::uint64_t>(*now.access) + 1 : 0;
+  const std::uint64_t obstacle = number_of(now.obstacle);
+  return static_cast<double>(now.waiting << 13U | obstacle << 5U | access << 2U | (now.loaded ? 2U : 0U) |
+                             (now.connected ? 1U : 0U));
+}
+
+// Input: a keyspace. Fails if its first sync can't come.
+SYNCLINE_CALL(keeper_check_loading) int keeper_check_loading(Replica* keeper) {
+  const auto keyspace = keeper->find_keyspace(Input().bytes());
+  const Result<void> loaded = keyspace ? keyspace->wait_loaded(std::chrono::milliseconds(0)) : Result<void>();
+  return loaded || loaded.error().code == Errc::timeout ? 0 : fail(loaded.error());
+}
+
+SYNCLINE_CALL(keeper_note_denied) void keeper_note_denied(Replica* keeper) { keeper->note_denied(); }
+
+// Input: a keyspace.
+SYNCLINE_CALL(keeper_start_over) int keeper_start_over(Replica* keeper) {
+  return status(keeper->start_over(std::string(Input().bytes())));
+}
+
+// Input: a keyspace, which may be absent.
+SYNCLINE_CALL(device_drop) int device_drop(Replica* device) {
+  const std::string keyspace(Input().bytes());
+  return device->find_keyspace(keyspace) ? status(device->drop_keyspace(keyspace)) : 0;
+}
+
+// Answer: the list as JSON text.
+SYNCLINE_CALL(keeper_set_aside) int keeper_set_aside(Replica* keeper) {
+  const auto items = keeper->set_aside();
+  if (items) answer().text(set_aside_json(*items));
+  return status(items);
+}
+
+// `id` must be a safe integer above 0.
+SYNCLINE_CALL(keeper_dismiss) int keeper_dismiss(Replica* keeper, double id) {
+  return status(keeper->dismiss(static_cast<std::uint64_t>(id)));
+}
+
+}  // namespace syncline::web

@@ -1,0 +1,68 @@
+// The core's JSON about deliveries; see sync/delivery.h and store/delivery.h.
+
+export type Access = 'none' | 'read' | 'write' | 'carry';
+
+/** Why a hub doesn't take changes, or doesn't serve a keyspace. Later releases may add causes. */
+export type Cause =
+  | 'not_accepted'
+  | 'read_only'
+  | 'no_access'
+  | 'not_held'
+  | 'hub_lost_data'
+  | 'log_lost'
+  | 'quota'
+  | 'foreign_actor'
+  | 'hub_cannot_write'
+  | 'hub_too_old';
+
+/** How one keyspace stands with the hub. */
+export interface Delivery {
+  readonly keyspace: string;
+  /**
+   * The first that applies:
+   * - `refused`: changes wait, and the hub doesn't take them. See `cause`.
+   * - `unavailable`: no change waits, but the hub doesn't serve the keyspace. See `cause`.
+   * - `offline`: no hub is connected.
+   * - `loading`: the first sync hasn't come yet.
+   * - `sending`: changes are on their way.
+   * - `synced`: the hub has all changes of this device.
+   */
+  readonly state: 'refused' | 'unavailable' | 'offline' | 'loading' | 'sending' | 'synced';
+  /** Whether the first sync has come. It stays true offline, until startOver() or drop(). */
+  readonly loaded: boolean;
+  readonly connected: boolean;
+  /** What the hub allowed last. It is null until a hub has answered. */
+  readonly access: Access | null;
+  /** The data that is arriving. `share` runs from 0 to 1, if it is known. */
+  readonly progress: {
+    readonly stage: 'receiving' | 'merging' | 'moving' | 'interrupted' | 'paused';
+    readonly bytes: number;
+    readonly share: number | null;
+    readonly problem: string | null;
+  } | null;
+  /** The changes that no hub is known to have, including those that a hub has lost. */
+  readonly waiting: number;
+  readonly cause: Cause | null;
+  /** The cause in words. */
+  readonly reason: string | null;
+  /** What the user or the operator can do. */
+  readonly remedy: string | null;
+}
+
+/** The work that waited in a keyspace when the device started over there, or dropped it. */
+export interface SetAsideItem {
+  readonly id: number;
+  readonly keyspace: string;
+  /** In milliseconds since 1970. */
+  readonly time: number;
+  /** It is null if no hub had refused the work. */
+  readonly cause: Cause | null;
+  readonly reason: string;
+  /** The keys that the work touched, with their values as JSON. An erased key has null. */
+  readonly values: Readonly<Record<string, unknown>>;
+}
+
+/** A call of the application that only the keeper can carry out. */
+export type Command =
+  | { readonly kind: 'start-over' | 'drop'; readonly keyspace: string }
+  | { readonly kind: 'dismiss'; readonly id: number };

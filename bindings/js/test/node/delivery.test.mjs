@@ -1,0 +1,131 @@
+// The state of delivery and the ways out of refused work, with the real daemon.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { open } from '../../dist/node/index.js';
+import { scratchFolder } from '../browser/harness/programs.mjs';
+import { startSite } from '../browser/harness/site.mjs';
+import { until } from '../browser/harness/until.mjs';
+
+const POLICY = 'user:ada * write\nuser:bob * write\nuser:guest menu read';
+let site;
+before(async () => (site = await startSite({ policy: POLICY })));
+after(() => site?.stop());
+
+async function connect(t, user, name, options = {}) {
+  const token = () => site.hub.token(user);
+  const db = await open('shop', { user, token, hub: site.url, directory: scratchFolder(), ...options });
+  t.after(() => db.close());
+  return [db, await db.keyspace(name)];
+}
+
+const brief = ({ delivery }) => [delivery.state, delivery.waiting, delivery.cause];
+const setAside = (db) => db.setAside.list().map(({ keyspace, cause, values }) => [keyspace, cause, values]);
+
+test('loaded() waits for the first sync, which still counts after a restart offline', async (t) => {
+  const [, written] = await connect(t, 'bob', 'first');
+  await written.counter('n').add(1).synced();
+  const options = { directory: scratchFolder(), online: false };
+  const [db, shop] = await connect(t, 'ada', 'first', options);
+  await assert.rejects(shop.loaded({ timeout: 0 }), { code: 'timeout' });
+  await assert.rejects(shop.loaded({ signal: AbortSignal.timeout(1) }), { name: 'TimeoutError' });
+  await assert.rejects(shop.catchUp(), /loaded\(\)/);
+  db.setOnline(true);
+  await shop.loaded();
+  assert.deepEqual([shop.get('n'), shop.delivery.access, shop.delivery.state], [1, 'write', 'synced']);
+  assert.equal(db.status.deliveries[0], shop.delivery);
+  shop.counter('n').add(1);
+  assert.deepEqual(brief(shop), ['sending', 1, null]);
+  await (await db.keyspace('empty')).loaded();
+  await db.close();
+  const [, again] = await connect(t, 'ada', 'first', options);
+  await again.loaded({ timeout: 0 });
+});
+
+test('loaded() rejects if the first sync cannot come', async (t) => {
+  for (const user of ['guest', 'stranger']) {
+    const [, secret] = await connect(t, user, 'secret');
+    await assert.rejects(secret.loaded(), { code: 'denied' });
+    assert.deepEqual(brief(secret), ['unavailable', 0, 'no_access']);
+    await assert.rejects(secret.counter('n').add(1).synced(), { code: 'denied' });
+  }
+  const [, local] = await connect(t, 'ada', 'local', { hub: undefined });
+  await assert.rejects(local.loaded(), { code: 'no_peer' });
+});
+
+test('startOver() sets refused work aside, where it stays until it is dismissed', async (t) => {
+  const [, written] = await connect(t, 'bob', 'menu');
+  await written.register('tea').set(2).synced();
+  const directory = scratchFolder();
+  const [db, menu] = await connect(t, 'guest', 'menu', { directory, online: false });
+  const change = menu.register('tea').set(0);
+  db.setOnline(true);
+  await until(() => brief(menu), ['refused', 1, 'read_only']);
+  await db.startOver('menu');
+  await menu.loaded();
+  assert.equal(menu.get('tea'), 2);
+  await assert.rejects(change.synced(), { code: 'denied' });
+  await db.synced();
+  await db.close();
+
+  const [again] = await connect(t, 'guest', 'menu', { directory });
+  assert.deepEqual(setAside(again), [['menu', 'read_only', { tea: 0 }]]);
+  await assert.rejects(again.logout(), { code: 'unsynced' });
+  for (const id of [7, -1, '1'])
+    await assert.rejects(again.setAside.dismiss(id), { code: 'invalid_argument' });
+  await again.setAside.dismiss(again.setAside.list()[0].id);
+  assert.equal(await again.logout(), true);
+});
+
+test('drop() works offline, ends the waits, and leaves the data at the hub', async (t) => {
+  const [db, shop] = await connect(t, 'ada', 'left');
+  await shop.counter('old').add(1).synced();
+  db.setOnline(false);
+  const waiting = assert.rejects(shop.counter('new').add(2).synced(), { code: 'denied' });
+  await db.drop('left');
+  await waiting;
+  assert.deepEqual([db.status.keyspaces, setAside(db)], [[], [['left', null, { new: 2 }]]]);
+  assert.throws(() => shop.get('old'), { code: 'closed' });
+  await assert.rejects(db.startOver('left'), { code: 'invalid_argument' });
+  db.setOnline(true);
+  const again = await db.keyspace('left');
+  await again.loaded();
+  assert.deepEqual(again.keys(), ['old']);
+});
+
+test('a database without a hub stays small, and delivers when it gets one', async (t) => {
+  const directory = scratchFolder();
+  const [db, shop] = await connect(t, 'ada', 'late', { directory, hub: undefined });
+  shop.seed((tx) => tx.counter('saves').add(1_000));
+  for (let save = 0; save < 300; ++save) {
+    shop.register('picture').set(randomBytes(50_000));
+    const change = shop.counter('saves').add(1);
+    if (save % 10 === 0) await change.saved();
+  }
+  await db.close();
+  const sizes = readdirSync(directory, { recursive: true }).map(
+    (name) => statSync(join(directory, name)).size,
+  );
+  assert.ok(Math.max(...sizes) < 8e6, String(sizes));
+  const [again] = await connect(t, 'ada', 'late', { directory });
+  await again.synced();
+  assert.equal(await site.hub.value('late', 'saves'), 1_300);
+});
+
+test('work that a hub has lost and cannot take again is unsynced', async (t) => {
+  const [other, written] = await connect(t, 'bob', 'lost');
+  await written.counter('n').add(1).synced();
+  await other.close();
+  const [db, shop] = await connect(t, 'ada', 'lost');
+  await shop.loaded();
+  const change = shop.counter('n').add(10);
+  await change.synced();
+  await site.hub.wipe();
+  await until(() => brief(shop), ['refused', 1, 'hub_lost_data']);
+  assert.deepEqual([db.status.refused, db.status.unsynced], [['lost'], 1]);
+  await Promise.all([db, change].map((each) => assert.rejects(each.synced(), /adopt/)));
+  await assert.rejects(db.logout(), { code: 'unsynced' });
+});
