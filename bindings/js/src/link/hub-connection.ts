@@ -69,8 +69,10 @@ export class HubConnection {
     if (frames.length === 0 && !error) return link.dueIn();
     outbox.push(() => {
       for (const frame of frames) socket.send(frame);
-      if (error && this.#socket === socket)
-        this.#handleEnd({ kind: 'unreachable', problem: problemOf(error, 'network') });
+      if (!error || this.#socket !== socket) return;
+      if (this.#state === 'forbidden' && this.#problem)
+        this.#handleEnd({ kind: 'forbidden', problem: this.#problem });
+      else this.#handleEnd({ kind: 'unreachable', problem: problemOf(error, 'network') });
     });
     return 0;
   }
@@ -81,6 +83,8 @@ export class HubConnection {
     clearTimeout(this.#retry);
     if (this.#state === 'offline') this.#show('connecting', null);
     this.#socket = new HubSocket(hub, this.#access, this.#prefix, {
+      // The greeting tells the hub's operator that work waits here.
+      greets: this.#state === 'forbidden',
       handleLogin: () => {
         this.#useLink(() => (this.#link = this.#keeper.connectHub({ cluster })));
         this.#linkedAt = performance.now();
@@ -88,12 +92,19 @@ export class HubConnection {
       handleBytes: (bytes) => {
         this.#useLink(() => {
           this.#link?.receive(bytes);
-          if (this.#link?.state === 'syncing' || this.#link?.state === 'synced')
-            this.#show('connected', null);
+          if (this.#isLetIn()) this.#show('connected', null);
         });
       },
       handleEnd: this.#handleEnd.bind(this),
     });
+  }
+
+  // With `greets`, the hub's own greeting doesn't prove this yet.
+  #isLetIn(): boolean {
+    const state = this.#link?.state;
+    if (state !== 'syncing') return state === 'synced';
+    const keeper = this.#keeper;
+    return this.#state !== 'forbidden' || keeper.keyspaces().some((name) => keeper.delivery(name).connected);
   }
 
   #useLink(use: () => unknown): void {

@@ -26,6 +26,8 @@ export interface Ending {
 }
 
 export interface SocketHost {
+  /** Asks the hub to read the link's greeting even if it then refuses the user. */
+  readonly greets: boolean;
   handleLogin(): void;
   handleBytes(bytes: Uint8Array): void;
   handleEnd(ending: Ending): void;
@@ -104,7 +106,7 @@ export class HubSocket {
     let detail = '';
     socket.binaryType = 'arraybuffer';
     socket.addEventListener('open', () => {
-      socket.send(JSON.stringify({ token }));
+      socket.send(JSON.stringify(this.#host.greets ? { token, greets: true } : { token }));
     });
     socket.addEventListener('error', ({ message }) => (detail = message ?? ''));
     socket.addEventListener('message', ({ data }) => {

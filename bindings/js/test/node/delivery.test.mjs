@@ -56,6 +56,27 @@ test('loaded() rejects if the first sync cannot come', async (t) => {
   await assert.rejects(local.loaded(), { code: 'no_peer' });
 });
 
+test("the hub's doctor names a user without access whose work waits, and a new policy delivers it", async (t) => {
+  const [db, shop] = await connect(t, 'newcomer', 'waiting');
+  const change = shop.counter('n').add(1);
+  await until(() => db.status.connection, 'forbidden');
+  const seen = new Set(['forbidden']);
+  db.watchStatus(({ connection }) => seen.add(connection));
+  await until(() => {
+    try {
+      site.hub.command('doctor');
+      return false;
+    } catch ({ stdout }) {
+      return /refuses changes of user:newcomer/.test(stdout);
+    }
+  });
+  assert.deepEqual([...seen], ['forbidden']);
+  site.hub.setPolicy(`${POLICY}\nuser:newcomer * write`);
+  site.hub.command('reload');
+  await until(() => (db.setOnline(true), db.status.connection), 'connected');
+  await change.synced();
+});
+
 test('startOver() sets refused work aside, where it stays until it is dismissed', async (t) => {
   const [, written] = await connect(t, 'bob', 'menu');
   await written.register('tea').set(2).synced();
