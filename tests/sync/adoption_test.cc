@@ -101,27 +101,38 @@ TEST_F(Adoption, WaitsForWhatTheApplicationSaysAboutAccess_R_SEC_3) {
 
 // ---- all short histories of one hub H and two devices X and Y, with real engines ----
 
-enum class Act : std::uint8_t { add, remove, meet, cut, back_up, restore };
+enum class Act : std::uint8_t { add, remove, meet, cut, back_up, restore, part };
 using Step = std::pair<Act, std::size_t>;  // With the store that acts: 0 is the hub.
 
 std::string describe(const std::vector<Step>& path) {
-  static constexpr const char* acts[] = {" adds; ",         " removes; ",      " meets H; ",
-                                         " cuts its log; ", " is backed up; ", " is restored; "};
+  static constexpr const char* acts[] = {" adds; ",
+                                         " removes; ",
+                                         " meets H; ",
+                                         " cuts its log; ",
+                                         " is backed up; ",
+                                         " is restored; ",
+                                         " loses H during a pass; "};
   std::string text;
   for (const auto& [act, who] : path) text += "HXY"[who] + std::string(acts[static_cast<std::size_t>(act)]);
   return text;
 }
 
-struct Scene {};
+struct Scene {
+  bool needs_own_pass = false;  // H lacks changes of X that have left the log of X.
+};
 
 class World {
  public:
-  explicit World(const Scene&) {
+  explicit World(const Scene& scene) : scene_(scene) {
     for (const std::size_t device : {1U, 2U})
       EXPECT_TRUE(peers_[device].engine->write_as(name(device), clock_.now));
     // The devices have seen a change that the first backup lacks.
     take({Act::back_up, 0});
     for (const Step& step : {Step{Act::add, 0}, {Act::meet, 1}, {Act::meet, 2}}) take(step);
+    if (!scene.needs_own_pass) return;
+    take({Act::back_up, 0});
+    for (const Act act : {Act::add, Act::add, Act::remove, Act::meet, Act::cut}) take({act, 1});
+    take({Act::restore, 0});
   }
 
   void take(const Step& step) {
@@ -130,6 +141,7 @@ class World {
     if (act == Act::add) peer.put(clock_, {leaf(std::to_string(added_++))});
     if (act == Act::remove) peer.remove(clock_, {peer.content().begin()->first});
     if (act == Act::meet) meet(who, false);
+    if (act == Act::part) part(who);
     if (act == Act::cut) peer.engine->cut_log(*peer.shop, 0, true);
     peer.persist();
     if (act == Act::back_up) backup_ = *peer.disk;
@@ -137,7 +149,8 @@ class World {
       *peer.disk = backup_;
       peer.restart();
     }
-    if (act == Act::meet) histories_[0] = histories_[who] = sim::mix(histories_[0] + who, histories_[who]);
+    if (act == Act::meet || act == Act::part)
+      histories_[0] = histories_[who] = sim::mix(histories_[0] + who, histories_[who]);
     histories_[who] =
         sim::mix(histories_[who], static_cast<std::uint64_t>(act) + 8 * added_ * (act == Act::add));
   }
@@ -145,6 +158,7 @@ class World {
   std::vector<Step> next_steps() const {
     std::vector<Step> steps = {
         {Act::back_up, 0}, {Act::restore, 0}, {Act::meet, 1}, {Act::meet, 2}, {Act::cut, 1}};
+    if (scene_.needs_own_pass) steps.emplace_back(Act::part, 1);
     for (std::size_t who = 0; who < peers_.size(); ++who) {
       steps.emplace_back(Act::add, who);
       if (!peers_[who].content().empty()) steps.emplace_back(Act::remove, who);
@@ -155,15 +169,27 @@ class World {
     return {sim::mix(histories_[0], histories_[1]), histories_[2]};
   }
 
+  // Lets X meet H without adoption. H must take all if only changes of X are new, and never another's change.
+  // Returns whether H took a pass.
+  bool expect_only_own_work_taken() {
+    const Version before = peers_[0].version();
+    const auto has_only_own = [&](const Version& version) {
+      return std::all_of(version.entries().begin(), version.entries().end(), [&](const auto& entry) {
+        return name(1).begins(entry.first) || before.contains({entry.first, entry.second});
+      });
+    };
+    const bool must_arrive = has_only_own(peers_[1].version());
+    const Content merged = merge_of(std::span(peers_).first(2));
+    const std::uint64_t passes = peers_[0].engine->metrics().passes_merged;
+    meet(1, false);
+    EXPECT_TRUE(has_only_own(peers_[0].version()));
+    EXPECT_TRUE(!must_arrive || peers_[0].content() == merged);
+    return peers_[0].engine->metrics().passes_merged > passes;
+  }
+
   // Adopts both devices. Then all stores must hold the merge of what they had before.
   void expect_nothing_lost() {
-    Content expected;
-    for (const Peer& peer : peers_) expected.merge(peer.content());
-    std::erase_if(expected, [&](const auto& live) {
-      return std::any_of(peers_.begin(), peers_.end(), [&](const Peer& peer) {
-        return peer.version().contains(live.second.front().dot) && peer.live(live.first).empty();
-      });
-    });
+    const Content expected = merge_of(peers_);
     meet(1, true), meet(2, true), meet(1, false);
     EXPECT_EQ(peers_[0].content(), expected);
     for (const std::size_t device : {1U, 2U}) expect_equal(peers_[0], peers_[device]);
@@ -171,6 +197,26 @@ class World {
 
  private:
   static ActorPrefix name(std::size_t device) { return {{static_cast<std::uint8_t>(device)}}; }
+  static Content merge_of(std::span<const Peer> peers) {
+    Content merged;
+    for (const Peer& peer : peers) merged.merge(peer.content());
+    std::erase_if(merged, [&](const auto& live) {
+      return std::any_of(peers.begin(), peers.end(), [&](const Peer& peer) {
+        return peer.version().contains(live.second.front().dot) && peer.live(live.first).empty();
+      });
+    });
+    return merged;
+  }
+  // Like meet(), but only the first chunk of the device arrives.
+  void part(std::size_t device) {
+    Border link(clock_, peers_[0], peers_[device], may(Access::write, name(device)),
+                {.chunk_bytes = 1, .relay = false});
+    bool has_broken = false;
+    link.operate_on(1, [&](Message& message) {
+      return !std::exchange(has_broken, has_broken || std::holds_alternative<Chunk>(message));
+    });
+    link.run(std::chrono::milliseconds(1'500));
+  }
   void meet(std::size_t device, bool adopts) {
     Border link(clock_, peers_[0], peers_[device], may(Access::write, name(device)),
                 {.actors_named = 1, .relay = false});
@@ -179,6 +225,7 @@ class World {
     link.run(std::chrono::milliseconds(1'500));
   }
 
+  Scene scene_;
   TestClock clock_;
   std::array<Peer, 3> peers_{Peer(1, {}, true), Peer(2), Peer(3)};
   sim::Disk backup_;
@@ -196,6 +243,20 @@ TEST(AdoptionSearch, AHubThatWasRestoredGetsBackAllThatItsDevicesHave_R_AE_5) {
       });
   std::printf("a restored hub: depth %u, %zu states of real engines\n", steps, states);
   EXPECT_GT(states, 50U);
+}
+
+TEST(OwnPassSearch, AHubTakesAllOwnWorkOfAWriterAndNoOtherChange_R_SEC_3) {
+  const unsigned steps = depth(3, 4, 5);
+  std::size_t passes = 0;
+  const std::size_t states = search_worlds<World, Step>(Scene{.needs_own_pass = true}, steps,
+                                                        [&](World& world, const std::vector<Step>& path) {
+                                                          SCOPED_TRACE(describe(path));
+                                                          if (world.expect_only_own_work_taken()) ++passes;
+                                                          world.expect_nothing_lost();
+                                                          return !::testing::Test::HasFailure();
+                                                        });
+  std::printf("own passes: depth %u, %zu states of real engines, %zu with a pass\n", steps, states, passes);
+  EXPECT_GT(passes, 50U);
 }
 
 }  // namespace
