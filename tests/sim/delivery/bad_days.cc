@@ -225,9 +225,14 @@ std::string BadDays::why_unexplained(Host device) {
   return "no hub names the same reason";
 }
 
+// A device may keep another writer's change that the hubs have lost, until its own work builds on it.
 std::string BadDays::why_unequal(Host device) {
-  for (Host hub = 0; hub < fleet_.hubs(); ++hub)
-    if (shop(device).digests().state != shop(hub).digests().state) return "its data isn't that of the hubs";
+  const Version here = shop(device).version();
+  for (Host hub = 0; hub < fleet_.hubs(); ++hub) {
+    const Version there = shop(hub).version();
+    const bool has_more = has_lost_data_ && here != there && here.includes(there);
+    if (!has_more && shop(device).digests() != shop(hub).digests()) return "its data isn't that of the hubs";
+  }
   return why_unexplained(device);
 }
 
