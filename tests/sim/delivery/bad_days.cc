@@ -41,6 +41,7 @@ std::string BadDays::play() {
     fleet_.network().disturb();
     fleet_.run_for(rng_.below(rng_.one_in(4) ? 10 * second : second / 2));
   }
+  if (rng_.one_in(4)) restore(0);  // No later write then shows what the hub has lost.
   const std::string complaint = recover();
   const std::string& finding = fleet_.finding().empty() ? complaint : fleet_.finding();
   return finding.empty() ? "" : finding + "\nwith " + std::to_string(fleet_.hubs()) + " hubs, after" + story_;
@@ -117,10 +118,7 @@ void BadDays::trouble_hub(Host hub) {
       backups_[hub] = fleet_.disk(hub);
       return note(hub, "is backed up");
     case 3:
-      if (!backups_.contains(hub)) return;
-      fleet_.restart(hub, backups_[hub]);
-      has_lost_data_ = true;
-      return note(hub, "is restored");
+      return restore(hub);
     case 4:
       if (!rng_.one_in(2)) return;
       fleet_.restart(hub, SmallDisk());
@@ -136,6 +134,13 @@ void BadDays::trouble_hub(Host hub) {
     default:
       if (write(hub, 100)) note(hub, "writes");
   }
+}
+
+void BadDays::restore(Host hub) {
+  if (!backups_.contains(hub)) return;
+  fleet_.restart(hub, backups_[hub]);
+  has_lost_data_ = true;
+  note(hub, "is restored");
 }
 
 void BadDays::note(Host host, const std::string& what) {

@@ -31,6 +31,7 @@ class BadDays {
   bool write(Host host, std::size_t drawing_bytes);
   void trouble_device(Host device);
   void trouble_hub(Host hub);
+  void restore(Host hub);
   void note(Host host, const std::string& what);
 
   // ---- afterwards ----
