@@ -4,6 +4,8 @@
 #include <string_view>
 #include <tuple>
 
+#include "net/web/web_address.h"
+
 namespace syncline {
 namespace {
 
@@ -136,7 +138,8 @@ HubNeeds::Candidates HubNeeds::choose(const Candidates& due, Coming coming, cons
   });
   take_if([&](const std::string&, const AddressBook::Entry&) { return begun + chosen.size() < hubs_wanted; });
   take_if([&](const std::string& address, const AddressBook::Entry& hub) {
-    return !hub.prefixes && !visited_.contains(address) && may_visit(coming, links, now);
+    // Hubs don't know each other's URLs, so only a visit shows that such a hub has new prefixes.
+    return (!hub.prefixes || is_url(address)) && !visited_.contains(address) && may_visit(coming, links, now);
   });
   return chosen;
 }
