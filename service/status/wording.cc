@@ -111,7 +111,7 @@ std::string for_operator(std::string_view message) {
       {"with Replica::found()", "with syncline voters KEYSPACE --found"},
       {"with Replica::add_member()", "with syncline members add ID"},
       {"by Replica::add_member() and remove_member()", "by syncline members"},
-      {"by Replica::dismiss()", "by syncline dismiss"},
+      {"Replica::dismiss()", "syncline dismiss"},
       {"members() returns the list", "syncline members shows the list"},
       {"use member_id() of that replica", "syncline members shows it on that daemon"},
       {"call hold() again", "hold the key again"},
