@@ -53,6 +53,51 @@ TEST(CSyncing, LinksCarryChangesAndWakeTheirTransport) {
   sl_disconnect(back);
 }
 
+TEST(CSyncing, ADeviceShowsItsDeliveryAndSetsWorkAside) {
+  const CReplica phone, hub;
+  hub.merge(R"({"menu":1})");
+  Json states, lists;
+  auto* state_watch = output_of<sl_subscription*>(sl_watch_deliveries, phone.replica, collect, &states);
+  auto* list_watch = output_of<sl_subscription*>(sl_watch_set_aside, phone.replica, collect, &lists);
+  EXPECT_EQ(sl_wait_loaded(phone.keyspace, 0), sl_timeout);
+  auto* up = output_of<sl_link*>(sl_connect, phone.replica, R"({"attached":true})"_t, nullptr, nullptr);
+  auto* down = output_of<sl_link*>(sl_connect, hub.replica, none, nullptr, nullptr);
+  EXPECT_TRUE(eventually([&] {
+    carry(down, up);
+    carry(up, down);
+    return !states.empty() && states.back()["state"] == "synced";
+  }));
+  EXPECT_EQ(sl_wait_loaded(phone.keyspace, 0), sl_ok);
+  EXPECT_EQ(fetch(sl_refused_work, hub.replica), "[]");
+  sl_disconnect(up);
+  sl_disconnect(down);
+
+  phone.merge(R"({"order":2})");
+  EXPECT_EQ(Json::parse(fetch(sl_delivery, phone.keyspace))["waiting"], 1);
+  EXPECT_EQ(Json::parse(fetch(sl_deliveries, phone.replica))[0]["state"], "offline");
+  EXPECT_EQ(fetch(sl_only_here, phone.replica, "shop"_t), R"({"order":2})");
+  EXPECT_EQ(sl_start_over(phone.replica, "shop"_t, nullptr), sl_ok);
+  EXPECT_EQ(Json::parse(fetch(sl_set_aside, phone.replica))[0]["values"].dump(), R"({"order":2})");
+  EXPECT_EQ(sl_dismiss(phone.replica, 1), sl_ok);
+  EXPECT_EQ(sl_dismiss(phone.replica, 1), sl_invalid_argument);
+  EXPECT_FALSE(lists.empty());
+  sl_unwatch(state_watch);
+  sl_unwatch(list_watch);
+}
+
+TEST(CSyncing, CallsOfOperatorsActOrSayWhyNot) {
+  const CReplica phone, hub;
+  ASSERT_EQ(sl_write_as(phone.replica, "shop"_t, "thief"_t), sl_ok);
+  const std::string version = phone.merge(R"({"forged":1})");
+  const Nodes nodes(hub, phone);
+  ASSERT_EQ(sl_wait(hub.keyspace, text(version), "here"_t, patience_ms), sl_ok);
+  EXPECT_EQ(output_of<uint64_t>(sl_node_erase_by, nodes.first, "thief"_t, "shop"_t), 1U);
+  EXPECT_EQ(hub.json(), "{}");
+  EXPECT_EQ(sl_node_adopt(nodes.first, "*"_t, "shop"_t, 1'000), sl_invalid_argument);  // It has no security.
+  sl_bytes given_up{};
+  EXPECT_EQ(sl_rejoin(hub.replica, "shop"_t, &given_up), sl_invalid_argument);  // It isn't agreed.
+}
+
 TEST(CSyncing, LinkToAnotherClusterEnds) {
   const CReplica phone, till;
   auto* there = output_of<sl_link*>(sl_connect, phone.replica, R"({"cluster":"a"})"_t, nullptr, nullptr);
