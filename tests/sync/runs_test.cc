@@ -171,11 +171,14 @@ TEST(OneRow, AFullLogStaysWithinItsLimitAndIsSeldomCut) {
 TEST(LogBlocks, AreCutWholeButNeverBelowTheLimit) {
   for (std::size_t kept = 0; kept < 30'000; kept += 997) {
     TestClock clock;
-    Peer peer(1);
+    Peer peer(1), other(2);
+    other.put(clock, {leaf("other")});  // A keyspace that was never shared needs no log to take work back.
+    Link(clock, other, peer).settle();
+    const std::size_t earlier = peer.shop->cut_log(0, 0, 0);
     for (int change = 0; change < 300; ++change) peer.put(clock, {leaf("k")}, "v");
     const RecentLog& log = peer.shop->log;
     const std::size_t cut = peer.shop->cut_log(0, kept, kept);
-    EXPECT_EQ(cut, log.begin());
+    EXPECT_EQ(earlier + cut, log.begin());
     EXPECT_TRUE(log.bytes() <= kept && log.bytes() + 200 > kept) << kept;
     // Only changes that the log still has can be taken back.
     const auto& unsent = peer.shop->own_work.unsent();

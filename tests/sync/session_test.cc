@@ -238,7 +238,7 @@ std::uint64_t bytes_of_joining(const SessionOptions& options, const std::functio
 TEST(Session, PassesAreCompressedIfThePeerCanReadThat) {
   const auto as_it_is = [](Message&) { return true; };
   const auto of_an_older_peer = [](Message& message) {
-    if (auto* const hello = std::get_if<Hello>(&message)) hello->reads = 0;
+    if (auto* const hello = std::get_if<Hello>(&message)) hello->reads ^= Hello::reads_zstd;
     return true;
   };
   const std::uint64_t compressed = bytes_of_joining({}, as_it_is);
