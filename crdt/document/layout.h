@@ -42,7 +42,7 @@ inline constexpr std::size_t place_depth_max = leaf_depth_max - 2;
 inline constexpr std::size_t path_bytes_max = std::size_t{12} * 1024;
 
 // A payload of a register. It borrows its bytes.
-struct Held {
+struct SYNCLINE_EXPORT Held {
   Form form = Form::absent;
   std::string_view bytes;  // The JSON of a value, or the id of a marker's content.
 
@@ -92,7 +92,7 @@ class Spot {
 
 // Append one path element.
 void append_member(std::string& path, std::string_view name);
-void append_content(std::string& path, std::string_view id);
+SYNCLINE_EXPORT void append_content(std::string& path, std::string_view id);
 void append_element(std::string& path, sequence::ElementId id);
 
 // Returns whether a member's path is short enough for a leaf.

@@ -1,7 +1,6 @@
 # Links the objects of the static build once more, as shared libraries and as programs that use them. The
 # objects are position-independent and hide their symbols in both kinds of build. So this finds a missing
 # SYNCLINE_EXPORT without compiling anything.
-find_package(nlohmann_json 3.11 REQUIRED CONFIG)  # The originals link it, and only their folders know it.
 
 # relink(<target>): makes the target relinked_<target>, and likewise for the libraries of ours that it links.
 function(relink target)
