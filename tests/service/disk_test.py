@@ -168,6 +168,41 @@ class FullDisk(Case):
             for part in range(parts):
                 self.daemon.update(*({"erase": f"{part}/{i}"} for i in range(40)), keyspace="logs")
 
+    def test_a_daemon_starts_with_a_bridge_or_a_login(self) -> None:
+        self.fill_store()
+        nobody = self.enterContext(socket.socket())
+        nobody.bind(("127.0.0.1", 0))
+        Path("bridge.toml").write_text(
+            '[[bridge]]\nkind = "etcd-mirror"\nprefix = "shop/"\nkeyspace = "config"\n'
+            f'servers = ["http://127.0.0.1:{nobody.getsockname()[1]}"]\n'
+        )
+        Path("keys").write_text(json.dumps({"keys": [{"kty": "OKP", "crv": "Ed25519", "x": "Q" * 43}]}))
+        Path("policy").write_text("user:* shop write\n")
+        login = "--jwt-keys keys --jwt-issuer login --jwt-audience shop --policy policy --behind-proxy"
+        for options in ("--config bridge.toml", login):
+            self.daemon.kill()
+            self.fill_disk()
+            self.daemon.options = options.split()
+            self.daemon.start()
+            self.assertEqual(self.daemon.cli("get", "shop", "k"), "1\n")
+
+    def test_a_device_sets_work_aside_and_dismisses_it(self) -> None:
+        self.fill_store()
+        self.drop()
+        self.daemon.stop()
+        hub = Daemon(self, "hub")
+        self.assertEqual(write_part(hub, 0).status, 200)
+        self.daemon.options = ("--attach", hub.address)
+        self.daemon.start()
+        self.daemon.cli("load", "logs", "--timeout", "50s")
+        hub.stop()
+        self.daemon.update({"reg": "waits", "set": 1}, keyspace="logs")
+        self.fill_disk()
+        next(part for part in itertools.count() if write_part(self.daemon, part, "other").status != 200)
+        self.drop()
+        self.assertIn("waits", self.daemon.cli("set-aside"))
+        self.daemon.cli("dismiss", "1")
+
     def test_errors_name_the_cause_and_a_remedy(self) -> None:
         self.fill_store()
         self.fill_disk()
