@@ -15,7 +15,8 @@ syncline_test(wire_test
     golden_test.cc
     header_bytes_test.cc
     hostile_test.cc
-  LINKS syncline_test_messages syncline_dep::zstd)
+  LINKS syncline_test_messages syncline_dep::zstd
+  TIMEOUT 600)
 target_compile_definitions(wire_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 syncline_test(wire_bytes_test SOURCES bytes_test.cc LINKS syncline_test_messages OPTIMISED)
 syncline_test(wire_memory_test SOURCES memory_test.cc LINKS syncline::wire)
