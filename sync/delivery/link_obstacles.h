@@ -5,7 +5,7 @@
 //   said     what the device can't see for itself    why none of its hubs takes them
 //   heard    what the device has said                what the hub has said
 //
-// The same messages carry a device's offer of an own pass, and the hub's promise to take it (own_pass.h).
+// Refusals also carry a device's offer of an own pass, and the hub's promise to take it (own_pass.h).
 //
 // Internal to sync/.
 #pragma once
