@@ -7,3 +7,7 @@
 #define SYNCLINE_DEPRECATED_USE_BEGIN \
   _Pragma("GCC diagnostic push") _Pragma("GCC diagnostic ignored \"-Wdeprecated-declarations\"")
 #define SYNCLINE_DEPRECATED_USE_END _Pragma("GCC diagnostic pop")
+
+// A program that defines SYNCLINE_API_0_2 gets the return types of release 0.2 where later ones differ. This
+// gives those functions other symbols, so that both forms can be in one program.
+#define SYNCLINE_FORM_0_2 [[gnu::abi_tag("api_0_2")]]

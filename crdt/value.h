@@ -15,6 +15,7 @@
 #include <utility>
 #include <variant>
 
+#include "crdt/deprecated.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
 #include "crdt/value_content.h"
@@ -59,10 +60,19 @@ class SYNCLINE_EXPORT Value {
   const std::string* text() const& { return std::get_if<std::string>(&data_); }
   const Blob* blob() const& { return std::get_if<Blob>(&data_); }
   std::optional<bool> boolean() && { return boolean() != nullptr ? std::optional(*boolean()) : std::nullopt; }
+#ifdef SYNCLINE_API_0_2
+  SYNCLINE_FORM_0_2 std::optional<std::int64_t> integer() && {
+    return ValueContent<std::int64_t>::of(integer());
+  }
+  SYNCLINE_FORM_0_2 std::optional<double> real() && { return ValueContent<double>::of(real()); }
+  SYNCLINE_FORM_0_2 std::optional<std::string> text() && { return ValueContent<std::string>::of(text()); }
+  SYNCLINE_FORM_0_2 std::optional<Blob> blob() && { return ValueContent<Blob>::of(blob()); }
+#else
   ValueContent<std::int64_t> integer() && { return ValueContent<std::int64_t>::of(integer()); }
   ValueContent<double> real() && { return ValueContent<double>::of(real()); }
   ValueContent<std::string> text() && { return ValueContent<std::string>::of(text()); }
   ValueContent<Blob> blob() && { return ValueContent<Blob>::of(blob()); }
+#endif
 
   // Returns canonical bytes: a tag, then the content. An integer takes the fewest bytes that keep the order.
   std::string to_bytes() const;

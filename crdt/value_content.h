@@ -5,6 +5,7 @@
 #include <concepts>
 #include <cstddef>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 namespace syncline {
@@ -31,6 +32,9 @@ class ValueContent : public std::optional<T> {
  public:
   ValueContent() = default;
   ValueContent(std::nullopt_t) {}
+  ValueContent(T content) : Base(std::move(content)) {}
+  template <std::size_t size>
+  requires std::constructible_from<T, std::string_view> ValueContent(const char (&text)[size]) : Base(text) {}
   template <class Other>
   requires(!std::same_as<Other, ValueContent> && std::assignable_from<Base&, Other>) ValueContent& operator=(
       Other other) {
@@ -50,16 +54,21 @@ class ValueContent : public std::optional<T> {
   [[deprecated("use it as a std::optional, or give the Value a name first")]] operator Pointer() const {
     return original_;
   }
-  [[deprecated("use has_value()")]] friend bool operator==(const ValueContent& a, std::nullptr_t) {
+  // These are templates, because a literal 0 would convert to std::nullptr_t.
+  template <std::same_as<std::nullptr_t> Null>
+  [[deprecated("use has_value()")]] friend bool operator==(const ValueContent& a, Null) {
     return !a;
   }
-  [[deprecated("use has_value()")]] friend bool operator!=(const ValueContent& a, std::nullptr_t) {
+  template <std::same_as<std::nullptr_t> Null>
+  [[deprecated("use has_value()")]] friend bool operator!=(const ValueContent& a, Null) {
     return a.has_value();
   }
-  [[deprecated("use has_value()")]] friend bool operator==(std::nullptr_t, const ValueContent& a) {
+  template <std::same_as<std::nullptr_t> Null>
+  [[deprecated("use has_value()")]] friend bool operator==(Null, const ValueContent& a) {
     return !a;
   }
-  [[deprecated("use has_value()")]] friend bool operator!=(std::nullptr_t, const ValueContent& a) {
+  template <std::same_as<std::nullptr_t> Null>
+  [[deprecated("use has_value()")]] friend bool operator!=(Null, const ValueContent& a) {
     return a.has_value();
   }
 

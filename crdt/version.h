@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "crdt/deprecated.h"
 #include "crdt/dot.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
@@ -49,7 +50,11 @@ class SYNCLINE_EXPORT Version {
   void merge(const Version& other);
 
   // Sorted by actor. All counters are above 0.
+#ifdef SYNCLINE_API_0_2
+  SYNCLINE_FORM_0_2 std::span<const Entry> entries() const& {
+#else
   VersionEntries entries() const& {
+#endif
     return VersionEntries(only_.second != 0 ? std::span(&only_, 1) : std::span<const Entry>(entries_));
   }
   std::vector<Entry> entries() && { return std::move(spread()); }

@@ -31,6 +31,7 @@ Keyspace::Keyspace(std::shared_ptr<ReplicaState> state, KeyspaceSlot& slot)
     : state_(std::move(state)), slot_(&slot) {}
 
 const std::string& Keyspace::name() const { return slot_->name; }
+const std::string& Keyspace::kept_name() const { return slot_->name; }
 
 // ---- writing ----
 

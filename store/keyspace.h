@@ -88,8 +88,12 @@ class SYNCLINE_EXPORT Keyspace {
   static constexpr std::size_t token_bytes_max = 256;
   static constexpr std::size_t presence_bytes_max = 1'024;
 
+#ifdef SYNCLINE_API_0_2
+  SYNCLINE_FORM_0_2 std::string name() const { return kept_name(); }
+#else
   // The text lives as long as the replica or any handle on its keyspaces.
   const std::string& name() const;
+#endif
 
   // Runs `write` and commits what it wrote as one change. Returns a version that covers the change. By then
   // the change is on disk, unless there is a ReplicaOptions::commit_window. An update that writes nothing
@@ -364,6 +368,7 @@ class SYNCLINE_EXPORT Keyspace {
   bool durable(const Version& version) const;
 
  private:
+  const std::string& kept_name() const;
   friend class Agreeing;
   friend class KeyspaceAdmin;
   friend class OpenUpdate;
