@@ -53,6 +53,7 @@ syncline_library(crdt UMBRELLA
     run.h
     rw_set.h
     sequence/anchor_line.h
+    sequence/base_copies.h
     sequence/bunches.h
     sequence/difference.h
     sequence/editor.h
@@ -77,6 +78,7 @@ syncline_library(crdt UMBRELLA
     sequence/utf8.h
     set_logic.h
     set_view.h
+    shared_base.h
     stamp_limit.h
     standalone.h
     text.h
@@ -95,11 +97,15 @@ syncline_library(crdt UMBRELLA
     distribution.cc
     document/array_update.cc
     document/calls.cc
+    document/costs.cc
+    document/costs.h
     document/creating.cc
     document/creating.h
     document/differences.cc
     document/editor.cc
     document/editor.h
+    document/element_matching.cc
+    document/element_matching.h
     document/fresh_list.cc
     document/fresh_list.h
     document/garbage.cc
@@ -113,6 +119,8 @@ syncline_library(crdt UMBRELLA
     document/rendering.h
     document/snapshot.cc
     document/snapshot.h
+    document/spelling.cc
+    document/spelling.h
     document/text_update.cc
     document/updating.cc
     document/updating.h
@@ -124,6 +132,7 @@ syncline_library(crdt UMBRELLA
     moved_totals.cc
     operation.cc
     sequence/anchor_line.cc
+    sequence/base_copies.cc
     sequence/bunches.cc
     sequence/difference.cc
     sequence/elements.cc

@@ -11,6 +11,10 @@
 // Leaves under (key, counter type), with varints as content:
 //   's' + actor   base, plus, minus. A base of 0 means the row's own dot.
 //   'f' + actor   upto, plus, minus.
+//   'b'           only in a branch: the number that it began with, and 1 if it was reset since, or else 0.
+//
+// Replicas that convert one number of a document each begin a *branch*, a counter that holds this number
+// (crdt/shared_base.h). Each branch reads the sum of all, in which the number counts once.
 #pragma once
 
 #include <algorithm>
@@ -22,6 +26,7 @@
 #include "crdt/bytes.h"
 #include "crdt/leaf_access.h"
 #include "crdt/operation.h"
+#include "crdt/shared_base.h"
 #include "crdt/wide.h"
 
 namespace syncline {
@@ -36,6 +41,7 @@ namespace counter {
 
 inline constexpr char share_mark = 's';
 inline constexpr char floor_mark = 'f';
+inline constexpr std::string_view branch_element = "b";
 inline constexpr std::size_t element_bytes = 1 + ActorId::size_bytes;
 
 // The content of a share or floor leaf. `at` is a share's base, or a floor's `upto`.
@@ -133,17 +139,49 @@ std::vector<Part> scan_parts(R& reader, Type type, Place place) {
   return parts;
 }
 
-}  // namespace counter
+struct Branch {
+  std::string path;
+  std::int64_t start = 0;
+  bool is_reset = false;
+};
 
-// Returns the counter's value. O(actors that counted).
+template <LeafAccess A>
+void write_branch(A& access, const Branch& branch) {
+  std::string note;
+  put_varint(note, static_cast<std::uint64_t>(branch.start));
+  put_varint(note, branch.is_reset ? 1U : 0U);
+  access.put(access.open(leaf_key(Place::at(branch.path), Type::pn_counter, branch_element)), 0, note);
+}
+
+// Returns all branches if the counter is one, and else nothing. A branch that was replaced has lost its leaf.
 template <LeafReader R>
-CounterTotal counter_total(R& reader, Type type, Place place) {
+std::vector<Branch> scan_branches(R& reader, Type type, Place place) {
+  std::vector<Branch> branches;
+  if (type != Type::pn_counter || !has_derived_id(leaf_prefix(place, type))) return branches;
+  const std::string own = leaf_key(place, type, branch_element);
+  const std::string_view common = std::string_view(own).substr(0, place.size() - 2 - branch_id_bytes);
+  const std::string_view end = std::string_view(own).substr(place.size() - 2);
+  bool has_own = false;
+  reader.scan(common, [&](std::string_view leaf, std::span<const LiveDotView> live) -> bool {
+    if (leaf.size() != own.size() || !leaf.ends_with(end)) return true;
+    ByteReader in(live.back().bytes);
+    const auto start = static_cast<std::int64_t>(in.varint().value_or(0));
+    branches.push_back({std::string(leaf.substr(0, place.size())), start, in.varint() == 1U});
+    has_own = has_own || leaf == own;
+    return true;
+  });
+  if (!has_own) branches.clear();
+  return branches;
+}
+
+// Adds what the shares at one place count to `sum`. Returns whether any does.
+template <LeafReader R>
+bool add_shares(R& reader, Type type, Place place, detail::Wide& sum) {
   using detail::Wide;
-  Wide sum = 0;
-  CounterTotal result;
+  bool exists = false;
   for (const counter::Part& part : counter::scan_parts(reader, type, place)) {
     if (part.share.live == 0 || counter::covers(part.floor, part.share)) continue;
-    result.exists = true;
+    exists = true;
     const counter::Totals& share = part.share.totals;
     counter::Totals gone;
     if (part.floor.at >= share.at) gone = part.floor;
@@ -151,6 +189,27 @@ CounterTotal counter_total(R& reader, Type type, Place place) {
     sum += Wide{share.plus - std::min(share.plus, gone.plus)};
     sum -= Wide{share.minus - std::min(share.minus, gone.minus)};
   }
+  return exists;
+}
+
+}  // namespace counter
+
+// Returns the counter's value. O(actors that counted).
+template <LeafReader R>
+CounterTotal counter_total(R& reader, Type type, Place place) {
+  using detail::Wide;
+  const std::vector<counter::Branch> branches = counter::scan_branches(reader, type, place);
+  Wide sum = 0;
+  CounterTotal result{.exists = branches.empty() && counter::add_shares(reader, type, place, sum)};
+  std::int64_t start = 0;  // A branch has 0 once the work of its writer was erased.
+  bool counts_start = true;
+  for (const counter::Branch& branch : branches) {
+    result.exists = counter::add_shares(reader, type, Place::at(branch.path), sum) || result.exists;
+    counts_start = counts_start && !branch.is_reset;
+    if (branch.start != 0) start = branch.start;
+    if (!branch.is_reset) sum -= Wide{branch.start};
+  }
+  if (counts_start) sum += Wide{start};
   using Limits = std::numeric_limits<std::int64_t>;
   result.total = static_cast<std::int64_t>(std::clamp(sum, Wide{Limits::min()}, Wide{Limits::max()}));
   return result;
@@ -198,11 +257,10 @@ bool counter_add(A& access, Type type, Place place, std::int64_t by, bool create
   return true;
 }
 
-// Removes what is counted so far. Concurrent adds survive. Returns whether the counter existed. Makes a row
-// for each share that is newer than its floor.
+namespace counter {
+
 template <LeafAccess A>
-bool counter_reset(A& access, Type type, Place place) {
-  using namespace counter;
+bool reset_shares(A& access, Type type, Place place) {
   const ActorId self = access.self();
   bool existed = false;
   char element[element_bytes];
@@ -222,6 +280,21 @@ bool counter_reset(A& access, Type type, Place place) {
       access.put(slot, 0,
                  build_payload(access.key_buffer(), Totals{part.share.live, totals.plus, totals.minus}));
     }
+  }
+  return existed;
+}
+
+}  // namespace counter
+
+// Removes what is counted so far. Concurrent adds survive. Returns whether the counter existed. Makes a row
+// for each share that is newer than its floor.
+template <LeafAccess A>
+bool counter_reset(A& access, Type type, Place place) {
+  std::vector<counter::Branch> branches = counter::scan_branches(access, type, place);
+  bool existed = branches.empty() && counter::reset_shares(access, type, place);
+  for (counter::Branch& branch : branches) {
+    existed = counter::reset_shares(access, type, Place::at(branch.path)) || existed;
+    if (!std::exchange(branch.is_reset, true)) counter::write_branch(access, branch);
   }
   return existed;
 }

@@ -79,6 +79,15 @@ class BasicDocumentView {
   // Returns the texts and counters here and below. O(size of the JSON).
   Answer<std::vector<TypedPlace>> typed_places() const { return read(&document::Reading::typed_places); }
 
+  // Returns a pointer from the root that keeps leading here while elements move. It names each element by a
+  // step such as "@5f0c2a9e41d7b368". Inside one value (see Document), positions stay. Returns nothing if the
+  // place is absent.
+  Answer<std::optional<std::string>> pinned() const { return read(&document::Reading::pinned); }
+  // Returns where this element stands in its array, or nothing if the place is absent or no element.
+  Answer<std::optional<std::size_t>> position() const { return read(&document::Reading::position); }
+  // Returns such steps for the elements of the arrays here and below. O(size of the JSON).
+  Answer<std::vector<PinnedArray>> arrays() const { return read(&document::Reading::arrays); }
+
  protected:
   const Home& home() const { return home_; }
   const std::string& pointer() const { return pointer_; }
@@ -114,11 +123,20 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   using BasicDocumentView<WriteHome<A>>::BasicDocumentView;  // Takes a WriteHome<A>.
 
   BasicDocumentWriter at(std::string_view pointer) const {
-    return BasicDocumentWriter(WriteHome<A>(this->home()), this->below(pointer));
+    BasicDocumentWriter inner(WriteHome<A>(this->home()), this->below(pointer));
+    inner.id_member_ = id_member_;
+    return inner;
+  }
+  // Returns a writer that recognises the objects in arrays by this member, before it tries the usual names.
+  BasicDocumentWriter identified_by(std::string_view member) const {
+    BasicDocumentWriter same = at({});
+    same.id_member_ = member;
+    return same;
   }
 
   // Makes the place read as given. Writes only what differs, so concurrent edits of the rest survive.
-  // Elements keep their identity, and texts and counters their kind. O(size of the old and the new JSON).
+  // Elements keep their identity, texts and counters their kind, and unchanged numbers their digits. O(size
+  // of the old and the new JSON).
   void put(std::string_view json) { Call(*this)->put(json); }
   // Writes only what differs from `base`, which the caller read earlier. What peers have changed since then
   // stays, as if both had written at the same time.
@@ -128,20 +146,23 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   void set(const Value& value) { Call(*this)->set(value); }
   // Applies a JSON Merge Patch (RFC 7396): objects merge by member, and null erases one.
   void merge(std::string_view patch) { Call(*this)->merge(patch); }
+  // Like merge(), but fails with `invalid_argument` if the place is absent, instead of creating it.
+  void merge_existing(std::string_view patch) { Call(*this)->merge_existing(patch); }
   // Applies a JSON Patch (RFC 6902), whose paths begin here. A failed `test` fails the change with `aborted`.
   void patch(std::string_view operations) { Call(*this)->patch(operations); }
   // Removes the place. Returns whether it existed.
   bool erase() { return Call(*this)->erase(); }
 
-  // Insert an element into an array. They create the array if the place is absent.
+  // Insert an element into an array. They create the array if the place is absent, and all replicas that
+  // do so get the same array.
   void insert(std::size_t position, std::string_view json) { Call(*this)->insert(position, json); }
   void push_back(std::string_view json) { Call(*this)->insert(std::nullopt, json); }
   // Moves an element of an array, so that its position is `to` afterwards.
   void move(std::size_t from, std::size_t to) { Call(*this)->move(from, to); }
 
   // Make a string a Text, or an integer a counter, unless it is one already. Then concurrent edits all count.
-  // An absent place or a null begins empty, or at 0. If two replicas convert one place at the same time, one
-  // of them wins with its edits. So convert a place in the change that creates it.
+  // An absent place or a null begins empty, or at 0. If two replicas convert one place at the same time, the
+  // edits of both count.
   BasicTextWriter<A> text() { return writer<BasicTextWriter<A>>(Call(*this)->make_text()); }
   PnCounter::Writer<A> counter() { return writer<PnCounter::Writer<A>>(Call(*this)->make_counter()); }
 
@@ -150,7 +171,8 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   class Call {
    public:
     explicit Call(const BasicDocumentWriter& writer)
-        : sink_(writer.home().access()), writing_(sink_, writer.home().place(), writer.pointer()) {}
+        : sink_(writer.home().access()),
+          writing_(sink_, writer.home().place(), writer.pointer(), writer.id_member_) {}
     const document::Writing* operator->() const { return &writing_; }
 
    private:
@@ -162,6 +184,8 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   Writer writer(const std::string& path) const {
     return Writer(WriteHome<A>(this->home().access(), Place::at(path)));
   }
+
+  std::string id_member_;
 };
 
 // Any JSON value. It reads back as it was put, with all digits of its numbers, and concurrent edits merge.
@@ -174,11 +198,12 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
 //   two values for one place         the later one wins; conflicts() has the other
 //   erase, and an edit inside        it is erased
 //   two new objects for one place    they merge by member
-//   two new arrays for one place     the later one wins whole
+//   two puts of new arrays           the later one wins whole
 //   edits of one array               they merge as in a List
 //
 // Some arrays and objects are one value, which the later write replaces whole: points in an array, such as
-// [151.2,-33.9]; what is nested deeper than 30 objects or 15 arrays; and arrays in an agreed keyspace.
+// [151.2,-33.9]; what is nested deeper than 30 objects or 15 arrays; arrays in an agreed keyspace; and parts
+// of JSON that would otherwise be too large for a change.
 //
 // Memory: a leaf for each member, and one for 16 values in an array. docs/types/document.md has more.
 class Document : public Standalone<Document> {

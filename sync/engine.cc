@@ -35,7 +35,8 @@ Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
       options.pass_memory_bytes > 0 ? options.pass_memory_bytes : std::size_t{16} << 20;
   work.passes = {source != nullptr ? source->staging() : nullptr,
                  std::min(wanted, options.staged_bytes_max / 2)};
-  scratch.leaf_limits = {options.key_bytes_max, options.value_bytes_max, options.path_depth_max};
+  scratch.leaf_limits = {options.key_bytes_max, options.value_bytes_max, options.path_depth_max,
+                         options.change_bytes_max};
 }
 
 std::uint32_t Engine::Impl::writer(KeyspaceState& keyspace) {

@@ -6,6 +6,7 @@
 
 #include "crdt/flag_logic.h"
 #include "crdt/leaf_key.h"
+#include "crdt/operation.h"
 #include "crdt/set_logic.h"
 #include "sync/engine.h"
 #include "sync/removals.h"
@@ -207,6 +208,28 @@ bool Transaction::remove(Slot slot) {
   const bool was_there = op.write == Write::put || (op.write == Write::none && !op.known.value.empty());
   op.write = op.known.value.empty() ? Write::none : Write::remove;
   return was_there;
+}
+
+// Writes that later ones undid are no part of the change, but their leaves and payloads still take memory.
+void Transaction::note_growth(std::size_t bytes) {
+  constexpr std::uint64_t checks_per_change = 8, changes_in_memory = 8;
+  const std::uint64_t limit = scratch_->leaf_limits.change_bytes_max, step = limit / checks_per_change + 1;
+  const std::uint64_t before = std::exchange(scratch_->growth, scratch_->growth + bytes);
+  if (scratch_->growth <= limit || before / step == scratch_->growth / step || failed()) return;
+  std::uint64_t size = 0, memory = 0;
+  for (const Op& op : scratch_->ops) {
+    const RunEdits::Cost cost = op.write == Write::edit ? scratch_->edits.cost(op.edit)
+                                : op.write == Write::put
+                                    ? RunEdits::Cost{1, op.payload.size()}
+                                    : RunEdits::Cost{op.write == Write::remove ? 1U : 0U};
+    size += cost.rows * op.leaf.size() + cost.bytes;
+    memory += sizeof op + op.leaf.size() + op.payload_capacity;
+  }
+  const bool is_wasteful =
+      memory / changes_in_memory > std::max<std::uint64_t>(limit, EngineOptions().change_bytes_max);
+  if (size > limit || is_wasteful)
+    fail(refused_write(Errc::too_large, scratch_->ops.back().leaf, true, {},
+                       "a change of more than " + std::to_string(limit) + " bytes"));
 }
 
 void Transaction::remove_only_of(const ActorPrefix& writers) { scratch_->removes_of = writers; }

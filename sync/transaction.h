@@ -38,6 +38,7 @@ struct LeafLimits {
   std::size_t key_bytes_max = 0;
   std::size_t value_bytes_max = 0;
   std::size_t path_depth_max = 0;
+  std::size_t change_bytes_max = 0;
 };
 
 class SYNCLINE_EXPORT Transaction {
@@ -103,6 +104,9 @@ class SYNCLINE_EXPORT Transaction {
   bool depends_on_state() const;
   // Calls `work`, whose reads and removals don't count for depends_on_state().
   void regardless_of_state(absl::FunctionRef<void()> work);
+  // Takes the size of a write that a small input can cause many of. Fails the transaction with `too_large`
+  // soon after it has outgrown a change, so that its writer can stop.
+  void note_growth(std::size_t bytes);
   // Makes the transaction fail: it won't commit. Keeps only the first error.
   void fail(Error error);
   bool failed() const;

@@ -57,6 +57,7 @@ struct TransactionScratch {
   std::string key_buffer;
   std::chrono::milliseconds drift_max{0};  // The engine sets it once.
   LeafLimits leaf_limits;                  // The engine sets them once.
+  std::uint64_t growth = 0;                // The sum of Transaction::note_growth().
   bool open = false;
   bool has_looked = false;  // It has read or removed something; see Transaction::depends_on_state().
 
@@ -78,6 +79,7 @@ struct TransactionScratch {
     error.reset();
     reads.reset();
     removes_of.reset();
+    growth = 0;
     open = has_looked = false;
   }
 };

@@ -1,70 +1,18 @@
 // Turns an array into a new one, and keeps the identity of its elements.
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <set>
 #include <vector>
 
 #include "crdt/document/creating.h"
+#include "crdt/document/element_matching.h"
+#include "crdt/document/spelling.h"
 #include "crdt/document/updating.h"
-#include "crdt/sequence/matching.h"
 
 namespace syncline::document {
 namespace {
 
-using Nodes = std::span<const JsonNode>;
 using sequence::ElementMatches;
-
-std::string_view id_of(const JsonNode& element) {
-  const JsonNode* const id = element.member("id");
-  return id != nullptr && id->kind() != JsonKind::null ? id->text() : std::string_view();
-}
-
-std::vector<sequence::ElementOutline> outlines_of(Nodes elements) {
-  std::vector<sequence::ElementOutline> outlines;
-  outlines.reserve(elements.size());
-  const std::hash<std::string_view> hash;
-  for (const JsonNode& element : elements) {
-    std::vector<std::size_t> parts;
-    for (const JsonNode& part : element.children())
-      parts.push_back(hash(part.name()) * 31 + hash(part.text()));
-    outlines.emplace_back(std::nullopt, std::string(element.text()), std::string(id_of(element)),
-                          std::move(parts));
-  }
-  return outlines;
-}
-
-// A row of cells, such as [0,0,1,0], has many equal values. There a match by content would shift cells that
-// the caller only set.
-bool is_row_of_cells(Nodes from, Nodes to, const ElementMatches& matches) {
-  const auto is_object = [](const JsonNode& each) { return each.is_object(); };
-  if (from.size() != to.size() || std::any_of(from.begin(), from.end(), is_object)) return false;
-  std::size_t sets = 0, edits = to.size() - sequence::staying_elements(matches).size();
-  for (std::size_t at = 0; at < to.size(); ++at) {
-    if (from[at].text() != to[at].text()) ++sets;
-    if (!matches[at] || from[*matches[at]].text() != to[at].text()) ++edits;  // An erasure, or a set.
-  }
-  return sets <= edits;
-}
-
-// Returns which old element each new one continues. Only looks closely between the equal ends.
-ElementMatches matches_between(Nodes from, Nodes to) {
-  const auto are_equal = [](const JsonNode& a, const JsonNode& b) { return a.text() == b.text(); };
-  const auto head = static_cast<std::size_t>(
-      std::mismatch(from.begin(), from.end(), to.begin(), to.end(), are_equal).first - from.begin());
-  from = from.subspan(head), to = to.subspan(head);
-  const auto tail = static_cast<std::size_t>(
-      std::mismatch(from.rbegin(), from.rend(), to.rbegin(), to.rend(), are_equal).first - from.rbegin());
-  from = from.first(from.size() - tail), to = to.first(to.size() - tail);
-  ElementMatches middle = sequence::match_elements(outlines_of(from), outlines_of(to));
-  if (is_row_of_cells(from, to, middle))
-    for (std::size_t at = 0; at < middle.size(); ++at) middle[at] = at;
-  ElementMatches matches;
-  for (std::size_t at = 0; at < head; ++at) matches.emplace_back(at);
-  for (const auto& old : middle) matches.push_back(old ? std::optional(head + *old) : std::nullopt);
-  for (std::size_t at = 0; at < tail; ++at) matches.emplace_back(head + from.size() + at);
-  return matches;
-}
 
 // Returns whether a peer put something else in the element's place, instead of editing it.
 bool is_replaced(const JsonNode& was, const JsonNode& is) {
@@ -83,9 +31,10 @@ class ArrayUpdate {
         current_(revision.current->children()),
         base_(revision.base->children()),
         wanted_(revision.wanted->children()),
-        in_base_(matches_between(base_, wanted_)),
+        in_base_(match(sink, base_, wanted_)),
         base_now_(base_.size()),
-        in_current_(wanted_.size()) {
+        in_current_(wanted_.size()),
+        is_large_(revision.is_large) {
     const sequence::Index& elements = array.elements(sink);
     if (elements.size() != current_.size())
       sink.fail({Errc::damaged, "an array of the document can't be read"});
@@ -123,11 +72,16 @@ class ArrayUpdate {
   // Finds the elements of the base in the current array. If a peer has inserted what the caller inserts, that
   // is one element.
   void follow_peers() {
-    const ElementMatches matches = matches_between(base_, current_);
-    const auto identity = [](const JsonNode& each) {
-      return std::pair(id_of(each), id_of(each).empty() ? each.text() : "");
+    const ElementMatches matches = match(sink_, base_, current_);
+    std::optional<ElementIds> ids;
+    const auto identity = [&](const JsonNode& each) {
+      if (!ids) ids.emplace(sink_, current_, wanted_);
+      const JsonNode* const id = ids->of(each);
+      if (id != nullptr || sink_.is_seed())
+        return std::pair(id != nullptr, std::string((id != nullptr ? *id : each).text()));
+      return std::pair(false, with_rounded_numbers(each));
     };
-    std::multimap<std::pair<std::string_view, std::string_view>, std::size_t> inserted;
+    std::multimap<std::pair<bool, std::string>, std::size_t> inserted;
     for (std::size_t at = 0; at < current_.size(); ++at) {
       if (matches[at]) {
         base_now_[*matches[at]] = at;
@@ -138,9 +92,10 @@ class ArrayUpdate {
     for (std::size_t at = 0; at < wanted_.size(); ++at) {
       if (in_base_[at]) {
         in_current_[at] = base_now_[*in_base_[at]];
-      } else if (const auto twin = inserted.lower_bound(identity(wanted_[at]));
-                 twin != inserted.end() && twin->first == identity(wanted_[at])) {
-        in_current_[at] = inserted.extract(twin).mapped();
+      } else if (!inserted.empty()) {
+        const auto [twin, end] = inserted.equal_range(identity(wanted_[at]));
+        if (twin != end && (twin->first.first || are_equivalent(current_[twin->second], wanted_[at])))
+          in_current_[at] = inserted.extract(twin).mapped();
       }
     }
     for (const auto& [unused, at] : inserted) of_peers_.insert(ids_[at]);
@@ -167,7 +122,7 @@ class ArrayUpdate {
     next_ = to + 1;
     const JsonNode* const base = in_base_[at] ? &base_[*in_base_[at]] : nullptr;
     if (base == nullptr || base->text() != wanted_[at].text())
-      update(sink_, array_.element(sink_, to), {&current_[*in_current_[at]], base, &wanted_[at]});
+      update(sink_, array_.element(sink_, to), {&current_[*in_current_[at]], base, &wanted_[at], is_large_});
   }
 
   // So an append follows the appends of peers.
@@ -184,9 +139,10 @@ class ArrayUpdate {
   Sink& sink_;
   const Spot& array_;
   const Nodes current_, base_, wanted_;
-  const ElementMatches in_base_;            // For each wanted element.
-  ElementMatches base_now_;                 // For each element of the base, where it is in `current_`.
-  ElementMatches in_current_;               // For each wanted element.
+  const ElementMatches in_base_;  // For each wanted element.
+  ElementMatches base_now_;       // For each element of the base, where it is in `current_`.
+  ElementMatches in_current_;     // For each wanted element.
+  bool is_large_;
   std::vector<sequence::ElementId> ids_;    // Of the current elements.
   std::set<sequence::ElementId> of_peers_;  // The current elements that the caller doesn't know.
   std::size_t next_ = 0;                    // The position behind the last wanted element that was handled.

@@ -15,11 +15,14 @@ std::optional<Reach> reach_pointer(Source& source, Place document, const Result<
 }
 
 // A place inside a value has the writes of that value.
-Survey survey_at(Source& source, Place document, std::string_view pointer) {
-  const auto steps = parse_pointer(pointer);
+Survey survey_at(Source& source, Place document, std::string_view pointer,
+                 Survey::Scope scope = Survey::Scope::writes) {
+  auto steps = parse_pointer(pointer);
+  if (steps) name_elements(source, document, *steps, ElementNames::positions);
   const auto reached = reach_pointer(source, document, steps);
   if (!reached || (!reached->rest.empty() && !json_at(source, document, *steps))) return {};
-  return survey(source, reached->spot, pointer_of(Steps(*steps).first(steps->size() - reached->rest.size())));
+  return survey(source, reached->spot, pointer_of(Steps(*steps).first(steps->size() - reached->rest.size())),
+                scope);
 }
 
 }  // namespace
@@ -59,6 +62,26 @@ std::vector<TypedPlace> Reading::typed_places() const {
   return survey_at(source_, document_, pointer_).typed_places;
 }
 
+std::optional<std::string> Reading::pinned() const {
+  auto steps = parse_pointer(pointer_);
+  if (!exists()) return std::nullopt;
+  name_elements(source_, document_, *steps, ElementNames::identities);
+  return pointer_of(*steps);
+}
+
+std::optional<std::size_t> Reading::position() const {
+  auto steps = parse_pointer(pointer_);
+  if (!exists() || steps->empty() ||
+      !array_size_at(source_, document_, Steps(*steps).first(steps->size() - 1)))
+    return std::nullopt;
+  name_elements(source_, document_, *steps, ElementNames::positions);
+  return position_of(steps->back(), 0);
+}
+
+std::vector<PinnedArray> Reading::arrays() const {
+  return survey_at(source_, document_, pointer_, Survey::Scope::arrays).arrays;
+}
+
 std::optional<std::string> Reading::text_path() const {
   const auto steps = parse_pointer(pointer_);
   const auto reached = reach_pointer(source_, document_, steps);
@@ -69,10 +92,12 @@ std::optional<std::string> Reading::text_path() const {
 // Calls fn(Editor&, StepList&), unless the change has failed or the pointer is invalid.
 template <class Fn>
 void Writing::edit(std::string_view operation, const Fn& fn) const {
+  sink_.begin_call(id_member_);
   Editor editor(sink_, document_, operation);
   auto steps = parse_pointer(pointer_);
   if (!steps)
     return editor.refuse(steps.error().code, {}, place_text(pointer_) + ": " + steps.error().detail);
+  editor.unpin(*steps);
   if (!editor.failed()) fn(editor, *steps);
 }
 
@@ -99,8 +124,23 @@ void Writing::set(const Value& value) const {
   });
 }
 
+void Writing::set_json(std::string_view json) const {
+  edit("set in", [json](Editor& editor, Steps steps) {
+    const auto tree = editor.parse(json);
+    if (tree)
+      tree->root().levels() == 0 ? editor.assign(steps, tree->root()) : editor.put(steps, tree->root());
+  });
+}
+
 void Writing::merge(std::string_view patch) const {
   edit("merge into", [patch](Editor& editor, StepList& steps) {
+    if (const auto tree = editor.parse(patch)) apply_merge_patch(editor, steps, tree->root());
+  });
+}
+
+void Writing::merge_existing(std::string_view patch) const {
+  edit("merge into", [patch](Editor& editor, StepList& steps) {
+    if (!editor.kind(steps)) return editor.refuse(Errc::invalid_argument, steps, "there is nothing");
     if (const auto tree = editor.parse(patch)) apply_merge_patch(editor, steps, tree->root());
   });
 }
@@ -123,7 +163,7 @@ void Writing::insert(std::optional<std::size_t> position, std::string_view json)
     const auto kind = editor.kind(steps);
     if (!tree) return;
     if (kind && kind != JsonKind::array) return editor.refuse(Errc::wrong_type, steps, "there is no array");
-    if (const auto empty = kind ? std::nullopt : editor.parse("[]")) editor.put(steps, empty->root());
+    if (!kind) editor.begin_array(steps);
     steps.push_back(position ? std::to_string(*position) : "-");
     editor.add(steps, tree->root());
   });

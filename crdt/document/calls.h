@@ -26,6 +26,9 @@ class SYNCLINE_EXPORT Reading {
   std::vector<Write> writes() const;
   std::vector<DocumentConflict> conflicts() const;
   std::vector<TypedPlace> typed_places() const;
+  std::optional<std::string> pinned() const;
+  std::optional<std::size_t> position() const;
+  std::vector<PinnedArray> arrays() const;
   // Returns the path of a text's leaves, or nothing if the place isn't a text.
   std::optional<std::string> text_path() const;
 
@@ -38,13 +41,16 @@ class SYNCLINE_EXPORT Reading {
 // Writes one place of a document. It borrows its arguments.
 class SYNCLINE_EXPORT Writing {
  public:
-  Writing(Sink& sink, Place document, std::string_view pointer = {})
-      : sink_(sink), document_(document), pointer_(pointer) {}
+  Writing(Sink& sink, Place document, std::string_view pointer = {}, std::string_view id_member = {})
+      : sink_(sink), document_(document), pointer_(pointer), id_member_(id_member) {}
 
   void put(std::string_view json) const;
   void put(std::string_view json, std::string_view base) const;
   void set(const Value& value) const;
+  // Like set() for the JSON of a scalar, whose digits it keeps, and like put() for other JSON.
+  void set_json(std::string_view json) const;
   void merge(std::string_view patch) const;
+  void merge_existing(std::string_view patch) const;
   void patch(std::string_view operations) const;
   bool erase() const;
   // Appends without a position.
@@ -61,6 +67,7 @@ class SYNCLINE_EXPORT Writing {
   Sink& sink_;
   Place document_;
   std::string_view pointer_;
+  std::string_view id_member_;
 };
 
 }  // namespace syncline::document

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <vector>
 
+#include "crdt/counter_logic.h"
+#include "crdt/document/costs.h"
 #include "crdt/document/fresh_list.h"
-#include "crdt/sequence/editor.h"
+#include "crdt/sequence/text_logic.h"
 #include "crdt/stamp_limit.h"
 
 namespace syncline::document {
@@ -12,16 +14,16 @@ namespace {
 
 constexpr std::size_t element_step_bytes = 1 + 2 * sizeof(sequence::ElementId) + 2;
 
+std::uint64_t mixed(std::uint64_t hash, std::string_view bytes) {
+  for (const char byte : bytes) hash = (hash ^ static_cast<std::uint8_t>(byte)) * 0x100'0000'01b3;  // FNV-1a.
+  return hash;
+}
+
 // Returns a number that no other creation at the same place has. Copies of a store have equal actors and
 // counters, and seeds have no time. So the content goes into it, too.
 std::uint64_t fresh_number(const Sink& sink, std::string_view json) {
-  const auto mix = [](std::uint64_t hash, std::string_view bytes) {
-    for (const char byte : bytes)
-      hash = (hash ^ static_cast<std::uint8_t>(byte)) * 0x100'0000'01b3;  // FNV-1a.
-    return hash;
-  };
   const ActorId self = sink.self();
-  const std::uint64_t hash = mix(mix(sink.hlc(), self.view()), json);
+  const std::uint64_t hash = mixed(mixed(sink.hlc(), self.view()), json);
   return sequence::stir(hash, sink.next_counter());
 }
 
@@ -32,13 +34,23 @@ std::string marker_for(Form form, std::uint64_t number) {
   return marker;
 }
 
-// A point is a position or a colour, such as [151.2,-33.9]. It makes no sense to merge it number by number.
-bool is_point(const JsonNode& array) {
-  const auto numbers = array.children();
-  const auto is_number = [](const JsonNode& each) { return each.kind() == JsonKind::number; };
-  return numbers.size() >= 2 && numbers.size() <= 4 &&
-         std::all_of(numbers.begin(), numbers.end(), is_number) &&
-         array.text().find('.') != std::string_view::npos;
+// No peer can replace a write of the running change, and an agreed keyspace has no concurrent edits.
+bool may_be_shared(const Sink& sink, const Spot& spot) {
+  return !sink.is_seed() && sink.can_append() && spot.write().counter != pending_counter;
+}
+
+// Returns the marker that each replica makes for this state of the place. A counter gets a branch of its own.
+std::string derived_marker(const Sink& sink, const Spot& spot, Form form) {
+  const auto append_id = [](std::string& marker, std::uint64_t number, std::size_t bytes) {
+    for (; bytes-- > 0; number /= 255) marker.push_back(static_cast<char>(1 + number % 255));
+  };
+  const std::uint64_t replaced =
+      mixed(mixed(static_cast<std::uint64_t>(form), spot.write().actor.view()), spot.held().bytes);
+  const std::size_t own_bytes = form == Form::counter ? branch_id_bytes : 0;
+  std::string marker{static_cast<char>(form), derived_id_mark};
+  append_id(marker, sequence::stir(replaced, spot.write().counter), content_id_bytes - 1 - own_bytes);
+  append_id(marker, fresh_number(sink, {}), own_bytes);
+  return marker;
 }
 
 void remove_leaves_below(Sink& sink, std::string_view path) {
@@ -50,9 +62,8 @@ void remove_leaves_below(Sink& sink, std::string_view path) {
   for (const std::string& leaf : leaves) sink.remove(leaf);
 }
 
-// Writes the register with a stamp that beats what it replaces, as lww_put() does. Leaves below a lone value
-// are garbage at most, so replacing it by another value needn't look for them.
-void replace_register(Sink& sink, const Spot& spot, std::string_view payload, Form form) {
+// Writes the register with a stamp that beats what it replaces, as lww_put() does.
+void write_register(Sink& sink, const Spot& spot, std::string_view payload) {
   std::uint64_t stamp = sink.hlc();
   if (spot.form() != Form::absent) {
     sink.for_each_live(spot.path(), [&](const LiveDotView& seen) {
@@ -60,9 +71,14 @@ void replace_register(Sink& sink, const Spot& spot, std::string_view payload, Fo
       stamp = seen.dot.counter == pending_counter ? seen.stamp : sequence::stamp_above(stamp, seen.stamp);
     });
   }
+  sink.put(spot.path(), stamp, payload);
+}
+
+// Leaves below a lone value are garbage at most, so replacing it by another value needn't look for them.
+void replace_register(Sink& sink, const Spot& spot, std::string_view payload, Form form) {
   const bool was_value = (spot.form() == Form::value || spot.form() == Form::absent) && !spot.has_losers();
   if (form != Form::value || !was_value) remove_leaves_below(sink, spot.path());
-  sink.put(spot.path(), stamp, payload);
+  write_register(sink, spot, payload);
 }
 
 bool check_depth(Sink& sink, std::size_t depth) {
@@ -75,19 +91,23 @@ bool check_depth(Sink& sink, std::size_t depth) {
 // and cuts.
 class Creator {
  public:
-  Creator(Sink& sink, std::string_view path, std::size_t depth) : sink_(sink), depth_(depth) {
+  // `json` is all that it will write, and `budget` what the rows of that may take.
+  Creator(Sink& sink, std::string_view path, std::size_t depth, const JsonNode& json, std::uint64_t budget)
+      : sink_(sink), costs_(sink, json), depth_(depth) {
     constexpr std::size_t usual_steps_bytes = 64;
     path_.reserve(path.size() + usual_steps_bytes);
     path_ = path;
+    if (!sink.is_seed()) budget_ = budget;
   }
 
   // Returns how a value is stored at a place with a path of this size and depth.
-  static Form form_for(const Sink& sink, const JsonNode& json, std::size_t path_bytes, std::size_t depth,
-                       bool is_element) {
-    if (json.is_object() && members_fit(json, path_bytes, depth)) return Form::object;
-    if (json.is_array() && depth + 2 <= place_depth_max && !(is_element && is_point(json)) &&
-        sink.can_append())
-      return Form::array;
+  Form form_for(const JsonNode& json, std::size_t path_bytes, std::size_t depth, bool is_element) const {
+    if (!budget_ || costs_.of_children(json, path_bytes) <= *budget_) {
+      if (json.is_object() && members_fit(json, path_bytes, depth)) return Form::object;
+      if (json.is_array() && depth + 2 <= place_depth_max && !(is_element && costs_.is_point(json)) &&
+          sink_.can_append())
+        return Form::array;
+    }
     return json.text().size() > piece_bytes_max ? Form::pieces : Form::value;
   }
 
@@ -109,7 +129,7 @@ class Creator {
 
   // Returns how an element of the list at the current path is stored.
   Form element_form(const JsonNode& json) const {
-    return form_for(sink_, json, path_.size() + element_step_bytes, depth_ + 1, true);
+    return form_for(json, path_.size() + element_step_bytes, depth_ + 1, true);
   }
 
   // Writes what an element needs besides its dots in the list.
@@ -125,19 +145,22 @@ class Creator {
   // Goes one level down, and back up at its end.
   class Descent {
    public:
-    explicit Descent(Creator& creator) : creator_(creator), path_size_(creator.path_.size()) {
+    explicit Descent(Creator& creator)
+        : creator_(creator), path_size_(creator.path_.size()), budget_(creator.budget_) {
       ++creator.depth_;
     }
     Descent(const Descent&) = delete;
     Descent& operator=(const Descent&) = delete;
     ~Descent() {
       creator_.path_.resize(path_size_);
+      creator_.budget_ = budget_;
       --creator_.depth_;
     }
 
    private:
     Creator& creator_;
     std::size_t path_size_;
+    std::optional<std::uint64_t> budget_;
   };
 
   void add_place(Form form, const JsonNode& json) {
@@ -147,22 +170,34 @@ class Creator {
     fill(form, payload, json);
   }
 
+  // Shares what the children's own rows leave of the budget equally, so that like children are stored alike.
+  void share_budget(const JsonNode& parent) {
+    if (!budget_ || costs_.of_all(parent, path_.size(), *budget_) <= *budget_) return budget_.reset();
+    const auto sharers = std::count_if(parent.children().begin(), parent.children().end(),
+                                       [](const JsonNode& child) { return child.levels() > 0; });
+    *budget_ -= std::min(*budget_, costs_.of_children(parent, path_.size()));
+    *budget_ /= std::max<std::uint64_t>(static_cast<std::uint64_t>(sharers), 1);
+  }
+
   void add_members(const JsonNode& object) {
+    share_budget(object);
     for (const JsonNode& json : object.children()) {
+      if (sink_.failed()) return;
       const Descent member(*this);
       append_member(path_, json.name());
-      add_place(form_for(sink_, json, path_.size(), depth_, false), json);
+      add_place(form_for(json, path_.size(), depth_, false), json);
     }
   }
 
   // The elements get consecutive ids, which compress well. Their dots come first, so that they fill pages.
   void add_elements(const JsonNode& array) {
-    if (array.children().empty()) return;
+    if (array.children().empty() || sink_.failed()) return;
+    share_budget(array);
     const sequence::ElementId first = fresh_number(sink_, array.text()) / 2;
     FreshListWriter list(sink_, path_);
     sequence::ElementId id = first;
     for (const JsonNode& json : array.children())
-      list.add(position_for(id++, element_form(json), json.text()));
+      if (!sink_.failed()) list.add(position_for(id++, element_form(json), json.text()));
     id = first;
     for (const JsonNode& json : array.children()) fill_element(id++, element_form(json), json);
   }
@@ -177,9 +212,19 @@ class Creator {
 
   Sink& sink_;
   const std::uint64_t hlc_ = sink_.hlc();
+  const Costs costs_;
   std::string path_;
   std::size_t depth_;
+  std::optional<std::uint64_t> budget_;  // For the rows inside the next value. Empty if all of them fit.
 };
+
+void overwrite_within(Sink& sink, const Spot& spot, const JsonNode& json, std::uint64_t budget) {
+  Creator creator(sink, spot.path(), spot.depth(), json, budget);
+  const Form form = creator.form_for(json, spot.path().size(), spot.depth(), spot.is_element());
+  std::string marker;
+  write_register(sink, spot, creator.payload_for(form, json, marker));
+  creator.fill(form, marker, json);
+}
 
 }  // namespace
 
@@ -191,21 +236,43 @@ bool members_fit(const JsonNode& object, std::size_t path_bytes, std::size_t dep
 }
 
 void overwrite(Sink& sink, const Spot& spot, const JsonNode& json) {
-  const Form form = Creator::form_for(sink, json, spot.path().size(), spot.depth(), spot.is_element());
-  if (form == Form::value) return replace_register(sink, spot, json.text(), form);
-  Creator creator(sink, spot.path(), spot.depth());
-  std::string marker;
-  replace_register(sink, spot, creator.payload_for(form, json, marker), form);
-  creator.fill(form, marker, json);
+  if (json.levels() == 0 && json.text().size() <= piece_bytes_max)
+    return replace_register(sink, spot, json.text(), Form::value);
+  remove_leaves_below(sink, spot.path());  // This takes from the budget.
+  overwrite_within(sink, spot, json, row_budget(sink));
 }
 
-std::string overwrite_with_marker(Sink& sink, const Spot& spot, Form form, std::string_view first_json) {
-  std::string content = spot.path();
+void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json) {
+  remove_leaves_below(sink, spot.path());
+  overwrite_within(sink, spot, json, 0);
+}
+
+std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base) {
   if (!check_depth(sink, spot.depth())) return Place().path();
-  const std::string marker = marker_for(form, fresh_number(sink, first_json));
+  const bool is_shared = may_be_shared(sink, spot);
+  const std::string marker = is_shared
+                                 ? derived_marker(sink, spot, form)
+                                 : marker_for(form, fresh_number(sink, base != nullptr ? base->text() : ""));
   replace_register(sink, spot, marker, form);
+  std::string content = spot.path();
   append_content(content, std::string_view(marker).substr(1));
+  const Place place = Place::at(content);
+  if (form == Form::counter) {
+    const std::int64_t start = base != nullptr ? base->integer().value_or(0) : 0;
+    counter_add(sink, Type::pn_counter, place, start);
+    if (is_shared) counter::write_branch(sink, {content, start});
+  } else if (const std::string text = base != nullptr ? base->string() : ""; is_shared && !text.empty()) {
+    sequence::Editor<Sink>(sink, place, Type::text).add_base(text);
+  } else if (base != nullptr) {
+    sequence::text_splice(sink, place, 0, 0, text);
+  }
   return content;
+}
+
+bool begin_array_at(Sink& sink, const Spot& spot) {
+  if (!may_be_shared(sink, spot) || spot.depth() + 2 > place_depth_max) return false;
+  replace_register(sink, spot, derived_marker(sink, spot, Form::array), Form::array);
+  return true;
 }
 
 void erase_spot(Sink& sink, const Spot& spot) {
@@ -216,7 +283,7 @@ void erase_spot(Sink& sink, const Spot& spot) {
 void insert_element(Sink& sink, const Spot& array, std::size_t position, const JsonNode& json) {
   if (!check_depth(sink, array.content_depth() + 1)) return;
   const std::string content = array.content();
-  Creator creator(sink, content, array.content_depth());
+  Creator creator(sink, content, array.content_depth(), json, row_budget(sink));
   const Form form = creator.element_form(json);
   const sequence::ElementDot dot = position_for(fresh_number(sink, json.text()), form, json.text());
   sequence::Editor<Sink> list(sink, Place::at(content), Type::list);

@@ -11,8 +11,13 @@ namespace syncline::document {
 
 // Removes everything below the place, and gives it this value. O(old leaves + new values).
 void overwrite(Sink& sink, const Spot& spot, const JsonNode& json);
-// Like overwrite(), but with the marker of an empty text or counter. Returns the path of its content.
-std::string overwrite_with_marker(Sink& sink, const Spot& spot, Form form, std::string_view first_json);
+// Like overwrite(), but an array or object is stored as one value.
+void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json);
+// Like overwrite(), but for an edit that needs a text or a counter, which begins with `base` unless that is
+// null. Concurrent edits that replace the same write all count. Returns the path of the content.
+std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base);
+// Does that for an edit that needs an array at an absent place. Returns false if none can have leaves there.
+bool begin_array_at(Sink& sink, const Spot& spot);
 // Removes a member or a whole document.
 void erase_spot(Sink& sink, const Spot& spot);
 

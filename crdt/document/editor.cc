@@ -1,11 +1,11 @@
 #include "crdt/document/editor.h"
 
-#include "crdt/counter_logic.h"
 #include "crdt/document/creating.h"
+#include "crdt/document/element_matching.h"
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/rendering.h"
+#include "crdt/document/spelling.h"
 #include "crdt/document/updating.h"
-#include "crdt/sequence/text_logic.h"
 
 namespace syncline::document {
 namespace {
@@ -68,21 +68,33 @@ std::optional<JsonKind> Editor::kind(Steps steps) const {
 void Editor::put(Steps steps, const JsonNode& json) {
   if (!check_levels(steps, json)) return;
   const Reach reached = reach(sink_, document_, steps);
-  reached.rest.empty() ? put_at(reached.spot, json) : void(edit_beyond(reached, steps, Edit::put, &json));
+  if (!reached.rest.empty()) {
+    const auto current = tree_of(this->json(steps));
+    const Respelled spelled(sink_, {root_of(current), root_of(current), &json});
+    edit_beyond(reached, steps, Edit::put, spelled.revision().wanted);
+  } else if (!replace_element(reached.spot, steps, json)) {
+    put_at(reached.spot, json);
+  }
 }
 
 void Editor::put(Steps steps, const JsonNode& json, const JsonNode& base) {
   if (!check_levels(steps, json) || json.text() == base.text()) return;
   const Reach reached = reach(sink_, document_, steps);
-  if (reached.rest.empty()) return put_at(reached.spot, json, &base);
+  if (reached.rest.empty()) {
+    if (!replace_element(reached.spot, steps, json, &base)) put_at(reached.spot, json, &base);
+    return;
+  }
   const auto current = tree_of(this->json(steps));
-  if (const auto merged = tree_of(updated_json({root_of(current), &base, &json}))) put(steps, merged->root());
+  const Respelled spelled(sink_, {root_of(current), &base, &json});
+  if (const auto merged = tree_of(updated_json(sink_, spelled.revision())))
+    edit_beyond(reached, steps, Edit::put, &merged->root());
 }
 
 void Editor::assign(Steps steps, const JsonNode& json) {
   const Reach reached = reach(sink_, document_, steps);
-  reached.rest.empty() && is_one_value(reached.spot) ? overwrite(sink_, reached.spot, json)
-                                                     : put(steps, json);
+  if (!is_one_value(reached.spot)) return put(steps, json);
+  reached.rest.empty() ? overwrite(sink_, reached.spot, json)
+                       : void(edit_beyond(reached, steps, Edit::put, &json));
 }
 
 void Editor::add(Steps steps, const JsonNode& json) {
@@ -123,6 +135,12 @@ void Editor::move(Steps steps, std::size_t from, std::size_t to) {
   add(element, value->root().children()[from]);
 }
 
+void Editor::begin_array(Steps steps) {
+  const Reach reached = reach(sink_, document_, steps);
+  if (reached.rest.empty() && begin_array_at(sink_, reached.spot)) return;
+  if (const auto empty = parse("[]")) put(steps, empty->root());
+}
+
 std::string Editor::convert(Steps steps, Form form) {
   const Reach reached = reach(sink_, document_, steps);
   const Spot& spot = reached.spot;
@@ -138,12 +156,7 @@ std::string Editor::convert(Steps steps, Form form) {
     refuse(Errc::wrong_type, steps,
            form == Form::text ? "there is no string" : "there is no integer of 64 bits");
   } else {
-    std::string content = overwrite_with_marker(sink_, spot, form, value != nullptr ? value->text() : "");
-    if (value != nullptr && form == Form::text)
-      sequence::text_splice(sink_, Place::at(content), 0, 0, value->string());
-    if (value != nullptr && form == Form::counter)
-      counter_add(sink_, Type::pn_counter, Place::at(content), value->integer().value_or(0));
-    return content;
+    return convert_spot(sink_, spot, form, value);
   }
   return spot.path();
 }
@@ -171,15 +184,31 @@ bool Editor::check_levels(Steps steps, const JsonNode& json) {
   return !failed();
 }
 
+// An object with another id is another element, which must not get concurrent edits of the old one. Returns
+// false, and does nothing, in all other cases.
+bool Editor::replace_element(const Spot& spot, Steps steps, const JsonNode& json, const JsonNode* base) {
+  if (!spot.is_element() || spot.form() != Form::object || !json.is_object() || sink_.is_seed()) return false;
+  const auto current = tree_of(render(sink_, spot));
+  if (!current) return false;
+  const Respelled spelled(sink_, {root_of(current), base != nullptr ? base : root_of(current), &json});
+  const JsonNode *const was = spelled.revision().base, *const wanted = spelled.revision().wanted;
+  if (!ElementIds(sink_, {was, 1}, {wanted, 1}).tell_apart(*was, *wanted)) return false;
+  erase(steps);
+  add(steps, *wanted);
+  return true;
+}
+
 void Editor::put_at(const Spot& spot, const JsonNode& json, const JsonNode* base) {
-  if (base == nullptr && (spot.form() == Form::absent || spot.form() == Form::value)) {
+  const bool has_numbers = json.kind() == JsonKind::number || json.levels() > 0;
+  if (base == nullptr && (spot.form() == Form::absent || (spot.form() == Form::value && !has_numbers))) {
     if (spot.held().bytes != json.text()) overwrite(sink_, spot, json);
     return;
   }
   const std::optional<std::string> text = render(sink_, spot);
   if (base == nullptr && text == json.text()) return;
   const auto current = tree_of(text);
-  update(sink_, spot, {root_of(current), base != nullptr ? base : root_of(current), &json});
+  const Respelled spelled(sink_, {root_of(current), base != nullptr ? base : root_of(current), &json});
+  update_within_budget(sink_, spot, spelled.revision());
 }
 
 // Handles steps that go beyond the places with leaves: to a new element, into a value, or nowhere.
@@ -200,7 +229,7 @@ bool Editor::edit_beyond(const Reach& reached, Steps steps, Edit edit, const Jso
            false;
   const auto edited =
       tree_of(spliced(value->root(), steps, first, edit, json != nullptr ? json->text() : ""));
-  if (edited) put_at(reached.spot, edited->root());
+  if (edited) update(sink_, reached.spot, {root_of(value), root_of(value), root_of(edited)});
   return edited.has_value();
 }
 

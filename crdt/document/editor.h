@@ -40,6 +40,12 @@ class Editor {
   bool erase(Steps steps);
   // Moves an element of the array at `steps`.
   void move(Steps steps, std::size_t from, std::size_t to);
+  // Makes an absent place an empty array, for an insertion.
+  void begin_array(Steps steps);
+  // Replaces the identities of elements by their positions, which the other calls expect.
+  void unpin(std::span<std::string> steps) const {
+    name_elements(sink_, document_, steps, ElementNames::positions);
+  }
   // Makes a place a text or a counter unless it is one. Returns the path of its content.
   std::string convert(Steps steps, Form form);
 
@@ -52,6 +58,7 @@ class Editor {
   enum class Edit { put, add, erase };
 
   bool check_levels(Steps steps, const JsonNode& json);
+  bool replace_element(const Spot& spot, Steps steps, const JsonNode& json, const JsonNode* base = nullptr);
   void put_at(const Spot& spot, const JsonNode& json, const JsonNode* base = nullptr);
   bool edit_beyond(const Reach& reached, Steps steps, Edit edit, const JsonNode* json);
   std::optional<std::string> spliced(const JsonNode& value, Steps steps, std::size_t first, Edit edit,

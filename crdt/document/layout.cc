@@ -1,5 +1,6 @@
 #include "crdt/document/layout.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "crdt/document/fresh_list.h"
@@ -43,6 +44,7 @@ Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise)
     const Held read = Held::from(dot.bytes);
     if (read.form == Form::absent) return;
     winner = dot;
+    write_ = dot.dot;
     form_ = read.form;
     bytes_ = read.bytes;
   });
@@ -110,7 +112,19 @@ std::optional<std::string> PathStep::member_name() const {
   return plain;
 }
 
-Reach reach(Source& source, Place document, Steps steps) {
+std::string pinned_step(sequence::ElementId id) { return '@' + sequence::element_name(id); }
+
+namespace {
+
+std::optional<std::size_t> position_in(const sequence::Index& elements, std::string_view step) {
+  if (!step.starts_with('@')) return position_of(step, elements.size());
+  const auto id = sequence::element_named(step.substr(1));
+  return id ? elements.position_of(*id) : std::nullopt;
+}
+
+// Calls pass(steps left, position, id) for each element on the way.
+template <class Pass>
+Reach walk_steps(Source& source, Place document, Steps steps, const Pass& pass) {
   Spot spot = Spot::root(source, document);
   for (; !steps.empty(); steps = steps.subspan(1)) {
     if (spot.form() == Form::object && spot.depth() < place_depth_max &&
@@ -118,14 +132,31 @@ Reach reach(Source& source, Place document, Steps steps) {
       spot = spot.member(source, steps.front());
     } else if (spot.form() == Form::array) {
       const sequence::Index& elements = spot.elements(source);
-      const auto position = position_of(steps.front(), elements.size());
+      const auto position = position_in(elements, steps.front());
       if (!position || *position >= elements.size()) break;
-      spot = spot.element(source, elements.element_at(*position));
+      const sequence::ElementDot& element = elements.element_at(*position);
+      pass(steps.size(), *position, element.id);
+      spot = spot.element(source, element);
     } else {
       break;
     }
   }
   return {std::move(spot), steps};
+}
+
+}  // namespace
+
+Reach reach(Source& source, Place document, Steps steps) {
+  return walk_steps(source, document, steps, [](auto...) {});
+}
+
+void name_elements(Source& source, Place document, std::span<std::string> steps, ElementNames names) {
+  const auto is_pinned = [](const std::string& step) { return step.starts_with('@'); };
+  if (names == ElementNames::positions && std::none_of(steps.begin(), steps.end(), is_pinned)) return;
+  walk_steps(source, document, steps, [&](std::size_t left, std::size_t position, sequence::ElementId id) {
+    steps[steps.size() - left] =
+        names == ElementNames::positions ? std::to_string(position) : pinned_step(id);
+  });
 }
 
 }  // namespace syncline::document

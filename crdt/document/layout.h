@@ -72,6 +72,8 @@ class Spot {
   Held held() const { return {form_, bytes_}; }
   // Returns whether the register has writes besides the one that readers see.
   bool has_losers() const { return has_losers_; }
+  // Returns the write that readers see. Its counter is 0 if the place has no register.
+  const Dot& write() const { return write_; }
 
   // Returns the path of a marker's content, and its depth.
   std::string content() const;
@@ -85,6 +87,7 @@ class Spot {
   std::string path_;
   std::size_t depth_;
   std::string bytes_;
+  Dot write_;
   Form form_;
   bool is_element_;
   bool has_losers_ = false;
@@ -119,5 +122,11 @@ struct Reach {
   Steps rest;  // Lead into a value, or nowhere.
 };
 Reach reach(Source& source, Place document, Steps steps);
+
+// Returns the step of a pointer that names an element by its identity.
+std::string pinned_step(sequence::ElementId id);
+// Rewrites the steps that lead to elements with leaves.
+enum class ElementNames { positions, identities };
+void name_elements(Source& source, Place document, std::span<std::string> steps, ElementNames names);
 
 }  // namespace syncline::document

@@ -63,6 +63,18 @@ class SYNCLINE_EXPORT Sink : public Source {
   sequence::Index& index(std::string_view object) override = 0;
   virtual void fail(Error error) = 0;
   virtual bool failed() const = 0;
+  // The rows of a seed make its id, so a seed keeps the first rules: see docs/internals/documents.md.
+  bool is_seed() const { return hlc() == 0; }
+  // Returns how many bytes a change may have. A document that is used alone has no limit, but only a budget.
+  virtual std::size_t change_bytes_max() const { return std::size_t{256} << 20; }
+  static constexpr std::size_t row_bytes = 16;  // What a row counts besides its leaf and its payload.
+
+  // Begins a call of the document. `id_member` must outlive it.
+  void begin_call(std::string_view id_member) { id_member_ = id_member, call_bytes_ = 0; }
+  // Returns the member by which the caller identifies elements, or an empty text.
+  std::string_view id_member() const { return id_member_; }
+  // Returns what the rows of this call take without their payloads.
+  std::uint64_t call_bytes() const { return call_bytes_; }
 
   virtual void put(std::string_view leaf, std::uint64_t stamp, std::string_view bytes) = 0;
   virtual bool remove(std::string_view leaf) = 0;
@@ -81,6 +93,13 @@ class SYNCLINE_EXPORT Sink : public Source {
     append(slot.leaf, payloads, count);
   }
   void remove(const Slot& slot, const Dot& first, std::uint64_t count) { remove(slot.leaf, first, count); }
+
+ protected:
+  void count_row(std::string_view leaf) { call_bytes_ += row_bytes + leaf.size(); }
+
+ private:
+  std::string_view id_member_;
+  std::uint64_t call_bytes_ = 0;
 };
 
 static_assert(LeafReader<Source> && SequenceAccess<Sink>);
@@ -129,17 +148,27 @@ class SinkOf final : public Sink {
   sequence::Index& index(std::string_view object) override { return access_.index(object); }
   void fail(Error error) override { access_.fail(std::move(error)); }
   bool failed() const override { return access_.failed(); }
+  std::size_t change_bytes_max() const override {
+    if constexpr (requires { access_.leaf_limits(); }) return access_.leaf_limits().change_bytes_max;
+    return Sink::change_bytes_max();
+  }
 
  private:
-  void put(std::string_view leaf, std::uint64_t stamp, std::string_view bytes) override {
-    access_.put(access_.open(leaf), stamp, bytes);
+  auto open_row(std::string_view leaf, std::size_t payload_bytes = 0) {
+    count_row(leaf);
+    if constexpr (requires { access_.note_growth(payload_bytes); })
+      access_.note_growth(row_bytes + leaf.size() + payload_bytes);
+    return access_.open(leaf);
   }
-  bool remove(std::string_view leaf) override { return access_.remove(access_.open(leaf)); }
+  void put(std::string_view leaf, std::uint64_t stamp, std::string_view bytes) override {
+    access_.put(open_row(leaf, bytes.size()), stamp, bytes);
+  }
+  bool remove(std::string_view leaf) override { return access_.remove(open_row(leaf)); }
   void append(std::string_view leaf, const PayloadView& payloads, std::uint64_t count) override {
-    access_.append(access_.open(leaf), payloads, count);
+    access_.append(open_row(leaf, payloads.bytes.size()), payloads, count);
   }
   void remove(std::string_view leaf, const Dot& first, std::uint64_t count) override {
-    access_.remove(access_.open(leaf), first, count);
+    access_.remove(open_row(leaf), first, count);
   }
   void each_live(std::string_view leaf, const See& see) override { access_.for_each_live(leaf, see); }
   void each_leaf(std::string_view prefix, std::string_view from, const Visit& visit) override {

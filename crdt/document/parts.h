@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "crdt/dot.h"
 #include "crdt/leaf_key.h"
@@ -27,6 +28,14 @@ struct TypedPlace {
   std::string path;     // Its leaves are at Place::at(path).
 
   friend bool operator==(const TypedPlace&, const TypedPlace&) = default;
+};
+
+// An array whose elements have identities.
+struct PinnedArray {
+  std::string pointer;             // From the document's root, with positions.
+  std::vector<std::string> steps;  // For each element, the step of a pointer that follows it when it moves.
+
+  friend bool operator==(const PinnedArray&, const PinnedArray&) = default;
 };
 
 namespace document {

@@ -82,6 +82,7 @@ class PatchOperation {
     auto steps = parse_pointer(pointer->string());
     if (!steps) return refuse_form(steps.error().detail), std::nullopt;
     steps->insert(steps->begin(), root_.begin(), root_.end());
+    editor_.unpin(*steps);
     return std::move(*steps);
   }
 

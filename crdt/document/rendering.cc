@@ -26,7 +26,7 @@ class Renderer {
     const Leaves below = leaves.subspan(has_register ? 1 : 0);
     const std::size_t begin = out_.size();
     add_held(path, below, held);
-    if (survey_ != nullptr && winner != nullptr)
+    if (survey_ != nullptr && survey_->scope == Survey::Scope::writes && winner != nullptr)
       note_writes(path, leaves.front().live, *winner, below, begin);
     return held.form != Form::absent;
   }
@@ -95,6 +95,10 @@ class Renderer {
     const Leaves pages = take_place(leaves, sequence::leaves_of(object, sequence::LeafKind::content));
     std::vector<sequence::ElementDot> positions;  // The elements may borrow these.
     const std::vector<Element> elements = elements_of(object, pages, positions);
+    if (survey_ != nullptr && survey_->scope == Survey::Scope::arrays) {
+      survey_->arrays.push_back({pointer_, {}});
+      for (const Element& element : elements) survey_->arrays.back().steps.push_back(pinned_step(element.id));
+    }
     std::string path;
     out_.push_back('[');
     for (std::size_t at = 0; at < elements.size(); ++at) {
@@ -182,10 +186,11 @@ std::optional<std::string> render(Source& source, std::string_view path, Held ot
   return json;
 }
 
-Survey survey(Source& source, const Spot& spot, std::string_view pointer) {
+Survey survey(Source& source, const Spot& spot, std::string_view pointer, Survey::Scope scope) {
   const Snapshot snapshot(source, spot.path());
   std::string json;
   Survey found;
+  found.scope = scope;
   Renderer(source, json, &found, pointer).add_place(spot.path(), snapshot.leaves(), spot.held());
   return found;
 }

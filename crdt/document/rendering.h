@@ -22,10 +22,14 @@ inline std::optional<std::string> render(Source& source, const Spot& spot) {
 
 // What JSON doesn't show, at the places that readers see.
 struct Survey {
+  enum class Scope { writes, arrays };
+
+  Scope scope = Scope::writes;  // Which of these two it has.
+  std::vector<PinnedArray> arrays;
   std::vector<Write> writes;  // The live dots of the registers.
   std::vector<TypedPlace> typed_places;
 };
 // Surveys a place and all below it. `pointer` leads to the place.
-Survey survey(Source& source, const Spot& spot, std::string_view pointer);
+Survey survey(Source& source, const Spot& spot, std::string_view pointer, Survey::Scope scope);
 
 }  // namespace syncline::document

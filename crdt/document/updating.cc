@@ -1,6 +1,7 @@
 #include "crdt/document/updating.h"
 
 #include "crdt/counter_logic.h"
+#include "crdt/document/costs.h"
 #include "crdt/document/creating.h"
 #include "crdt/document/rendering.h"
 #include "crdt/leaf_map.h"
@@ -24,7 +25,7 @@ bool is_edit_of_erased(const Revision& revision) {
 
 // Without a base, the caller has created the object while a peer did. Such objects merge by member.
 void update_object(Sink& sink, const Spot& object, const Revision& revision) {
-  const auto [current, base, wanted] = revision;
+  const auto [current, base, wanted, is_large] = revision;
   if (is_like(base, *wanted)) {
     for (const JsonNode& member : base->children())
       if (wanted->member(member.name()) == nullptr && current->member(member.name()) != nullptr)
@@ -33,7 +34,8 @@ void update_object(Sink& sink, const Spot& object, const Revision& revision) {
   for (const JsonNode& member : wanted->children()) {
     const JsonNode* const was = base != nullptr ? base->member(member.name()) : nullptr;
     if (are_same(was, &member)) continue;
-    update(sink, object.member(sink, member.name()), {current->member(member.name()), was, &member});
+    update(sink, object.member(sink, member.name()),
+           {current->member(member.name()), was, &member, is_large});
   }
 }
 
@@ -62,31 +64,58 @@ bool update_inside(Sink& sink, const Spot& spot, Revision revision) {
   return update_text(sink, Place::at(content), revision), true;
 }
 
+void replace_value(Sink& sink, const Spot& spot, const Revision& revision) {
+  const bool has_edits_of_peer = revision.wanted->levels() > 0 && is_like(revision.base, *revision.wanted) &&
+                                 !are_same(revision.base, revision.current);
+  const bool stays_whole = revision.is_large && (spot.form() == Form::value || spot.form() == Form::pieces) &&
+                           is_like(revision.current, *revision.wanted);
+  const auto write = stays_whole ? overwrite_whole : overwrite;
+  if (!has_edits_of_peer) return write(sink, spot, *revision.wanted);
+  const auto merged = JsonTree::parse(updated_json(sink, revision).value_or(""));
+  if (merged) return write(sink, spot, merged->root());
+  sink.fail(
+      {Errc::too_large, "the value is too large to merge with its base: read it again, and repeat the edit"});
+}
+
 }  // namespace
+
+void update_within_budget(Sink& sink, const Spot& spot, Revision revision) {
+  if (revision.current == nullptr || (spot.form() != Form::object && spot.form() != Form::array) ||
+      !is_like(revision.current, *revision.wanted))
+    return update(sink, spot, revision);
+  constexpr std::uint64_t rows_per_place_max = 4;  // An element may be moved and set.
+  const Costs costs(sink, *revision.wanted);
+  const std::uint64_t budget = row_budget(sink);
+  const std::size_t path_bytes = spot.path().size();
+  revision.is_large = costs.of_all(*revision.current, path_bytes, budget) +
+                          costs.of_all(*revision.wanted, path_bytes, budget) >
+                      budget / rows_per_place_max;
+  const bool fits =
+      !revision.is_large || costs.of_update(*revision.base, *revision.wanted, path_bytes, budget) <= budget;
+  fits ? update(sink, spot, revision) : replace_value(sink, spot, revision);
+}
 
 void update(Sink& sink, const Spot& spot, const Revision& revision) {
   if (sink.failed() || are_same(revision.base, revision.wanted) || is_edit_of_erased(revision) ||
       update_inside(sink, spot, revision) || are_same(revision.current, revision.wanted))
     return;
-  const bool has_edits_of_peer = revision.wanted->levels() > 0 && is_like(revision.base, *revision.wanted) &&
-                                 !are_same(revision.base, revision.current);
-  if (!has_edits_of_peer) return overwrite(sink, spot, *revision.wanted);
-  if (const auto merged = JsonTree::parse(updated_json(revision).value_or("")))
-    overwrite(sink, spot, merged->root());
+  replace_value(sink, spot, revision);
 }
 
 // Does the update in a document of its own, where the value has leaves.
-std::optional<std::string> updated_json(const Revision& revision) {
+std::optional<std::string> updated_json(const Sink& sink, const Revision& revision) {
   const auto text_of = [](const JsonNode* node) {
     return node != nullptr ? std::optional<std::string>(node->text()) : std::nullopt;
   };
   if (are_same(revision.base, revision.wanted) || is_edit_of_erased(revision))
     return text_of(revision.current);
-  if (revision.wanted->levels() == 0 || !is_like(revision.current, *revision.wanted))
+  if (revision.wanted->levels() == 0 || !is_like(revision.current, *revision.wanted) ||
+      are_same(revision.base, revision.current))
     return text_of(revision.wanted);
   LeafMap leaves;
-  LeafEdit edit(leaves, ActorId());
+  LeafEdit edit(leaves, ActorId(), sink.hlc());
   SinkOf<LeafEdit> scratch(edit);
+  scratch.begin_call(sink.id_member());
   overwrite(scratch, Spot::root(scratch, {}), *revision.current);
   const Spot root = Spot::root(scratch, {});
   return update_inside(scratch, root, revision) ? render(scratch, root.path()) : text_of(revision.wanted);

@@ -10,8 +10,11 @@ struct Revision {
   const JsonNode* current = nullptr;  // What the place holds.
   const JsonNode* base = nullptr;     // What the caller started from. Without a base, that is `current`.
   const JsonNode* wanted = nullptr;   // What the caller made of it. Never null.
+  bool is_large = false;              // The change has no room to give leaves to what is one value now.
 };
 
+// Like update(), but replaces the whole value if its differences wouldn't fit into a change.
+void update_within_budget(Sink& sink, const Spot& spot, Revision revision);
 // Writes what differs between `base` and `wanted`. What else differs in `current` stays.
 void update(Sink& sink, const Spot& spot, const Revision& revision);
 // These do it for an array and for a text. All three states have the kind of the place.
@@ -19,6 +22,6 @@ void update_array(Sink& sink, const Spot& array, const Revision& revision);
 void update_text(Sink& sink, Place text, const Revision& revision);
 
 // Returns what a place would read after update(). This serves places inside a value, which have no leaves.
-std::optional<std::string> updated_json(const Revision& revision);
+std::optional<std::string> updated_json(const Sink& sink, const Revision& revision);
 
 }  // namespace syncline::document

@@ -47,8 +47,21 @@ class Editor {
     while (count > 0) {
       const DotRun erased = index_.order.erase(at, count);
       remove(LeafKind::content, erased);
+      if (!index_.order.copies().empty()) remove_twins(erased);
       count -= static_cast<std::size_t>(erased.count);
     }
+  }
+  // Writes a BaseCopy of valid UTF-8, which isn't empty. The characters at the positions `erased` are
+  // removed.
+  void add_base(std::string_view base, std::span<const std::uint64_t> erased = {}) {
+    const Dot header = next();
+    const std::size_t count = measure(base).characters + clamped_size(BaseCopy::extra_dots);
+    if (!index_.order.has_room(header, count))
+      return void(refuse(Errc::limit, "it has too many writers or writes"));
+    append(LeafKind::content, {0, BaseCopy::payloads(header, base)}, count);
+    for (const std::uint64_t at : erased)
+      remove(LeafKind::content, {{header.actor, header.counter + 1 + at}, {}});
+    index_ = Index::build(index_.object, scan_of(access_));
   }
   // Returns the marks. The first call for an index reads them all.
   const MarkIndex& marks() {
@@ -115,6 +128,9 @@ class Editor {
     if (!make_room(at, text, count)) return;
     append(LeafKind::content, {0, text}, count);
     if (!marks().empty()) apply(marks().after_insertion({at, at + count}, index_.order));
+  }
+  [[gnu::cold, gnu::noinline]] void remove_twins(const DotRun& erased) {
+    for (const DotRun& twins : index_.order.copies().twins_of(erased)) remove(LeafKind::content, twins);
   }
   void add(ElementDot dot) {
     dot.dot = next();

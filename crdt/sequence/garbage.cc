@@ -36,6 +36,7 @@ Garbage Garbage::find(std::string_view object, const PageScan& scan) {
                [&](const DotRun& run) { for_each_part(type, run, add_header, add_content); });
   for (const Mark& mark : read_marks(object, scan))
     needed.insert(needed.end(), {mark.begin.character, mark.end.character});
+  for (const BaseCopy& copy : BaseCopy::all_of(object, scan)) needed.push_back(copy.first);
 
   const auto header_of = [&parents](const Dot& dot) {
     const auto above = parents.upper_bound(dot);

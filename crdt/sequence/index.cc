@@ -4,6 +4,7 @@
 
 #include "crdt/bytes.h"
 #include "crdt/sequence/difference.h"
+#include "crdt/shared_base.h"
 
 namespace syncline::sequence {
 namespace {
@@ -150,6 +151,19 @@ void add_edits_between(const Index& from, const Index& to, Edits& edits) {
   }
 }
 
+// Hangs new bunches on the original. Returns false if the copies of the base have changed.
+bool follow_copies(const BaseCopies& copies, std::span<const PageChange> pages, PageDifference& difference) {
+  std::vector<BaseCopy> before, after;
+  for (const PageChange& page : pages) {
+    for (const DotRun& run : page.before) BaseCopy::find_in(run, before);
+    for (const DotRun& run : page.after) BaseCopy::find_in(run, after);
+  }
+  for (Header& header : difference.added_headers) header.parent = copies.original(header.parent);
+  const auto is_copied = [&copies](const DotRun& run) { return copies.touches(run); };
+  return before == after && std::none_of(difference.added.begin(), difference.added.end(), is_copied) &&
+         std::none_of(difference.removed.begin(), difference.removed.end(), is_copied);
+}
+
 void follow_marks(MarkIndex& marks, std::span<const PageChange> pages, const Order& order) {
   std::vector<DotRun> before;
   std::vector<DotRun> after;
@@ -180,9 +194,13 @@ Index Index::build(std::string_view object, const PageScan& scan) {
   const auto add_element = [&](const DotRun& run) {
     if (auto dot = ElementDot::from(run)) index.elements.add(std::move(*dot));
   };
-  for_each_run(scan, object, LeafKind::content, [&](const DotRun& run) {
-    type == Type::text ? builder.add_parts(run) : for_each_part(type, run, add_header, add_element);
-  });
+  if (BaseCopies copies(object, scan); !copies.empty()) {
+    builder.add_text(object, scan, std::move(copies));
+  } else {
+    for_each_run(scan, object, LeafKind::content, [&](const DotRun& run) {
+      type == Type::text ? builder.add_parts(run) : for_each_part(type, run, add_header, add_element);
+    });
+  }
   for (const auto& [dot, element] : index.elements.all())
     if (index.elements.shown(element.id) == &element) builder.add(character_for(dot));
   index.order = std::move(builder).finish();
@@ -190,10 +208,11 @@ Index Index::build(std::string_view object, const PageScan& scan) {
 }
 
 void Index::follow(std::span<const PageChange> pages, const PageScan& scan, Edits* edits) {
-  const PageDifference difference(type_of(object), pages);
+  PageDifference difference(type_of(object), pages);
+  const bool keeps_base = !has_derived_id(object) || follow_copies(order.copies(), pages, difference);
   Edits unwanted;
   Edits& made = edits != nullptr ? *edits : unwanted;
-  const bool has_followed = !order.is_outdated() && difference.removed_headers.empty() &&
+  const bool has_followed = keeps_base && !order.is_outdated() && difference.removed_headers.empty() &&
                             order.add(difference.added_headers) &&
                             (type_of(object) == Type::text ? follow_text(order, difference, made)
                                                            : follow_list(*this, difference, made.list));

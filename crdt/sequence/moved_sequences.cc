@@ -9,6 +9,23 @@ Editor<LeafEdit> editor_of(LeafEdit& edit, std::string_view object) {
   return {edit, place_of(object), type_of(object)};
 }
 
+// A copy of a base must stay one, or the base would count twice. Its erased characters are unknown.
+void copy_again(Editor<LeafEdit>& editor, const BaseCopy& copy, const PageScan& scan) {
+  std::string base;
+  std::vector<std::uint64_t> erased;
+  std::uint64_t next = 0;
+  const auto fill_up_to = [&](std::uint64_t end) {
+    for (; next < end; ++next) base.push_back(' '), erased.push_back(next);
+  };
+  for_each_run(scan, editor.index().object, LeafKind::content, [&](const DotRun& one) {
+    if (!copy.touches(one.dot)) return;
+    fill_up_to(one.dot.counter - copy.first.counter);
+    base.append(one.payload.bytes), ++next;
+  });
+  fill_up_to(copy.count);
+  editor.add_base(base, erased);
+}
+
 }  // namespace
 
 void MovedSequences::see(std::string_view leaf, const LiveDotView& live, bool moves) {
@@ -23,8 +40,13 @@ void MovedSequences::see(std::string_view leaf, const LiveDotView& live, bool mo
 
 void MovedSequences::move_text(LeafEdit& edit, const Index& now) const {
   Editor editor = editor_of(edit, now.object);
+  BaseCopy moved_base;
+  for (const BaseCopy& copy : BaseCopy::all_of(now.object, scan_of(now_)))
+    if (moves({copy.first.actor, copy.first.counter + copy.count}))
+      copy_again(editor, moved_base = copy, scan_of(now_));
+  const auto is_inserted = [&](const Dot& dot) { return moves(dot) && !moved_base.touches(dot); };
   for (std::size_t at = 0, end = 0; at < now.size(); at = ++end) {
-    while (end < now.size() && moves(now.order.dot_at(end))) ++end;
+    while (end < now.size() && is_inserted(now.order.dot_at(end))) ++end;
     if (at < end) editor.insert(at, now.order.tree().text(at, end), end - at);
   }
   for (Mark& mark : read_marks(now.object, scan_of(now_))) {

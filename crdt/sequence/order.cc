@@ -40,6 +40,7 @@ Anchor Order::anchor(std::size_t position, Side side) const {
 
 std::optional<std::size_t> Order::find(const Anchor& anchor) const {
   if (anchor.character.counter == 0) return anchor.side == Side::left ? 0 : size();
+  if (copies_.is_twin(anchor.character)) return find(copies_.original(anchor));
   if (const auto id = bunches_.find(anchor.character)) {
     const Bunch bunch = bunches_.of(*id);
     const ItemTree::Found found = tree_.floor(*id);
@@ -81,6 +82,8 @@ bool Order::deleted_precedes(Id a, Id b) const {
 // At one position, the anchor behind the live character comes first. Those at deleted characters follow, and
 // then the anchor before the next live character.
 bool Order::precedes(const Anchor& a, const Anchor& b) const {
+  if (copies_.is_twin(a.character) || copies_.is_twin(b.character))
+    return precedes(copies_.original(a), copies_.original(b));
   if (a.character == b.character && a.character.counter != 0)
     return a.side == Side::right && b.side == Side::left;
   if (const auto at_a = find(a), at_b = find(b); at_a != at_b) return at_a < at_b;

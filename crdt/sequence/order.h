@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "crdt/sequence/base_copies.h"
 #include "crdt/sequence/bunches.h"
 
 namespace syncline::sequence {
@@ -26,6 +27,8 @@ class SYNCLINE_EXPORT Order {
   using Report = std::function<void(std::size_t at, const DotRun& characters)>;
 
   const ItemTree& tree() const { return tree_; }
+  // The order has no twins. Their anchors find the original.
+  const BaseCopies& copies() const { return copies_; }
   std::size_t size() const { return tree_.length().characters; }
   // Returns the dot of the character at this position, which must exist.
   Dot dot_at(std::size_t position) const { return bunches_.dot_of(tree_.seek(position + 1).id); }
@@ -122,6 +125,7 @@ class SYNCLINE_EXPORT Order {
   Typing typing_;
   bool is_outdated_ = false;
   mutable std::uint64_t headers_passed_ = 0;
+  BaseCopies copies_;
 };
 
 // Builds an order from all live dots at once, in O(bytes + runs + bunches) if there is one writer.
@@ -132,6 +136,8 @@ class SYNCLINE_EXPORT Order::Builder {
   void add(const DotRun& characters);
   // Adds the headers and the characters in a run of a text's page.
   void add_parts(const DotRun& run);
+  // Adds all of a text that has these copies.
+  void add_text(std::string_view object, const PageScan& scan, BaseCopies copies);
   Order finish() &&;
 
  private:

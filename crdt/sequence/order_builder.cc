@@ -175,6 +175,12 @@ inline void Order::Builder::add_piece(Id id, std::size_t at, const DotRun& chara
   text_.append(run.payload.bytes);
 }
 
+void Order::Builder::add_text(std::string_view object, const PageScan& scan, BaseCopies copies) {
+  const auto add_part = [this](const auto& part) { this->add(part); };
+  copies.read(object, scan, add_part, add_part);
+  order_.copies_ = std::move(copies);
+}
+
 Order Order::Builder::finish() && {
   const auto by_id = [](const Piece& a, const Piece& b) { return a.id < b.id; };
   if (!std::is_sorted(pieces_.begin(), pieces_.end(), by_id))

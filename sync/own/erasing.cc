@@ -50,8 +50,14 @@ bool Erasing::reset_share(Transaction& transaction, const std::string& leaf) {
   const auto object = object_leaf(leaf);
   std::string buffer;
   std::string_view element;
-  if (!flat_element(leaf, object->prefix_size(), buffer, element) || element.size() != element_bytes ||
-      element.front() != share_mark) {
+  if (!flat_element(leaf, object->prefix_size(), buffer, element)) return false;
+  if (element == branch_element) {  // The number that the branch began with goes with its writer's share.
+    for (const Branch& branch : scan_branches(transaction, object->type, Place::at(object->place)))
+      if (branch.path == object->place && branch.start != 0)
+        write_branch(transaction, {branch.path, 0, branch.is_reset});
+    return false;
+  }
+  if (element.size() != element_bytes || element.front() != share_mark) {
     return false;  // A floor says what was removed before, and must stay.
   }
   const ActorId owner = *ActorId::from(element.substr(1));

@@ -1,0 +1,36 @@
+// Recognises the elements of an array in a later state of it.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "crdt/document/json_tree.h"
+#include "crdt/document/leaves.h"
+#include "crdt/sequence/matching.h"
+
+namespace syncline::document {
+
+using Nodes = std::span<const JsonNode>;
+
+// Which members identify the elements of two states of an array. It borrows the sink's id_member().
+class ElementIds {
+ public:
+  ElementIds(const Sink& sink, Nodes from, Nodes to);
+
+  // Returns the member that identifies an element, or null.
+  const JsonNode* of(const JsonNode& element) const;
+  // Returns whether both have an id, and the ids differ.
+  bool tell_apart(const JsonNode& a, const JsonNode& b) const;
+
+ private:
+  std::vector<std::string_view> names_;  // The best comes first.
+};
+
+// How match() compares numbers.
+enum class Numbers { as_written, as_doubles };
+
+// Returns which old element each new one continues.
+sequence::ElementMatches match(const Sink& sink, Nodes from, Nodes to, Numbers numbers = Numbers::as_written);
+
+}  // namespace syncline::document
