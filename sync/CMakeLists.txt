@@ -91,6 +91,7 @@ syncline_library(sync
     own/erasing.cc
     own/erasing.h
     own/front_links.h
+    own/relayed_requests.h
     own/lending.cc
     own/lent_actors.cc
     own/lent_actors.h

@@ -14,6 +14,7 @@
 #include "sync/change_order.h"
 #include "sync/leaf_listener.h"
 #include "sync/own/front_links.h"
+#include "sync/own/relayed_requests.h"
 #include "sync/own/sent_rounds.h"
 #include "sync/pass/pass_room.h"
 #include "sync/state/last_leaf.h"
@@ -45,6 +46,7 @@ struct KeyspaceWork {
   OpenIndexes indexes;
   SentRounds sent_rounds;
   FrontLinks fronts;
+  RelayedRequests relayed;
   PassRoom passes;
   LastLeaf last_leaf;
 

@@ -18,6 +18,7 @@ class FrontLinks {
     const auto found = tickets_.find(slot);
     return found != tickets_.end() && found->second == ticket;
   }
+  bool empty() const { return tickets_.empty(); }
   void end_all() { tickets_.clear(); }
 
  private:

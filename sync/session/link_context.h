@@ -58,6 +58,7 @@ struct LinkContext {
   CountTalk counts;
   LinkObstacles obstacles;
   RequestQueue requests;
+  RelayedRequests::Cursor relayed = core.work.relayed.end();
   PassBorrower borrower;
   StallProbe stalls{borrower, questions, peer};
   SlowStart slow_start;

@@ -7,7 +7,7 @@ namespace syncline {
 
 bool RequestQueue::add(std::uint32_t number, Ask ask) {
   for (auto& [other, waiting] : waiting_) {
-    if (waiting.keyspace != ask.keyspace || waiting.leaf != ask.leaf) continue;
+    if (waiting.keyspace != ask.keyspace || waiting.leaf != ask.leaf || waiting.asker != ask.asker) continue;
     waiting = std::move(ask);
     return true;
   }

@@ -30,7 +30,7 @@ class RequestQueue {
     std::uint32_t number = 0;  // The number of the shared keyspace.
     Ask ask;
   };
-  // Adds a request. It replaces one for the same object. Returns false if the queue is full.
+  // Adds a request. It replaces one for the same object and asker. Returns false if the queue is full.
   bool add(std::uint32_t number, Ask ask);
   bool empty() const { return waiting_.empty(); }
   const Waiting& front() const { return waiting_.front(); }

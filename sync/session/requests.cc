@@ -23,6 +23,13 @@ bool Session::Impl::ask(std::string_view keyspace, std::string_view leaf, std::s
 }
 
 bool Session::Impl::send_ask(Time now) {
+  while (const auto asked = link.core.work.relayed.poll(link.options.front, link.relayed)) {
+    const KeyspaceSession* const about = shared.find(asked->keyspace);
+    if (about == nullptr) continue;
+    about->keyspace().wake();
+    link.requests.add(about->number(),
+                      {about->keyspace().terms.mine, asked->asker, asked->leaf, asked->request});
+  }
   if (link.requests.empty()) return false;
   // Sends our changes first. The peer decides by the data that it has, and without them the request may look
   // unnecessary.
@@ -37,10 +44,16 @@ bool Session::Impl::send_ask(Time now) {
 
 Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) {
   ++link.metrics.asks_in;
-  const bool may_ask = each.keyspace().terms.peer >= Access::write && link.peer.rules().covers(ask.asker);
-  const bool taken = may_ask && link.requests.admit(now.monotonic) && !link.core.read_only &&
-                     link.core.events.add(Asked{each.keyspace().state.name, ask.asker, ask.leaf, ask.bytes});
+  const KeyspaceState& keyspace = each.keyspace().state;
+  const LentActors::Lent* const lent = link.is_inner() ? keyspace.lent.of_slot(*link.options.front) : nullptr;
+  const bool is_own =
+      lent != nullptr ? keyspace.actors[lent->actor] == ask.asker : link.peer.rules().covers(ask.asker);
+  const bool may_ask = each.keyspace().terms.peer >= Access::write && is_own;
+  const Asked asked{keyspace.name, ask.asker, ask.leaf, ask.bytes};
+  const bool taken =
+      may_ask && link.requests.admit(now.monotonic) && !link.core.read_only && link.core.events.add(asked);
   if (!taken) ++link.metrics.asks_dropped;
+  if (taken && !link.core.work.fronts.empty()) link.core.work.relayed.add(link.options.front, asked);
   return {};
 }
 
