@@ -16,6 +16,8 @@ syncline_library(query UMBRELLA
     database.cc
     database.h
     declaration.cc
+    failing_row.cc
+    failing_row.h
     guard.cc
     guard.h
     json.h
@@ -29,6 +31,8 @@ syncline_library(query UMBRELLA
     placed_json.h
     row_reader.cc
     row_reader.h
+    row_survey.cc
+    row_survey.h
     row_writer.cc
     row_writer.h
     rows.cc
@@ -38,11 +42,23 @@ syncline_library(query UMBRELLA
     table_copy.h
     tables.cc
     turns.h
+    unicode/collation.cc
+    unicode/collation.h
+    unicode/folding.cc
+    unicode/folding.h
+    unicode/json_values.cc
+    unicode/json_values.h
+    unicode/words.cc
+    unicode/words.h
+    unicode_sql.cc
+    unicode_sql.h
+    warnings.h
     worker.cc
     worker.h
   LINKS
     syncline::store
   PRIVATE_LINKS
     syncline_dep::sqlite
+    syncline_dep::utf8proc
     syncline_dep::xxhash)
-set_target_properties(syncline_query PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
+set_target_properties(syncline_query PROPERTIES UNITY_BUILD_BATCH_SIZE 24)

@@ -4,6 +4,8 @@
 #include <array>
 #include <climits>
 
+#include "query/unicode_sql.h"
+
 namespace syncline::querying {
 
 int bind_text(sqlite3_stmt* statement, int number, std::string_view text) {
@@ -41,6 +43,7 @@ Result<std::unique_ptr<SqlConnection>> SqlConnection::open(Storage storage, cons
   sqlite3_drop_modules(db, modules.data());
   sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);  // A misspelled "column" would be a text.
   sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
+  if (const int code = add_unicode_to(db); code != SQLITE_OK) return opened->error(code);
   int reserved = PageFiles::checksum_bytes;
   if (is_file) sqlite3_file_control(db, "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved);
   const std::size_t cache_pages = std::clamp<std::size_t>(cache_bytes / PageFiles::page_bytes, 16, INT_MAX);

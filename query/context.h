@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "query/tables.h"
+#include "query/warnings.h"
 #include "query/worker.h"
 #include "store/companion.h"
 
@@ -26,6 +27,7 @@ struct Context {
   Worker worker;
   std::atomic<bool> stops = false;  // Ends the running statements, because the tables are being closed.
   Counts counts;
+  DeclarationWarnings warnings;
 };
 
 }  // namespace syncline::querying

@@ -55,9 +55,20 @@ Result<std::optional<StaleKeys::Cursors>> StoredCursors::load() {
   return std::optional(std::move(cursors));
 }
 
+Result<void> StoredCursors::load_survey(RowSurvey& survey) {
+  const Result<SqlStatement> select = connection_.prepare("SELECT matched, largest_row FROM syncline_survey");
+  if (!select) return tl::unexpected(select.error());
+  sqlite3_stmt* const row = select->get();
+  if (sqlite3_step(row) != SQLITE_ROW ||
+      !survey.restore(column_bytes(row, 0), static_cast<std::uint64_t>(sqlite3_column_int64(row, 1))))
+    return connection_.error(SQLITE_CORRUPT);
+  return {};
+}
+
 Result<void> StoredCursors::create() {
   auto done = connection_.execute(
       "CREATE TABLE syncline_copy(format INTEGER, identity TEXT) STRICT;"
+      "CREATE TABLE syncline_survey(matched TEXT, largest_row INTEGER) STRICT;"
       "CREATE TABLE syncline_cursors(keyspace TEXT PRIMARY KEY, version BLOB, repairs INTEGER, ahead BLOB)"
       " STRICT, WITHOUT ROWID");
   if (!done) return done;
@@ -87,6 +98,15 @@ Result<void> StoredCursors::put(std::string_view keyspace, const std::optional<C
   bind_value(put_.get(), 3, repairs);
   bind_value(put_.get(), 4, ahead);
   return connection_.finish(put_.get());
+}
+
+Result<void> StoredCursors::put_survey(const RowSurvey& survey) {
+  const Result<SqlStatement> replace =
+      connection_.prepare("REPLACE INTO syncline_survey(rowid, matched, largest_row) VALUES(1, ?, ?)");
+  if (!replace) return tl::unexpected(replace.error());
+  bind_text(replace->get(), 1, survey.matched());
+  sqlite3_bind_int64(replace->get(), 2, static_cast<std::int64_t>(survey.largest_row_bytes()));
+  return connection_.finish(replace->get());
 }
 
 Result<void> StoredCursors::erase(std::string_view keyspace) {

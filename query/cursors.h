@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "query/connection.h"
+#include "query/row_survey.h"
 #include "store/stale_keys.h"
 
 namespace syncline::querying {
@@ -16,7 +17,7 @@ namespace syncline::querying {
 class StoredCursors {
  public:
   // A file with another number is built again.
-  static constexpr int format = 1;
+  static constexpr int format = 2;
 
   // `identity` names the store and the declaration. The connection must outlive this object.
   StoredCursors(SqlConnection& connection, std::string identity)
@@ -24,9 +25,12 @@ class StoredCursors {
 
   // Returns nothing if the database is empty. Fails with `damaged` if it has another format or identity.
   Result<std::optional<StaleKeys::Cursors>> load();
+  // Fails with `damaged`, too.
+  Result<void> load_survey(RowSurvey& survey);
   // These need an open transaction.
   Result<void> create();
   Result<void> put(std::string_view keyspace, const std::optional<CopyCursor>& cursor);
+  Result<void> put_survey(const RowSurvey& survey);
   Result<void> erase(std::string_view keyspace);
 
  private:

@@ -6,7 +6,6 @@
 #include <span>
 #include <utility>
 
-#include "crdt/document/json_scalars.h"
 #include "crdt/document/pointer.h"
 #include "crdt/reading.h"
 #include "query/placed_json.h"
@@ -68,11 +67,12 @@ class DeclarationParser {
     std::set<std::string> taken;
     for (const Node& each : at_most(node.children, Declaration::tables_max, "tables")) {
       const DeclaredTable& table = declaration_.tables_.emplace_back(table_of(each));
-      if (querying::is_reserved_table(querying::folded(table.name)))
-        fail(each.name_offset, "the name " + shown(table.name) + " is reserved: choose another one");
-      for (const std::string& name : querying::names_of(table))
+      for (const std::string& name : querying::names_of(table)) {
+        if (querying::is_reserved_table(querying::folded(name)))
+          fail(each.name_offset, "the name " + shown(name) + " is reserved: choose another one");
         if (!taken.insert(querying::folded(name)).second)
           fail(each.name_offset, "two tables need the name " + shown(name) + ": rename one");
+      }
     }
     std::sort(declaration_.tables_.begin(), declaration_.tables_.end(),
               [](const DeclaredTable& a, const DeclaredTable& b) { return a.name < b.name; });
@@ -82,7 +82,7 @@ class DeclarationParser {
     DeclaredTable table;
     table.name = node.name;
     check_name(node.name, node.name_offset);
-    check_object(node, "a table", {"prefix", "type", "all_keys", "columns", "indexes", "search"});
+    check_object(node, "a table", {"prefix", "type", "all_keys", "columns", "indexes", "search", "elements"});
     if (const Node* const prefix = member(node, "prefix")) table.prefix = text(*prefix, "\"prefix\"");
     if (const Node* const all = member(node, "all_keys")) {
       if (all->kind != Kind::boolean) fail(all->offset, "\"all_keys\" must be true or false");
@@ -94,6 +94,7 @@ class DeclarationParser {
       for (const Node& index : at_most(list(*indexes, "\"indexes\""), Declaration::indexes_max, "indexes"))
         table.indexes.push_back(index_of(index, table));
     if (const Node* const search = member(node, "search")) take_search(*search, table);
+    if (const Node* const elements = member(node, "elements")) take_elements(*elements, table);
     return table;
   }
 
@@ -114,7 +115,7 @@ class DeclarationParser {
   DeclaredColumn column_of(const Node& node) {
     DeclaredColumn column;
     const bool is_short = node.kind != Kind::object;
-    if (!is_short) check_object(node, "a column", {"name", "path", "type", "as"});
+    if (!is_short) check_object(node, "a column", {"name", "path", "type", "as", "collate"});
     if (const Node* const name = is_short ? &node : required(node, "name")) {
       column.name = text(*name, "the name of a column");
       check_name(column.name, name->offset);
@@ -130,6 +131,14 @@ class DeclarationParser {
         column.as = word == "json" ? DeclaredColumn::As::json : DeclaredColumn::As::type;
       } else if (word != "value") {
         fail(as->offset, R"("as" must be "value", "json" or "type")");
+      }
+    }
+    if (const Node* const collate = member(node, "collate")) {
+      const std::string word = querying::folded(text(*collate, "\"collate\""));
+      if (word == "unicode") {
+        column.collation = DeclaredColumn::Collation::unicode;
+      } else if (word != "binary") {
+        fail(collate->offset, R"("collate" must be "unicode" or "binary")");
       }
     }
     return column;
@@ -179,6 +188,13 @@ class DeclarationParser {
       if (name == "rank" || name == querying::folded(table.name).append(querying::search_suffix))
         fail(each.offset, "a search has its own column " + shown(name) + ": give yours another name");
       add_once(table.search, declared_name(each, table), each);
+    }
+  }
+
+  void take_elements(const Node& node, DeclaredTable& table) {
+    for (const Node& each : at_most(one_or_more(node), Declaration::elements_max, "columns with elements")) {
+      text(each, "a column with elements");
+      add_once(table.elements, declared_name(each, table), each);
     }
   }
 
@@ -267,11 +283,8 @@ class DeclarationParser {
     return error_ ? Nodes() : nodes;
   }
 
-  // Escapes control characters, because the message may reach a terminal.
   static std::string shown(std::string_view name) {
-    std::string json;
-    document::append_string(json, name.size() <= 2 * Declaration::name_bytes_max ? name : "...");
-    return json;
+    return querying::shown_text(name.size() <= 2 * Declaration::name_bytes_max ? name : "...");
   }
 
   void fail(std::size_t offset, const std::string& why) {

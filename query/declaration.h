@@ -23,10 +23,17 @@ struct DeclaredColumn {
     type,   // The name of the data type, such as "document".
   };
 
+  // How the column's texts sort, in queries and in indexes.
+  enum class Collation {
+    binary,   // By their bytes.
+    unicode,  // By letters, then by accents, then by case.
+  };
+
   std::string name;
   std::vector<std::string> path;  // The names and positions that lead from the key to the place.
   std::optional<Type> type;       // If it is set, objects of other types at that place don't count.
   As as = As::value;
+  Collation collation = Collation::binary;
 };
 
 struct DeclaredTable {
@@ -37,6 +44,7 @@ struct DeclaredTable {
   std::vector<DeclaredColumn> columns;            // They follow `keyspace` and `key`.
   std::vector<std::vector<std::string>> indexes;  // The names of each index's columns.
   std::vector<std::string> search;                // The columns of the full-text table `<name>_search`.
+  std::vector<std::string> elements{};            // The columns that get a table `<name>_<column>`.
 };
 
 // A valid declaration. It is a plain value, which any thread may read.
@@ -46,6 +54,7 @@ class SYNCLINE_EXPORT Declaration {
   static constexpr std::size_t tables_max = 256;
   static constexpr std::size_t columns_max = 256;  // Of one table.
   static constexpr std::size_t indexes_max = 64;   // Of one table.
+  static constexpr std::size_t elements_max = 16;  // Columns of one table.
   static constexpr std::size_t name_bytes_max = 128;
 
   // Reads a declaration from UTF-8, which may begin with a byte order mark. Fails with `invalid_argument`,

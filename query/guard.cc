@@ -4,6 +4,7 @@
 #include <climits>
 #include <utility>
 
+#include "query/failing_row.h"
 #include "query/placed_json.h"
 #include "query/schema.h"
 
@@ -12,8 +13,8 @@ namespace {
 
 // Each list has a space before and after every name.
 constexpr std::string_view steady_functions =
-    " -> ->> abs acos acosh asin asinh atan atan2 atanh avg bm25 ceil ceiling char coalesce concat concat_ws "
-    "cos"
+    " -> ->> abs acos acosh all_words asin asinh atan atan2 atanh avg bm25 ceil ceiling char coalesce concat"
+    " concat_ws cos fold"
     " cosh count cume_dist degrees dense_rank exp first_value floor format glob group_concat hex highlight if"
     " ifnull iif instr json json_array json_array_length json_error_position json_extract json_group_array"
     " json_group_object json_insert json_object json_patch json_pretty json_quote json_remove json_replace"
@@ -25,8 +26,9 @@ constexpr std::string_view steady_functions =
 constexpr std::string_view date_functions = " date datetime julianday strftime time timediff unixepoch ";
 constexpr std::string_view volatile_functions =
     " current_date current_time current_timestamp random randomblob ";
-// One call of these may take the product of the sizes of its arguments.
-constexpr std::string_view slow_functions = " glob instr json_patch like ltrim replace rtrim snippet trim ";
+// One call of these may take the product of the sizes of its arguments, or looks up each character.
+constexpr std::string_view slow_functions =
+    " all_words fold glob instr json_patch like ltrim replace rtrim snippet trim ";
 
 constexpr std::size_t cached_statements_max = 256;
 constexpr std::size_t cached_sql_bytes_max = std::size_t{256} << 10;
@@ -170,6 +172,15 @@ Result<void> Guard::connect_tables() {
   return connection_.execute(sql);
 }
 
+// To sort by a value, SQLite makes a record that has it twice. Quoting may double it, too.
+void Guard::make_room_for_row(std::uint64_t bytes) {
+  const auto room = static_cast<std::size_t>(4 * std::min<std::uint64_t>(bytes, INT_MAX / 4));
+  const TablesOptions defaults;
+  for (const auto limit : {&TablesOptions::value_bytes_max, &TablesOptions::result_bytes_max,
+                           &TablesOptions::temporary_bytes_max})
+    if (options_.*limit >= defaults.*limit) options_.*limit = std::max(options_.*limit, room);
+}
+
 // ---- what a query may do ----
 
 int Guard::authorize(int action, std::string_view first, std::string_view second) {
@@ -310,6 +321,7 @@ Result<Rows> Guard::run(const QueryView& query, bool is_live) {
   turn.use(statement);
   if (auto bound = bind(statement, query, true); !bound) return tl::unexpected(std::move(bound.error()));
   Result<Rows> rows = collect(statement);
+  if (!rows) name_cause(rows.error(), statement.statement.get(), query);
   if (rows && is_live && connection_.files().has_read_clock()) return volatile_query();
   return rows;
 }
@@ -373,6 +385,31 @@ tl::unexpected<Error> Guard::error(int code, const std::string& place) const {
       primary == SQLITE_RANGE || primary == SQLITE_AUTH || code == SQLITE_CORRUPT_VTAB)
     return wrong_query(place + sqlite3_errmsg(connection_.get()));
   return connection_.error(code);
+}
+
+// Adds the row that made the statement fail, if the rest of the query's time is enough to find it.
+void Guard::name_cause(Error& failed, sqlite3_stmt* statement, const QueryView& query) {
+  const int code = sqlite3_reset(statement);
+  if (code != SQLITE_ERROR && code != SQLITE_TOOBIG) return;
+  const std::string reason = sqlite3_errmsg(connection_.get());
+  const auto fails_alike = [&](const std::string& sql) {
+    if (is_late()) return false;
+    const Result<Prepared> trial = prepare(sql);
+    phase_ = Phase::stepping;
+    if (!trial || !bind(*trial, query, true)) return false;
+    int last = SQLITE_ROW;
+    while (last == SQLITE_ROW) last = sqlite3_step(trial->statement.get());
+    return last == code && reason == sqlite3_errmsg(connection_.get());
+  };
+  // These are about the text of a search, whatever row it was tried for.
+  if (reason.starts_with("fts5: ") || reason.starts_with("no such column") ||
+      reason.starts_with("unknown special query") || reason == "unterminated string") {
+    failed.detail += ": to search for what a person typed, use all_words(?)";
+    return;
+  }
+  failed.detail += name_failing_rows(connection_, declaration_, sqlite3_sql(statement), fails_alike);
+  if (reason == "malformed JSON")
+    failed.detail += R"(: if a place may have plain text, read it with -> or declare it with "as": "json")";
 }
 
 std::string Guard::place_of_error(std::string_view sql) const {

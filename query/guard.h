@@ -9,6 +9,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -44,6 +45,9 @@ class Guard {
   // Uses each virtual table once, which needs rights that a query doesn't have. Call it when the tables
   // exist.
   Result<void> connect_tables();
+
+  // Raises the limits on bytes, so that a query can read, sort and return a row of this size.
+  void make_room_for_row(std::uint64_t bytes);
 
   // These fail like the functions of Tables.
   Result<Rows> run(const QueryView& query);
@@ -82,11 +86,12 @@ class Guard {
   Result<Rows> collect(const Prepared& prepared);
   Result<Rows> run(const QueryView& query, bool is_live);
   tl::unexpected<Error> error(int code, const std::string& place = {}) const;
+  void name_cause(Error& failed, sqlite3_stmt* statement, const QueryView& query);
   std::string place_of_error(std::string_view sql) const;
 
   SqlConnection& connection_;
   const Declaration& declaration_;
-  const TablesOptions& options_;
+  TablesOptions options_;
   const std::atomic<bool>& stops_;
   std::set<std::string, std::less<>> tables_;  // Those that a query may read, folded.
 

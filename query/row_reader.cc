@@ -270,7 +270,13 @@ void RowReader::read_key(Reader& reader, std::string_view path) {
 }
 
 std::optional<std::string> RowReader::read_from(Reader& reader, const std::string& from) {
-  if (from.empty()) ++slice_.scans;
+  if (from.empty()) {
+    ++slice_.scans;
+    reader.scan_from("", "", [this](std::string_view, LiveDots) {
+      slice_.has_keys = true;
+      return false;
+    });
+  }
   for (const std::string& prefix : prefixes_) {
     if (from > prefix && !from.starts_with(prefix)) continue;
     for (std::optional<std::string> next = std::max(from, prefix); next && !reader.error();) {

@@ -43,6 +43,7 @@ class RowReader final : public StaleKeyReader {
     std::vector<KeyspaceUpdate> updates;
     std::size_t stale_keys = 0;
     std::size_t scans = 0;  // How many scans of keyspaces began.
+    bool has_keys = false;  // One of those keyspaces has keys, which needn't be rows.
   };
 
   // The declaration must outlive the reader.

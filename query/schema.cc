@@ -1,6 +1,9 @@
 #include "query/schema.h"
 
+#include <algorithm>
 #include <set>
+
+#include "store/object_json.h"
 
 namespace syncline::querying {
 namespace {
@@ -14,17 +17,64 @@ class IndexNames {
   }
 
   // Returns the statement that creates an index, after its first word.
-  std::string index_on(const DeclaredTable& table, const std::vector<std::string>& columns) {
-    std::string name = table.name + "_by";
+  std::string index_on(const std::string& table, const std::vector<std::string>& columns) {
+    std::string name = table + "_by";
     for (const std::string& column : columns) name += "_" + column;
     while (!taken_.insert(folded(name)).second) name += "_";
-    return " INDEX " + quoted_name(name) + " ON " + quoted_name(table.name) + "(" +
+    return " INDEX " + quoted_name(name) + " ON " + quoted_name(table) + "(" +
            quoted_after_commas(columns).substr(2) + ");";
   }
 
  private:
   std::set<std::string> taken_;
 };
+
+bool is_listed_in(const std::vector<std::string>& names, const DeclaredColumn& column) {
+  return std::find(names.begin(), names.end(), column.name) != names.end();
+}
+
+const char* sql_type_of(const DeclaredColumn& column) {
+  return column.collation == DeclaredColumn::Collation::unicode ? " ANY COLLATE unicode" : " ANY";
+}
+
+// The triggers are temporary, because SQLite 3.40 lets no stored one call a function of JSON.
+std::string element_triggers(const DeclaredTable& table, const DeclaredColumn& column,
+                             const std::string& name) {
+  const std::string cell = "new." + quoted_name(column.name);
+  const std::string single = column.as == DeclaredColumn::As::json ? "json_extract(" + cell + ", '$')" : cell;
+  const std::string is_array = "(substr(" + cell + ", 1, 1) = '[' AND json_valid(" + cell + "))";
+  const std::string insert = "INSERT INTO " + quoted_name(name) + " SELECT new.keyspace, new.key, ";
+  const std::string add = insert + "key, value FROM json_each(iif(" + is_array + ", " + cell + ", '[]'));" +
+                          insert + "0, " + single + " WHERE NOT " + is_array + " AND " + single + " NOTNULL;";
+  const std::string remove =
+      "DELETE FROM " + quoted_name(name) + " WHERE key = old.key AND keyspace = old.keyspace;";
+  const auto trigger = [&](const std::string& event, const std::string& body) {
+    return "CREATE TEMP TRIGGER " + quoted_name(event + " " + name) + " AFTER " + event + " ON main." +
+           quoted_name(table.name) + " BEGIN " + body + " END;";
+  };
+  return trigger("INSERT", add) + trigger("DELETE", remove) +
+         trigger("UPDATE OF " + quoted_name(column.name), remove + add);
+}
+
+void add_elements(Schema& schema, IndexNames& names, const DeclaredTable& table,
+                  const DeclaredColumn& column) {
+  const std::string name = table.name + "_" + column.name;
+  schema.tables += "CREATE TABLE " + quoted_name(name) + "(keyspace TEXT, key TEXT, position INTEGER, value" +
+                   sql_type_of(column) + ") STRICT; CREATE" + names.index_on(name, {"key", "keyspace"});
+  schema.indexes.push_back("CREATE" + names.index_on(name, {"value"}));
+  schema.triggers += element_triggers(table, column, name);
+}
+
+void add_search(Schema& schema, const DeclaredTable& table) {
+  const bool has_json = std::any_of(table.columns.begin(), table.columns.end(), [&](const auto& column) {
+    return column.as == DeclaredColumn::As::json && is_listed_in(table.search, column);
+  });
+  schema.tables += "CREATE VIRTUAL TABLE " + quoted_name(std::string(table.name).append(search_suffix)) +
+                   " USING fts5(" + quoted_after_commas(table.search).substr(2) +
+                   ", keyspace UNINDEXED, key UNINDEXED, tokenize='syncline" + (has_json ? " json" : "") +
+                   "', content=" + quoted_name(table.name) + ");";
+  schema.needs_unicode = true;
+}
 
 }  // namespace
 
@@ -47,11 +97,19 @@ std::string folded(std::string_view name) {
   return lower;
 }
 
-std::vector<std::string> names_of(const DeclaredTable& table) {
+std::string shown_text(std::string_view text) { return value_json(Value(text)); }
+
+std::vector<std::string> names_with_rows(const DeclaredTable& table) {
   std::vector<std::string> names{table.name};
+  for (const std::string& column : table.elements) names.push_back(table.name + "_" + column);
+  return names;
+}
+
+std::vector<std::string> names_of(const DeclaredTable& table) {
+  std::vector<std::string> names = names_with_rows(table);
   if (table.search.empty()) return names;
-  for (const char* const part : {"", "_config", "_content", "_data", "_docsize", "_idx"})
-    names.push_back(std::string(table.name).append(search_suffix).append(part));
+  for (const char* const part : {"_config", "_content", "_data", "_docsize", "_idx", ""})
+    names.insert(names.begin() + 1, std::string(table.name).append(search_suffix).append(part));
   return names;
 }
 
@@ -74,20 +132,19 @@ Schema schema_of(const Declaration& declaration) {
   for (const DeclaredTable& table : declaration.tables()) {
     schema.tables += "CREATE TABLE " + quoted_name(table.name) + "(keyspace TEXT, key TEXT";
     for (const DeclaredColumn& column : table.columns)
-      schema.tables += ", " + quoted_name(column.name) + " ANY";
+      schema.tables += ", " + quoted_name(column.name) + sql_type_of(column);
     schema.tables += ") STRICT;";
     // A build adds rows in the order of this index, and needs it for the keys that change meanwhile.
     schema.tables +=
-        "CREATE UNIQUE" + names.index_on(table, is_single ? Names{"key"} : Names{"keyspace", "key"});
-    if (!is_single) schema.indexes.push_back("CREATE" + names.index_on(table, {"key"}));
+        "CREATE UNIQUE" + names.index_on(table.name, is_single ? Names{"key"} : Names{"keyspace", "key"});
+    if (!is_single) schema.indexes.push_back("CREATE" + names.index_on(table.name, {"key"}));
     for (const Names& columns : table.indexes)
-      schema.indexes.push_back("CREATE" + names.index_on(table, columns));
-    if (table.search.empty()) continue;
-    schema.tables +=
-        "CREATE VIRTUAL TABLE " + quoted_name(std::string(table.name).append(search_suffix)) +
-        " USING fts5(" + quoted_after_commas(table.search).substr(2) +
-        ", keyspace UNINDEXED, key UNINDEXED, tokenize='unicode61 remove_diacritics 2', content=" +
-        quoted_name(table.name) + ");";
+      schema.indexes.push_back("CREATE" + names.index_on(table.name, columns));
+    for (const DeclaredColumn& column : table.columns) {
+      if (is_listed_in(table.elements, column)) add_elements(schema, names, table, column);
+      if (column.collation == DeclaredColumn::Collation::unicode) schema.needs_unicode = true;
+    }
+    if (!table.search.empty()) add_search(schema, table);
   }
   return schema;
 }
@@ -97,7 +154,7 @@ std::string fingerprint_of(const Declaration& declaration) {
   const auto number_of = [](std::optional<Type> type) {
     return " " + std::to_string(static_cast<int>(type.value_or(Type{})));
   };
-  std::string text = schema.tables;
+  std::string text = schema.tables + schema.triggers;
   for (const std::string& index : schema.indexes) text += index;
   text += "\nkeyspaces" + quoted_after_commas(declaration.keyspaces());
   text += "\nprefixes" + quoted_after_commas(declaration.keyspace_prefixes());

@@ -10,6 +10,7 @@
 #include "query/cursors.h"
 #include "query/row_writer.h"
 #include "query/schema.h"
+#include "query/unicode/folding.h"
 #include "store/system/files.h"
 
 namespace syncline::querying {
@@ -41,7 +42,9 @@ void create_like(const std::string& path, const std::string& store) {
 // An open database.
 struct TableCopy::Sql {
   Sql(std::unique_ptr<SqlConnection> opened, Context& context, const Declaration& declaration)
-      : connection(std::move(opened)), guard(*connection, declaration, context.options, context.stops) {
+      : connection(std::move(opened)),
+        guard(*connection, declaration, context.options, context.stops),
+        survey(declaration) {
     for (const DeclaredTable& table : declaration.tables()) writers.emplace_back(*connection, table);
   }
 
@@ -56,11 +59,13 @@ struct TableCopy::Sql {
 
   std::unique_ptr<SqlConnection> connection;
   Guard guard;
+  RowSurvey survey;
   std::vector<RowWriter> writers;
   std::optional<StoredCursors> cursors;  // Only in a file.
   SqlStatement begin, commit;
   std::deque<std::string> missing_indexes;
   bool is_new = false;    // It hasn't committed anything yet.
+  bool has_keys = false;  // A scan has met a key.
   bool was_told = false;  // take_changes() has reported it.
 };
 
@@ -100,19 +105,24 @@ Result<void> TableCopy::connect() {
   auto connection = SqlConnection::open(location_.storage, location_.path, location_.cache_bytes);
   if (!connection) return tl::unexpected(connection.error());
   sql_ = std::make_unique<Sql>(std::move(*connection), context_, declaration_);
+  const Schema schema = schema_of(declaration_);
   if (is_file) {
-    sql_->cursors.emplace(*sql_->connection, context_.host.store_id() + "\n" + fingerprint_of(declaration_));
+    sql_->cursors.emplace(*sql_->connection, context_.host.store_id() + "\n" + fingerprint_of(declaration_) +
+                                                 "\n" + (schema.needs_unicode ? unicode_rules() : ""));
     auto stored = sql_->cursors->load();
     if (!stored) return tl::unexpected(stored.error());
     if (std::optional<StaleKeys::Cursors>& cursors = *stored) {
-      if (auto connected = sql_->guard.connect_tables(); !connected) return connected;
+      Result<void> done = sql_->cursors->load_survey(sql_->survey);
+      if (done) done = sql_->connection->execute(schema.triggers);
+      if (done) done = sql_->guard.connect_tables();
+      if (!done) return done;
+      apply_survey();
       stale_.start(std::move(*cursors));
       state_ = State::settled;
       return {};
     }
   }
-  const Schema schema = schema_of(declaration_);
-  Result<void> done = sql_->connection->execute("BEGIN;" + schema.tables);
+  Result<void> done = sql_->connection->execute("BEGIN;" + schema.tables + schema.triggers);
   if (done && sql_->cursors) done = sql_->cursors->create();
   if (!done) return done;
   sql_->missing_indexes.assign(schema.indexes.begin(), schema.indexes.end());
@@ -188,6 +198,7 @@ Result<void> TableCopy::step(bool renews_cursors) {
 }
 
 Result<void> TableCopy::write(const RowReader::Slice& slice) {
+  sql_->has_keys = sql_->has_keys || slice.has_keys;
   for (const KeyspaceUpdate& update : slice.updates) {
     Result<void> done;
     if (update.is_void) {
@@ -195,8 +206,10 @@ Result<void> TableCopy::write(const RowReader::Slice& slice) {
         if (done) done = writer.erase_keyspace(update.keyspace);
       if (done && sql_->cursors) done = sql_->cursors->erase(update.keyspace);
     }
-    for (const RowUpdate& row : update.rows)
+    for (const RowUpdate& row : update.rows) {
+      sql_->survey.note(row);
       if (done) done = sql_->writers[row.table].write(update.keyspace, row);
+    }
     if (done && update.is_finished && sql_->cursors)
       done = sql_->cursors->put(update.keyspace, update.cursor);
     if (!done) return done;
@@ -215,15 +228,27 @@ Result<void> TableCopy::index_or_commit() {
 }
 
 Result<void> TableCopy::commit() {
-  Result<void> done = sql_->run(sql_->commit, "COMMIT");
+  const bool has_new_survey = sql_->survey.take_changed();
+  Result<void> done =
+      has_new_survey && sql_->cursors ? sql_->cursors->put_survey(sql_->survey) : Result<void>();
+  if (done) done = sql_->run(sql_->commit, "COMMIT");
   if (done && sql_->is_new) {
     done = sql_->guard.connect_tables();
     if (location_.storage != Storage::file) sqlite3_db_release_memory(sql_->connection->get());
   }
   if (!done) return done;
+  if (has_new_survey) apply_survey();
   sql_->is_new = false;
   state_ = State::settled;
   return {};
+}
+
+void TableCopy::apply_survey() {
+  sql_->guard.make_room_for_row(sql_->survey.largest_row_bytes());
+  if (!location_.is_main) return;
+  for (const std::string& text :
+       context_.warnings.replace(sql_->survey.mismatches(), sql_->is_new && sql_->has_keys))
+    context_.host.log(LogLevel::warning, "a declaration matches nothing", text);
 }
 
 TableCopy::Changes TableCopy::take_changes() {

@@ -23,6 +23,7 @@ struct Location {
   Storage storage = Storage::memory;
   std::string path;  // Only for Storage::file.
   std::size_t cache_bytes = 0;
+  bool is_main = false;  // It has the rows of all keyspaces, so the warnings come from it.
 };
 
 class TableCopy {
@@ -71,6 +72,7 @@ class TableCopy {
   Result<void> write(const RowReader::Slice& slice);
   Result<void> index_or_commit();
   Result<void> commit();
+  void apply_survey();
   Result<void> leave_full_disk();
   Result<void> recover(const Error& error);
 

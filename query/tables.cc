@@ -99,7 +99,7 @@ class Tables::Impl final : public Companion {
       : context_(std::move(context)),
         main_(std::make_shared<Database>(context_, declaration,
                                          querying::Location{path.empty() ? Storage::memory : Storage::file,
-                                                            path, context_->options.cache_bytes})),
+                                                            path, context_->options.cache_bytes, true})),
         narrow_(std::make_shared<querying::NarrowDatabases>(
             context_, querying::Location{path.empty() ? Storage::memory : Storage::scratch,
                                          {},
@@ -295,6 +295,8 @@ Result<void> Tables::wait_built(std::chrono::milliseconds timeout) {
 }
 
 const Declaration& Tables::declaration() const { return impl_->declaration(); }
+
+std::vector<std::string> Tables::warnings() const { return impl_->context().warnings.texts(); }
 
 TablesMetrics Tables::metrics() const { return impl_->metrics(); }
 

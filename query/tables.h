@@ -23,6 +23,8 @@ namespace syncline {
 
 class Replica;
 
+// The limits on the bytes of a value, a result and temporary files grow to four times the largest row, so
+// that queries can read all that the store has. A limit that you set below its default doesn't grow.
 struct TablesOptions {
   // If the replica is in a file, the tables are in `<its path>-tables-<name>`, unless this is set.
   bool in_memory = false;
@@ -102,7 +104,8 @@ class SYNCLINE_EXPORT Tables {
 
   // Runs a query. No failure changes anything:
   //   invalid_argument  The SQL, its parameters or its keyspace are wrong. If SQLite names a place in the
-  //                     SQL, the message begins with its line and column.
+  //                     SQL, the message begins with its line and column. If a row causes the error, the
+  //                     message names its key.
   //   timeout           The query ran for longer than `time_max`.
   //   too_large         The query exceeded another limit, which the message names.
   //   limit             The tables are still being built. Try again, or call wait_built().
@@ -133,6 +136,10 @@ class SYNCLINE_EXPORT Tables {
 
   // Waits until the tables are built. Fails with `timeout`, and like query(). With `host_runs`, builds them.
   [[nodiscard]] Result<void> wait_built(std::chrono::milliseconds timeout);
+
+  // Returns a sentence for each table that has had no row, and each column that has had no value, since the
+  // tables were built. Doesn't wait, so call wait_built() first to include the latest writes.
+  std::vector<std::string> warnings() const;
 
   const Declaration& declaration() const;
   TablesMetrics metrics() const;

@@ -165,7 +165,9 @@ Response get_tables(Call& call) {
   Json all = Json::object();
   for (const auto& [name, tables] : call.daemon.catalog.declared()) {
     const Declaration& declaration = tables->value().declaration();
-    if (may_read_all(call.caller, declaration)) all[name] = declaration_to_json(declaration);
+    if (!may_read_all(call.caller, declaration)) continue;
+    all[name] = declaration_to_json(declaration);
+    if (const auto warnings = tables->value().warnings(); !warnings.empty()) all[name]["warnings"] = warnings;
   }
   return json_response({{"declarations", std::move(all)}});
 }

@@ -2,6 +2,7 @@
 #include <absl/strings/match.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <map>
 #include <thread>
@@ -72,6 +73,22 @@ void print_now(const std::string& text) {
 
 bool prints_to_terminal() { return ::isatty(STDOUT_FILENO) != 0; }
 
+// A result looks empty if it has no row, or if its first row has a NULL or a count of 0.
+void warn_if_empty(const CommandLine& line, Client& client, const Json& answer) {
+  if (!answer.contains("rows")) return;
+  const Json& rows = answer["rows"];
+  const auto is_nothing = [](const Json& value) { return value.is_null() || value == 0; };
+  if (!rows.empty() && std::none_of(rows[0].begin(), rows[0].end(), is_nothing)) return;
+  Json listing;
+  try {
+    listing = client.ask({.method = Client::Method::get, .path = "/v1/tables", .query = {}, .body = {}});
+  } catch (const Failure&) {
+    return;  // The query itself has succeeded.
+  }
+  for (const Json& warning : listing["declarations"][line.argument(0)]["warnings"])
+    fmt::print(stderr, "syncline: warning: {}", plan_text(warning.get<std::string>()));
+}
+
 std::string result_as_asked(const CommandLine& line, const Json& answer) {
   if (line.has("json")) return result_json(answer);
   if (line.has("explain")) return plan_text(answer.at("plan").get<std::string>());
@@ -133,7 +150,9 @@ int run_query(const CommandLine& line) {
   for (;; std::this_thread::sleep_for(retry_pause)) {
     try {
       if (!line.has("live")) {
-        print_now(result_as_asked(line, client.ask(ask)));
+        const Json answer = client.ask(ask);
+        print_now(result_as_asked(line, answer));
+        warn_if_empty(line, client, answer);
         return done;
       }
       EventParser parser;

@@ -49,12 +49,12 @@ bool read_declaration(std::string_view json) {
 std::string some_declaration(sim::Rng& rng) {
   constexpr std::array<std::string_view, 3> keyspaces = {R"("shop")", R"("*")", R"(["shop", "s*"])"};
   constexpr std::array<std::string_view, 3> names = {"orders", R"(a \"b\" 'c')", "select"};
-  constexpr std::array<std::string_view, 4> columns = {R"("b")", R"({"name": "b", "path": "/b/0/c"})",
-                                                       R"({"name": "b", "path": ["b", 0], "as": "json"})",
-                                                       R"({"name": "b", "path": "", "type": "document"})"};
-  constexpr std::array<std::string_view, 4> more = {R"("prefix": "order/")", R"("all_keys": true)",
-                                                    R"("indexes": [["a", "key"], "b"])",
-                                                    R"("search": ["a", "b"])"};
+  constexpr std::array<std::string_view, 5> columns = {
+      R"({"name": "b", "collate": "unicode"})", R"("b")", R"({"name": "b", "path": "/b/0/c"})",
+      R"({"name": "b", "path": ["b", 0], "as": "json"})", R"({"name": "b", "path": "", "type": "document"})"};
+  constexpr std::array<std::string_view, 5> more = {
+      R"("elements": ["b"])", R"("prefix": "order/")", R"("all_keys": true)",
+      R"("indexes": [["a", "key"], "b"])", R"("search": ["a", "b"])"};
   std::string json = R"({"keyspaces": )";
   json.append(rng.pick(keyspaces)).append(R"(, "tables": {")").append(rng.pick(names));
   json.append(R"(": {"columns": ["a", )").append(rng.pick(columns)).append("]");

@@ -9,6 +9,8 @@ syncline_test(query_test
     live_test.cc
     random_test.cc
     threads_test.cc
-  LINKS syncline::query
+    uneven_rows_test.cc
+    unicode_test.cc
+  LINKS syncline::query syncline_dep::utf8proc
   MAY_SKIP)
 target_compile_definitions(query_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

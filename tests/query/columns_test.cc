@@ -120,7 +120,7 @@ TEST_F(Columns, AValueAboveTheLimitIsStoredAndOnlyFailsQueriesThatReadIt) {
   Tables tables = open_tables(replica, orders_in("shop"), options);
   EXPECT_EQ(spelled(tables.query("SELECT due FROM orders")), "1");
   EXPECT_EQ(spelled(tables.query("SELECT title FROM orders")),
-            "too_large: a value exceeds the limit of 2000 bytes");
+            R"(too_large: a value exceeds the limit of 2000 bytes, at the key "order/1" of "shop")");
 }
 
 TEST_F(Columns, TheTableOfKeysHasEachFileOfThePublicJsonTests) {

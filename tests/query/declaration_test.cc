@@ -54,6 +54,8 @@ TEST(Declaration, AnErrorNamesItsPlace) {
        R"(line 2, column 38: "b" isn't among the "columns" of "t")"},
       {R"({"columns": ["a"], "indexes": [[]]})", "line 2, column 37: an index needs at least one column"},
       {R"({"columns": ["a"], "search": ["a", "a"]})", R"(line 2, column 41: the column "a" is listed twice)"},
+      {R"({"columns": ["a"], "elements": "b"})", R"(line 2, column 37: "b" isn't among)"},
+      {R"({"columns": [{"name": "a", "collate": "de"}]})", R"(line 2, column 44: "collate" must be)"},
       {R"({"columns": ["rank"], "search": "rank"})",
        R"(line 2, column 38: a search has its own column "rank")"},
       {R"({"columns": ["a"], "search": "a"}, "T_search": {"columns": []})",

@@ -1,4 +1,6 @@
 // Tables in a file go on after a restart, and are built again whenever that isn't safe.
+#include <utf8proc.h>
+
 #include "tests/query/fixture.h"
 #include "tests/store/child.h"
 #include "tests/store/copies.h"
@@ -173,9 +175,17 @@ TEST_F(TablesFile, OnlyOneObjectHasTheFileWhichHasThePermissionsOfTheStore) {
   EXPECT_TRUE(Tables::open(replica, "sales", orders_in("shop"), {.in_memory = true}));
 }
 
-// With SYNCLINE_WRITE_GOLDEN set, this test writes the files.
-TEST_F(TablesFile, OfFormat1GoOnWithoutABuild) {
+TEST_F(TablesFile, OfFormat1AreBuiltAgain) {
   const std::string golden = SYNCLINE_SOURCE_DIR "/tests/query/golden/format-1.db";
+  restore(path, {{path, bytes_of(golden)}, {tables_path, bytes_of(golden + "-tables-sales")}});
+  Replica replica = open(2);
+  EXPECT_EQ(sum_up(replica), "3 3");
+  EXPECT_EQ(metrics.databases_built, 1U);
+}
+
+// With SYNCLINE_WRITE_GOLDEN set, this test writes the files.
+TEST_F(TablesFile, OfFormat2GoOnWithoutABuild) {
+  const std::string golden = SYNCLINE_SOURCE_DIR "/tests/query/golden/format-2.db";
   if (std::getenv("SYNCLINE_WRITE_GOLDEN") != nullptr) {
     {
       Replica replica = open();
@@ -188,7 +198,9 @@ TEST_F(TablesFile, OfFormat1GoOnWithoutABuild) {
   restore(path, {{path, bytes_of(golden)}, {tables_path, bytes_of(golden + "-tables-sales")}});
   Replica replica = open(2);
   EXPECT_EQ(sum_up(replica), "3 3");
-  EXPECT_EQ(metrics.databases_built + metrics.keyspaces_read + metrics.keys_read, 0U);
+  // The words of a search depend on the version of Unicode.
+  EXPECT_EQ(metrics.databases_built + metrics.keyspaces_read + metrics.keys_read == 0,
+            std::string_view(utf8proc_unicode_version()) == "15.0.0");
 }
 
 }  // namespace

@@ -115,7 +115,7 @@ TEST_F(Live, AFailureEndsOnlyItsOwnQuery) {
     put_orders(shop, round, round + 1, "{");
     run_due(replica);
   }
-  EXPECT_EQ(parsed.text(), "invalid_argument: malformed JSON");
+  EXPECT_THAT(parsed.text(), StartsWith(R"(invalid_argument: malformed JSON, at the key "order/100000")"));
   EXPECT_EQ(parsed.calls().size(), 2U);
   EXPECT_EQ(count.text(), "2");
 }

@@ -286,6 +286,12 @@ class CommandLine(Queries):
         self.daemon = Daemon(self, "a", *TABLES, *options)
         self.put("order/1", {"status": "open", "title": "緑茶"})
 
+    def test_a_result_that_looks_empty_comes_with_the_warnings_of_its_tables(self):
+        Path("sales.json").write_text(json.dumps(SALES).replace("order/", "order/*"))
+        self.start()
+        self.assertIn('try "prefix": "order/"', syncline(*QUERY[1:], "SELECT count(*) FROM orders").stderr)
+        self.assertEqual(syncline(*QUERY[1:], "SELECT 1").stderr, "")
+
     def test_it_prints_a_table_json_or_a_plan(self):
         self.start()
         sql = "SELECT title, 10.5 AS price, NULL AS tip FROM orders WHERE status = ?"

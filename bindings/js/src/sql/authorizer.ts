@@ -2,8 +2,8 @@
 const words = (list: string) => new Set(list.trim().split(/\s+/));
 
 export const steadyFunctions = words(`
-  -> ->> abs acos acosh asin asinh atan atan2 atanh avg bm25 ceil ceiling char coalesce concat concat_ws cos
-  cosh count cume_dist degrees dense_rank exp first_value floor format glob group_concat hex highlight if
+  -> ->> abs acos acosh all_words asin asinh atan atan2 atanh avg bm25 ceil ceiling char coalesce concat concat_ws
+  cos cosh count cume_dist degrees dense_rank exp first_value floor fold format glob group_concat hex highlight if
   ifnull iif instr json json_array json_array_length json_error_position json_extract json_group_array
   json_group_object json_insert json_object json_patch json_pretty json_quote json_remove json_replace
   json_set json_type json_valid lag last_value lead length like likelihood likely ln log log10 log2 lower
@@ -12,8 +12,8 @@ export const steadyFunctions = words(`
   total trim trunc typeof unhex unicode unlikely upper zeroblob`);
 export const dateFunctions = words('date datetime julianday strftime time timediff unixepoch');
 export const volatileFunctions = words('current_date current_time current_timestamp random randomblob');
-/** One call of these may take the product of the sizes of its arguments. */
-const slowFunctions = words('glob instr json_patch like ltrim replace rtrim snippet trim');
+/** One call of these may take the product of the sizes of its arguments, or looks up each character. */
+const slowFunctions = words('all_words fold glob instr json_patch like ltrim replace rtrim snippet trim');
 
 export const onlySelect = 'a query must be one SELECT statement';
 

@@ -28,7 +28,9 @@ export class Copy {
     this.#context = context;
     this.#connection = new Connection(context.sqlite);
     try {
-      this.#connection.execute(schema.tables + schema.indexes.join(''));
+      // This SQLite lacks the native tokenizer.
+      const created = schema.tables.replace(/'syncline( json)?'/g, "'unicode61 remove_diacritics 2'");
+      this.#connection.execute(created + schema.indexes.join(''));
       this.#writers = tables.map((table) => new TableWriter(this.#connection, table));
       this.guard = new Guard(
         this.#connection,
