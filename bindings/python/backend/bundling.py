@@ -10,6 +10,8 @@ from pathlib import Path
 OF_THE_SYSTEM = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+|atomic|z))\.so")
 # Their code is compiled into the library.
 HEADER_PACKAGES = ("nlohmann-json3-dev", "libexpected-dev")
+# The first glibc whose distributions all have this GLIBCXX_3.4.N. Ubuntu 22.04 has 2.35 and that of GCC 12.
+GLIBC_FOR_GLIBCXX = {28: 31, 29: 34, 30: 35}
 
 
 def output_of(*command: str | Path) -> str:
@@ -23,6 +25,18 @@ def dependencies(library: Path) -> dict[str, Path]:
         raise RuntimeError(f"{library} needs a library that isn't installed:\n{listed}")
     found = re.findall(r"^\s*(\S+) => (.+) \(0x", listed, re.MULTILINE)
     return {name: Path(path) for name, path in found if not OF_THE_SYSTEM.match(name)}
+
+
+def glibc_needed(versions: str, of_builder: int) -> int:
+    """Returns the N of the oldest glibc 2.N that will do. `versions` is the output of `readelf -V`."""
+    glibc = max(map(int, re.findall(r"GLIBC_2\.(\d+)", versions)), default=0)
+    glibcxx = max(map(int, re.findall(r"GLIBCXX_3\.4\.(\d+)", versions)), default=0)
+    for_glibcxx = GLIBC_FOR_GLIBCXX.get(max(glibcxx, min(GLIBC_FOR_GLIBCXX)), of_builder)
+    if re.search(
+        r"GLIBC_ABI_|CXXABI_1\.3\.(1[4-9]|[2-9]\d)|GCC_(1[3-9]|[2-9]\d)\.|ZLIB_1\.(2\.1\d|[3-9])", versions
+    ):
+        return of_builder  # Ubuntu 22.04 lacks these.
+    return min(of_builder, max(glibc, for_glibcxx))
 
 
 def package_of(library: Path) -> str | None:

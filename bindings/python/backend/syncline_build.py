@@ -45,7 +45,7 @@ def metadata(licences: list[str]) -> str:
 
 
 def check_tools() -> None:
-    missing = [tool for tool in ("c++", "ldd", "strip", "patchelf") if not shutil.which(tool)]
+    missing = [tool for tool in ("c++", "ldd", "readelf", "strip", "patchelf") if not shutil.which(tool)]
     if "SYNCLINE_LIBRARY" not in os.environ and not shutil.which("cmake"):
         missing.append("cmake")
     if not Path(sysconfig.get_path("include"), "Python.h").exists():
@@ -91,7 +91,8 @@ def add_libraries(library: Path, tree: Path, licences: Path) -> str:
     if not is_portable:
         return f"linux_{machine}"
     bundling.copy_licences({*filter(None, packages), *bundling.HEADER_PACKAGES}, licences)
-    return f"manylinux_{'_'.join(libc_version.split('.')[:2])}_{machine}"
+    versions = bundling.output_of("readelf", "--version-info", "--wide", *tree.rglob("*.so*"))
+    return f"manylinux_2_{bundling.glibc_needed(versions, int(libc_version.split('.')[1]))}_{machine}"
 
 
 def pack(tree: Path, wheel: Path) -> None:
