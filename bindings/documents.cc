@@ -9,7 +9,9 @@
 #include "bindings/json.h"
 #include "bindings/object.h"
 #include "bindings/step.h"
+#include "crdt/document/json_scalars.h"
 #include "crdt/document/pointer.h"
+#include "store/leaf_group.h"
 #include "store/operations/json.h"
 #include "store/operations/operation.h"
 
@@ -22,6 +24,8 @@ using syncline::bindings::step;
 using syncline::bindings::take;
 using syncline::bindings::unwrap;
 using syncline::bindings::view;
+using syncline::document::append_string;
+using syncline::document::Reading;
 
 namespace {
 
@@ -50,6 +54,81 @@ sl_code edit_document(sl_update* update, sl_text key, sl_text pointer,
   });
 }
 
+// A place in a document during one step. Unlike an Operation, it doesn't copy the JSON.
+class OpenPlace {
+ public:
+  OpenPlace(sl_update& update, sl_text key, sl_text pointer)
+      : sink_(update.transaction),
+        pointer_(checked_pointer(pointer)),
+        path_(syncline::Place(view(key)).path()),
+        id_member_(update.id_member) {}
+
+  Reading reading() { return {sink_, syncline::Place::at(path_), pointer_}; }
+  syncline::document::Writing writing() { return {sink_, syncline::Place::at(path_), pointer_, id_member_}; }
+
+ private:
+  syncline::document::SinkOf<Transaction> sink_;
+  std::string_view pointer_;
+  std::string path_;
+  std::string_view id_member_;
+};
+
+sl_code step_in_document(sl_update* update, sl_text key, sl_text pointer,
+                         absl::FunctionRef<void(OpenPlace&)> body) {
+  return step(update, [&](Transaction&) {
+    OpenPlace place(*update, key, pointer);
+    body(place);
+  });
+}
+
+// Returns whether sl_doc_set() writes the difference between `base` and `json`.
+bool takes_difference(const Reading& place, std::string_view json, std::string_view base) {
+  if (base.empty()) return false;
+  const auto typed = place.typed_places();
+  return !typed.empty() && place.value() && (typed.front().type != syncline::Type::text || json != base);
+}
+
+// Returns a pointer without as many steps as `prefix` has.
+std::string_view pointer_behind(std::string_view pointer, std::string_view prefix) {
+  for (const char c : prefix)
+    if (c == '/') pointer.remove_prefix(std::min(pointer.find('/', 1), pointer.size()));
+  return pointer;
+}
+
+// The outputs of sl_doc_get_pinned().
+struct PinnedJson {
+  std::string json, identities;
+
+  static PinnedJson read(const Reading& place) {
+    auto found = place.json();
+    if (!found) return {};
+    const std::string pinned = place.pinned().value_or("");
+    std::string text = R"({"pointer":)";
+    append_string(text, pinned);
+    text += R"(,"arrays":{)";
+    if (found->find('[') != std::string::npos) {
+      for (const auto& array : place.arrays()) {
+        if (text.back() != '{') text += ',';
+        append_string(text, pointer_behind(array.pointer, pinned));
+        text += ":[";
+        for (const std::string& identity : array.steps) {
+          if (text.back() != '[') text += ',';
+          append_string(text, identity);
+        }
+        text += ']';
+      }
+    }
+    return {std::move(*found), text + "}}"};
+  }
+
+  void copy_to(sl_bytes* json_out, sl_bytes* identities_out) const {
+    sl_bytes& first = required(json_out, "json");
+    sl_bytes& second = required(identities_out, "identities");
+    first = copy_out(json);
+    second = copy_out(identities);
+  }
+};
+
 }  // namespace
 
 sl_code sl_doc_get(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json) {
@@ -64,6 +143,41 @@ sl_code sl_doc_peek(sl_update* update, sl_text key, sl_text pointer, sl_bytes* j
     sl_bytes& out = required(json, "json");
     const auto found = syncline::Update(transaction).doc(view(key)).at(checked_pointer(pointer)).json();
     if (!transaction.failed()) out = copy_out(found.value_or(""));
+  });
+}
+
+sl_code sl_doc_get_pinned(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json,
+                          sl_bytes* identities) {
+  return call([&] {
+    const std::string_view place = checked_pointer(pointer);
+    const std::string path = syncline::Place(view(key)).path();
+    PinnedJson found;
+    take(unwrap(keyspace).read([&](syncline::Reader& reader) {
+      syncline::document::SourceOf source(reader);
+      found = PinnedJson::read(Reading(source, syncline::Place::at(path), place));
+    }));
+    found.copy_to(json, identities);
+  });
+}
+
+sl_code sl_doc_peek_pinned(sl_update* update, sl_text key, sl_text pointer, sl_bytes* json,
+                           sl_bytes* identities) {
+  return step_in_document(update, key, pointer, [&](OpenPlace& place) {
+    const PinnedJson found = PinnedJson::read(place.reading());
+    if (!update->transaction.failed()) found.copy_to(json, identities);
+  });
+}
+
+sl_code sl_doc_locate(sl_update* update, sl_text key, sl_text pointer, sl_bytes* pinned, size_t* position) {
+  return step_in_document(update, key, pointer, [&](OpenPlace& place) {
+    sl_bytes& pinned_out = required(pinned, "pinned");
+    size_t& position_out = required(position, "position");
+    std::string json;
+    if (const auto found = place.reading().pinned()) append_string(json, *found);
+    const std::size_t at = place.reading().position().value_or(SIZE_MAX);
+    if (update->transaction.failed()) return;
+    pinned_out = copy_out(json);
+    position_out = at;
   });
 }
 
@@ -84,25 +198,47 @@ sl_code sl_doc_spans(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_byt
 }
 
 sl_code sl_doc_put(sl_update* update, sl_text key, sl_text pointer, sl_text json) {
-  // This is the most frequent write, so it doesn't copy its arguments into an Operation.
-  return step(update, [&](Transaction& transaction) {
-    const std::string_view place = checked_pointer(pointer);
-    const std::string document = syncline::Place(view(key)).path();
-    syncline::document::SinkOf<Transaction> sink(transaction);
-    syncline::document::Writing(sink, syncline::Place::at(document), place).put(view(json));
-  });
+  return step_in_document(update, key, pointer, [&](OpenPlace& place) { place.writing().put(view(json)); });
 }
 
 sl_code sl_doc_put_with_base(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base) {
-  return edit_document(update, key, pointer, [&] { return operations::PutJson{owned(json), owned(base)}; });
+  return step_in_document(update, key, pointer,
+                          [&](OpenPlace& place) { place.writing().put(view(json), view(base)); });
+}
+
+sl_code sl_doc_try_put(sl_update* update, sl_text key, sl_text json, int* is_put) {
+  return step_in_document(update, key, {}, [&](OpenPlace& place) {
+    int& out = required(is_put, "is_put");
+    const bool is_free = place.reading().exists() ||
+                         syncline::types_at(update->transaction, syncline::Place(view(key))).empty();
+    if (is_free) place.writing().put(view(json));
+    if (!update->transaction.failed()) out = is_free ? 1 : 0;
+  });
+}
+
+sl_code sl_doc_set(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base) {
+  return step_in_document(update, key, pointer, [&](OpenPlace& place) {
+    if (takes_difference(place.reading(), view(json), view(base)))
+      return place.writing().put(view(json), view(base));
+    place.writing().set_json(view(json));
+  });
+}
+
+sl_code sl_doc_identified_by(sl_update* update, sl_text member) {
+  return step(update, [&](Transaction&) { update->id_member = view(member); });
 }
 
 sl_code sl_doc_merge(sl_update* update, sl_text key, sl_text pointer, sl_text json) {
-  return edit_document(update, key, pointer, [&] { return operations::MergeJson{owned(json)}; });
+  return step_in_document(update, key, pointer, [&](OpenPlace& place) { place.writing().merge(view(json)); });
+}
+
+sl_code sl_doc_merge_existing(sl_update* update, sl_text key, sl_text pointer, sl_text json) {
+  return step_in_document(update, key, pointer,
+                          [&](OpenPlace& place) { place.writing().merge_existing(view(json)); });
 }
 
 sl_code sl_doc_patch(sl_update* update, sl_text key, sl_text pointer, sl_text json) {
-  return edit_document(update, key, pointer, [&] { return operations::PatchJson{owned(json)}; });
+  return step_in_document(update, key, pointer, [&](OpenPlace& place) { place.writing().patch(view(json)); });
 }
 
 sl_code sl_doc_erase(sl_update* update, sl_text key, sl_text pointer) {

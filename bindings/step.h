@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -37,6 +38,7 @@ struct sl_update {
   syncline::Transaction& transaction;
   syncline::bindings::FailureWork* on_failure = nullptr;  // Null if the writer may run several times.
   syncline::bindings::BegunUpdate* begun = nullptr;       // Null unless it is from sl_begin().
+  std::string id_member{};                                // From sl_doc_identified_by().
 };
 
 namespace syncline::bindings {

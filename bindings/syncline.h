@@ -180,6 +180,18 @@ sl_code sl_peek(sl_update* update, sl_text place, sl_text type, sl_text element,
 sl_code sl_doc_get(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json);
 // Like sl_doc_get(), but sees the writes of this update.
 sl_code sl_doc_peek(sl_update* update, sl_text key, sl_text pointer, sl_bytes* json);
+// Like sl_doc_get(), but also returns the identities of elements, as {"pointer":...,"arrays":{...}}. In a
+// pointer, an identity names its element wherever that moves. "pointer" names this place with identities.
+// "arrays" maps the pointer of each array, from this place on, to the identities of its elements. An array
+// that is stored as one value has none. If the place is absent, both outputs have 0 bytes.
+sl_code sl_doc_get_pinned(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json,
+                          sl_bytes* identities);
+// Like sl_doc_get_pinned(), but sees the writes of this update.
+sl_code sl_doc_peek_pinned(sl_update* update, sl_text key, sl_text pointer, sl_bytes* json,
+                           sl_bytes* identities);
+// Finds a place without reading its content. Returns its pointer with identities as a JSON string, or 0 bytes
+// if the place is absent. Also returns the position of an element, or else SIZE_MAX.
+sl_code sl_doc_locate(sl_update* update, sl_text key, sl_text pointer, sl_bytes* pinned, size_t* position);
 // Returns a JSON array of the values that lost against a concurrent write. Each has "pointer", "value" and
 // "writer", and may have "time_ms".
 sl_code sl_doc_conflicts(sl_keyspace* keyspace, sl_text key, sl_bytes* json);
@@ -190,8 +202,20 @@ sl_code sl_doc_spans(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_byt
 sl_code sl_doc_put(sl_update* update, sl_text key, sl_text pointer, sl_text json);
 // Writes only what differs from `base`, which the caller read earlier. What peers changed since then stays.
 sl_code sl_doc_put_with_base(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base);
+// Like sl_doc_put() for a whole document, but does nothing if the key has only objects of other types.
+// Returns 0 in `is_put` then, and otherwise 1.
+sl_code sl_doc_try_put(sl_update* update, sl_text key, sl_text json, int* is_put);
+// Like sl_doc_put(), but writes a string, number, boolean or null even if the place has it already. `base` is
+// empty, or the value that the caller read. A counter gets the difference from it. So does a text, if there
+// is a difference.
+sl_code sl_doc_set(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base);
+// Makes the later steps of this update recognise the objects in arrays by this member, which is plain text.
+// An empty `member` restores the usual names, such as id.
+sl_code sl_doc_identified_by(sl_update* update, sl_text member);
 // Applies a JSON Merge Patch (RFC 7396).
 sl_code sl_doc_merge(sl_update* update, sl_text key, sl_text pointer, sl_text json);
+// Like sl_doc_merge(), but fails the update with sl_invalid_argument if the place is absent.
+sl_code sl_doc_merge_existing(sl_update* update, sl_text key, sl_text pointer, sl_text json);
 // Applies a JSON Patch (RFC 6902), whose paths begin at `pointer`. A failed test fails the update with
 // sl_aborted.
 sl_code sl_doc_patch(sl_update* update, sl_text key, sl_text pointer, sl_text json);

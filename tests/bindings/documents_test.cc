@@ -38,6 +38,70 @@ void exchange_orders(const CReplica& one, const CReplica& other) {
   sl_disconnect(back);
 }
 
+std::string text_of_output(sl_bytes bytes) {
+  std::string copy(bytes.data, bytes.data + bytes.size);
+  sl_free(bytes);
+  return copy;
+}
+
+TEST(CDocuments, AnIdentityFollowsItsElement) {
+  const CReplica shop;
+  ASSERT_EQ(edit_order(shop, sl_doc_put, none, R"({"lines":[{"tags":["hot"]}]})"_t), sl_ok);
+  sl_bytes json{};
+  const std::string identities = fetch(sl_doc_get_pinned, shop.keyspace, order, "/lines/0"_t, &json);
+  EXPECT_EQ(text_of_output(json), R"({"tags":["hot"]})");
+  EXPECT_EQ(Json::parse(identities)["arrays"]["/tags"].size(), 1U);
+  const std::string line = Json::parse(identities)["pointer"];
+
+  const Steps shift_and_erase = [&](sl_update* tx) {
+    sl_doc_insert(tx, order, "/lines"_t, 0, "7"_t);
+    EXPECT_EQ(fetch(sl_doc_peek_pinned, tx, order, "/lines/1"_t, &json), identities);
+    sl_free(json);
+    EXPECT_EQ(output_of<size_t>(sl_doc_locate, tx, order, text(line), &json), 1U);
+    EXPECT_EQ(text_of_output(json), '"' + line + '"');
+    sl_doc_erase(tx, order, text(line));
+    EXPECT_EQ(output_of<size_t>(sl_doc_locate, tx, order, text(line), &json), SIZE_MAX);
+    EXPECT_EQ(text_of_output(json), "");
+  };
+  EXPECT_EQ(shop.write(shift_and_erase), sl_ok);
+  EXPECT_EQ(order_in(shop), R"({"lines":[7]})");
+}
+
+TEST(CDocuments, ElementsThatDifferInTheNamedMemberAreDifferent) {
+  const CReplica ada, bob;
+  ASSERT_EQ(edit_order(ada, sl_doc_put, none, R"([{"ean":1,"n":1}])"_t), sl_ok);
+  exchange_orders(ada, bob);
+  const Steps replace = [](sl_update* tx) {
+    sl_doc_identified_by(tx, "ean"_t);
+    sl_doc_put(tx, order, none, R"([{"ean":2,"n":1}])"_t);
+  };
+  EXPECT_EQ(ada.write(replace), sl_ok);
+  EXPECT_EQ(edit_order(bob, sl_doc_merge_existing, "/0"_t, R"({"paid":true})"_t), sl_ok);
+  exchange_orders(ada, bob);
+  EXPECT_EQ(order_in(ada), R"([{"ean":2,"n":1}])");
+}
+
+TEST(CDocuments, SetWritesItsDigitsAndAddsItsDifferenceToACounter) {
+  const CReplica shop;
+  ASSERT_EQ(edit_order(shop, sl_doc_put, none, R"({"n":1,"price":1.5})"_t), sl_ok);
+  EXPECT_EQ(edit_order(shop, sl_doc_add, "/n"_t, 10), sl_ok);
+  EXPECT_EQ(edit_order(shop, sl_doc_set, "/n"_t, "3"_t, "1"_t), sl_ok);
+  EXPECT_EQ(edit_order(shop, sl_doc_set, "/price"_t, "1.50"_t, none), sl_ok);
+  EXPECT_EQ(order_in(shop), R"({"n":13,"price":1.50})");
+}
+
+TEST(CDocuments, CarefulWritesNeitherCreateARecordNorHideACounter) {
+  const CReplica shop;
+  EXPECT_EQ(edit_order(shop, sl_doc_merge_existing, none, R"({"paid":true})"_t), sl_invalid_argument);
+  const Steps put_both = [](sl_update* tx) {
+    sell(nullptr, tx);
+    EXPECT_EQ(output_of<int>(sl_doc_try_put, tx, "sold"_t, "7"_t), 0);
+    EXPECT_EQ(output_of<int>(sl_doc_try_put, tx, "new"_t, "7"_t), 1);
+  };
+  EXPECT_EQ(shop.write(put_both), sl_ok);
+  EXPECT_EQ(Json::parse(shop.json()), Json::parse(R"({"new":7,"sold":1})"));
+}
+
 TEST(CDocuments, EachCallKeepsAllDigits) {
   const CReplica shop;
   const std::string json =

@@ -98,8 +98,9 @@ class Call {
     resource->note_borrowed();
     const Owned handle(reinterpret_cast<PyObject*>(Handle::make(resource, nullptr)));
     const Owned result(handle ? PyObject_CallFunctionObjArgs(writer_, handle.get(), nullptr) : nullptr);
-    if (!result) keep_exception(PyErr_ExceptionMatches(PyExc_Exception) == 0);
-    const bool may_commit = result && resource->is_open();
+    const bool is_written = handle && Handle::of(handle.get())->end_observing(result != nullptr);
+    if (!is_written) keep_exception(PyErr_ExceptionMatches(PyExc_Exception) == 0);
+    const bool may_commit = is_written && resource->is_open();
     resource->give_up();
     return may_commit;
   }

@@ -196,6 +196,8 @@ constexpr bool is_output = requires(P parameter, Call& call) {
   parameter.result(call);
 };
 
+inline thread_local unsigned long long steps_of_thread = 0;
+
 template <auto function>
 class Function;
 
@@ -206,7 +208,12 @@ class Function<function> {
     constexpr int inputs = (int{is_input<Parameter<First>>} + ... + int{is_input<Parameter<Rest>>});
     if (count != inputs) return PyErr_Format(PyExc_TypeError, "the function takes %d arguments", inputs);
     Function self;
-    if (!self.load(arguments) || !self.call_.check()) return nullptr;
+    if (!self.load(arguments)) return nullptr;
+    if constexpr (std::is_same_v<First, sl_update*> && inputs > 1) {
+      ++steps_of_thread;
+      if (!self.call_.first()->notify(arguments[1])) return nullptr;
+    }
+    if (!self.call_.check()) return nullptr;
     const sl_code code = self.run();
     // Even if a signal's handler has raised, a new handle needs an object that frees it.
     Owned results(code == sl_ok ? self.results() : nullptr);

@@ -13,6 +13,7 @@ struct Handle {
   Resource::Shared resource;  // Null while an update hasn't begun.
   PyObject* source;           // The handle that this one was made from, which so stays open. May be null.
   bool stays_open;            // The resource outlives this object, until its replica closes.
+  PyObject* observer;         // Of an open update; see notify(). May be null.
   // Only an update for a `with` block has these.
   PyObject* once;
   PyObject* wrap;  // Makes the object that the block gets.
@@ -37,12 +38,27 @@ struct Handle {
     return handle;
   }
 
+  // Calls the observer before a step, with the step's key or place. Returns false if the observer has raised.
+  bool notify(PyObject* subject) {
+    if (observer == nullptr) return true;
+    const Owned held(Py_NewRef(observer));
+    return Owned(PyObject_CallFunctionObjArgs(held.get(), &base, subject, nullptr)) != nullptr;
+  }
+
+  // Calls the observer with None if the update shall commit, and drops it. Returns whether it still shall.
+  bool end_observing(bool commits) {
+    commits = commits && notify(Py_None);
+    Py_XDECREF(std::exchange(observer, nullptr));
+    return commits;
+  }
+
   static void destroy(PyObject* object) {
     Handle* const handle = of(object);
     if (handle->resource && !handle->stays_open) handle->resource->close();
     handle->resource.~shared_ptr();
     Resource::free_due();
-    for (PyObject* const each : {handle->source, handle->once, handle->wrap, handle->version})
+    for (PyObject* const each :
+         {handle->source, handle->observer, handle->once, handle->wrap, handle->version})
       Py_XDECREF(each);
     PyObject_Free(object);
     Py_DECREF(type);

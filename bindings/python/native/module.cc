@@ -35,10 +35,11 @@ PyObject* enter_update(PyObject* self, PyObject* /*nothing*/) {
 PyObject* exit_update(PyObject* self, PyObject* const* arguments, Py_ssize_t count) {
   Handle& update = *Handle::of(self);
   if (count != 3 || update.once == nullptr) return PyErr_Format(PyExc_TypeError, "this is no update");
-  if (arguments[0] != Py_None) {
+  const bool has_raised = arguments[0] != Py_None;
+  if (!update.end_observing(!has_raised)) {
     if (update.resource) update.resource->close();
     Resource::free_due();
-    return new_none();
+    return has_raised ? new_none() : nullptr;
   }
   if (!check_open(update.resource.get())) return nullptr;
   Call call;
@@ -56,6 +57,19 @@ PyObject* exit_update(PyObject* self, PyObject* const* arguments, Py_ssize_t cou
 PyObject* version_of_update(PyObject* self, PyObject* /*nothing*/) {
   PyObject* const version = Handle::of(self)->version;
   return version == nullptr ? new_none() : Py_NewRef(version);
+}
+
+PyObject* observe(PyObject* self, PyObject* observer) {
+  Handle& update = *Handle::of(self);
+  if (!check_open(update.resource.get())) return nullptr;
+  Py_XDECREF(std::exchange(update.observer, Py_NewRef(observer)));
+  return new_none();
+}
+
+PyObject* observer_of_update(PyObject* self, PyObject* /*nothing*/) {
+  const Handle& update = *Handle::of(self);
+  if (!check_open(update.resource.get())) return nullptr;
+  return update.observer == nullptr ? new_none() : Py_NewRef(update.observer);
 }
 
 // Calls a method that only a handle with a resource has.
@@ -95,6 +109,10 @@ PyObject* can_wait(PyObject* /*module*/, PyObject* /*nothing*/) {
   return PyBool_FromLong(!Call::is_running_here() && !Resource::has_update_on_this_thread());
 }
 
+PyObject* count_steps(PyObject* /*module*/, PyObject* /*nothing*/) {
+  return PyLong_FromUnsignedLongLong(steps_of_thread);
+}
+
 PyObject* close_all(PyObject* /*module*/, PyObject* /*nothing*/) {
   for (const Resource::Shared& replica : Resource::replicas()) replica->close();
   Resource::free_due();
@@ -127,6 +145,8 @@ std::array handle_methods = {
     bare("__enter__", enter_update),
     fast("__exit__", exit_update),
     bare("version", version_of_update),
+    PyMethodDef{"observe", observe, METH_O, nullptr},
+    bare("observer", observer_of_update),
     bare("close", with_resource<close_handle>),
     bare("is_open", with_resource<is_open>),
     bare("is_freed", with_resource<is_freed>),
@@ -164,6 +184,13 @@ std::array module_methods = {
     OFFER(sl_doc_put),
     OFFER(sl_doc_put_with_base),
     OFFER(sl_doc_merge),
+    OFFER(sl_doc_merge_existing),
+    OFFER(sl_doc_identified_by),
+    OFFER(sl_doc_set),
+    OFFER(sl_doc_try_put),
+    OFFER(sl_doc_get_pinned),
+    OFFER(sl_doc_peek_pinned),
+    OFFER(sl_doc_locate),
     OFFER(sl_doc_patch),
     OFFER(sl_doc_erase),
     OFFER(sl_doc_insert),
@@ -246,6 +273,7 @@ std::array module_methods = {
     PyMethodDef{"plain_json", plain_json, METH_O, nullptr},
     PyMethodDef{"set_up", set_up, METH_VARARGS, nullptr},
     bare("can_wait", can_wait),
+    bare("steps_of_thread", count_steps),
     bare("close_all", close_all),
     bare("stop_freeing", stop_freeing),
     bare("forget_all", forget_all),

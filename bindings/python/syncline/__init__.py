@@ -2,6 +2,7 @@
 
 from . import _native
 from ._agreed import Lease
+from ._conversions import register_type
 from ._delivery import Delivery, Progress, RefusedWork, SetAside
 from ._documents import Doc
 from ._errors import (
@@ -94,5 +95,6 @@ __all__ = [
     "WrongTypeError",
     "counter",
     "open",
+    "register_type",
     "text",
 ]

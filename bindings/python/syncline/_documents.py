@@ -1,36 +1,55 @@
-"""JSON documents: Doc names a place in one, and the dicts and lists from [] save their edits."""
+"""JSON documents: Doc names a place in one."""
 
-import copy
-import functools
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from . import _native
+from ._block import Block
+from ._editing import Origin, identified_by
 from ._errors import InvalidArgumentError
+from ._live_dict import LiveDict
+from ._live_list import LiveList
 from ._native import Handle, plain_json, sl_doc_put
+from ._seeding import read_in_seed
 from ._texts import DocumentText, Text
 from ._types import Bound
-from ._values import Marks, below, decode_json, encode_json, encode_place
+from ._values import Marks, below, decode_json, document_place, encode_json
+from ._views import View, assign_view, read_view
 
-_NOTHING: Any = object()
+NOTHING: Any = object()
 
 
 class Doc(Bound):
     """A document, or a place in it. The place needn't exist, but a write needs its parent."""
 
-    __slots__ = ("_key", "_pointer")
+    __slots__ = ("_key", "_pointer", "_id_member")
 
     def __init__(self, scope: Bound, key: str, pointer: str = "") -> None:
         self._target = scope._target
         self._is_update = scope._is_update
         self._key = key
         self._pointer = pointer
+        self._id_member = ""
 
     def at(self, pointer: str) -> "Doc":
         """Returns the place that a JSON Pointer names from here, such as "/lines/0"."""
         if pointer and not pointer.startswith("/"):
             raise InvalidArgumentError(f"{pointer!r} is no JSON Pointer: begin it with /")
-        return Doc(self, self._key, self._pointer + pointer)
+        return self._place(self._pointer + pointer)
+
+    def pinned(self) -> "Doc":
+        """Returns this place in a form that follows its elements when their arrays shift. It must exist."""
+        if not (stored := self._origin().read()):
+            raise InvalidArgumentError(
+                f"{self._key!r} has nothing at {self._pointer!r}: write the place first"
+            )
+        return self._place(stored.pointer)
+
+    def identified_by(self, member: str) -> "Doc":
+        """Returns this place, whose writes then recognise the objects in arrays by this member."""
+        place = self._place(self._pointer)
+        place._id_member = member
+        return place
 
     def _read(self) -> bytes:
         read = _native.sl_doc_peek if self._is_update else _native.sl_doc_get
@@ -53,25 +72,30 @@ class Doc(Bound):
         lost = decode_json(_native.sl_doc_conflicts(self._keyspace("conflicts"), self._key))
         return [each for each in lost if (each["pointer"] + "/").startswith(self._pointer + "/")]
 
-    def put(self, value: Any, *, base: Any = _NOTHING) -> None:
+    def put(self, value: Any, *, base: Any = NOTHING) -> None:
         """Writes what differs from the value here, or from `base`, which you read earlier."""
-        if base is _NOTHING and (plain := plain_json(value)):
+        if base is NOTHING and not self._id_member and (plain := plain_json(value)):
             return sl_doc_put(self._target, self._key, self._pointer, plain)
-        self._put(value, None if base is _NOTHING else encode_json(base, []))
+        self._put(value, None if base is NOTHING else encode_json(base, []))
 
     def _put(self, value: Any, base: bytes | None) -> bytes:
         marks: Marks = []
         encoded = encode_json(value, marks)
+        if base is None:
+            self._write(sl_doc_put, encoded, marks=marks)
+        else:
+            self._write(_native.sl_doc_put_with_base, encoded, base, marks=marks)
+        return encoded
+
+    def _write(self, step: Callable[..., None], *json: str | bytes, marks: Marks | None = None) -> None:
+        if not marks and not self._id_member:
+            return step(self._target, self._key, self._pointer, *json)
 
         def write(update: Handle) -> None:
-            if base is None:
-                sl_doc_put(update, self._key, self._pointer, encoded)
-            else:
-                _native.sl_doc_put_with_base(update, self._key, self._pointer, encoded, base)
-            self._make(update, self._pointer, marks)
+            identified_by(update, self._id_member, lambda: step(update, self._key, self._pointer, *json))
+            self._make(update, self._pointer, marks or [])
 
         self._atomically(write)
-        return encoded
 
     def _make(self, update: Handle, pointer: str, marks: Marks) -> None:
         for inner, kind in marks:
@@ -79,15 +103,19 @@ class Doc(Bound):
 
     def put_json(self, json: str | bytes) -> None:
         """Like put(), but takes JSON text, and keeps all digits of its numbers."""
-        sl_doc_put(self._target, self._key, self._pointer, json)
+        self._write(sl_doc_put, json)
 
     def merge(self, patch: Any) -> None:
         """Applies a JSON Merge Patch: dicts merge by key, and None erases one."""
-        _native.sl_doc_merge(self._target, self._key, self._pointer, encode_json(patch))
+        self._write(_native.sl_doc_merge, encode_json(patch))
+
+    def merge_existing(self, patch: Any) -> None:
+        """Like merge(), but raises InvalidArgumentError if the place is absent."""
+        self._write(_native.sl_doc_merge_existing, encode_json(patch))
 
     def patch(self, operations: Sequence[Mapping[str, Any]]) -> None:
         """Applies a JSON Patch. A failed test raises AbortedError."""
-        _native.sl_doc_patch(self._target, self._key, self._pointer, encode_json(operations))
+        self._write(_native.sl_doc_patch, encode_json(operations))
 
     def erase(self) -> None:
         _native.sl_doc_erase(self._target, self._key, self._pointer)
@@ -100,7 +128,7 @@ class Doc(Bound):
             return _native.sl_doc_insert(self._target, self._key, self._pointer, at, encoded)
 
         def write(update: Handle) -> None:
-            size = _native.sl_peek_size(update, encode_place(self._key), "document", self._pointer)
+            size = _native.sl_peek_size(update, document_place(self._key), "document", self._pointer)
             _native.sl_doc_insert(update, self._key, self._pointer, at, encoded)
             self._make(update, below(self._pointer, size if at is None else at), marks)
 
@@ -119,21 +147,49 @@ class Doc(Bound):
     def text(self) -> Text:
         return DocumentText(self, self._key, self._pointer)
 
+    def _place(self, pointer: str) -> "Doc":
+        place = Doc(self, self._key, pointer)
+        place._id_member = self._id_member
+        return place
+
     def _child(self, name: str | int) -> "Doc":
-        position = name + len(self) if isinstance(name, int) and name < 0 else name
-        return Doc(self, self._key, below(self._pointer, position))
+        if not isinstance(name, str) and hasattr(name, "__index__") and name < 0:
+            name = int(name) + len(self)
+        return self._place(below(self._pointer, name))
+
+    def _origin(self) -> Origin:
+        return Origin(self, self._key, self._pointer, self._id_member)
+
+    def _view(self, absent: Any) -> Any:
+        if self._is_update and Block.of(self._target).is_seed:
+            return read_in_seed(self._put, found) if (found := self._read()) else absent
+        return read_view(self._origin(), absent)
 
     def __getitem__(self, name: str | int) -> Any:
-        child = self._child(name)
-        if found := child._read():
-            return live(child, found)
-        raise IndexError(name) if isinstance(name, int) else KeyError(name)
+        if (found := self._child(name)._view(NOTHING)) is NOTHING:
+            raise KeyError(name) if isinstance(name, str) else IndexError(name)
+        return found
 
     def __setitem__(self, name: str | int, value: Any) -> None:
-        if type(name) is str and "/" not in name and "~" not in name and (plain := plain_json(value)):
+        is_simple = type(name) is str and "/" not in name and "~" not in name and not self._id_member
+        if is_simple and (plain := plain_json(value)):
             sl_doc_put(self._target, self._key, f"{self._pointer}/{name}", plain)
-        else:
+        elif not isinstance(value, (LiveDict, LiveList)):
             self._child(name).put(value)
+        elif not (self._is_update and isinstance(name, int) and self._move_here(name, value)):
+            child = self._child(name)
+            assign_view(value, self, self._key, child._pointer, lambda: child.put(value))
+
+    def _move_here(self, at: int, value: View) -> bool:
+        """Assigns another element of this array, as in a swap. Returns false for any other value."""
+        origin = value._origin
+        if not origin or not origin.has_document(self, self._key) or origin.asked == below(self._pointer, at):
+            return False
+        array = self._view(None)
+        if not isinstance(array, LiveList) or not -len(array) <= at < len(array):
+            return False
+        array[at] = value
+        return True
 
     def __delitem__(self, name: str | int) -> None:
         child = self._child(name)
@@ -145,102 +201,14 @@ class Doc(Bound):
         return wanted in self.get(())
 
     def __iter__(self) -> Iterator[Any]:
-        return iter(self.get(()))
+        return iter(self._view(()))
 
     def __len__(self) -> int:
-        return len(self.get(()))
+        size = _native.sl_peek_size if self._is_update else _native.sl_size
+        return size(self._target, document_place(self._key), "document", self._pointer) or len(self.get(()))
 
     def __bool__(self) -> bool:
         return bool(self.get())
 
     def __repr__(self) -> str:
         return f"<syncline document at {self._key!r}, {self._pointer!r}>"
-
-
-class _Origin:
-    """The place from which dicts and lists were read. Saves their edits, like put() with a base."""
-
-    def __init__(self, doc: Doc, found: bytes) -> None:
-        self._doc = doc
-        self._base: bytes | None = None
-        self.root = self.adopt(decode_json(found))
-
-    def adopt(self, value: Any) -> Any:
-        """Returns the value with each dict and list in it replaced by one that saves its edits."""
-        top = [value]
-        unseen: list[Any] = [top]
-        while unseen:
-            self.adopt_members(unseen.pop(), unseen)
-        return top[0]
-
-    def adopt_members(self, container: Any, adopted: list[Any]) -> None:
-        plain: Any = dict if isinstance(container, dict) else list
-        for name, member in list(container.items() if plain is dict else enumerate(container)):
-            if isinstance(member, (dict, list)) and getattr(member, "_origin", None) is not self:
-                made: Any = LiveDict(member) if isinstance(member, dict) else LiveList(member)
-                made._origin = self
-                plain.__setitem__(container, name, made)
-                adopted.append(made)
-
-    def edit(self, container: Any, change: Callable[[], Any]) -> Any:
-        # JSON that went through Python has other digits than the stored one. So the base takes that way, too.
-        base = self._base or encode_json(self.root, [])
-        before = copy.copy(container)
-        try:
-            result = change()
-            self._base = self._doc._put(self.root, base)
-        except BaseException:
-            plain: Any = type(before)
-            plain.clear(container)
-            (plain.update if plain is dict else plain.extend)(container, before)
-            raise
-        unseen = [container]
-        while unseen:
-            self.adopt_members(unseen.pop(), unseen)
-        return result
-
-
-class LiveDict(dict[str, Any]):
-    """A dict from a document. It shows the moment of its reading, and saves each edit."""
-
-    _origin: _Origin
-
-    def __reduce_ex__(self, protocol: Any) -> Any:
-        return dict, (dict(self),)
-
-    def setdefault(self, name: str, default: Any = None) -> Any:
-        if name not in self:
-            self[name] = default
-        return self[name]
-
-
-class LiveList(list[Any]):
-    """A list from a document. It shows the moment of its reading, and saves each edit."""
-
-    _origin: _Origin
-
-    def __reduce_ex__(self, protocol: Any) -> Any:
-        return list, (list(self),)
-
-
-def _saving(method: Callable[..., Any]) -> Callable[..., Any]:
-    @functools.wraps(method)
-    def edit(self: Any, /, *arguments: Any, **named: Any) -> Any:
-        if not hasattr(self, "_origin"):  # Code such as dataclasses.asdict() builds one by its type.
-            return method(self, *arguments, **named)
-        return self._origin.edit(self, lambda: method(self, *arguments, **named))
-
-    return edit
-
-
-for _name in "__setitem__ __delitem__ __ior__ clear pop popitem update".split():
-    setattr(LiveDict, _name, _saving(getattr(dict, _name)))
-for (
-    _name
-) in "__setitem__ __delitem__ __iadd__ __imul__ append clear extend insert pop remove reverse sort".split():
-    setattr(LiveList, _name, _saving(getattr(list, _name)))
-
-
-def live(doc: Doc, found: bytes) -> Any:
-    """Returns the JSON that was read at a place, as dicts and lists that save their edits."""
-    return _Origin(doc, found).root if found[0] in b"[{" else decode_json(found)

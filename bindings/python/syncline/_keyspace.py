@@ -7,16 +7,19 @@ from typing import Any, Literal, NamedTuple
 
 from . import _native
 from ._agreed import Lease
+from ._block import Block
 from ._delivery import Delivery, delivery_of
-from ._documents import Doc, live
+from ._documents import NOTHING, Doc
 from ._errors import InvalidArgumentError, WrongTypeError
 from ._events import Batch, batch_of
 from ._library import in_thread
 from ._native import Handle
+from ._other_types import assign_other, read_other
 from ._streams import QUEUE_BYTES, Mailbox, Stream
 from ._texts import Text
 from ._types import Bound, Counter, List, Map, Register, Set
 from ._values import (
+    Marks,
     Step,
     Value,
     decode_json,
@@ -28,6 +31,7 @@ from ._values import (
     text_bytes,
     value_of,
 )
+from ._views import View, assign_view
 
 Goal = Literal["here", "durable", "majority", "all", "stable"]
 Writer = Callable[["Transaction"], object]
@@ -35,7 +39,7 @@ KEYS_PER_PAGE = 1000
 
 
 class Scope(Bound):
-    """What a keyspace and an update share. `[]` reads any type, and writes a document.
+    """What a keyspace and an update share. `[]` reads any type, and makes a new key a document.
 
     After the key, `steps` lead to a nested object: names in maps, and positions or ids in lists.
     """
@@ -79,18 +83,33 @@ class Scope(Bound):
         _native.sl_merge_json(self._target, encode_json(members))
 
     def __getitem__(self, key: str) -> Any:
-        doc = Doc(self, key)
-        if found := doc._read():
-            return live(doc, found)
-        if objects := self._objects(encode_place(key)):
-            return objects_of(objects)
-        raise KeyError(key)
+        found = Doc(self, key)._view(NOTHING)
+        return read_other(self, key) if found is NOTHING else found
 
     def __setitem__(self, key: str, value: Any) -> None:
-        if plain := _native.plain_json(value):
-            _native.sl_doc_put(self._target, key, b"", plain)
+        if (plain := _native.plain_json(value)) and _native.sl_doc_try_put(self._target, key, plain):
+            return
+        if isinstance(value, View):
+            assign_view(value, self, key, "", lambda: self._assign(key, value))
         else:
-            Doc(self, key).put(value)
+            self._assign(key, value)
+
+    def _assign(self, key: str, value: Any) -> None:
+        marks: Marks = []
+        try:
+            encoded = encode_json(value, marks)
+        except (WrongTypeError, InvalidArgumentError):  # Other types also hold bytes and NaN.
+            if key not in self or self.doc(key).exists():
+                raise
+            return self._atomically(lambda update: assign_other(update, key, value))
+
+        def write(update: Handle) -> None:
+            if _native.sl_doc_try_put(update, key, encoded):
+                Doc(self, key)._make(update, "", marks)
+            else:
+                assign_other(update, key, value)
+
+        self._atomically(write)
 
     def __delitem__(self, key: str) -> None:
         if key not in self:
@@ -174,7 +193,12 @@ class Keyspace(Scope, MutableMapping[str, Any]):
 
     def seed(self, write: Writer) -> str:
         """Writes defaults that exist once, however many replicas seed them; see docs/types/seeds.md."""
-        return _native.sl_seed(self._target, _adapt(write)).decode()
+
+        def run(update: Handle) -> None:
+            Block.of(update).is_seed = True
+            _adapt(write)(update)
+
+        return _native.sl_seed(self._target, run).decode()
 
     def agree(self, write: Writer, timeout: float | None = 30) -> str:
         """Lets the voters decide a change. Runs `write` again if data that it read has changed."""

@@ -2,13 +2,23 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from decimal import Decimal
 from typing import Any
 
 from . import _native
+from ._conversions import converted
 from ._errors import SynclineError, WrongTypeError
 from ._library import close_and_wait, in_thread
 from ._streams import QUEUE_BYTES, Mailbox, Stream
-from ._values import decode_json, encode_json, encode_options, encode_value, milliseconds, value_of
+from ._values import (
+    decode_json,
+    encode_json,
+    encode_options,
+    encode_value,
+    milliseconds,
+    nearest_number,
+    value_of,
+)
 
 Parameters = Sequence[Any] | Mapping[str, Any]
 
@@ -16,7 +26,7 @@ Parameters = Sequence[Any] | Mapping[str, Any]
 class Row(tuple[Any, ...]):
     """A tuple that also takes the names of its columns: row[0], row["key"], row.key and dict(row)."""
 
-    _columns: Mapping[str, int]
+    _columns: Mapping[str, int] = {}
 
     def keys(self) -> Iterable[str]:
         return self._columns.keys()
@@ -24,8 +34,18 @@ class Row(tuple[Any, ...]):
     def __getitem__(self, at: Any) -> Any:
         return super().__getitem__(self._columns[at] if isinstance(at, str) else at)
 
+    @property
+    def count(self) -> Any:
+        """The column of this name, or else the tuple's method."""
+        return self["count"] if "count" in self._columns else super().count
+
+    @property
+    def index(self) -> Any:
+        """The column of this name, or else the tuple's method."""
+        return self["index"] if "index" in self._columns else super().index
+
     def __getattr__(self, name: str) -> Any:
-        if name != "_columns" and name in self._columns:
+        if name in self._columns:
             return self[name]
         raise AttributeError(f"the row has no column {name!r}")
 
@@ -83,6 +103,8 @@ class _LiveResult:
 
 
 def _parameter(value: Any) -> bytes:
+    if isinstance(value := converted(value), Decimal):  # SQL rounds the numbers of documents likewise.
+        value = nearest_number(value) if value.as_tuple().exponent == 0 or value.is_nan() else float(value)
     return encode_json(value) if isinstance(value, (list, tuple)) else encode_value(value)
 
 

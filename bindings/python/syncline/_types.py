@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import _native
+from ._copies import read_only
 from ._errors import InvalidArgumentError
 from ._native import Handle, plain_scalar, sl_add, sl_put
 from ._values import (
@@ -137,7 +138,7 @@ class Map(Object, MutableMapping[str, Any]):
 
     def __getitem__(self, name: str) -> Any:
         if self._type != "lww_map":
-            return self.to_dict()[name]
+            return read_only(self.to_dict()[name], self._type)
         if found := self._read(encode_value(name)):
             return value_of(decode_json(found))
         raise KeyError(name)
@@ -158,10 +159,13 @@ class Map(Object, MutableMapping[str, Any]):
         return len(self.to_dict())
 
     def items(self) -> ItemsView[str, Any]:
-        return self.to_dict().items()
+        return self._shown().items()
 
     def values(self) -> ValuesView[Any]:
-        return self.to_dict().values()
+        return self._shown().values()
+
+    def _shown(self) -> dict[str, Any]:
+        return dict(read_only(self.to_dict(), self._type))
 
 
 @dataclass(frozen=True)
@@ -207,7 +211,8 @@ class List(Object):
         if "value" in (item := decode_json(found)):
             return value_of(item["value"])
         inside = self._objects(b"%s,%s]" % (self._place[:-1], encode_step(ItemId(item["id"]))))
-        return object_of(item["type"], inside[item["type"]]) if item["type"] in inside else None
+        kind = item["type"]
+        return read_only(object_of(kind, inside[kind]), kind) if kind in inside else None
 
     def __setitem__(self, at: int | ItemId, value: Value) -> None:
         sl_put(self._target, self._place, self._type, self._element(at), encode_value(value))
@@ -216,7 +221,7 @@ class List(Object):
         self._remove(self._element(at))
 
     def __iter__(self) -> Iterator[Any]:
-        return iter(self._whole([]))
+        return iter(read_only(self._whole([]), self._type))
 
     def __len__(self) -> int:
         return self._size()

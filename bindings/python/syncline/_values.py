@@ -4,12 +4,14 @@ import base64
 import enum
 import json
 import math
+import operator
 import os
 from collections.abc import Mapping
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
+from ._conversions import converted
 from ._errors import IntegerOverflowError, InvalidArgumentError, TooLargeError, WrongTypeError
 from ._native import plain_json, plain_scalar
 
@@ -49,6 +51,40 @@ class RawText(str):
     """Text that another program wrote, and that isn't UTF-8. It is written back as the same bytes."""
 
 
+class Digits:
+    """Remembers the digits of the floats that it has read, so that writing such a float doesn't round it."""
+
+    def __init__(self) -> None:
+        self._by_address: dict[int, tuple[float, str]] = {}
+
+    def __bool__(self) -> bool:
+        return bool(self._by_address)
+
+    def decode(self, data: bytes) -> Any:
+        if data[0] in b'"tfn' or data.isdigit():
+            return decode_json(data)
+        try:
+            return json.loads(data.decode(), parse_float=self._real)
+        except ValueError:  # int() takes only 4,300 digits.
+            return json.loads(data.decode(), parse_float=self._real, parse_int=_long_integer)
+
+    def _real(self, digits: str) -> float | Decimal:
+        real = _real(digits)
+        if isinstance(real, float) and repr(real) != digits:
+            self._by_address[id(real)] = real, digits
+        return real
+
+    def of(self, value: object) -> bytes | None:
+        known = self._by_address.get(id(value))
+        return known[1].encode() if known else None
+
+
+class HasDigits:
+    """A container that knows the digits of its floats."""
+
+    _digits: Digits | None = None
+
+
 def text_bytes(string: object) -> bytes:
     if isinstance(string, (bytes, bytearray, memoryview)):
         return bytes(string)
@@ -73,6 +109,11 @@ def encode_value(value: object) -> bytes:
     """Returns the JSON for an element, a field or a register."""
     if plain := plain_scalar(value):
         return plain
+    value = converted(value)
+    if value is None or isinstance(value, bool):
+        return encode_value(value)
+    if isinstance(value, Decimal):
+        return encode_value(_exact_number(value))
     if isinstance(value, enum.Enum):
         return encode_value(value.value)
     if isinstance(value, (bytes, bytearray, memoryview, RawText)):
@@ -88,32 +129,55 @@ def encode_value(value: object) -> bytes:
         return plain_scalar(float(value)) or b'{"$real":"%s"}' % json.dumps(value).encode()
     raise WrongTypeError(
         f"a {type(value).__name__} is no single value: pass None, a bool, int, float, str or bytes, "
-        "or use a document"
+        "use a document, or call syncline.register_type()"
     )
+
+
+def nearest_number(value: Decimal) -> int | float:
+    if not value.is_finite():
+        return math.nan if value.is_nan() else float(value)
+    return int(value) if -(2**63) <= value < 2**63 and value == int(value) else float(value)
+
+
+def _exact_number(value: Decimal) -> int | float:
+    number = nearest_number(value)
+    if value.is_finite() and Decimal(repr(number)) != value:
+        raise WrongTypeError(
+            f"a float would round the Decimal {value}: store it in a document, or as a string"
+        )
+    return number
 
 
 def below(pointer: str, name: str | int) -> str:
     """Returns the JSON Pointer of a member or an element."""
     if isinstance(name, str):
         return pointer + "/" + name.replace("~", "~0").replace("/", "~1")
-    if isinstance(name, int):
-        return f"{pointer}/{name:d}"
+    if hasattr(name, "__index__"):
+        return f"{pointer}/{operator.index(name):d}"
     raise WrongTypeError(f"a place in a document is a str or an int, but this is a {type(name).__name__}")
 
 
-def encode_json(value: object, marks: Marks | None = None) -> bytes:
+def encode_json(value: object, marks: Marks | None = None, digits: Digits | None = None) -> bytes:
     """Returns the JSON for a document. Refuses text() and counter(), unless it can add them to `marks`."""
-    if plain := plain_json(value):
+    if not digits and (plain := plain_json(value)):
         return plain
     parts: list[bytes] = []
-    _add_json(value, "", 0, parts, marks)
+    _add_json(value, "", 0, parts, marks, digits)
     return b"".join(parts)
 
 
-def _add_json(value: object, pointer: str, depth: int, parts: list[bytes], marks: Marks | None) -> None:
+def _add_json(
+    value: object, pointer: str, depth: int, parts: list[bytes], marks: Marks | None, digits: Digits | None
+) -> None:
+    if plain := (digits and digits.of(value)) or plain_scalar(value):
+        return parts.append(plain)
+    if isinstance(value, HasDigits):
+        digits = value._digits
+    elif not isinstance(value, Marked):
+        value = converted(value)
     if isinstance(value, Marked) and marks is not None:
         marks.append((pointer, value.kind))
-        value = value.value
+        value = converted(value.value)
     if not isinstance(value, (Mapping, list, tuple)):
         parts.append(_json_scalar(value, pointer))
         return
@@ -126,7 +190,7 @@ def _add_json(value: object, pointer: str, depth: int, parts: list[bytes], marks
         if is_object and not isinstance(name, str):
             raise WrongTypeError(f"the dict at {pointer!r} has the key {name!r}, but JSON has only strings")
         parts.append((b"," if count else b"") + (_string(name) + b":" if is_object else b""))
-        _add_json(member, below(pointer, name), depth + 1, parts, marks)
+        _add_json(member, below(pointer, name), depth + 1, parts, marks, digits)
     parts.append(b"}" if is_object else b"]")
 
 
@@ -134,7 +198,7 @@ def _json_scalar(value: object, pointer: str) -> bytes:
     if plain := plain_scalar(value):
         return plain
     if isinstance(value, enum.Enum):
-        return _json_scalar(value.value, pointer)
+        return _json_scalar(converted(value.value), pointer)
     if isinstance(value, str):
         return _string(value)
     if isinstance(value, int):
@@ -145,7 +209,10 @@ def _json_scalar(value: object, pointer: str) -> bytes:
         return str(value).encode() if isinstance(value, Decimal) else encode_value(value)
     if isinstance(value, Marked):
         raise WrongTypeError(f"{value.kind}() at {pointer!r} only works in put(), insert() and assignments")
-    raise WrongTypeError(f"the value at {pointer!r} has the type {type(value).__name__}, which JSON lacks")
+    raise WrongTypeError(
+        f"the value at {pointer!r} has the type {type(value).__name__}, which JSON lacks: "
+        "convert it, or call syncline.register_type()"
+    )
 
 
 def encode_step(step: Step) -> bytes:
@@ -156,6 +223,12 @@ def encode_place(key: str, steps: tuple[Step, ...] = ()) -> bytes:
     if not steps:
         return b"[%s]" % encode_value(key)
     return b"[%s]" % b",".join([encode_value(key), *map(encode_step, steps)])
+
+
+def document_place(key: str | bytes) -> bytes:
+    return encode_place(
+        key if isinstance(key, str) else RawText(text_bytes(key).decode(errors="surrogateescape"))
+    )
 
 
 def file_name(path: str | os.PathLike[str]) -> str:
@@ -191,8 +264,12 @@ def _real(digits: str) -> float | Decimal:
     return real if math.isfinite(real) else Decimal(digits)
 
 
+def _long_integer(digits: str) -> int:
+    return int(Decimal(digits))
+
+
 _DECODER = json.JSONDecoder(parse_float=_real)
-_LONG_DECODER = json.JSONDecoder(parse_float=_real, parse_int=lambda digits: int(Decimal(digits)))
+_LONG_DECODER = json.JSONDecoder(parse_float=_real, parse_int=_long_integer)
 
 
 def decode_json(data: bytes) -> Any:

@@ -21,6 +21,37 @@ class Package(Case):
         order = json.loads(self.command("get", "shop", "order/7"))
         self.assertEqual(order, {"lines": ["tea", "jam"], "note": "Ring twice", "status": "paid"})
 
+    def test_workers_of_the_recipe_share_their_data(self):
+        recipe = re.findall(r"```py\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.DOTALL)[0]
+        workers = """
+            import multiprocessing
+
+            def work():
+                with shop().watch() as changes:
+                    shop().counter("visits").add()
+                    while shop()["visits"] < 2:
+                        changes.next(30)
+                both.wait(30)
+
+            forking = multiprocessing.get_context("fork")
+            both = forking.Barrier(2)
+            (other := forking.Process(target=work)).start()
+            work()
+            other.join()
+            print(shop()["visits"], other.exitcode)
+        """
+        self.assertEqual(self.program(recipe, workers, HUB=self.daemon().split()[-1]), "2 0\n")
+
+    def test_the_tag_names_the_oldest_system_with_the_symbols(self):
+        needed = runpy.run_path(str(ROOT / "bindings/python/backend/bundling.py"))["glibc_needed"]
+        for versions, glibc in {
+            "GLIBC_2.2.5 GLIBC_2.34 GLIBCXX_3.4.9 GLIBCXX_3.4.30": 35,
+            "GLIBC_2.38 GLIBCXX_3.4.30": 38,
+            "GLIBC_2.34 GLIBCXX_3.4.32": 41,
+            "GLIBC_2.34 CXXABI_1.3.15": 41,
+        }.items():
+            self.assertEqual(needed(versions, 41), glibc)
+
     def test_the_tutorial_works_as_written(self):
         follow = runpy.run_path(str(ROOT / "tests/docs/tutorial.py"))["follow"]
         path = f"{sys.prefix}/bin:{BUILD}/service:{os.environ['PATH']}"

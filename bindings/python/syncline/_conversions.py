@@ -1,0 +1,63 @@
+"""Converts the types that JSON lacks: dates, UUIDs, numpy's types, and those that a program registers."""
+
+import datetime
+import functools
+import sys
+from collections.abc import Callable
+from decimal import Decimal
+from typing import Any, TypeVar
+
+from ._errors import WrongTypeError
+
+T = TypeVar("T")
+CONVERSIONS_MAX = 16  # For one value, whose conversion may need another.
+_NATIVE = (type(None), int, float, str, dict, list, tuple)
+
+
+def register_type(kind: type[T], convert: Callable[[T], object]) -> None:
+    """Lets this process write a class and its subclasses. `convert` returns the value to store instead.
+
+    Reads return the stored value. A registration replaces an earlier or built-in one for the class.
+    """
+    if not isinstance(kind, type) or not callable(convert):
+        raise WrongTypeError("register_type() takes a class and a function")
+    if kind is bool or kind in _NATIVE:
+        raise WrongTypeError(f"{kind.__name__} is stored as it is: register a class of your own")
+    _convert.register(kind, convert)
+
+
+def converted(value: object) -> Any:
+    """Returns what stands for the value, or the value itself if its type has no conversion."""
+    for _ in range(CONVERSIONS_MAX):
+        result = value if type(value) in _NATIVE else _convert(value)
+        if type(result) is type(value):
+            return result
+        value = result
+    raise WrongTypeError(f"the conversions of {type(value).__name__} form a cycle: return a type of JSON")
+
+
+def _built_in(value: Any) -> object:
+    """Imports nothing. If a program has a value of a module, it has imported the module."""
+    if isinstance(value, (datetime.date, datetime.time)):
+        return value.isoformat() if value == value else None  # The NaT of pandas differs from itself.
+    if (uuid := sys.modules.get("uuid")) and isinstance(value, uuid.UUID):
+        return str(value)
+    if (numpy := sys.modules.get("numpy")) and isinstance(value, (numpy.generic, numpy.ndarray)):
+        return _from_numpy(value)
+    return value
+
+
+def _from_numpy(value: Any) -> object:
+    kind = value.dtype.kind
+    if kind == "m":  # A duration would lose its unit.
+        return value
+    if value.ndim:
+        return list(value) if kind == "M" else value.tolist()
+    if kind == "M":
+        return str(value) if value == value else None
+    return Decimal(str(value)) if kind == "f" and value.itemsize > 8 else value.item()
+
+
+_convert = functools.singledispatch(_built_in)
+for _kind in _NATIVE:  # So a registration of `object` catches only what can't be stored otherwise.
+    _convert.register(_kind, _built_in)

@@ -1,0 +1,186 @@
+"""The view of an array in a document."""
+
+import operator
+from collections.abc import Iterable
+from typing import Any
+
+from ._editing import Editor, Stored
+from ._errors import InvalidArgumentError
+from ._splice import Splice
+from ._values import below
+from ._views import Adoption, View, detach, saving, unrounded
+
+
+class LiveList(View, list[Any]):
+    """An array in a document."""
+
+    _plain = list
+    _steps: list[str] | None  # Name the elements. None if the array is stored as one value.
+    _addresses: list[int]  # The id() of each element. They reveal edits that went around the methods.
+
+    @saving
+    def __setitem__(self, at: Any, value: Any) -> None:
+        if not isinstance(at, slice):
+            at = self._position(at)
+            return self._splice(at, at + 1, [value])
+        span, values = range(len(self))[at], list(value)
+        if span.step != 1:
+            whole = list(self)
+            whole[at] = values
+            self._splice(0, len(self), whole, {each: each for each in range(len(self)) if each not in span})
+        elif at == slice(None) and not self._shares_elements(values):
+            content = self._source.encode(values)
+            self._show(self._edit(lambda editor: editor.set(self._pointer, content)), values)
+        else:
+            self._splice(span.start, span.start + len(span), values)
+
+    @saving
+    def __delitem__(self, at: Any) -> None:
+        if not isinstance(at, slice):
+            self.pop(at)
+        elif (span := range(len(self))[at]).step == 1:
+            self._splice(span.start, span.start + len(span), [])
+        else:
+            self._select([each for each in range(len(self)) if each not in span])
+
+    @saving
+    def __iadd__(self, values: Iterable[Any]) -> Any:
+        self.extend(values)
+        self._note_operator()
+        return self
+
+    @saving
+    def __imul__(self, times: Any) -> Any:
+        self.extend(list(self) * (times - 1)) if operator.index(times) > 0 else self.clear()
+        self._note_operator()
+        return self
+
+    @saving
+    def append(self, value: Any) -> None:
+        self._splice(len(self), len(self), [value])
+
+    @saving
+    def extend(self, values: Iterable[Any]) -> None:
+        values = list(values)
+        self._splice(len(self), len(self), values)
+
+    @saving
+    def insert(self, at: Any, value: Any) -> None:
+        start = slice(operator.index(at), None).indices(len(self))[0]
+        self._splice(start, start, [value], is_first=at == 0)
+
+    @saving
+    def pop(self, at: Any = -1) -> Any:
+        at = self._position(at)
+        value = self[at]
+        self._splice(at, at + 1, [])
+        return value
+
+    @saving
+    def remove(self, value: Any) -> None:
+        self.pop(self.index(value))
+
+    @saving
+    def clear(self) -> None:
+        self._splice(0, len(self), [])
+
+    @saving
+    def reverse(self) -> None:
+        self._select(list(reversed(range(len(self)))))
+
+    @saving
+    def sort(self, *, key: Any = None, reverse: bool = False) -> None:
+        keys = list(self if key is None else map(key, self))
+        self._select(sorted(range(len(self)), key=keys.__getitem__, reverse=reverse))
+
+    def _position(self, at: Any) -> int:
+        position: int = operator.index(at)
+        if not -len(self) <= position < len(self):
+            raise IndexError(f"the list has {len(self)} elements, and so no position {position}")
+        return position % len(self)
+
+    def _select(self, positions: list[int]) -> None:
+        self._splice(0, len(self), [self[at] for at in positions], dict(enumerate(positions)))
+
+    def _step_of(self, value: Any) -> str | None:
+        """Returns the step of a view that is or was an element of this array, from any reading."""
+        if not isinstance(value, View):
+            return None
+        origin, pointer, _ = value._departure or (value._origin, value._pointer, b"")
+        array, _, step = pointer.rpartition("/")
+        is_here = origin and array == self._pointer and origin.has_document(self._source, self._source.key)
+        return step if is_here and step.startswith("@") else None
+
+    def _shares_elements(self, values: Any) -> bool:
+        return isinstance(values, (list, tuple)) and any(map(self._step_of, values))
+
+    def _succeeded_by(self, values: Iterable[Any]) -> "LiveList":
+        """Returns a new view of this array with these elements. This view keeps its content."""
+        successor = LiveList(self)
+        vars(successor).update(vars(self))
+        successor[:] = values
+        self._origin = None
+        if block := successor._source.block():
+            block.forget(successor._source.key)
+        return successor
+
+    def _splice(
+        self,
+        start: int,
+        stop: int,
+        values: list[Any],
+        kept: dict[int, int] | None = None,
+        is_first: bool = False,
+    ) -> None:
+        """Replaces a range. `kept` maps indexes of `values` to the positions of elements that only move."""
+        if (
+            len(self) != len(self._addresses)
+            or list(map(id, self[start:stop])) != self._addresses[start:stop]
+        ):
+            raise InvalidArgumentError(
+                "a function such as heapq's has changed this list without saving it: "
+                "edit a copy from list(), and assign the copy"
+            )
+        if start == stop and not values:
+            return
+        if self._steps is None:
+            self._splice_by_position(start, stop, values)
+        else:
+            Splice(self, range(start, stop), values, kept or {}).save(is_first)
+
+    def _splice_by_position(self, start: int, stop: int, values: list[Any]) -> None:
+        origin, array = self._source, self._pointer
+        if start == len(self):
+            contents = list(map(origin.encode, values))
+            results = self._edit(lambda editor: [editor.insert(array, None, each) for each in contents])
+        elif stop - start == len(values) == 1:
+            old, pointer = self[start], below(array, start)
+            if values[0] is old and isinstance(old, View):
+                return
+            content = origin.encode(unrounded(values[0], old))
+
+            def set_one(editor: Editor) -> list[Stored]:
+                editor.require(pointer)
+                if isinstance(old, View) or editor.size(array) != len(self):
+                    self._require_same(editor, pointer, old)
+                return [editor.set(pointer, content)]
+
+            results = self._edit(set_one)
+            detach(old)
+        else:
+            whole = [*self[:start], *values, *self[stop:]]
+            content = origin.encode(whole)
+
+            def set_all(editor: Editor) -> Stored:
+                self._require_same(editor, array, self)
+                return editor.set(array, content)
+
+            return self._show(self._edit(set_all), whole)
+        shown = [Adoption(origin, each).result(given) for each, given in zip(results, values, strict=True)]
+        self._show_range(slice(start, stop), shown, [])
+
+    def _show_range(self, span: slice, values: list[Any], steps: list[str]) -> None:
+        list.__setitem__(self, span, values)
+        self._addresses[span] = map(id, values)
+        if self._steps is not None:
+            self._steps[span] = steps
