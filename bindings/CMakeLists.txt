@@ -17,6 +17,7 @@ add_library(syncline_c SHARED
   queue.cc
   reading.cc
   replica.cc
+  rights.cc
   step.h
   syncing.cc
   texts.cc

@@ -238,6 +238,21 @@ sl_code sl_doc_mark(sl_update* update, sl_text key, sl_text pointer, size_t begi
 // Adds to a counter in a document.
 sl_code sl_doc_add(sl_update* update, sl_text key, sl_text pointer, int64_t by);
 
+// ---- rights of a bounded counter; see docs/types/bounded_counter.md ----
+// An actor is the id under which a replica writes to one keyspace, as 32 hexadecimal digits.
+
+// Returns this replica's actor, to which others can give rights. It is on disk when this returns.
+sl_code sl_reserve_actor(sl_keyspace* keyspace, sl_bytes* actor);
+// Returns {"available":N,"holdings":{ACTOR:N}}: what this replica can spend, and who holds rights.
+sl_code sl_rights(sl_keyspace* keyspace, sl_text place, sl_bytes* json);
+// Gives rights to an actor. The update fails with sl_no_rights if this replica holds too few.
+sl_code sl_rights_give(sl_update* update, sl_text place, sl_text to, int64_t amount);
+// Waits until this replica can spend `amount`. If it lacks rights, asks the connected peers once. Fails with
+// sl_no_peer or sl_timeout. The rights that have arrived stay.
+sl_code sl_rights_request(sl_keyspace* keyspace, sl_text place, int64_t amount, uint32_t timeout_ms);
+// Takes all rights of an actor whose store is lost. If that store is still in use, this can overspend.
+sl_code sl_rights_take_over(sl_update* update, sl_text place, sl_text lost);
+
 // ---- sizes, anchors and undo ----
 // `type` is text for the text at `place`, and `pointer` is empty then. Or `type` is document, and `pointer`
 // names a string in the document at `place`. Positions count code points.

@@ -46,6 +46,7 @@ add_library(syncline_service STATIC
   api/queries.cc
   api/reads.cc api/reads.h
   api/reports.cc
+  api/rights.cc
   api/router.cc api/router.h
   api/seeding.cc api/seeding.h
   api/small_writes.cc api/small_writes.h

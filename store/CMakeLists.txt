@@ -230,6 +230,8 @@ syncline_library(store UMBRELLA
     operations/json.h
     operations/operation.cc
     operations/path.cc
+    operations/rights.cc
+    operations/rights.h
     replica/companions.cc
     replica/companions.h
     replica/stale_set.cc

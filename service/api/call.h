@@ -103,6 +103,11 @@ Operations write_key(Call& call);
 Operations post_update(Call& call);
 Response post_hold(Call& call);
 Response delete_hold(Call& call);
+// rights.cc
+Response post_actor(Call& call);
+Response get_rights(Call& call);
+Response post_rights(Call& call);
+Response post_take_over(Call& call);
 // reports.cc
 Response get_status(Call& call);
 Response get_notices(Call& call);

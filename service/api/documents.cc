@@ -83,8 +83,12 @@ Action patch_action(const Call& call) {
   if (is_merge || is_vague || type == json_patch_type) {
     const document::JsonTree tree = parse_document(call.request.body);
     std::string json(tree.root().text());
-    if (type == json_patch_type) return operations::PatchJson{std::move(json)};
-    if (is_merge || tree.root().is_object()) return operations::MergeJson{std::move(json)};
+    if (type == json_patch_type) {
+      refuse_parameters(call, {"existing"}, "is for a merge patch: in a JSON Patch, use a test");
+      return operations::PatchJson{std::move(json)};
+    }
+    if (is_merge || tree.root().is_object())
+      return operations::MergeJson{std::move(json), call.has("existing")};
   }
   throw Refusal(415, "invalid_argument",
                 fmt::format("this PATCH needs the Content-Type {} or {}", merge_patch_type, json_patch_type));
@@ -107,8 +111,10 @@ Operations write_document(Call& call) {
   Action action = method == "PUT"     ? put_action(call)
                   : method == "PATCH" ? patch_action(call)
                                       : operations::EraseJson{};
-  operations.edit(document_operation(operations::Path(key), call.request.parameter("pointer").value_or(""),
-                                     std::move(action)));
+  auto operation = document_operation(operations::Path(key), call.request.parameter("pointer").value_or(""),
+                                      std::move(action));
+  operation.identified_by = call.request.parameter("identified_by").value_or("");
+  operations.edit(std::move(operation));
   return operations;
 }
 

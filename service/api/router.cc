@@ -57,13 +57,14 @@ Response get_ready(Call& call) {
 }
 
 constexpr const char* of_key_writes = "keyspace key once confirm timeout";
-constexpr const char* of_document_writes = "keyspace key pointer once confirm timeout";
 constexpr Route routes[] = {
     {"GET", "/v1/documents", Needs::read, Waits::for_disk, get_documents,
      "keyspace key pointer conflicts spans prefix after limit fresh"},
-    write_route("PUT", "/v1/documents", write_document, "keyspace key pointer base once confirm timeout"),
-    write_route("PATCH", "/v1/documents", write_document, of_document_writes),
-    write_route("DELETE", "/v1/documents", write_document, of_document_writes),
+    write_route("PUT", "/v1/documents", write_document,
+                "keyspace key pointer base identified_by once confirm timeout"),
+    write_route("PATCH", "/v1/documents", write_document,
+                "keyspace key pointer existing identified_by once confirm timeout"),
+    write_route("DELETE", "/v1/documents", write_document, "keyspace key pointer once confirm timeout"),
     {"GET", "/v1/data", Needs::read, Waits::for_disk, get_data,
      "keyspace key prefix after limit types writes spans items formats fresh"},
     write_route("PUT", "/v1/data", write_key, of_key_writes),
@@ -75,6 +76,10 @@ constexpr Route routes[] = {
     {"GET", "/v1/tables", Needs::name, Waits::never, get_tables},
     {"POST", "/v1/hold", Needs::write, Waits::for_key, post_hold, "keyspace key value ttl timeout lease"},
     {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},
+    {"POST", "/v1/actor", Needs::write, Waits::for_disk, post_actor, "keyspace"},
+    {"GET", "/v1/rights", Needs::read, Waits::for_disk, get_rights, "keyspace key path"},
+    {"POST", "/v1/rights", Needs::write, Waits::for_long, post_rights, "keyspace key path amount timeout"},
+    {"POST", "/v1/take-over", Needs::operating, Waits::for_long, post_take_over, "keyspace key path lost"},
     {"GET", "/v1/peer", Needs::nothing, Waits::never, get_peer},  // The token comes over the WebSocket.
     {"GET", "/v1/status", Needs::name, Waits::for_disk, get_status, "prefix brief mark"},
     {"GET", "/v1/keyspaces", Needs::name, Waits::for_disk, get_keyspaces,

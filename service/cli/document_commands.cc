@@ -31,6 +31,7 @@ int write_document(const CommandLine& line, Json operation) {
     operation["pointer"] = value_to_json(line.option("pointer"));
     if (!operation["pointer"].is_string()) throw invalid("--pointer must be text in UTF-8");
   }
+  if (line.has("identified-by")) operation["identified_by"] = value_to_json(line.option("identified-by"));
   return write_one(line, "document", std::move(operation));
 }
 
@@ -65,8 +66,11 @@ int run_doc_patch(const CommandLine& line) {
   if (!patch.is_array() && !patch.is_object())
     throw invalid(
         "a patch is an object to merge, or an array of JSON Patch operations: see syncline doc put");
+  if (patch.is_array() && line.has("existing"))
+    throw invalid("--existing is for an object to merge: in a JSON Patch, use a test");
+  const char* const merge = line.has("existing") ? "merge_existing" : "merge";
   Json operation;
-  Json& argument = operation[patch.is_array() ? "patch" : "merge"];
+  Json& argument = operation[patch.is_array() ? "patch" : merge];
   argument = std::move(patch);
   return write_document(line, std::move(operation));
 }

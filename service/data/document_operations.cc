@@ -14,6 +14,7 @@ namespace {
 
 Action put_json(const Json& json) { return operations::PutJson{json_text(json), std::nullopt}; }
 Action merge_json(const Json& json) { return operations::MergeJson{json_text(json)}; }
+Action merge_existing_json(const Json& json) { return operations::MergeJson{json_text(json), true}; }
 Action patch_json(const Json& json) { return operations::PatchJson{json_text(json)}; }
 
 Action erase_json(const Json& json) {
@@ -48,8 +49,9 @@ struct DocumentVerb {
   Action (*parse)(const Json& argument);
 };
 
-constexpr std::array<DocumentVerb, 11> document_verbs = {{{"put", put_json},
+constexpr std::array<DocumentVerb, 12> document_verbs = {{{"put", put_json},
                                                           {"merge", merge_json},
+                                                          {"merge_existing", merge_existing_json},
                                                           {"patch", patch_json},
                                                           {"erase", erase_json},
                                                           {"insert", insert_json},
@@ -61,11 +63,12 @@ constexpr std::array<DocumentVerb, 11> document_verbs = {{{"put", put_json},
                                                           {"add", add_to_counter}}};
 
 Action document_action(const Json& json) {
-  if (has_members(json, {"document", "put", "base"}, {"pointer", "path"}))
+  if (has_members(json, {"document", "put", "base"}, {"pointer", "path", "identified_by"}))
     return operations::PutJson{json_text(json["put"]), json_text(json["base"])};
   std::string known;
   for (const DocumentVerb& verb : document_verbs) {
-    if (has_members(json, {"document", verb.name}, {"pointer", "path"})) return verb.parse(json[verb.name]);
+    if (has_members(json, {"document", verb.name}, {"pointer", "path", "identified_by"}))
+      return verb.parse(json[verb.name]);
     known += fmt::format("{}, ", verb.name);
   }
   throw invalid(
@@ -89,7 +92,12 @@ operations::Operation document_operation(const Json& json) {
   Action action = document_action(json);
   const Json pointer = json.value("pointer", Json(""));
   if (!pointer.is_string()) throw invalid(R"("pointer" must be a string like "/lines/0")");
-  return document_operation(path_of("document", json), pointer.get<std::string>(), std::move(action));
+  const Json member = json.value("identified_by", Json(""));
+  if (!member.is_string()) throw invalid(R"("identified_by" must be the name of a member, like "sku")");
+  auto operation =
+      document_operation(path_of("document", json), pointer.get<std::string>(), std::move(action));
+  operation.identified_by = member.get<std::string>();
+  return operation;
 }
 
 }  // namespace syncline::service

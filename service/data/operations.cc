@@ -10,6 +10,7 @@
 #include "service/data/restoring.h"
 #include "service/data/sequence_actions.h"
 #include "store/leaf_group.h"
+#include "store/operations/rights.h"
 
 namespace syncline::service {
 namespace {
@@ -33,6 +34,14 @@ Action add_to_histogram(const Json& json) {
   return operations::CountValue{json.get<double>()};
 }
 
+Action give_rights(const Json& json) {
+  const Value amount = has_members(json, {"to", "amount"}) ? value_in(json["amount"]) : Value();
+  if (amount.integer() == nullptr || !json["to"].is_string())
+    throw invalid(R"("give" must be like {"to":ACTOR,"amount":3})");
+  const ActorId to = or_refuse(operations::actor_named(json["to"].get<std::string>()));
+  return operations::GiveRights{to, *amount.integer()};
+}
+
 // An operation such as {"counter":"stock","add":-2}.
 struct Verb {
   const char* object;
@@ -44,14 +53,16 @@ struct Verb {
 const std::vector<Verb>& verbs() {
   static const std::vector<Verb> all = {
       {"counter", "add", add_to_counter, {Type::pn_counter, Type::g_counter, Type::bounded_counter}},
+      {"counter", "give", give_rights, {Type::bounded_counter}},
       {"set", "insert", insert_element, {Type::or_set, Type::rw_set, Type::g_set}},
       {"set", "erase", erase_element, {Type::or_set, Type::rw_set, Type::g_set}},
       {"map", "set", set_fields, {Type::lww_map}},
-      {"map", "erase", erase_field, {Type::lww_map}},
+      {"map", "erase", erase_field, {Type::lww_map, Type::or_map}},
       {"reg",
        "set",
        set_register,
        {Type::lww_register, Type::mv_register, Type::max_register, Type::min_register}},
+      {"flag", "set", set_register, {Type::ew_flag, Type::dw_flag}},
       {"uniques", "add", add_to_uniques, {Type::uniques}},
       {"histogram", "add", add_to_histogram, {Type::histogram}},
       {"text", "splice", splice_text, {Type::text}},

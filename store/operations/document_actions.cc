@@ -9,13 +9,17 @@ namespace {
 // Does each kind of action to one place in a document.
 class DocumentEditor {
  public:
-  DocumentEditor(Transaction& transaction, Place place, std::string_view pointer)
+  DocumentEditor(Transaction& transaction, Place place, const Operation& operation)
       : transaction_(transaction),
         place_(place),
-        writer_(Document::Writer<Transaction>(WriteHome<Transaction>(transaction, place)).at(pointer)) {}
+        writer_(Document::Writer<Transaction>(WriteHome<Transaction>(transaction, place))
+                    .at(operation.pointer)
+                    .identified_by(operation.identified_by)) {}
 
   void operator()(const PutJson& put) { put.base ? writer_.put(put.json, *put.base) : writer_.put(put.json); }
-  void operator()(const MergeJson& merge) { writer_.merge(merge.json); }
+  void operator()(const MergeJson& merge) {
+    merge.needs_existing ? writer_.merge_existing(merge.json) : writer_.merge(merge.json);
+  }
   void operator()(const PatchJson& patch) { writer_.patch(patch.json); }
   void operator()(const EraseJson& /*erase*/) { writer_.erase(); }
   void operator()(const InsertJson& insert) {
@@ -50,7 +54,7 @@ class DocumentEditor {
 }  // namespace
 
 void apply_to_document(Transaction& transaction, Place place, const Operation& operation) {
-  std::visit(DocumentEditor(transaction, place, operation.pointer), operation.action);
+  std::visit(DocumentEditor(transaction, place, operation), operation.action);
 }
 
 }  // namespace syncline::operations

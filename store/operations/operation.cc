@@ -25,6 +25,14 @@ class ObjectWriter {
     }
   }
 
+  void operator()(const GiveRights& give) const {
+    if (is(Type::bounded_counter, "give from")) bounded_give(transaction_, place_, give.to, give.amount);
+  }
+
+  void operator()(const TakeOverRights& take) const {
+    if (is(Type::bounded_counter, "take over in")) bounded_take_over(transaction_, place_, take.lost);
+  }
+
   void operator()(const SetValue& set) const {
     if (type_ == Type::mv_register || type_ == Type::max_register || type_ == Type::min_register) {
       mv_set(transaction_, type_, place_, set.value);

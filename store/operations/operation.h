@@ -28,6 +28,15 @@ struct CountValue {
   Value value;
 };
 
+// These move the rights of a bounded counter, like BasicBoundedWriter::give() and take_over().
+struct GiveRights {
+  ActorId to;
+  std::int64_t amount = 0;
+};
+struct TakeOverRights {
+  ActorId lost;
+};
+
 // These change a set.
 struct InsertElement {
   Value element;
@@ -84,7 +93,8 @@ struct PutJson {
   std::optional<std::string> base;  // If set, writes only what differs from this JSON.
 };
 struct MergeJson {
-  std::string json;  // A JSON Merge Patch (RFC 7396).
+  std::string json;             // A JSON Merge Patch (RFC 7396).
+  bool needs_existing = false;  // Fails with `invalid_argument` if the place is absent.
 };
 struct PatchJson {
   std::string json;  // A JSON Patch (RFC 6902).
@@ -101,10 +111,10 @@ struct MoveJson {
 struct MakeText {};
 struct MakeCounter {};
 
-using Action =
-    std::variant<Add, SetValue, CountValue, InsertElement, EraseElement, SetFields, EraseName, SpliceText,
-                 AssignText, MarkText, InsertItem, EraseItem, SetItem, MoveItem, PutJson, MergeJson,
-                 PatchJson, EraseJson, InsertJson, MoveJson, MakeText, MakeCounter>;
+using Action = std::variant<Add, SetValue, CountValue, InsertElement, EraseElement, SetFields, EraseName,
+                            SpliceText, AssignText, MarkText, InsertItem, EraseItem, SetItem, MoveItem,
+                            PutJson, MergeJson, PatchJson, EraseJson, InsertJson, MoveJson, MakeText,
+                            MakeCounter, GiveRights, TakeOverRights>;
 
 struct Operation {
   Path path;
@@ -112,6 +122,8 @@ struct Operation {
   Action action;
   OtherTypes others = OtherTypes::refuse;
   std::string pointer{};  // A place in a document, as a JSON Pointer (RFC 6901). Other types ignore it.
+  // The member by which a put, merge or patch of a document matches elements. Empty for the usual names.
+  std::string identified_by{};
 };
 
 // Writes the operation into an open change, unless the change has failed. Fails the change with `wrong_type`

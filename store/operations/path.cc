@@ -59,12 +59,14 @@ std::optional<Path::Target> walk_path(const std::string& key, std::span<const Pa
   const auto types_before = [&](std::size_t step) -> std::span<const Type> {
     if (step == steps.size()) return last;
     if (std::holds_alternative<std::string>(steps[step])) return map_types;
+    if (const auto* const child = std::get_if<ChildName>(&steps[step])) return {&child->map, 1};
     return list_types;
   };
   Path::Target at{Place(key).path(), type_at(Place(key), types_before(0))};
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const std::span<const Type> types = types_before(i + 1);
-    if (const auto* const name = std::get_if<std::string>(&steps[i])) {
+    const auto* const child = std::get_if<ChildName>(&steps[i]);
+    if (const auto* const name = child != nullptr ? &child->name : std::get_if<std::string>(&steps[i])) {
       at.place = child_path(Place::at(at.place), at.type, *name);
       at.type = type_at(Place::at(at.place), types);
       continue;

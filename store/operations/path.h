@@ -31,6 +31,12 @@ class SYNCLINE_EXPORT ElementName {
   std::variant<std::size_t, std::string> name_;
 };
 
+// Names a child in a map of one type. Unlike a plain name, it can create a GMap.
+struct ChildName {
+  Type map = Type::or_map;  // Or Type::g_map.
+  std::string name;
+};
+
 // What a write does if its place has only objects of other types.
 enum class OtherTypes {
   refuse,   // Fails the change with `wrong_type`.
@@ -42,7 +48,7 @@ enum class OtherTypes {
 class SYNCLINE_EXPORT Path {
  public:
   // A name in an OrMap or GMap, or an element of a list. If a place has both maps, a name means the OrMap.
-  using Step = std::variant<std::string, ElementName>;
+  using Step = std::variant<std::string, ElementName, ChildName>;
 
   struct Target {
     std::string place;  // For Place::at().

@@ -260,6 +260,20 @@ class Commands(DocumentCase):
         self.assertEqual(self.doc("get", "k", "--pointer", "/a/1"), "2\n")
         self.doc("get", "missing", status=1)
 
+    def test_a_patch_can_require_its_record(self):
+        self.doc("put", "k", '{"a":1}')
+        self.doc("patch", "k", '{"b":2}', "--existing")
+        self.doc("patch", "k", "[]", "--existing", status=2)
+        self.doc("patch", "missing", '{"b":2}', "--existing", status=2)
+        self.assertEqual(self.doc("list"), 'KEY  DOCUMENT\nk    {"a":1,"b":2}\n')
+
+    def test_a_named_member_tells_elements_apart(self):
+        Path("base.json").write_text('[{"shelf":"a","n":1,"unit":"kg"}]')
+        edited = '[{"n":1,"shelf":"b","unit":"kg"}]'
+        self.doc("put", "k", '[{"shelf":"a","n":5,"unit":"kg"}]')
+        self.doc("put", "k", edited, "--base", "base.json", "--identified-by", "shelf")
+        self.assertEqual(self.doc("get", "k"), edited + "\n")
+
     def test_files_and_input_may_come_from_any_editor(self):
         value = {"name": "Zoë 😀", "lines": "a\u2028b\r\n"}
         for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"):

@@ -31,6 +31,21 @@ class Secured(Case):
         return self.ask("till", "PUT", "/v1/data", {"value": 1}, keyspace=keyspace, key="k").status
 
 
+class BoundedCounters(Secured):
+    def test_moving_rights_needs_access_and_taking_over_an_operator(self):
+        self.daemon.cli("add", "shop", "stock", "5", "--type", "bounded_counter")
+        self.add_to_policy("admin shop read\n")
+        for method, path, more, statuses in [
+            ("GET", "/v1/rights", {"key": "stock"}, [200, 200]),
+            ("POST", "/v1/actor", {}, [200, 403]),
+            ("POST", "/v1/rights", {"key": "stock", "amount": 5}, [200, 403]),
+            ("POST", "/v1/rights", {"key": "stock", "amount": "many"}, [400, 403]),
+            ("POST", "/v1/take-over", {"key": "stock", "lost": "0" * 32}, [403, 403]),
+        ]:
+            answers = [self.ask(name, method, path, keyspace="shop", **more) for name in ("till", "admin")]
+            self.assertEqual([answer.status for answer in answers], statuses, answers)
+
+
 class AgreedKeyspaces(Secured):
     def setUp(self):
         super().setUp()

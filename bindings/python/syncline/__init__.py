@@ -34,6 +34,7 @@ from ._keyspace import Keyspace, Other, Transaction
 from ._network import Link, Node
 from ._queries import Row, RowChanges, Rows, Tables
 from ._replica import Replica, open
+from ._rights import BoundedCounter, Rights
 from ._streams import Stream
 from ._texts import History, Span, Text
 from ._types import Counter, Item, List, Map, Register, Set
@@ -43,6 +44,7 @@ __version__ = _native.sl_version()
 __all__ = [
     "AbortedError",
     "Batch",
+    "BoundedCounter",
     "ClosedError",
     "Counter",
     "DamagedError",
@@ -73,6 +75,7 @@ __all__ = [
     "RefusedWork",
     "Register",
     "Replica",
+    "Rights",
     "Row",
     "RowChanges",
     "Rows",

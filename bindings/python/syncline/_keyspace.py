@@ -15,6 +15,7 @@ from ._events import Batch, batch_of
 from ._library import in_thread
 from ._native import Handle
 from ._other_types import assign_other, read_other
+from ._rights import BoundedCounter
 from ._streams import QUEUE_BYTES, Mailbox, Stream
 from ._texts import Text
 from ._types import Bound, Counter, List, Map, Register, Set
@@ -54,6 +55,9 @@ class Scope(Bound):
 
     def counter(self, key: str, *steps: Step, type: str = "pn_counter") -> Counter:
         return Counter(self, encode_place(key, steps), type)
+
+    def bounded_counter(self, key: str, *steps: Step) -> BoundedCounter:
+        return BoundedCounter(self, encode_place(key, steps), "bounded_counter")
 
     def register(self, key: str, *steps: Step, type: str = "lww_register") -> Register:
         return Register(self, encode_place(key, steps), type)
@@ -216,6 +220,10 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         self, key: str, value: Value = True, *, ttl: float = 10, timeout: float | None = None
     ) -> Lease:
         return await in_thread(lambda: self.hold(key, value, ttl=ttl, timeout=timeout))
+
+    def reserve_actor(self) -> str:
+        """Returns the id under which this replica writes here, so that others can give it rights."""
+        return _native.sl_reserve_actor(self._target).decode()
 
     # ---- reading ----
 
