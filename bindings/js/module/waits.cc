@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "bindings/js/module/boundary.h"
+#include "bindings/js/module/data/address.h"
 #include "bindings/js/module/keyspace_handle.h"
+#include "store/operations/rights.h"
 
 namespace syncline::web {
 
@@ -51,6 +53,34 @@ class WaitFor final : public WaitHandle {
   std::unique_ptr<Polled<T>> call_;
 };
 
+// Waits for the rights that a request brings.
+class WaitForRights final : public WaitHandle {
+ public:
+  WaitForRights(const Replica& replica, Result<operations::BoundedView> requested, std::int64_t amount,
+                std::chrono::milliseconds timeout)
+      : replica_(replica),
+        counter_(std::move(requested)),
+        amount_(amount),
+        deadline_(replica.now().monotonic + timeout) {}
+
+  int poll() override {
+    if (!counter_) return fail(counter_.error());
+    const Result<std::int64_t> available = counter_->available();
+    if (!available) return fail(available.error());
+    if (*available < amount_)
+      return replica_.now().monotonic < deadline_ ? 0 : fail(operations::too_few_rights(*counter_, amount_));
+    answer().none();
+    return 1;
+  }
+  [[nodiscard]] std::chrono::milliseconds deadline() const override { return deadline_; }
+
+ private:
+  const Replica& replica_;
+  Result<operations::BoundedView> counter_;
+  std::int64_t amount_;
+  std::chrono::milliseconds deadline_;
+};
+
 std::chrono::milliseconds as_timeout(double milliseconds) {
   constexpr double longest = 1e12;  // JavaScript may pass Infinity.
   return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(milliseconds, longest)));
@@ -74,6 +104,16 @@ SYNCLINE_CALL(wait_catch_up) WaitHandle* wait_catch_up(KeyspaceHandle* handle, d
 SYNCLINE_CALL(wait_agree) WaitHandle* wait_agree(KeyspaceHandle* handle, double timeout) {
   const auto write = [handle](Update& update) { handle->run_apart(update); };
   return new WaitFor<Version>(handle->keyspace().begin_agree(write, as_timeout(timeout)));
+}
+
+// Takes the Address of a bounded counter, and an amount. `replica` must exist at each wait_poll().
+SYNCLINE_CALL(wait_rights)
+WaitHandle* wait_rights(const Replica* replica, KeyspaceHandle* handle, Address::Kind kind, double timeout) {
+  Input in;
+  const operations::Path path = Address(in, kind).path();
+  const std::int64_t amount = in.value().integer().value_or(0);
+  return new WaitForRights(*replica, operations::request_rights(handle->keyspace(), path, amount), amount,
+                           as_timeout(timeout));
 }
 
 SYNCLINE_CALL(wait_poll) int wait_poll(WaitHandle* wait) { return wait->poll(); }

@@ -1,6 +1,7 @@
 // The calls that read everything but texts. Each takes a key or an Address first.
 #include "crdt/reading.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -100,15 +101,16 @@ SYNCLINE_CALL(read_key) int read_key(KeyspaceHandle* handle) {
   return handle->read([&](Source& source) { write_place(answer(), source, key, types_at(source, key)); });
 }
 
-// Takes bytes with types after the key. Answers the object of the first type that exists, or none.
-SYNCLINE_CALL(read_object) int read_object(KeyspaceHandle* handle) {
+// Takes bytes with types after the address. Answers the object of the first type that exists, or none.
+SYNCLINE_CALL(read_object) int read_object(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
-  const std::string_view key = in.bytes();
+  const std::string path = Address(in, kind).place();
+  const Place place = Place::at(path);
   const std::string_view types = in.bytes();
   return handle->read([&](Source& source) {
     for (const char each : types) {
       const auto type = static_cast<Type>(each);
-      if (object_exists(source, key, type)) return write_object(answer(), source, key, type);
+      if (object_exists(source, place, type)) return write_object(answer(), source, place, type);
     }
     answer().none();
   });
@@ -146,41 +148,60 @@ SYNCLINE_CALL(read_keys) int read_keys(KeyspaceHandle* handle) {
   });
 }
 
-// Takes the name of a field after the key, and answers its value or none.
-SYNCLINE_CALL(map_find) int map_find(KeyspaceHandle* handle) {
+// Takes the name of a field after the address, and answers its value or none.
+SYNCLINE_CALL(map_find) int map_find(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
-  const std::string_view key = in.bytes();
+  const std::string path = Address(in, kind).place();
+  const Place place = Place::at(path);
   const std::string_view field = in.bytes();
   return handle->read([&](Source& source) {
-    const std::optional<Value> value = map_get(source, key, field);
+    const std::optional<Value> value = map_get(source, place, field);
     value ? answer().value(*value) : answer().none();
   });
 }
 
-// Takes a value after the key, and answers whether a set of any type has it.
-SYNCLINE_CALL(set_has) int set_has(KeyspaceHandle* handle) {
+// Takes bytes with types and a value, and answers whether a set of one of these types has it.
+SYNCLINE_CALL(set_has) int set_has(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
-  const std::string_view key = in.bytes();
+  const std::string path = Address(in, kind).place();
+  const Place place = Place::at(path);
+  const std::string_view types = in.bytes();
   const std::string element = in.value().to_bytes();
   return handle->read([&](Source& source) {
-    const auto has = [&](Type type) { return set_contains(source, type, key, element); };
-    answer().flag(has(Type::or_set) || has(Type::rw_set) || has(Type::g_set));
+    const auto has = [&](char type) { return set_contains(source, static_cast<Type>(type), place, element); };
+    answer().flag(std::ranges::any_of(types, has));
   });
 }
 
-SYNCLINE_CALL(list_length) int list_length(KeyspaceHandle* handle) {
-  const std::string list = leaf_prefix(Input().bytes(), Type::list);
+// Answers a quantile of a histogram, or none.
+SYNCLINE_CALL(summary_quantile)
+int summary_quantile(KeyspaceHandle* handle, Address::Kind kind, double share) {
+  Input in;
+  const std::string path = Address(in, kind).place();
+  return handle->read([&](Source& source) {
+    const auto found = Histogram::View<ReadHome<Source>>(ReadHome<Source>(source, path)).quantile(share);
+    found ? answer().number(*found) : answer().none();
+  });
+}
+
+SYNCLINE_CALL(list_length) int list_length(KeyspaceHandle* handle, Address::Kind kind) {
+  Input in;
+  const std::string path = Address(in, kind).place();
+  const std::string list = leaf_prefix(Place::at(path), Type::list);
   return handle->read(
       [&](Source& source) { answer().number(static_cast<double>(source.index(list).size())); });
 }
 
 // Answers at most `count` elements from position `first` on, each with its id and its value.
-SYNCLINE_CALL(list_slice) int list_slice(KeyspaceHandle* handle, std::size_t first, std::size_t count) {
-  const std::string_view key = Input().bytes();
+SYNCLINE_CALL(list_slice)
+int list_slice(KeyspaceHandle* handle, Address::Kind kind, std::size_t first, std::size_t count) {
+  Input in;
+  const std::string path = Address(in, kind).place();
+  const Place place = Place::at(path);
   return handle->read([&](Source& source) {
     Output& out = answer().begin_array();
-    for (const ListItem& item : sequence::list_items(source, key, first, count)) {
-      write_item(out.begin_object().text("id").text(item.id).text("value"), source, key, item);
+    for (const ListItem& item : sequence::list_items(source, place, first, count)) {
+      write_item(out.begin_object().text("id").text(item.id).text("value"), source, place, item);
       out.end();
     }
     out.end();

@@ -81,16 +81,17 @@ class OpenText {
 int write_text(KeyspaceHandle& handle, const Address& address,
                absl::FunctionRef<void(const OpenText&)> edit) {
   return handle.write([&](Transaction& transaction) {
-    if (!address.is_in_document()) {
+    if (address.is_key()) {
       handle.expect_type(transaction, address.key(), Type::text);
       if (!transaction.failed()) edit({transaction, address.key()});
       return;
     }
     handle.forget_type();
-    const auto target =
-        address.path().to_write(transaction, {&Document::type, 1}, operations::OtherTypes::refuse);
+    std::string path =
+        address.place_to_write(transaction, address.is_in_document() ? Type::document : Type::text);
     document::SinkOf sink(transaction);
-    const std::string path = document::Writing(sink, Place::at(target.place), address.pointer()).make_text();
+    if (address.is_in_document())
+      path = document::Writing(sink, Place::at(path), address.pointer()).make_text();
     if (!transaction.failed()) edit({transaction, Place::at(path)});
   });
 }

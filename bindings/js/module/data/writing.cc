@@ -14,12 +14,13 @@ namespace syncline::web {
 namespace {
 
 // Writes to the object at the address, which has one of these types or gets the first one.
-int apply(KeyspaceHandle& handle, const Address& address, std::vector<Type> types,
-          operations::Action action) {
+int apply(KeyspaceHandle& handle, const Address& address, std::vector<Type> types, operations::Action action,
+          std::string_view identified_by = {}) {
   const operations::Operation operation{.path = address.path(),
                                         .types = std::move(types),
                                         .action = std::move(action),
-                                        .pointer = std::string(address.pointer())};
+                                        .pointer = std::string(address.pointer()),
+                                        .identified_by = std::string(identified_by)};
   handle.forget_type();
   return handle.write([&](Transaction& transaction) { operations::apply(transaction, operation); });
 }
@@ -29,7 +30,15 @@ std::optional<std::size_t> position_or_end(int at) {
   return at < 0 ? std::nullopt : std::optional(static_cast<std::size_t>(at));
 }
 
-std::vector<Type> set_types() { return {Type::or_set, Type::rw_set, Type::g_set}; }
+// Like apply(), but reads the address, bytes with the types, and then the action.
+int apply_typed(KeyspaceHandle& handle, Address::Kind kind,
+                absl::FunctionRef<operations::Action(Input&)> read_action) {
+  Input in;
+  const Address address(in, kind);
+  std::vector<Type> types;
+  for (const char type : in.bytes()) types.push_back(static_cast<Type>(type));
+  return apply(handle, address, std::move(types), read_action(in));
+}
 
 }  // namespace
 
@@ -39,98 +48,100 @@ SYNCLINE_CALL(erase_key) int erase_key(KeyspaceHandle* handle) {
   return handle->write([&](Transaction& transaction) { Update(transaction).erase(key); });
 }
 
-// Takes bytes with types after the key, and erases the objects of these types.
-SYNCLINE_CALL(erase_objects) int erase_objects(KeyspaceHandle* handle) {
+// Takes bytes with types after the address, and erases the objects of these types.
+SYNCLINE_CALL(erase_objects) int erase_objects(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
-  const std::string_view key = in.bytes();
+  const std::string path = Address(in, kind).place();
+  const Place place = Place::at(path);
   const std::string_view types = in.bytes();
   handle->forget_type();
   return handle->write([&](Transaction& transaction) {
-    for (const char type : types) erase_object(transaction, key, static_cast<Type>(type));
+    for (const char type : types) erase_object(transaction, place, static_cast<Type>(type));
   });
 }
 
 // ---- counters, registers, sets and maps ----
 
-// Takes an integer.
+// Takes types and an integer.
 SYNCLINE_CALL(counter_change) int counter_change(KeyspaceHandle* handle, Address::Kind kind) {
+  return apply_typed(*handle, kind,
+                     [](Input& in) { return operations::Add{in.value().integer().value_or(0)}; });
+}
+
+// Takes types and a value.
+SYNCLINE_CALL(register_write) int register_write(KeyspaceHandle* handle, Address::Kind kind) {
+  return apply_typed(*handle, kind, [](Input& in) { return operations::SetValue{in.value()}; });
+}
+
+// Takes types and a value.
+SYNCLINE_CALL(summary_add) int summary_add(KeyspaceHandle* handle, Address::Kind kind) {
+  return apply_typed(*handle, kind, [](Input& in) { return operations::CountValue{in.value()}; });
+}
+
+// Takes types and a value.
+SYNCLINE_CALL(set_add) int set_add(KeyspaceHandle* handle, Address::Kind kind) {
+  return apply_typed(*handle, kind, [](Input& in) { return operations::InsertElement{in.value()}; });
+}
+
+// Takes types and a value.
+SYNCLINE_CALL(set_delete) int set_delete(KeyspaceHandle* handle, Address::Kind kind) {
+  return apply_typed(*handle, kind, [](Input& in) { return operations::EraseElement{in.value()}; });
+}
+
+// Takes types and a name.
+SYNCLINE_CALL(map_delete) int map_delete(KeyspaceHandle* handle, Address::Kind kind) {
+  return apply_typed(*handle, kind, [](Input& in) { return operations::EraseName{std::string(in.bytes())}; });
+}
+
+// Takes the name of a field, and a value. It is called so often that it builds no Operation for a key.
+SYNCLINE_CALL(map_write) int map_write(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
   const Address address(in, kind);
-  const operations::Add add{in.value().integer().value_or(0)};
-  if (address.is_in_document()) return apply(*handle, address, {Type::document}, add);
-  return apply(*handle, address, {Type::pn_counter, Type::g_counter, Type::bounded_counter}, add);
-}
-
-// Takes a value.
-SYNCLINE_CALL(register_write) int register_write(KeyspaceHandle* handle) {
-  Input in;
-  const Address address(in, Address::Kind::key);
-  return apply(*handle, address, {Type::lww_register}, operations::SetValue{in.value()});
-}
-
-// Takes a value.
-SYNCLINE_CALL(set_add) int set_add(KeyspaceHandle* handle) {
-  Input in;
-  const Address address(in, Address::Kind::key);
-  return apply(*handle, address, set_types(), operations::InsertElement{in.value()});
-}
-
-// Takes a value.
-SYNCLINE_CALL(set_delete) int set_delete(KeyspaceHandle* handle) {
-  Input in;
-  const Address address(in, Address::Kind::key);
-  return apply(*handle, address, set_types(), operations::EraseElement{in.value()});
-}
-
-// Takes the name of a field, and a value. It is called so often that it builds no Operation.
-SYNCLINE_CALL(map_write) int map_write(KeyspaceHandle* handle) {
-  Input in;
-  const std::string_view key = in.bytes();
   const std::string_view field = in.bytes();
   const Value value = in.value();
+  if (!address.is_key())
+    return apply(*handle, address, {Type::lww_map}, operations::SetFields{{{std::string(field), value}}});
   return handle->write([&](Transaction& transaction) {
-    handle->expect_type(transaction, key, Type::lww_map);
-    map_set(transaction, key, field, value);
+    handle->expect_type(transaction, address.key(), Type::lww_map);
+    map_set(transaction, address.key(), field, value);
   });
-}
-
-// Takes the name of a field.
-SYNCLINE_CALL(map_delete) int map_delete(KeyspaceHandle* handle) {
-  Input in;
-  const Address address(in, Address::Kind::key);
-  return apply(*handle, address, {Type::lww_map}, operations::EraseName{std::string(in.bytes())});
 }
 
 // ---- lists ----
 
-// Takes a value. With `is_document`, inserts an empty document instead.
-SYNCLINE_CALL(list_add) int list_add(KeyspaceHandle* handle, int at, bool is_document) {
+// Takes a value. Unless `type` is 0, inserts an empty object of that type instead.
+SYNCLINE_CALL(list_add) int list_add(KeyspaceHandle* handle, Address::Kind kind, int at, Type type) {
   Input in;
-  const Address address(in, Address::Kind::key);
+  const Address address(in, kind);
   return apply(*handle, address, {Type::list},
                operations::InsertItem{position_or_end(at), in.value(),
-                                      is_document ? std::optional(Type::document) : std::nullopt});
+                                      type != Type{} ? std::optional(type) : std::nullopt});
 }
 
 // Takes a value.
-SYNCLINE_CALL(list_replace) int list_replace(KeyspaceHandle* handle, std::size_t at) {
+SYNCLINE_CALL(list_replace) int list_replace(KeyspaceHandle* handle, Address::Kind kind, std::size_t at) {
   Input in;
-  const Address address(in, Address::Kind::key);
+  const Address address(in, kind);
   return apply(*handle, address, {Type::list}, operations::SetItem{operations::ElementName(at), in.value()});
 }
 
-SYNCLINE_CALL(list_reorder) int list_reorder(KeyspaceHandle* handle, std::size_t from, std::size_t to) {
+SYNCLINE_CALL(list_reorder)
+int list_reorder(KeyspaceHandle* handle, Address::Kind kind, std::size_t from, std::size_t to) {
   Input in;
-  const Address address(in, Address::Kind::key);
+  const Address address(in, kind);
   return apply(*handle, address, {Type::list}, operations::MoveItem{operations::ElementName(from), to});
 }
 
-SYNCLINE_CALL(list_delete) int list_delete(KeyspaceHandle* handle, std::size_t at, std::size_t count) {
-  const std::string_view key = Input().bytes();
-  return handle->write([&](Transaction& transaction) { Update(transaction).list(key).erase(at, count); });
+SYNCLINE_CALL(list_delete)
+int list_delete(KeyspaceHandle* handle, Address::Kind kind, std::size_t at, std::size_t count) {
+  Input in;
+  const std::string path = Address(in, kind).place();
+  const Place place = Place::at(path);
+  return handle->write([&](Transaction& transaction) { ListWriter({transaction, place}).erase(at, count); });
 }
 
 // ---- documents; each takes its JSON as a text ----
+// A put, a merge and a patch last take the member that identifies elements, which may be empty.
 
 // With `has_base`, also takes the JSON that the caller read earlier.
 SYNCLINE_CALL(document_put) int document_put(KeyspaceHandle* handle, Address::Kind kind, bool has_base) {
@@ -138,7 +149,7 @@ SYNCLINE_CALL(document_put) int document_put(KeyspaceHandle* handle, Address::Ki
   const Address address(in, kind);
   operations::PutJson put{std::string(in.bytes()), {}};
   if (has_base) put.base = in.bytes();
-  return apply(*handle, address, {Type::document}, std::move(put));
+  return apply(*handle, address, {Type::document}, std::move(put), in.bytes());
 }
 
 // Takes a value.
@@ -148,22 +159,24 @@ SYNCLINE_CALL(document_set) int document_set(KeyspaceHandle* handle, Address::Ki
   const Value value = in.value();
   handle->forget_type();
   return handle->write([&](Transaction& transaction) {
-    const auto target =
-        address.path().to_write(transaction, {&Document::type, 1}, operations::OtherTypes::refuse);
-    DocumentWriter({transaction, Place::at(target.place)}).at(address.pointer()).set(value);
+    const std::string place = address.place_to_write(transaction, Type::document);
+    DocumentWriter({transaction, Place::at(place)}).at(address.pointer()).set(value);
   });
 }
 
-SYNCLINE_CALL(document_merge) int document_merge(KeyspaceHandle* handle, Address::Kind kind) {
+SYNCLINE_CALL(document_merge)
+int document_merge(KeyspaceHandle* handle, Address::Kind kind, bool needs_existing) {
   Input in;
   const Address address(in, kind);
-  return apply(*handle, address, {Type::document}, operations::MergeJson{std::string(in.bytes())});
+  operations::MergeJson merge{std::string(in.bytes()), needs_existing};
+  return apply(*handle, address, {Type::document}, std::move(merge), in.bytes());
 }
 
 SYNCLINE_CALL(document_apply) int document_apply(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
   const Address address(in, kind);
-  return apply(*handle, address, {Type::document}, operations::PatchJson{std::string(in.bytes())});
+  operations::PatchJson patch{std::string(in.bytes())};
+  return apply(*handle, address, {Type::document}, std::move(patch), in.bytes());
 }
 
 SYNCLINE_CALL(document_erase) int document_erase(KeyspaceHandle* handle, Address::Kind kind) {

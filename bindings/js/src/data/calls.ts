@@ -1,5 +1,6 @@
 import type { Encoder } from '../core/encoder.js';
 import { invalidArgument } from '../core/errors.js';
+import { typeNumbers } from './types.js';
 
 /** The functions of module/data/, which says what each takes and answers. `at` is an Address's kind. */
 export interface DataCalls {
@@ -13,30 +14,35 @@ export interface DataCalls {
   keyspace_json(keyspace: number): number;
   keyspace_digest(keyspace: number): void;
   keyspace_writers(keyspace: number): number;
+  keyspace_reserve_actor(keyspace: number): number;
   events_take(): void;
 
   read_key(keyspace: number): number;
-  read_object(keyspace: number): number;
+  read_object(keyspace: number, at: number): number;
   read_types(keyspace: number): number;
   read_keys(keyspace: number): number;
   erase_key(keyspace: number): number;
-  erase_objects(keyspace: number): number;
+  erase_objects(keyspace: number, at: number): number;
 
   counter_change(keyspace: number, at: number): number;
-  register_write(keyspace: number): number;
-  set_has(keyspace: number): number;
-  set_add(keyspace: number): number;
-  set_delete(keyspace: number): number;
-  map_find(keyspace: number): number;
-  map_write(keyspace: number): number;
-  map_delete(keyspace: number): number;
+  rights_read(keyspace: number, at: number): number;
+  rights_move(keyspace: number, at: number): number;
+  summary_add(keyspace: number, at: number): number;
+  summary_quantile(keyspace: number, at: number, share: number): number;
+  register_write(keyspace: number, at: number): number;
+  set_has(keyspace: number, at: number): number;
+  set_add(keyspace: number, at: number): number;
+  set_delete(keyspace: number, at: number): number;
+  map_find(keyspace: number, at: number): number;
+  map_write(keyspace: number, at: number): number;
+  map_delete(keyspace: number, at: number): number;
 
-  list_length(keyspace: number): number;
-  list_slice(keyspace: number, first: number, count: number): number;
-  list_add(keyspace: number, position: number, isDocument: boolean): number;
-  list_replace(keyspace: number, position: number): number;
-  list_reorder(keyspace: number, from: number, to: number): number;
-  list_delete(keyspace: number, position: number, count: number): number;
+  list_length(keyspace: number, at: number): number;
+  list_slice(keyspace: number, at: number, first: number, count: number): number;
+  list_add(keyspace: number, at: number, position: number, type: number): number;
+  list_replace(keyspace: number, at: number, position: number): number;
+  list_reorder(keyspace: number, at: number, from: number, to: number): number;
+  list_delete(keyspace: number, at: number, position: number, count: number): number;
 
   document_json(keyspace: number, at: number): number;
   document_exists(keyspace: number, at: number): number;
@@ -44,7 +50,7 @@ export interface DataCalls {
   document_conflicts(keyspace: number, at: number): number;
   document_put(keyspace: number, at: number, hasBase: boolean): number;
   document_set(keyspace: number, at: number): number;
-  document_merge(keyspace: number, at: number): number;
+  document_merge(keyspace: number, at: number, needsExisting: boolean): number;
   document_apply(keyspace: number, at: number): number;
   document_erase(keyspace: number, at: number): number;
   document_insert(keyspace: number, at: number, position: number): number;
@@ -92,37 +98,58 @@ export function choice(names: readonly string[], name: string): number {
   return number;
 }
 
+/** Leads to a child of a map by its name, or to an element of a list by its id. */
+interface Step {
+  readonly container: 'or_map' | 'g_map' | 'list';
+  readonly name: string;
+}
+
+const noSteps: readonly Step[] = [];
+
 /** Where a call reads or writes. module/data/address.h has the other side. */
 export class Address {
   readonly key: string;
   /** A place in a document. Undefined for any other object. */
   readonly pointer: string | undefined;
-  /** The id of the list's element that is the document. Undefined if the document is under the key. */
-  readonly element: string | undefined;
+  /** The way from the key to the object or document. */
+  readonly steps: readonly Step[];
 
-  constructor(key: string, pointer?: string, element?: string) {
+  constructor(key: string, pointer?: string, steps = noSteps) {
     this.key = key;
     this.pointer = pointer;
-    this.element = element;
+    this.steps = steps;
   }
 
   get kind(): number {
-    return this.pointer === undefined ? 0 : this.element === undefined ? 1 : 2;
+    return (this.pointer === undefined ? 0 : 1) + (this.steps.length === 0 ? 0 : 2);
+  }
+
+  /** Tells the places under one key apart. */
+  get inKey(): string {
+    return (this.steps.length === 0 ? '' : JSON.stringify(this.steps)) + (this.pointer ?? '');
+  }
+
+  /** Returns the address of an object in the map or list here. */
+  inside(container: Step['container'], name: string): Address {
+    return new Address(this.key, undefined, [...this.steps, { container, name }]);
   }
 
   /** Returns the address that a JSON Pointer names from here. */
   below(pointer: string): Address {
-    return new Address(this.key, (this.pointer ?? '') + pointer, this.element);
+    return new Address(this.key, (this.pointer ?? '') + pointer, this.steps);
   }
 
   /** Returns the address of the array or object around this place. */
   above(): Address {
-    return new Address(this.key, this.pointer?.slice(0, this.pointer.lastIndexOf('/')), this.element);
+    return new Address(this.key, this.pointer?.slice(0, this.pointer.lastIndexOf('/')), this.steps);
   }
 
   writeTo(input: Encoder): Encoder {
     input.text(this.key);
-    if (this.element !== undefined) input.text(this.element);
+    if (this.steps.length > 0) {
+      input.bytes(typeNumbers(...this.steps.map(({ container }) => container)));
+      for (const { name } of this.steps) input.text(name);
+    }
     return this.pointer === undefined ? input : input.text(this.pointer);
   }
 }

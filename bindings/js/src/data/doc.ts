@@ -5,7 +5,16 @@ import { type Address, atEnd, position } from './calls.js';
 import { Counter } from './counter.js';
 import { DocumentJson } from './document-json.js';
 import { Text } from './text.js';
-import type { At, Change, ElementOf, Frozen, MergePatch, PatchOperation, Written } from './types.js';
+import {
+  type At,
+  type Change,
+  type ElementOf,
+  type Frozen,
+  type MergePatch,
+  onlyType,
+  type PatchOperation,
+  type Written,
+} from './types.js';
 
 /** A value that readers don't see, because a concurrent write to its place won. */
 export interface Conflict {
@@ -29,11 +38,13 @@ const wrongEscape = /~(?![01])/;
 export class Doc<T = unknown> {
   readonly #scope: Scope;
   readonly #address: Address;
+  readonly #idMember: string;
 
   /** @internal */
-  constructor(scope: Scope, address: Address) {
+  constructor(scope: Scope, address: Address, idMember = '') {
     this.#scope = scope;
     this.#address = address;
+    this.#idMember = idMember;
   }
 
   /** Returns the place that a JSON Pointer (RFC 6901) names from here, such as `/lines/0/item`. It needn't exist. */
@@ -41,15 +52,21 @@ export class Doc<T = unknown> {
     if (typeof pointer !== 'string' || !jsonPointer.test(pointer) || wrongEscape.test(pointer)) {
       throw invalidArgument('a JSON Pointer, such as "/lines/0"', pointer);
     }
-    return new Doc(this.#scope, this.#address.below(pointer));
+    return new Doc(this.#scope, this.#address.below(pointer), this.#idMember);
+  }
+
+  /** Returns this place with writes that recognise the objects in arrays by a member, such as `sku`. */
+  identifiedBy(member: string): Doc<T> {
+    if (typeof member !== 'string') throw invalidArgument('the name of a member', member);
+    return new Doc(this.#scope, this.#address, member);
   }
 
   // ---- reading ----
 
   /** Returns the value, or undefined if the place is absent. It is frozen, and the same object until it changes. */
   get(): Frozen<T> | undefined {
-    const { key, element = '', pointer = '' } = this.#address;
-    return this.#scope.toRead().cached(key, `document ${element}${pointer}`, () => {
+    const { key, inKey } = this.#address;
+    return this.#scope.toRead().cached(key, `document ${inKey}`, () => {
       const json = this.json();
       return json === undefined ? undefined : parseJson(json);
     }) as Frozen<T> | undefined;
@@ -94,8 +111,16 @@ export class Doc<T = unknown> {
     return this.#write(json, (to) => {
       const input = this.#input(to).text(json.text);
       if (before !== undefined) input.text(before);
+      input.text(this.#idMember);
       return to.calls.document_put(to.handle, this.#address.kind, before !== undefined);
     });
+  }
+
+  /** Like put(), but takes JSON text, and keeps all digits of its numbers. */
+  putJson(json: string): Change {
+    const to = this.#scope.toWrite();
+    this.#input(to).text(json).text(this.#idMember);
+    return to.wrote(to.calls.document_put(to.handle, this.#address.kind, false));
   }
 
   /** Like put(), for a scalar. It writes even if the place has this value already, which ends a conflict. */
@@ -111,11 +136,12 @@ export class Doc<T = unknown> {
 
   /** Applies a JSON Merge Patch (RFC 7396): objects merge by member, and null erases one. */
   merge(patch: MergePatch<T>): Change {
-    const json = new DocumentJson(patch);
-    return this.#write(json, (to) => {
-      this.#input(to).text(json.text);
-      return to.calls.document_merge(to.handle, this.#address.kind);
-    });
+    return this.#merge(patch, false);
+  }
+
+  /** Like merge(), but throws `invalid_argument` if the place is absent. So it never revives an erased record. */
+  mergeExisting(patch: MergePatch<T>): Change {
+    return this.#merge(patch, true);
   }
 
   /** Applies a JSON Patch (RFC 6902), whose paths begin here. A failed `test` throws `aborted`. */
@@ -128,7 +154,7 @@ export class Doc<T = unknown> {
       );
     }
     const to = this.#scope.toWrite();
-    this.#input(to).text(json.text);
+    this.#input(to).text(json.text).text(this.#idMember);
     return to.wrote(to.calls.document_apply(to.handle, this.#address.kind));
   }
 
@@ -156,17 +182,14 @@ export class Doc<T = unknown> {
     return binding.wrote(binding.calls.document_move(binding.handle, kind, position(from), position(to)));
   }
 
-  /**
-   * Returns the string here as a text. Its first edit converts a plain string. If two replicas do so at the same
-   * time, one of them wins with its edits. So write the string as a text() when you create it.
-   */
+  /** Returns the string here as a text. Its first edit converts a plain string. */
   text(): Text {
     return new Text(this.#scope, this.#address);
   }
 
   /** Like text(), but returns the integer here as a counter. */
   counter(): Counter {
-    return new Counter(this.#scope, this.#address);
+    return new Counter(this.#scope, this.#address, onlyType('document'));
   }
 
   #input(binding: Binding) {
@@ -177,6 +200,14 @@ export class Doc<T = unknown> {
     const from = this.#scope.toRead();
     this.#input(from);
     return from.answer(from.calls[call](from.handle, this.#address.kind)).read();
+  }
+
+  #merge(patch: unknown, needsExisting: boolean): Change {
+    const json = new DocumentJson(patch);
+    return this.#write(json, (to) => {
+      this.#input(to).text(json.text).text(this.#idMember);
+      return to.calls.document_merge(to.handle, this.#address.kind, needsExisting);
+    });
   }
 
   #insert(at: number, element: unknown): Change {

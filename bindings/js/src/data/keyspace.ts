@@ -1,14 +1,11 @@
 import { invalidArgument, SynclineError } from '../core/errors.js';
-import type { Value } from '../core/items.js';
 import type { ReplicaRef } from '../core/replica.js';
 import { Binding, type KeyspaceHost, Scope } from './binding.js';
 import { Address } from './calls.js';
-import { FieldMap, Register, ValueSet } from './collections.js';
-import { Counter } from './counter.js';
-import { Doc } from './doc.js';
-import { List } from './list.js';
+import type { Doc } from './doc.js';
+import { Handles } from './handles.js';
+import type { List } from './list.js';
 import type { RunningUpdate } from './running-update.js';
-import { Text } from './text.js';
 import {
   type Batch,
   type Change,
@@ -22,17 +19,20 @@ import {
 export type AnySchema = Record<string, unknown>;
 type KeyOf<Schema> = keyof Schema & string;
 
+const addressOfKey = (key: string) => new Address(key);
+
 /**
  * The reads and writes of a keyspace. A key gets its type from its first write, and a write of another type
  * fails with `wrong_type`.
  *
  * Inside an update, reads see its writes. If a write fails there, so does the whole update.
  */
-export class Transaction<Schema = AnySchema> {
+export class Transaction<Schema = AnySchema> extends Handles {
   readonly #scope: Scope;
 
   /** @internal */
   constructor(scope: Scope) {
+    super(scope, addressOfKey);
     this.#scope = scope;
   }
 
@@ -80,38 +80,18 @@ export class Transaction<Schema = AnySchema> {
     return to.wrote(to.calls.erase_key(to.handle));
   }
 
-  // These return handles, which read nothing yet. Outside of an update, each of their writes is one change.
-
-  doc<Key extends KeyOf<Schema>>(key: Key): Doc<Schema[Key]>;
-  doc<T = unknown>(key: string): Doc<T>;
-  doc(key: string): unknown {
-    return new Doc(this.#scope, new Address(key, ''));
+  override doc<Key extends KeyOf<Schema>>(key: Key): Doc<Schema[Key]>;
+  override doc<T = unknown>(key: string): Doc<T>;
+  override doc(key: string): unknown {
+    return super.doc(key);
   }
 
-  text(key: string): Text {
-    return new Text(this.#scope, new Address(key));
-  }
-
-  counter(key: string): Counter {
-    return new Counter(this.#scope, new Address(key));
-  }
-
-  list<Key extends KeyOf<Schema>>(key: Key): List<Schema[Key] extends readonly (infer T)[] ? T : unknown>;
-  list<T = unknown>(key: string): List<T>;
-  list(key: string): unknown {
-    return new List(this.#scope, key);
-  }
-
-  map<V extends Value = Value>(key: string): FieldMap<V> {
-    return new FieldMap(this.#scope, key);
-  }
-
-  set<V extends Value = Value>(key: string): ValueSet<V> {
-    return new ValueSet(this.#scope, key);
-  }
-
-  register<V extends Value = Value>(key: string): Register<V> {
-    return new Register(this.#scope, key);
+  override list<Key extends KeyOf<Schema>>(
+    key: Key,
+  ): List<Schema[Key] extends readonly (infer T)[] ? T : unknown>;
+  override list<T = unknown>(key: string): List<T>;
+  override list(key: string): unknown {
+    return super.list(key);
   }
 }
 

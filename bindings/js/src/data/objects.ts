@@ -1,20 +1,67 @@
-// The calls that all objects directly under a key share. Each names the types that it may find there.
-import type { Scope } from './binding.js';
+// The calls that all objects but documents and texts share.
+import type { Encoder } from '../core/encoder.js';
+import type { Value } from '../core/items.js';
+import type { Binding, Scope } from './binding.js';
+import type { Address } from './calls.js';
 import type { Change } from './types.js';
 
-/** Returns the object of the first of these types that exists, or undefined. It is the same until it changes. */
-export function readObject(scope: Scope, key: string, types: Uint8Array): unknown {
-  const from = scope.toRead();
-  return from.cached(key, `type ${types[0] ?? 0}`, () => {
-    from.core.input().text(key).bytes(types);
-    return from.answer(from.calls.read_object(from.handle)).read();
-  });
-}
+type ValueCall = 'counter_change' | 'register_write' | 'set_add' | 'set_delete' | 'summary_add';
 
-export function eraseObjects(scope: Scope, key: string, types: Uint8Array): Change {
-  const to = scope.toWrite();
-  to.core.input().text(key).bytes(types);
-  return to.wrote(to.calls.erase_objects(to.handle));
+/** The place of an object, and the types that it may have. A new object gets the first type. */
+export class TypedPlace {
+  readonly scope: Scope;
+  readonly address: Address;
+  readonly #types: Uint8Array;
+
+  constructor(scope: Scope, address: Address, types: Uint8Array) {
+    this.scope = scope;
+    this.address = address;
+    this.#types = types;
+  }
+
+  /** Returns the object of the first type that exists, or undefined. It is the same until it changes. */
+  read(): unknown {
+    const from = this.scope.toRead();
+    return from.cached(this.address.key, `type ${this.#types.join()} ${this.address.inKey}`, () => {
+      this.#input(from);
+      return from.answer(from.calls.read_object(from.handle, this.address.kind)).read();
+    });
+  }
+
+  /** Returns whether a set here has the value. */
+  has(value: Value, asDouble = false): boolean {
+    const from = this.scope.toRead();
+    this.#inputWith(from, value, asDouble);
+    return from.answer(from.calls.set_has(from.handle, this.address.kind)).flag();
+  }
+
+  write(call: ValueCall, value: Value, asDouble = false): Change {
+    const to = this.scope.toWrite();
+    this.#inputWith(to, value, asDouble);
+    return to.wrote(to.calls[call](to.handle, this.address.kind));
+  }
+
+  /** Erases a field or a child of a map. */
+  eraseName(name: string): Change {
+    const to = this.scope.toWrite();
+    this.#input(to).text(name);
+    return to.wrote(to.calls.map_delete(to.handle, this.address.kind));
+  }
+
+  erase(): Change {
+    const to = this.scope.toWrite();
+    this.#input(to);
+    return to.wrote(to.calls.erase_objects(to.handle, this.address.kind));
+  }
+
+  #input(binding: Binding): Encoder {
+    return this.address.writeTo(binding.core.input()).bytes(this.#types);
+  }
+
+  #inputWith(binding: Binding, value: Value, asDouble: boolean): Encoder {
+    return asDouble ? this.#input(binding).double(Number(value)) : this.#input(binding).value(value);
+  }
 }
 
 export const noElements: readonly never[] = Object.freeze([]);
+export const noFields = Object.freeze({});

@@ -20,15 +20,15 @@ export interface TextChange {
 export function watchText(
   observer: Observer,
   text: Text,
-  isInDocument: boolean,
+  isNested: boolean,
   notify: (change: TextChange) => void,
 ): () => void {
   const skipQueued = () => (watcher.seen = observer.newest());
-  const changeOf = isInDocument ? byComparing(text) : byEvents(text, skipQueued);
+  const changeOf = isNested ? byComparing(text) : byEvents(text, skipQueued);
   const watcher: Watcher = {
     prefix: text.key,
     isExact: true,
-    needsDetails: !isInDocument,
+    needsDetails: !isNested,
     seen: observer.newest(),
     notify(batch) {
       const change = changeOf(batch);

@@ -2,6 +2,7 @@ import { invalidArgument } from '../core/errors.js';
 import type { Value } from '../core/items.js';
 import type { Binding, Scope } from './binding.js';
 import { type Address, choice, position, positionMax } from './calls.js';
+import { pointer } from './document-json.js';
 import { TextHistory } from './text-history.js';
 import { type TextChange, watchText } from './text-watch.js';
 import { type Expand, formatText, noHistory, spliceText } from './text-writes.js';
@@ -38,10 +39,10 @@ export class Text {
     return this.#address.key;
   }
 
-  /** The place in the key's document, or '' for a text directly under the key. In a list, it begins with the element's id. */
+  /** The place in the key's document, or '' for a text directly under the key. Ids in lists and names in maps come first. */
   get pointer(): string {
-    const { element, pointer = '' } = this.#address;
-    return element === undefined ? pointer : `/${element}${pointer}`;
+    const { steps, pointer: inDocument = '' } = this.#address;
+    return pointer(...steps.map(({ name }) => name)) + inDocument;
   }
 
   // ---- reading ----
@@ -144,12 +145,12 @@ export class Text {
 
   /**
    * Calls `notify` with the edits of each change, as an editor needs them. Returns a function that ends the
-   * watch. In a document, an edit is all between the first and the last difference.
+   * watch. In a document, map or list, an edit is all between the first and the last difference.
    */
   watch(notify: (change: TextChange) => void): () => void {
     if (typeof notify !== 'function') throw invalidArgument('a function', notify);
     const { observer } = this.#scope.toRead().outsideUpdate('watch()');
-    return watchText(observer, this, this.#address.pointer !== undefined, notify);
+    return watchText(observer, this, this.#address.kind !== 0, notify);
   }
 
   #toRead(): Binding {

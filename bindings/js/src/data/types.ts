@@ -3,7 +3,7 @@ import type { Value } from '../core/items.js';
 import type { NewCounter, NewText } from './document-json.js';
 
 /** The types of objects, in the order of their numbers in crdt/leaf_key.h. */
-const typeNames = [
+export const typeNames = [
   'g_counter',
   'pn_counter',
   'or_set',
@@ -26,8 +26,11 @@ const typeNames = [
   'document',
 ] as const;
 
+/** A type that this release can create. */
+export type KnownType = (typeof typeNames)[number];
+
 /** The type of an object. A type that only newer code knows has its number, as in `type_77`. */
-export type TypeName = (typeof typeNames)[number] | `type_${number}`;
+export type TypeName = KnownType | `type_${number}`;
 
 /** @internal */
 export function typeNamed(number: number): TypeName {
@@ -35,8 +38,15 @@ export function typeNamed(number: number): TypeName {
 }
 
 /** @internal */
-export function typeNumbers(...names: (typeof typeNames)[number][]): Uint8Array {
+export function typeNumbers(...names: KnownType[]): Uint8Array {
   return Uint8Array.from(names, (name) => typeNames.indexOf(name) + 1);
+}
+
+const singleTypes: Partial<Record<KnownType, Uint8Array>> = {};
+
+/** @internal Like typeNumbers(), but allocates only once, because apps make a handle for each write. */
+export function onlyType(name: KnownType): Uint8Array {
+  return (singleTypes[name] ??= typeNumbers(name));
 }
 
 /** One atomic write. It has taken effect in this tab already. */

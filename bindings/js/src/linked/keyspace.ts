@@ -2,9 +2,11 @@ import type { Delivery } from '../core/delivery.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { KeyspaceHost } from '../data/binding.js';
+import { BoundedCounter } from '../data/bounded-counter.js';
+import { integer } from '../data/document-json.js';
 import { type AnySchema, Keyspace, type Transaction } from '../data/keyspace.js';
 import { KeyspacePresence, type Presence } from './presence.js';
-import { type WaitOptions, Waits } from './waits.js';
+import { type WaitCalls, type WaitOptions, Waits } from './waits.js';
 
 /** What a keyspace with links needs from its database. */
 export interface LinkedHost extends KeyspaceHost {
@@ -117,6 +119,35 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
     const poll = this.requester(write);
     const [replica, handle] = this.#bound();
     await this.#waits.add(replica, { begin: (calls, ms) => calls.wait_agree(handle, ms), poll }, options);
+  }
+
+  /** Resolves with the id under which this tab writes here, once it is on disk. Others can give it rights. */
+  async reserveActor(): Promise<string> {
+    const to = this.binding.outsideUpdate('reserveActor()').toWrite();
+    const actor = to.answer(to.calls.keyspace_reserve_actor(to.handle)).text();
+    await this.#host.wrote(true).saved();
+    return actor;
+  }
+
+  /**
+   * Resolves when this tab can spend `amount` of a bounded counter, which a key or a handle names. If it lacks
+   * rights, asks the hub and the other tabs once. Rejects with `no_peer` or `timeout`; what has arrived stays.
+   */
+  async requestRights(
+    counter: string | BoundedCounter,
+    amount: number | bigint,
+    options: WaitOptions = {},
+  ): Promise<void> {
+    const address = (counter instanceof BoundedCounter ? counter : this.boundedCounter(counter)).addressIn(
+      this.binding.toWrite(),
+    );
+    if (!address) throw invalidArgument(`a counter of the keyspace "${this.name}"`, counter);
+    const [replica, handle] = this.#bound();
+    const begin = (calls: WaitCalls, ms: number) => {
+      address.writeTo(replica.core.input()).value(integer(amount));
+      return calls.wait_rights(replica.handle, handle, address.kind, ms);
+    };
+    await this.#waits.add(replica, { begin }, options);
   }
 
   /** @internal Takes what links have brought. Call it after they have received, run or ended. */

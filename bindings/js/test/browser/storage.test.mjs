@@ -354,3 +354,18 @@ test('two tabs start over, see the list and drop a keyspace together', async () 
   await add(second, 1_000, 'synced');
   assert.deepEqual([await count(second), await status(second, 'lost')], [1_101, null]);
 });
+
+test('a tab gets rights from the hub, and still has them after it was closed', async () => {
+  site.hub.command('add', 'seller', 'stock', '10', '--type', 'bounded_counter');
+  const page = await tab('seller');
+  const actor = await page.evaluate(async () => {
+    await window.data.loaded();
+    await window.data.requestRights('stock', 4);
+    await window.data.boundedCounter('stock').add(-1).synced();
+    return window.data.reserveActor();
+  });
+  await close(page);
+  const next = await tab('seller', offline);
+  const { available, holdings } = await next.evaluate(() => window.data.boundedCounter('stock').rights());
+  assert.deepEqual([available, holdings[actor]], [3, 3]);
+});

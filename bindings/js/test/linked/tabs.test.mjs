@@ -191,3 +191,14 @@ test('waits refuse wrong calls', async () => {
   board.update(() => void (inside = board.confirm()));
   await assert.rejects(inside, refusal(/outside of an update/));
 });
+
+test('a tab gets rights from another tab', async () => {
+  const { run, first, second } = await newBrowser();
+  first.board.boundedCounter('stock').add(10);
+  run();
+  const request = second.board.requestRights('stock', 4, { timeout: 100 });
+  run();
+  await request;
+  assert.equal(first.board.boundedCounter('stock').rights().available, 6);
+  assert.equal(second.board.boundedCounter('stock').rights().available, 4);
+});
