@@ -24,6 +24,7 @@ help:
 	@echo "make wheel      builds the Python package: build/wheel/syncline-VERSION-TAG.whl"
 	@echo "make python-test   tests that wheel;  make python-bench: compares it with pycrdt (needs micromamba)"
 	@echo "make python-test-git   installs the package from the Git URL of this folder, which compiles everything"
+	@echo "make scenarios  plays the shared scenarios with the npm package and the wheel"
 	@echo "make test       build and test (release), with few repetitions"
 	@echo "make test-searches   what make test leaves out: the searches, the headers, the installed package"
 	@echo "make test-full  these, and the other tests with all repetitions"
@@ -165,6 +166,13 @@ python-bench: wheel
 	@bindings/python/install-tools $(CURDIR)/build/pycrdt pycrdt pip
 	@build/pycrdt/bin/python -m pip install --quiet --no-index --force-reinstall build/wheel/*.whl
 	@build/pycrdt/bin/python -I bindings/python/bench.py $(ARGS)
+
+# The shared scenarios in which JavaScript or Python takes part. CTest plays the others. ARGS=--help
+.PHONY: scenarios
+scenarios: wheel web-build
+	@cmake --build --preset release -j $(JOBS) --target syncline_program scenario_driver
+	@bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) python3 -B tests/scenarios/run.py javascript python \
+	  --partners cpp c http --wheel build/wheel/*.whl $(ARGS)
 
 # The trace that comes with the program, so that the picture shows the same data on every machine.
 picture: deps build/release/build.ninja

@@ -1,0 +1,21 @@
+# The scenarios that all interfaces play. `make scenarios` adds JavaScript and Python.
+add_executable(scenario_driver drivers/cpp_driver.cc)
+target_link_libraries(scenario_driver PRIVATE syncline::net syncline::query)
+syncline_private_flags(scenario_driver)
+target_compile_options(scenario_driver PRIVATE ${SYNCLINE_TEST_OPTIONS})
+target_link_options(scenario_driver PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
+
+syncline_python_test(features_test features_test.py)
+
+function(scenarios_test name)
+  add_test(NAME ${name} COMMAND "${SYNCLINE_SYSTEM_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/run.py" ${ARGN})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 600 ENVIRONMENT "SYNCLINE_BUILD=${PROJECT_BINARY_DIR}")
+endfunction()
+if(SYNCLINE_SYSTEM_PYTHON)
+  scenarios_test(scenarios_test cpp http)
+  if(SYNCLINE_BINDINGS)
+    scenarios_test(scenarios_c_test c --partners cpp http)
+    # The label keeps it out of builds with a sanitizer, whose library Python can't load.
+    set_tests_properties(scenarios_c_test PROPERTIES LABELS slow)
+  endif()
+endif()

@@ -1,0 +1,54 @@
+"""Reads features.json. As a program, writes its tables into docs/interfaces.md."""
+
+import json
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+PAGE = ROOT / "docs" / "interfaces.md"
+MARK = "<!-- tests/scenarios/features.py writes the rest of this page. -->\n"
+INTERFACES = {"cpp": "C++", "c": "C", "http": "HTTP", "javascript": "JavaScript", "python": "Python"}
+FEATURES = json.loads((HERE / "features.json").read_bytes())
+CALLS = {call for feature in FEATURES.values() for call in feature.get("calls", [])}
+
+
+def reasons(name: str) -> dict[str, str]:
+    """Returns why interfaces lack a feature."""
+    return {each: why for group, why in FEATURES[name].get("lacking", {}).items() for each in group.split()}
+
+
+def lacking(interface: str) -> dict[str, str]:
+    """Returns the calls that an interface lacks, each with its reason."""
+    names = [name for name in FEATURES if interface in reasons(name)]
+    return {call: reasons(name)[interface] for name in names for call in FEATURES[name].get("calls", [])}
+
+
+def table(head: list[str], rows: list[list[str]]) -> str:
+    lines = [f"| {' | '.join(row)} |\n" for row in [head, *rows]]
+    return lines[0] + "|---" * len(head) + "|\n" + "".join(lines[1:])
+
+
+def page() -> str:
+    def marks(are_played: bool) -> str:
+        names = [name for name, feature in FEATURES.items() if ("calls" in feature) == are_played]
+        rows = [[name, *("**no**" if i in reasons(name) else "yes" for i in INTERFACES)] for name in names]
+        return table(["feature", *INTERFACES.values()], rows)
+
+    gaps = [
+        [name, ", ".join(INTERFACES[each] for each in group.split()), why]
+        for name, feature in FEATURES.items()
+        for group, why in feature.get("lacking", {}).items()
+    ]
+    parts = [
+        PAGE.read_text().split(MARK)[0] + MARK,
+        marks(True),
+        "No shared scenario covers the following features.\n",
+        marks(False),
+        "## What is missing, and why\n",
+        table(["feature", "missing in", "reason"], gaps),
+    ]
+    return "\n".join(parts)
+
+
+if __name__ == "__main__":
+    PAGE.write_text(page())

@@ -1,0 +1,73 @@
+"""Plays one scenario in a new keyspace, and compares the answers with what it expects."""
+
+import contextlib
+import itertools
+import select
+import time
+from typing import Any
+
+from cluster import PATIENCE, Cluster
+from drivers import exact
+from scenario import Scenario, completed, resolved
+
+
+class Mismatch(Exception):
+    pass
+
+
+def is_expected(step: dict[str, Any], answer: dict[str, Any]) -> bool:
+    if answer.get("error") != step.get("fails"):
+        return False
+    expected = [step[name] for name in ("is", "becomes") if name in step]
+    return all(exact.dumps(each) == exact.dumps(answer["result"]) for each in expected)
+
+
+class Play:
+    _numbers = itertools.count(1)
+
+    def __init__(self, cluster: Cluster, scenario: Scenario, cast: dict[str, str]) -> None:
+        self._scenario = scenario
+        self._relay = cluster.relay
+        self._drivers = {"hub": cluster.hub} | {name: cluster.device(name, cast[name]) for name in cast}
+        self._keyspace = f"{'agreed' if scenario.agreed else 'play'}/{next(self._numbers)}"
+        self._variables = scenario.variables | {"$keyspace": self._keyspace}
+
+    def run(self) -> None:
+        if self._scenario.agreed:
+            self._call("hub", "found")
+        else:  # A device with a file learns only at its next tick that an empty keyspace is loaded.
+            self._call("hub", "counter.add", key="~sync/first", by=1)
+        for device in self._scenario.devices:
+            self._call(device, "open")
+            if self._scenario.agreed:  # Even a loaded device may not know the voters yet.
+                self._call(device, "catch_up", becomes=None)
+        for is_online, steps in itertools.groupby(self._scenario.steps, self._is_online):
+            with contextlib.nullcontext() if is_online else self._relay.holding():
+                for step in steps:
+                    self._take(resolved(step, self._variables))
+
+    def _is_online(self, step: dict[str, Any]) -> bool:
+        return self._scenario.agreed or "becomes" in step or step.get("online", False)
+
+    def _call(self, who: str, call: str, **arguments: Any) -> None:
+        self._take(completed({"call": call} | arguments) | {"who": who})
+
+    def _take(self, step: dict[str, Any]) -> None:
+        if step["call"] == "sync":
+            return self._sync()
+        until = time.monotonic() + (PATIENCE / 2 if "becomes" in step else 0)
+        call = {"keyspace": self._keyspace, "timeout_ms": PATIENCE * 500} | step
+        while not is_expected(step, answer := self._drivers[step["who"]].ask(call)):
+            if time.monotonic() >= until:
+                raise Mismatch(f"the step {exact.dumps(step)}\n  gave {exact.dumps(answer)}")
+            select.select([], [], [], 0.002)
+        if "as" in step:
+            self._variables["$" + step["as"]] = answer["result"]
+
+    def _sync(self) -> None:
+        """Each replica counts once. Changes arrive in order, so a replica with the whole sum has all."""
+        key = f"~sync/{next(self._numbers)}"
+        for who in self._drivers:
+            self._call(who, "counter.add", key=key, by=1)
+        for who in self._drivers:
+            self._call(who, "get", key=key, becomes=len(self._drivers))
