@@ -12,17 +12,18 @@ import syncline
 from support import BUILD, ROOT, Case
 
 PACKAGE = Path(syncline.__file__).parent
+MANUAL, RECIPE = (ROOT / "docs/python.md").read_text().split("## gunicorn and Flask")
 
 
 class Package(Case):
     def test_the_example_of_the_manual_syncs_with_a_daemon(self):
-        blocks = re.findall(r"```python\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.DOTALL)
+        blocks = re.findall(r"```python\n(.*?)```", MANUAL, re.DOTALL)
         self.assertEqual(self.program(*blocks, HUB=self.daemon().split()[-1]), "order/7 paid\n")
         order = json.loads(self.command("get", "shop", "order/7"))
         self.assertEqual(order, {"lines": ["tea", "jam"], "note": "Ring twice", "status": "paid"})
 
     def test_workers_of_the_recipe_share_their_data(self):
-        recipe = re.findall(r"```py\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.DOTALL)[0]
+        recipe = re.findall(r"```python\n(.*?)```", RECIPE, re.DOTALL)[0]
         workers = """
             import multiprocessing
 
