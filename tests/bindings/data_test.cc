@@ -190,6 +190,20 @@ TEST(CData, PurgeKeepsTheData) {
   EXPECT_EQ(shop.json(), R"({"a":"new"})");
 }
 
+TEST(CData, RightsAreGivenAndTakenOver) {
+  const CReplica shop, till;
+  const sl_text stock = R"(["stock"])"_t;
+  const std::string actor = fetch(sl_reserve_actor, till.keyspace);
+  EXPECT_EQ(shop.write([&](sl_update* tx) { sl_add(tx, stock, "bounded_counter"_t, 5); }), sl_ok);
+  EXPECT_EQ(shop.write([&](sl_update* tx) { sl_rights_give(tx, stock, none, 2); }), sl_invalid_argument);
+  EXPECT_EQ(shop.write([&](sl_update* tx) { sl_rights_give(tx, stock, text(actor), 2); }), sl_ok);
+  EXPECT_EQ(Json::parse(fetch(sl_rights, shop.keyspace, stock))["holdings"][actor].dump(), "2");
+  EXPECT_EQ(sl_rights_request(shop.keyspace, stock, 5, 0), sl_no_peer);
+
+  EXPECT_EQ(shop.write([&](sl_update* tx) { sl_rights_take_over(tx, stock, text(actor)); }), sl_ok);
+  EXPECT_EQ(sl_rights_request(shop.keyspace, stock, 5, 0), sl_ok);
+}
+
 TEST(CData, DroppedKeyspaceIsClosed) {
   const CReplica shop;
   EXPECT_EQ(shop.status()["keyspaces"].dump(), R"(["shop"])");
