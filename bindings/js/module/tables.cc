@@ -11,7 +11,11 @@
 #include "bindings/js/module/keyspace_handle.h"
 #include "query/declaration.h"
 #include "query/row_reader.h"
+#include "query/row_survey.h"
 #include "query/schema.h"
+#include "query/warnings.h"
+
+SYNCLINE_HOST(log) void host_log(int level, const char* text, std::size_t size);
 
 namespace syncline::web {
 
@@ -19,11 +23,13 @@ namespace syncline::web {
 class DeclarationHandle {
  public:
   explicit DeclarationHandle(Declaration declaration)
-      : declaration_(std::move(declaration)), rows_(declaration_) {}
+      : declaration_(std::move(declaration)), rows_(declaration_), survey_(declaration_) {}
 
   const Declaration& declaration() const { return declaration_; }
+  const querying::RowSurvey& survey() const { return survey_; }
 
-  // Calls `read` on the keyspace. Answers with the leaf that it returns, and then with the rows that it read.
+  // Calls `read` on the keyspace. Answers with the leaf that it returns, the size of the largest row so far,
+  // and the rows that it read.
   template <class Read>
   int answer_rows(KeyspaceHandle& from, const Read& read) {
     std::optional<std::string> next;
@@ -31,12 +37,21 @@ class DeclarationHandle {
     const Result<void> done = from.keyspace().read([&](Reader& reader) { next = read(rows_, reader); });
     const querying::RowReader::Slice slice = rows_.take();
     if (!done) return fail(done.error());
+    for (const querying::RowUpdate& row : slice.updates.front().rows) survey_.note(row);
+    if (!next && survey_.take_changed()) log_typos();
     Output& out = next ? answer().bytes(*next) : answer().none();
+    out.number(static_cast<double>(survey_.largest_row_bytes()));
     for (const querying::RowUpdate& row : slice.updates.front().rows) write_row(out, row);
     return 0;
   }
 
  private:
+  // A page builds its tables at each start, so it logs no column that merely has no value yet.
+  void log_typos() {
+    for (const std::string& text : warnings_.replace(survey_.mismatches(), false))
+      host_log(static_cast<int>(LogLevel::warning), text.data(), text.size());
+  }
+
   // No cell is a boolean, so a flag can announce those that JavaScript couldn't keep exactly: a double, which
   // may be whole, and a text, which may not be UTF-8.
   static void write_row(Output& out, const querying::RowUpdate& row) {
@@ -56,6 +71,8 @@ class DeclarationHandle {
 
   Declaration declaration_;
   querying::RowReader rows_;
+  querying::RowSurvey survey_;
+  querying::DeclarationWarnings warnings_;
 };
 
 namespace {
@@ -68,7 +85,7 @@ void write_texts(Output& out, const std::vector<std::string>& texts) {
 
 void write_schema(Output& out, const Declaration& declaration) {
   const querying::Schema schema = querying::schema_of(declaration);
-  out.begin_object().text("tables").text(schema.tables);
+  out.begin_object().text("tables").text(schema.tables + schema.triggers);
   write_texts(out.text("indexes"), schema.indexes);
   out.end();
 }
@@ -79,6 +96,7 @@ void write_table(Output& out, const DeclaredTable& table) {
   for (const DeclaredColumn& column : table.columns) out.text(column.name);
   write_texts(out.end().text("search"), table.search);
   write_texts(out.text("names"), querying::names_of(table));
+  write_texts(out.text("namesWithRows"), querying::names_with_rows(table));
   out.end();
 }
 
@@ -108,6 +126,13 @@ SYNCLINE_CALL(declaration_layout) void declaration_layout(const DeclarationHandl
   out.end().text("queries").begin_array();
   for (const auto& [name, sql] : declaration.queries()) out.begin_array().text(name).text(sql).end();
   out.end().end();
+}
+
+// Answers with an array of sentences.
+SYNCLINE_CALL(declaration_warnings) void declaration_warnings(const DeclarationHandle* handle) {
+  Output& out = answer().begin_array();
+  for (const querying::Mismatch& each : handle->survey().mismatches()) out.text(each.text);
+  out.end();
 }
 
 // Takes the name of a keyspace.

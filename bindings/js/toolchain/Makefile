@@ -41,7 +41,7 @@ watching := $(addprefix store/,keyspace.cc replica_state.cc watching.cc sequence
 # These sources repeat a private name of another one in their folder.
 apart   := sync/pass/staged_pass.cc store/leases/contest.cc
 # What syncline/sql shares with the native library. These sources don't use SQLite.
-rows    := $(addprefix query/,cells.cc declaration.cc placed_json.cc row_reader.cc schema.cc)
+rows    := $(addprefix query/,cells.cc declaration.cc placed_json.cc row_reader.cc row_survey.cc schema.cc)
 
 in_folder = $(sort $(patsubst $(root)/%,%,$(wildcard $(root)/$(1)/*.cc)))
 define unit
@@ -123,6 +123,8 @@ $(out)/syncline.wasm: $(out)/linked.wasm
 	@$(bin)/wasm-opt $(features:%=--enable-%) --strip-debug --strip-producers -Os \
 	  --one-caller-inline-max-function-size 16 $< -o $@
 
+include unicode.mk
+
 # ---- licences ----
 
 emscripten := $(wildcard $(tools)/emscripten/lib/emscripten-*)
@@ -134,5 +136,5 @@ licences := Abseil:$(tools)/sources/abseil/LICENSE Capnproto:$(tools)/sources/ca
             musl:$(emscripten)/system/lib/libc/musl/COPYRIGHT libc++:$(emscripten)/system/lib/libcxx/LICENSE.TXT
 notices:
 	@cp $(root)/LICENSE $(package)/LICENSE
-	@{ echo 'syncline.wasm contains parts of these libraries.'; for each in $(licences); do \
+	@{ echo 'syncline.wasm and sql/unicode-module.js contain parts of these libraries.'; for each in $(licences); do \
 	  printf '\n======== %s ========\n\n' "$${each%%:*}" && cat "$${each#*:}" || exit 1; done; } > $(package)/THIRD-PARTY.txt

@@ -7,10 +7,10 @@ import type { QueryShape, SqlValue } from './types.js';
 export type Cell = SqlValue | { readonly real: number } | { readonly utf8: Uint8Array };
 
 const encoder = new TextEncoder();
-const Type = { integer: 1, real: 2, text: 3, blob: 4 } as const;
+export const Type = { integer: 1, real: 2, text: 3, blob: 4, null: 5 } as const;
 const readWriteCreate = 6;
 // SQLITE_TRANSIENT: SQLite makes its own copy of a bound value.
-const transient = -1;
+export const transient = -1;
 
 /** A call of SQLite has failed. The guard explains this to the author of a query. */
 export class SqliteError extends SynclineError {
@@ -113,6 +113,11 @@ export class Statement {
     this.handle = handle;
     this.#connection = connection;
     this.#sqlite = connection.sqlite;
+  }
+
+  /** Its text, without the comments behind its semicolon. */
+  get sql(): string {
+    return this.#sqlite.textAt(this.#sqlite.calls.sqlite3_sql(this.handle));
   }
 
   get isSelect(): boolean {

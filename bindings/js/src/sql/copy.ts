@@ -6,7 +6,8 @@ import { Feed } from './feed.js';
 import { Guard } from './guard.js';
 import type { Limits } from './request.js';
 import type { Sqlite } from './sqlite.js';
-import { TableWriter } from './table-writer.js';
+import { mayRead, TableWriter } from './table-writer.js';
+import { addUnicodeTo } from './unicode-sql.js';
 
 export interface Context {
   readonly sqlite: Sqlite;
@@ -28,15 +29,10 @@ export class Copy {
     this.#context = context;
     this.#connection = new Connection(context.sqlite);
     try {
-      // This SQLite lacks the native tokenizer.
-      const created = schema.tables.replace(/'syncline( json)?'/g, "'unicode61 remove_diacritics 2'");
-      this.#connection.execute(created + schema.indexes.join(''));
+      addUnicodeTo(this.#connection);
+      this.#connection.execute(schema.tables + schema.indexes.join(''));
       this.#writers = tables.map((table) => new TableWriter(this.#connection, table));
-      this.guard = new Guard(
-        this.#connection,
-        tables.flatMap(({ names }) => names),
-        context.limits,
-      );
+      this.guard = new Guard(this.#connection, tables, context.limits);
     } catch (thrown) {
       this.#connection.close();
       throw thrown;
@@ -69,7 +65,7 @@ export class Copy {
 
   /** Returns a function whose result grows whenever a table that the SQL may read has changed. */
   writesSeenBy(sql: string): () => number {
-    const writers = this.#writers.filter((writer) => writer.mayBeReadBy(sql));
+    const writers = this.#writers.filter((writer) => mayRead(sql, writer.name));
     return () => writers.reduce((sum, writer) => sum + writer.writes, 0);
   }
 
@@ -84,6 +80,7 @@ export class Copy {
     try {
       const slice = feed.take();
       if (!slice) return false;
+      this.guard.makeRoomForRow(this.#context.declared.largestRowBytes);
       const keyspace = { utf8: new TextEncoder().encode(name) };
       this.#connection.transact(() => {
         if (slice.isVoid) for (const writer of this.#writers) writer.eraseKeyspace(keyspace);

@@ -10,6 +10,7 @@ interface TableCalls {
   declaration_open(): number;
   declaration_close(declaration: number): void;
   declaration_layout(declaration: number): void;
+  declaration_warnings(declaration: number): void;
   declaration_covers(declaration: number): number;
   rows_of_key(declaration: number, keyspace: number): number;
   rows_from(declaration: number, keyspace: number): number;
@@ -26,8 +27,10 @@ export interface TableLayout {
   readonly prefix: string;
   readonly columns: readonly string[];
   readonly search: readonly string[];
-  /** Its own name, then that of its full-text table, and those that the search needs. */
+  /** Its own name, then that of its full-text table, those that the search needs, and those of its elements. */
   readonly names: readonly string[];
+  /** Like `names`, without those of the search. */
+  readonly namesWithRows: readonly string[];
 }
 
 export interface Layout {
@@ -68,6 +71,7 @@ export class Declared {
   readonly #json: string;
   // A tab gets a new instance of the module after a crash, and the declaration is then parsed again.
   #parsed: { core: Core; handle: number } | undefined;
+  #largestRowBytes = 0;
 
   constructor(core: Core, declaration: Declaration | string) {
     this.#json = jsonOf(declaration);
@@ -79,6 +83,15 @@ export class Declared {
       throw new SynclineError(thrown.code, thrown.message.replace(/^line \d+, column \d+: /, ''));
     }
     this.layout = core.answer().read() as Layout;
+  }
+
+  get largestRowBytes(): number {
+    return this.#largestRowBytes;
+  }
+
+  warnings(core: Core): string[] {
+    core.calls<TableCalls>().declaration_warnings(this.#handleIn(core));
+    return core.answer().read() as string[];
   }
 
   covers(core: Core, keyspace: string): boolean {
@@ -119,6 +132,7 @@ export class Declared {
 
   #sliceIn(answer: Decoder): { rows: RowUpdate[]; next: Uint8Array | undefined } {
     const next = answer.read() as Uint8Array | undefined;
+    this.#largestRowBytes = answer.number();
     const rows: RowUpdate[] = [];
     while (!answer.atEnd()) {
       const [table, key, isErased] = [answer.number(), { utf8: answer.bytes() }, answer.flag()];

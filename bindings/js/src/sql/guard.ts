@@ -3,7 +3,9 @@
 import { SynclineError } from '../core/errors.js';
 import { Authorizer, folded, onlySelect } from './authorizer.js';
 import { type Connection, SqliteError, type Statement } from './connection.js';
-import { type Limits, type Request, wrongQuery } from './request.js';
+import type { TableLayout } from './declared.js';
+import { nameFailingRows } from './failing-row.js';
+import { type Limits, type Request, withRoomForRow, wrongQuery } from './request.js';
 import { Code } from './sqlite.js';
 import type { QueryShape, Row, Rows } from './types.js';
 
@@ -93,18 +95,20 @@ function placeOfError(sql: string, { offset, reason }: SqliteError): string {
 export class Guard {
   readonly #connection: Connection;
   readonly #tables: ReadonlySet<string>;
-  readonly #limits: Limits;
+  readonly #tablesWithRows: readonly string[];
+  #limits: Limits;
   readonly #callbacks: Readonly<Record<'refuses' | 'mustStop', number>>;
   /** By their SQL, the oldest first. */
   readonly #cache = new Map<string, Prepared>();
   #cachedLength = 0;
   #turn: Turn | undefined;
 
-  /** `tables` has the names of those that a query may read. They must exist. */
-  constructor(connection: Connection, tables: readonly string[], limits: Limits) {
+  /** A query may read the `tables`, which must exist. */
+  constructor(connection: Connection, tables: readonly TableLayout[], limits: Limits) {
     const { sqlite, handle } = connection;
     this.#connection = connection;
-    this.#tables = new Set(['json_each', 'json_tree', ...tables.map(folded)]);
+    this.#tables = new Set(['json_each', 'json_tree', ...tables.flatMap(({ names }) => names.map(folded))]);
+    this.#tablesWithRows = tables.flatMap(({ namesWithRows }) => namesWithRows);
     this.#limits = limits;
     // The first use of a virtual table needs rights that a query doesn't have.
     connection.execute("SELECT 1 FROM json_each('[]'), json_tree('[]')");
@@ -120,15 +124,25 @@ export class Guard {
     this.#callbacks = { refuses, mustStop };
   }
 
+  makeRoomForRow(bytes: number): void {
+    this.#limits = withRoomForRow(this.#limits, bytes);
+  }
+
   /** With `isLive`, refuses a result that depends on more than the tables. */
   run(request: Request, isLive: boolean): Rows {
-    return this.#inTurn(request.sql, (prepared) => {
+    return this.#inTurn(request.sql, (prepared, turn) => {
       const { sqlite } = this.#connection;
       const { clockReads } = sqlite;
       if (isLive && prepared.isVolatile) throw volatileQuery();
-      const rows = this.#collect(prepared, request, true);
-      if (isLive && sqlite.clockReads !== clockReads) throw volatileQuery();
-      return rows;
+      try {
+        const rows = this.#collect(prepared, request, true);
+        if (isLive && sqlite.clockReads !== clockReads) throw volatileQuery();
+        return rows;
+      } catch (thrown) {
+        if (!(thrown instanceof SqliteError)) throw thrown;
+        const { code, message } = this.#explained(thrown, turn, '');
+        throw new SynclineError(code, message + this.#causeOf(thrown, prepared, request));
+      }
     });
   }
 
@@ -191,7 +205,7 @@ export class Guard {
     return turn.exceeded !== undefined;
   }
 
-  #inTurn<T>(sql: string, use: (prepared: Prepared) => T): T {
+  #inTurn<T>(sql: string, use: (prepared: Prepared, turn: Turn) => T): T {
     const { sqlite, handle } = this.#connection;
     const { timeMax, temporaryBytesMax, valueBytesMax } = this.#limits;
     const turn: Turn = {
@@ -207,7 +221,7 @@ export class Guard {
       const prepared = this.#cache.get(sql) ?? this.#remember(sql, this.#prepare(sql, turn.authorizer));
       turn.phase = 'running';
       if (prepared.hasSlowCalls) this.#checkEvery(1);
-      return use(prepared);
+      return use(prepared, turn);
     } catch (thrown) {
       if (!(thrown instanceof SqliteError))
         throw thrown instanceof SynclineError ? thrown : sqlite.fail(thrown);
@@ -292,6 +306,31 @@ export class Guard {
       statement.reset();
     }
     return Object.freeze({ columns: shape.columns, rows: Object.freeze(rows) });
+  }
+
+  /** Names the row that made the statement fail, if the rest of the query's time is enough to find it. */
+  #causeOf({ status, reason }: SqliteError, { statement, shape }: Prepared, request: Request): string {
+    if (status !== Code.error && status !== Code.tooBig) return '';
+    if (/^(fts5: |no such column|unknown special query|unterminated string$)/.test(reason))
+      return ': to search for what a person typed, use all_words(?)';
+    const failsAlike = (sql: string) => {
+      if (this.#mustStop()) return false;
+      let trial: Statement | undefined;
+      try {
+        trial = this.#connection.prepare(sql);
+        for (const [at, value] of request.valuesFor(shape.parameters, true).entries()) trial.bind(at, value);
+        while (trial.step());
+        return false;
+      } catch (thrown) {
+        if (!(thrown instanceof SqliteError)) throw thrown;
+        return thrown.reason === reason;
+      } finally {
+        this.#connection.release(trial);
+      }
+    };
+    const rows = nameFailingRows(this.#connection, this.#tablesWithRows, statement.sql, failsAlike);
+    if (reason !== 'malformed JSON') return rows;
+    return `${rows}: if a place may have plain text, read it with -> or declare it with "as": "json"`;
   }
 
   #explained({ status, reason }: SqliteError, { authorizer, exceeded }: Turn, place: string): SynclineError {

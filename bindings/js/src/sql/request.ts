@@ -28,6 +28,14 @@ export function limitsOf(options: TablesOptions): Limits {
   return limits;
 }
 
+/** Returns limits under which a query can read, sort and return a row of this size, as query/guard.cc does. */
+export function withRoomForRow(limits: Limits, bytes: number): Limits {
+  const raised = { ...limits };
+  for (const name of ['valueBytesMax', 'resultBytesMax', 'temporaryBytesMax'] as const)
+    if (limits[name] >= defaults[name]) raised[name] = Math.max(limits[name], 4 * bytes);
+  return raised;
+}
+
 export function wrongQuery(why: string): SynclineError {
   return new SynclineError('invalid_argument', why);
 }

@@ -2,6 +2,7 @@
 // and cut texts at a zero byte.
 import initialize from '@sqlite.org/sqlite-wasm';
 import { SynclineError } from '../core/errors.js';
+import { Unicode } from './unicode.js';
 
 type Pointer = number;
 
@@ -21,6 +22,29 @@ interface Calls {
   sqlite3_set_authorizer(db: Pointer, callback: Pointer, argument: Pointer): number;
   sqlite3_progress_handler(db: Pointer, steps: number, callback: Pointer, argument: Pointer): void;
   sqlite3_prepare_v2(db: Pointer, sql: Pointer, bytes: number, statement: Pointer, rest: Pointer): number;
+  sqlite3_create_collation(
+    db: Pointer,
+    name: Pointer,
+    encoding: number,
+    argument: Pointer,
+    compare: Pointer,
+  ): number;
+  sqlite3_create_function(
+    db: Pointer,
+    name: Pointer,
+    count: number,
+    flags: number,
+    argument: Pointer,
+    call: Pointer,
+    step: Pointer,
+    finish: Pointer,
+  ): number;
+  sqlite3_value_type(value: Pointer): number;
+  sqlite3_value_text(value: Pointer): Pointer;
+  sqlite3_value_bytes(value: Pointer): number;
+  sqlite3_result_text(call: Pointer, text: Pointer, bytes: number, free: Pointer): void;
+  sqlite3_result_error_nomem(call: Pointer): void;
+  sqlite3_sql(statement: Pointer): Pointer;
   sqlite3_finalize(statement: Pointer): number;
   sqlite3_step(statement: Pointer): number;
   sqlite3_reset(statement: Pointer): number;
@@ -34,6 +58,7 @@ interface Calls {
   sqlite3_bind_double(statement: Pointer, at: number, value: number): number;
   sqlite3_bind_text(statement: Pointer, at: number, value: Pointer, bytes: number, free: Pointer): number;
   sqlite3_bind_blob(statement: Pointer, at: number, value: Pointer, bytes: number, free: Pointer): number;
+  sqlite3_bind_pointer(statement: Pointer, at: number, value: Pointer, type: Pointer, free: Pointer): number;
   sqlite3_column_count(statement: Pointer): number;
   sqlite3_column_name(statement: Pointer, at: number): Pointer;
   sqlite3_column_type(statement: Pointer, at: number): number;
@@ -44,7 +69,7 @@ interface Calls {
 }
 
 /** Results of calls, as in sqlite3.h. */
-export const Code = { ok: 0, noMemory: 7, tooBig: 18, row: 100, done: 101 } as const;
+export const Code = { ok: 0, error: 1, noMemory: 7, tooBig: 18, row: 100, done: 101 } as const;
 
 // 1970 in the unit of SQLite's clock, the milliseconds of the Julian day.
 const epoch = 210_866_760_000_000n;
@@ -56,6 +81,7 @@ type Library = Awaited<ReturnType<typeof initialize>>;
 /** The running module. All tables of a page share it, until it fails. */
 export class Sqlite {
   readonly calls: Calls;
+  readonly unicode: Unicode;
   /** Room for two results of a call, at this address and 4 bytes behind it. */
   readonly results: Pointer;
   readonly #wasm: Library['wasm'];
@@ -63,7 +89,8 @@ export class Sqlite {
   #clockReads = 0;
   #failure: SynclineError | undefined;
 
-  constructor({ capi, wasm }: Library) {
+  constructor({ capi, wasm }: Library, unicode: Unicode) {
+    this.unicode = unicode;
     this.#wasm = wasm;
     this.calls = wasm.exports as Calls;
     this.results = this.copy(new Uint8Array(8));
@@ -133,6 +160,15 @@ export class Sqlite {
     return this.#view().getUint32(address >>> 0, true);
   }
 
+  setWordAt(address: Pointer, word: number): void {
+    this.#view().setUint32(address >>> 0, word, true);
+  }
+
+  /** Like bytesAt(), but makes no copy. The view is valid until the next call of SQLite. */
+  viewAt(address: Pointer, size: number): Uint8Array {
+    return this.#wasm.heap8u().subarray(address >>> 0, (address >>> 0) + size);
+  }
+
   bytesAt(address: Pointer, size: number): Uint8Array {
     return this.#wasm.heap8u().slice(address >>> 0, (address >>> 0) + size);
   }
@@ -149,6 +185,15 @@ export class Sqlite {
     return this.#wasm.installFunction(`i(${'i'.repeat(count)})`, call);
   }
 
+  /** Like addFunction(), for a function that returns nothing. */
+  addProcedure(count: number, call: (...words: number[]) => void): Pointer {
+    return this.#wasm.installFunction(`v(${'i'.repeat(count)})`, call);
+  }
+
+  functionAt(address: Pointer): (...words: number[]) => number {
+    return this.#wasm.functionEntry(address) as (...words: number[]) => number;
+  }
+
   removeFunction(address: Pointer): void {
     this.#wasm.uninstallFunction(address);
   }
@@ -162,8 +207,8 @@ let loading: Promise<Sqlite> | undefined;
 
 /** Loads the module once. After a failure, the next call tries again. */
 export function loadSqlite(): Promise<Sqlite> {
-  loading ??= initialize().then(
-    (library) => new Sqlite(library),
+  loading ??= Promise.all([initialize(), Unicode.load()]).then(
+    ([library, unicode]) => new Sqlite(library, unicode),
     (cause: unknown) => {
       loading = undefined;
       throw new SynclineError('network', `SQLite's module couldn't be loaded: ${String(cause)}`, { cause });

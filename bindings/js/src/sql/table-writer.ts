@@ -3,7 +3,16 @@ import { folded } from './authorizer.js';
 import type { Cell, Connection, Statement } from './connection.js';
 import type { TableLayout } from './declared.js';
 
-const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`;
+export const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`;
+
+/**
+ * Returns false if the SQL can't read this table, its search or its elements. There are no views, so SQL names each
+ * table that it reads. SQLite's authorizer wouldn't do: it misses some tables of a join.
+ */
+export function mayRead(sql: string, table: string): boolean {
+  // SQL spells a quote in a name in several ways.
+  return folded(sql).includes(folded(table).split(/["'`]/)[0] ?? '');
+}
 
 /** Returns a condition that holds if a value or its type differs. For SQL alone, 1 and 1.0 are equal. */
 function differs(columns: readonly string[], before: string, after: string): string {
@@ -35,16 +44,14 @@ function searchTriggers({ name, names, search }: TableLayout): string {
 }
 
 export class TableWriter {
-  /** What the SQL of each query that reads this table contains, once it is folded. */
-  readonly #mark: string;
+  readonly name: string;
   readonly #put: Statement;
   readonly #erase: Statement;
   readonly #eraseKeyspace: Statement;
   #writes = 0;
 
   constructor(connection: Connection, table: TableLayout) {
-    // SQL spells a quote in a name in several ways.
-    this.#mark = folded(table.name).split(/["'`]/)[0] ?? '';
+    this.name = table.name;
     if (table.search.length > 0) connection.execute(searchTriggers(table));
     this.#put = connection.prepare(putSql(table));
     this.#erase = connection.prepare(`DELETE FROM ${quoted(table.name)} WHERE keyspace = ? AND key = ?`);
@@ -54,14 +61,6 @@ export class TableWriter {
   /** Grows whenever a row has changed. */
   get writes(): number {
     return this.#writes;
-  }
-
-  /**
-   * Returns false if the SQL can't read this table or its search. There are no views, so SQL names each table that
-   * it reads. SQLite's authorizer wouldn't do: it misses some tables of a join.
-   */
-  mayBeReadBy(sql: string): boolean {
-    return folded(sql).includes(this.#mark);
   }
 
   /** Erases the row if there are no `cells`. */

@@ -124,6 +124,12 @@ export class Tables {
     return this.#current(request.keyspace).guard.describe(request.sql);
   }
 
+  /** Returns a sentence for each table that has had no row, and each column that has had no value. */
+  warnings(): string[] {
+    this.#current().catchUp();
+    return this.#context.declared.warnings(this.#db.core);
+  }
+
   /** Frees the tables, and ends their live queries without a call. Closing the database does that with a call. */
   close(): void {
     this.#live.clear();

@@ -10,6 +10,8 @@ export interface ColumnDeclaration {
   readonly type?: TypeName;
   /** Shows the place always as JSON text, or shows the name of its type. */
   readonly as?: 'value' | 'json' | 'type';
+  /** With `unicode`, texts sort by letters, then by accents, then by case. Indexes have that order, too. */
+  readonly collate?: 'binary' | 'unicode';
 }
 
 export interface TableDeclaration {
@@ -24,6 +26,8 @@ export interface TableDeclaration {
   readonly indexes?: readonly (string | readonly string[])[];
   /** The columns of the full-text table `<name>_search`. */
   readonly search?: readonly string[];
+  /** Each of these columns gets an indexed table `<name>_<column>`, with a row for each element. */
+  readonly elements?: readonly string[];
 }
 
 /** Says which keys become rows of which tables. It is the same JSON as for the native library and the daemon. */
@@ -35,6 +39,7 @@ export interface Declaration {
   readonly queries?: Readonly<Record<string, string>>;
 }
 
+/** The limits on a value, a result and a sort grow with the largest row, unless they are below their defaults. */
 export interface TablesOptions {
   /** How long one query may run, in milliseconds: 1,000. */
   readonly timeMax?: number;

@@ -11,7 +11,16 @@ import { checkout, scratchFolder } from '../browser/harness/programs.mjs';
 import { until } from '../browser/harness/until.mjs';
 import { openShop } from '../support/database.mjs';
 import { Random } from '../support/random.mjs';
-import { applied, declaration, queries, writeAtRandom } from './orders.mjs';
+import { applied, declaration as orders, queries, writeAtRandom } from './orders.mjs';
+
+const notes = {
+  prefix: 'note/',
+  columns: [{ name: 'body', collate: 'unicode' }, 'unused'],
+  indexes: ['body'],
+  search: ['body'],
+  elements: ['body'],
+};
+const declaration = { ...orders, tables: { ...orders.tables, notes } };
 
 let hub;
 before(async () => {
@@ -74,6 +83,8 @@ test('a double that is whole stays a double', async (t) => {
     ['3', [3, 'integer', 1]],
     ['3.0', [3, 'real', 1.5]],
   ]) {
+    // A put keeps the spelling of a number whose value stays.
+    await send('PUT', '/v1/documents?keyspace=shop/a&key=order/whole', '{}');
     await send('PUT', '/v1/documents?keyspace=shop/a&key=order/whole', `{"due":${due}}`);
     await until(() => shop.doc('order/whole').json(), `{"due":${due}}`);
     assert.deepEqual([tables.query(sql).rows, (await askDaemon(sql)).rows], [[row], [row]]);
@@ -100,6 +111,68 @@ test('wrong queries get the same errors', async (t) => {
     const { error, detail } = await askDaemon(sql, parameters);
     const message = detail.replace(/; the tables here are.*/, ''); // The HTTP API adds this.
     assert.throws(() => tables.query(sql, parameters), { code: error, message }, sql);
+  }
+});
+
+test('search, sort, elements and warnings are alike in every script', async (t) => {
+  const random = new Random('scripts');
+  const { db, shop } = await connect(t, 'guest-5');
+  const tables = await openTables(db, declaration, { timeMax: Infinity });
+  const words =
+    `Αθήνα ΑΘΗΝΑ Łódź lodz Straße 明天在北京开会 北京 ｶﾞｽ ガス น้ำเย็น 서울에서 दिल दाल أَحْمَد мой party🥳 it's "a NOT 8½`.split(
+      ' ',
+    );
+  const sentence = () => random.pick(words) + random.pick([' ', '\n', '，', '']) + random.pick(words);
+  const bodies = [
+    ...words,
+    ...words.map(sentence),
+    ...words.map(() => [sentence(), { lodz: sentence() }, 2]),
+  ];
+  bodies.forEach((body, at) => shop.doc(`note/${at}`).put({ body }));
+  tables.query('SELECT 1'); // The next writes change rows that exist.
+  shop.doc('note/45').put({ body: ['北京'] });
+  shop.erase('note/46');
+  await db.synced();
+  // Newer versions of SQLite join highlights that touch.
+  const search =
+    "SELECT key, all_words(?1), replace(highlight(notes_search, 0, '<', '>'), '><', '') FROM notes_search(all_words(?1))";
+  for (const [sql, ...parameters] of [
+    ...words.map((word) => [`${search} ORDER BY key`, word]),
+    ...['', null, 'stra', 'lodz '.repeat(300)].map((typed) => [
+      "SELECT count(*) FROM notes_search(all_words(?) || '*')",
+      typed,
+    ]),
+    ['SELECT body, fold(body), fold(unused) FROM notes ORDER BY body'],
+    ['SELECT * FROM notes_body ORDER BY value, key, position'],
+  ]) {
+    const { rows } = await askDaemon(sql, parameters);
+    assert.ok(rows.length > 0, sql);
+    assert.deepEqual(tables.query(sql, parameters).rows, rows);
+  }
+  const ofNotes = (warnings) => warnings.filter((text) => text.includes('"notes"'));
+  const { declarations } = await send('GET', '/v1/tables');
+  assert.match(ofNotes(tables.warnings()).join(), /^the column "unused"/);
+  assert.deepEqual(ofNotes(tables.warnings()), ofNotes(declarations.sales.warnings));
+});
+
+test('a large row stops no query, and errors name the same cause', async (t) => {
+  const { db, shop } = await connect(t, 'guest-6');
+  const tables = await openTables(db, declaration, { timeMax: Infinity });
+  shop.doc('customer/large').put({ name: ['x'.repeat(1_100_000), 7], level: -1 });
+  shop.doc('customer/plain').put({ name: 'x', level: -2 });
+  await db.synced();
+  const large = 'SELECT name ->> 1 FROM customers WHERE level = -1';
+  assert.deepEqual([tables.query(large).rows, (await askDaemon(large)).rows], [[[7]], [[7]]]);
+  for (const [sql, cause] of [
+    [
+      'SELECT count(*) FROM customers, json_each(name) WHERE level < 0;',
+      /the key "customer\/plain" of "shop\/a"/,
+    ],
+    ["SELECT key FROM notes_search('a & b')", /all_words/],
+  ]) {
+    const { error, detail } = await askDaemon(sql);
+    assert.match(detail, cause);
+    assert.throws(() => tables.query(sql), { code: error, message: detail });
   }
 });
 
