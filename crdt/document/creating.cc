@@ -49,7 +49,10 @@ std::string derived_marker(const Sink& sink, const Spot& spot, Form form) {
   const std::size_t own_bytes = form == Form::counter ? branch_id_bytes : 0;
   std::string marker{static_cast<char>(form), derived_id_mark};
   append_id(marker, sequence::stir(replaced, spot.write().counter), content_id_bytes - 1 - own_bytes);
-  append_id(marker, fresh_number(sink, {}), own_bytes);
+  const ActorId self = sink.self();
+  append_id(marker,
+            sequence::stir(sequence::stir(mixed(replaced, self.view()), sink.hlc()), sink.next_counter()),
+            own_bytes);
   return marker;
 }
 

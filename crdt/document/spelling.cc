@@ -50,7 +50,6 @@ class NumberSplicer {
     text_.append(rest_.substr(0, before)).append(digits);
     rest_.remove_prefix(before + number.text().size());
   }
-  bool is_unchanged() const { return text_.empty(); }
   std::string text() && { return std::move(text_.append(rest_)); }
 
  private:
@@ -73,25 +72,62 @@ class Speller {
                                      const JsonNode& stored, Integers integers) {
     if (!has_unstable_number(given) && !has_unstable_number(read) && !has_unstable_number(stored))
       return std::nullopt;
-    Speller speller(sink, given, integers);
+    Speller speller(sink, integers);
     speller.compare(given, read, stored);
-    if (speller.out_.is_unchanged()) return std::nullopt;
-    auto tree = JsonTree::parse(std::move(speller.out_).text());
+    for (const JsonNode* const value : speller.added_) speller.find_moved(*value);
+    if (speller.spellings_.empty()) return std::nullopt;
+    NumberSplicer out(given);
+    for (const auto& [at, spelling] : speller.spellings_) out.replace(*spelling.given, spelling.digits);
+    auto tree = JsonTree::parse(std::move(out).text());
     return tree ? std::optional(std::move(*tree)) : std::nullopt;
   }
 
  private:
-  Speller(const Sink& sink, const JsonNode& given, Integers integers)
-      : sink_(sink), out_(given), integers_(integers) {}
+  struct Spelling {
+    const JsonNode* given;
+    std::string_view digits;
+  };
+  struct Removed {
+    std::string_view read, stored;
+    bool is_ambiguous = false;
+  };
+
+  Speller(const Sink& sink, Integers integers) : sink_(sink), integers_(integers) {}
 
   void compare(const JsonNode& given, const JsonNode& read, const JsonNode& stored) {
-    if (given.kind() != read.kind() || given.text() == stored.text()) return;
+    if (given.text() == stored.text()) return;
+    if (given.kind() != read.kind()) return added_.push_back(&given), note_removed(read, stored);
     if (given.is_array()) return compare_elements(given.children(), read.children(), stored.children());
-    if (given.kind() == JsonKind::number && is_unchanged(given.text(), read.text()))
-      out_.replace(given, stored.text());
-    for (const JsonNode& member : given.children())
-      if (const JsonNode* const was = read.member(member.name()))
-        compare(member, *was, *stored.member(member.name()));
+    if (given.kind() == JsonKind::number) return compare_numbers(given, read.text(), stored.text());
+    for (const JsonNode& member : given.children()) {
+      const JsonNode* const was = read.member(member.name());
+      was != nullptr ? compare(member, *was, *stored.member(member.name())) : added_.push_back(&member);
+    }
+    for (const JsonNode& was : read.children())
+      if (given.member(was.name()) == nullptr) note_removed(was, *stored.member(was.name()));
+  }
+
+  void compare_numbers(const JsonNode& given, std::string_view read, std::string_view stored) {
+    if (given.text() != stored && is_unchanged(given.text(), read))
+      spellings_[given.text().data()] = {&given, stored};
+  }
+
+  // A number that leaves one place and appears in a new one has moved, perhaps inside a larger value.
+  void note_removed(const JsonNode& read, const JsonNode& stored) {
+    for (std::size_t at = 0; at < read.children().size(); ++at)
+      note_removed(read.children()[at], stored.children()[at]);
+    if (read.kind() != JsonKind::number) return;
+    Removed& first =
+        removed_.try_emplace(rounded_text(read.text()), Removed{read.text(), stored.text()}).first->second;
+    first.is_ambiguous = first.is_ambiguous || !are_equal_numbers(first.stored, stored.text());
+  }
+  void find_moved(const JsonNode& given) {
+    if (removed_.empty()) return;
+    for (const JsonNode& child : given.children()) find_moved(child);
+    const auto found =
+        given.kind() == JsonKind::number ? removed_.find(rounded_text(given.text())) : removed_.end();
+    if (found != removed_.end() && !found->second.is_ambiguous)
+      compare_numbers(given, found->second.read, found->second.stored);
   }
 
   // Neighbouring numbers can round alike. So an element that comes back exactly, and no more often, is
@@ -104,11 +140,15 @@ class Speller {
     for (const auto& [nodes, step] : {std::pair(read, 1), std::pair(given, -1)})
       for (const JsonNode& each : nodes)
         if (const auto found = spare.find(each.text()); found != spare.end()) found->second += step;
+    std::vector<bool> is_kept(read.size());
     for (std::size_t at = 0; at < given.size(); ++at) {
+      matches[at] ? void(is_kept[*matches[at]] = true) : added_.push_back(&given[at]);
       const auto found = spare.find(given[at].text());
       if (matches[at] && (found == spare.end() || found->second < 0))
         compare(given[at], read[*matches[at]], stored[*matches[at]]);
     }
+    for (std::size_t at = 0; at < read.size(); ++at)
+      if (!is_kept[at]) note_removed(read[at], stored[at]);
   }
 
   bool is_unchanged(std::string_view given, std::string_view read) const {
@@ -122,8 +162,10 @@ class Speller {
   }
 
   const Sink& sink_;
-  NumberSplicer out_;
   Integers integers_;
+  std::map<const char*, Spelling> spellings_;  // By place in the given text.
+  std::vector<const JsonNode*> added_;         // Given values that continue none.
+  std::map<std::string, Removed> removed_;     // Numbers that none continues, by rounded_text().
 };
 
 }  // namespace

@@ -17,7 +17,7 @@ using document::JsonTree;
 // A document has up to 512 levels, and stands inside a page, an event or an operation.
 constexpr std::size_t enveloped_levels_max = document::JsonLimits().levels_max + json_depth_max;
 // The limits of one request. A value of a document takes less memory than one of another type.
-constexpr std::size_t document_values_max = 2'000'000;
+constexpr std::size_t document_values_max = 2'200'000;  // 4 MiB of JSON have fewer.
 constexpr std::size_t other_values_max = 250'000;
 
 Refusal refusal_of(const Error& error) {

@@ -61,6 +61,91 @@ TEST(DocumentMerge, NewObjectsMergeButNewArraysDont) {
   EXPECT_EQ(merged("null", R"({"a":1,"l":[1,2]})", R"({"b":1,"l":[1,2]})"), R"({"a":1,"b":1,"l":[1,2]})");
 }
 
+TEST(DocumentMerge, ANumberThatIsOnlySpelledOtherwiseIsNoEdit) {
+  for (const auto& [stored, read] : std::vector<std::pair<std::string, std::string>>{
+           {"20.0", "20"},
+           {"20", "20.0"},
+           {"10.50", "10.5"},
+           {"1E+2", "100"},
+           {"-0.0", "0"},
+           {"0.1", "0.10000000000000001"},
+           {"1.123456789012345678", "1.1234567890123457"},
+           {"9007199254740993", "9007199254740992"},
+           {"1234567890123456789", "1234567890123456800"},
+           {"123456789012345678901234567890", "1.2345678901234568e+29"}}) {
+    const auto with = [](const std::string& number, std::string json) {
+      while (json.find('#') != std::string::npos) json.replace(json.find('#'), 1, number);
+      return json;
+    };
+    EXPECT_EQ(merged(with(stored, R"({"p":#})"), R"({"p":7})", with(read, R"({"p":#,"q":1})")),
+              R"({"p":7,"q":1})");
+    const std::string before = R"([#,{"id":#,"n":1},[#,1.5],3])", after = R"([[#,2.5],3,{"id":#,"n":2}])";
+    for (const bool has_base : {true, false}) {
+      const auto save = [&, read = read](const std::string& json) -> DocumentEdit {
+        return [=](auto& doc) {
+          has_base ? doc.put(with(read, json), with(read, before)) : doc.put(with(read, json));
+        };
+      };
+      for (const std::string& json : {after, std::string(R"([{"id":#,"n":1},[#,1.5],3])")})
+        EXPECT_EQ(merged_document(
+                      puts(with(stored, before)), [](auto&) {}, save(json))
+                      .json(),
+                  with(stored, json));
+    }
+  }
+}
+
+TEST(DocumentMerge, AnExactCallerCanChangeTheLastDigit) {
+  const std::string odd = "[9007199254740993]", even = "[9007199254740992]";
+  EXPECT_EQ(merged(even, even, odd), odd);
+  EXPECT_EQ(rebased(odd, odd, even), even);
+  EXPECT_EQ(merged("9007199254740993", "9007199254740993", "9007199254740992"), "9007199254740992");
+  const std::string both = "[9007199254740993,9007199254740992,1]";
+  EXPECT_EQ(merged(both, both, even), even);
+  EXPECT_EQ(merged("[0.10000000000000000001]", "[0.1]", "[0.10000000000000000002]"),
+            "[0.10000000000000000002]");
+}
+
+TEST(DocumentMerge, AnEditOfARemovedElementNeverLandsOnOneWithAnotherId) {
+  for (const std::string name : {"id", "_id", "ID", "uuid", "key", "sku", "@id", "isbn"}) {
+    const auto line = [&](char id) { return "{\"" + name + "\":" + id + ",\"z\":0}"; };
+    const auto named = [&](auto& doc) { return doc.identified_by(name == "isbn" ? name : ""); };
+    const DocumentEdit pays = [](auto& doc) { doc.at("/1/z").set(1); };
+    const std::string saved = '[' + line('1') + ',' + line('3') + ']';
+    for (const DocumentEdit& replaces :
+         {DocumentEdit([&](auto& doc) { named(doc).put(saved); }),
+          DocumentEdit([&](auto& doc) { named(doc).at("/1").put(line('3')); })})
+      EXPECT_EQ(merged_document(puts('[' + line('1') + ',' + line('2') + ']'), replaces, pays).json(), saved);
+  }
+}
+
+TEST(DocumentMerge, AnElementThatIsThereTwiceKeepsItsId) {
+  const std::string saved = R"([{"id":2,"n":1},{"id":3,"n":2}])";
+  EXPECT_EQ(merged(R"([{"id":1,"n":1},{"id":1,"n":2}])", saved, R"([{"id":1,"n":1},{"id":1,"n":2,"z":1}])"),
+            saved);
+}
+
+TEST(DocumentMerge, AMemberWhoseValuesRepeatIsNoId) {
+  EXPECT_EQ(merged(R"([{"key":"C","n":1},{"key":"C","n":2}])", R"([{"key":"C","n":1},{"key":"D","n":2}])",
+                   R"([{"key":"C","n":1},{"key":"C","n":2,"z":1}])"),
+            R"([{"key":"C","n":1},{"key":"D","n":2,"z":1}])");
+}
+
+TEST(DocumentMerge, APinnedPointerFollowsItsElement) {
+  Document list;
+  ASSERT_TRUE(list.update(a, 1, puts(R"([{"n":1},{"n":2}])")));
+  const std::string second = list.view().at("/1").pinned().value();
+  EXPECT_EQ('/' + list.view().arrays().at(0).steps.at(1), second);
+  const DocumentEdit ticks = [&](auto& doc) { doc.at(second).merge_existing(R"({"done":true})"); };
+  ASSERT_TRUE(list.update(a, 2, [&](auto& doc) { doc.insert(0, "0"), ticks(doc); }));
+  EXPECT_EQ(list.json(), R"([0,{"n":1},{"done":true,"n":2}])");
+  EXPECT_EQ(list.view().at(second).position(), 2U);
+  ASSERT_TRUE(list.update(a, 3, [&](auto& doc) { doc.at(second).erase(); }));
+  EXPECT_FALSE(list.update(a, 4, ticks));
+  EXPECT_EQ(list.json(), R"([0,{"n":1}])");
+  EXPECT_FALSE(Document().update(a, 1, [](auto& doc) { doc.merge_existing("{}"); }));
+}
+
 TEST(DocumentMerge, AppendsAllStay) {
   EXPECT_THAT(merged("[1]", "[1,2,3]", "[1,4,5]"), AnyOf("[1,2,3,4,5]", "[1,4,5,2,3]"));
   EXPECT_THAT(merged("[[]]", "[[1]]", "[[1,1]]"), "[[1,1,1]]");

@@ -154,12 +154,12 @@ TEST(DocumentSearch, ObjectsStayWhole) {
 }
 
 TEST(DocumentSearch, ElementsStayWhole) {
-  search_documents(arrays_story(), 2, depth(4, 5, 7));
+  search_documents(arrays_story(), 2, depth(5, 5, 7));
   search_documents(arrays_story(), 3, depth(4, 5, 6));
 }
 
 TEST(DocumentSearch, ConcurrentCreationsOfArraysNeverAddUp) {
-  search_documents(tuples_story(), 2, depth(4, 5, 7));
+  search_documents(tuples_story(), 2, depth(5, 5, 7));
 }
 
 // The search finds it if the rule is too strict for what merging really does.

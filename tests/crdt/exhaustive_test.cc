@@ -49,7 +49,7 @@ TEST(Exhaustive_R_CRDT_4, PnCounterAllRoles) {
 }
 
 TEST(Exhaustive_R_CRDT_4, PnCounterOneAddsTwoReset) {
-  expect_right<CounterSubject<PnCounter, Roles::one_adds>>({.depth = depth(9, 12, 12)});
+  expect_right<CounterSubject<PnCounter, Roles::one_adds>>({.depth = depth(10, 12, 12)});
 }
 
 TEST(Exhaustive_R_CRDT_4, GSet) { expect_right<GSetSubject>({.depth = depth(6, 8, 9)}); }

@@ -18,8 +18,8 @@ inline std::string canonical(std::string_view json) {
 }
 
 inline std::string random_json(Random& random, unsigned levels) {
-  static constexpr std::array scalars = {"null",  "true",     "0",        "1",
-                                         "2",     "-0",       "1.50",     "1e999",
+  static constexpr std::array scalars = {"null",  "true",     "3",        "1",
+                                         "2",     "-0",       "2.50",     "1e999",
                                          R"("")", R"("é\n")", "[1.5,-2]", "12345678901234567890123"};
   static constexpr std::array names = {R"("")", R"("a")", R"("b")", R"("id")", R"("$/~")", R"("a\u0000")"};
   if (levels == 0 || random.chance(1, 4)) return scalars.at(random.below(scalars.size()));

@@ -23,6 +23,7 @@
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/json_tree.h"
 #include "crdt/document/pointer.h"
+#include "crdt/document/spelling.h"
 #include "tests/fuzz/target.h"
 
 namespace syncline::fuzz {
@@ -48,6 +49,12 @@ MaybeJson canonical_text(std::string_view json) {
               document::are_equivalent(again->root(), tree->root()))
       << json;
   return std::string(tree->root().text());
+}
+
+// A put keeps the digits of a number whose value stays.
+MaybeJson by_value(const MaybeJson& json) {
+  const auto tree = JsonTree::parse(json.value_or(""));
+  return tree ? document::with_rounded_numbers(tree->root()) : json;
 }
 
 // The rule of RFC 7396, on trees.
@@ -232,7 +239,7 @@ class DocumentScript {
     Document watcher = before;
     EXPECT_TRUE(patch.empty() ||
                 watcher.update(ActorId{{5}}, now_, [&](auto& writer) { writer.patch(patch); }));
-    EXPECT_EQ(watcher.json(), here_.json()) << patch;
+    EXPECT_EQ(by_value(watcher.json()), by_value(here_.json())) << patch;
   }
 
   bool write(const ScriptStep& step) {
@@ -261,10 +268,10 @@ class DocumentScript {
   void check_result(const ScriptStep& step, const MaybeJson& was, const MaybeJson& given) const {
     const MaybeJson is = here_.view().at(step.pointer()).json();
     if (step.letter() == 'p' || (step.letter() == 'b' && was == canonical_text(step.second()))) {
-      EXPECT_EQ(is, given);
+      EXPECT_EQ(by_value(is), by_value(given));
     } else if (const auto patch = JsonTree::parse(step.first()); patch && step.letter() == 'm') {
       const auto target = JsonTree::parse(was.value_or(""));
-      EXPECT_EQ(is, merge_patched(target ? &target->root() : nullptr, patch->root()));
+      EXPECT_EQ(by_value(is), by_value(merge_patched(target ? &target->root() : nullptr, patch->root())));
     }
   }
 
@@ -284,7 +291,7 @@ bool run_document_script(std::string_view input) {
   return wrote;
 }
 
-constexpr std::array some_names = {"a", "b", "id"};
+constexpr std::array member_names = {"a", "b", "id"};
 
 std::string some_json(sim::Rng& rng, std::uint64_t levels) {
   static constexpr std::array scalars = {"1",
@@ -292,6 +299,7 @@ std::string some_json(sim::Rng& rng, std::uint64_t levels) {
                                          "null",
                                          "true",
                                          "-0.5e+3",
+                                         "2.0",
                                          "[1.5,2]",
                                          "9223372036854775807",
                                          R"("tea")",
@@ -302,7 +310,7 @@ std::string some_json(sim::Rng& rng, std::uint64_t levels) {
   const bool is_object = rng.one_in(2);
   std::string json = is_object ? "{" : "[";
   for (std::uint64_t left = rng.below(5); left > 0; --left) {
-    if (is_object) json.append("\"").append(rng.pick(some_names)).append("\":");
+    if (is_object) json.append("\"").append(rng.pick(member_names)).append("\":");
     json.append(some_json(rng, levels - 1)).append(left > 1 ? "," : "");
   }
   return json + (is_object ? '}' : ']');
@@ -341,11 +349,11 @@ void change_script(std::string& script, const ChangeBytes& change, sim::Rng& rng
   script.insert(line_end == std::string::npos ? 0 : line_end + 1, some_script_line(rng));
 }
 
-const AddTargets added({{.name = "document",
-                         .run = run_document_script,
-                         .seed = some_script,
-                         .mutate = change_script,
-                         .bytes_max = 768}});
+const AddTargets document_added({{.name = "document",
+                                  .run = run_document_script,
+                                  .seed = some_script,
+                                  .mutate = change_script,
+                                  .bytes_max = 768}});
 
 }  // namespace
 }  // namespace syncline::fuzz

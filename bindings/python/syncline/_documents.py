@@ -1,5 +1,6 @@
 """JSON documents: Doc names a place in one."""
 
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -17,6 +18,8 @@ from ._values import Marks, below, decode_json, document_place, encode_json
 from ._views import View, assign_view, read_view
 
 NOTHING: Any = object()
+# Without a base, the library may take a small change of such a number for rounding. Python's are exact.
+LONG_INTEGER = re.compile(rb"[\[,:]-?\d{16}")
 
 
 class Doc(Bound):
@@ -81,11 +84,23 @@ class Doc(Bound):
     def _put(self, value: Any, base: bytes | None) -> bytes:
         marks: Marks = []
         encoded = encode_json(value, marks)
-        if base is None:
+        if base is None and LONG_INTEGER.search(encoded):
+            self._atomically(lambda update: self._put_exactly(update, encoded, marks))
+        elif base is None:
             self._write(sl_doc_put, encoded, marks=marks)
         else:
             self._write(_native.sl_doc_put_with_base, encoded, base, marks=marks)
         return encoded
+
+    def _put_exactly(self, update: Handle, json: bytes, marks: Marks) -> None:
+        def write() -> None:
+            if present := _native.sl_doc_peek(update, self._key, self._pointer):
+                _native.sl_doc_put_with_base(update, self._key, self._pointer, json, present)
+            else:
+                sl_doc_put(update, self._key, self._pointer, json)
+
+        identified_by(update, self._id_member, write)
+        self._make(update, self._pointer, marks)
 
     def _write(self, step: Callable[..., None], *json: str | bytes, marks: Marks | None = None) -> None:
         if not marks and not self._id_member:

@@ -44,6 +44,12 @@ class Conversions(Case):
         for refused in (numpy.float32("nan"), numpy.timedelta64(1, "ns"), numpy.complex64(1)):
             self.assertRaises(syncline.SynclineError, self.shop["k"].append, refused)
 
+    def test_a_small_change_of_a_long_integer_is_saved(self):
+        for put in (self.shop.doc("k").put, lambda value: self.shop.__setitem__("k", value)):
+            for number in (2**53 + 1, 2**53, 10**30 - 1, 10**30):
+                put({"n": number})
+                self.assertEqual(self.shop.get("k"), {"n": number})
+
     def test_a_registered_class_is_converted_with_its_content(self):
         offer = dataclasses.make_dataclass("Offer", ["until"])(datetime.date(2030, 1, 2))
         self.assertRaisesRegex(TypeError, "register_type", self.shop.__setitem__, "k", offer)

@@ -101,13 +101,15 @@ export class Doc<T = unknown> {
    */
   put(value: Written<T>, base?: Frozen<T>): Change {
     const json = new DocumentJson(value);
-    const before = base === undefined ? undefined : new DocumentJson(base).text;
+    let before = base === undefined ? undefined : new DocumentJson(base).text;
     if (before !== undefined && json.conversions.some(({ isInArray }) => isInArray)) {
       throw new SynclineError(
         'invalid_argument',
         'put() with a base takes no text() or counter() inside an array, whose elements may have moved: use insert()',
       );
     }
+    // Without a base, the module may take a small change of a long integer for rounding. A bigint is exact.
+    if (before === undefined && /[[,:]-?\d{16}/.test(json.text)) before = this.json();
     return this.#write(json, (to) => {
       const input = this.#input(to).text(json.text);
       if (before !== undefined) input.text(before);

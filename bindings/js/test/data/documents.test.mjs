@@ -137,3 +137,11 @@ test('each way of writing makes a text() a text, whose anchors follow a later pu
   assert.throws(() => doc.patch([{ op: 'add', path: '/a', value: text() }]), { code: 'invalid_argument' });
   assert.throws(() => doc.put({ all: [text()] }, doc.get()), { code: 'invalid_argument' });
 });
+
+test('a small change of a long integer is saved', async () => {
+  const doc = (await newKeyspace()).doc('k');
+  for (const n of [2n ** 53n + 1n, 2n ** 53n]) {
+    doc.put({ n });
+    assert.equal(doc.json(), `{"n":${n}}`);
+  }
+});
