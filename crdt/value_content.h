@@ -21,6 +21,9 @@ struct Unequal {
 };
 }  // namespace detail
 
+// A namespace of its own keeps its operators out of other comparisons.
+namespace value_content {
+
 // A std::optional with a copy of the content of a Value.
 //
 // A Value with a name returns a pointer instead. For programs that expect a pointer from a temporary, too,
@@ -72,51 +75,45 @@ class ValueContent : public std::optional<T> {
     return a.has_value();
   }
 
-  // The operators of std::optional would take a derived class for a plain value, and so find two empty
-  // objects unequal. These overloads are more specific, and compare two optionals.
-  // NOLINTBEGIN(bugprone-macro-parentheses): the argument is an operator.
-#define SYNCLINE_COMPARE_CONTENTS(op)                                         \
-  template <class U>                                                          \
-  friend auto operator op(const ValueContent& a, const std::optional<U>& b) { \
-    return a.base() op b;                                                     \
-  }                                                                           \
-  template <class U>                                                          \
-  friend auto operator op(const std::optional<U>& a, const ValueContent& b) { \
-    return a op b.base();                                                     \
-  }                                                                           \
-  template <class U>                                                          \
-  friend auto operator op(const ValueContent& a, const ValueContent<U>& b) {  \
-    return a.base() op static_cast<const std::optional<U>&>(b);               \
-  }
-  // NOLINTEND(bugprone-macro-parentheses)
-  SYNCLINE_COMPARE_CONTENTS(==)
-  SYNCLINE_COMPARE_CONTENTS(<)
-  SYNCLINE_COMPARE_CONTENTS(<=)
-  SYNCLINE_COMPARE_CONTENTS(>)
-  SYNCLINE_COMPARE_CONTENTS(>=)
-  SYNCLINE_COMPARE_CONTENTS(<=>)
-#undef SYNCLINE_COMPARE_CONTENTS
   friend bool operator==(const ValueContent& a, std::nullopt_t) { return !a; }
   friend bool operator!=(const ValueContent& a, std::nullopt_t) { return a.has_value(); }
   friend bool operator==(std::nullopt_t, const ValueContent& a) { return !a; }
   friend bool operator!=(std::nullopt_t, const ValueContent& a) { return a.has_value(); }
-  template <class U>
-  friend bool operator!=(const ValueContent& a, const std::optional<U>& b) {
-    return a.base() != b;
-  }
-  template <class U>
-  friend bool operator!=(const std::optional<U>& a, const ValueContent& b) {
-    return a != b.base();
-  }
-  template <class U>
-  friend detail::Unequal operator!=(const ValueContent& a, const ValueContent<U>& b) {
-    return {!(a == b)};
-  }
 
  private:
-  const Base& base() const { return *this; }
-
   const T* original_ = nullptr;
 };
+
+// The operators of std::optional would take a derived class for a plain value, and so find two empty objects
+// unequal. These overloads are more specific, and compare two optionals. They deduce both types, so that no
+// plain value converts to a ValueContent.
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are an operator and a type.
+#define SYNCLINE_COMPARE_CONTENTS(op, Answer)                                                                \
+  template <class T, class U>                                                                                \
+  auto operator op(const ValueContent<T>& a, const std::optional<U>& b) {                                    \
+    return static_cast<const std::optional<T>&>(a) op b;                                                     \
+  }                                                                                                          \
+  template <class T, class U>                                                                                \
+  auto operator op(const std::optional<T>& a, const ValueContent<U>& b) {                                    \
+    return a op static_cast<const std::optional<U>&>(b);                                                     \
+  }                                                                                                          \
+  template <class T, class U>                                                                                \
+  auto operator op(const ValueContent<T>& a, const ValueContent<U>& b) {                                     \
+    const Answer answer{static_cast<const std::optional<T>&>(a) op static_cast<const std::optional<U>&>(b)}; \
+    return answer;                                                                                           \
+  }
+// NOLINTEND(bugprone-macro-parentheses)
+SYNCLINE_COMPARE_CONTENTS(==, bool)
+SYNCLINE_COMPARE_CONTENTS(!=, detail::Unequal)
+SYNCLINE_COMPARE_CONTENTS(<, bool)
+SYNCLINE_COMPARE_CONTENTS(<=, bool)
+SYNCLINE_COMPARE_CONTENTS(>, bool)
+SYNCLINE_COMPARE_CONTENTS(>=, bool)
+SYNCLINE_COMPARE_CONTENTS(<=>, auto)
+#undef SYNCLINE_COMPARE_CONTENTS
+
+}  // namespace value_content
+
+using value_content::ValueContent;
 
 }  // namespace syncline
