@@ -29,7 +29,13 @@ void SharedKeyspaces::leave(const Slot& slot) const {
 // ---- the lists of both ends ----
 
 void SharedKeyspaces::list_here(KeyspaceState& state) {
-  if (const auto match = lists_.announce(state.place, state.name)) share(state, *match);
+  auto match = lists_.announce(state.place, state.name);
+  if (!match) return;
+  // The hub may have listed the keyspace long ago, when it was empty. That must not count as a first sync.
+  if (link_.options.attached && is_ticking() && has_delivery(state.name) &&
+      state.delivery.awaits_first_sync())
+    match->hash.reset();
+  share(state, *match);
 }
 
 Result<void> SharedKeyspaces::list_there(std::string_view name, KeyspaceState* here,

@@ -40,6 +40,17 @@ TEST_F(FirstSync, ComesForAKeyspaceThatTheHubLacks) {
   }
 }
 
+TEST_F(FirstSync, HasWhatTheHubWroteAfterItListedAnEmptyKeyspace) {
+  Keyspace at_hub = hub->keyspace("other");
+  connect();
+  must(at_hub.update([](Update& tx) { tx.reg("tea").set(1); }));
+  run(6s);
+  const Keyspace here = device->keyspace("other");
+  for (int step = 0; step < 100 && !here.delivery().loaded; ++step) run(50ms);
+  EXPECT_TRUE(here.delivery().loaded);
+  EXPECT_EQ(must(here.to_json()), R"({"tea":1})");
+}
+
 TEST_F(FirstSync, FailsAtOnceIfItCannotCome) {
   connect(may(Access::none));
   EXPECT_EQ(device_says(), "unavailable 0 no_access");
