@@ -48,7 +48,7 @@ void DeferredIo::handle_closing(sqlite3_file* file) {
 // ---- for the database ----
 
 void DeferredIo::begin(Mode mode) {
-  mode_ = mode;
+  mode_ = defers_ ? mode : Mode::direct;
   asked_ = {};
   first_frame_.reset();
 }
@@ -144,6 +144,8 @@ int DeferredIo::put(sqlite3_file* file, std::string_view bytes, std::int64_t off
 int DeferredIo::read(sqlite3_file* file, void* out, int size, std::int64_t offset) {
   // A checkpoint reads a page only to write it at once. copy_later() checks that.
   if (mode_ == Mode::merge && file == log_ && is_page_of_log(size, offset)) {
+    defers_ = defers_ && asked_.buffer == nullptr;
+    if (!defers_) return SQLITE_IOERR_READ;
     asked_ = {out, offset};
     page_bytes_ = size;
     return SQLITE_OK;
@@ -164,7 +166,8 @@ int DeferredIo::read(sqlite3_file* file, void* out, int size, std::int64_t offse
 
 int DeferredIo::copy_later(const void* page, std::int64_t offset) {
   const Asked asked = std::exchange(asked_, {});
-  if (asked.buffer != page) return SQLITE_IOERR_WRITE;
+  defers_ = defers_ && asked.buffer == page;
+  if (!defers_) return SQLITE_IOERR_WRITE;
   const std::lock_guard working(working_);
   const std::lock_guard files(files_);
   uncopied_.insert_or_assign(uncopied_.end(), offset, asked.offset);

@@ -5,6 +5,10 @@
 // change of the two files first finishes the work. So a power failure finds the files in a state in which
 // SQLite alone could have left them, or with a log that is invalid and no longer needed.
 //
+// This relies on how SQLite orders its calls, and on a checkpoint that writes each page from the buffer into
+// which it has just read it. With an unknown version of SQLite, or once a checkpoint does otherwise, nothing
+// is put off: commits are as durable, but readers wait for the disk.
+//
 // Internal to store/. Any thread may call run(). Call everything else under the replica's lock. Calls return
 // SQLite's codes.
 #pragma once
@@ -30,7 +34,13 @@ class DeferredIo {
   // Completes a page of the log for its place in the database.
   using Seal = void (*)(std::string& page, std::int64_t offset);
 
-  explicit DeferredIo(Seal seal) : seal_(seal) {}
+  static constexpr int sqlite_min = 3'040'000, sqlite_max = 3'054'999;
+
+  explicit DeferredIo(Seal seal, int sqlite = sqlite3_libversion_number())
+      : seal_(seal), defers_(sqlite >= sqlite_min && sqlite <= sqlite_max) {}
+
+  // Returns false if begin() has no effect.
+  bool defers() const { return defers_; }
 
   // Notes that SQLite opened a file with these flags. Only the first database and its log are affected.
   void handle_opened(sqlite3_file* file, int flags);
@@ -85,6 +95,7 @@ class DeferredIo {
   int put(sqlite3_file* file, std::string_view bytes, std::int64_t offset);
 
   Seal seal_;
+  bool defers_;
   sqlite3_file* database_ = nullptr;
   sqlite3_file* log_ = nullptr;
   Mode mode_ = Mode::direct;

@@ -171,9 +171,11 @@ Result<void> SqliteDatabase::merge_log(int mode) {
 }
 
 Result<void> SqliteDatabase::begin_merge() {
+  const bool was_deferring = files_->deferred().defers();
   files_->deferred().begin(DeferredIo::Mode::merge);
   auto begun = merge_log(SQLITE_CHECKPOINT_TRUNCATE);
   files_->deferred().end(begun.has_value());
+  if (was_deferring && !files_->deferred().defers()) begun = merge_log(SQLITE_CHECKPOINT_TRUNCATE);
   log_pages_ = 0;
   return begun;
 }
