@@ -3,6 +3,7 @@ syncline_library(query UMBRELLA
   HEADERS
     declaration.h
     query.h
+    row_sink.h
     rows.h
     tables.h
   SOURCES
@@ -61,4 +62,3 @@ syncline_library(query UMBRELLA
     syncline_dep::sqlite
     syncline_dep::utf8proc
     syncline_dep::xxhash)
-set_target_properties(syncline_query PROPERTIES UNITY_BUILD_BATCH_SIZE 24)

@@ -310,6 +310,21 @@ Result<Rows> Guard::collect(const Prepared& prepared) {
   return result;
 }
 
+// Returns no rows, because the sink has them.
+Result<Rows> Guard::pour(const Prepared& prepared, RowSink& sink) {
+  sqlite3_stmt* const statement = prepared.statement.get();
+  std::vector<Value> row(prepared.shape.columns.size());
+  Result<void> taken = sink.begin(prepared.shape.columns);
+  for (int code = 0; taken && (code = sqlite3_step(statement)) != SQLITE_DONE;) {
+    if (code != SQLITE_ROW) return error(code);
+    for (std::size_t column = 0; column < row.size(); ++column)
+      row[column] = column_value(statement, static_cast<int>(column));
+    taken = sink.add(row);
+  }
+  if (!taken) return tl::unexpected(std::move(taken.error()));
+  return Rows();
+}
+
 // ---- the calls ----
 
 Result<Rows> Guard::run(const QueryView& query, bool is_live) {
@@ -320,13 +335,22 @@ Result<Rows> Guard::run(const QueryView& query, bool is_live) {
   if (is_live && statement.is_volatile) return volatile_query();
   turn.use(statement);
   if (auto bound = bind(statement, query, true); !bound) return tl::unexpected(std::move(bound.error()));
-  Result<Rows> rows = collect(statement);
+  Result<Rows> rows = query.sink != nullptr ? pour(statement, *query.sink) : collect(statement);
   if (!rows) name_cause(rows.error(), statement.statement.get(), query);
   if (rows && is_live && connection_.files().has_read_clock()) return volatile_query();
   return rows;
 }
 
-Result<Rows> Guard::run(const QueryView& query) { return run(query, false); }
+Result<Rows> Guard::run(const QueryView& query) {
+  if (query.sink == nullptr) return run(query, false);
+  const TablesOptions usual = options_;
+  const RowSink::Limits limits = query.sink->limits();
+  options_.time_max = std::max(usual.time_max, limits.time_max);
+  options_.temporary_bytes_max = std::max(usual.temporary_bytes_max, limits.temporary_bytes_max);
+  Result<Rows> rows = run(query, false);
+  options_ = usual;
+  return rows;
+}
 
 Result<Rows> Guard::run_live(const QueryView& query, PageList& pages) {
   sqlite3_db_release_memory(connection_.get());  // The cache would hide reads.

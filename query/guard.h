@@ -28,6 +28,7 @@ struct QueryView {
   const std::vector<Value>* parameters = nullptr;
   const std::map<std::string, Value, std::less<>>* named = nullptr;  // May be null.
   const std::string* keyspace = nullptr;                             // May be null.
+  RowSink* sink = nullptr;                                           // If set, it takes the rows.
 };
 
 // Returns when a wait of this length ends if it begins now.
@@ -83,6 +84,7 @@ class Guard {
   Result<Prepared*> prepared(std::string_view sql);
   Result<Prepared> prepare(std::string_view sql);
   Result<void> bind(const Prepared& prepared, const QueryView& query, bool needs_all);
+  Result<Rows> pour(const Prepared& prepared, RowSink& sink);
   Result<Rows> collect(const Prepared& prepared);
   Result<Rows> run(const QueryView& query, bool is_live);
   tl::unexpected<Error> error(int code, const std::string& place = {}) const;

@@ -262,6 +262,16 @@ Result<Rows> Tables::query(const Query& query) {
   return impl_->database_for(query)->query(*view);
 }
 
+Result<void> Tables::query_into(const Query& query, RowSink& sink) {
+  Result<QueryView> view = impl_->view_of(query);
+  if (!view) return tl::unexpected(view.error());
+  view->sink = &sink;
+  ++impl_->context().counts.queries;
+  const Result<Rows> done = impl_->database_for(query)->query(*view);
+  if (!done) return tl::unexpected(done.error());
+  return {};
+}
+
 Result<Subscription> Tables::watch(std::string_view sql, const std::vector<Value>& parameters,
                                    std::function<void(const RowChanges&)> notify) {
   return watch(Query{.sql = std::string(sql), .parameters = parameters}, std::move(notify));

@@ -16,6 +16,7 @@
 #include "crdt/export.h"
 #include "crdt/value.h"
 #include "query/declaration.h"
+#include "query/row_sink.h"
 #include "query/rows.h"
 #include "store/event.h"
 
@@ -113,6 +114,9 @@ class SYNCLINE_EXPORT Tables {
   // Also fails with `storage`, `disk_full` or `damaged`.
   [[nodiscard]] Result<Rows> query(std::string_view sql, const std::vector<Value>& parameters = {});
   [[nodiscard]] Result<Rows> query(const Query& query);
+  // Like query(), but gives each row to `sink`, so the limits on a result don't apply. After a failure, the
+  // sink may have a part of the rows.
+  [[nodiscard]] Result<void> query_into(const Query& query, RowSink& sink);
 
   // Runs a query, and calls `notify` with its result before it returns. Calls it again whenever the result
   // has changed, on the tables' thread or in Replica::run(). Results may skip states in between. If a later

@@ -30,6 +30,7 @@ add_library(syncline_config STATIC
 target_link_libraries(syncline_config PUBLIC syncline::net PRIVATE syncline_dep::absl syncline_dep::fmt syncline_dep::toml)
 
 add_subdirectory(bridges)
+add_subdirectory(import)
 
 add_library(syncline_service STATIC
   api/backup_api.cc api/backup_api.h
@@ -67,7 +68,6 @@ add_library(syncline_service STATIC
   data/formats.cc data/formats.h
   data/key_form.cc data/key_form.h
   data/operations.cc data/operations.h
-  data/record_reader.cc data/record_reader.h
   data/refusal.h
   data/restoring.cc data/restoring.h
   data/sequence_actions.cc data/sequence_actions.h
@@ -82,6 +82,7 @@ add_library(syncline_service STATIC
   queries/allowances.cc queries/allowances.h
   queries/catalog.cc queries/catalog.h
   queries/result_streams.cc queries/result_streams.h
+  queries/spooled_rows.cc queries/spooled_rows.h
   queries/turns.cc queries/turns.h
   status/census.cc status/census.h
   status/groups.cc status/groups.h
@@ -110,6 +111,8 @@ add_executable(syncline_program
   cli/hold.cc
   cli/import.cc
   cli/import_file.h
+  cli/import_options.cc cli/import_options.h
+  cli/import_preview.h
   cli/importer.cc cli/importer.h
   cli/key_pieces.cc cli/key_pieces.h
   cli/keyspace_commands.cc
@@ -127,7 +130,7 @@ add_executable(syncline_program
   main.cc)
 set_target_properties(syncline_program PROPERTIES OUTPUT_NAME syncline)
 target_compile_definitions(syncline_program PRIVATE SYNCLINE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(syncline_program PRIVATE syncline_service syncline_dep::curl syncline_dep::utf8proc)
+target_link_libraries(syncline_program PRIVATE syncline_import syncline_service syncline_dep::curl syncline_dep::utf8proc)
 add_dependencies(libraries syncline_program)
 
 foreach(target IN ITEMS syncline_config syncline_http syncline_service syncline_program)

@@ -4,6 +4,7 @@
 #include "net/login/users.h"
 #include "service/api/call.h"
 #include "service/queries/result_streams.h"
+#include "service/queries/spooled_rows.h"
 
 namespace syncline::service {
 namespace {
@@ -134,6 +135,19 @@ Response rows_response(const ResultReader& reader, Rows rows) {
   return {.stream = std::make_shared<RowsStream>(std::move(held), reader.is_allowed, "", "\n")};
 }
 
+// Other queries wait meanwhile. So a caller with a token gets more time only if it is an operator.
+Response lines_response(const Call& call, const ResultReader& reader, Tables& tables, const Query& query) {
+  constexpr int time_factor = 60;
+  if (call.caller.is_user())
+    throw Refusal(Errc::denied, "users can't ask for lines: leave out this parameter");
+  const ServiceOptions& options = call.daemon.options;
+  const bool is_trusted = call.caller.is_operator || call.caller.proof.name.empty();
+  const milliseconds longer = std::min(time_factor * options.query_time_max, Call::wait_max / 2);
+  auto rows = std::make_shared<SpooledRows>(reader, options.folder, is_trusted ? longer : milliseconds(0));
+  or_refuse_query(call, tables, tables.query_into(query, *rows));
+  return {.type = "application/x-ndjson", .stream = std::move(rows)};
+}
+
 Json declaration_to_json(const Declaration& declaration) {
   Json tables = Json::object();
   for (const DeclaredTable& table : declaration.tables()) {
@@ -147,6 +161,8 @@ Json declaration_to_json(const Declaration& declaration) {
 
 Response post_query(Call& call) {
   if (call.has("live") && call.has("explain")) throw invalid("a query takes either live or explain");
+  if (call.has("lines") && (call.has("live") || call.has("explain")))
+    throw invalid("lines doesn't go with live or explain");
   Query query = query_in(call.request);
   if (!query.sql.empty()) check_may_send_sql(call);
   const TableCatalog::Handle handle = tables_for(call, query);
@@ -155,6 +171,7 @@ Response post_query(Call& call) {
     return json_response({{"plan", or_refuse_query(call, tables, tables.explain(query))}});
   const ResultReader reader{call.daemon.query_allowances, call.caller.proof.name,
                             call.daemon.gate.watch(call.caller)};
+  if (call.has("lines")) return lines_response(call, reader, tables, query);
   if (!call.has("live")) return rows_response(reader, or_refuse_query(call, tables, tables.query(query)));
   auto stream = std::make_shared<LiveStream>(reader);
   or_refuse_query(call, tables, stream->watch(handle, query));

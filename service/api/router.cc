@@ -72,7 +72,7 @@ constexpr Route routes[] = {
     write_route("DELETE", "/v1/data", write_key, of_key_writes),
     write_route("POST", "/v1/update", post_update, "keyspace once confirm timeout seed"),
     {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from edits"},
-    {"POST", "/v1/query", Needs::name, Waits::for_query, post_query, "tables keyspace live explain"},
+    {"POST", "/v1/query", Needs::name, Waits::for_query, post_query, "tables keyspace live explain lines"},
     {"GET", "/v1/tables", Needs::name, Waits::never, get_tables},
     {"POST", "/v1/hold", Needs::write, Waits::for_key, post_hold, "keyspace key value ttl timeout lease"},
     {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},

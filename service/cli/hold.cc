@@ -1,6 +1,10 @@
 // `syncline hold`: runs a command while it holds a lease, and kills the command before the lease can end.
 #include <signal.h>
+#ifdef __linux__
 #include <sys/prctl.h>
+#else
+#include <sys/event.h>
+#endif
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -13,6 +17,40 @@ namespace syncline::service {
 namespace {
 
 constexpr milliseconds killing_time{150};  // A request may take 100 ms longer than its patience.
+
+#ifdef __linux__
+void end_with_parent() { ::prctl(PR_SET_PDEATHSIG, SIGKILL); }
+int await_signal(const sigset_t& signals, const timespec& limit) {
+  return ::sigtimedwait(&signals, nullptr, &limit);
+}
+#else
+// Starts a watcher in this process group. It kills the group when the parent has ended.
+void end_with_parent() {
+  const pid_t parent = ::getppid();
+  const pid_t watcher = ::fork();
+  if (watcher < 0) ::_exit(127);
+  if (watcher > 0) return;
+  struct kevent event {};
+  EV_SET(&event, static_cast<std::uintptr_t>(parent), EVFILT_PROC, EV_ADD, NOTE_EXIT, 0, nullptr);
+  ::kevent(::kqueue(), &event, 1, &event, 1, nullptr);
+  ::kill(0, SIGKILL);
+}
+
+// Without sigtimedwait(), this looks for signals after a short rest.
+int await_signal(const sigset_t& signals, const timespec& limit) {
+  constexpr long step_ns = 20'000'000;
+  for (long left = limit.tv_sec * 1'000'000'000 + limit.tv_nsec; left > 0; left -= step_ns) {
+    const timespec rest{0, std::min(left, step_ns)};
+    ::nanosleep(&rest, nullptr);
+    sigset_t pending{};
+    ::sigpending(&pending);
+    for (int each = 1; each < NSIG; ++each)
+      if (sigismember(&pending, each) && sigismember(&signals, each))
+        return ::sigwait(&signals, &each) == 0 ? each : -1;
+  }
+  return -1;
+}
+#endif
 
 // A command that ends with this process at the latest, and gets the signals that are meant to end it.
 class Child {
@@ -29,7 +67,7 @@ class Child {
     if (process_ < 0) throw Refusal(Errc::limit, "the system can't start another process");
     ::setpgid(process_, 0);  // So that signals also reach what the command starts.
     if (process_ > 0) return;
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    end_with_parent();
     ::sigprocmask(SIG_UNBLOCK, &signals_, nullptr);
     ::execvp(arguments[0], arguments.data());
     tell(fmt::format("{} can't be run: {}", words[0], std::strerror(errno)));
@@ -41,8 +79,7 @@ class Child {
   // Returns the exit status as a shell does, or nothing if the command still runs after `time`.
   std::optional<int> wait(milliseconds time) {
     const timespec limit{time.count() / 1000, time.count() % 1000 * 1'000'000};
-    if (const int got = ::sigtimedwait(&signals_, nullptr, &limit);
-        got > 0 && got != SIGCHLD && got != SIGTSTP)
+    if (const int got = await_signal(signals_, limit); got > 0 && got != SIGCHLD && got != SIGTSTP)
       ::kill(-process_, got);
     int status = 0;
     if (::waitpid(process_, &status, WNOHANG) != process_) return std::nullopt;

@@ -1,88 +1,36 @@
 // The command `import`, which writes an export, or records as documents.
-#include <absl/container/flat_hash_map.h>
-
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "crdt/document/pointer.h"
 #include "service/cli/import_file.h"
+#include "service/cli/import_options.h"
+#include "service/cli/import_preview.h"
 #include "service/cli/importer.h"
 #include "service/cli/output.h"
-#include "service/data/record_reader.h"
+#include "service/import/import_reader.h"
 
 namespace syncline::service {
 namespace {
 
-using document::JsonKind;
 using document::JsonNode;
 
+constexpr std::size_t previewed_by_default = 5;
 constexpr const char* export_advice =
-    R"(an import must look like an export: {"cart/42":{"type":"or_set","value":["apples"]}}. For an array of )"
-    "records or JSON Lines, name the member that has the key, like --key-member id";
-
-std::string shown_text(const std::string& text) { return fmt::format("{:.100}", printable(json_text(text))); }
-
-// Gives each record its key.
-class RecordKeys {
- public:
-  explicit RecordKeys(const CommandLine& line)
-      : member_(line.option("key-member")), prefix_(line.option("key-prefix")) {
-    if (auto steps = document::parse_pointer(member_); steps && !member_.empty()) steps_ = *std::move(steps);
-  }
-
-  // Throws a Refusal if the record has no key, or that of an earlier record.
-  std::string take(const JsonNode& record, std::size_t line) {
-    const auto refusal = [line](const std::string& why) {
-      return invalid(fmt::format("line {}: {}", line, why));
-    };
-    if (!record.is_object()) throw refusal(R"(a record must be an object, like {"id":7,"item":"tea"})");
-    const JsonNode* id = record.member(member_);
-    if (id == nullptr && steps_) id = document::follow(record, *steps_);
-    if (id == nullptr)
-      throw refusal(fmt::format("the record has no member {} for its key, but {}", shown_text(member_),
-                                names_in(record)));
-    const bool is_name = id->kind() == JsonKind::string && !id->string().empty();
-    if (!is_name && id->kind() != JsonKind::number)
-      throw refusal(fmt::format("the member {} must be a number or a string that isn't empty, not {:.100}",
-                                shown_text(member_), printable(std::string(id->text()))));
-    const std::string name = is_name ? id->string() : std::string(id->text());
-    const auto [earlier, is_new] = lines_.try_emplace(name, line);
-    if (!is_new)
-      throw refusal(fmt::format("the key {} is also that of a record in line {}", shown_text(prefix_ + name),
-                                earlier->second));
-    return prefix_ + name;
-  }
-
- private:
-  static std::string names_in(const JsonNode& record) {
-    constexpr std::size_t shown_max = 10;
-    std::string names;
-    for (const JsonNode& member : record.children().first(std::min(record.children().size(), shown_max)))
-      names += (names.empty() ? "" : ", ") + shown_text(std::string(member.name()));
-    return names.empty() ? "is empty"
-                         : "has " + names + (record.children().size() > shown_max ? " and more" : "");
-  }
-
-  std::string member_;
-  std::string prefix_;
-  std::optional<std::vector<std::string>> steps_;        // If the member's name is a JSON Pointer.
-  absl::flat_hash_map<std::string, std::size_t> lines_;  // Of the records so far, by their keys.
-};
+    R"(an import must look like an export: {"cart/42":{"type":"or_set","value":["apples"]}}. For records, )"
+    "pass --key-member or --records. To store the file as one document, use syncline doc put";
 
 // Writes while it reads. So all records before a bad one are written, and none after it.
-void import_records(const CommandLine& line, ImportFile& file, Importer& importer) {
-  RecordReader reader([&file] { return file.read(); }, RecordReader::Input::records, {});
-  RecordKeys keys(line);
+void import_records(ImportReader& reader, const ImportFile& file, Importer& importer) {
   for (;;) {
     Importer::Entry entry;
     try {
-      const auto record = reader.next();
-      if (!record) return;
-      const JsonNode& json = record->json.root();
-      entry = {member_name(keys.take(json, record->line)),
-               fmt::format(R"({{"type":"document","value":{}}})", json.text()), record->line};
+      const auto keyed = reader.next();
+      if (!keyed) return;
+      entry = {member_name(keyed->key),
+               fmt::format(R"({{"type":"document","value":{}}})", keyed->record.json->text()),
+               keyed->record.line};
     } catch (const Refusal&) {
       importer.flush();
       throw;
@@ -91,11 +39,7 @@ void import_records(const CommandLine& line, ImportFile& file, Importer& importe
   }
 }
 
-// Reads all before it writes, so that an export that is cut off or malformed changes nothing.
-void import_export(const CommandLine& line, ImportFile& file, Importer& importer) {
-  RecordReader reader([&file] { return file.read(); }, RecordReader::Input::members,
-                      {.record_bytes_max = document::JsonTree::bytes_max, .values_max = SIZE_MAX});
-  if (reader.peek_token() == '[') throw invalid(export_advice);
+std::map<std::string, Importer::Entry> entries_of_export(const CommandLine& line, RecordReader reader) {
   std::map<std::string, Importer::Entry> entries;
   std::map<std::string, std::size_t> misfits;  // Of duplicate names, only the last counts.
   while (const auto record = reader.next()) {
@@ -107,19 +51,40 @@ void import_export(const CommandLine& line, ImportFile& file, Importer& importer
     if (!form.is_object() || form.member("value") == nullptr) misfits.emplace(key, record->line);
     entries[key] = {key, std::string(form.text()), record->line};
   }
-  if (!misfits.empty()) throw invalid(fmt::format("line {}: {}", misfits.begin()->second, export_advice));
+  if (!misfits.empty()) throw wrong_line(misfits.begin()->second, export_advice);
+  return entries;
+}
+
+// Reads all before it writes, so that an export that is cut off or malformed changes nothing.
+void import_export(const CommandLine& line, ImportReader& reader, Importer& importer) {
+  auto entries = entries_of_export(line, reader.read_export());
   std::size_t taken = 0;
   for (auto& [key, entry] : entries) importer.add(std::move(entry), 100 * taken++ / entries.size());
 }
 
-}  // namespace
+struct ImportReport {
+  Json json;
+  std::string text;
+};
 
-int run_import(const CommandLine& line) {
-  const bool has_records = line.has("key-member");
-  ImportFile file(line.arguments().size() > 1 ? line.argument(1) : "-");
-  Importer importer(line, has_records ? Importer::Source::records : Importer::Source::keys);
+ImportReport preview_import(const CommandLine& line, ImportReader& reader) {
+  ImportPreview preview(counting_option(line, "show").value_or(previewed_by_default));
+  if (reader.is_export()) {
+    for (const auto& [key, entry] : entries_of_export(line, reader.read_export()))
+      preview.add(key, entry.form);
+    return {preview.json(), preview.text("keys")};
+  }
+  while (const auto keyed = reader.next()) {
+    preview.add(member_name(keyed->key), keyed->record.json->text());
+    preview.add_types(*keyed->record.json);
+  }
+  return {preview.json(), preview.text("records")};
+}
+
+ImportReport write_import(const CommandLine& line, ImportReader& reader, const ImportFile& file) {
+  Importer importer(line, reader.is_export() ? Importer::Source::keys : Importer::Source::records);
   try {
-    has_records ? import_records(line, file, importer) : import_export(line, file, importer);
+    reader.is_export() ? import_export(line, reader, importer) : import_records(reader, file, importer);
     importer.flush();
   } catch (const Refusal& refusal) {
     throw importer.stopped_by({failed, refusal.error, refusal.what()});
@@ -127,8 +92,37 @@ int run_import(const CommandLine& line) {
     throw importer.stopped_by(failure);
   }
   importer.end_progress();
-  return show(line, {{"keys", importer.written()}},
-              fmt::format("Imported {} {}.\n", importer.written(), has_records ? "records" : "keys"));
+  return {{{"keys", importer.written()}},
+          fmt::format("Imported {} {}.\n", importer.written(), reader.is_export() ? "keys" : "records")};
+}
+
+ImportReport import_file(const CommandLine& line, ImportNotes& notes) {
+  ImportOptions options = import_options_of(line);
+  ImportFile file(line.arguments().size() > 1 ? line.argument(1) : "-");
+  try {
+    ImportReader reader(file, std::move(options), notes);
+    return line.has("dry-run") ? preview_import(line, reader) : write_import(line, reader, file);
+  } catch (const Refusal& refusal) {
+    throw Failure(failed, refusal.error, fmt::format("{}; nothing was imported", refusal.what()));
+  }
+}
+
+}  // namespace
+
+int run_import(const CommandLine& line) {
+  ImportNotes notes;
+  const auto tell_notes = [&] {
+    for (const std::string& note : notes.all()) tell(fmt::format("note: {}", note));
+  };
+  try {
+    ImportReport report = import_file(line, notes);
+    tell_notes();
+    if (!notes.all().empty()) report.json["notes"] = notes.all();
+    return show(line, report.json, report.text);
+  } catch (const Failure&) {
+    tell_notes();  // A wrong assumption may be the cause.
+    throw;
+  }
 }
 
 }  // namespace syncline::service

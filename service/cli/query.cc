@@ -95,6 +95,46 @@ std::string result_as_asked(const CommandLine& line, const Json& answer) {
   return line.has("csv") ? result_csv(answer, prints_to_terminal()) : result_table(answer);
 }
 
+void stream_csv(Client& client, Client::Ask ask) {
+  ask.query["lines"] = "";
+  const bool is_for_terminal = prints_to_terminal();
+  std::string row;
+  client.stream(ask, [&](std::string_view bytes) {
+    std::string text;
+    for (std::size_t end = 0; (end = bytes.find('\n')) != std::string_view::npos; row.clear()) {
+      text += csv_line(parse_exact(row.append(bytes.substr(0, end))), is_for_terminal);
+      bytes.remove_prefix(end + 1);
+    }
+    row += bytes;
+    print_now(text);
+  });
+  if (!row.empty()) throw Failure(failed, "unreachable", "the result is cut off: try again");
+}
+
+// Returns false if lines can't help with the failure of an ordinary query. That query comes first, because it
+// also works for users, on a full disk, and with older daemons.
+bool streams_csv_after(const Failure& first, Client& client, const Client::Ask& ask) {
+  if (first.error != "too_large" && first.error != "timeout") return false;
+  try {
+    stream_csv(client, ask);
+    return true;
+  } catch (const Failure& failure) {
+    if (failure.error == "denied" || absl::StrContains(failure.what(), "no parameter \"lines\""))
+      return false;
+    throw;
+  }
+}
+
+void print_result(const CommandLine& line, Client& client, const Client::Ask& ask) {
+  try {
+    const Json answer = client.ask(ask);
+    print_now(result_as_asked(line, answer));
+    warn_if_empty(line, client, answer);
+  } catch (const Failure& failure) {
+    if (!line.has("csv") || !streams_csv_after(failure, client, ask)) throw;
+  }
+}
+
 // Returns the rows after a change: without those that left their place, and with those that took one.
 Json rows_after(Json rows, const Json& change) {
   std::vector<bool> has_left(rows.size());
@@ -150,9 +190,7 @@ int run_query(const CommandLine& line) {
   for (;; std::this_thread::sleep_for(retry_pause)) {
     try {
       if (!line.has("live")) {
-        const Json answer = client.ask(ask);
-        print_now(result_as_asked(line, answer));
-        warn_if_empty(line, client, answer);
+        print_result(line, client, ask);
         return done;
       }
       EventParser parser;

@@ -60,13 +60,6 @@ std::string csv_field(const Json& value, bool is_for_terminal) {
   return '"' + absl::StrReplaceAll(text, {{"\"", "\"\""}}) + '"';
 }
 
-std::string csv_line(const Json& row, bool is_for_terminal) {
-  std::string line;
-  for (std::size_t i = 0; i < row.size(); ++i)
-    line += (i == 0 ? "" : ",") + csv_field(row[i], is_for_terminal);
-  return line.empty() ? "\"\"\n" : line + "\n";  // Readers skip an empty line.
-}
-
 std::string table_cell(const Json& value) { return value.is_null() ? "NULL" : printable(cell_text(value)); }
 
 struct ColumnLayout {
@@ -104,6 +97,13 @@ std::string result_table(const Json& result) {
   std::string text = table_line(heading, columns) + table_line(rule, columns);
   for (const Json& row : rows) text += table_line(row, columns);
   return text + fmt::format("({} row{})\n", rows.size(), rows.size() == 1 ? "" : "s");
+}
+
+std::string csv_line(const Json& row, bool is_for_terminal) {
+  std::string line;
+  for (std::size_t i = 0; i < row.size(); ++i)
+    line += (i == 0 ? "" : ",") + csv_field(row[i], is_for_terminal);
+  return line.empty() ? "\"\"\n" : line + "\n";  // Readers skip an empty line.
 }
 
 std::string result_csv(const Json& result, bool is_for_terminal) {

@@ -104,12 +104,25 @@ std::vector<std::string> origins_of(const CommandLine& line) {
 }
 
 bool has_whole_word(std::string_view text, std::string_view word) {
-  const auto continues = [&](std::size_t at) {
+  const auto is_letter = [&](std::size_t at) {
     return at < text.size() && (absl::ascii_isalnum(static_cast<unsigned char>(text[at])) || text[at] == '/');
   };
+  // A dot joins the parts of a name like keys.json, unless it ends the sentence.
+  const auto continues = [&](std::size_t at, std::size_t next) {
+    return is_letter(at) || (at < text.size() && text[at] == '.' && is_letter(next));
+  };
   for (std::size_t at = text.find(word); at != std::string_view::npos; at = text.find(word, at + 1))
-    if (!continues(at - 1) && !continues(at + word.size())) return true;
+    if (!continues(at - 1, at - 2) && !continues(at + word.size(), at + word.size() + 1)) return true;
   return false;
+}
+
+// Policies and tables end a prefix with a star, so this option takes one, too.
+std::vector<std::string> held_prefixes_of(const CommandLine& line) {
+  if (!line.has("keyspaces")) return {""};
+  std::vector<std::string> prefixes = line.list("keyspaces");
+  for (std::string& prefix : prefixes)
+    if (prefix.ends_with('*')) prefix.pop_back();
+  return prefixes;
 }
 
 }  // namespace
@@ -135,7 +148,7 @@ ReplicaOptions replica_options_of(const CommandLine& line) {
     throw line.wrong("memory-mib", "takes a number from 8 on, not " + line.option("memory-mib"));
   return {.path = line.option("data", default_folder) + "/replica.db",
           .memory_bytes = std::size_t{mebibytes} << 20,
-          .hold = line.has("keyspaces") ? line.list("keyspaces") : std::vector<std::string>{""}};
+          .hold = held_prefixes_of(line)};
 }
 
 // The library knows no lines, but its errors name the value or the option that is wrong.
@@ -143,7 +156,8 @@ Refusal with_config_lines(const CommandLine& line, const Error& error) {
   std::string by_value;
   std::string by_name;
   for (const std::string& name : line.config().keys()) {
-    if (!line.is_from_file(name)) continue;
+    // The options of the log never reach the library, and their values are common words.
+    if (!line.is_from_file(name) || name.starts_with("log-")) continue;
     const std::string place = fmt::format("; see {} in {}", name, line.config().place(name));
     const std::vector<std::string> values = line.values(name);
     const auto is_named = [&](const std::string& value) {

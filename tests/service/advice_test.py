@@ -15,6 +15,7 @@ CPP_NAME = re.compile(r"[A-Za-z]::[a-z]|\w\(\)|\b[a-z]+_[a-z_]+\b")
 KNOWN_NAME = re.compile(
     r"\b(\w+_(counter|set|map|register|flag)|all_keys|jwks_uri|wrong_cluster|invalid_argument)\b|SYNCLINE_\w+"
     r"|\b(dry_run|last_copy)\b"  # Parameters of requests.
+    r"|\b(all_words|include_docs)\b"  # A function of SQL, and a parameter of CouchDB.
 )
 TOKEN = re.compile(
     r"""//[^\n]*|R"(\w*)\(.*?\)\1"|(?<!\w)'(?:\\.|[^'\\\n])'|(?:"(?:\\.|[^"\\\n])*"\s*)+""", re.S

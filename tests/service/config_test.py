@@ -82,6 +82,23 @@ class Configuration(Served):
                 check(f"\n{name} = 1.5").stderr, f"hub.toml, line 2: {name} takes .*, not a fraction"
             )
 
+    def test_a_prefix_of_keyspaces_may_end_with_a_star(self):
+        a = Daemon(self, "a")
+        for keyspace in "other", "shop1":
+            a.cli("put", keyspace, "k", "1")
+        b = Daemon(self, "b", "--keyspaces", "shop*", "--join", a.address)
+        eventually(lambda: b.keys(keyspace="shop1"))
+        self.assertEqual(b.keys(keyspace="other"), {})
+
+    def test_a_part_of_a_file_name_blames_no_other_line(self):
+        Path("shop.json").write_text("{")
+        Path("policy.txt").write_text("user:* notes read\n")
+        done = check(
+            'log-format = "json"\nbehind-proxy = true\npolicy = "policy.txt"\njwt-keys = "shop.json"\n'
+            'jwt-issuer = "https://login.example"\njwt-audience = "shop"\n'
+        )
+        self.assertEqual(re.findall(r"see (\S+) in hub.toml", done.stderr), ["jwt-keys"])
+
     def test_each_mistake_names_its_line_and_starts_nothing(self):
         for line, message in [
             ('clustr = "a"', 'no option "clustr": did you mean "cluster"?'),

@@ -151,6 +151,13 @@ class FullDisk(Case):
     def drop(self) -> None:
         self.daemon.cli("drop", "logs", "--really", "logs", "--last-copy")
 
+    def test_an_endless_result_leaves_room_for_the_store(self) -> None:
+        sql = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT hex(zeroblob(999)) FROM n"
+        self.daemon.cli("query", "shop", "SELECT 1")
+        answer = self.daemon.ask("POST", "/v1/query", {"sql": sql}, keyspace="shop", lines="")
+        self.assertRefused(answer, 503, "disk_full")
+        self.assertEqual(write_part(self.daemon, 0).status, 200)
+
     def test_dropping_makes_room_each_time(self) -> None:
         for _ in range(4):
             self.assertGreater(self.fill_store(), 30)

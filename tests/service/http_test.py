@@ -48,6 +48,11 @@ class Http(Case):
         self.assertEqual(self.statuses(PLAIN + CHUNKED + asking + PLAIN), [200, 200, 100, 200, 200])
         self.assertEqual(self.daemon.value("n"), 4)
 
+    def test_the_answer_to_head_has_no_body(self):
+        with self.daemon.connect() as connection, connection.makefile("rb") as response:
+            connection.sendall(b"HEAD /v1/status HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
+            self.assertRegex(response.read(), rb"(?s)^HTTP/1.1 200 .*Content-Length: [1-9].*\r\n\r\n\Z")
+
     def test_bad_requests_get_clear_errors(self):
         for request, status in [
             (b"\x16\x03\x01 no HTTP\r\n\r\n", 400),

@@ -82,8 +82,8 @@ class Exports(ImportCase):
             (good + '"b":{"value":}}', "line 2: this isn't JSON"),
             (good + '"b":2}', "line 2: an import must look like an export"),
             (good + '"b":{"type":"text","value":"x","formats":[{"begin":0}]}}', 'each of the "formats"'),
-            ('[{"id":1}]', "--key-member"),
-            ('{"id":1}\n{"id":2}', "--key-member"),
+            ('{"sku":1}', "--key-member"),
+            ('{"a":{"value":1}}\n{"b":{"value":2}}', "more JSON follows"),
         ]:
             done = self.run_import(text)
             self.assertEqual(done.returncode, 2, text)

@@ -166,6 +166,8 @@ class OverHttp(LoginCase):
             hub.update({"document": "7", "put": {"item": "tea"}}, token=token)
             answers = [hub.ask("POST", "/v1/query", body, token=token, tables=name) for body, name in asks]
             self.assertEqual([answer.status for answer in answers], statuses)
+            lines = hub.ask("POST", "/v1/query", asks[0][0], token=token, tables=asks[0][1], lines="")
+            self.assertRefused(lines, 403, "denied")
             hub.stop()
 
     def test_each_algorithm_works_only_if_it_is_configured(self):

@@ -211,7 +211,7 @@ class Rights(Queries):
         bodies += [{"sql": each} for each in ["SELECT * FROM orders", "SELECT * FROM keys", "SELECT nothing"]]
         bodies += [{"name": "joined", "parameters": {"keyspace": each}} for each in ["shop/a", "shop/b"]]
         sources = [{"tables": "sales"}, {"tables": "shop/b"}, {"keyspace": "shop/b"}]
-        sources += [{"tables": "sales", "explain": ""}]
+        sources += [{"tables": "sales", "explain": ""}, {"tables": "sales", "lines": ""}]
         sources += [{"tables": "sales", "keyspace": each} for each in ["shop/a", "shop/b", "shop*", ""]]
         sources += [{"tables": "sales", "keyspace": "shop/b", "live": ""}, {"keyspace": "shop/b", "live": ""}]
         token = self.tokens[name]
@@ -320,6 +320,17 @@ class CommandLine(Queries):
         expected = ["'" + each for each in ["=name", *formulas]] + [str(each) for each in others] + [""]
         self.assertEqual(list(csv.reader(io.StringIO(printed, newline=""))), [[each] for each in expected])
         self.assertIn('"a;=1"', printed)
+
+    def test_csv_has_more_rows_than_a_result_may_have(self):
+        self.start()
+        sql = COUNTING.format("LIMIT 100001") + "SELECT i FROM n"
+        printed = self.daemon.cli("query", "sales", sql, "--csv")
+        self.assertTrue(printed.split() == ["i", *map(str, range(1, 100_002))], printed[-50:])
+        self.assertEqual(list(Path("a").glob("result-*")), [])
+        self.daemon.cli("query", "sales", sql, status=2)
+        failing = sql + " WHERE json(iif(i < 20000, '1', '{'))"
+        answer = self.daemon.ask("POST", "/v1/query", {"sql": failing}, tables="sales", lines="")
+        self.assertRefused(answer, 400, "invalid_argument")
 
     def test_no_control_character_reaches_a_terminal(self):
         self.start()

@@ -1,4 +1,4 @@
-#include "service/data/record_reader.h"
+#include "service/import/record_reader.h"
 
 #include <fmt/core.h>
 
@@ -6,8 +6,7 @@
 #include <charconv>
 #include <utility>
 
-#include "service/data/key_form.h"
-#include "service/data/refusal.h"
+#include "service/import/messages.h"
 
 namespace syncline::service {
 namespace {
@@ -79,7 +78,18 @@ std::string explained(std::string_view detail, std::string_view record, std::siz
   if (constexpr std::string_view repeated = "invalid JSON, "; detail.starts_with(repeated))
     detail.remove_prefix(repeated.size());
   return fmt::format("line {}: {}: {}, near {}", first_line, what, detail,
-                     json_text(record.substr(0, 2 * around)));
+                     cited(record.substr(0, 2 * around)));
+}
+
+// Returns how many members the objects in valid JSON have.
+std::size_t count_members(std::string_view json) {
+  std::size_t count = 0;
+  bool is_in_string = false;
+  for (std::size_t at = 0; at < json.size(); at += json[at] == '\\' ? 2U : 1U) {
+    if (json[at] == '"') is_in_string = !is_in_string;
+    if (json[at] == ':' && !is_in_string) ++count;
+  }
+  return count;
 }
 
 }  // namespace
@@ -117,15 +127,89 @@ std::optional<char> RecordReader::peek_token() {
   return std::nullopt;
 }
 
-void RecordReader::refuse(std::string_view why) const {
-  throw Refusal(Errc::malformed, fmt::format("line {}: {}", line_, why));
+std::string RecordReader::peek_opening() {
+  constexpr std::size_t spaces_max = 65'536;
+  const std::optional<char> token = peek_token();
+  if (!token) return {};
+  for (std::size_t ahead = 1; token == '[' && ahead < spaces_max && has_bytes(ahead + 1); ++ahead)
+    if (!is_json_space(text_[at_ + ahead])) return {'[', text_[at_ + ahead]};
+  return {*token};
+}
+
+void RecordReader::refuse(std::string_view why) const { throw wrong_line(line_, why, Errc::malformed); }
+
+// Takes all before the value of an object's next member. At the object's end, takes that and returns nothing.
+std::optional<std::string> RecordReader::take_name(bool is_first) {
+  const auto take_token = [this](char wanted) {
+    if (!peek_token()) refuse("this isn't JSON: the input ends before its closing }");
+    if (take() != wanted) refuse(fmt::format("this isn't JSON: expected '{}'", wanted));
+  };
+  if (is_first) take_token('{');
+  if (peek_token() == '}') {
+    take();
+    return std::nullopt;
+  }
+  if (!is_first) take_token(',');
+  const auto name = document::JsonTree::parse(peek_token() == '"' ? take_value(false) : "");
+  if (!name) refuse("this isn't JSON: expected the name of a member");
+  take_token(':');
+  peek_token();
+  return name->root().string();
+}
+
+bool RecordReader::add_members(const std::vector<std::string>& steps, std::vector<Member>& members) {
+  constexpr std::size_t members_max = 1'000;
+  for (auto name = take_name(true); name; name = take_name(false)) {
+    if (members.size() == members_max) return false;
+    Member member{steps, peek_opening()};
+    member.steps.push_back(*name);
+    members.push_back(member);
+    if (!steps.empty() || member.opening != "{") {
+      take_value(false, false);
+    } else if (!add_members(member.steps, members)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+std::optional<std::vector<RecordReader::Member>> RecordReader::outline() {
+  try {
+    if (std::vector<Member> members; add_members({}, members)) return members;
+  } catch (const Refusal& refusal) {
+    if (std::string_view(refusal.error) != name(Errc::malformed)) throw;
+  }
+  return std::nullopt;
+}
+
+void RecordReader::enter_wrapper() {
+  for (const std::string& step : *wrapper_) {
+    auto name = peek_token() == '{' ? take_name(true) : std::nullopt;
+    for (; name && *name != step; name = take_name(false)) take_value(false, false);
+    if (!name) refuse(fmt::format("there is no member {}: check --records", cited(step)));
+  }
+  if (peek_token() != '[' && peek_token() != '{') refuse("--records must lead to an array or an object");
+  input_ = peek_token() == '{' ? Input::members : Input::records;
+}
+
+void RecordReader::leave_wrapper() {
+  for (auto step = wrapper_->rbegin(); step != wrapper_->rend(); ++step) {
+    while (const auto name = take_name(false)) {
+      if (*name == *step) refuse(fmt::format("the member {} comes twice: join both", cited(*step)));
+      take_value(false, false);
+    }
+  }
 }
 
 // Takes the brackets and commas before the next record. Returns false at the end.
 bool RecordReader::find_record() {
-  const bool has_members = input_ == Input::members;
-  const char closing = has_members ? '}' : ']';
   for (;;) {
+    if (wrapper_ && state_ == State::outside) {
+      if (!peek_token()) return false;
+      enter_wrapper();
+    }
+    const bool has_members = input_ == Input::members;
+    const char closing = has_members ? '}' : ']';
     const std::optional<char> token = peek_token();
     if (state_ == State::closed) {
       if (token && *token != '\0')
@@ -139,7 +223,7 @@ bool RecordReader::find_record() {
     } else if (!token) {
       refuse(fmt::format("this isn't JSON: the input ends before its closing {}", closing));
     } else if (token == closing) {
-      state_ = has_members ? State::closed : State::outside;
+      state_ = has_members && !wrapper_ ? State::closed : State::outside;
     } else if (std::exchange(state_, State::inside) == State::opened) {
       return true;
     } else {
@@ -150,12 +234,12 @@ bool RecordReader::find_record() {
       return true;
     }
     take();
+    if (wrapper_ && state_ == State::outside) leave_wrapper();
   }
 }
 
-// Returns the text with "\n" at the ends of lines.
-std::string RecordReader::take_record() {
-  const bool is_member = input_ == Input::members;
+// Returns the text with "\n" at the ends of lines. Without `keeps_text`, only skips the value.
+std::string RecordReader::take_value(bool is_member, bool keeps_text) {
   const std::size_t first_line = line_;
   std::string record = is_member ? "{" : "";
   for (ValueScanner scanner; has_bytes(1);) {
@@ -170,7 +254,11 @@ std::string RecordReader::take_record() {
     take();
     if (c != '\r' && c != '\n') record += c;
     if (line_ != line) record += '\n';
-    if (!scanner.see(c)) return record;
+    if (!keeps_text) record.resize(1);
+    if (!scanner.see(c)) {
+      if (!keeps_text) refuse("this isn't JSON: check its brackets and quotes");
+      return record;
+    }
     if (!is_member && scanner.is_outside() && (c == '}' || c == ']' || c == '"')) break;
   }
   return is_member ? std::move(record) + "}" : std::move(record);
@@ -178,14 +266,16 @@ std::string RecordReader::take_record() {
 
 RecordReader::Record RecordReader::parse_record() {
   const std::size_t line = line_;
-  const std::string text = take_record();
+  const std::string text = take_value(input_ == Input::members);
   auto tree = document::JsonTree::parse(text, {record_levels_max, limits_.values_max});
   if (!tree)
     throw Refusal(tree.error().code == Errc::too_large ? Errc::too_large : Errc::malformed,
                   explained(tree.error().detail, text, line));
   if (input_ == Input::members && tree->root().children().empty())
     refuse("this isn't JSON: a member is missing");
-  return {*std::move(tree), line};
+  const std::string_view kept = tree->root().text();
+  const bool repeats_name = kept.size() != text.size() && count_members(kept) != count_members(text);
+  return {*std::move(tree), line, input_ == Input::members, repeats_name};
 }
 
 std::optional<RecordReader::Record> RecordReader::next() {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "crdt/document/json_tree.h"
 #include "net/saved_text.h"
@@ -24,6 +25,12 @@ class RecordReader {
   struct Record {
     document::JsonTree json;  // Of a member: an object with only this member.
     std::size_t line;         // Where it begins, from 1 on.
+    bool is_member = false;
+    bool repeats_name = false;  // An object in it had two members of one name.
+  };
+  struct Member {
+    std::vector<std::string> steps;  // The names that lead to it.
+    std::string opening;             // See peek_opening().
   };
   struct Limits {
     std::size_t record_bytes_max = std::size_t{1} << 30;
@@ -38,6 +45,14 @@ class RecordReader {
   std::optional<Record> next();
   // Returns the first character that isn't white space, or nothing at the end. Doesn't take it.
   std::optional<char> peek_token();
+  // Like peek_token(), but for an array it also returns the next such character, as in "[{".
+  std::string peek_opening();
+
+  // Makes next() return the elements or members of what these names lead to, in each value of the stream.
+  void unwrap(std::vector<std::string> steps) { wrapper_ = std::move(steps); }
+  // Takes an object, and returns its members and theirs, without holding their values. Returns nothing if the
+  // object is malformed, or has too many members for a wrapper. Only peek_token() works afterwards.
+  std::optional<std::vector<Member>> outline();
 
  private:
   // outside -> opened -> inside -> outside for each array, and -> closed for an export.
@@ -46,13 +61,18 @@ class RecordReader {
   bool has_bytes(std::size_t count);
   char take();
   bool find_record();
-  std::string take_record();
+  std::string take_value(bool is_member, bool keeps_text = true);
+  std::optional<std::string> take_name(bool is_first);
+  bool add_members(const std::vector<std::string>& steps, std::vector<Member>& members);
+  void enter_wrapper();
+  void leave_wrapper();
   Record parse_record();
   [[noreturn]] void refuse(std::string_view why) const;
 
   Source source_;
   Input input_;
   Limits limits_;
+  std::optional<std::vector<std::string>> wrapper_;
   SavedStream decoder_;
   std::string text_;  // Decoded. The reader has taken what is before `at_`.
   std::size_t at_ = 0;

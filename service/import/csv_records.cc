@@ -1,0 +1,157 @@
+#include "service/import/csv_records.h"
+
+#include <set>
+#include <utility>
+
+#include "crdt/document/json_scalars.h"
+#include "service/import/letters.h"
+
+namespace syncline::service {
+namespace {
+
+bool looks_like_totals(const CsvRow& row) {
+  for (const CsvCell& cell : row.cells) {
+    std::string_view label = without_padding(cell.text);
+    if (label.ends_with(':')) label.remove_suffix(1);
+    if (!label.empty())
+      return is_any_of(ascii_lower(label), {"total", "totals", "grand total", "sum", "summe", "gesamt",
+                                            "totale", "totaal", "Итого", "合计", "合計"});
+  }
+  return false;
+}
+
+}  // namespace
+
+CsvRecords::CsvRecords(ImportText& text, CsvLayout layout, const CsvOptions& options, ImportNotes& notes)
+    : text_(text), layout_(std::move(layout)), options_(options), notes_(notes) {
+  name_columns();
+  see_rows();
+  settle_types();
+}
+
+void CsvRecords::name_columns() {
+  std::set<std::string> names;
+  for (const std::string& given : layout_.names) {
+    const std::string name = given.empty() ? fmt::format("column{}", columns_.size() + 1) : given;
+    if (!names.insert(name).second)
+      throw invalid(fmt::format(
+          "two columns have the name {}: rename one, or replace the header with --header-line and --columns",
+          cited(name)));
+    columns_.emplace_back(name);
+  }
+  for (const std::string& name : options_.text_columns)
+    if (name != "*" && !names.contains(name))
+      throw invalid(fmt::format("--text-columns names {}, but the columns are {}", cited(name),
+                                cited_list(layout_.names)));
+}
+
+void CsvRecords::see_rows() {
+  rows_.emplace(text_, layout_.separator, options_.has_quotes);
+  std::size_t last_line = 0;
+  std::size_t totals_line = 0;  // The first. If there are several, "Total" is rather a value.
+  while (const std::optional<CsvRow> row = next_row()) {
+    last_line = row->line;
+    if (totals_line == 0 && looks_like_totals(*row)) totals_line = row->line;
+    for (std::size_t i = 0; i < columns_.size(); ++i) {
+      const std::string_view cell = without_padding(row->cells[i].text);
+      if (cell.empty() || means_null(cell)) continue;
+      if (layout_.names[i].empty() && columns_[i].is_empty())
+        notes_.add_once(row->line, fmt::format("the column of {} has no name, and is called {}", cited(cell),
+                                               cited(columns_[i].name())));
+      columns_[i].see(cell, row->line);
+    }
+  }
+  if (totals_line != 0 && totals_line == last_line && !options_.last_line)
+    throw wrong_line(last_line, fmt::format("this looks like a row of totals: leave it out with --last-line "
+                                            "{}, or import it with --last-line {}",
+                                            last_line - 1, last_line));
+}
+
+void CsvRecords::settle_types() {
+  const std::set<std::string> texts(options_.text_columns.begin(), options_.text_columns.end());
+  if (texts.contains("*")) return;
+  std::set<char> shown;
+  for (const CsvColumn& column : columns_)
+    if (const auto mark = column.shown_mark(); mark && !texts.contains(column.name())) shown.insert(*mark);
+  const CsvColumn::Marks marks{options_.decimal_mark,
+                               shown.size() == 1 ? std::optional(*shown.begin()) : std::nullopt,
+                               layout_.separator};
+  for (CsvColumn& column : columns_)
+    if (!texts.contains(column.name())) column.settle(marks, notes_);
+}
+
+bool CsvRecords::means_null(std::string_view cell) const {
+  return std::find(options_.nulls.begin(), options_.nulls.end(), cell) != options_.nulls.end();
+}
+
+// Even an empty cell too many may come from a separator inside a text, unless all rows have it.
+void CsvRecords::check_width(const CsvRow& row) {
+  const std::size_t width = columns_.size();
+  const auto refuse = [&](const CsvRow& wrong) {
+    throw wrong_line(
+        wrong.line,
+        fmt::format("the table has {} columns, but the row that begins with {} has {}: {}", width,
+                    cited(wrong.cells.front().text), wrong.cells.size(),
+                    wrong.cells.size() < width ? "fill it with --pad-rows, or end above it with --last-line"
+                                               : "put quotes around cells that contain the separator, or "
+                                                 "check --separator and --header-line"),
+        Errc::malformed);
+  };
+  for (std::size_t i = width; i < row.cells.size(); ++i)
+    if (!without_padding(row.cells[i].text).empty()) refuse(row);
+  if (options_.pads_rows) return;
+  for (std::size_t i = row.cells.size(); i < width; ++i)
+    if (!layout_.names[i].empty()) refuse(row);
+  if (!first_row_) first_row_ = row;
+  const CsvRow& wider = row.cells.size() > first_row_->cells.size() ? row : *first_row_;
+  if (row.cells.size() != first_row_->cells.size() && wider.cells.size() > width) refuse(wider);
+}
+
+// Returns a row of data, with one cell for each column.
+std::optional<CsvRow> CsvRecords::next_row() {
+  const auto is_name = [](const CsvCell& cell, const std::string& name) {
+    return without_padding(cell.text) == name;
+  };
+  while (std::optional<CsvRow> row = rows_->next()) {
+    if (row->line > options_.last_line.value_or(SIZE_MAX)) break;
+    if (!row->flaw.empty()) throw wrong_line(row->line, row->flaw, Errc::malformed);
+    if (row->line <= layout_.header_line) continue;
+    if (columns_.size() > 1 && std::equal(row->cells.begin(), row->cells.end(), layout_.names.begin(),
+                                          layout_.names.end(), is_name)) {
+      notes_.add_once(row->line, "rows that repeat the header are left out");
+      continue;
+    }
+    check_width(*row);
+    row->cells.resize(columns_.size());
+    return row;
+  }
+  return std::nullopt;
+}
+
+void CsvRecords::rewind(bool /*is_last*/) { rows_.emplace(text_, layout_.separator, options_.has_quotes); }
+
+std::optional<SourceRecord> CsvRecords::next() {
+  const std::optional<CsvRow> row = next_row();
+  if (!row) return std::nullopt;
+  std::string json = "{";
+  for (std::size_t i = 0; i < columns_.size(); ++i) {
+    const CsvColumn& column = columns_[i];
+    if (layout_.names[i].empty() && column.is_empty()) continue;
+    const CsvCell& cell = row->cells[i];
+    const std::string_view bare = without_padding(cell.text);
+    const std::string_view text = layout_.is_spaced && !cell.is_quoted ? bare : std::string_view(cell.text);
+    const bool is_absent =
+        column.type() == CsvColumn::Type::text ? text.empty() && !cell.is_quoted : bare.empty();
+    if (json.size() > 1) json += ',';
+    document::append_string(json, column.name());
+    json.append(":").append(is_absent || means_null(bare) ? "null" : column.json_of(text));
+  }
+  auto tree = document::JsonTree::parse(json += '}');
+  if (!tree)
+    throw wrong_line(row->line, "this row or the header isn't UTF-8: check --encoding", Errc::malformed);
+  SourceRecord record{*std::move(tree), nullptr, row->line};
+  record.json = &record.tree.root();
+  return record;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,57 @@
+// Cuts text into rows and cells, as RFC 4180 describes it, with any separator and any ends of lines.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "service/import/import_text.h"
+
+namespace syncline::service {
+
+struct CsvCell {
+  std::string text;
+  bool is_quoted = false;
+};
+
+struct CsvRow {
+  std::vector<CsvCell> cells;  // At least one.
+  std::size_t line = 0;        // Where it begins, from 1 on.
+  std::string_view flaw;       // What is wrong with it, and what to do. Empty for a sound row.
+
+  // Returns how many cells have more than spaces.
+  std::size_t filled() const;
+};
+
+class CsvRows {
+ public:
+  static constexpr std::size_t row_bytes_max = std::size_t{16} << 20;
+  static constexpr std::size_t cells_max = 16'384;
+
+  // Rewinds `text`, which must outlive the rows.
+  CsvRows(ImportText& text, char separator, bool has_quotes);
+
+  // Returns the next row that isn't empty, or nothing at the end. A row beyond a limit has a flaw, and is the
+  // last. Throws what the text throws.
+  std::optional<CsvRow> next();
+
+ private:
+  // opening -> plain, or opening -> quoted <-> closed -> padded. Each cell begins anew.
+  enum class State { opening, plain, quoted, closed, padded };
+
+  std::optional<char> take();
+  CsvRow take_row();
+  State add(char c, State state, CsvRow& row) const;
+
+  ImportText& text_;
+  char separator_;
+  bool has_quotes_;
+  std::string_view rest_;  // Of the text's last part.
+  std::size_t line_ = 1;
+  char last_ = '\0';
+  bool has_ended_ = false;
+};
+
+}  // namespace syncline::service

@@ -1,0 +1,122 @@
+#include "service/import/import_reader.h"
+
+#include <xxhash.h>
+
+#include <cstdint>
+#include <utility>
+
+#include "service/import/csv_records.h"
+#include "service/import/json_records.h"
+#include "service/import/letters.h"
+
+namespace syncline::service {
+namespace {
+
+std::string ending_of_file(std::string_view name) {
+  return ascii_lower(name.substr(std::min(name.size(), name.rfind('.'))));
+}
+
+}  // namespace
+
+ImportReader::ImportReader(ImportBytes& bytes, ImportOptions options, ImportNotes& notes)
+    : options_(std::move(options)), notes_(notes), text_(bytes, options_.encoding) {
+  if (options_.format == ImportFormat::exported) return;
+  const bool has_rows = is_table();
+  if (has_rows) {
+    open_table();
+  } else {
+    auto records = std::make_unique<JsonRecords>(text_, options_, notes_);
+    if (records->is_export()) return;
+    source_ = std::move(records);
+  }
+  if (options_.key_member) {
+    keys_.emplace(options_.key_member, options_.key_prefix, has_rows);
+  } else if (!options_.generates_keys) {
+    choose_keys();
+  }
+  if (has_rows || !options_.key_member) check_all();
+  source_->rewind(true);
+}
+
+bool ImportReader::has_table_name() const {
+  return is_any_of(ending_of_file(options_.file_name), {".csv", ".tab", ".tsv"});
+}
+
+bool ImportReader::is_table() {
+  if (options_.format != ImportFormat::unknown) return options_.format == ImportFormat::csv;
+  RecordReader reader([this] { return text_.read(); }, RecordReader::Input::records, {});
+  const std::optional<char> first = reader.peek_token();
+  if (!first && (!options_.key_member || has_table_name()))
+    throw invalid("the file is empty: check the program that wrote it");
+  if (first == '<')
+    throw invalid("this isn't JSON or CSV, but looks like HTML or XML: if it is a table, pass --format csv");
+  if (first == '`')
+    throw invalid(
+        "this isn't JSON or CSV, but begins like a code fence of Markdown: remove that, or pass --format "
+        "csv");
+  if (first == '[') return has_table_name() && !is_any_of(reader.peek_opening(), {"[{", "[]"});
+  return first && first != '{' && !options_.records &&
+         !is_any_of(ending_of_file(options_.file_name), {".geojson", ".json", ".jsonl", ".ndjson"});
+}
+
+void ImportReader::open_table() {
+  text_.settle_encoding(notes_);
+  CsvLayout layout = find_csv_layout(text_, options_.csv, notes_);
+  const bool is_declared = options_.format == ImportFormat::csv || has_table_name() ||
+                           std::count(layout.names.begin(), layout.names.end(), options_.key_member) > 0;
+  // Any text would pass for a table with one column or without rows, such as the error of another program.
+  const bool has_columns = layout.names.size() > 1 && layout.names.front().find('{') == std::string::npos;
+  if (is_declared || has_columns) {
+    source_ = std::make_unique<CsvRecords>(text_, std::move(layout), options_.csv, notes_);
+    source_->rewind(false);
+    if (is_declared || source_->next()) return;
+  }
+  throw wrong_line(1, "this isn't JSON, and doesn't look like a table: if it is one, pass --format csv",
+                   Errc::malformed);
+}
+
+void ImportReader::choose_keys() {
+  source_->rewind(false);
+  const std::optional<SourceRecord> first = source_->next();
+  if (!first) return;
+  const std::optional<std::string> member = first->name ? std::nullopt : usual_key_member(*first->json);
+  if (member || first->name) {
+    keys_.emplace(member, options_.key_prefix, false);
+  } else {
+    notes_.add(
+        "the first record has no id, so the keys are generated; to update these records from a later file, "
+        "name a key with --key-member");
+  }
+}
+
+// Generated keys depend on all records. So an import can be repeated, and another file replaces nothing.
+void ImportReader::check_all() {
+  std::uint64_t hash = 0;
+  std::size_t count = 0;
+  for (source_->rewind(false); const std::optional<SourceRecord> record = source_->next(); ++count) {
+    if (keys_) keys_->take(*record);
+    const std::string_view json = record->json->text();
+    hash = XXH64(json.data(), json.size(), hash);
+  }
+  if (keys_) keys_->forget_taken();
+  fingerprint_ = fmt::format("{:012x}", hash >> 16);
+  number_digits_ = std::to_string(count).size();
+}
+
+RecordReader ImportReader::read_export() {
+  text_.rewind(true);
+  return {[this] { return text_.read(); },
+          RecordReader::Input::members,
+          {.record_bytes_max = document::JsonTree::bytes_max, .values_max = SIZE_MAX}};
+}
+
+std::optional<ImportReader::Keyed> ImportReader::next() {
+  std::optional<SourceRecord> record = source_->next();
+  if (!record) return std::nullopt;
+  std::string key =
+      keys_ ? keys_->take(*record)
+            : fmt::format("{}{}-{:0{}}", options_.key_prefix, fingerprint_, ++number_, number_digits_);
+  return Keyed{std::move(key), *std::move(record)};
+}
+
+}  // namespace syncline::service

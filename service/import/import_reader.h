@@ -1,0 +1,52 @@
+// Recognises the format of a file, and returns its records with their keys. docs/import.md has the rules.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "service/import/import_text.h"
+#include "service/import/options.h"
+#include "service/import/record_keys.h"
+#include "service/import/record_reader.h"
+
+namespace syncline::service {
+
+class ImportReader {
+ public:
+  struct Keyed {
+    std::string key;
+    SourceRecord record;
+  };
+
+  // Checks all records first, unless they are JSON with a `key_member`, which may be an endless stream.
+  // Throws a Refusal. `bytes` and `notes` must outlive the reader.
+  ImportReader(ImportBytes& bytes, ImportOptions options, ImportNotes& notes);
+  ImportReader(const ImportReader&) = delete;
+  ImportReader& operator=(const ImportReader&) = delete;
+
+  bool is_export() const { return source_ == nullptr; }
+  // Returns a reader of the members of an export. Call it once.
+  RecordReader read_export();
+  // Returns the next record of any other file, or nothing at the end. Throws a Refusal.
+  std::optional<Keyed> next();
+
+ private:
+  bool has_table_name() const;
+  bool is_table();
+  void open_table();
+  void choose_keys();
+  void check_all();
+
+  const ImportOptions options_;
+  ImportNotes& notes_;
+  ImportText text_;
+  std::unique_ptr<RecordSource> source_;
+  std::optional<RecordKeys> keys_;  // Nothing if keys are generated, from the three fields below.
+  std::string fingerprint_;
+  std::size_t number_digits_ = 0;
+  std::size_t number_ = 0;
+};
+
+}  // namespace syncline::service

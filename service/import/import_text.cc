@@ -1,0 +1,162 @@
+#include "service/import/import_text.h"
+
+#include <iconv.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <utility>
+
+namespace syncline::service {
+namespace {
+
+void refuse_binary_format(std::string_view head) {
+  if (head.starts_with("PK\x03\x04") || head.starts_with("\xd0\xcf\x11\xe0"))
+    throw invalid("this is a workbook or a ZIP archive: save the sheet as CSV, or unpack the archive");
+  if (head.starts_with("\x1f\x8b")) throw invalid("this file is compressed: unpack it with gunzip");
+}
+
+// Judges the words of a text that have bytes beyond ASCII.
+class EncodingSigns {
+ public:
+  void see(char c) {
+    constexpr std::size_t word_bytes_max = 1'024;
+    const bool is_letter = is_small(static_cast<char>(c | ' '));
+    const bool may_cut = (c & 0xc0) != 0x80 || word_.size() >= 2 * word_bytes_max;
+    if ((!is_letter && !is_high(c)) || (word_.size() >= word_bytes_max && may_cut)) end_word();
+    if (is_letter || is_high(c)) word_ += c;
+    if (c == '\r' || (c == '\n' && last_ != '\r')) ++line_;
+    last_ = c;
+  }
+  // These two describe the first word that isn't UTF-8. It is empty if there is none.
+  const std::string& example() const { return example_; }
+  std::size_t example_line() const { return example_line_; }
+  bool is_western() const { return is_western_; }
+
+ private:
+  static bool is_high(char c) { return (c & 0x80) != 0; }
+  static bool is_small(char c) { return c >= 'a' && c <= 'z'; }
+
+  // Other encodings give runs of accents, rare signs, or capitals and signs among small letters.
+  static bool is_western_word(std::string_view word) {
+    constexpr std::string_view rare = "\x81\x82\x83\x86\x87\x88\x8d\x8f\x90\x98\x9d\x9f\xa4\xa6\xa8\xaf\xb8";
+    constexpr std::string_view inner = "\x85\x92\x96\x97\x9a\x9c\x9e\xa0\xad\xb4\xb7";
+    constexpr std::string_view gaps = "\x80\x84\x93\x94\xa0\xab\xbb";
+    const bool lacks_ascii = std::all_of(word.begin(), word.end(), is_high);
+    std::size_t run = 0;
+    for (std::size_t i = 0; i < word.size(); ++i) {
+      const char c = word[i];
+      run = is_high(c) && gaps.find(c) == std::string_view::npos ? run + 1 : 0;
+      if (!is_high(c)) continue;
+      if (run > 3 || (run > 1 && lacks_ascii) || rare.find(c) != std::string_view::npos) return false;
+      const bool is_inside = i > 0 && is_small(word[i - 1]) && i + 1 < word.size() && is_small(word[i + 1]);
+      if (is_inside && static_cast<std::uint8_t>(c) < 0xdf && inner.find(c) == std::string_view::npos)
+        return false;
+    }
+    return true;
+  }
+
+  void end_word() {
+    if (std::any_of(word_.begin(), word_.end(), is_high)) {
+      std::string_view rest = word_;
+      while (const std::size_t size = character_size(rest)) rest.remove_prefix(size);
+      is_western_ = is_western_ && !rest.empty() && is_western_word(word_);
+      if (!rest.empty() && example_.empty()) {
+        example_ = word_;
+        example_line_ = line_;
+      }
+    }
+    word_.clear();
+  }
+
+  std::string word_;
+  char last_ = '\0';
+  std::size_t line_ = 1;
+  std::string example_;
+  std::size_t example_line_ = 0;
+  bool is_western_ = true;
+};
+
+}  // namespace
+
+ImportText::ImportText(ImportBytes& bytes, const std::string& encoding) : bytes_(bytes) {
+  constexpr std::size_t head_bytes = 4;
+  std::string head;
+  for (std::string_view part; head.size() < head_bytes && !(part = bytes_.read()).empty();)
+    head += part.substr(0, head_bytes - head.size());
+  refuse_binary_format(head);
+  if (head == std::string_view("\xff\xfe\0\0", head_bytes)) convert_from("UTF-32LE");
+  if (head == std::string_view("\0\0\xfe\xff", head_bytes)) convert_from("UTF-32BE");
+  if (!encoding.empty()) convert_from(encoding);
+  rewind();
+}
+
+void ImportText::convert_from(const std::string& encoding) {
+  iconv_t opened = ::iconv_open("UTF-8", encoding.c_str());
+  if (reinterpret_cast<std::intptr_t>(opened) == -1)
+    throw invalid(fmt::format("this system has no encoding {}: iconv -l lists the names for --encoding",
+                              cited(encoding)));
+  converter_ = std::shared_ptr<void>(opened, ::iconv_close);
+}
+
+// No bytes mean the end, where some converters still hold a letter that an accent might have followed.
+std::string ImportText::converted(std::string_view bytes) {
+  unconverted_ += bytes;
+  char* in = unconverted_.data();
+  std::size_t in_left = unconverted_.size();
+  std::string text;
+  for (std::array<char, 4'096> buffer{};;) {
+    char* out = buffer.data();
+    std::size_t out_left = buffer.size();
+    const std::size_t result = ::iconv(static_cast<iconv_t>(converter_.get()), bytes.empty() ? nullptr : &in,
+                                       &in_left, &out, &out_left);
+    const int error = result == SIZE_MAX ? errno : 0;
+    text.append(buffer.data(), out);
+    if (error == E2BIG) continue;
+    if (error == EILSEQ || (bytes.empty() && in_left > 0)) {
+      text += '\0';
+      has_ended_ = true;
+    }
+    unconverted_.erase(0, unconverted_.size() - in_left);
+    return text;
+  }
+}
+
+std::string_view ImportText::read() {
+  for (part_.clear(); part_.empty() && !has_ended_;) {
+    const std::string_view bytes = bytes_.read();
+    has_ended_ = bytes.empty();
+    part_ = converter_ ? converted(bytes) : has_ended_ ? unicode_.finish() : unicode_.add(bytes);
+  }
+  return part_;
+}
+
+void ImportText::rewind(bool is_last) {
+  bytes_.rewind(is_last);
+  unicode_ = {};
+  if (converter_) ::iconv(static_cast<iconv_t>(converter_.get()), nullptr, nullptr, nullptr, nullptr);
+  unconverted_.clear();
+  has_ended_ = false;
+}
+
+void ImportText::settle_encoding(ImportNotes& notes) {
+  if (converter_) return;
+  rewind();
+  EncodingSigns signs;
+  for (std::string_view part; !(part = read()).empty();)
+    for (const char c : part) signs.see(c);
+  signs.see('\n');
+  if (signs.example().empty()) return;
+  if (!signs.is_western())
+    throw wrong_line(signs.example_line(),
+                     fmt::format("{} isn't UTF-8: save the whole file as UTF-8, or name its encoding, like "
+                                 "--encoding windows-1252, windows-1251, macintosh, cp932 or gb18030",
+                                 cited(signs.example())),
+                     Errc::malformed);
+  convert_from("WINDOWS-1252");
+  notes.add(fmt::format(
+      "line {}: the file is read as windows-1252, which gives {}; if that is wrong, pass --encoding",
+      signs.example_line(), cited(converted(signs.example()))));
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,37 @@
+// Finds the records in JSON: in an array, one after the other, or inside a wrapper such as GeoJSON.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "service/import/import_text.h"
+#include "service/import/options.h"
+#include "service/import/record_reader.h"
+#include "service/import/record_source.h"
+
+namespace syncline::service {
+
+class JsonRecords final : public RecordSource {
+ public:
+  // Looks at the first value. Throws a Refusal. `text` and `notes` must outlive the records.
+  JsonRecords(ImportText& text, const ImportOptions& options, ImportNotes& notes);
+
+  // Returns whether the text has no records, and can only be an export.
+  bool is_export() const { return is_export_; }
+
+  void rewind(bool is_last) override;
+  std::optional<SourceRecord> next() override;
+
+ private:
+  void recognise(const ImportOptions& options);
+  bool open_couch_row(SourceRecord& record);
+
+  ImportText& text_;
+  ImportNotes& notes_;
+  bool is_export_ = false;
+  std::optional<std::vector<std::string>> wrapper_;  // The names that lead to the records.
+  std::optional<RecordReader> reader_;
+};
+
+}  // namespace syncline::service
