@@ -24,17 +24,17 @@ void search_tabs(const TabWorld::Scene& scene, unsigned steps) {
   EXPECT_GT(states, steps * steps);
 }
 
-TEST(OwnWorkSearch, TabsLoseNothingThatWasSaved) { search_tabs({.name = "tabs"}, depth(1, 3, 5)); }
+TEST(OwnWorkSearch, TabsLoseNothingThatWasSaved) { search_tabs({.name = "tabs"}, depth(3, 3, 5)); }
 
 TEST(OwnWorkSearch, TabsOfACopiedProfileLoseNothingThatWasSaved) {
   const TabWorld::Path writes{{add, x, 0}, {sync, x, 0}, {add, y, 0}, {sync, y, 0}};
-  search_tabs({.name = "a copied profile", .is_copied = true, .after_copy = writes}, depth(1, 3, 4));
+  search_tabs({.name = "a copied profile", .is_copied = true, .after_copy = writes}, depth(2, 3, 4));
 }
 
 TEST(OwnWorkSearch, AProfileThatIsCopiedWithUnsentWorkCountsNothingTwice) {
   const TabWorld::Path unsent{{add, y, 0}, {add, y, 1}, {sync, y, 0}, {sync, y, 1}};
   search_tabs({.name = "unsent work", .is_copied = true, .before_copy = unsent, .after_copy = {{add, x, 0}}},
-              depth(1, 2, 4));
+              depth(2, 2, 4));
 }
 
 // Y's link stands still after some frames. Meanwhile X meets the hub, and Y's second tab builds on the

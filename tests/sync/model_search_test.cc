@@ -16,7 +16,7 @@ TEST(SyncModel, OneLeafHolds) {
 }
 
 TEST(SyncModel, TwoLeavesAndCutPassesHold) {
-  expect_no_violation("two leaves, passes cut", search({.leaves = 2, .depth = depth(5, 7, 8), .rows = 5}));
+  expect_no_violation("two leaves, passes cut", search({.leaves = 2, .depth = depth(6, 7, 8), .rows = 5}));
 }
 
 TEST(SyncModel, WholePassesAndPushesHold) {
@@ -27,7 +27,7 @@ TEST(SyncModel, WholePassesAndPushesHold) {
 
 TEST(SyncModel, DigestPassesHold) {
   expect_no_violation("two leaves, digest passes", search({.leaves = 2,
-                                                           .depth = depth(5, 7, 9),
+                                                           .depth = depth(7, 7, 9),
                                                            .rows = 4,
                                                            .stepwise_passes = false,
                                                            .digest_passes = true}));
@@ -36,7 +36,7 @@ TEST(SyncModel, DigestPassesHold) {
 // One leaf allows a deeper search. That covers changes which the receiver makes while it waits.
 TEST(SyncModel, DigestPassesOfOneLeafHold) {
   expect_no_violation("one leaf, digest passes", search({.leaves = 1,
-                                                         .depth = depth(6, 8, 11),
+                                                         .depth = depth(7, 8, 11),
                                                          .rows = 4,
                                                          .stepwise_passes = false,
                                                          .log_cuts = false,
@@ -56,7 +56,7 @@ SearchOutcome search_resumed(unsigned active, unsigned leaves, unsigned steps,
 }
 
 TEST(SyncModel, DigestsContinueAnyPass) {
-  expect_no_violation("resumed by digests, one leaf", search_resumed(2, 1, depth(7, 10, 13)));
+  expect_no_violation("resumed by digests, one leaf", search_resumed(2, 1, depth(10, 10, 13)));
   expect_no_violation("resumed by digests, two leaves", search_resumed(2, 2, depth(6, 7, 10)));
   expect_no_violation("resumed by digests, three replicas", search_resumed(3, 1, depth(6, 7, 9)));
 }
@@ -68,7 +68,7 @@ TEST(SyncModel, KeptLeavesNeedTheLastVersion) {
 
 TEST(SyncModel, LossOfALeafHolds) {
   expect_no_violation("two leaves, one lost", search({.leaves = 2,
-                                                      .depth = depth(5, 8, 9),
+                                                      .depth = depth(6, 8, 9),
                                                       .rows = 4,
                                                       .stepwise_passes = false,
                                                       .digest_passes = test_scale() == Scale::deep,

@@ -153,7 +153,6 @@ TEST(Order, AProposalMayLeaveBeforeTheDiskHasIt_R_ORD_1) {
 
 // order_sim_test has five more, about requests and reads.
 TEST(Order, LongSchedulesFindNineDefectsOfVoters) {
-  if (test_scale() == Scale::small) GTEST_SKIP() << "some defects need many schedules";
   using Defect = OrderWorld::Defect;
   for (const Defect defect :
        {Defect::promise_not_kept, Defect::takes_any_value, Defect::half_is_enough,

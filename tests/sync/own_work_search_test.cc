@@ -424,9 +424,9 @@ TEST(OwnWorkSearch, CopiesThatSendAtTheSameMomentLoseNothing_R_ID_4) {
   }
 }
 
-TEST(OwnWorkSearch, RunningCopiesLoseNothing_R_ID_4) { search({.name = "running copies"}, depth(2, 4, 5)); }
+TEST(OwnWorkSearch, RunningCopiesLoseNothing_R_ID_4) { search({.name = "running copies"}, depth(3, 4, 5)); }
 TEST(OwnWorkSearch, CopiesThatAreKilledLoseNothing_R_ID_4) {
-  search({.name = "killed copies", .crashes = true}, depth(2, 3, 5));
+  search({.name = "killed copies", .crashes = true}, depth(3, 3, 5));
 }
 TEST(OwnWorkSearch, ACopiedFileCountsNothingTwice_R_ID_4) {
   search({.name = "a copied file", .copied_with_unsent = true, .reopened = true}, depth(2, 3, 5));
@@ -435,7 +435,7 @@ TEST(OwnWorkSearch, ACopiedMachineCountsNothingTwice_R_ID_4) {
   search({.name = "a copied machine", .copied_with_unsent = true}, depth(2, 3, 5));
 }
 TEST(OwnWorkSearch, ACopyWithDamagedLeavesLosesNothing_R_ID_4_R_DUR_6) {
-  search({.name = "a damaged copy", .rots = true}, depth(2, 3, 5));
+  search({.name = "a damaged copy", .rots = true}, depth(3, 3, 5));
 }
 TEST(OwnWorkSearch, CopiesThatMeetLoseNothing_R_ID_4) {
   search({.name = "copies that meet", .direct = true}, depth(2, 3, 5));

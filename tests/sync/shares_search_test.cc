@@ -30,9 +30,9 @@ std::vector<Step> with_an_old_cut() {
 }
 
 TEST(SharesModel, NoRowIsLostOrCollectedEarlyWhileMembersBeginAndCease) {
-  expect_no_violation("from the start", search({.depth = depth(6, 8, 11), .moves = 4}));
+  expect_no_violation("from the start", search({.depth = depth(7, 8, 11), .moves = 4}));
   expect_no_violation("before a hand-over",
-                      search({.start = before_a_hand_over(), .depth = depth(9, 12, 20)}));
+                      search({.start = before_a_hand_over(), .depth = depth(11, 12, 20)}));
   expect_no_violation("with an old cut",
                       search({.start = with_an_old_cut(), .depth = depth(6, 9, 20), .rows = 3}));
 }

@@ -14,11 +14,11 @@ namespace {
 TEST(StabilityModel, WhatAllShareHoldsThroughJoinsLeavesAndLoss) {
   expect_no_violation(
       "one row shared",
-      search({.start = Start::shared, .depth = depth(5, 7, 8), .calls = 2, .misfortunes = 2}));
+      search({.start = Start::shared, .depth = depth(6, 7, 8), .calls = 2, .misfortunes = 2}));
 }
 
 TEST(StabilityModel, WhatIsApartHoldsThroughJoinsLeavesAndLoss) {
-  expect_no_violation("rows apart", search({.start = Start::apart, .depth = depth(5, 7, 8)}));
+  expect_no_violation("rows apart", search({.start = Start::apart, .depth = depth(6, 7, 8)}));
 }
 
 class RuleLeftOut : public testing::TestWithParam<Broken> {};

@@ -12,7 +12,7 @@ namespace syncline::waits_model {
 namespace {
 
 TEST(WaitsModel, AReadAfterCatchingUpSeesWhatAMajorityConfirmed) {
-  expect_no_violation("one write, one read", search(depth(9, 12, 15)));
+  expect_no_violation("one write, one read", search(depth(10, 12, 15)));
 }
 
 class RuleOfWaits : public testing::TestWithParam<Broken> {};
