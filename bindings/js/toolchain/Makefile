@@ -38,8 +38,11 @@ unused  := $(addprefix store/,record_backup.cc elected_job.cc json_writer.cc jso
 writing  := $(addprefix sync/,engine_commit.cc transaction.cc run_edits.cc)
 watching := $(addprefix store/,keyspace.cc replica_state.cc watching.cc sequence_events.cc leaf_group.cc \
             replica/watch_queue.cc) sync/engine.cc sync/engine_receiving.cc sync/event_queue.cc
-# These sources repeat a private name of another one in their folder.
-apart   := sync/pass/staged_pass.cc store/leases/contest.cc
+# These leave their folders to be compiled for size, because no keystroke waits for them.
+apart   := sync/pass/staged_pass.cc store/leases/contest.cc \
+           $(patsubst %,crdt/%.cc,distribution hidden_leaves moved_totals operation) \
+           $(patsubst %,crdt/sequence/%.cc,anchor_line base_copies format_history garbage matching moved_sequences \
+             restamping)
 # What syncline/sql shares with the native library. These sources don't use SQLite.
 rows    := $(addprefix query/,cells.cc declaration.cc placed_json.cc row_reader.cc row_survey.cc schema.cc)
 
@@ -116,12 +119,12 @@ $(out)/linked.wasm: $(objects) $(libraries) Makefile
 	  -Wl,--wrap=_ZNSt3__220__d2fixed_buffered_nEPcS0_dj $(objects) $(libraries) $(system) -o $@
 
 # The packaged wasm-opt refuses the options that the compiler passes from -O2 on, so it runs by itself.
-# If it inlined large functions, the module would compress worse.
+# If it inlined large functions, the module would compress worse. Sorted by name, similar ones are neighbours.
 features := exception-handling bulk-memory sign-ext mutable-globals nontrapping-float-to-int reference-types multivalue
 $(out)/syncline.wasm: $(out)/linked.wasm
 	@echo "optimizing"
-	@$(bin)/wasm-opt $(features:%=--enable-%) --strip-debug --strip-producers -Os \
-	  --one-caller-inline-max-function-size 16 $< -o $@
+	@$(bin)/wasm-opt $(features:%=--enable-%) -Os --one-caller-inline-max-function-size 16 \
+	  --reorder-functions-by-name --strip-debug --strip-producers $< -o $@
 
 include unicode.mk
 
