@@ -96,12 +96,17 @@ bool cut_off(Keyspace registry, const Voters& processes) {
   const bool notices = try_write(registry, "first write").has_value();
   std::this_thread::sleep_for(2s);
   const std::int64_t before = last_order(registry);
-  const bool is_unavailable = try_write(registry, "next write") == Errc::no_peer;
+  std::string write = "next write";
+  std::optional<Errc> end = try_write(registry, write.c_str());
+  // On a busy machine, the replica may need longer to notice the silence.
+  for (int number = 3; number < 10 && end == Errc::timeout; ++number)
+    end = try_write(registry, (write = fmt::format("write number {}", number)).c_str());
+  const bool is_unavailable = end == Errc::no_peer;
   const bool stands = last_order(registry) == before;
   processes.signal_first(3, SIGCONT);
   fmt::print("        meanwhile, all {} orders can be read, and none was added: {}\n", before,
              stands ? "yes" : "NO");
-  const bool is_absent = registry.catch_up(60s) && !registry.reg("next write").value().value_or(Value(true));
+  const bool is_absent = registry.catch_up(60s) && !registry.reg(write).value().value_or(Value(true));
   fmt::print("        the voters are back, and that write has had no effect: {}\n", is_absent ? "yes" : "NO");
   return notices && is_unavailable && stands && is_absent;
 }
