@@ -1,7 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
+file(STRINGS version.txt release)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS version.txt)
 # C as well: probes of what we link need its compiler.
 project(syncline
-  VERSION 0.1.0
+  VERSION ${release}
   DESCRIPTION "Convergent data types that gossip their way to agreement"
   LANGUAGES C CXX)
 
@@ -23,12 +25,15 @@ option(SYNCLINE_HARDENING "Harden our own code (stack, control flow, checked sta
 set(SYNCLINE_TEST_OPTIONS "" CACHE STRING "Further compiler options of tests that don't search")
 set(SYNCLINE_OUTER_OPTIONS "" CACHE STRING "Further compiler options of all but the engine and the simulator")
 option(SYNCLINE_PRECOMPILE "Build faster: compile common headers once, and several sources together" ${PROJECT_IS_TOP_LEVEL})
+set(SYNCLINE_BATCH_SIZE 48 CACHE STRING "How many sources are compiled together; fewer need less memory")
+option(SYNCLINE_JOIN_TESTS "Build faster: let related tests share one program" OFF)
 option(SYNCLINE_WERROR "Warnings are errors; for CI, not for shipped builds" OFF)
 
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_CXX_STANDARD 20)
   set(CMAKE_CXX_STANDARD_REQUIRED ON)
   set(CMAKE_CXX_EXTENSIONS OFF)
+  set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and newer CMakes batch no source that they scan.
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
     set(CMAKE_BUILD_TYPE RelWithDebInfo)

@@ -2,7 +2,15 @@
 # configures, builds and runs; run again, it only does what has changed.
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
-JOBS ?= $(shell nproc)
+JOBS ?= $(shell nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
+# Many tests mostly wait, so one more runs than there are jobs.
+TEST_JOBS ?= $(shell echo $$(($(JOBS) + 1)))
+VERSION := $(shell cat version.txt)
+# With huge pages, compilers need less time. The tests keep small ones, because some measure their memory.
+BUILD = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build
+# Short traces of allocations save much time without optimisation, and hide no error.
+SANITIZED = SYNCLINE_TEST_SCALE=small ASAN_OPTIONS=$${ASAN_OPTIONS:-malloc_context_size=2}
+NEWEST_TOOLS ?= build/newest-tools
 MINUTES ?= 60
 SEED ?= 1000000
 # Where `make web` keeps the WebAssembly compiler, which takes 2 GB.
@@ -28,10 +36,13 @@ help:
 	@echo "make test       build and test (release), with few repetitions"
 	@echo "make test-searches   what make test leaves out: the searches, the headers, the installed package"
 	@echo "make test-full  these, and the other tests with all repetitions"
+	@echo "make release-check   all that CI can't afford; a second run goes on where the first stopped"
+	@echo "make test-newest   builds and tests with current compilers and libraries (needs micromamba)"
+	@echo "make test-earlier  tests with the real daemons of earlier releases"
 	@echo "make test-all   release and asan, with g++ and clang; shared libraries"
 	@echo "make asan|tsan|clang|asan-clang|shared   one of them"
 	@echo "make asan-quick asan-clang without the exhaustive searches"
-	@echo "make asan-core  the main tests of crdt/ to store/ and of their decoders, under the address sanitizer"
+	@echo "make asan-core  the main tests of each folder, under the address sanitizer"
 	@echo "make tsan-quick one short test with many threads, under the thread sanitizer"
 	@echo "make port-armhf|port-arm64|port-musl|port-windows   the fast tests on another platform (musl needs micromamba)"
 	@echo "make port-macos|port-ios|port-android   compiles for it, and checks the calls of the system (needs micromamba)"
@@ -42,7 +53,7 @@ help:
 	@echo "make upgrade    this build works with the stores and peers of an earlier commit (COMMIT=HEAD^)"
 	@echo "make packages   Debian packages in build/packages;  make test-packages: try them in a clean root"
 	@echo "make same-trace   the simulator runs alike as g++ and as clang builds it"
-	@echo "make lint       format, lint and types of the sources added after 8abbbd8 (FILES=...)"
+	@echo "make lint       format, lint and types of the sources added after release 0.2 (FILES=...)"
 	@echo "make format|clean"
 
 deps:
@@ -64,20 +75,20 @@ build/%-clang/build.ninja: CMakePresets.json | deps-clang
 	@touch $@
 
 define preset-test
-	@cmake --build --preset $(1) -j $(JOBS)
-	@ctest --preset $(1) -j $(JOBS) --no-tests=error
+	@$(BUILD) --preset $(1) -j $(JOBS)
+	@cmake/run-tests --preset $(1) -j $(JOBS)
 endef
 
 # cmake/SynclineTests.cmake explains the labels. These targets use one build, so nothing is compiled twice.
 test: deps-test build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target syncline_small_tests
-	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-small} ctest --preset release -j $(JOBS) -LE '^full$$' --no-tests=error
+	@$(BUILD) --preset release -j $(JOBS) --target syncline_small_tests
+	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-small} cmake/run-tests --preset release -j $(TEST_JOBS) -LE '^full$$'
 test-searches: deps-test build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS)
-	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-full} ctest --preset release -j $(JOBS) -L '^full$$' --no-tests=error $(ARGS)
+	@$(BUILD) --preset release -j $(JOBS)
+	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-full} cmake/run-tests --preset release -j $(JOBS) -L '^full$$' $(ARGS)
 test-full: deps-test build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS)
-	@SYNCLINE_TEST_SCALE=full ctest --preset release -j $(JOBS) -L '^(scaled|full)$$' --no-tests=error
+	@$(BUILD) --preset release -j $(JOBS)
+	@SYNCLINE_TEST_SCALE=full cmake/run-tests --preset release -j $(JOBS) -L '^(scaled|full)$$'
 asan: deps build/asan/build.ninja
 	$(call preset-test,asan)
 tsan: deps build/tsan/build.ninja
@@ -85,7 +96,7 @@ tsan: deps build/tsan/build.ninja
 # The sanitizer of clang 14 can't start where the kernel places memory very randomly, so setarch turns that off.
 tsan-quick: deps-clang
 	@cmake --preset tsan-quick
-	@cmake --build build/tsan-quick -j $(JOBS) --target shared_commits_test
+	@$(BUILD) build/tsan-quick -j $(JOBS) --target shared_commits_test
 	@SYNCLINE_TEST_SCALE=small $$(setarch -R true 2>/dev/null && echo setarch -R) \
 	  ctest --test-dir build/tsan-quick -R '^shared_commits_test$$' --output-on-failure --no-tests=error
 shared: deps build/shared/build.ninja
@@ -95,17 +106,19 @@ clang: deps-clang build/release-clang/build.ninja
 asan-clang: deps-clang build/asan-clang/build.ninja
 	$(call preset-test,asan-clang)
 asan-quick: deps-clang build/asan-clang/build.ninja
-	@cmake --build --preset asan-clang -j $(JOBS) --target syncline_small_tests
-	@ctest --preset asan-quick -j $(JOBS) --no-tests=error
-# They need only crdt/ to store/, which compile in a few minutes.
+	@$(BUILD) --preset asan-clang -j $(JOBS) --target syncline_small_tests
+	@cmake/run-tests --preset asan-quick -j $(JOBS)
+# The main tests of each folder. The daemon's run against a sanitized daemon.
 CORE_TESTS = crdt_types_test document_test wire_test engine_test keyspace_test watch_test large_pass_test \
-  shared_commits_test disk_faults_test $(addsuffix _fuzz_test,wire state session store record journal document)
+  shared_commits_test disk_faults_test fuzz_test net_node_test net_security_test query_test service_parts_test \
+  bindings_test http_test mirrored_keyspace_test kafka_test etcd_test consul_test zookeeper_test
+CORE_DAEMON_TESTS = $(patsubst %,service_%_test,documents events http json login)
 asan-core-build: build/asan-core/build.ninja
-	@cmake --build build/asan-core -j $(JOBS) --target $(CORE_TESTS)
+	@$(BUILD) build/asan-core -j $(JOBS) --target $(CORE_TESTS) syncline_program syncline-keys piped_peer
 asan-core: deps-clang
 	@$(MAKE) --no-print-directory asan-core-build
-	@SYNCLINE_TEST_SCALE=small ctest --test-dir build/asan-core -j $(JOBS) --output-on-failure --no-tests=error \
-	  -R "^($$(echo $(CORE_TESTS) | tr ' ' '|'))(\.[0-9]+)?$$"
+	@$(SANITIZED) cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
+	  -R "^($$(echo $(CORE_TESTS) $(CORE_DAEMON_TESTS) | tr ' ' '|'))(\.[0-9]+)?$$"
 test-all:
 	@$(MAKE) --no-print-directory test
 	@$(MAKE) --no-print-directory test-full
@@ -114,15 +127,26 @@ test-all:
 	@$(MAKE) --no-print-directory asan-clang
 	@$(MAKE) --no-print-directory shared
 
+# What CI can't afford. ARGS names some of the steps in .ci/release-check.
+.PHONY: release-check test-newest test-earlier upgrade-from-0.1 bench-build
+release-check:
+	@.ci/release-check $(ARGS)
+test-newest: deps-test
+	@JOBS=$(JOBS) cmake/test-newest $(NEWEST_TOOLS)
+test-earlier: deps-clang syncline
+	@JOBS=$(JOBS) tests/releases/earlier_daemons
+upgrade-from-0.1:
+	@$(MAKE) --no-print-directory upgrade COMMIT=3e036c1
+
 demo: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target gossip
+	@$(BUILD) --preset release -j $(JOBS) --target gossip $(if $(filter --web,$(ARGS)),gossip_web)
 	@build/release/demos/gossip $(ARGS)
 
 syncline: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target syncline_program syncline-keys
+	@$(BUILD) --preset release -j $(JOBS) --target syncline_program syncline-keys
 
 peer pad: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target $@ syncline-keys
+	@$(BUILD) --preset release -j $(JOBS) --target $@ syncline-keys
 
 # The npm package. No other target needs its tools.
 .PHONY: web web-build web-test web-test-firefox web-bench web-demo
@@ -131,6 +155,8 @@ web-build: deps
 	@cmake/install-packages web
 	@bindings/js/toolchain/install $(WEB_TOOLS)
 	@rm -rf bindings/js/dist
+	@$(WEB_NODE) npm version --silent --allow-same-version --no-git-tag-version $(VERSION)
+	@sed -i "s/'syncline@.*'/'syncline@$(VERSION)'/" bindings/js/src/browser/release.ts
 	@$(MAKE) --no-print-directory -C bindings/js/toolchain -j $(JOBS) TOOLS=$(abspath $(WEB_TOOLS)) all notices
 	@$(WEB_NODE) sh -c '[ -L node_modules ] || npm install --no-save --no-audit --no-fund --loglevel error'
 	@$(WEB_NODE) npm run --silent build
@@ -154,7 +180,7 @@ web-bench: deps-test web-build
 .PHONY: wheel python-test python-test-git python-bench
 wheel: deps build/release/build.ninja
 	@cmake/install-packages python
-	@cmake --build --preset release -j $(JOBS) --target syncline_c
+	@$(BUILD) --preset release -j $(JOBS) --target syncline_c
 	@rm -rf build/wheel
 	@SYNCLINE_LIBRARY=build/release/bindings/libsyncline.so python3 -B bindings/python/backend/syncline_build.py build/wheel
 python-test: wheel syncline
@@ -170,50 +196,51 @@ python-bench: wheel
 # The shared scenarios in which JavaScript or Python takes part. CTest plays the others. ARGS=--help
 .PHONY: scenarios
 scenarios: wheel web-build
-	@cmake --build --preset release -j $(JOBS) --target syncline_program scenario_driver
+	@$(BUILD) --preset release -j $(JOBS) --target syncline_program scenario_driver
 	@bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) python3 -B tests/scenarios/run.py javascript python \
 	  --partners cpp c http --wheel build/wheel/*.whl $(ARGS)
 
 # The trace that comes with the program, so that the picture shows the same data on every machine.
 picture: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target gossip make_trace
+	@$(BUILD) --preset release -j $(JOBS) --target gossip make_trace
 	@build/release/demos/make_trace > build/shop.jsonl
 	@docs/make_picture build/release/demos/gossip --trace build/shop.jsonl --seed 42 > build/demo.svg
 	@mv build/demo.svg docs/demo.svg
 
-bench: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target benchmarks
+bench-build: deps build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS) --target benchmarks
+bench: bench-build
 	@bench/run $(ARGS)
 
 deep: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS)
+	@$(BUILD) --preset release -j $(JOBS)
 	@ctest --test-dir build/release -C $@ -L '^$@$$' -j $(JOBS) --output-on-failure --no-tests=error
 # The simulator goes on for MINUTES, on two cores and with other seeds each time SEED is another.
 soak: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS)
+	@$(BUILD) --preset release -j $(JOBS)
 	@SYNCLINE_SOAK_MINUTES=$(MINUTES) SYNCLINE_SOAK_SEED=$(SEED) \
 	  ctest --test-dir build/release -C $@ -L '^$@$$' -j $(JOBS) --output-on-failure --no-tests=error -V
 
 # The targets share the time. ARGS names some of them; --help lists the options.
 fuzz: deps-clang build/fuzz/build.ninja build/fuzz-fast/build.ninja
-	@cmake --build --preset fuzz-fast -j $(JOBS) --target fuzz_programs
-	@cmake --build --preset fuzz -j $(JOBS) --target fuzz_programs
+	@$(BUILD) --preset fuzz-fast -j $(JOBS) --target fuzz_programs
+	@$(BUILD) --preset fuzz -j $(JOBS) --target fuzz_programs
 	@tests/fuzz/run --jobs $(JOBS) --minutes $(MINUTES) $(ARGS)
 
 mutants: deps-test deps-clang
 	@nice -n 10 tests/mutants/run --jobs $(JOBS) $(ARGS)
 
 cluster: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target cluster_sites_test
+	@$(BUILD) --preset release -j $(JOBS) --target cluster_sites_test
 	@SYNCLINE_TEST_SCALE=deep build/release/tests/cluster/cluster_sites_test
 
 upgrade: deps build/release/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target sample_store cluster_upgrade_test
+	@$(BUILD) --preset release -j $(JOBS) --target sample_store cluster_upgrade_test
 	@JOBS=$(JOBS) tests/earlier_commit $(COMMIT)
 
 packages: deps build/release/build.ninja
 	@cmake/install-packages packaging
-	@cmake --build --preset release -j $(JOBS) --target libraries
+	@$(BUILD) --preset release -j $(JOBS) --target libraries
 	@packaging/make-packages build/release build/packages
 
 test-packages: packages
@@ -221,15 +248,15 @@ test-packages: packages
 	@tests/packaging/run build/packages
 
 same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.ninja
-	@cmake --build --preset release -j $(JOBS) --target sim_run
-	@cmake --build --preset release-clang -j $(JOBS) --target sim_run
+	@$(BUILD) --preset release -j $(JOBS) --target sim_run
+	@$(BUILD) --preset release-clang -j $(JOBS) --target sim_run
 	@tests/sim/same_trace build/release/tests/sim/sim_run build/release-clang/tests/sim/sim_run
 
 # Other platforms: see docs/install.md. Their peers and files meet those of the preset `quick`.
 .PHONY: port-armhf port-arm64 port-musl port-windows port-macos port-ios port-android port-partner
 port-partner: deps-clang
 	@cmake --preset quick
-	@cmake --build --preset quick -j $(JOBS) --target sample_store cluster_upgrade_test
+	@$(BUILD) --preset quick -j $(JOBS) --target sample_store cluster_upgrade_test
 port-armhf port-arm64: port-partner
 	@cmake/install-packages emulator
 	@JOBS=$(JOBS) cmake/ports/run $(@:port-%=%)
@@ -241,7 +268,7 @@ port-musl port-macos port-ios port-android: deps
 	@cmake/install-packages zig
 	@JOBS=$(JOBS) cmake/ports/run $(@:port-%=%)
 
-SOURCES = $(shell git ls-files '*.h' '*.c' '*.cc' ':!tests/releases/3e036c1' ':!tests/releases/8abbbd8')
+SOURCES = $(shell git ls-files '*.h' '*.c' '*.cc' ':!tests/releases/3e036c1' ':!tests/releases/8abbbd8' ':!tests/releases/f8f9ec6')
 lint tidy: deps-lint
 	@.ci/lint --jobs $(JOBS) $(FILES)
 format: deps-lint

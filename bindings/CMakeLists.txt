@@ -39,6 +39,8 @@ if(WIN32)  # Its linkers need a list of the functions.
   list(JOIN functions "\n" functions)
   file(CONFIGURE OUTPUT syncline.def CONTENT "EXPORTS\n${functions}\n")
   target_sources(syncline_c PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/syncline.def")
+elseif(APPLE)
+  target_link_options(syncline_c PRIVATE "LINKER:-exported_symbol,_sl_*")
 else()
   target_link_options(syncline_c PRIVATE "LINKER:--version-script=${exports}")
 endif()

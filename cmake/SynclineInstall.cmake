@@ -4,7 +4,7 @@ set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/syncline)
 
 install(EXPORT synclineTargets NAMESPACE syncline:: DESTINATION ${package_dir})
 write_basic_package_version_file("${PROJECT_BINARY_DIR}/synclineConfigVersion.cmake"
-  COMPATIBILITY SameMinorVersion)
+  COMPATIBILITY AnyNewerVersion)
 configure_package_config_file(cmake/synclineConfig.cmake.in "${PROJECT_BINARY_DIR}/synclineConfig.cmake"
   INSTALL_DESTINATION ${package_dir})
 install(FILES

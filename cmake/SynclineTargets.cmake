@@ -35,11 +35,9 @@ function(syncline_library room)
       set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
     endif()
     syncline_private_flags(${target})
-    if(NOT room MATCHES "^(crdt|wire)$")
+    syncline_compile_together(${target})
+    if(NOT room STREQUAL "wire")  # Its sources must begin with a header of its own.
       syncline_precompile_library_headers(${target})
-      syncline_compile_together(${target})
-    elseif(CMAKE_UNITY_BUILD)  # g++ then takes each source for a header.
-      target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
     endif()
   else()
     set(scope INTERFACE)
@@ -112,23 +110,30 @@ function(syncline_precompile_library_headers target)
     file(CONFIGURE OUTPUT "${source}" CONTENT "// Built to get the precompiled headers.\n")
     add_library(syncline_library_headers OBJECT EXCLUDE_FROM_ALL "${source}")
     target_compile_features(syncline_library_headers PRIVATE cxx_std_20)
-    target_link_libraries(syncline_library_headers PRIVATE syncline_dep::absl syncline_dep::expected)
+    target_link_libraries(syncline_library_headers PRIVATE syncline_dep::absl syncline_dep::expected syncline_dep::fmt)
     syncline_private_flags(syncline_library_headers)
     target_precompile_headers(syncline_library_headers PRIVATE
       <algorithm> <array> <chrono> <cstdint> <deque> <functional> <map> <memory> <optional> <set> <span> <string>
       <string_view> <utility> <variant> <vector>
       <absl/container/btree_set.h> <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h>
-      <absl/functional/function_ref.h> <tl/expected.hpp>)
+      <absl/functional/function_ref.h> <fmt/core.h> <tl/expected.hpp>)
   endif()
+  # g++ takes the headers only with the macros of their libraries, which the target may not link.
+  foreach(property IN ITEMS COMPILE_DEFINITIONS COMPILE_OPTIONS INCLUDE_DIRECTORIES)
+    set_property(TARGET ${target} APPEND PROPERTY ${property} $<TARGET_PROPERTY:syncline_library_headers,${property}>)
+  endforeach()
   target_precompile_headers(${target} REUSE_FROM syncline_library_headers)
 endfunction()
 
-# syncline_compile_together(<target>): compiles up to 12 sources of the target as one. They then share the work
+# syncline_compile_together(<target>): compiles SYNCLINE_BATCH_SIZE sources as one. They then share the work
 # for templates, which is most of the work. Their names in unnamed namespaces must differ. An app that contains
 # Syncline gets these batches unless it sets CMAKE_UNITY_BUILD itself.
 function(syncline_compile_together target)
   if(SYNCLINE_PRECOMPILE OR NOT (PROJECT_IS_TOP_LEVEL OR DEFINED CMAKE_UNITY_BUILD))
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${SYNCLINE_BATCH_SIZE})
+  endif()
+  get_target_property(is_together ${target} UNITY_BUILD)
+  if(is_together)  # g++ then takes each source for a header.
     target_compile_options(${target} PRIVATE -Wno-shadow $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
   endif()
 endfunction()
@@ -141,4 +146,23 @@ function(syncline_compile_alone target regex)
     list(FILTER sources INCLUDE REGEX "${regex}")
     set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   endif()
+endfunction()
+
+# syncline_compile_quickly(<program>): for examples and helpers of tests, which run for a moment. They get
+# SYNCLINE_TEST_OPTIONS, and share one precompiled <syncline/net.h>.
+function(syncline_compile_quickly target)
+  target_compile_options(${target} PRIVATE ${SYNCLINE_TEST_OPTIONS})
+  if(NOT SYNCLINE_PRECOMPILE)
+    return()
+  endif()
+  if(NOT TARGET syncline_program_headers)
+    set(source "${PROJECT_BINARY_DIR}/program_headers.cc")
+    file(CONFIGURE OUTPUT "${source}" CONTENT "int main() {}  // Built to get the precompiled headers.\n")
+    add_executable(syncline_program_headers EXCLUDE_FROM_ALL "${source}")
+    target_link_libraries(syncline_program_headers PRIVATE syncline::net)
+    syncline_private_flags(syncline_program_headers)
+    target_compile_options(syncline_program_headers PRIVATE ${SYNCLINE_TEST_OPTIONS})
+    target_precompile_headers(syncline_program_headers PRIVATE <syncline/net.h> <filesystem> <iostream> <thread>)
+  endif()
+  target_precompile_headers(${target} REUSE_FROM syncline_program_headers)
 endfunction()

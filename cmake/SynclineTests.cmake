@@ -37,10 +37,14 @@ function(syncline_reads_scale out)
   set(${out} OFF PARENT_SCOPE)
 endfunction()
 
-# syncline_precompile_headers(<test> <options>): the test's sources start with headers that are compiled
-# once for all tests with these compiler options. That saves a quarter of the time that tests take to build.
-function(syncline_precompile_headers name options)
-  string(MAKE_C_IDENTIFIER "syncline_test_headers${options}" headers)
+# syncline_precompile_headers(<test> <options> <links>): the test's sources start with headers that are compiled
+# once for all tests with these compiler options. For a test of the engine or above, they include ours.
+function(syncline_precompile_headers name options links)
+  set(ours)
+  if(SYNCLINE_PRECOMPILE AND links MATCHES "syncline(::|_)(sync|store|net|sim|query|service|test_peers|mirror|kafka|etcd|consul|zoo)|gossip")
+    set(ours _with_store)
+  endif()
+  string(MAKE_C_IDENTIFIER "syncline_test_headers${ours}${options}" headers)
   if(NOT TARGET ${headers})
     set(source "${PROJECT_BINARY_DIR}/test_headers.cc")
     file(CONFIGURE OUTPUT "${source}" CONTENT "int main() {}  // Built to get the precompiled headers.\n")
@@ -48,8 +52,12 @@ function(syncline_precompile_headers name options)
     target_link_libraries(${headers} PRIVATE GTest::gmock)
     target_compile_features(${headers} PRIVATE cxx_std_20)
     target_precompile_headers(${headers} PRIVATE
-      <gmock/gmock.h> <gtest/gtest.h> <algorithm> <chrono> <functional> <map> <memory> <optional> <set> <span>
-      <string> <unordered_map> <variant> <vector>)
+      <gmock/gmock.h> <gtest/gtest.h> <algorithm> <chrono> <filesystem> <fstream> <functional> <future> <map>
+      <memory> <optional> <random> <set> <span> <string> <thread> <unordered_map> <variant> <vector>)
+    if(ours)
+      target_link_libraries(${headers} PRIVATE syncline::store)
+      target_precompile_headers(${headers} PRIVATE <store/store.h> <absl/container/flat_hash_map.h>)
+    endif()
     syncline_private_flags(${headers})
     target_compile_options(${headers} PRIVATE ${options})
   endif()
@@ -59,11 +67,40 @@ function(syncline_precompile_headers name options)
     $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-restrict>)
 endfunction()
 
+# syncline_join_tests(<program> <tests...>): with SYNCLINE_JOIN_TESTS, these tests of the folder are compiled as one
+# program, and so share the work for templates. Each keeps its name, as a script that runs only its own cases.
+# The first test decides the compiler options. Call this before syncline_test().
+function(syncline_join_tests program)
+  foreach(name IN LISTS ARGN)
+    if(SYNCLINE_JOIN_TESTS)
+      set(program_of_${name} ${program} PARENT_SCOPE)
+    endif()
+  endforeach()
+endfunction()
+
+# syncline_add_part(<program> <test> <sources...>): makes the target and the script of a joined test.
+function(syncline_add_part program name)
+  list(FILTER ARGN INCLUDE REGEX "_test[.]cc$")
+  list(TRANSFORM ARGN PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+  get_property(parts TARGET ${program} PROPERTY SYNCLINE_PARTS)
+  get_property(earlier TARGET ${program} PROPERTY SYNCLINE_PART_SOURCES)
+  set_property(TARGET ${parts} APPEND PROPERTY SYNCLINE_OTHER_SOURCES ${ARGN})
+  set_property(TARGET ${program} APPEND PROPERTY SYNCLINE_PARTS ${name})
+  set_property(TARGET ${program} APPEND PROPERTY SYNCLINE_PART_SOURCES ${ARGN})
+  add_custom_target(${name})
+  add_dependencies(${name} ${program})
+  set_property(TARGET ${name} PROPERTY SYNCLINE_OTHER_SOURCES ${earlier})
+  file(GENERATE OUTPUT ${name} CONTENT "#!/bin/sh
+export SYNCLINE_OTHER_SOURCES=';$<TARGET_PROPERTY:${name},SYNCLINE_OTHER_SOURCES>;'
+exec '$<TARGET_FILE:${program}>' \"$@\"
+" FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+endfunction()
+
 # syncline_test(<name>
 #   SOURCES <sources...>  LINKS <targets...>
 #   LABELS <labels...>    see above; `scaled` is added if a source reads the scale
-#   MAY_SKIP              counts as skipped if a case was skipped, and none failed
-#   TIMEOUT <seconds>     300 unless told, times 5 in an emulator; a timeout is a failure. The longest begin first
+#   MAY_SKIP              counts as skipped if all its cases were; cmake/run-tests names each skipped case
+#   TIMEOUT <seconds>     300 unless told, more in an emulator or sanitizer; a timeout is a failure. The longest begin first
 #   SHARDS <n>            so many tests <name>, <name>.2, <name>.3..., which share its cases and may run at once
 #   OPTIMISED             for a test that computes much; DEEP includes this
 #   DEEP, SOAK)           also runs under `make deep`, `make soak`
@@ -83,20 +120,36 @@ function(syncline_test name)
   endif()
   if(CMAKE_CROSSCOMPILING_EMULATOR)
     math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 5")
+  elseif(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+    math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 2")
   endif()
-  add_executable(${name} ${arg_SOURCES})
-  target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
-  target_link_libraries(${name} PRIVATE ${arg_LINKS} GTest::gmock GTest::gtest_main)
-  syncline_private_flags(${name})
-  syncline_compile_together(${name})
-  target_link_options(${name} PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
   # Optimising what a test runs once costs more than it saves, and most under sanitizers.
   set(options)
   if(NOT arg_DEEP AND NOT arg_OPTIMISED)
     set(options ${SYNCLINE_TEST_OPTIONS})
   endif()
-  target_compile_options(${name} PRIVATE ${options})
-  syncline_precompile_headers(${name} "${options}")
+  set(program ${name})
+  set(command ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${name}>)
+  if(program_of_${name})
+    set(program ${program_of_${name}})
+    set(command "${CMAKE_CURRENT_BINARY_DIR}/${name}")
+    list(APPEND arg_SOURCES "${PROJECT_SOURCE_DIR}/tests/support/joined_main.cc")
+  endif()
+  if(NOT TARGET ${program})
+    add_executable(${program})
+    target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}")
+    target_compile_definitions(${program} PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+    syncline_private_flags(${program})
+    syncline_compile_together(${program})
+    target_link_options(${program} PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
+    target_compile_options(${program} PRIVATE ${options})
+    syncline_precompile_headers(${program} "${options}" "${arg_LINKS}")
+  endif()
+  target_sources(${program} PRIVATE ${arg_SOURCES})
+  target_link_libraries(${program} PRIVATE ${arg_LINKS} GTest::gmock GTest::gtest_main)
+  if(program_of_${name})
+    syncline_add_part(${program} ${name} ${arg_SOURCES})
+  endif()
   # Searches spend a fifth of their time in malloc(). With a larger cache of free blocks, glibc needs less.
   set(environment)
   if(arg_DEEP)
@@ -107,12 +160,11 @@ function(syncline_test name)
     list(APPEND arg_LABELS scaled)
   endif()
   if("full" IN_LIST arg_LABELS)
-    set_target_properties(${name} PROPERTIES SYNCLINE_ONLY_FULL ON)
+    set_target_properties(${program} PROPERTIES SYNCLINE_ONLY_FULL ON)
   endif()
-  set(command ${name})
   set(skipping)
   if(arg_MAY_SKIP)
-    set(command "${SYNCLINE_MAY_SKIP}" ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${name}>)
+    list(PREPEND command "${SYNCLINE_MAY_SKIP}")
     set(skipping SKIP_RETURN_CODE 77)
   endif()
   if(NOT arg_SHARDS)

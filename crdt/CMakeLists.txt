@@ -159,10 +159,5 @@ syncline_library(crdt UMBRELLA
   PRIVATE_LINKS
     syncline_dep::utf8proc)
 
-# The sources of documents share most of their templates, so they compile much faster as one.
-if(SYNCLINE_PRECOMPILE AND NOT CMAKE_UNITY_BUILD)
-  get_target_property(document_sources syncline_crdt SOURCES)
-  list(FILTER document_sources INCLUDE REGEX "^document/.*\\.cc$")
-  set_target_properties(syncline_crdt PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
-  set_source_files_properties(${document_sources} PROPERTIES UNITY_GROUP document)
-endif()
+syncline_compile_alone(syncline_crdt
+  "^(causal_context|leaf_|uniques_summary|value|version|sequence/(bunches|index|item_tree|order|pages))")

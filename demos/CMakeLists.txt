@@ -34,16 +34,17 @@ target_include_directories(gossip_parts PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(gossip_parts PUBLIC syncline::net syncline_dep::fmt PRIVATE nlohmann_json::nlohmann_json)
 syncline_private_flags(gossip_parts)
 syncline_compile_together(gossip_parts)
-syncline_demo(gossip LINKS gossip_parts
-  SOURCES
-    gossip/main.cc
-    gossip/main_loop.cc
-    gossip/orchestrator.cc
-    gossip/revocation.cc
-    gossip/worker.cc)
-if(SYNCLINE_SERVICE)  # For --web.
-  target_link_libraries(gossip PRIVATE syncline_service)
-  target_compile_definitions(gossip PRIVATE SYNCLINE_HAS_SERVICE)
+add_library(gossip_program OBJECT
+  gossip/main.cc gossip/main_loop.cc gossip/orchestrator.cc gossip/revocation.cc gossip/worker.cc)
+target_link_libraries(gossip_program PUBLIC gossip_parts)
+syncline_private_flags(gossip_program)
+syncline_compile_together(gossip_program)
+foreach(target IN ITEMS gossip_parts gossip_program)
+  syncline_precompile_library_headers(${target})
+endforeach()
+syncline_demo(gossip SOURCES gossip/dashboard.h gossip/system.h LINKS gossip_program)
+if(SYNCLINE_SERVICE)
+  syncline_demo(gossip_web SOURCES gossip/dashboard.cc LINKS gossip_program syncline_service)
 endif()
 syncline_demo(make_trace SOURCES make_trace.cc LINKS gossip_parts)
 syncline_demo(peer SOURCES peer/main.cc peer/shell.cc peer/words.cc terminal/terminal.cc LINKS syncline::net syncline_dep::fmt)
@@ -77,3 +78,7 @@ foreach(story analytics cart feed kitchen)
     SOURCES stories/meeting.cc stories/meeting.h stories/${story}.cc)
 endforeach()
 target_link_libraries(kitchen PRIVATE syncline::query)
+
+foreach(example IN ITEMS cart feed kitchen make_trace notes readme_example transport_example)
+  syncline_compile_quickly(${example})
+endforeach()

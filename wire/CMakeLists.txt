@@ -33,3 +33,4 @@ syncline_library(wire
 syncline_schema(wire schema.capnp)
 # kj_comparisons.h must come before Cap'n Proto's headers, also in generated sources.
 target_compile_options(syncline_wire PRIVATE -include "${CMAKE_CURRENT_SOURCE_DIR}/kj_comparisons.h")
+syncline_compile_alone(syncline_wire "^(body|chunk_body|decoder|encoder|frame|header_bytes|push_body)[.]")

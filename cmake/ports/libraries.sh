@@ -32,7 +32,8 @@ copy_headers() {
 # describe_libraries LINKING [COMPILING]: tells pkg-config these options for each library.
 describe_libraries() {
   mkdir -p "$root/lib/pkgconfig"
-  for module in absl_btree absl_flat_hash_map capnp fmt kj libmd libutf8proc libuv libxxhash libzstd openssl sqlite3; do
+  for module in absl_btree absl_flat_hash_map capnp fmt kj libmd libutf8proc libuv libxxhash libzstd openssl sqlite3 \
+    ${more_modules:-}; do
     printf '%s\n' "Name: $module" "Description: $module for $port" "Version: $(pkg-config --modversion "$module")" \
       "Cflags: -I$root/include -DCAPNP_LITE=1 ${2:-}" "Libs: $1" >"$root/lib/pkgconfig/$module.pc"
   done

@@ -13,6 +13,8 @@
 #include <algorithm>
 #include <array>
 
+#include "demos/gossip/system.h"
+
 extern char** environ;
 
 namespace gossip {
@@ -66,13 +68,14 @@ bool Fleet::all_of(const std::function<bool(const Peer&)>& holds) {
 
 syncline::Result<Peer*> Fleet::spawn(std::size_t number) {
   std::array<int, 2> ends{};
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+  if (::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) != 0) {
     return failure(Errc::invalid_argument, fmt::format("socketpair: {}", ::strerror(errno)));
   }
+  close_on_exec(ends);
   auto peer = std::make_unique<Peer>(ends[0]);
   peer->number = number;
   // Starts this program again. So the peer shares no memory with us, and no thread is copied.
-  std::string program = "/proc/self/exe";
+  std::string program = own_program();
   std::string role = "peer-worker";
   std::array<char*, 3> argv{program.data(), role.data(), nullptr};
   posix_spawn_file_actions_t actions;

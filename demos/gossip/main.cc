@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -17,9 +18,11 @@
 #include <system_error>
 #include <vector>
 
+#include "demos/gossip/dashboard.h"
 #include "demos/gossip/git_history.h"
 #include "demos/gossip/options.h"
 #include "demos/gossip/orchestrator.h"
+#include "demos/gossip/system.h"
 #include "demos/gossip/trace.h"
 #include "demos/gossip/worker.h"
 
@@ -157,6 +160,17 @@ int replay(const Options& options, const Plan& plan, std::uint64_t seed, const s
   return report->proven() ? status_proven : status_failed;
 }
 
+// Returns only if there is no gossip_web beside this program.
+int hand_over_to_web(std::string program, std::vector<std::string> arguments) {
+  std::error_code ignored;
+  const std::string other = std::filesystem::canonical(own_program(), ignored).replace_filename("gossip_web");
+  std::vector<char*> words{program.data()};
+  for (std::string& argument : arguments) words.push_back(argument.data());
+  words.push_back(nullptr);
+  ::execv(other.c_str(), words.data());
+  return complain("--web needs the program gossip_web: run make demo ARGS=--web", status_usage);
+}
+
 int run(const std::string& program, const std::vector<std::string>& arguments) {
   const auto options = parse_options(arguments);
   if (!options) return complain(options.error().detail, status_usage);
@@ -164,6 +178,7 @@ int run(const std::string& program, const std::vector<std::string>& arguments) {
     fmt::print("{}", help_text());
     return status_proven;
   }
+  if (options->web && start_with_dashboard == nullptr) return hand_over_to_web(program, arguments);
   for (const std::string& folder : {options->keep, options->data}) {
     std::error_code error;
     if (!folder.empty()) std::filesystem::create_directories(folder, error);

@@ -13,6 +13,8 @@
 #include <array>
 #include <optional>
 
+#include "demos/gossip/system.h"
+
 extern char** environ;
 
 namespace gossip {
@@ -47,7 +49,8 @@ struct Pipe {
 
 std::optional<Pipe> make_pipe() {
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return std::nullopt;
+  if (::pipe(ends.data()) != 0) return std::nullopt;
+  close_on_exec(ends);
   return Pipe{Fd(ends[0]), Fd(ends[1])};
 }
 

@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 #include <poll.h>
 #include <signal.h>
+#ifdef __linux__
 #include <sys/prctl.h>
+#endif
 
 #include <chrono>
 #include <fstream>
@@ -15,10 +17,8 @@
 #include <string>
 #include <vector>
 
+#include "demos/gossip/dashboard.h"
 #include "demos/gossip/messages.h"
-#ifdef SYNCLINE_HAS_SERVICE
-#include "service/service.h"
-#endif
 
 namespace gossip {
 namespace {
@@ -88,25 +88,11 @@ syncline::NodeOptions node_options(const PeerSetup& setup) {
   return options;
 }
 
-struct RunningNode {
-  std::shared_ptr<Node> node;
-  std::string dashboard;  // Its URL, or nothing.
-};
-
 syncline::Result<RunningNode> start_node(Replica& replica, const syncline::NodeOptions& options, bool web) {
-  if (!web) {
-    auto node = Node::start(replica, options);
-    if (!node) return tl::unexpected(node.error());
-    return RunningNode{std::make_shared<Node>(std::move(*node))};
-  }
-#ifdef SYNCLINE_HAS_SERVICE
-  auto started = syncline::service::Service::start(replica, {.node = options});
-  if (!started) return tl::unexpected(started.error());
-  const std::shared_ptr<syncline::service::Service> service = std::move(*started);
-  return RunningNode{{service, &service->node()}, service->url()};
-#else
-  return syncline::failure(syncline::Errc::unsupported, "--web needs a build with SYNCLINE_SERVICE=ON");
-#endif
+  if (web) return start_with_dashboard(replica, options);
+  auto node = Node::start(replica, options);
+  if (!node) return tl::unexpected(node.error());
+  return RunningNode{std::make_shared<Node>(std::move(*node))};
 }
 
 std::string bytes_of(const syncline::DigestPair& pair) {
@@ -384,7 +370,9 @@ class Worker {
 }  // namespace
 
 int run_worker(int fd) {
+#ifdef __linux__
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // However the orchestrator ends, no peer keeps running.
+#endif
   ::signal(SIGINT, SIG_IGN);  // Ctrl-C reaches the whole group, but the orchestrator ends this process.
   return Worker(fd).run();
 }

@@ -16,13 +16,13 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr milliseconds longest_wait = std::chrono::hours(24 * 365);
+constexpr milliseconds longest_contest = std::chrono::hours(24 * 365);
 // How long to wait before asking again while no voter can be asked.
 constexpr milliseconds no_peer_rest{100};
 
 class Deadline {
  public:
-  explicit Deadline(milliseconds timeout) : end_(steady_clock::now() + std::min(timeout, longest_wait)) {}
+  explicit Deadline(milliseconds timeout) : end_(steady_clock::now() + std::min(timeout, longest_contest)) {}
   milliseconds left() const {
     if (Interruption::has_come()) return milliseconds(0);
     return std::chrono::duration_cast<milliseconds>(end_ - steady_clock::now());

@@ -14,7 +14,7 @@ namespace {
 
 tl::unexpected<Error> damaged() { return failure(Errc::damaged, "a staged pass can't be read"); }
 
-void put_text(std::string& out, std::string_view text) {
+void put_staged_text(std::string& out, std::string_view text) {
   put_varint(out, text.size());
   out.append(text);
 }
@@ -162,8 +162,8 @@ std::string StagedChunk::to_bytes(PassActors& actors) const {
   put_local_version(out, version);
   put_varint(out, leaves.size());
   for (const auto& [leaf, value] : leaves) {
-    put_text(out, leaf);
-    put_text(out, value);
+    put_staged_text(out, leaf);
+    put_staged_text(out, value);
   }
   put_varint(out, dead.size());
   for (const auto& [dot, leaf] : dead) {
@@ -173,7 +173,7 @@ std::string StagedChunk::to_bytes(PassActors& actors) const {
       put_varint(out, 0);  // No leaf has this size.
       put_varint(out, dot.count);
     }
-    put_text(out, leaf);
+    put_staged_text(out, leaf);
   }
   return out;
 }

@@ -19,7 +19,7 @@ class Count(ScratchCase):
         self.copy(".ci/run")
         for program in ("cmake/install-packages", "bin/cmake", "bin/micromamba"):
             self.write(program, "#!/bin/sh\n")
-        for step in ("asan-core-build", "tsan-quick", "python-test", "web-test", "lint"):
+        for step in ("asan-core-build", "tsan-quick", "python-test", "web-test", "scenarios", "lint"):
             self.write(f"steps/{step}", "#!/bin/sh\n")
         self.write("bin/make", '#!/bin/sh\nexec "steps/$1"\n')
         for step in ("test", "test-searches", "asan-core"):

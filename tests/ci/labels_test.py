@@ -22,7 +22,7 @@ endfunction()
 CPP_CASES = """
 #include <gtest/gtest.h>
 #include <unistd.h>
-TEST(Case, skips) { GTEST_SKIP(); }
+TEST(Case, skips) { GTEST_SKIP() << "a program is missing"; }
 TEST(Case, passes) {}
 TEST(Case, fails) { FAIL(); }
 TEST(Case, crashes) { std::abort(); }
@@ -43,7 +43,7 @@ unittest.main(defaultTest=os.environ["CASES"].split(":"))
 VERDICTS = {
     "passes": "Passed",
     "skips": "Skipped",
-    "skips passes": "Skipped",
+    "skips passes": "Passed",
     "skips fails": "Failed",
     "skips crashes": "Failed",
     "skips fails_at_exit": "Failed",
@@ -71,9 +71,26 @@ class Labels(ScratchCase):
             with self.subTest(cases):
                 names = ":".join(f"Case.{case}" for case in cases.split())
                 choice = [f"GTEST_FILTER={names}", f"CASES={names}"]
-                status, output = self.call("env", *choice, "ctest", "--test-dir", "build")
+                status, output = self.call("env", *choice, ROOT / "cmake/run-tests", "--test-dir", "build")
                 self.assertEqual(re.findall(r"Test +#\d+: \w+ \.+[ *]+(\w+)", output), [verdict, verdict])
                 self.assertEqual(status != 0, verdict == "Failed")
+                if verdict != "Failed":
+                    named = re.findall(r"^skipped: (\w+) Case.skips: a program is missing$", output, re.M)
+                    self.assertEqual(named, ["cpp", "python"] if "skips" in cases else [])
+
+    def test_joined_tests_run_each_case_once(self):
+        self.copy("tests/support/joined_main.cc")
+        for name in "ab":
+            self.write(f"{name}_test.cc", f"#include <gtest/gtest.h>\nTEST(Case, {name}) {{}}\n")
+        self.configure("""
+            set(SYNCLINE_JOIN_TESTS ON)
+            set(CMAKE_UNITY_BUILD ON)
+            syncline_join_tests(both a b)
+            syncline_test(a SOURCES a_test.cc)
+            syncline_test(b SOURCES b_test.cc)""")
+        self.must("ninja", "-C", "build", "both")
+        output = self.must("ctest", "--test-dir", "build", "-V")
+        self.assertEqual(sorted(re.findall(r"(\d): \[ +OK \] Case.(\w)", output)), [("1", "a"), ("2", "b")])
 
     def test_a_test_that_reads_the_scale_is_labelled(self):
         self.copy("tests/support/scale.h")

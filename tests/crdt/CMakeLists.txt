@@ -1,4 +1,6 @@
 # Tests of crdt/.
+syncline_join_tests(crdt_tests crdt_foundation_test crdt_types_test document_test)
+
 syncline_test(crdt_foundation_test
   SOURCES causal_context_test.cc foundation_test.cc value_test.cc
   LINKS syncline::crdt)
@@ -44,8 +46,8 @@ syncline_test(sequence_search_test
 syncline_test(wrong_clock_search_test SOURCES wrong_clock_search_test.cc LINKS syncline::crdt LABELS full DEEP)
 syncline_test(document_test
   SOURCES document_golden_test.cc document_lies_test.cc document_merge_test.cc document_values_test.cc
-    hidden_leaves_test.cc random_json.h writers.h
+    first_edits_test.cc hidden_leaves_test.cc random_json.h writers.h
   LINKS syncline::crdt nlohmann_json::nlohmann_json
   MAY_SKIP)
-target_compile_definitions(document_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-syncline_test(document_search_test SOURCES document_search_test.cc LINKS syncline::crdt LABELS full DEEP)
+syncline_test(document_search_test SOURCES document_search_test.cc first_edits_search_test.cc
+  LINKS syncline::crdt LABELS full DEEP)

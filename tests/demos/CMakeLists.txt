@@ -40,8 +40,7 @@ target_compile_definitions(demo_programs_test PRIVATE
   SYNCLINE_GOSSIP="$<TARGET_FILE:gossip>"
   SYNCLINE_MAKE_TRACE="$<TARGET_FILE:make_trace>"
   SYNCLINE_NOTES="$<TARGET_FILE:notes>"
-  SYNCLINE_PEER="$<TARGET_FILE:peer>"
-  SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  SYNCLINE_PEER="$<TARGET_FILE:peer>")
 add_dependencies(demo_programs_test analytics cart feed gossip make_trace notes peer)
 
 syncline_test(pad_parts_test SOURCES pad_keys_test.cc pad_layout_test.cc LINKS pad_parts)

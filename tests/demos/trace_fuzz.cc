@@ -32,7 +32,7 @@ std::string some_lines(syncline::sim::Rng& rng) {
   return trace.substr(begin, trace.find('\n', begin + static_cast<std::size_t>(rng.below(1'000))) - begin);
 }
 
-const syncline::fuzz::AddTargets added({{.name = "trace", .run = parse, .seed = some_lines}});
+const syncline::fuzz::AddTargets trace_added({{.name = "trace", .run = parse, .seed = some_lines}});
 
 }  // namespace
 }  // namespace gossip

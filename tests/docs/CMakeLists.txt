@@ -1,7 +1,6 @@
 # Tests of the documentation: its programs compile and run, and what it names exists.
 syncline_test(docs_test SOURCES document.cc document.h docs_test.cc metrics_test.cc)
 target_compile_definitions(docs_test PRIVATE
-  SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
   SYNCLINE_CTEST="${CMAKE_CTEST_COMMAND} --test-dir ${PROJECT_BINARY_DIR}")
 syncline_test(docs_troubleshooting_test
   SOURCES
@@ -12,4 +11,3 @@ syncline_test(docs_troubleshooting_test
     troubleshooting_test.cc
     "${PROJECT_SOURCE_DIR}/tests/store/faulty_disk.cc"
   LINKS syncline_test_peers syncline_dep::sqlite)
-target_compile_definitions(docs_troubleshooting_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -63,7 +63,8 @@ std::string some_declaration(sim::Rng& rng) {
   return json.append(rng.one_in(2) ? "}}}" : R"(}}, "queries": {"q": "SELECT :keyspace"}})");
 }
 
-const AddTargets added({{.name = "declaration", .run = read_declaration, .seed = some_declaration}});
+const AddTargets declaration_added(
+    {{.name = "declaration", .run = read_declaration, .seed = some_declaration}});
 
 }  // namespace
 }  // namespace syncline::fuzz

@@ -82,7 +82,7 @@ std::string some_loan(sim::Rng& rng) {
   return loan.to_bytes();
 }
 
-const AddTargets added(
+const AddTargets journal_targets(
     {{.name = "journal", .run = read_journal, .seed = some_journal, .mutate = change_journal},
      {.name = "loan", .run = read_loan, .seed = some_loan, .bytes_max = 128}});
 

@@ -154,16 +154,16 @@ std::string some_tokens(sim::Rng& rng) {
   return text;
 }
 
-const AddTargets added({{.name = "tokens", .run = inspect, .seed = some_tokens},
-                        {.name = "names", .run = read_names, .seed = names_of_a_node, .bytes_max = 512},
-                        {.name = "certificate",
-                         .run =
-                             [](std::string_view names) {
-                               return inspect(
-                                   pem("CERTIFICATE", certificate(std::string(names), soon, false)));
-                             },
-                         .seed = some_names},
-                        {.name = "keys", .run = inspect, .seed = some_file}});
+const AddTargets keys_added({{.name = "tokens", .run = inspect, .seed = some_tokens},
+                             {.name = "names", .run = read_names, .seed = names_of_a_node, .bytes_max = 512},
+                             {.name = "certificate",
+                              .run =
+                                  [](std::string_view names) {
+                                    return inspect(
+                                        pem("CERTIFICATE", certificate(std::string(names), soon, false)));
+                                  },
+                              .seed = some_names},
+                             {.name = "keys", .run = inspect, .seed = some_file}});
 
 }  // namespace
 }  // namespace syncline::fuzz

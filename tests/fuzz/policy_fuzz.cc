@@ -11,14 +11,14 @@
 namespace syncline::fuzz {
 namespace {
 
-constexpr std::array<std::string_view, 4> names = {"phone/ada", "phone/*", "*", "hub-1"};
+constexpr std::array<std::string_view, 4> peer_names = {"phone/ada", "phone/*", "*", "hub-1"};
 constexpr std::array<std::string_view, 4> keyspaces = {"orders", "orders/2026", "orders*", "menu"};
 constexpr std::array<std::string_view, 4> accesses = {"none", "read", "write", "carry"};
 
 bool read(std::string_view text) {
   const auto policy = Policy::parse(text);
   if (!policy) return false;
-  for (const std::string_view name : names) {
+  for (const std::string_view name : peer_names) {
     for (const std::string_view keyspace : keyspaces) {
       for (const bool is_hub : {false, true})
         EXPECT_EQ(policy->rules_for(name, is_hub, {}).of(keyspace),
@@ -31,13 +31,13 @@ bool read(std::string_view text) {
 std::string some_policy(sim::Rng& rng) {
   std::string text = "# name keyspaces access\n";
   for (std::uint64_t left = rng.below(6); left > 0; --left) {
-    for (const auto& words : {names, keyspaces, accesses}) text += std::string(rng.pick(words)) + " ";
+    for (const auto& words : {peer_names, keyspaces, accesses}) text += std::string(rng.pick(words)) + " ";
     text += "\n";
   }
   return text;
 }
 
-const AddTargets added({{.name = "policy", .run = read, .seed = some_policy}});
+const AddTargets policy_added({{.name = "policy", .run = read, .seed = some_policy}});
 
 }  // namespace
 }  // namespace syncline::fuzz

@@ -209,8 +209,8 @@ std::string page_with_leaves(sim::Rng& rng) {
   return page + cells;
 }
 
-const AddTargets added({{.name = "record", .run = read_record, .seed = some_record, .bytes_max = 512},
-                        {.name = "page", .run = read_page, .seed = page_with_leaves}});
+const AddTargets record_added({{.name = "record", .run = read_record, .seed = some_record, .bytes_max = 512},
+                               {.name = "page", .run = read_page, .seed = page_with_leaves}});
 
 }  // namespace
 }  // namespace syncline::fuzz

@@ -142,7 +142,8 @@ std::string random_program(sim::Rng& rng) {
   return program;
 }
 
-const AddTargets added({{.name = "replicas", .run = play, .seed = random_program, .bytes_max = 200}});
+const AddTargets replicas_added(
+    {{.name = "replicas", .run = play, .seed = random_program, .bytes_max = 200}});
 
 }  // namespace
 }  // namespace syncline::fuzz

@@ -62,7 +62,7 @@ std::string some_saved_file(sim::Rng& rng) {
   return std::next(forms.begin(), static_cast<std::ptrdiff_t>(rng.below(forms.size())))->second;
 }
 
-const AddTargets added(
+const AddTargets saved_added(
     {{.name = "saved", .run = read_saved_bytes, .seed = some_saved_file, .bytes_max = 1'024}});
 
 }  // namespace

@@ -151,7 +151,7 @@ std::string talk(sim::Rng& rng) {
   return input;
 }
 
-const AddTargets added({{.name = "session", .run = hear, .seed = talk, .mutate = mutate_frames}});
+const AddTargets session_added({{.name = "session", .run = hear, .seed = talk, .mutate = mutate_frames}});
 
 }  // namespace
 }  // namespace syncline::fuzz

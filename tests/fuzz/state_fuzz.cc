@@ -107,7 +107,7 @@ Target target_of() {
           .mutate = mutate_frames};
 }
 
-const AddTargets added({target_of<
+const AddTargets state_added({target_of<
     SetLaws, RegisterLaws, MapLaws, CounterLaws<GCounter>, CounterLaws<PnCounter>, GSetLaws, RwSetLaws,
     MvLaws<MvRegister<std::int64_t>>, MvLaws<MaxRegister<std::int64_t>>, MvLaws<MinRegister<std::int64_t>>,
     FlagLaws<EwFlag>, FlagLaws<DwFlag>, BoundedLaws, UniquesLaws, HistogramLaws, NestedLaws<OrMap>,

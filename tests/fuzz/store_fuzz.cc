@@ -163,7 +163,8 @@ std::string stored_rows(sim::Rng& rng) {
   return join_frames(rows);
 }
 
-const AddTargets added({{.name = "rows", .run = restore, .seed = stored_rows, .mutate = mutate_frames}});
+const AddTargets store_added(
+    {{.name = "rows", .run = restore, .seed = stored_rows, .mutate = mutate_frames}});
 
 }  // namespace
 }  // namespace syncline::fuzz

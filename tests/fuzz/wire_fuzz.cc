@@ -79,7 +79,7 @@ std::vector<Target> all() {
   return all;
 }
 
-const AddTargets added(all());
+const AddTargets wire_added(all());
 
 }  // namespace
 }  // namespace syncline::fuzz

@@ -1,8 +1,11 @@
 # Tests of net/. They only use loopback and ports that the kernel chooses, and wait for conditions.
+syncline_join_tests(net_tests net_node_test net_security_test)
+
 add_library(syncline_test_peers STATIC fixture.h raw_peer.cc raw_peer.h)
 target_include_directories(syncline_test_peers PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(syncline_test_peers PUBLIC syncline::net GTest::gtest)
 syncline_private_flags(syncline_test_peers)
+target_compile_options(syncline_test_peers PRIVATE ${SYNCLINE_TEST_OPTIONS})
 
 syncline_test(net_dial_test SOURCES dial_test.cc loop.h names.cc names.h LINKS syncline_test_peers syncline_dep::uv)
 # Nodes on real sockets.

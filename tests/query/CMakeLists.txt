@@ -13,4 +13,3 @@ syncline_test(query_test
     unicode_test.cc
   LINKS syncline::query syncline_dep::utf8proc
   MAY_SKIP)
-target_compile_definitions(query_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

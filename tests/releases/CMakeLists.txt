@@ -1,7 +1,7 @@
 # Checks that what was written for earlier releases keeps working.
 #
-# The folders 3e036c1/ and 8abbbd8/ hold programs, examples of the manual and lists from those commits. Never
-# edit them: if one fails, repair the library.
+# The folders 3e036c1/, 8abbbd8/ and f8f9ec6/ hold programs, examples and files of the releases 0.1 to 0.3. The
+# last has only the programs that differ from those before. Never edit them: if one fails, repair the library.
 syncline_test(deprecated_test SOURCES deprecated_test.cc LINKS syncline::net syncline::sim)
 target_compile_options(deprecated_test PRIVATE -Wno-deprecated-declarations)
 
@@ -66,12 +66,21 @@ target_link_libraries(release_3e036c1_notes PRIVATE syncline_dep::fmt)
 release_program(8abbbd8 readme_example syncline::net demos/readme_example.cc)
 release_program(8abbbd8 analytics syncline::store demos/stories/meeting.cc demos/stories/analytics.cc)
 release_program(8abbbd8 shop syncline::c bindings/examples/shop.c)
+release_program(f8f9ec6 readme_example syncline::net demos/readme_example.cc)
+release_program(f8f9ec6 kitchen syncline::query demos/stories/meeting.cc demos/stories/kitchen.cc)
+release_program(f8f9ec6 open_orders syncline::query tests/consumer/package/open_orders.cc)
+release_program(f8f9ec6 order syncline::c bindings/examples/order.c)
+release_program(f8f9ec6 query syncline::c bindings/examples/query.c)
+release_program(8abbbd8 lines syncline::store ../lines_of_0_2.cc)
+release_program(8abbbd8 exact_lines syncline::store ../lines_of_0_2.cc)
+target_compile_definitions(release_8abbbd8_exact_lines PRIVATE SYNCLINE_API_0_2)
+set_target_properties(release_8abbbd8_exact_lines PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 if(kafka IN_LIST SYNCLINE_BRIDGES)
   release_program(8abbbd8 bridge syncline::kafka tests/consumer/package/bridge.cc)
 endif()
 
 if(SYNCLINE_SYSTEM_PYTHON)
-  foreach(subject IN ITEMS programs notes commands)
+  foreach(subject IN ITEMS programs notes commands daemons)
     syncline_python_test(release_${subject}_test ${subject}_test.py slow)
     set_property(TEST release_${subject}_test APPEND PROPERTY
       ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/service")

@@ -34,6 +34,14 @@ class Programs(Case):
                 with self.subTest(release=release, name=name):
                     self.assertIn(printed, self.output_of(PROGRAMS / release / name))
 
+    def test_the_programs_of_0_3_and_lines_of_0_2_pass_their_own_checks(self):
+        for name in ("readme_example", "kitchen", "open_orders"):
+            self.assertTrue(self.output_of(PROGRAMS / "f8f9ec6" / name))
+        self.assertIn('["tea","jam"]', self.output_of(PROGRAMS / "f8f9ec6/order"))
+        self.assertIn("order/7", self.output_of(PROGRAMS / "f8f9ec6/query"))
+        for name in ("lines", "exact_lines"):
+            self.assertEqual(self.output_of(PROGRAMS / "8abbbd8" / name), "")
+
     def test_the_first_notebook_passes_its_tour(self):
         self.assertIn("at once", self.output_of(PROGRAMS / "3e036c1/notes", "--tour"))
 
@@ -53,7 +61,7 @@ class Programs(Case):
         self.assertEqual(printed, '{"cart":["apples","bread"],"sold":3}\n')
 
     def test_no_c_symbol_is_missing(self):
-        promised = set((FIXTURES / "8abbbd8/c_symbols.txt").read_text().split())
+        promised = {name for path in FIXTURES.glob("*/c_symbols.txt") for name in path.read_text().split()}
         exported = self.output_of("nm", "--dynamic", "--defined-only", "--format=just-symbols", LIBRARY)
         self.assertIn("sl_node_start", promised)
         self.assertEqual(promised - {name.split("@")[0] for name in exported.split()}, set())

@@ -2,7 +2,7 @@
 add_executable(scenario_driver drivers/cpp_driver.cc)
 target_link_libraries(scenario_driver PRIVATE syncline::net syncline::query)
 syncline_private_flags(scenario_driver)
-target_compile_options(scenario_driver PRIVATE ${SYNCLINE_TEST_OPTIONS})
+syncline_compile_quickly(scenario_driver)
 target_link_options(scenario_driver PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
 
 syncline_python_test(features_test features_test.py)

@@ -1,10 +1,12 @@
 # Tests of service/: first its parts, then the real program as its callers see it.
+syncline_join_tests(service_tests service_parts_test bridge_parts_test)
+add_compile_definitions(SYNCLINE_GOLDEN_ROLL="${CMAKE_CURRENT_SOURCE_DIR}/golden/roll_1.json")
+
 syncline_test(service_parts_test
   SOURCES caller_test.cc edit_readers_test.cc event_stream_test.cc findings_test.cc limits_test.cc whole_events_test.cc
   LINKS syncline_service)
 
 syncline_test(bridge_parts_test SOURCES bridge_parts_test.cc LINKS syncline_service_bridges syncline_config)
-target_compile_definitions(bridge_parts_test PRIVATE SYNCLINE_GOLDEN_ROLL="${CMAKE_CURRENT_SOURCE_DIR}/golden/roll_1.json")
 
 if(NOT SYNCLINE_TOOLS)
   return()
@@ -13,6 +15,7 @@ endif()
 add_executable(piped_peer piped_peer.cc)
 target_link_libraries(piped_peer PRIVATE syncline::net)
 syncline_private_flags(piped_peer)
+syncline_compile_quickly(piped_peer)
 
 if(NOT SYNCLINE_SYSTEM_PYTHON)
   message(FATAL_ERROR "the tests of the daemon need Python (Debian: apt-get install python3)")
@@ -30,6 +33,7 @@ program_test(service_delivery_test delivery_test.py)
 foreach(subject IN ITEMS advice config output)
   program_test(service_${subject}_test ${subject}_test.py)
 endforeach()
+program_test(service_import_files_test import_files_test.py)
 program_test(service_disk_test disk_test.py)
 program_test(service_standards_test standards_test.py)
 program_test(service_login_test login_test.py)

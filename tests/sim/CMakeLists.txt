@@ -1,4 +1,7 @@
 # The project's own simulator. It uses the parts of sim/, which are installed for apps.
+syncline_join_tests(sim_long_tests sim_test sim_devices_test sim_rights_test sim_tabs_test sim_delivery_test)
+syncline_join_tests(sim_tests sim_parts_test sim_example_test)
+
 add_library(syncline_simulator STATIC EXCLUDE_FROM_ALL
   calm.cc calm.h
   chaos.cc

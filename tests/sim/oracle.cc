@@ -20,7 +20,7 @@ std::uint64_t hash_version(const std::vector<std::uint64_t>& counters) {
   return sum;
 }
 
-std::string quoted(std::string_view bytes) {
+std::string in_quotes(std::string_view bytes) {
   static constexpr char digits[] = "0123456789abcdef";
   std::string out = "'";
   for (const char c : bytes) {
@@ -53,14 +53,14 @@ Finding Oracle::fill_page_rows(const Dot& first, const LeafChange& change, std::
                                            [&](const LiveDot& each) { return each.dot < old.dot; });
     if (kept != change.after.end() && *kept == old) continue;
     const auto removed = index_.find(old.dot.actor);
-    if (removed == index_.end()) return "a dot of an unknown actor was live at " + quoted(change.leaf);
+    if (removed == index_.end()) return "a dot of an unknown actor was live at " + in_quotes(change.leaf);
     last.removed.emplace_back(removed->second, old.dot.counter);
   }
   for (const auto& [dot, payload] : change.after) {
     if (dot.actor != first.actor || dot.counter < first.counter) continue;
     const std::uint64_t place = dot.counter - first.counter;
     if (place >= rows.size() || rows[place].leaf != change.leaf)
-      return to_string(dot) + " wasn't appended to " + quoted(change.leaf);
+      return to_string(dot) + " wasn't appended to " + in_quotes(change.leaf);
     Row& row = rows[place];
     row.has_payload = true;
     row.stamp = payload.stamp;
@@ -82,12 +82,12 @@ Finding Oracle::rows_of(const ActorId& self, std::uint64_t first, const std::vec
     Row row{.leaf = change.leaf};
     for (const LiveDot& dot : change.before) {
       if (std::find(change.after.begin(), change.after.end(), dot) != change.after.end())
-        return "a write left an older dot next to its own at " + quoted(change.leaf);
+        return "a write left an older dot next to its own at " + in_quotes(change.leaf);
       const auto removed = index_.find(dot.dot.actor);
-      if (removed == index_.end()) return "a dot of an unknown actor was live at " + quoted(change.leaf);
+      if (removed == index_.end()) return "a dot of an unknown actor was live at " + in_quotes(change.leaf);
       row.removed.emplace_back(removed->second, dot.dot.counter);
     }
-    if (change.after.size() > 1) return "a change put two dots at " + quoted(change.leaf);
+    if (change.after.size() > 1) return "a change put two dots at " + in_quotes(change.leaf);
     if (change.after.size() == 1) {
       const LiveDot& put = change.after.front();
       if (put.dot != Dot{self, first + rows.size()})
@@ -190,7 +190,8 @@ Finding Oracle::check_made(const Engine& engine, const KeyspaceState& keyspace) 
   const auto scanned = engine.scan(keyspace, {}, [&](std::string_view leaf, std::string_view value) {
     engine.for_each_live(keyspace, value, [&](const LiveDotView& live) {
       if (!made_.contains(hash_live(hash_bytes(leaf), live.dot, live.stamp, live.bytes)))
-        finding = to_string(live.dot) + " lives at " + quoted(leaf) + " with a value that was never written";
+        finding =
+            to_string(live.dot) + " lives at " + in_quotes(leaf) + " with a value that was never written";
     });
     return finding.empty();
   });
@@ -368,7 +369,7 @@ std::string Oracle::describe_difference(const View& view, const Engine& engine,
       const bool due = it != index_.end() && it->second < view.alive.size() &&
                        dot.dot.counter <= view.alive[it->second].size() &&
                        view.alive[it->second][dot.dot.counter - 1];
-      if (!due) detail += "; should be absent: " + to_string(dot.dot) + " at " + quoted(leaf);
+      if (!due) detail += "; should be absent: " + to_string(dot.dot) + " at " + in_quotes(leaf);
     }
   }
   for (std::size_t i = 0; i < view.alive.size(); ++i) {
@@ -383,7 +384,8 @@ std::string Oracle::describe_difference(const View& view, const Engine& engine,
                             dot.bytes == row.payload);
         });
       }
-      if (!there) detail += "; missing: " + to_string(Dot{actors_[i].id, c + 1}) + " at " + quoted(row.leaf);
+      if (!there)
+        detail += "; missing: " + to_string(Dot{actors_[i].id, c + 1}) + " at " + in_quotes(row.leaf);
     }
   }
   constexpr std::size_t detail_max = 600;

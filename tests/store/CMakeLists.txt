@@ -1,4 +1,10 @@
 # Tests of store/.
+syncline_join_tests(store_data_tests keyspace_test journal_test stored_document_test)
+syncline_join_tests(store_link_tests link_test delivery_test set_back_test)
+syncline_join_tests(store_file_tests file_test system_files_test shared_commits_test store_parts_test)
+syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test)
+add_compile_definitions(SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
+
 syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
 # The data types and versions of one replica.
 syncline_test(keyspace_test
@@ -19,7 +25,6 @@ syncline_test(keyspace_test
     summaries_test.cc
     unknown_type_test.cc
   LINKS syncline::store)
-target_compile_definitions(keyspace_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Events and waits, also from several threads.
 syncline_test(watch_test
   SOURCES
@@ -84,16 +89,14 @@ syncline_test(delivery_test
     harness.h
     set_aside_test.cc
   LINKS syncline::store)
-target_compile_definitions(watch_test PRIVATE SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
-target_compile_definitions(delivery_test PRIVATE SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 syncline_test(journal_test SOURCES journal_test.cc sample_journal.h LINKS syncline::store)
-target_compile_definitions(journal_test PRIVATE SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 # Replicas in files.
 syncline_test(file_test
   SOURCES
     child.h
     commit_window_test.cc
     damage_test.cc
+    deferred_io_test.cc
     file_commits_test.cc
     file_fixture.h
     file_identity_test.cc
@@ -111,7 +114,6 @@ syncline_test(file_test
     scan_cost_test.cc
     sequence_cost_test.cc
   LINKS syncline::store syncline_dep::sqlite nlohmann_json::nlohmann_json)
-target_compile_definitions(file_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 syncline_test(system_files_test SOURCES file_fixture.h harness.h system_files_test.cc LINKS syncline::store)
 # Replicas that went back in time: by their store, or by their clock.
 syncline_test(set_back_test
@@ -122,7 +124,6 @@ syncline_test(disk_faults_test SOURCES faulty_disk.cc faulty_disk.h harness.h di
 # Passes that are larger than memory.
 syncline_test(large_pass_test SOURCES child.h faulty_disk.cc faulty_disk.h harness.h large_pass_test.cc
   LINKS syncline::store syncline_dep::sqlite syncline_dep::absl DEEP)
-target_compile_definitions(large_pass_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Many threads on one file. CI also runs it under the thread sanitizer, so keep it short.
 syncline_test(shared_commits_test
   SOURCES
@@ -155,4 +156,6 @@ syncline_test(kill_test SOURCES child.h file_fixture.h harness.h kill_test.cc ne
 add_executable(sample_store sample_store.cc sample_store.h)
 target_link_libraries(sample_store PRIVATE syncline::store)
 syncline_private_flags(sample_store)
-syncline_test(stored_document_test SOURCES document_page_test.cc document_test.cc harness.h LINKS syncline::store)
+syncline_compile_quickly(sample_store)
+syncline_test(stored_document_test SOURCES document_page_test.cc document_size_test.cc document_test.cc harness.h
+  LINKS syncline::store)

@@ -1,4 +1,9 @@
 # Tests of sync/.
+syncline_join_tests(sync_tests engine_test seed_test)
+syncline_join_tests(sync_long_tests sliced_merge_test order_sim_test runs_test)
+syncline_join_tests(sync_model_searches
+  model_search_test stability_search_test waits_search_test doubts_search_test safe_search_test)
+
 # Inner types, each by itself.
 syncline_test(sync_parts_test
   SOURCES
@@ -17,6 +22,7 @@ add_library(syncline_pass_model STATIC EXCLUDE_FROM_ALL
   pass_model.cc pass_model.h pass_rules.cc pass_rules.h pass_state.cc pass_state.h state_search.h)
 target_include_directories(syncline_pass_model PUBLIC "${PROJECT_SOURCE_DIR}")
 syncline_private_flags(syncline_pass_model)
+syncline_precompile_library_headers(syncline_pass_model)
 syncline_test(model_search_test SOURCES model_checks.h model_search_test.cc LINKS syncline_pass_model TIMEOUT 600 LABELS full DEEP)
 syncline_test(stability_search_test
   SOURCES model_checks.h shares_model.cc shares_model.h shares_search_test.cc

@@ -9,4 +9,3 @@ syncline_test(tidy_test
     type_names.cc
     type_names.h
     type_names_test.cc)
-target_compile_definitions(tidy_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -282,7 +282,7 @@ class Checker {
     const bool own = include.quoted && (name.starts_with("demos/") || name == "service/service.h");
     const bool known =
         !include.quoted && (is_standard(name) || name.starts_with("syncline/") || name.starts_with("fmt/") ||
-                            name.starts_with("nlohmann/") || is_posix(name));
+                            name.starts_with("nlohmann/") || name.starts_with("mach-o/") || is_posix(name));
     if (!own && !known)
       report("demos may include only <syncline/...>, fmt, nlohmann and system headers: " + std::string(name));
   }

@@ -6,6 +6,7 @@ add_library(syncline_test_messages STATIC
 target_include_directories(syncline_test_messages PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(syncline_test_messages PUBLIC syncline::wire PRIVATE syncline_dep::xxhash)
 syncline_private_flags(syncline_test_messages)
+syncline_precompile_library_headers(syncline_test_messages)
 
 syncline_test(wire_test
   SOURCES
@@ -17,6 +18,5 @@ syncline_test(wire_test
     hostile_test.cc
   LINKS syncline_test_messages syncline_dep::zstd
   TIMEOUT 600)
-target_compile_definitions(wire_test PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 syncline_test(wire_bytes_test SOURCES bytes_test.cc LINKS syncline_test_messages OPTIMISED)
 syncline_test(wire_memory_test SOURCES memory_test.cc LINKS syncline::wire)

@@ -17,6 +17,7 @@ const all = () =>
     .map((file) => join(folder, file));
 
 const counts = { passed: 0, failed: 0, skipped: 0 };
+const skips = [];
 if (named.length === 0) {
   const lint = spawnSync('npm', ['run', '--silent', 'lint'], { cwd: join(folder, '..'), stdio: 'inherit' });
   console.log(lint.status === 0 ? '✔ lint' : '✖ lint');
@@ -25,7 +26,8 @@ if (named.length === 0) {
 
 // A suite counts only if it fails by itself, as when one of its hooks throws.
 const tests = run({ files: named.length > 0 ? named : all(), concurrency: 1, timeout: 20 * 60_000 });
-tests.on('test:pass', ({ details, skip, todo }) => {
+tests.on('test:pass', ({ name, details, skip, todo }) => {
+  if (skip || todo) skips.push(`skipped: ${name}: ${skip || todo}`);
   if (details.type !== 'suite') ++counts[skip || todo ? 'skipped' : 'passed'];
 });
 tests.on('test:fail', ({ details }) => {
@@ -33,5 +35,6 @@ tests.on('test:fail', ({ details }) => {
 });
 await pipeline(tests, new spec(), process.stdout, { end: false });
 
+for (const line of skips) console.log(line);
 console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
 process.exitCode = counts.failed > 0 || counts.passed === 0 ? 1 : 0;

@@ -9,7 +9,6 @@ import hashlib
 import io
 import os
 import platform
-import re
 import shlex
 import shutil
 import subprocess
@@ -24,7 +23,7 @@ import bundling
 
 HERE = Path(__file__).resolve().parents[1]
 ROOT = HERE.parents[1]
-VERSION = re.findall(r"project\(syncline\s+VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
+VERSION = (ROOT / "version.txt").read_text().strip()
 NAME = f"syncline-{VERSION}"
 
 

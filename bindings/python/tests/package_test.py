@@ -53,6 +53,10 @@ class Package(Case):
         }.items():
             self.assertEqual(needed(versions, 41), glibc)
 
+    def test_the_example_of_release_0_3_still_works(self):
+        example = (ROOT / "tests/releases/f8f9ec6/docs/python.py").read_text()
+        self.assertEqual(self.program(example, HUB=self.daemon().split()[-1]), "order/7 paid\n")
+
     def test_the_tutorial_works_as_written(self):
         follow = runpy.run_path(str(ROOT / "tests/docs/tutorial.py"))["follow"]
         path = f"{sys.prefix}/bin:{BUILD}/service:{os.environ['PATH']}"

@@ -20,6 +20,8 @@ def run_tests(names):
     suite = loader.loadTestsFromNames(names) if names else loader.discover(str(HERE), "*_test.py")
     result = unittest.TextTestRunner(stream=sys.stdout).run(suite)
     failed = {getattr(test, "test_case", test).id() for test, _ in result.failures + result.errors}
+    for test, reason in result.skipped:
+        print(f"skipped: {test.id()}: {reason}")
     skipped = len(result.skipped)
     print(f"{result.testsRun - len(failed) - skipped} passed, {len(failed)} failed, {skipped} skipped")
     return 1 if failed or result.testsRun == 0 else 0

@@ -125,7 +125,9 @@ test('a journal of a newer layout is refused, even with `recover`, and erase() r
 });
 
 test('the golden journal of layout 1 opens whole, and its offline work reaches the hub', async () => {
-  const golden = JSON.parse(readFileSync(new URL('../golden/indexeddb-1.json', import.meta.url), 'utf8'));
+  const golden = JSON.parse(
+    readFileSync(new URL('../../../../tests/releases/f8f9ec6/indexeddb-1.json', import.meta.url), 'utf8'),
+  );
   const page = await blankTab(browser, site);
   const fill = (store, entries) => {
     for (const { key, text, base64 } of entries)

@@ -146,7 +146,10 @@ test('the golden file of format 1 opens whole, and its offline work reaches the 
   const folder = folderOf('shop', 'golden', directory);
   assert.equal(folder, join(directory, 'shop-02acaebb18678aab5885b800ead662ec'));
   mkdirSync(folder);
-  copyFileSync(new URL('../golden/file-1.journal', import.meta.url), join(folder, 'journal'));
+  copyFileSync(
+    new URL('../../../../tests/releases/f8f9ec6/file-1.journal', import.meta.url),
+    join(folder, 'journal'),
+  );
   const [db, golden] = await connect(t, 'golden', 'golden', { directory });
   await db.synced();
   await checkGolden(golden.toJson(), site.hub);

@@ -41,6 +41,17 @@ test('the types accept a typed app, and refuse its mistakes', () => {
   }
 });
 
+test('the script and the typed app of release 0.3 still work', () => {
+  const older = join(app, 'older');
+  cpSync(join(packageFolder, '../../tests/releases/f8f9ec6/bindings/js/test/package/app'), older, {
+    recursive: true,
+  });
+  assert.equal(run(process.execPath, ['script.mjs'], older), '{"runs":1}\n');
+  const tsc = join(packageFolder, 'node_modules/typescript/bin/tsc');
+  const options = '--noEmit --strict --skipLibCheck --target es2022 --module nodenext'.split(' ');
+  assert.equal(run(process.execPath, [tsc, ...options, 'typed.ts'], older), '');
+});
+
 const servers = {
   'serves the app while it is developed': async (vite, options) =>
     (await vite.createServer(options)).listen(),

@@ -1,0 +1,135 @@
+"""Today's daemon with the stores and settings of earlier releases, and with their real daemons.
+
+tests/releases/earlier_daemons builds those, and names the folder of one in SYNCLINE_EARLIER.
+"""
+
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from harness import Case, Daemon, eventually, syncline
+
+RELEASE = Path(__file__).resolve().parent / "f8f9ec6"
+EARLIER = os.environ.get("SYNCLINE_EARLIER")
+VALUES = {
+    "lww_register": "grün 🍵", "max_register": 5, "min_register": -5, "mv_register": ["blue"], "g_set": [1],
+    "or_set": [None, 1.5, {"$base64": "/wA="}], "rw_set": [2], "or_map": {"a": {"b": [1]}}, "g_map": {"a": 1},
+    "lww_map": {"": "x"}, "pn_counter": -8, "g_counter": 8, "bounded_counter": 8, "ew_flag": True,
+    "dw_flag": True, "text": "Buy oat milk", "list": [3, {"a": 1}],
+}
+ALL_TYPES = [{"put": name, "type": name, "value": value} for name, value in VALUES.items()]
+# It meets each rule of documents that has changed since seeds exist.
+SEED = [{"document": "seeded"} | step for step in [
+    {"put": {"n": 20.0, "title": "Tea", "lines": [{"_id": 1, "x": 0}, 5], "points": [[1, 2]] * 3}},
+    {"merge": {"n": 20, "lines": [{"_id": 2, "x": 0}, 5]}},
+    {"pointer": "/lines/1", "add": 1},
+    {"pointer": "/likes", "add": 1},
+    {"pointer": "/title", "splice": {"insert": "!"}},
+    {"pointer": "/comments", "insert": {"value": "first"}},
+]] + [{"counter": "seeds", "add": 1}]
+
+
+def earlier():
+    return mock.patch.dict(os.environ, PATH=f"{EARLIER}:{os.environ['PATH']}")
+
+
+def export(daemon):
+    return json.loads(daemon.cli("export", "shop"))
+
+
+class Files(Case):
+    def test_the_store_of_0_3_opens_whole_and_knows_its_seed(self):
+        os.mkdir("a")
+        shutil.copy(RELEASE / "replica.db", "a")
+        daemon = Daemon(self, "a")
+        daemon.update(*SEED, seed="")
+        self.assertEqual(export(daemon), json.loads((RELEASE / "export.json").read_text()))
+
+    def test_the_configuration_of_0_3_is_accepted(self):
+        shutil.copy(RELEASE / "docs/hub.toml", ".")
+        Path("cluster.secret").write_text(os.urandom(32).hex())
+        os.chmod("cluster.secret", 0o600)
+        done = syncline("config", "check", "hub.toml", "--data", "a")
+        self.assertEqual(done.returncode, 0, done)
+
+    def test_the_version_has_one_source(self):
+        root = RELEASE.parents[2]
+        version = (root / "version.txt").read_text().strip()
+        self.assertIn(version, subprocess.check_output(["syncline", "--version"], text=True).split())
+        self.assertEqual(json.loads((root / "bindings/js/package.json").read_text())["version"], version)
+        self.assertIn(f"\n## {version}", (root / "CHANGELOG.md").read_text())
+
+
+class RealDaemons(Case):
+    def old(self, folder, *options):
+        with earlier():
+            return Daemon(self, folder, *options)
+
+    def test_closed_and_killed_stores_open_whole(self):
+        for end in (Daemon.stop, Daemon.kill):
+            daemon = self.old(end.__name__)
+            daemon.update(*ALL_TYPES, once="first")
+            before = daemon.keys(types="")
+            end(daemon)
+            daemon.start()
+            self.assertEqual(daemon.keys(types=""), before)
+            self.assertTrue(daemon.update(*ALL_TYPES, once="first")["repeated"])
+
+    def test_each_command_line_moves_data_between_both_daemons(self):
+        old = self.old("old")
+        old.update(*ALL_TYPES)
+        for number, program in enumerate((earlier, contextlib.nullcontext)):
+            new = Daemon(self, f"new{number}")
+            with program():
+                new.cli("import", "shop", stdin=old.cli("export", "shop"))
+            self.assertEqual(new.keys(types=""), old.keys(types=""))
+
+    def test_hubs_are_upgraded_one_at_a_time(self):
+        hubs = [self.old("a")]
+        hubs += [self.old(name, "--join", hubs[0].address) for name in "bc"]
+        for step, hub in enumerate(hubs, 1):
+            hub.keep_ports()
+            for each in hubs:
+                each.update({"counter": "n", "add": 1})
+            hub.stop()
+            hub.start()
+            eventually(lambda: [each.value("n") for each in hubs] == [3 * step] * 3)
+
+    def test_first_edits_pass_through_an_older_hub(self):
+        hub = self.old("hub")
+        hub.keep_ports()
+        a, b = (Daemon(self, name, "--attach", hub.address, "--keyspaces", "shop") for name in "ab")
+        plain = {"stock": 10, "title": "figs"}
+        a.update({"document": "both", "put": plain}, {"document": "one", "put": plain})
+        eventually(lambda: b.value("both"))
+        has_documents = hub.value("both") == plain
+        hub.stop()
+        for device, key, at in [(a, "both", 0), (b, "both", 4), (a, "one", 0)]:
+            device.update(
+                {"document": key, "pointer": "/stock", "add": -2},
+                {"document": key, "pointer": "/title", "splice": {"at": at, "insert": "*"}},
+                {"document": key, "pointer": "/votes", "insert": {"value": 1}},
+            )
+        with earlier():
+            hub.start()
+        merged = {"stock": 6, "title": "*figs*", "votes": [1, 1]}
+        eventually(lambda: a.value("both") == b.value("both") == merged)
+        if has_documents:  # docs/types/document.md says what release 0.3 shows.
+            eventually(lambda: hub.value("one") == {"stock": 8, "title": "*figs", "votes": [1]})
+            shown = hub.value("both")
+            self.assertEqual((shown["stock"], shown["title"].count("figs"), shown["votes"]), (8, 2, [1, 1]))
+            hub.update({"document": "both", "pointer": "/stock", "add": -1})
+            merged["stock"] = 5
+            eventually(lambda: a.value("both") == merged)
+        hub.stop()
+        hub.start()
+        self.assertEqual(hub.value("both"), merged)
+
+
+if __name__ == "__main__":
+    unittest.main(defaultTest="RealDaemons" if EARLIER else "Files")

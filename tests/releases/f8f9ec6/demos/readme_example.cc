@@ -1,0 +1,32 @@
+// The program in README.md: a phone and a till change the same data offline, then connect.
+#include <syncline/net.h>
+
+#include <chrono>
+#include <cstdio>
+
+int main() {
+  auto phone = syncline::Replica::open();  // In memory, or in a file: open({.path = "phone.db"})
+  auto till = syncline::Replica::open();
+  if (!phone || !till) return 1;
+  auto on_phone = phone->keyspace("shop");
+  auto at_till = till->keyspace("shop");
+
+  // Both write with no network.
+  on_phone.update([](auto& tx) {
+    tx.doc("order/7").put(R"({"lines":[{"item":"tea"},{"item":"jam"}],"place":[151.2,-33.9]})");
+    tx.counter("stock/tea").add(-1);
+  });
+  at_till.update([](auto& tx) {
+    tx.doc("order/7").merge(R"({"paid":true})");
+    tx.counter("stock/tea").add(10);
+  });
+
+  // Now they connect, and both hold the same.
+  auto a = syncline::Node::start(*till, {.cluster = "corner-shop", .listen = "127.0.0.1:0"});
+  if (!a) return 1;
+  auto b = syncline::Node::start(*phone, {.cluster = "corner-shop", .join = {a->address()}});
+  if (!b || !b->wait_until_synced(std::chrono::seconds(5))) return 1;
+  std::puts(on_phone.to_json().value_or("?").c_str());
+  // {"order/7":{"lines":[{"item":"tea"},{"item":"jam"}],"paid":true,"place":[151.2,-33.9]},"stock/tea":9}
+  return *on_phone.to_json() == *at_till.to_json() ? 0 : 1;
+}
