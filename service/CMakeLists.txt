@@ -10,6 +10,8 @@ add_library(syncline_http STATIC
   http/streams.cc
   http/tag_list.cc http/tag_list.h)
 target_include_directories(syncline_http SYSTEM PRIVATE "${SYNCLINE_BOOST_INCLUDE_DIR}")
+# Older Boosts otherwise use std::result_of, which libc++ lacks in C++20.
+target_compile_definitions(syncline_http PRIVATE BOOST_ASIO_HAS_STD_INVOKE_RESULT)
 target_link_libraries(syncline_http PUBLIC syncline::crdt
   PRIVATE syncline::net syncline_dep::absl syncline_dep::fmt syncline_dep::openssl)
 

@@ -108,7 +108,8 @@ syncline::Result<void> Fleet::poll(std::chrono::milliseconds timeout,
     fds.push_back({peer->channel.fd(),
                    static_cast<short>(peer->channel.wants_to_write() ? POLLIN | POLLOUT : POLLIN), 0});
   }
-  if (::poll(fds.data(), fds.size(), static_cast<int>(timeout.count())) < 0) return {};  // A signal arrived.
+  if (::poll(fds.data(), static_cast<nfds_t>(fds.size()), static_cast<int>(timeout.count())) < 0)
+    return {};  // A signal arrived.
   for (std::size_t i = 0; i < all.size(); ++i) {
     if (fds[i].revents == 0) continue;
     Peer& peer = *all[i];

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstdlib>
 #include <functional>
 #include <map>
 
@@ -23,6 +24,14 @@ std::optional<T> number(const std::string& text) {
   const auto [stop, error] = std::from_chars(text.data(), end, value);
   if (error != std::errc() || stop != end) return std::nullopt;
   return value;
+}
+
+// On macOS, from_chars() reads only integers.
+template <>
+std::optional<double> number(const std::string& text) {
+  char* stop = nullptr;
+  const double value = std::strtod(text.c_str(), &stop);
+  return !text.empty() && *stop == '\0' ? std::optional(value) : std::nullopt;
 }
 
 std::optional<std::size_t> count(const std::string& text, std::size_t least, std::size_t most) {
