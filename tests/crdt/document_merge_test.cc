@@ -146,6 +146,12 @@ TEST(DocumentMerge, APinnedPointerFollowsItsElement) {
   EXPECT_FALSE(Document().update(a, 1, [](auto& doc) { doc.merge_existing("{}"); }));
 }
 
+TEST(DocumentMerge, AMovedValueThatOutlivesAnErasureIsItsLatest) {
+  const DocumentEdit first = [](auto& doc) { doc.put("[1,2]"), doc.at("/0").set(7); };
+  const DocumentEdit erases = [](auto& doc) { doc.at("/0").erase(); };
+  EXPECT_EQ(merged_document(first, erases, [](auto& doc) { doc.move(0, 1); }).json(), "[2,7]");
+}
+
 TEST(DocumentMerge, AppendsAllStay) {
   EXPECT_THAT(merged("[1]", "[1,2,3]", "[1,4,5]"), AnyOf("[1,2,3,4,5]", "[1,4,5,2,3]"));
   EXPECT_THAT(merged("[[]]", "[[1]]", "[[1,1]]"), "[[1,1,1]]");

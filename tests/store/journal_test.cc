@@ -150,6 +150,11 @@ TEST(Journal, RefusesCommitsBeyondItsLimitButDropsAKeyspace) {
   EXPECT_TRUE(fill("second"));
 }
 
+TEST(Journal, DropsAKeyspaceWhileItIsBeyondItsLimit) {
+  Replica replica = *open_replica_in(*Journal::open(joined(sample_journal()), {.bytes_max = 10}), 99);
+  EXPECT_TRUE(replica.drop_keyspace("shop"));
+}
+
 using JournalLeaves = std::map<std::string, std::string>;
 
 JournalLeaves scanned(Journal& journal, const std::string& from) {
