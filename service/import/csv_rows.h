@@ -38,8 +38,14 @@ class CsvRows {
   std::optional<CsvRow> next();
 
  private:
-  // opening -> plain, or opening -> quoted <-> closed -> padded. Each cell begins anew.
-  enum class State { opening, plain, quoted, closed, padded };
+  // Where the reader is in a cell. Each cell begins at `opening`.
+  enum class State {
+    opening,  // Only spaces have come. A quote leads to `quoted`, and other text to `plain`.
+    plain,    // The cell has no quotes around it.
+    quoted,   // Inside quotes. The next quote leads to `closed`.
+    closed,   // Behind a quote. A second one is text, and leads back to `quoted`.
+    padded,   // Spaces follow the closing quote.
+  };
 
   std::optional<char> take();
   CsvRow take_row();
