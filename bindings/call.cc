@@ -11,7 +11,7 @@
 #include <set>
 
 #include "crdt/deprecated.h"
-#include "store/interruption.h"
+#include "store/access/interruption.h"
 
 namespace syncline::bindings {
 namespace {

@@ -11,7 +11,7 @@
 #include "bindings/step.h"
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/pointer.h"
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 #include "store/operations/json.h"
 #include "store/operations/operation.h"
 

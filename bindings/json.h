@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "bindings/call.h"
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline::bindings {
 

@@ -6,7 +6,7 @@
 #include "bindings/json.h"
 #include "bindings/object.h"
 #include "bindings/step.h"
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 #include "store/operations/json.h"
 
 using namespace syncline;

@@ -4,7 +4,7 @@
 #include "bindings/json.h"
 #include "bindings/object.h"
 #include "bindings/step.h"
-#include "store/open_update.h"
+#include "store/keyspaces/open_update.h"
 
 using namespace syncline;
 using namespace syncline::bindings;

@@ -10,9 +10,9 @@
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/pointer.h"
 #include "crdt/reading.h"
+#include "store/json/object_json.h"
 #include "store/key_json.h"
-#include "store/leaf_group.h"
-#include "store/object_json.h"
+#include "store/keyspaces/leaf_group.h"
 
 namespace syncline::querying {
 namespace {

@@ -9,7 +9,7 @@
 #include "query/tables.h"
 #include "query/warnings.h"
 #include "query/worker.h"
-#include "store/companion.h"
+#include "store/watch/companion.h"
 
 namespace syncline::querying {
 

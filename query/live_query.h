@@ -13,7 +13,7 @@
 
 #include "query/guard.h"
 #include "query/rows.h"
-#include "store/companion.h"
+#include "store/watch/companion.h"
 
 namespace syncline::querying {
 

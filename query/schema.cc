@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "store/object_json.h"
+#include "store/json/object_json.h"
 
 namespace syncline::querying {
 namespace {

@@ -11,7 +11,7 @@
 #include <optional>
 #include <thread>
 
-#include "store/companion.h"
+#include "store/watch/companion.h"
 
 namespace syncline::querying {
 

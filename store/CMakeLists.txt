@@ -34,10 +34,10 @@ syncline_library(store UMBRELLA
     collecting.cc
     catching_up.cc
     committing.cc
-    companion.h
+    watch/companion.h
     confirming.cc
-    document_events.cc
-    document_events.h
+    watch/document_events.cc
+    watch/document_events.h
     delivery/aside_list.cc
     delivery/aside_list.h
     delivery/delivery_calls.cc
@@ -53,34 +53,34 @@ syncline_library(store UMBRELLA
     drops.cc
     elected_job.cc
     erasing.cc
-    fair_lock.cc
-    fair_lock.h
-    guarded.h
-    interruption.h
-    json.cc
-    json.h
-    json_numbers.cc
-    json_outline.cc
-    json_text.cc
-    json_values.cc
-    json_writer.cc
+    access/fair_lock.cc
+    access/fair_lock.h
+    access/guarded.h
+    access/interruption.h
+    json/json.cc
+    json/json.h
+    json/json_numbers.cc
+    json/json_outline.cc
+    json/json_text.cc
+    json/json_values.cc
+    json/json_writer.cc
     keyspace.cc
-    keyspace_admin.cc
-    keyspace_admin.h
+    keyspaces/keyspace_admin.cc
+    keyspaces/keyspace_admin.h
     keyspace_watches.cc
-    known_cluster.cc
-    known_cluster.h
-    leaf_group.cc
-    leaf_group.h
+    replica/known_cluster.cc
+    replica/known_cluster.h
+    keyspaces/leaf_group.cc
+    keyspaces/leaf_group.h
     lease.cc
     groups.cc
     membership.cc
     memory_order.cc
-    object_json.h
+    json/object_json.h
     offers.cc
     ordering.cc
     ordering.h
-    past.h
+    watch/past.h
     presence.cc
     purging.cc
     record_backup.cc
@@ -90,12 +90,12 @@ syncline_library(store UMBRELLA
     replica_state.cc
     replica_state.h
     seeding.cc
-    sequence_events.cc
-    sequence_events.h
-    stale_keys.h
-    untyped_json.cc
+    watch/sequence_events.cc
+    watch/sequence_events.h
+    watch/stale_keys.h
+    json/untyped_json.cc
     update.cc
-    update_batch.h
+    keyspaces/update_batch.h
     voting.cc
     watching.cc
     file/backup_reader.cc
@@ -179,16 +179,16 @@ syncline_library(store UMBRELLA
     leases/seen_leases.h
     leases/terms.h
     replica/agreements.h
-    replica/collecting_schedule.h
+    chores/collecting_schedule.h
     replica/collecting_walk.cc
     replica/collecting_walk.h
-    replica/commit_queue.cc
-    replica/commit_queue.h
-    replica/commit_schedule.cc
-    replica/commit_schedule.h
-    replica/commit_window.h
+    commit/commit_queue.cc
+    commit/commit_queue.h
+    commit/commit_schedule.cc
+    commit/commit_schedule.h
+    commit/commit_window.h
     replica/device_waits.h
-    replica/disk_flight.h
+    commit/disk_flight.h
     replica/hidden_sweep.cc
     replica/hidden_sweep.h
     replica/links.cc
@@ -203,8 +203,8 @@ syncline_library(store UMBRELLA
     replica/only_here.h
     replica/polled_call.h
     replica/presence_watch.h
-    replica/record_writer.cc
-    replica/record_writer.h
+    commit/record_writer.cc
+    commit/record_writer.h
     replica/recovery.cc
     replica/recovery.h
     replica/replica_log.cc
@@ -214,10 +214,10 @@ syncline_library(store UMBRELLA
     replica/scrubbed_file.cc
     replica/scrubbed_file.h
     replica/tidying.h
-    replica/timekeeper.cc
-    replica/timekeeper.h
-    replica/update_tokens.cc
-    replica/update_tokens.h
+    chores/timekeeper.cc
+    chores/timekeeper.h
+    keyspaces/update_tokens.cc
+    keyspaces/update_tokens.h
     replica/voter_facts.cc
     replica/voter_facts.h
     replica/waker.cc
@@ -236,8 +236,8 @@ syncline_library(store UMBRELLA
     replica/companions.h
     replica/stale_set.cc
     replica/stale_set.h
-    open_update.cc
-    open_update.h
+    keyspaces/open_update.cc
+    keyspaces/open_update.h
     system/file_lock.cc
     system/file_lock.h
     system/files${for_system}.cc

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "fmt/core.h"
-#include "store/interruption.h"
+#include "store/access/interruption.h"
 #include "store/keyspace.h"
 #include "store/ordering.h"
 #include "store/replica/polled_call.h"

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "store/guarded.h"
+#include "store/access/guarded.h"
 #include "store/replica_state.h"
 
 namespace syncline {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "store/replica/disk_flight.h"
+#include "store/commit/disk_flight.h"
 #include "store/replica_state.h"
 
 namespace syncline {

@@ -4,11 +4,11 @@
 #include <type_traits>
 
 #include "crdt/reading.h"
-#include "store/document_events.h"
 #include "store/dropping/former_data.h"
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
+#include "store/keyspaces/update_batch.h"
 #include "store/replica_state.h"
-#include "store/update_batch.h"
+#include "store/watch/document_events.h"
 #include "sync/agreed/names.h"
 
 namespace syncline {

@@ -1,8 +1,8 @@
 // Removes erased and overwritten values from a replica's store; see docs/operations.md.
-#include "store/companion.h"
 #include "store/file/sqlite_store.h"
 #include "store/replica/hidden_sweep.h"
 #include "store/replica_state.h"
+#include "store/watch/companion.h"
 
 namespace syncline {
 namespace {

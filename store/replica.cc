@@ -4,7 +4,6 @@
 #include <array>
 #include <cstring>
 
-#include "store/companion.h"
 #include "store/delivery/setting_aside.h"
 #include "store/dropping/former_data.h"
 #include "store/file/sqlite_backup.h"
@@ -14,6 +13,7 @@
 #include "store/replica/voter_facts.h"
 #include "store/replica_state.h"
 #include "store/system/machine.h"
+#include "store/watch/companion.h"
 #include "sync/agreed/names.h"
 
 namespace syncline {

@@ -19,29 +19,29 @@
 #include <utility>
 #include <vector>
 
+#include "store/chores/collecting_schedule.h"
+#include "store/chores/timekeeper.h"
+#include "store/commit/commit_queue.h"
+#include "store/commit/commit_schedule.h"
+#include "store/commit/record_writer.h"
 #include "store/delivery/aside_list.h"
 #include "store/delivery/delivery_watch.h"
-#include "store/known_cluster.h"
 #include "store/leases/seen_leases.h"
 #include "store/replica.h"
 #include "store/replica/agreements.h"
-#include "store/replica/collecting_schedule.h"
 #include "store/replica/collecting_walk.h"
-#include "store/replica/commit_queue.h"
-#include "store/replica/commit_schedule.h"
 #include "store/replica/companions.h"
+#include "store/replica/known_cluster.h"
 #include "store/replica/links.h"
 #include "store/replica/members.h"
 #include "store/replica/presence_watch.h"
-#include "store/replica/record_writer.h"
 #include "store/replica/recovery.h"
 #include "store/replica/replica_log.h"
 #include "store/replica/replica_mutex.h"
 #include "store/replica/scrubbed_file.h"
 #include "store/replica/tidying.h"
-#include "store/replica/timekeeper.h"
 #include "store/replica/watch_queue.h"
-#include "store/sequence_events.h"
+#include "store/watch/sequence_events.h"
 
 namespace syncline {
 

@@ -9,10 +9,10 @@
 
 #include "crdt/hlc.h"
 #include "crdt/reading.h"
-#include "store/document_events.h"
-#include "store/leaf_group.h"
-#include "store/past.h"
+#include "store/keyspaces/leaf_group.h"
 #include "store/replica_state.h"
+#include "store/watch/document_events.h"
+#include "store/watch/past.h"
 
 namespace syncline {
 namespace {

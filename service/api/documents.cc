@@ -11,7 +11,7 @@
 #include "service/api/writes.h"
 #include "service/data/document_operations.h"
 #include "service/data/exact_json.h"
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 #include "store/operations/json.h"
 
 namespace syncline::service {

@@ -6,7 +6,7 @@
 
 #include "net/tls/identity.h"
 #include "service/api/call.h"
-#include "store/keyspace_admin.h"
+#include "store/keyspaces/keyspace_admin.h"
 #include "sync/own/erasing.h"
 
 namespace syncline::service {

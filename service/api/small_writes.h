@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "service/api/workers.h"
-#include "store/update_batch.h"
+#include "store/keyspaces/update_batch.h"
 
 namespace syncline::service {
 

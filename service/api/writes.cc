@@ -7,7 +7,7 @@
 #include "service/api/seeding.h"
 #include "service/data/exact_json.h"
 #include "service/data/extra_members.h"
-#include "store/keyspace_admin.h"
+#include "store/keyspaces/keyspace_admin.h"
 
 namespace syncline::service {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline::service {
 

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline::service {
 

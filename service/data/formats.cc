@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "service/data/typed_path.h"
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 #include "store/operations/json.h"
 
 namespace syncline::service {

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline::service {
 

@@ -8,7 +8,7 @@
 
 #include "service/data/formats.h"
 #include "service/data/refusal.h"
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 
 namespace syncline::service {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline::service {
 

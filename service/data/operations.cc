@@ -9,7 +9,7 @@
 #include "service/data/refusal.h"
 #include "service/data/restoring.h"
 #include "service/data/sequence_actions.h"
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 #include "store/operations/rights.h"
 
 namespace syncline::service {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "service/http/tag_list.h"
-#include "store/json.h"
+#include "store/json/json.h"
 #include "store/operations/operation.h"
 
 namespace syncline::service {

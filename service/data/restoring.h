@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline::service {
 

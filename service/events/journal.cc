@@ -3,7 +3,7 @@
 #include <random>
 #include <utility>
 
-#include "store/keyspace_admin.h"
+#include "store/keyspaces/keyspace_admin.h"
 
 namespace syncline::service {
 namespace {

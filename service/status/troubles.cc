@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "service/status/groups.h"
-#include "store/keyspace_admin.h"
+#include "store/keyspaces/keyspace_admin.h"
 
 namespace syncline::service {
 namespace {

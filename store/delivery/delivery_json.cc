@@ -1,6 +1,6 @@
 // Renders deliveries for HTTP, C, Python and JavaScript.
 #include "store/delivery.h"
-#include "store/json.h"
+#include "store/json/json.h"
 #include "store/replica/members.h"
 
 namespace syncline {

@@ -9,7 +9,7 @@
 #include "fmt/core.h"
 #include "store/dropping/copy_questions.h"
 #include "store/dropping/former_data.h"
-#include "store/keyspace_admin.h"
+#include "store/keyspaces/keyspace_admin.h"
 #include "sync/agreed/names.h"
 #include "sync/holding.h"
 

@@ -22,7 +22,7 @@
 #include <string>
 #include <string_view>
 
-#include "store/fair_lock.h"
+#include "store/access/fair_lock.h"
 
 namespace syncline {
 

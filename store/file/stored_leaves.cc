@@ -6,7 +6,7 @@
 #include "crdt/leaf_key.h"
 #include "fmt/core.h"
 #include "store/file/record_sums.h"
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 
 namespace syncline {
 namespace {

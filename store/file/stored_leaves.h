@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
-#include "store/fair_lock.h"
+#include "store/access/fair_lock.h"
 #include "store/file/former_leaves.h"
 #include "store/file/known_gaps.h"
 #include "store/file/leaf_cache.h"

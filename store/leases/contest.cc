@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "fmt/core.h"
-#include "store/interruption.h"
+#include "store/access/interruption.h"
 #include "store/leases/holder.h"
 #include "store/leases/lease_table.h"
 #include "sync/agreed/council.h"

@@ -9,7 +9,7 @@
 
 #include "crdt/document/parts.h"
 #include "crdt/export.h"
-#include "store/json.h"
+#include "store/json/json.h"
 #include "store/operations/path.h"
 
 namespace syncline::operations {

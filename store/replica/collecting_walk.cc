@@ -5,7 +5,7 @@
 
 #include "crdt/collecting.h"
 #include "crdt/document/garbage.h"
-#include "store/past.h"
+#include "store/watch/past.h"
 
 namespace syncline {
 

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "store/companion.h"
 #include "store/file/sqlite_store.h"
 #include "store/replica/stale_set.h"
 #include "store/replica_state.h"
 #include "store/system/files.h"
+#include "store/watch/companion.h"
 #include "sync/leaf_listener.h"
 
 namespace syncline {

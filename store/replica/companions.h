@@ -1,4 +1,4 @@
-// The parts that stand on a replica (store/companion.h), and their sets of stale keys (store/stale_keys.h).
+// The parts that stand on a replica (store/watch/companion.h), and their sets of stale keys (store/watch/stale_keys.h).
 //
 // Internal to store/. Use it under the replica's lock.
 #pragma once

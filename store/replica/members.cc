@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 #include "store/reader.h"
 #include "store/update.h"
 #include "sync/holding.h"

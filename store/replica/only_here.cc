@@ -5,7 +5,7 @@
 #include <set>
 
 #include "fmt/core.h"
-#include "store/json.h"
+#include "store/json/json.h"
 #include "store/reader.h"
 #include "sync/delivery/delivery_desk.h"
 

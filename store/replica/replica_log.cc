@@ -1,7 +1,7 @@
 #include "store/replica/replica_log.h"
 
 #include "crdt/deprecated.h"
-#include "store/guarded.h"
+#include "store/access/guarded.h"
 
 namespace syncline {
 namespace {

@@ -12,8 +12,8 @@
 #include <thread>
 
 #include "crdt/error.h"
-#include "store/fair_lock.h"
-#include "store/interruption.h"
+#include "store/access/fair_lock.h"
+#include "store/access/interruption.h"
 
 namespace syncline {
 

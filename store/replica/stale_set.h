@@ -1,4 +1,4 @@
-// The stale keys of one copy, by keyspace; see store/stale_keys.h.
+// The stale keys of one copy, by keyspace; see store/watch/stale_keys.h.
 //
 // Internal to store/. Use it under the replica's lock.
 #pragma once
@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
-#include "store/stale_keys.h"
+#include "store/watch/stale_keys.h"
 
 namespace syncline {
 

@@ -1,6 +1,6 @@
 #include "store/replica/waker.h"
 
-#include "store/guarded.h"
+#include "store/access/guarded.h"
 
 namespace syncline {
 

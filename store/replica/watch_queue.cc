@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/guarded.h"
+#include "store/access/guarded.h"
 
 namespace syncline {
 namespace {

@@ -1,6 +1,6 @@
 // A query sees all that a read of the replica sees, however the data changed.
 #include "query/pace.h"
-#include "store/stale_keys.h"
+#include "store/watch/stale_keys.h"
 #include "tests/query/fixture.h"
 #include "tests/store/copies.h"
 

@@ -1,5 +1,5 @@
 // The lock of a replica: it excludes, starves no thread, and can be lent to readers.
-#include "store/fair_lock.h"
+#include "store/access/fair_lock.h"
 
 #include <gtest/gtest.h>
 

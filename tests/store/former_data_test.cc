@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "store/keyspace_admin.h"
-#include "store/open_update.h"
+#include "store/keyspaces/keyspace_admin.h"
+#include "store/keyspaces/open_update.h"
 #include "sync/own/drop_notes.h"
 #include "tests/store/linked_replicas.h"
 

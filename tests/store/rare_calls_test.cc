@@ -6,7 +6,7 @@
 #include <thread>
 #include <vector>
 
-#include "store/keyspace_admin.h"
+#include "store/keyspaces/keyspace_admin.h"
 #include "tests/store/held_disk.h"
 #include "tests/support/folder.h"
 

@@ -1,11 +1,11 @@
 // The small parts of a replica's state, each by itself.
 #include <map>
 
-#include "store/replica/collecting_schedule.h"
-#include "store/replica/commit_window.h"
-#include "store/replica/record_writer.h"
+#include "store/chores/collecting_schedule.h"
+#include "store/chores/timekeeper.h"
+#include "store/commit/commit_window.h"
+#include "store/commit/record_writer.h"
 #include "store/replica/replica_log.h"
-#include "store/replica/timekeeper.h"
 #include "tests/store/harness.h"
 
 namespace syncline {

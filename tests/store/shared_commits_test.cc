@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "store/update_batch.h"
+#include "store/keyspaces/update_batch.h"
 #include "tests/store/held_disk.h"
 #include "tests/support/folder.h"
 

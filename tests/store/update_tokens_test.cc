@@ -1,4 +1,4 @@
-#include "store/replica/update_tokens.h"
+#include "store/keyspaces/update_tokens.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

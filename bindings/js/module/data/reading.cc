@@ -8,7 +8,7 @@
 
 #include "bindings/js/module/data/address.h"
 #include "bindings/js/module/keyspace_handle.h"
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 
 namespace syncline::web {
 namespace {

@@ -1,9 +1,9 @@
-#include "store/sequence_events.h"
+#include "store/watch/sequence_events.h"
 
 #include <deque>
 
 #include "crdt/sequence/list_logic.h"
-#include "store/past.h"
+#include "store/watch/past.h"
 
 namespace syncline {
 namespace {

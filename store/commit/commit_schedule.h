@@ -11,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-#include "store/replica/commit_window.h"
+#include "store/commit/commit_window.h"
 #include "sync/agreed/council.h"
 
 namespace syncline {

@@ -11,11 +11,11 @@
 #include <string>
 #include <utility>
 
-#include "store/fair_lock.h"
+#include "store/access/fair_lock.h"
+#include "store/keyspaces/update_tokens.h"
 #include "store/record_store.h"
 #include "store/replica/log_budget.h"
 #include "store/replica/reservations.h"
-#include "store/replica/update_tokens.h"
 #include "sync/engine.h"
 
 namespace syncline {

@@ -5,7 +5,7 @@
 #include <cmath>
 
 #include "crdt/document/json_scalars.h"
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline {
 namespace {

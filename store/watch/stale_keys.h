@@ -20,7 +20,7 @@
 #include "crdt/error.h"
 #include "crdt/export.h"
 #include "crdt/version.h"
-#include "store/companion.h"
+#include "store/watch/companion.h"
 
 namespace syncline {
 

@@ -1,10 +1,10 @@
 // Converts a keyspace to JSON. docs/guide.md describes the mapping.
-#include "store/json.h"
+#include "store/json/json.h"
 
 #include "crdt/reading.h"
+#include "store/json/object_json.h"
 #include "store/key_json.h"
-#include "store/leaf_group.h"
-#include "store/object_json.h"
+#include "store/keyspaces/leaf_group.h"
 #include "store/replica_state.h"
 
 namespace syncline {

@@ -1,4 +1,4 @@
-#include "store/replica/timekeeper.h"
+#include "store/chores/timekeeper.h"
 
 #include "store/system/machine.h"
 

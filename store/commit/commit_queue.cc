@@ -1,4 +1,4 @@
-#include "store/replica/commit_queue.h"
+#include "store/commit/commit_queue.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "store/keyspace_admin.h"
+#include "store/keyspaces/keyspace_admin.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
-#include "store/replica/record_writer.h"
+#include "store/commit/record_writer.h"
 
+#include "store/commit/disk_flight.h"
 #include "store/file/sqlite_store.h"
-#include "store/replica/disk_flight.h"
 
 namespace syncline {
 namespace {

@@ -1,4 +1,4 @@
-// Converts one object or value to JSON text, without the JSON library that store/json.h needs.
+// Converts one object or value to JSON text, without the JSON library that store/json/json.h needs.
 //
 // Internal to store/ and query/.
 #pragma once

@@ -1,4 +1,4 @@
-#include "store/open_update.h"
+#include "store/keyspaces/open_update.h"
 
 #include <algorithm>
 #include <string>

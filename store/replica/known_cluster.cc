@@ -1,4 +1,4 @@
-#include "store/known_cluster.h"
+#include "store/replica/known_cluster.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // Finds JSON that only a document can hold.
 #include <algorithm>
 
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline {
 namespace {

@@ -1,9 +1,9 @@
-#include "store/document_events.h"
+#include "store/watch/document_events.h"
 
 #include <vector>
 
 #include "crdt/document/differences.h"
-#include "store/past.h"
+#include "store/watch/past.h"
 
 namespace syncline {
 namespace {

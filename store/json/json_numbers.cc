@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "fmt/core.h"
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline {
 namespace {

@@ -1,5 +1,5 @@
 // Converts between JSON text and Json, without losing a digit.
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline {
 namespace {

@@ -3,8 +3,8 @@
 
 #include "crdt/assigning.h"
 #include "crdt/key_logic.h"
-#include "store/json.h"
-#include "store/leaf_group.h"
+#include "store/json/json.h"
+#include "store/keyspaces/leaf_group.h"
 
 namespace syncline {
 namespace {

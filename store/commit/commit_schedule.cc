@@ -1,4 +1,4 @@
-#include "store/replica/commit_schedule.h"
+#include "store/commit/commit_schedule.h"
 
 namespace syncline {
 namespace {

@@ -1,4 +1,4 @@
-#include "store/leaf_group.h"
+#include "store/keyspaces/leaf_group.h"
 
 #include <algorithm>
 #include <vector>

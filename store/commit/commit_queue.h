@@ -14,7 +14,7 @@
 #include <optional>
 
 #include "crdt/error.h"
-#include "store/fair_lock.h"
+#include "store/access/fair_lock.h"
 
 namespace syncline {
 

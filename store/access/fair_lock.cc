@@ -1,4 +1,4 @@
-#include "store/fair_lock.h"
+#include "store/access/fair_lock.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,7 +1,7 @@
 // Describes the JSON of a list's element for the matching of crdt/sequence/matching.h.
 #include <functional>
 
-#include "store/json.h"
+#include "store/json/json.h"
 
 namespace syncline {
 namespace {
