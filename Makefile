@@ -10,6 +10,10 @@ VERSION := $(shell cat version.txt)
 BUILD = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build
 # Short traces of allocations save much time without optimisation, and hide no error.
 SANITIZED = SYNCLINE_TEST_SCALE=small ASAN_OPTIONS=$${ASAN_OPTIONS:-malloc_context_size=2}
+# The thread sanitizer of clang 14 can't start where the kernel places memory very randomly.
+FIXED_ADDRESSES = $$(setarch -R true 2>/dev/null && echo setarch -R)
+# A pattern for CTest that matches these tests and their shards.
+named = "^($$(echo $(1) | tr ' ' '|'))(\.[0-9]+)?$$"
 NEWEST_TOOLS ?= build/newest-tools
 MINUTES ?= 60
 SEED ?= 1000000
@@ -44,6 +48,7 @@ help:
 	@echo "make asan-quick asan-clang without the exhaustive searches"
 	@echo "make asan-core  the main tests of each folder, under the address sanitizer"
 	@echo "make tsan-quick one short test with many threads, under the thread sanitizer"
+	@echo "make asan-wide|tsan-wide   further tests in the builds of these two"
 	@echo "make port-armhf|port-arm64|port-musl|port-windows   the fast tests on another platform (musl needs micromamba)"
 	@echo "make port-macos|port-ios|port-android   compiles for it, and checks the calls of the system (needs micromamba)"
 	@echo "make bench      benchmarks;  make deep, make soak (MINUTES=60): hours of searching"
@@ -93,11 +98,10 @@ asan: deps build/asan/build.ninja
 	$(call preset-test,asan)
 tsan: deps build/tsan/build.ninja
 	$(call preset-test,tsan)
-# The sanitizer of clang 14 can't start where the kernel places memory very randomly, so setarch turns that off.
 tsan-quick: deps-clang
 	@cmake --preset tsan-quick
 	@$(BUILD) build/tsan-quick -j $(JOBS) --target shared_commits_test
-	@SYNCLINE_TEST_SCALE=small $$(setarch -R true 2>/dev/null && echo setarch -R) \
+	@SYNCLINE_TEST_SCALE=small $(FIXED_ADDRESSES) \
 	  ctest --test-dir build/tsan-quick -R '^shared_commits_test$$' --output-on-failure --no-tests=error
 shared: deps build/shared/build.ninja
 	$(call preset-test,shared)
@@ -118,7 +122,22 @@ asan-core-build: build/asan-core/build.ninja
 asan-core: deps-clang
 	@$(MAKE) --no-print-directory asan-core-build
 	@$(SANITIZED) cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
-	  -R "^($$(echo $(CORE_TESTS) $(CORE_DAEMON_TESTS) | tr ' ' '|'))(\.[0-9]+)?$$"
+	  -R $(call named,$(CORE_TESTS) $(CORE_DAEMON_TESTS))
+# These two go on in the builds of asan-core and tsan-quick. ARGS are further options of CTest.
+.PHONY: asan-wide tsan-wide
+asan-wide: deps-test deps-clang build/asan-core/build.ninja
+	@$(BUILD) build/asan-core -j $(JOBS) --target syncline_small_tests
+	@$(SANITIZED) GTEST_FILTER='-OwnWorkSearch.*' cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
+	  -LE '^(slow|full)$$' -E $(call named,$(CORE_TESTS) $(CORE_DAEMON_TESTS) drops_search_test) $(ARGS)
+THREAD_TESTS = keyspace_test watch_test link_test file_test store_parts_test net_node_test net_security_test \
+  query_test bindings_test http_test etcd_test
+THREAD_DAEMON_TESTS = $(patsubst %,service_%_test,commits events queries)
+tsan-wide: deps-test deps-clang build/tsan-quick/build.ninja
+	@$(FIXED_ADDRESSES) env $(BUILD) build/tsan-quick -j $(JOBS) --target $(THREAD_TESTS) \
+	  $(if $(THREAD_DAEMON_TESTS),syncline_program syncline-keys full_disk)
+	@SYNCLINE_TEST_SCALE=small TSAN_OPTIONS='halt_on_error=1 suppressions=$(CURDIR)/tests/support/tsan_suppressions.txt' \
+	  $(FIXED_ADDRESSES) cmake/run-tests --test-dir build/tsan-quick -j $(TEST_JOBS) \
+	  -R $(call named,$(THREAD_TESTS) $(THREAD_DAEMON_TESTS)) $(ARGS)
 test-all:
 	@$(MAKE) --no-print-directory test
 	@$(MAKE) --no-print-directory test-full
