@@ -28,14 +28,14 @@ syncline_library(store UMBRELLA
     update.h
     voting.h
   SOURCES
-    access.cc
-    agreeing.cc
-    asking.cc
-    collecting.cc
-    catching_up.cc
-    committing.cc
+    delivery/access_calls.cc
+    agreed/agreeing.cc
+    keyspaces/rights_giver.cc
+    chores/collecting.cc
+    quorum/catching_up.cc
+    commit/committer.cc
     watch/companion.h
-    confirming.cc
+    quorum/confirming.cc
     watch/document_events.cc
     watch/document_events.h
     delivery/aside_list.cc
@@ -49,10 +49,10 @@ syncline_library(store UMBRELLA
     dropping/copy_questions.h
     dropping/former_data.cc
     dropping/former_data.h
-    dropping/guarded_drop.cc
-    drops.cc
-    elected_job.cc
-    erasing.cc
+    dropping/guarded_drop_calls.cc
+    dropping/drop_calls.cc
+    leases/elected_job.cc
+    keyspaces/erasing_calls.cc
     access/fair_lock.cc
     access/fair_lock.h
     access/guarded.h
@@ -64,40 +64,40 @@ syncline_library(store UMBRELLA
     json/json_text.cc
     json/json_values.cc
     json/json_writer.cc
-    keyspace.cc
-    keyspaces/keyspace_admin.cc
+    keyspaces/keyspace_calls.cc
+    keyspaces/admin_calls.cc
     keyspaces/keyspace_admin.h
-    keyspace_watches.cc
+    watch/watch_calls.cc
     replica/known_cluster.cc
     replica/known_cluster.h
     keyspaces/leaf_group.cc
     keyspaces/leaf_group.h
-    lease.cc
-    groups.cc
-    membership.cc
-    memory_order.cc
+    leases/lease_calls.cc
+    dropping/hand_over_calls.cc
+    quorum/member_calls.cc
+    agreed/memory_order.cc
     json/object_json.h
-    offers.cc
-    ordering.cc
-    ordering.h
+    keyspaces/offer_calls.cc
+    agreed/ordering.cc
+    agreed/ordering.h
     watch/past.h
-    presence.cc
-    purging.cc
-    record_backup.cc
-    record_backup.h
-    replica.cc
-    replica_link.cc
-    replica_state.cc
-    replica_state.h
-    seeding.cc
+    watch/presence_calls.cc
+    chores/purge_calls.cc
+    chores/record_backup.cc
+    chores/record_backup.h
+    replica/replica_calls.cc
+    replica/link_calls.cc
+    replica/replica_state.cc
+    replica/replica_state.h
+    keyspaces/seed_calls.cc
     watch/sequence_events.cc
     watch/sequence_events.h
     watch/stale_keys.h
     json/untyped_json.cc
-    update.cc
+    keyspaces/update.cc
     keyspaces/update_batch.h
-    voting.cc
-    watching.cc
+    agreed/voting_calls.cc
+    watch/typed_changes.cc
     file/backup_reader.cc
     file/backup_reader.h
     file/checked_files.cc
@@ -178,52 +178,52 @@ syncline_library(store UMBRELLA
     leases/lease_table.h
     leases/seen_leases.h
     leases/terms.h
-    replica/agreements.h
+    agreed/agreements.h
     chores/collecting_schedule.h
-    replica/collecting_walk.cc
-    replica/collecting_walk.h
+    chores/collecting_walk.cc
+    chores/collecting_walk.h
     commit/commit_queue.cc
     commit/commit_queue.h
     commit/commit_schedule.cc
     commit/commit_schedule.h
     commit/commit_window.h
-    replica/device_waits.h
+    quorum/device_waits.h
     commit/disk_flight.h
-    replica/hidden_sweep.cc
-    replica/hidden_sweep.h
+    chores/hidden_sweep.cc
+    chores/hidden_sweep.h
     replica/links.cc
     replica/links.h
-    replica/log_budget.cc
-    replica/log_budget.h
-    replica/majority_round.h
-    replica/member_watch.h
-    replica/members.cc
-    replica/members.h
-    replica/only_here.cc
-    replica/only_here.h
+    commit/log_budget.cc
+    commit/log_budget.h
+    quorum/majority_round.h
+    quorum/member_watch.h
+    quorum/members.cc
+    quorum/members.h
+    delivery/only_here.cc
+    delivery/only_here.h
     replica/polled_call.h
-    replica/presence_watch.h
+    watch/presence_watch.h
     commit/record_writer.cc
     commit/record_writer.h
-    replica/recovery.cc
-    replica/recovery.h
+    quorum/recovery.cc
+    quorum/recovery.h
     replica/replica_log.cc
     replica/replica_log.h
-    replica/replica_mutex.h
-    replica/reservations.h
-    replica/scrubbed_file.cc
-    replica/scrubbed_file.h
-    replica/tidying.h
+    access/replica_mutex.h
+    commit/reservations.h
+    chores/scrubbed_file.cc
+    chores/scrubbed_file.h
+    chores/tidying.h
     chores/timekeeper.cc
     chores/timekeeper.h
     keyspaces/update_tokens.cc
     keyspaces/update_tokens.h
-    replica/voter_facts.cc
-    replica/voter_facts.h
+    agreed/voter_facts.cc
+    agreed/voter_facts.h
     replica/waker.cc
     replica/waker.h
-    replica/watch_queue.cc
-    replica/watch_queue.h
+    watch/watch_queue.cc
+    watch/watch_queue.h
     operations/document_actions.cc
     operations/document_actions.h
     operations/json.cc
@@ -232,11 +232,11 @@ syncline_library(store UMBRELLA
     operations/path.cc
     operations/rights.cc
     operations/rights.h
-    replica/companions.cc
-    replica/companions.h
-    replica/stale_set.cc
-    replica/stale_set.h
-    keyspaces/open_update.cc
+    watch/companions.cc
+    watch/companions.h
+    watch/stale_set.cc
+    watch/stale_set.h
+    keyspaces/open_update_calls.cc
     keyspaces/open_update.h
     system/file_lock.cc
     system/file_lock.h
@@ -254,7 +254,7 @@ syncline_library(store UMBRELLA
     $<$<PLATFORM_ID:Windows>:bcrypt>
     # Header-only and used only inside, so users of the installed library don't need it.
     $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-syncline_compile_alone(syncline_store "^(keyspace|replica_state)[.]")
+syncline_compile_alone(syncline_store "/(keyspace_calls|replica_state)[.]")
 # The macros of windows.h must reach no other source.
 set_source_files_properties(system/files_windows.cc system/machine_windows.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)

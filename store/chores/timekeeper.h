@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "store/replica/replica_mutex.h"
+#include "store/access/replica_mutex.h"
 #include "sync/time.h"
 
 namespace syncline {

@@ -14,8 +14,8 @@
 #include "store/access/fair_lock.h"
 #include "store/keyspaces/update_tokens.h"
 #include "store/record_store.h"
-#include "store/replica/log_budget.h"
-#include "store/replica/reservations.h"
+#include "store/commit/log_budget.h"
+#include "store/commit/reservations.h"
 #include "sync/engine.h"
 
 namespace syncline {

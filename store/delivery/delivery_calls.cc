@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "fmt/core.h"
-#include "store/replica_state.h"
+#include "store/replica/replica_state.h"
 #include "sync/delivery/delivery_desk.h"
 
 namespace syncline {

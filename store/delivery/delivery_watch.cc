@@ -3,7 +3,7 @@
 #include <tuple>
 #include <utility>
 
-#include "store/replica_state.h"
+#include "store/replica/replica_state.h"
 #include "sync/delivery/delivery_desk.h"
 
 namespace syncline {

@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "store/replica/only_here.h"
+#include "store/delivery/only_here.h"
 #include "sync/agreed/names.h"
 #include "sync/delivery/delivery_desk.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "store/replica_state.h"
+#include "store/replica/replica_state.h"
 
 namespace syncline {
 

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "store/replica_state.h"
+#include "store/replica/replica_state.h"
 #include "sync/own/drop_notes.h"
 
 namespace syncline {

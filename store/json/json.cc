@@ -5,7 +5,7 @@
 #include "store/json/object_json.h"
 #include "store/key_json.h"
 #include "store/keyspaces/leaf_group.h"
-#include "store/replica_state.h"
+#include "store/replica/replica_state.h"
 
 namespace syncline {
 namespace {

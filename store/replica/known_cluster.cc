@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "fmt/core.h"
-#include "store/replica_state.h"
+#include "store/replica/replica_state.h"
 
 namespace syncline {
 namespace {

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "crdt/error.h"
-#include "store/replica/device_waits.h"
+#include "store/quorum/device_waits.h"
 #include "store/replica/replica_log.h"
-#include "store/replica/replica_mutex.h"
+#include "store/access/replica_mutex.h"
 #include "store/replica/waker.h"
 #include "sync/session.h"
 #include "wire/codec.h"

@@ -11,7 +11,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "store/polled.h"
-#include "store/replica_state.h"
+#include "store/replica/replica_state.h"
 
 namespace syncline {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "store/replica.h"
-#include "store/replica/replica_mutex.h"
+#include "store/access/replica_mutex.h"
 #include "sync/engine.h"
 
 namespace syncline {

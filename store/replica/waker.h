@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "store/replica/replica_log.h"
-#include "store/replica/replica_mutex.h"
+#include "store/access/replica_mutex.h"
 
 namespace syncline {
 

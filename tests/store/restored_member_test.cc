@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "store/file/sqlite_store.h"
-#include "store/replica/recovery.h"
+#include "store/quorum/recovery.h"
 #include "tests/store/file_fixture.h"
 
 namespace syncline {

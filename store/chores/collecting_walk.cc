@@ -1,0 +1,86 @@
+#include "store/chores/collecting_walk.h"
+
+#include <span>
+#include <utility>
+
+#include "crdt/collecting.h"
+#include "crdt/document/garbage.h"
+#include "store/watch/past.h"
+
+namespace syncline {
+
+// Returns whether there may be something to collect.
+bool CollectingWalk::begin(const Engine& engine, const KeyspaceState& keyspace) {
+  Version stable = engine.collectable_version(keyspace);
+  if (stable.empty() || (stable == stable_ && stable_ == before_)) return false;
+  before_ = std::exchange(stable_, std::move(stable));
+  from_.clear();
+  sequence_.clear();
+  noted_before_ = std::exchange(noted_, {});
+  return true;
+}
+
+// Returns the garbage of a text or list that was garbage in a stable version, too. The first member collects,
+// and so does a writer of the garbage.
+sequence::Garbage CollectingWalk::due_in(const std::string& object, const Engine& engine,
+                                         const KeyspaceState& keyspace, Past& now) {
+  auto earlier = noted_before_.extract(object);
+  if (earlier && !stable_.includes(earlier.mapped().version)) {
+    noted_.insert(std::move(earlier));
+    return {};
+  }
+  sequence::Garbage garbage = sequence::Garbage::find(object, now.page_scan());
+  const auto is_own = [own = engine.own_actor(keyspace)](const auto& each) {
+    return each.first.actor == own;
+  };
+  const bool collects = engine.members_of(keyspace).own() == std::size_t{0} ||
+                        std::any_of(garbage.dots.begin(), garbage.dots.end(), is_own);
+  if (garbage.empty() || !collects || now.error()) return {};
+  const Noted& found = noted_[object] = {engine.version(keyspace), garbage};
+  if (!stable_.includes(found.version))
+    garbage.keep_common(earlier ? earlier.mapped().garbage : sequence::Garbage());
+  return garbage;
+}
+
+Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceState& keyspace,
+                                                 std::size_t leaves_max) {
+  Due due;
+  walking_ = walking_ || begin(engine, keyspace);
+  if (!walking_) return due;
+  const auto own = engine.own_actor(keyspace);
+  const bool first = engine.members_of(keyspace).own() == std::size_t{0};
+  const auto collects = [&](const Dot& marker) {
+    return marker.actor == own || (first && before_.contains(marker));
+  };
+  std::size_t seen = 0;
+  std::string next;
+  std::vector<std::string> of_documents;
+  Past reader(engine, keyspace);
+  reader.scan_from({}, from_, [&](std::string_view leaf, std::span<const LiveDotView> live) {
+    if (seen == leaves_max) next = leaf;
+    if (seen++ == leaves_max) return false;
+    if (is_collectable(leaf, live, stable_, collects)) due.leaves.emplace_back(leaf);
+    const auto is_ours = [&](const LiveDotView& each) { return collects(each.dot); };
+    if (enclosing_document(leaf) && std::any_of(live.begin(), live.end(), is_ours))
+      of_documents.emplace_back(leaf);
+    const std::string_view object = sequence::object_of_page(leaf);
+    if (!object.empty() && object != sequence_)
+      due.sequences.emplace_back(sequence_ = object, sequence::Garbage());
+    return true;
+  });
+  document::SourceOf source(reader);
+  document::GarbageFinder documents(source);
+  for (std::string& leaf : of_documents)
+    if (documents.is_garbage(leaf)) due.leaves.push_back(std::move(leaf));
+  for (auto& [object, garbage] : due.sequences) {
+    const std::string any_leaf = leaf_key(sequence::place_of(object), sequence::type_of(object), {});
+    if (!documents.is_garbage(any_leaf)) garbage = due_in(object, engine, keyspace, reader);
+  }
+  std::erase_if(due.sequences, [](const SequenceGarbage& each) { return each.second.empty(); });
+  if (reader.error()) return tl::unexpected(*reader.error());
+  walking_ = !next.empty();
+  from_ = std::move(next);
+  return due;
+}
+
+}  // namespace syncline

@@ -1,0 +1,140 @@
+#include "store/chores/record_backup.h"
+
+#include "crdt/hlc.h"
+#include "store/file/compacting.h"
+#include "store/file/sqlite_backup.h"
+#include "store/replica/replica_state.h"
+#include "store/system/files.h"
+
+namespace syncline {
+namespace {
+
+// Limits for what is copied while the lock is held once.
+constexpr std::size_t slice_leaves = 4'096;
+constexpr std::size_t slice_bytes = std::size_t{1} << 20;
+
+std::vector<TokenRecord> tokens_of(const ReplicaState& state) {
+  std::map<UpdateTokens::Life, const std::string*> names;
+  for (const auto& [name, slot] : state.slots) names.emplace(slot.life, &name);
+  std::vector<TokenRecord> tokens;
+  state.writer.tokens().for_each([&](UpdateTokens::Life life, const std::string& token) {
+    if (const auto slot = names.find(life); slot != names.end()) tokens.push_back({*slot->second, token});
+  });
+  return tokens;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<RecordBackup>> RecordBackup::begin(const ReplicaState& state, std::string path) {
+  if (os::exists(path))
+    return failure(Errc::invalid_argument, path + " already exists, and a backup overwrites nothing");
+  std::unique_ptr<RecordBackup> backup(new RecordBackup(state, std::move(path)));
+  backup->generation_ = state.engine->generation();
+  backup->waiting_ = state.engine->keyspace_names();
+  return backup;
+}
+
+RecordBackup::~RecordBackup() = default;
+
+Result<bool> RecordBackup::step() {
+  if (!waiting_.empty() && state_.engine->generation() == generation_) {
+    KeyspaceState* const keyspace = state_.engine->find_keyspace(waiting_.back());
+    SYNCLINE_ASSERT(keyspace != nullptr);
+    if (auto done = read_slice(*keyspace); !done) return tl::unexpected(done.error());
+    return true;
+  }
+  if (auto done = read_last_slice(); !done) return tl::unexpected(done.error());
+  return false;
+}
+
+Result<void> RecordBackup::save_step() {
+  if (!copy_) {
+    auto draft = begin_backup_draft(path_);
+    if (!draft) return tl::unexpected(draft.error());
+    draft_ = std::move(*draft);
+    auto opened = SqliteStore::open({.path = draft_->name(), .side_files = false});
+    if (!opened) return tl::unexpected(opened.error());
+    copy_ = std::move(*opened);
+  }
+  return copy_->commit(std::exchange(slice_, {}));
+}
+
+Result<void> RecordBackup::read_slice(KeyspaceState& keyspace) {
+  KeyspaceRecord part;
+  part.name = waiting_.back();
+  if (from_.empty()) begun_.emplace(part.name, state_.engine->version(keyspace));
+  std::size_t bytes = 0;
+  bool more = false;
+  const auto scanned =
+      state_.engine->scan(keyspace, from_, [&](std::string_view leaf, std::string_view value) {
+        more = part.leaves.size() == slice_leaves || bytes >= slice_bytes;
+        if (more) return false;
+        part.leaves.emplace_back(leaf, value);
+        bytes += leaf.size() + value.size();
+        return true;
+      });
+  if (!scanned) return scanned;
+  if (more) {
+    from_ = part.leaves.back().first + '\0';
+  } else {
+    from_.clear();
+    waiting_.pop_back();
+  }
+  slice_.keyspaces.push_back(std::move(part));
+  return {};
+}
+
+Result<void> RecordBackup::read_last_slice() {
+  Record record;
+  record.hlc = Hlc::from_wall(state_.now().wall);
+  record.cluster = state_.cluster.name;
+  record.addresses = state_.cluster.addresses;
+  record.tokens = tokens_of(state_);
+  const auto drop = [&record](const std::string& name) {
+    KeyspaceRecord& dropped = record.keyspaces.emplace_back();
+    dropped.name = name;
+    dropped.dropped = true;
+  };
+  for (const auto& [name, version] : begun_)
+    if (state_.engine->find_keyspace(name) == nullptr) drop(name);
+  for (const std::string& name : state_.engine->keyspace_names()) {
+    bool again = false;
+    auto part = read_rest(*state_.engine->find_keyspace(name), again);
+    if (!part) return tl::unexpected(part.error());
+    if (again && begun_.contains(name)) drop(name);
+    changes_kept_ += part->log.size();
+    record.keyspaces.push_back(std::move(*part));
+  }
+  slice_ = std::move(record);
+  return {};
+}
+
+// Returns what was written since copying of the keyspace began. If that is unknown, returns everything and
+// sets `again`.
+Result<KeyspaceRecord> RecordBackup::read_rest(KeyspaceState& keyspace, bool& again) const {
+  const Engine& engine = *state_.engine;
+  KeyspaceRecord part = engine.head_record(keyspace);
+  const auto begun = begun_.find(part.name);
+  Result<std::vector<std::string>> touched;
+  if (begun != begun_.end()) touched = engine.touched_since(keyspace, begun->second);
+  again = begun == begun_.end() || !touched || engine.generation() != generation_;
+  if (again) {
+    auto scanned = engine.scan(keyspace, {}, [&part](std::string_view leaf, std::string_view value) {
+      part.leaves.emplace_back(leaf, value);
+      return true;
+    });
+    if (!scanned) return tl::unexpected(scanned.error());
+    return part;
+  }
+  for (const std::string& leaf : *touched) {
+    const auto found = engine.find(keyspace, leaf);
+    if (!found) return tl::unexpected(found.error());
+    part.leaves.emplace_back(leaf, found->value_or(std::string_view()));
+  }
+  return part;
+}
+
+// The unfinished copy still has the bytes of leaves that the last step replaced.
+Result<void> RecordBackup::finish() { return write_compact_copy(*copy_, path_); }
+
+}  // namespace syncline

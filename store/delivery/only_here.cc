@@ -1,0 +1,98 @@
+#include "store/delivery/only_here.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "fmt/core.h"
+#include "store/json/json.h"
+#include "store/reader.h"
+#include "sync/delivery/delivery_desk.h"
+
+namespace syncline {
+namespace {
+
+std::optional<Version> version_of_hub(const Links& links, std::string_view name) {
+  for (const auto& link : links.all()) {
+    // peer_has() is false while the hub may have other changes under the dots of this device.
+    if (!link->session || !link->session->is_to_active_hub() || !link->session->peer_has(name, {})) continue;
+    if (const auto copy = link->session->peer_copy(name); copy && copy->version) return copy->version;
+  }
+  return std::nullopt;
+}
+
+// Returns the leaves that changes beyond the hub's version touched. Looks at each actor by itself, because
+// the log may reach back far enough for some of them only.
+std::vector<std::string> touched_beyond(const Engine& engine, const KeyspaceState& keyspace,
+                                        const Version& hub) {
+  const Version here = engine.version(keyspace);
+  std::vector<Version::Entry> entries(here.entries().begin(), here.entries().end());
+  std::vector<std::string> leaves;
+  for (auto& [actor, counter] : entries) {
+    if (counter <= hub.counter(actor)) continue;
+    const std::uint64_t last = std::exchange(counter, hub.counter(actor));
+    if (const auto touched = engine.touched_since(keyspace, Version::of(entries)))
+      leaves.insert(leaves.end(), touched->begin(), touched->end());
+    counter = last;
+  }
+  return leaves;
+}
+
+// Returns the keys with something that the active hub lacks, or else with changes that wait.
+std::set<std::string> keys_only_here(ReplicaState& state, std::string_view name, Reader& reader) {
+  const KeyspaceState* const keyspace = state.engine->find_keyspace(name);
+  std::optional<Version> hub = version_of_hub(state.links, name);
+  if (!hub) hub = state.engine->delivery_desk().delivered(*keyspace);
+  std::set<std::string> keys;
+  const auto add_key_of = [&keys](std::string_view leaf) {
+    if (const auto path = parse_leaf_key(leaf)) keys.emplace(path->key);
+  };
+  for (const std::string& leaf : touched_beyond(*state.engine, *keyspace, *hub)) add_key_of(leaf);
+  reader.scan({}, [&](std::string_view leaf, std::span<const LiveDotView> dots) {
+    const auto is_new = [&](const LiveDotView& live) { return !hub->contains(live.dot); };
+    if (std::any_of(dots.begin(), dots.end(), is_new)) add_key_of(leaf);
+    return true;
+  });
+  return keys;
+}
+
+}  // namespace
+
+Result<std::string> read_only_here(ReplicaState& state, std::string_view name) {
+  const KeyspaceState* const keyspace = state.closed() ? nullptr : state.engine->find_keyspace(name);
+  if (keyspace == nullptr || is_local_keyspace(name))
+    return failure(Errc::invalid_argument, fmt::format("there is no keyspace \"{}\" here", name));
+  const DeliveryDesk& desk = state.engine->delivery_desk();
+  const bool has_hub =
+      (desk.is_device(*keyspace) && desk.has_met_hub(*keyspace)) || state.engine->options().has_one_hub;
+  if (!has_hub && !version_of_hub(state.links, name)) {
+    return failure(
+        Errc::no_peer,
+        fmt::format("no hub has said what it has of \"{}\": connect this device, and try again", name));
+  }
+  if (const auto logs = state.need_logs(); !logs) return tl::unexpected(logs.error());
+  Reader reader(*state.engine, *keyspace);
+  std::string json = keys_to_json(reader, keys_only_here(state, name, reader));
+  if (reader.error()) return tl::unexpected(*reader.error());
+  return json;
+}
+
+Result<std::string> read_waiting_work(ReplicaState& state, std::string_view name) {
+  if (const auto logs = state.need_logs(); !logs) return tl::unexpected(logs.error());
+  const KeyspaceState& keyspace = *state.engine->find_keyspace(name);
+  Reader scanner(*state.engine, keyspace);
+  std::set<std::string> keys = keys_only_here(state, name, scanner);
+  if (scanner.error() && scanner.error()->code != Errc::damaged) return tl::unexpected(*scanner.error());
+  const auto is_damaged = [&](const std::string& key) {
+    Reader one(*state.engine, keyspace);
+    keys_to_json(one, {key});
+    return one.error() && one.error()->code == Errc::damaged;
+  };
+  if (scanner.error()) std::erase_if(keys, is_damaged);
+  Reader reader(*state.engine, keyspace);
+  std::string json = keys_to_json(reader, keys);
+  if (reader.error()) return tl::unexpected(*reader.error());
+  return json;
+}
+
+}  // namespace syncline

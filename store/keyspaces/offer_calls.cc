@@ -1,0 +1,34 @@
+// Keyspaces that connected peers offer and this replica doesn't have.
+#include <algorithm>
+#include <utility>
+
+#include "store/replica/replica_state.h"
+
+namespace syncline {
+
+std::vector<std::string> Replica::offered() const {
+  const auto lock = state_->mutex.lock();
+  std::vector<std::string> names;
+  for (const auto& link : state_->links.all()) {
+    if (!link->session) continue;
+    std::vector<std::string> more = link->session->offered();
+    names.insert(names.end(), std::make_move_iterator(more.begin()), std::make_move_iterator(more.end()));
+  }
+  std::sort(names.begin(), names.end());
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  return names;
+}
+
+Subscription Replica::watch_offered(std::function<void(std::span<const std::string>)> notify) {
+  auto watcher = std::make_shared<Watcher>();
+  watcher->notify_offered = std::move(notify);
+  const auto lock = state_->mutex.lock();
+  if (state_->closed()) return {};
+  state_->watch_queue.watch_offers(watcher);
+  return Subscription(std::shared_ptr<void>(watcher.get(), [state = state_, watcher](void*) {
+    auto held = state->mutex.lock();
+    state->watch_queue.end_offers(held, watcher);
+  }));
+}
+
+}  // namespace syncline

@@ -1,0 +1,530 @@
+// Waits for members: until enough of them have a change on disk, or until this replica has what they have.
+//
+// Unlike stability (sync/stability/), this asks only the peers at the other end of this replica's own links.
+// So the answer comes after one round trip. A member counts once, however many links or copies of its store
+// there are. A device has links to few members, so it also asks its hub to wait in its place.
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "fmt/core.h"
+#include "store/keyspace.h"
+#include "store/quorum/majority_round.h"
+#include "store/replica/polled_call.h"
+#include "store/replica/replica_state.h"
+
+namespace syncline {
+namespace {
+
+// Asks peers which version of a keyspace they have on disk: each link once, also those that open meanwhile.
+// Use it under the replica's lock.
+class LinkQuestions {
+ public:
+  LinkQuestions(ReplicaState& state, std::string keyspace) : state_(state), keyspace_(std::move(keyspace)) {}
+
+  void ask(const std::shared_ptr<LinkState>& link) {
+    if (asked_.contains(link)) return;
+    std::erase_if(asked_,
+                  [](const auto& each) { return !each.first->session; });  // A wait may last for days.
+    if (const auto question = link->session->ask_version(keyspace_)) {
+      asked_[link] = *question;
+      state_.links.wake_later();
+    }
+  }
+  // Returns what the peer had on disk after ask(), or nothing if it hasn't answered.
+  std::optional<Version> answer(const std::shared_ptr<LinkState>& link) const {
+    const auto question = asked_.find(link);
+    if (question == asked_.end()) return std::nullopt;
+    return link->session->answer_even_in_doubt(keyspace_, question->second);
+  }
+  // Returns whether the peer has answered, and still has all that it ever acknowledged.
+  bool is_sure(const std::shared_ptr<LinkState>& link) const {
+    const auto question = asked_.find(link);
+    return question != asked_.end() && link->session->answer(keyspace_, question->second);
+  }
+  const std::string& keyspace() const { return keyspace_; }
+
+ private:
+  ReplicaState& state_;
+  std::string keyspace_;
+  std::map<std::shared_ptr<LinkState>, std::uint64_t> asked_;
+};
+
+// Returns the links to a member that are in use. There are several if copies of its store run.
+std::vector<std::shared_ptr<LinkState>> links_to(const ReplicaState& state, const Member& member) {
+  std::vector<std::shared_ptr<LinkState>> links;
+  for (const auto& link : state.links.all())
+    if (link->session && is_on_member(link->session->peer_node(), member.id)) links.push_back(link);
+  return links;
+}
+
+Result<std::vector<Member>> members_of(ReplicaState& state, const KeyspaceSlot& slot) {
+  if (state.mutex.is_inside()) return tl::unexpected(inside_error());
+  const auto lock = state.mutex.lock();
+  if (state.closed()) return tl::unexpected(slot.problem);
+  return state.members.read(*state.engine).map([&](std::vector<Member> all) {
+    return counting_for(slot.name, std::move(all));
+  });
+}
+
+std::string shown(const Member& member) {
+  return member.label.empty() ? member.id : fmt::format("{} ({})", member.label, member.id);
+}
+
+// What a member had on disk when it answered.
+class MemberAnswer {
+ public:
+  explicit MemberAnswer(Member member) : member_(std::move(member)) {}
+
+  // Takes the answer if it has come, and otherwise asks for it. With `of_list`, a member that answers about
+  // the list of members, and hasn't listed the keyspace before, has nothing.
+  void look(const ReplicaState& state, LinkQuestions& questions, LinkQuestions* of_list) {
+    if (member_.self) {
+      is_sure_ = !state.engine->doubts().cover(questions.keyspace());
+      return;
+    }
+    // Callers go on to look at the keyspaces that these members list, and only a link in use knows them.
+    if (questions.keyspace() == members_keyspace) *this = MemberAnswer(member_);
+    if (is_sure_) return;
+    const auto links = links_to(state, member_);
+    // An answer in doubt ends with its link, because the member may have caught up since.
+    std::optional<Version> in_doubt = std::exchange(version_, std::nullopt);
+    Version together;
+    bool is_sure = true;
+    for (const auto& link : links) {
+      const bool has_nothing = of_list != nullptr && !link->session->peer_lists(questions.keyspace());
+      LinkQuestions& asked = has_nothing ? *of_list : questions;
+      asked.ask(link);
+      const auto version = asked.answer(link);
+      if (!version) return;
+      if (!has_nothing) together.merge(*version);
+      is_sure = is_sure && asked.is_sure(link);
+    }
+    if (links.empty()) return;
+    version_ = in_doubt && !is_sure ? std::move(*in_doubt) : std::move(together);
+    is_sure_ = is_sure;
+  }
+  bool has_come() const { return member_.self || version_; }
+  bool is_within(const Version& version) const {
+    return member_.self || (version_ && version.includes(*version_));
+  }
+  // Returns false until the answer has come, and while the member is in doubt (sync/doubts.h).
+  bool is_sure() const { return is_sure_; }
+  const Member& member() const { return member_; }
+
+ private:
+  Member member_;
+  std::optional<Version> version_;
+  bool is_sure_ = false;
+};
+
+// Counts members over this replica's own links, for one wait. Use it under the replica's lock.
+class MemberCount {
+ public:
+  MemberCount(ReplicaState& state, const std::string& keyspace, std::vector<Member> members)
+      : state_(state),
+        members_(std::move(members)),
+        answers_(members_.begin(), members_.end()),
+        questions_(state, keyspace),
+        keyspace_(keyspace) {}
+
+  const std::vector<Member>& members() const { return members_; }
+
+  // Returns the members that aren't known to have `version` on disk. Asks them if fewer than `needed` have
+  // it.
+  std::vector<const Member*> missing(const Version& version, bool is_here, std::size_t needed) {
+    std::vector<const Member*> found;
+    std::vector<std::shared_ptr<LinkState>> lacking;
+    for (const Member& member : members_) {
+      const auto links = links_to(state_, member);
+      const bool has = member.self ? is_here : std::any_of(links.begin(), links.end(), [&](const auto& link) {
+        return link->session->peer_has(keyspace_, version);
+      });
+      if (has) continue;
+      found.push_back(&member);
+      lacking.insert(lacking.end(), links.begin(), links.end());
+    }
+    // Peers delay acknowledgements, but answer questions at once. Before the change is on this disk, no peer
+    // has received it from here.
+    if (is_here && members_.size() - found.size() < needed)
+      for (const auto& link : lacking) questions_.ask(link);
+    return found;
+  }
+
+  void take_unlisted_for_empty() { of_list_.emplace(state_, std::string(members_keyspace)); }
+  // Asks all members once. Returns how many have answered, and had nothing that `version` lacks. Members in
+  // doubt only count if this makes `all`.
+  std::size_t included_in(const Version& version, std::size_t all) {
+    for (MemberAnswer& answer : answers_) answer.look(state_, questions_, of_list_ ? &*of_list_ : nullptr);
+    const std::size_t within = count([&](const MemberAnswer& answer) { return answer.is_within(version); });
+    return within == all ? all : sure_within(version);
+  }
+  std::size_t sure_within(const Version& version) const {
+    return count([&](const MemberAnswer& answer) { return answer.is_sure() && answer.is_within(version); });
+  }
+  std::string names_in_doubt() const {
+    std::string names;
+    for (const MemberAnswer& answer : answers_)
+      if (answer.has_come() && !answer.is_sure())
+        names += (names.empty() ? "" : ", ") + shown(answer.member());
+    return names;
+  }
+  std::size_t answered() const {
+    return count([](const MemberAnswer& answer) { return answer.has_come(); });
+  }
+
+ private:
+  std::size_t count(absl::FunctionRef<bool(const MemberAnswer&)> fits) const {
+    return static_cast<std::size_t>(std::count_if(answers_.begin(), answers_.end(), fits));
+  }
+
+  ReplicaState& state_;
+  std::vector<Member> members_;
+  std::vector<MemberAnswer> answers_;
+  LinkQuestions questions_;
+  std::optional<LinkQuestions> of_list_;
+  std::string keyspace_;
+};
+
+std::uint64_t number_of(const Member& member) {
+  std::uint64_t number = 0;
+  std::from_chars(member.id.data(), member.id.data() + member.id.size(), number, 16);
+  return number;
+}
+
+// One question of a device to its active hub, and to each hub that becomes active meanwhile. It lists the
+// members that the device knows, because the hub's list may be older or newer. Does nothing on other
+// replicas.
+class HubQuestion {
+ public:
+  HubQuestion(ReplicaState& state, const std::string& keyspace, const std::vector<Member>& members,
+              std::size_t needed)
+      : state_(state), keyspace_(keyspace), after_answer_(state, keyspace) {
+    for (const Member& member : members)
+      if (!member.self) question_.members.push_back(number_of(member));
+    own_ = members.size() - question_.members.size();
+    question_.needed = static_cast<std::uint16_t>(needed - std::min(needed, own_));
+  }
+
+  // Returns how many members have `version` by the word of a hub, or 0. Call it under the lock.
+  std::size_t holders(const Version& version, bool is_here) {
+    if (own_ != 0 && !is_here) return 0;
+    // A large version isn't sent. Once the hub has it, the hub's own version stands for it.
+    const bool fits = version.entries().size() <= AskCount::entries_max;
+    question_.kind = fits ? AskCount::Kind::have_version : AskCount::Kind::have_all;
+    if (fits && question_.version.empty())
+      for (const auto& [actor, counter] : version.entries()) question_.version.push_back({actor, counter});
+    ask([&](const Session& hub) { return fits || hub.peer_has(keyspace_, version); });
+    for (const auto& [link, number] : asked_)
+      if (const auto counted = answer(*link, number)) return *counted + own_;
+    return 0;
+  }
+
+  // Returns whether a hub has caught up, and `version` has all that the hub had then. Call it under the lock.
+  bool is_level(const Version& version) {
+    question_.kind = AskCount::Kind::are_included;
+    ask([](const Session&) { return true; });
+    for (const auto& [link, number] : asked_) {
+      if (!answer(*link, number)) continue;
+      after_answer_.ask(link);
+      const auto at_hub = after_answer_.answer(link);
+      if (at_hub && version.includes(*at_hub)) return true;
+    }
+    return false;
+  }
+
+  // Asks only hubs that may hold this keyspace. Others wouldn't list it, even if members have it.
+  void ask_holders_of(std::string keyspace) { subject_ = std::move(keyspace); }
+
+  // Returns what to add to the error after a timeout.
+  const char* remark() const {
+    return asked_.empty() ? "" : "; this device also asked its hub, which may have reached more members";
+  }
+
+  // Ends the question. Call it without the lock.
+  void withdraw(const std::shared_ptr<ReplicaState>& state) {
+    if (asked_.empty()) return;
+    Turn turn(state);
+    withdraw();
+    turn.finish();
+  }
+  // Like withdraw(state), but under the lock.
+  void withdraw() {
+    for (const auto& [link, number] : std::exchange(asked_, {})) {
+      if (link->session) link->session->counts().withdraw(number);
+      state_.links.wake_later();
+    }
+  }
+
+ private:
+  void ask(absl::FunctionRef<bool(const Session&)> is_ready) {
+    if (question_.members.size() > AskCount::members_max) return;
+    std::erase_if(asked_, [](const auto& each) {
+      return !each.first->session || !each.first->session->counts().has(each.second);
+    });
+    for (const auto& link : state_.links.all()) {
+      if (!link->session || !link->session->is_to_active_hub() || asked_.contains(link) ||
+          !is_ready(*link->session))
+        continue;
+      if (!subject_.empty() && link->session->peer_excludes(subject_)) continue;
+      if (const auto number = link->session->ask_count(keyspace_, question_)) {
+        asked_[link] = *number;
+        state_.links.wake_later();
+      }
+    }
+  }
+  std::optional<std::size_t> answer(LinkState& link, std::uint64_t number) const {
+    const auto counted = link.session ? link.session->counts().answer(number) : std::nullopt;
+    return counted && *counted >= question_.needed ? counted : std::nullopt;
+  }
+
+  ReplicaState& state_;
+  std::string keyspace_;
+  std::string subject_;
+  AskCount question_;
+  std::size_t own_ = 0;  // 1 if this device is a member. It counts itself, because a hub may not believe it.
+  std::map<std::shared_ptr<LinkState>, std::uint64_t> asked_;
+  LinkQuestions after_answer_;
+};
+
+// One call of confirm(). Use it under the replica's lock, but for withdraw().
+class Confirming {
+ public:
+  // Call it without the lock.
+  static Result<Confirming> begin(ReplicaState& state, const KeyspaceSlot& slot, Quorum quorum) {
+    const auto members = members_of(state, slot);
+    if (!members) return tl::unexpected(members.error());
+    const std::size_t needed = quorum.of(members->size());
+    if (members->empty() || needed > members->size()) {
+      return failure(Errc::invalid_argument,
+                     fmt::format("{} members must have the change, but there are {}: add more with "
+                                 "Replica::add_member()",
+                                 std::max<std::size_t>(needed, 1), members->size()));
+    }
+    return Confirming(state, slot.name, *members, needed);
+  }
+
+  // Asks the members. Returns why too few are known to have `version`, or nothing.
+  std::optional<Error> why_not(const KeyspaceState& keyspace, const Version& version) {
+    const bool is_here = state_->engine->persisted_version(keyspace).includes(version);
+    const std::vector<const Member*> lacking = count_.missing(version, is_here, needed_);
+    reached_.held_by = reached_.of - lacking.size();
+    // Both counts may have the same members, so they don't add up.
+    if (reached_.held_by < needed_)
+      reached_.held_by = std::max(reached_.held_by, hub_.holders(version, is_here));
+    if (reached_.held_by >= needed_) return std::nullopt;
+    std::string missing;
+    for (const Member* member : lacking) missing += (missing.empty() ? "" : ", ") + shown(*member);
+    return Error{
+        Errc::timeout,
+        fmt::format("{} of {} members are known to have the change, and {} must have it; it is kept and "
+                    "may still spread; waiting for {}{}",
+                    reached_.held_by, reached_.of, needed_, missing, hub_.remark())};
+  }
+  const Reached& reached() const { return reached_; }
+  void withdraw(const std::shared_ptr<ReplicaState>& state) { hub_.withdraw(state); }
+
+ private:
+  Confirming(ReplicaState& state, const std::string& keyspace, const std::vector<Member>& members,
+             std::size_t needed)
+      : state_(&state),
+        count_(state, keyspace, members),
+        hub_(state, keyspace, members, needed),
+        needed_(needed),
+        reached_{.held_by = 0, .of = members.size()} {}
+
+  ReplicaState* state_;
+  MemberCount count_;
+  HubQuestion hub_;
+  std::size_t needed_;
+  Reached reached_;
+};
+
+class PolledConfirm final : public PolledCall<Reached> {
+ public:
+  PolledConfirm(std::shared_ptr<ReplicaState> replica, KeyspaceSlot& slot, Version version, Quorum quorum,
+                Millis timeout)
+      : PolledCall(std::move(replica), timeout),
+        slot_(&slot),
+        version_(std::move(version)),
+        call_(Confirming::begin(*state(), slot, quorum)) {}
+  ~PolledConfirm() override {
+    if (call_) call_->withdraw(state());
+  }
+
+ private:
+  std::optional<Result<Reached>> step(Millis now) override {
+    if (!call_) return Result<Reached>(tl::unexpected(call_.error()));
+    Turn turn(state());
+    const KeyspaceState* const keyspace = turn->find(*slot_);
+    const auto reason = keyspace == nullptr ? slot_->problem : call_->why_not(*keyspace, version_);
+    turn.finish();
+    if (reason && reason->code == Errc::timeout && now < end()) return std::nullopt;
+    call_->withdraw(state());
+    return reason ? Result<Reached>(tl::unexpected(*reason)) : call_->reached();
+  }
+
+  KeyspaceSlot* slot_;
+  Version version_;
+  Result<Confirming> call_;
+};
+
+}  // namespace
+
+// ---- on a hub, for its devices ----
+
+class DeviceWaits::Wait {
+ public:
+  Wait(ReplicaState& state, std::shared_ptr<LinkState> device, const CountTalk::Open& open,
+       std::vector<Member> members)
+      : device_(std::move(device)),
+        number_(open.question.number),
+        count_(state, open.keyspace, std::move(members)) {
+    std::vector<Version::Entry> entries;
+    for (const Dot& dot : open.question.version) entries.emplace_back(dot.actor, dot.counter);
+    version_ = open.question.kind == AskCount::Kind::have_all ? on_disk(state, open)
+                                                              : Version::of(std::move(entries));
+    // The hub's count stands for this one only if it is about the same members.
+    const std::vector<Member>& known = count_.members();
+    if (known.size() == open.question.members.size() &&
+        std::none_of(known.begin(), known.end(), [](const Member& each) { return each.self; }))
+      hub_.emplace(state, open.keyspace, known, open.question.needed);
+  }
+
+  bool is_open() const {
+    return device_->session && device_->session->established() &&
+           device_->session->counts().open().contains(number_);
+  }
+  bool involves(const LinkState& link) const {
+    const auto is_peer = [&](const Member& each) { return is_on_member(link.session->peer_node(), each.id); };
+    return &link == device_.get() ||
+           (link.session && (link.session->is_to_active_hub() ||
+                             std::any_of(count_.members().begin(), count_.members().end(), is_peer)));
+  }
+  // Answers the device if enough members count. The wait must be open.
+  void look(ReplicaState& state) {
+    CountTalk& talk = device_->session->counts();
+    const CountTalk::Open& open = talk.open().at(number_);
+    const Version here = on_disk(state, open);
+    std::size_t counted =
+        open.question.kind == AskCount::Kind::are_included
+            ? count_.included_in(here, open.question.members.size())
+            : count_.members().size() -
+                  count_.missing(version_, here.includes(version_), open.question.needed).size();
+    if (counted < open.question.needed) counted = count_at_hub(open.question, here);
+    if (counted < open.question.needed) return;
+    talk.give_answer({number_, static_cast<std::uint16_t>(counted)});
+    state.links.wake_later();
+  }
+  void end() {
+    if (hub_) hub_->withdraw();
+  }
+
+ private:
+  // Passes the question on if this replica is a device itself, such as the keeper of a browser's fronts.
+  std::size_t count_at_hub(const AskCount& question, const Version& here) {
+    if (!hub_) return 0;
+    if (question.kind == AskCount::Kind::are_included) return hub_->is_level(here) ? question.needed : 0;
+    return hub_->holders(version_, here.includes(version_));
+  }
+  // The keyspace exists, because dropping it ends the questions about it.
+  static Version on_disk(const ReplicaState& state, const CountTalk::Open& open) {
+    return state.engine->persisted_version(*state.engine->find_keyspace(open.keyspace));
+  }
+
+  std::shared_ptr<LinkState> device_;
+  std::uint64_t number_;
+  MemberCount count_;
+  Version version_;  // What the members must have.
+  std::optional<HubQuestion> hub_;
+};
+
+void DeviceWaits::take_questions(ReplicaState& state, const std::shared_ptr<LinkState>& link) {
+  if (!link->session || !link->session->established()) return;
+  const auto& open = link->session->counts().open();
+  for (auto next = open.upper_bound(link->question_taken); next != open.end(); ++next) {
+    auto members = state.members.read(*state.engine);
+    if (!members) return;  // The disk failed. The next call tries again.
+    const std::vector<std::uint64_t>& listed = next->second.question.members;
+    std::erase_if(*members, [&](const Member& each) {
+      return std::find(listed.begin(), listed.end(), number_of(each)) == listed.end();
+    });
+    all_.push_back(std::make_shared<Wait>(state, link, next->second, std::move(*members)));
+    link->question_taken = next->first;
+  }
+}
+
+void DeviceWaits::tend(ReplicaState& state, const LinkState* cause) {
+  for (const auto& wait : all_)
+    if (wait->is_open() && (cause == nullptr || wait->involves(*cause))) wait->look(state);
+  for (const auto& wait : all_)
+    if (!wait->is_open()) wait->end();
+  std::erase_if(all_, [](const auto& wait) { return !wait->is_open(); });
+}
+
+// ---- the calls ----
+
+Result<Reached> Keyspace::confirm(const Version& version, Quorum quorum,
+                                  std::chrono::milliseconds timeout) const {
+  auto call = Confirming::begin(*state_, *slot_, quorum);
+  if (!call) return tl::unexpected(call.error());
+  const Result<void> waited =
+      wait(timeout, [&](const KeyspaceState* keyspace) { return call->why_not(*keyspace, version); });
+  call->withdraw(state_);
+  if (!waited) return tl::unexpected(waited.error());
+  return call->reached();
+}
+
+std::unique_ptr<Polled<Reached>> Keyspace::begin_confirm(Version version, Quorum quorum,
+                                                         std::chrono::milliseconds timeout) const {
+  return std::make_unique<PolledConfirm>(state_, *slot_, std::move(version), quorum, timeout);
+}
+
+// ---- for fresh reads ----
+
+struct MajorityRound::Impl {
+  MemberCount count;
+  HubQuestion hub;
+  std::size_t needed = 0;
+};
+
+MajorityRound::MajorityRound(ReplicaState& state, const std::string& keyspace, std::vector<Member> members,
+                             Unlisted unlisted, std::string subject) {
+  const std::size_t needed = Quorum::majority().of(members.size());
+  // A device in doubt can't count itself, so its hub must find one more member, if there is one.
+  const bool is_member =
+      std::any_of(members.begin(), members.end(), [](const Member& each) { return each.self; });
+  const bool needs_more = is_member && state.engine->doubts().cover(keyspace) && needed < members.size();
+  HubQuestion hub(state, keyspace, members, needed + (needs_more ? 1 : 0));
+  if (subject != keyspace) hub.ask_holders_of(std::move(subject));
+  impl_ = std::make_unique<Impl>(Impl{{state, keyspace, std::move(members)}, std::move(hub), needed});
+  if (unlisted == Unlisted::has_nothing) impl_->count.take_unlisted_for_empty();
+}
+
+MajorityRound::~MajorityRound() { impl_->hub.withdraw(); }
+
+// Two majorities have a member in common. So one of those that answer had each write that a majority
+// confirmed before, and still has it unless it is in doubt.
+bool MajorityRound::is_within(const Version& version) {
+  MemberCount& count = impl_->count;
+  return count.included_in(version, count.members().size()) >= impl_->needed || impl_->hub.is_level(version);
+}
+
+std::string MajorityRound::shortfall(const Version& version) const {
+  const MemberCount& count = impl_->count;
+  const std::string in_doubt = count.names_in_doubt();
+  return fmt::format(
+      "{} of {} members answered, and this replica has all data of {}, but needs that of {}; reads still "
+      "work, "
+      "but may miss the newest writes{}{}",
+      count.answered(), count.members().size(), count.sure_within(version), impl_->needed,
+      impl_->hub.remark(),
+      in_doubt.empty() ? ""
+                       : "; not counted, because they may have lost writes and haven't caught up: " +
+                             in_doubt + "; connect the other members, or remove those that are gone");
+}
+
+}  // namespace syncline

@@ -1,0 +1,250 @@
+#include "store/watch/companions.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "store/file/sqlite_store.h"
+#include "store/watch/stale_set.h"
+#include "store/replica/replica_state.h"
+#include "store/system/files.h"
+#include "store/watch/companion.h"
+#include "sync/leaf_listener.h"
+
+namespace syncline {
+namespace {
+
+constexpr std::string_view tables_infix = "-tables-";
+
+// SQLite knows the absolute path, which still holds after the program has changed its folder.
+std::string store_path_of(const ReplicaState& state) {
+  if (state.file.store() == nullptr) return {};
+  const char* const path = sqlite3_db_filename(state.file.store()->database().connection().get(), "main");
+  return path != nullptr ? path : "";
+}
+
+// Returns the database that a file belongs to, or an empty text if it isn't a file of this store's tables.
+std::string_view tables_file_of(std::string_view path, std::string_view store) {
+  if (!path.starts_with(store) || !path.substr(store.size()).starts_with(tables_infix)) return {};
+  const std::size_t begin = store.size() + tables_infix.size();
+  const std::size_t end = std::min(path.find('-', begin), path.size());
+  const std::string_view rest = path.substr(end);
+  const bool is_ours = path.find('.', begin) == std::string_view::npos &&
+                       (rest.empty() || rest == "-wal" || rest == "-journal" || rest == "-shm");
+  return is_ours ? path.substr(0, end) : std::string_view();
+}
+
+}  // namespace
+
+// Finds the sets that follow the keyspace of a changed leaf.
+class Companions::Routes final : public LeafListener {
+ public:
+  explicit Routes(const ReplicaState& state) : state_(state) {}
+
+  bool empty() const { return sets_.empty(); }
+  void add(StaleSet& set) {
+    forget_routes();
+    if (!sets_.insert(&set).second) return;
+    for (const std::string& name : set.options().keyspaces) named_.emplace(name, &set);
+    if (set.options().also_covers) wide_.push_back(&set);
+  }
+  void remove(StaleSet& set) {
+    forget_routes();
+    sets_.erase(&set);
+    for (const std::string& name : set.options().keyspaces) named_.erase({name, &set});
+    std::erase(wide_, &set);
+  }
+  void close() {
+    for (StaleSet* const set : sets_) set->note_closed();
+  }
+
+  void note_leaf(const std::string& keyspace, std::string_view leaf, View view) override {
+    const Route& route = route_of(keyspace);
+    for (const auto& [set, stale] : route.targets) {
+      if (view == route.view) {
+        set->note_leaf(*stale, leaf);
+      } else if (view == View::persisted) {
+        set->note_moved(*stale);
+      }
+    }
+  }
+  void note_all(const std::string& keyspace, View view) override {
+    const Route& route = route_of(keyspace);
+    for (const auto& [set, stale] : route.targets)
+      view == route.view ? set->note_all(*stale) : set->note_moved(*stale);
+  }
+  void note_drop(const std::string& keyspace) override {
+    for (const auto& [set, stale] : route_of(keyspace).targets) set->note_all(*stale);
+    forget_routes();
+  }
+  void note_discard(const std::string& keyspace) override {
+    if (routes_.contains(&keyspace)) note_drop(keyspace);
+  }
+
+ private:
+  struct Route {
+    View view = View::newest;  // What readers of the keyspace see.
+    std::vector<std::pair<StaleSet*, StaleKeyspace*>> targets;
+  };
+
+  const Route& route_of(const std::string& keyspace) {
+    if (last_keyspace_ == &keyspace) return *last_route_;
+    const auto [found, is_new] = routes_.try_emplace(&keyspace);
+    if (is_new) found->second = make_route(keyspace);
+    last_keyspace_ = &keyspace;
+    return *(last_route_ = &found->second);
+  }
+  Route make_route(const std::string& keyspace) const {
+    Route route{state_.shows_persisted(keyspace) ? View::persisted : View::newest, {}};
+    for (auto at = named_.lower_bound({keyspace, nullptr}); at != named_.end() && at->first == keyspace; ++at)
+      route.targets.emplace_back(at->second, &at->second->keyspace(keyspace));
+    for (StaleSet* const set : wide_)
+      if (set->options().also_covers(keyspace)) route.targets.emplace_back(set, &set->keyspace(keyspace));
+    return route;
+  }
+  void forget_routes() {
+    routes_.clear();
+    last_keyspace_ = nullptr;
+  }
+
+  const ReplicaState& state_;
+  std::set<StaleSet*> sets_;
+  std::set<std::pair<std::string, StaleSet*>> named_;      // By the keyspaces that the sets name.
+  std::vector<StaleSet*> wide_;                            // The sets that cover further keyspaces.
+  absl::flat_hash_map<const std::string*, Route> routes_;  // By the address of a keyspace's name.
+  const std::string* last_keyspace_ = nullptr;
+  const Route* last_route_ = nullptr;
+};
+
+Companions::Companions() = default;
+Companions::~Companions() = default;
+
+bool Companions::attach(const std::shared_ptr<Companion>& companion, std::string file) {
+  const auto has_file = [&](const Attached& other) { return other.file == file; };
+  if (!file.empty() && std::any_of(attached_.begin(), attached_.end(), has_file)) return false;
+  attached_.push_back({companion.get(), companion, std::move(file)});
+  return true;
+}
+
+void Companions::detach(const Companion& companion) {
+  std::erase_if(attached_, [&](const Attached& each) { return each.companion == &companion; });
+}
+
+std::vector<std::shared_ptr<Companion>> Companions::all() const {
+  std::vector<std::shared_ptr<Companion>> all;
+  for (const Attached& each : attached_)
+    if (auto companion = each.owner.lock()) all.push_back(std::move(companion));
+  return all;
+}
+
+std::chrono::milliseconds Companions::due() const {
+  auto first = std::chrono::milliseconds::max();
+  for (const Attached& each : attached_) first = std::min(first, each.companion->due());
+  return first;
+}
+
+Result<void> Companions::remove_closed_files(const ReplicaState& state) const {
+  const std::string store = store_path_of(state);
+  if (store.empty()) return {};
+  const std::string folder = store.substr(0, store.size() - os::name_in_folder(store).size());
+  const auto names = os::Folder::around(store).names();
+  std::error_code error = names ? std::error_code() : names.error();
+  for (std::size_t i = 0; !error && i < names->size(); ++i) {
+    const std::string path = folder + (*names)[i];
+    const std::string_view file = tables_file_of(path, store);
+    const auto has_file = [&](const Attached& each) { return each.file == file; };
+    if (file.empty() || std::any_of(attached_.begin(), attached_.end(), has_file)) continue;
+    error = os::remove_file(path);
+    if (error == std::errc::no_such_file_or_directory) error.clear();
+  }
+  if (!error || error == std::errc::no_such_file_or_directory) return {};
+  return failure(Errc::storage, "the files of tables beside the store can't be removed: " + error.message());
+}
+
+void Companions::add(ReplicaState& state, StaleSet& set) {
+  if (routes_ == nullptr) routes_ = std::make_unique<Routes>(state);
+  routes_->add(set);
+  state.engine->listen(routes_.get());
+}
+
+void Companions::remove(ReplicaState& state, StaleSet& set) {
+  if (routes_ == nullptr) return;
+  routes_->remove(set);
+  if (!routes_->empty()) return;
+  if (!state.closed()) state.engine->listen(nullptr);
+  routes_.reset();
+}
+
+void Companions::close() {
+  if (routes_ != nullptr) routes_->close();
+}
+
+// ---- what companions call ----
+
+CompanionHost::CompanionHost(Replica& replica) : state_(replica.state_) {}
+
+bool CompanionHost::attach(const std::shared_ptr<Companion>& companion, std::string file) const {
+  const auto lock = state_->mutex.lock();
+  return state_->companions.attach(companion, std::move(file));
+}
+
+void CompanionHost::detach(const Companion& companion) const {
+  const auto lock = state_->mutex.lock();
+  state_->companions.detach(companion);
+}
+
+std::string CompanionHost::store_path() const {
+  const auto lock = state_->mutex.lock();
+  return store_path_of(*state_);
+}
+
+std::string CompanionHost::tables_path(std::string_view name) const {
+  std::string path = store_path();
+  return path.empty() ? path : path.append(tables_infix).append(name);
+}
+
+std::string CompanionHost::store_id() const { return member_id_of(state_->node); }
+
+bool CompanionHost::host_runs() const { return state_->keeper.host_runs(); }
+
+std::chrono::milliseconds CompanionHost::now() const {
+  const auto lock = state_->mutex.lock_to_read();
+  return state_->keeper.chore_time();
+}
+
+Result<void> CompanionHost::check_outside() const {
+  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  return {};
+}
+
+void CompanionHost::log(LogLevel level, std::string_view text, std::string detail) const {
+  {
+    const auto lock = state_->mutex.lock();
+    if (state_->closed()) return;  // The application's hook may be gone.
+  }
+  state_->log.write_now(level, text, {{"detail", std::move(detail)}});
+}
+
+StaleKeys::StaleKeys(const CompanionHost& host, Options options)
+    : state_(host.state_), set_(std::make_unique<StaleSet>(std::move(options), signs_)) {}
+
+StaleKeys::~StaleKeys() {
+  const auto lock = state_->mutex.lock();
+  state_->companions.remove(*state_, *set_);
+}
+
+void StaleKeys::start(Cursors cursors) {
+  const auto lock = state_->mutex.lock();
+  if (state_->closed()) return set_->note_closed();
+  set_->start(*state_, std::move(cursors));
+  state_->companions.add(*state_, *set_);
+}
+
+Result<StaleKeys::Progress> StaleKeys::take(StaleKeyReader& reader, bool renews_cursors) {
+  const auto lock = state_->mutex.lock();
+  if (state_->closed()) return failure(Errc::closed, "the replica was closed");
+  return set_->take(*state_, reader, renews_cursors);
+}
+
+}  // namespace syncline

@@ -1,0 +1,251 @@
+#include "store/watch/stale_set.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "store/replica/replica_state.h"
+
+namespace syncline {
+namespace {
+
+constexpr std::size_t stale_slice_keys = 1'000;
+// All keyspaces together may have this many times the stale keys of one.
+constexpr std::size_t stale_keyspaces_max = 4;
+// With more leaves that aren't on disk, a copy gets no cursor.
+constexpr std::size_t leaves_ahead_max = 4'096;
+// A keyspace with fewer leaves is replaced within the copy, however small the others are.
+constexpr std::size_t large_keyspace_leaves = 10'000;
+
+std::string_view key_path_of(std::string_view leaf) {
+  std::size_t end = leaf.find('\0');
+  while (leaf[end + 1] != '\1') end = leaf.find('\0', end + 2);
+  return leaf.substr(0, end + 2);
+}
+
+}  // namespace
+
+StaleSet::StaleSet(StaleKeys::Options options, StaleSigns& signs)
+    : options_(std::move(options)), signs_(signs) {
+  for (const std::string& prefix : options_.prefixes)
+    append_escaped_prefix(leaf_prefixes_.emplace_back(), prefix);
+}
+
+StaleKeyspace& StaleSet::keyspace(const std::string& name) {
+  auto& [kept_name, found] = *keyspaces_.try_emplace(name).first;
+  found.name_ = &kept_name;
+  return found;
+}
+
+// ---- marking ----
+
+void StaleSet::note_leaf(StaleKeyspace& keyspace, std::string_view leaf) {
+  if (!keyspace.last_.empty() && leaf.starts_with(keyspace.last_)) return;
+  if (!follows(leaf)) return note_moved(keyspace);
+  const std::string_view path = key_path_of(leaf);
+  keyspace.last_ = path;
+  signs_.marks.store(signs_.marks.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+  const bool awaits_scan =
+      keyspace.state_ == State::unread || (keyspace.state_ == State::scanning && path >= keyspace.from_);
+  if (!awaits_scan) add(keyspace, path);
+}
+
+void StaleSet::note_all(StaleKeyspace& keyspace) {
+  if (keyspace.state_ != State::unread) clear(keyspace, State::outdated);
+}
+
+void StaleSet::note_moved(StaleKeyspace& keyspace) {
+  if (!options_.has_cursors || std::exchange(keyspace.has_moved_, true)) return;
+  moved_.push_back(&keyspace);
+  raise(signs_.has_moved);
+}
+
+void StaleSet::raise(std::atomic<bool>& sign) const {
+  if (!sign.exchange(true)) options_.wake();
+}
+
+void StaleSet::queue(StaleKeyspace& keyspace) {
+  if (std::exchange(keyspace.is_queued_, true)) return;
+  queued_.push_back(&keyspace);
+  raise(signs_.has_keys);
+}
+
+bool StaleSet::follows(std::string_view leaf) const {
+  return std::any_of(leaf_prefixes_.begin(), leaf_prefixes_.end(),
+                     [leaf](const std::string& prefix) { return leaf.starts_with(prefix); });
+}
+
+void StaleSet::add(StaleKeyspace& keyspace, std::string_view path) {
+  if (keyspace.state_ == State::outdated || !keyspace.keys_.emplace(path).second) return;
+  keyspace.bytes_ += path.size();
+  bytes_ += path.size();
+  ++keys_;
+  if (added_) ++*added_;
+  const bool is_too_much = keyspace.keys_.size() > StaleKeys::keys_max ||
+                           keyspace.bytes_ > StaleKeys::key_bytes_max ||
+                           keys_ > stale_keyspaces_max * StaleKeys::keys_max ||
+                           bytes_ > stale_keyspaces_max * StaleKeys::key_bytes_max;
+  is_too_much ? clear(keyspace, State::outdated) : queue(keyspace);
+}
+
+void StaleSet::clear(StaleKeyspace& keyspace, State state) {
+  keys_ -= keyspace.keys_.size();
+  bytes_ -= std::exchange(keyspace.bytes_, 0);
+  keyspace.keys_.clear();
+  keyspace.keys_.rehash(0);
+  keyspace.last_.clear();
+  keyspace.from_.clear();
+  keyspace.cursor_.reset();
+  keyspace.state_ = state;
+  queue(keyspace);
+}
+
+// ---- reading ----
+
+void StaleSet::start(ReplicaState& state, StaleKeys::Cursors&& cursors) {
+  queued_.clear();
+  moved_.clear();
+  keyspaces_.clear();
+  keys_ = bytes_ = 0;
+  added_.reset();
+  for (auto& [name, cursor] : cursors) {
+    StaleKeyspace& stale = keyspace(name);
+    clear(stale, cursor ? State::resuming : State::outdated);
+    if (cursor) stale.cursor_ = std::make_unique<CopyCursor>(std::move(*cursor));
+  }
+  const auto add_unread = [&](const std::string& name) {
+    if (!keyspaces_.contains(name)) clear(keyspace(name), State::unread);
+  };
+  for (const std::string& name : options_.keyspaces)
+    if (state.engine->find_keyspace(name) != nullptr) add_unread(name);
+  if (options_.also_covers)
+    for (const std::string& name : state.engine->keyspace_names())
+      if (options_.also_covers(name)) add_unread(name);
+  raise(signs_.has_keys);
+}
+
+Result<StaleKeys::Progress> StaleSet::take(ReplicaState& state, StaleKeyReader& copy, bool renews_cursors) {
+  using Progress = StaleKeys::Progress;
+  if (renews_cursors) {
+    for (StaleKeyspace* const moved : std::exchange(moved_, {}))
+      if (std::exchange(moved->has_moved_, false)) queue(*moved);
+    signs_.has_moved = false;
+  }
+  // The more was written since the last slice, the more this one reads. So a steady writer can't keep the
+  // copy from becoming current.
+  std::size_t room = std::max(stale_slice_keys, 2 * added_.value_or(0));
+  added_ = 0;
+  for (; !queued_.empty() && room > 0 && !copy.is_full(); room -= std::min<std::size_t>(room, 1)) {
+    StaleKeyspace& next = *queued_.front();
+    const KeyspaceState* const stored = state.engine->find_keyspace(*next.name_);
+    if (next.state_ == State::resuming) resume(state, next, stored);
+    if (next.state_ == State::outdated && is_most(state, next, stored)) return Progress::mostly_void;
+    if (stored == nullptr) {
+      copy.begin(*next.name_, true);
+      clear(next, State::following);
+    } else {
+      const Result<bool> is_current = read(state, next, *stored, copy, room);
+      if (!is_current) return tl::unexpected(is_current.error());
+      if (!*is_current) break;
+    }
+    next.is_queued_ = false;
+    queued_.pop_front();
+  }
+  if (!queued_.empty())
+    return queued_.front()->state_ == State::following ? Progress::behind : Progress::scanning;
+  added_.reset();
+  signs_.has_keys = false;
+  return Progress::current;
+}
+
+// Marks what changed while the copy was closed, or the whole keyspace if that is unknown.
+void StaleSet::resume(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState* stored) {
+  const std::unique_ptr<CopyCursor> cursor = std::move(keyspace.cursor_);
+  if (stored == nullptr) return clear(keyspace, State::outdated);
+  const Version version = state.engine->version(*stored);
+  if (!version.includes(cursor->version) || state.engine->repairs(*stored) != cursor->repairs)
+    return clear(keyspace, State::outdated);
+  std::vector<std::string> leaves;
+  if (version != cursor->version) {
+    if (!state.need_logs()) return clear(keyspace, State::outdated);
+    auto touched = state.engine->touched_since(*stored, cursor->version);
+    if (!touched) return clear(keyspace, State::outdated);
+    leaves = std::move(*touched);
+  }
+  keyspace.state_ = State::following;
+  for (const std::string& path : cursor->ahead) add(keyspace, path);
+  for (const std::string& leaf : leaves)
+    if (follows(leaf)) add(keyspace, key_path_of(leaf));
+}
+
+// Returns whether the keyspace is so much of the copy that a new copy is faster than replacing it.
+bool StaleSet::is_most(ReplicaState& state, const StaleKeyspace& keyspace,
+                       const KeyspaceState* stored) const {
+  if (keyspaces_.size() == 1) return true;
+  const std::size_t leaves =
+      std::max(keyspace.leaves_, stored != nullptr ? state.engine->leaf_count(*stored) : 0);
+  if (leaves < large_keyspace_leaves) return false;
+  std::size_t all = 0;
+  for (const auto& [name, each] : keyspaces_)
+    if (const KeyspaceState* const other = state.engine->find_keyspace(name))
+      all += state.engine->leaf_count(*other);
+  return 4 * leaves >= all;
+}
+
+// Returns whether the copy of the keyspace is current. Changes nothing if a read fails.
+Result<bool> StaleSet::read(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState& stored,
+                            StaleKeyReader& copy, std::size_t& room) {
+  const bool shows_persisted = state.shows_persisted(*keyspace.name_);
+  const PersistedView view(*state.engine, shows_persisted);
+  const Inside inside(state.mutex);
+  Reader reader(*state.engine, stored);
+  copy.begin(*keyspace.name_, keyspace.state_ == State::outdated);
+
+  std::vector<std::string> keys;
+  for (auto key = keyspace.keys_.begin(); key != keyspace.keys_.end() && keys.size() < room; ++key)
+    keys.push_back(*key);
+  std::sort(keys.begin(), keys.end());
+  std::size_t count = 0;
+  for (; count < keys.size() && !copy.is_full(); ++count) copy.read_key(reader, keys[count]);
+  keys.resize(count);
+  room -= count;
+  std::optional<std::string> from;
+  if (keyspace.state_ != State::following) {
+    from = copy.read_from(reader, keyspace.from_);
+    room -= std::min<std::size_t>(room, 16);  // Even the scan of an empty keyspace costs a search.
+  }
+  if (reader.error()) {
+    copy.cancel();
+    if (reader.error()->code == Errc::damaged) state.scrub_soon();
+    return tl::unexpected(*reader.error());
+  }
+
+  for (const std::string& key : keys) {
+    keyspace.keys_.erase(key);
+    keyspace.bytes_ -= key.size();
+    bytes_ -= key.size();
+  }
+  keys_ -= keys.size();
+  keyspace.leaves_ = state.engine->leaf_count(stored);
+  keyspace.last_.clear();
+  keyspace.state_ = from ? State::scanning : State::following;
+  keyspace.from_ = from.value_or(std::string());
+  if (from || !keyspace.keys_.empty()) return false;
+  keyspace.keys_.rehash(0);
+  if (options_.has_cursors) copy.finish(cursor_of(state, stored, shows_persisted));
+  return true;
+}
+
+std::optional<CopyCursor> StaleSet::cursor_of(const ReplicaState& state, const KeyspaceState& stored,
+                                              bool shows_persisted) const {
+  const PersistedView view(*state.engine);
+  CopyCursor cursor{state.engine->version(stored), state.engine->repairs(stored), {}};
+  if (shows_persisted) return cursor;
+  const auto add_ahead = [&](std::string_view leaf) {
+    if (follows(leaf) && (cursor.ahead.empty() || !leaf.starts_with(cursor.ahead.back())))
+      cursor.ahead.emplace_back(key_path_of(leaf));
+  };
+  if (!state.engine->for_each_unpersisted(stored, leaves_ahead_max, add_ahead)) return std::nullopt;
+  return cursor;
+}
+
+}  // namespace syncline
