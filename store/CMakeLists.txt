@@ -28,76 +28,79 @@ syncline_library(store UMBRELLA
     update.h
     voting.h
   SOURCES
-    delivery/access_calls.cc
+    access/fair_lock.cc
+    access/fair_lock.h
+    access/guarded.h
+    access/interruption.h
+    access/read_access.h
+    access/replica_gate.cc
+    access/replica_gate.h
+    access/replica_mutex.h
+    agreed/agree_calls.cc
     agreed/agreeing.cc
-    keyspaces/rights_giver.cc
+    agreed/agreeing.h
+    agreed/agreements.h
+    agreed/memory_order.cc
+    agreed/ordering.cc
+    agreed/ordering.h
+    agreed/voter_facts.cc
+    agreed/voter_facts.h
+    agreed/voting_calls.cc
+    chores/backup_calls.cc
+    chores/chore_calls.cc
+    chores/chores.cc
+    chores/chores.h
     chores/collecting.cc
-    quorum/catching_up.cc
+    chores/collecting_schedule.h
+    chores/collecting_walk.cc
+    chores/collecting_walk.h
+    chores/hidden_sweep.cc
+    chores/hidden_sweep.h
+    chores/purge_calls.cc
+    chores/purging.cc
+    chores/record_backup.cc
+    chores/record_backup.h
+    chores/scrubbed_file.cc
+    chores/scrubbed_file.h
+    chores/tidying.h
+    chores/timekeeper.cc
+    chores/timekeeper.h
+    commit/commit_listener.h
+    commit/commit_queue.cc
+    commit/commit_queue.h
+    commit/commit_schedule.cc
+    commit/commit_schedule.h
+    commit/commit_window.h
     commit/committer.cc
-    watch/companion.h
-    quorum/confirming.cc
-    watch/document_events.cc
-    watch/document_events.h
+    commit/committer.h
+    commit/disk_flight.h
+    commit/link_commits.cc
+    commit/log_budget.cc
+    commit/log_budget.h
+    commit/need.h
+    commit/record_writer.cc
+    commit/record_writer.h
+    commit/refusals.cc
+    commit/reservations.h
+    delivery/access_calls.cc
     delivery/aside_list.cc
     delivery/aside_list.h
     delivery/delivery_calls.cc
     delivery/delivery_json.cc
     delivery/delivery_watch.cc
     delivery/delivery_watch.h
+    delivery/only_here.cc
+    delivery/only_here.h
     delivery/setting_aside.cc
     delivery/setting_aside.h
     dropping/copy_questions.h
+    dropping/drop_calls.cc
+    dropping/drops.cc
+    dropping/drops.h
     dropping/former_data.cc
     dropping/former_data.h
     dropping/guarded_drop_calls.cc
-    dropping/drop_calls.cc
-    leases/elected_job.cc
-    keyspaces/erasing_calls.cc
-    access/fair_lock.cc
-    access/fair_lock.h
-    access/guarded.h
-    access/interruption.h
-    json/json.cc
-    json/json.h
-    json/json_numbers.cc
-    json/json_outline.cc
-    json/json_text.cc
-    json/json_values.cc
-    json/json_writer.cc
-    keyspaces/keyspace_calls.cc
-    keyspaces/admin_calls.cc
-    keyspaces/keyspace_admin.h
-    watch/watch_calls.cc
-    replica/known_cluster.cc
-    replica/known_cluster.h
-    keyspaces/leaf_group.cc
-    keyspaces/leaf_group.h
-    leases/lease_calls.cc
     dropping/hand_over_calls.cc
-    quorum/member_calls.cc
-    agreed/memory_order.cc
-    json/object_json.h
-    keyspaces/offer_calls.cc
-    agreed/ordering.cc
-    agreed/ordering.h
-    watch/past.h
-    watch/presence_calls.cc
-    chores/purge_calls.cc
-    chores/record_backup.cc
-    chores/record_backup.h
-    replica/replica_calls.cc
-    replica/link_calls.cc
-    replica/replica_state.cc
-    replica/replica_state.h
-    keyspaces/seed_calls.cc
-    watch/sequence_events.cc
-    watch/sequence_events.h
-    watch/stale_keys.h
-    json/untyped_json.cc
-    keyspaces/update.cc
-    keyspaces/update_batch.h
-    agreed/voting_calls.cc
-    watch/typed_changes.cc
     file/backup_reader.cc
     file/backup_reader.h
     file/checked_files.cc
@@ -167,63 +170,54 @@ syncline_library(store UMBRELLA
     journal/record_bytes.h
     journal/record_sum.cc
     journal/record_sum.h
+    json/json.cc
+    json/json.h
+    json/json_numbers.cc
+    json/json_outline.cc
+    json/json_text.cc
+    json/json_values.cc
+    json/json_writer.cc
+    json/keyspace_json.h
+    json/object_json.h
+    json/untyped_json.cc
+    keyspaces/admin_calls.cc
+    keyspaces/ask_calls.cc
+    keyspaces/erasing_calls.cc
+    keyspaces/first_change.cc
+    keyspaces/first_change.h
+    keyspaces/keyspace_admin.h
+    keyspaces/keyspace_calls.cc
+    keyspaces/keyspace_slot.cc
+    keyspaces/keyspace_slot.h
+    keyspaces/leaf_group.cc
+    keyspaces/leaf_group.h
+    keyspaces/offer_calls.cc
+    keyspaces/open_update.h
+    keyspaces/open_update_calls.cc
+    keyspaces/rights_giver.cc
+    keyspaces/rights_giver.h
+    keyspaces/seed_calls.cc
+    keyspaces/slot_table.cc
+    keyspaces/slot_table.h
+    keyspaces/update.cc
+    keyspaces/update_batch.h
+    keyspaces/update_tokens.cc
+    keyspaces/update_tokens.h
+    keyspaces/updater.cc
+    keyspaces/updater.h
     leases/boot_clock.h
     leases/contest.cc
     leases/contest.h
+    leases/elected_job.cc
     leases/expired_leases.cc
     leases/expired_leases.h
     leases/holder.cc
     leases/holder.h
+    leases/lease_calls.cc
     leases/lease_table.cc
     leases/lease_table.h
     leases/seen_leases.h
     leases/terms.h
-    agreed/agreements.h
-    chores/collecting_schedule.h
-    chores/collecting_walk.cc
-    chores/collecting_walk.h
-    commit/commit_queue.cc
-    commit/commit_queue.h
-    commit/commit_schedule.cc
-    commit/commit_schedule.h
-    commit/commit_window.h
-    quorum/device_waits.h
-    commit/disk_flight.h
-    chores/hidden_sweep.cc
-    chores/hidden_sweep.h
-    replica/links.cc
-    replica/links.h
-    commit/log_budget.cc
-    commit/log_budget.h
-    quorum/majority_round.h
-    quorum/member_watch.h
-    quorum/members.cc
-    quorum/members.h
-    delivery/only_here.cc
-    delivery/only_here.h
-    replica/polled_call.h
-    watch/presence_watch.h
-    commit/record_writer.cc
-    commit/record_writer.h
-    quorum/recovery.cc
-    quorum/recovery.h
-    replica/replica_log.cc
-    replica/replica_log.h
-    access/replica_mutex.h
-    commit/reservations.h
-    chores/scrubbed_file.cc
-    chores/scrubbed_file.h
-    chores/tidying.h
-    chores/timekeeper.cc
-    chores/timekeeper.h
-    keyspaces/update_tokens.cc
-    keyspaces/update_tokens.h
-    agreed/voter_facts.cc
-    agreed/voter_facts.h
-    replica/waker.cc
-    replica/waker.h
-    watch/watch_queue.cc
-    watch/watch_queue.h
     operations/document_actions.cc
     operations/document_actions.h
     operations/json.cc
@@ -232,12 +226,33 @@ syncline_library(store UMBRELLA
     operations/path.cc
     operations/rights.cc
     operations/rights.h
-    watch/companions.cc
-    watch/companions.h
-    watch/stale_set.cc
-    watch/stale_set.h
-    keyspaces/open_update_calls.cc
-    keyspaces/open_update.h
+    quorum/catching_up.cc
+    quorum/confirming.cc
+    quorum/device_waits.h
+    quorum/majority_round.h
+    quorum/member_calls.cc
+    quorum/member_watch.h
+    quorum/members.cc
+    quorum/members.h
+    quorum/quorums.cc
+    quorum/quorums.h
+    quorum/recovery.cc
+    quorum/recovery.h
+    replica/cluster_calls.cc
+    replica/known_cluster.h
+    replica/link_calls.cc
+    replica/links.cc
+    replica/links.h
+    replica/polled_call.h
+    replica/replica_calls.cc
+    replica/replica_log.cc
+    replica/replica_log.h
+    replica/replica_state.cc
+    replica/replica_state.h
+    replica/turn.cc
+    replica/turn.h
+    replica/waker.cc
+    replica/waker.h
     system/file_lock.cc
     system/file_lock.h
     system/files${for_system}.cc
@@ -246,6 +261,28 @@ syncline_library(store UMBRELLA
     system/machine.h
     system/publishing.cc
     system/publishing.h
+    watch/companion.h
+    watch/companion_calls.cc
+    watch/companions.cc
+    watch/companions.h
+    watch/document_events.cc
+    watch/document_events.h
+    watch/notifier.cc
+    watch/notifier.h
+    watch/past.h
+    watch/presence_calls.cc
+    watch/presence_watch.cc
+    watch/presence_watch.h
+    watch/sequence_events.cc
+    watch/sequence_events.h
+    watch/stale_keys.h
+    watch/stale_set.cc
+    watch/stale_set.h
+    watch/typed_changes.cc
+    watch/typed_changes.h
+    watch/watch_calls.cc
+    watch/watch_queue.cc
+    watch/watch_queue.h
   LINKS
     syncline::sync
   PRIVATE_LINKS
@@ -254,7 +291,7 @@ syncline_library(store UMBRELLA
     $<$<PLATFORM_ID:Windows>:bcrypt>
     # Header-only and used only inside, so users of the installed library don't need it.
     $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-syncline_compile_alone(syncline_store "/(keyspace_calls|replica_state)[.]")
+syncline_compile_alone(syncline_store "/(keyspace_calls|notifier)[.]")
 # The macros of windows.h must reach no other source.
 set_source_files_properties(system/files_windows.cc system/machine_windows.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)

@@ -27,15 +27,19 @@ bool had_no_effect(const Error& why) {
 
 }  // namespace
 
-std::shared_ptr<OutsideOrder> find_outside(ReplicaState& state, std::string_view keyspace) {
-  if (state.mutex.is_inside()) return nullptr;  // The caller refuses that.
-  const auto lock = state.mutex.lock();
-  return state.agreed.find_outside(keyspace);
+std::shared_ptr<OutsideOrder> find_outside(ReplicaGate& gate, const Agreements& agreements,
+                                           std::string_view keyspace) {
+  if (gate.is_inside()) return nullptr;  // The caller refuses that.
+  const auto lock = gate.lock();
+  return agreements.find_outside(keyspace);
 }
 
-Ordering::Ordering(std::shared_ptr<ReplicaState> state, KeyspaceSlot& slot,
-                   std::shared_ptr<OutsideOrder> outside, milliseconds timeout)
-    : state_(std::move(state)),
+Ordering::Ordering(std::shared_ptr<Turns> turns, Committer& committer, Agreements& agreements, Links& links,
+                   KeyspaceSlot& slot, std::shared_ptr<OutsideOrder> outside, milliseconds timeout)
+    : turns_(std::move(turns)),
+      committer_(committer),
+      agreements_(agreements),
+      links_(links),
       slot_(slot),
       outside_(std::move(outside)),
       end_(steady_clock::now() + std::min(timeout, milliseconds(std::chrono::hours(24 * 365)))) {}
@@ -56,9 +60,10 @@ std::string Ordering::key(const Council::Outside& place, std::uint64_t position)
 }
 
 Result<Council::Outside> Ordering::place() const {
-  const auto lock = state_->mutex.lock();
-  if (state_->find(slot_) == nullptr) return tl::unexpected(slot_.problem);
-  if (const auto place = state_->agreed.council->outside(slot_.name)) return *place;
+  auto lock = turns_->gate().lock();
+  const auto access = slot_.enter(lock);
+  if (!access) return tl::unexpected(access.error());
+  if (const auto place = agreements_.council(*access).outside(slot_.name)) return *place;
   return failure(Errc::no_peer, fmt::format("keyspace \"{}\" isn't here yet", slot_.name));
 }
 
@@ -83,11 +88,11 @@ std::optional<Error> Ordering::give_up(const Error& why, bool is_lost) {
     return Error{Errc::timeout,
                  fmt::format("the order of \"{}\" didn't answer in time{}: {}", slot_.name,
                              is_lost ? ", and the change may still take effect" : "", why.detail)};
-  auto lock = state_->mutex.lock();
+  auto lock = turns_->gate().lock();
   const auto next = std::min(end_, steady_clock::now() + retry_pause);
-  while (!state_->closed() && state_->mutex.wait_for_change(lock, next)) {
+  while (lock.is_open() && lock.wait_for_change(next)) {
   }
-  return state_->closed() ? std::optional(slot_.problem) : std::nullopt;
+  return lock.is_open() ? std::nullopt : std::optional(slot_.problem());
 }
 
 Ordering::Answer Ordering::insist(Ask ask) {
@@ -99,11 +104,12 @@ Ordering::Answer Ordering::insist(Ask ask) {
 }
 
 Result<void> Ordering::begin() {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  if (turns_->gate().is_inside()) return tl::unexpected(inside_error());
   {
-    const auto lock = state_->mutex.lock();
-    if (state_->find(slot_) == nullptr) return tl::unexpected(slot_.problem);
-    if (state_->agreed.council->outside(slot_.name)) return {};
+    auto lock = turns_->gate().lock();
+    const auto access = slot_.enter(lock);
+    if (!access) return tl::unexpected(access.error());
+    if (agreements_.council(*access).outside(slot_.name)) return {};
   }
   return found_here();
 }
@@ -111,16 +117,17 @@ Result<void> Ordering::begin() {
 // ---- the beginning ----
 
 Result<void> Ordering::found() {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  if (turns_->gate().is_inside()) return tl::unexpected(inside_error());
   std::string founding;
   {
-    const auto lock = state_->mutex.lock();
-    if (state_->find(slot_) == nullptr) return tl::unexpected(slot_.problem);
-    if (const auto refused = state_->refusal()) return tl::unexpected(*refused);
-    const Council& council = *state_->agreed.council;
+    auto lock = turns_->gate().lock();
+    const auto access = slot_.enter(lock);
+    if (!access) return tl::unexpected(access.error());
+    if (const auto refused = committer_.refusal(*access)) return tl::unexpected(*refused);
+    const Council& council = agreements_.council(*access);
     if (council.outside(slot_.name) || !council.voters(slot_.name).empty())
       return failure(Errc::invalid_argument, fmt::format("there is a keyspace \"{}\" already", slot_.name));
-    founding = state_->agreed.council->draw_founding(state_->now());
+    founding = agreements_.council(*access).draw_founding(access->now());
   }
   // The first position comes first, so that a founded keyspace always has it.
   const auto id = ActorId::from(std::string_view(founding).substr(0, ActorId::size_bytes));
@@ -144,16 +151,17 @@ Result<void> Ordering::found_here() {
   if (!*founding)
     return failure(Errc::no_peer,
                    fmt::format("nobody has founded keyspace \"{}\": call Replica::found() once", slot_.name));
-  Turn turn(state_);
-  if (turn->find(slot_) == nullptr) return turn.fail(slot_.problem);
-  if (const auto refused = turn->refusal()) return turn.fail(*refused);
-  if (turn->agreed.council->outside(slot_.name)) {  // A peer was faster.
+  Turn turn(turns_);
+  auto access = slot_.enter(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (const auto refused = committer_.refusal(*access)) return turn.fail(*refused);
+  if (agreements_.council(*access).outside(slot_.name)) {  // A peer was faster.
     turn.finish();
     return {};
   }
-  const auto founded = turn->agreed.council->found_outside(slot_.name, **founding, turn->now());
-  const auto stored = turn->share_commit(ReplicaState::Commit::now);
-  turn->links.wake_later();
+  const auto founded = agreements_.council(*access).found_outside(slot_.name, **founding, access->now());
+  const auto stored = committer_.commit(std::move(*access), Need::durable).stored;
+  links_.wake_later();
   return turn.finish(founded ? stored : founded);
 }
 
@@ -180,17 +188,18 @@ Result<void> Ordering::agree(absl::FunctionRef<void(Update&)> write) {
 }
 
 Result<std::uint64_t> Ordering::run(absl::FunctionRef<void(Update&)> write) {
-  Turn turn(state_);
-  if (turn->find(slot_) == nullptr) return turn.fail(slot_.problem);
-  if (const auto refused = turn->refusal()) return turn.fail(*refused);
-  auto transaction = turn->agreed.council->begin(slot_.name, turn->now());
+  Turn turn(turns_);
+  auto access = slot_.enter(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (const auto refused = committer_.refusal(*access)) return turn.fail(*refused);
+  auto transaction = agreements_.council(*access).begin(slot_.name, access->now());
   if (!transaction) return turn.fail(transaction.error());
   {
-    const Inside inside(turn->mutex);
+    const Inside inside = access->inside();
     Update update(*transaction);
     write(update);
   }
-  auto request = turn->agreed.council->prepare(std::move(*transaction));
+  auto request = agreements_.council(*access).prepare(std::move(*transaction));
   if (!request) return turn.fail(request.error());
   const std::uint64_t number = request->id.number;
   outside_->waiting.emplace(number, std::move(*request));
@@ -198,7 +207,7 @@ Result<std::uint64_t> Ordering::run(absl::FunctionRef<void(Update&)> write) {
 }
 
 void Ordering::withdraw(std::uint64_t number) {
-  const auto lock = state_->mutex.lock();
+  const auto lock = turns_->gate().lock();
   outside_->waiting.erase(number);
 }
 
@@ -207,16 +216,17 @@ Result<bool> Ordering::decide(std::uint64_t number) {
   if (!turn) return turn;
   if (!*turn) return true;
   Result<bool> took_effect = settle(number);
-  const auto lock = state_->mutex.lock();
+  const auto lock = turns_->gate().lock();
   outside_->is_asking = false;
   outside_->changed.notify_all();
   return took_effect;
 }
 
 Result<bool> Ordering::take_turn(std::uint64_t number) {
-  auto lock = state_->mutex.lock();
+  auto lock = turns_->gate().lock();
   const auto is_done = [&] { return !outside_->waiting.contains(number); };
-  if (!outside_->changed.wait_until(lock, end_, [&] { return !outside_->is_asking || is_done(); }))
+  if (!outside_->changed.wait_until(lock.to_release(), end_,
+                                    [&] { return !outside_->is_asking || is_done(); }))
     return failure(
         Errc::timeout,
         fmt::format("the order of \"{}\" didn't answer another thread of this replica in time, and "
@@ -238,11 +248,12 @@ Result<bool> Ordering::settle(std::uint64_t number) {
 }
 
 Council::Fate Ordering::propose(std::uint64_t number) {
-  const auto lock = state_->mutex.lock();
+  auto lock = turns_->gate().lock();
   const auto own = outside_->waiting.find(number);
   if (own == outside_->waiting.end()) return Council::Fate::applied;
-  if (state_->closed()) return Council::Fate::open;  // ask() returns the reason.
-  Council& council = *state_->agreed.council;
+  const auto access = lock.access();
+  if (!access) return Council::Fate::open;  // ask() returns the reason.
+  Council& council = agreements_.council(*access);
   const Council::Fate fate = council.fate(slot_.name, own->second);
   const auto at = council.outside(slot_.name);
   if (fate != Council::Fate::open || !at) return fate;
@@ -288,22 +299,23 @@ Result<void> Ordering::ask() {
 // Tells the threads whose requests took effect.
 void Ordering::finish_proposal() {
   const auto decision = Decision::from_bytes(outside_->proposal);
-  const auto lock = state_->mutex.lock();
+  const auto lock = turns_->gate().lock();
   for (const RequestId& id : decision->requests) outside_->waiting.erase(id.number);
   outside_->changed.notify_all();
 }
 
 Result<void> Ordering::apply(std::uint64_t position, const std::string& decision, bool is_own) {
-  Turn turn(state_);
-  if (turn->find(slot_) == nullptr) return turn.fail(slot_.problem);
-  if (const auto refused = turn->refusal()) return turn.fail(*refused);
-  Council& council = *turn->agreed.council;
+  Turn turn(turns_);
+  auto access = slot_.enter(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (const auto refused = committer_.refusal(*access)) return turn.fail(*refused);
+  Council& council = agreements_.council(*access);
   const auto before = council.outside(slot_.name);
   Result<void> applied;
   if (before && before->decided + 1 == position)
-    applied = council.apply_outside(slot_.name, decision, is_own, turn->now());
-  const auto stored = turn->share_commit(ReplicaState::Commit::now);
-  turn->links.wake_later();
+    applied = council.apply_outside(slot_.name, decision, is_own, access->now());
+  const auto stored = committer_.commit(std::move(*access), Need::durable).stored;
+  links_.wake_later();
   return turn.finish(applied ? stored : applied);
 }
 
@@ -360,50 +372,6 @@ Result<std::uint64_t> Ordering::trim(std::uint64_t decided) {
     if (!removed) return tl::unexpected(removed.error());
   }
   return decided - oldest;
-}
-
-// ---- Replica ----
-
-Result<void> Replica::found(std::string_view name, std::shared_ptr<Order> order, milliseconds timeout) {
-  if (const auto checked = check_agreed(name); !checked) return checked;
-  Keyspace agreed = keyspace(name);
-  const auto outside = std::make_shared<OutsideOrder>(order);
-  const auto founded = Ordering(state_, *agreed.slot_, outside, timeout).found();
-  return founded ? use_order(name, std::move(order)) : founded;
-}
-
-Result<void> Replica::use_order(std::string_view name, std::shared_ptr<Order> order) {
-  if (const auto checked = check_agreed(name); !checked) return checked;
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  const auto lock = state_->mutex.lock();
-  if (state_->closed()) return failure(Errc::closed, "the replica was closed");
-  if (!state_->agreed.council->voters(name).empty())
-    return failure(Errc::invalid_argument,
-                   fmt::format("the voters of \"{}\" keep its order, and it can't get another one", name));
-  state_->agreed.outside.insert_or_assign(std::string(name),
-                                          std::make_shared<OutsideOrder>(std::move(order)));
-  return {};
-}
-
-Result<std::uint64_t> Replica::trim_order(std::string_view name, milliseconds timeout) {
-  Keyspace agreed = keyspace(name);
-  const auto outside = find_outside(*state_, name);
-  if (!outside)
-    return failure(Errc::invalid_argument,
-                   fmt::format("this replica has no order for \"{}\": call use_order() first", name));
-  const auto end = steady_clock::now() + std::min(timeout, milliseconds(std::chrono::hours(24 * 365)));
-  Version here;
-  std::uint64_t decided = 0;
-  {
-    const auto lock = state_->mutex.lock();
-    if (const auto place = state_->closed() ? std::nullopt : state_->agreed.council->outside(name)) {
-      decided = place->decided;
-      here = state_->engine->version(*state_->engine->find_keyspace(name));
-    }
-  }
-  if (const auto stable = agreed.wait_stable(here, timeout); !stable) return tl::unexpected(stable.error());
-  const auto left = std::chrono::duration_cast<milliseconds>(end - steady_clock::now());
-  return Ordering(state_, *agreed.slot_, outside, std::max(left, milliseconds(1))).trim(decided);
 }
 
 }  // namespace syncline

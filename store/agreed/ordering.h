@@ -14,9 +14,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "crdt/error.h"
-#include "store/order.h"
 #include "store/access/replica_mutex.h"
-#include "store/replica/replica_state.h"
+#include "store/agreed/agreements.h"
+#include "store/order.h"
+#include "store/replica/turn.h"
 #include "store/update.h"
 #include "sync/agreed/attempt.h"
 #include "sync/agreed/request.h"
@@ -51,13 +52,14 @@ inline bool may_depend_on_data(const Error& error) {
 }
 
 // Returns the order that this replica uses for the keyspace, or null. Takes the lock.
-std::shared_ptr<OutsideOrder> find_outside(ReplicaState& state, std::string_view keyspace);
+std::shared_ptr<OutsideOrder> find_outside(ReplicaGate& gate, const Agreements& agreements,
+                                           std::string_view keyspace);
 
 // One call of an app. It ends at a time that the constructor sets.
 class Ordering {
  public:
-  Ordering(std::shared_ptr<ReplicaState> state, KeyspaceSlot& slot, std::shared_ptr<OutsideOrder> outside,
-           std::chrono::milliseconds timeout);
+  Ordering(std::shared_ptr<Turns> turns, Committer& committer, Agreements& agreements, Links& links,
+           KeyspaceSlot& slot, std::shared_ptr<OutsideOrder> outside, std::chrono::milliseconds timeout);
 
   // See Replica::found(), Keyspace::agree(), Keyspace::catch_up() and Replica::trim_order().
   Result<void> found();
@@ -102,7 +104,10 @@ class Ordering {
   Error behind(const Council::Outside& place) const;
   std::chrono::milliseconds left() const;
 
-  std::shared_ptr<ReplicaState> state_;
+  std::shared_ptr<Turns> turns_;
+  Committer& committer_;
+  Agreements& agreements_;
+  Links& links_;
   KeyspaceSlot& slot_;
   std::shared_ptr<OutsideOrder> outside_;
   std::chrono::steady_clock::time_point end_;

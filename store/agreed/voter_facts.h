@@ -10,20 +10,26 @@
 
 #include "crdt/dot.h"
 #include "crdt/error.h"
-#include "store/replica/replica_state.h"
+#include "store/agreed/agreements.h"
+#include "store/chores/scrubbed_file.h"
+#include "store/replica/links.h"
 
 namespace syncline {
 
 // Returns the id under which this replica votes, or nothing if it isn't one of the voters.
-std::optional<ActorId> present_voter(const ReplicaState& state, std::string_view keyspace);
+std::optional<ActorId> present_voter(const WriteAccess& access, const Agreements& agreements,
+                                     std::string_view keyspace);
 // Returns the voter that this store was before it lost its proof, or nothing. Fails if the disk does.
-Result<std::optional<ActorId>> former_voter(const ReplicaState& state, std::string_view keyspace);
+Result<std::optional<ActorId>> former_voter(const WriteAccess& access, const Agreements& agreements,
+                                            const ScrubbedFile& file, std::string_view keyspace);
 // Returns the keyspaces of votes whose actor must outlive a new name of this replica, because it is a voter's
 // id. They are sorted.
-std::vector<std::string> votes_to_keep(const ReplicaState& state);
+std::vector<std::string> votes_to_keep(const WriteAccess& access, const Agreements& agreements);
 // Writes a line to the log for each keyspace in which this store has lost its vote.
-void report_lost_votes(ReplicaState& state);
+void report_lost_votes(const WriteAccess& access, const Agreements& agreements, const ScrubbedFile& file,
+                       ReplicaLog& log);
 // Returns the data that Replica::rejoin() would give up, or the reason why it must not.
-Result<std::string> read_to_rejoin(const ReplicaState& state, std::string_view keyspace);
+Result<std::string> read_to_rejoin(const WriteAccess& access, const Agreements& agreements,
+                                   const Links& links, std::string_view keyspace);
 
 }  // namespace syncline

@@ -7,7 +7,6 @@
 
 #include "crdt/hidden_leaves.h"
 #include "store/reader.h"
-#include "store/replica/replica_state.h"
 #include "sync/agreed/names.h"
 
 namespace syncline {
@@ -16,21 +15,21 @@ namespace {
 // The walk over one keyspace.
 class HiddenSweep {
  public:
-  explicit HiddenSweep(std::string name) : name_(std::move(name)) {}
+  HiddenSweep(Committer& committer, Links& links, ReplicaLog& log, std::string name)
+      : committer_(committer), links_(links), log_(log), name_(std::move(name)) {}
 
-  // Sweeps the next slice. May release the lock.
-  Result<void> step(ReplicaState& state) {
-    if (state.closed()) return failure(Errc::closed, "the replica was closed");
+  // Sweeps the next slice.
+  Result<void> step(WriteAccess access) {
     is_finished_ = true;
-    KeyspaceState* const keyspace = state.engine->find_keyspace(name_);
+    KeyspaceState* const keyspace = access.engine().find_keyspace(name_);
     if (keyspace == nullptr) return {};
-    const auto hidden = find(*state.engine, *keyspace);
+    const auto hidden = find(access.engine(), *keyspace);
     if (!hidden && hidden.error().code != Errc::damaged) return tl::unexpected(hidden.error());
     if (!hidden) {
-      warn(state, hidden.error());
-    } else if (const auto removed = remove(state, *keyspace, *hidden); !removed) {
+      warn(hidden.error());
+    } else if (const auto removed = remove(std::move(access), *keyspace, *hidden); !removed) {
       kept_ += hidden->size();
-      warn(state, removed.error());
+      warn(removed.error());
     }
     return {};
   }
@@ -65,24 +64,26 @@ class HiddenSweep {
     return leaves;
   }
 
-  static Result<void> remove(ReplicaState& state, KeyspaceState& keyspace,
-                             const std::vector<std::string>& leaves) {
+  Result<void> remove(WriteAccess access, KeyspaceState& keyspace, const std::vector<std::string>& leaves) {
     if (leaves.empty()) return {};
-    if (const auto refused = state.admit_removal()) return tl::unexpected(*refused);
-    Transaction transaction = state.engine->begin(keyspace, state.now());
+    if (const auto refused = committer_.admit_removal(access)) return tl::unexpected(*refused);
+    Transaction transaction = access.engine().begin(keyspace, access.now());
     for (const std::string& leaf : leaves) transaction.remove(transaction.open(leaf));
-    if (const auto written = state.engine->commit(std::move(transaction)); !written)
+    if (const auto written = access.engine().commit(std::move(transaction)); !written)
       return tl::unexpected(written.error());
-    state.links.wake_later();
-    return state.share_commit(ReplicaState::Commit::now);
+    links_.wake_later();
+    return committer_.commit(std::move(access), Need::durable).stored;
   }
 
-  void warn(ReplicaState& state, const Error& why) {
+  void warn(const Error& why) {
     if (std::exchange(has_warned_, true)) return;
-    state.log.add(LogLevel::warning, "edits inside erased documents or elements may stay in this keyspace",
-                  {{"keyspace", name_}, {"detail", why.detail}});
+    log_.add(LogLevel::warning, "edits inside erased documents or elements may stay in this keyspace",
+             {{"keyspace", name_}, {"detail", why.detail}});
   }
 
+  Committer& committer_;
+  Links& links_;
+  ReplicaLog& log_;
   std::string name_;
   std::string next_;  // The first leaf of the next slice.
   std::uint64_t kept_ = 0;
@@ -90,10 +91,10 @@ class HiddenSweep {
   bool has_warned_ = false;
 };
 
-std::vector<std::string> keyspaces_to_sweep(ReplicaState& state) {
-  const auto lock = state.mutex.lock();
-  if (state.closed()) return {};
-  std::vector<std::string> names = state.engine->keyspace_names();
+std::vector<std::string> keyspaces_to_sweep(ReplicaGate& gate) {
+  const ReadAccess reading(gate, ReadAccess::View::newest);
+  if (!reading.is_open()) return {};
+  std::vector<std::string> names = reading.engine().keyspace_names();
   // An agreed keyspace has no concurrent changes.
   std::erase_if(names, [](const std::string& name) { return is_agreed(name) || has_votes(name); });
   return names;
@@ -101,13 +102,17 @@ std::vector<std::string> keyspaces_to_sweep(ReplicaState& state) {
 
 }  // namespace
 
-Result<std::uint64_t> sweep_hidden_leaves(const std::shared_ptr<ReplicaState>& state) {
+Result<std::uint64_t> sweep_hidden_leaves(const std::shared_ptr<Turns>& turns, Committer& committer,
+                                          Links& links, ReplicaLog& log) {
   std::uint64_t kept = 0;
-  for (std::string& name : keyspaces_to_sweep(*state)) {
-    HiddenSweep sweep(std::move(name));
+  for (std::string& name : keyspaces_to_sweep(turns->gate())) {
+    HiddenSweep sweep(committer, links, log, std::move(name));
     while (!sweep.is_finished()) {
-      Turn turn(state);
-      if (const auto done = turn.finish(sweep.step(*turn)); !done) return tl::unexpected(done.error());
+      Turn turn(turns);
+      auto access = turn.access();
+      if (!access) return turn.fail(access.error());
+      if (const auto done = turn.finish(sweep.step(std::move(*access))); !done)
+        return tl::unexpected(done.error());
     }
     kept += sweep.kept();
   }

@@ -10,13 +10,13 @@
 #include <memory>
 
 #include "crdt/error.h"
+#include "store/replica/turn.h"
 
 namespace syncline {
 
-struct ReplicaState;
-
 // Returns how many hidden leaves stay, because this replica may not write there or its disk is full. Logs a
 // warning for those, and for keyspaces that it can't read. Takes the lock for one slice at a time. O(leaves).
-Result<std::uint64_t> sweep_hidden_leaves(const std::shared_ptr<ReplicaState>& state);
+Result<std::uint64_t> sweep_hidden_leaves(const std::shared_ptr<Turns>& turns, Committer& committer,
+                                          Links& links, ReplicaLog& log);
 
 }  // namespace syncline

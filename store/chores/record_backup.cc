@@ -1,9 +1,10 @@
 #include "store/chores/record_backup.h"
 
+#include <utility>
+
 #include "crdt/hlc.h"
 #include "store/file/compacting.h"
 #include "store/file/sqlite_backup.h"
-#include "store/replica/replica_state.h"
 #include "store/system/files.h"
 
 namespace syncline {
@@ -13,37 +14,29 @@ namespace {
 constexpr std::size_t slice_leaves = 4'096;
 constexpr std::size_t slice_bytes = std::size_t{1} << 20;
 
-std::vector<TokenRecord> tokens_of(const ReplicaState& state) {
-  std::map<UpdateTokens::Life, const std::string*> names;
-  for (const auto& [name, slot] : state.slots) names.emplace(slot.life, &name);
-  std::vector<TokenRecord> tokens;
-  state.writer.tokens().for_each([&](UpdateTokens::Life life, const std::string& token) {
-    if (const auto slot = names.find(life); slot != names.end()) tokens.push_back({*slot->second, token});
-  });
-  return tokens;
-}
-
 }  // namespace
 
-Result<std::unique_ptr<RecordBackup>> RecordBackup::begin(const ReplicaState& state, std::string path) {
+Result<std::unique_ptr<RecordBackup>> RecordBackup::begin(const WriteAccess& access,
+                                                          const SlotTable& keyspaces,
+                                                          const KnownCluster& cluster, std::string path) {
   if (os::exists(path))
     return failure(Errc::invalid_argument, path + " already exists, and a backup overwrites nothing");
-  std::unique_ptr<RecordBackup> backup(new RecordBackup(state, std::move(path)));
-  backup->generation_ = state.engine->generation();
-  backup->waiting_ = state.engine->keyspace_names();
+  std::unique_ptr<RecordBackup> backup(new RecordBackup(keyspaces, cluster, std::move(path)));
+  backup->generation_ = access.engine().generation();
+  backup->waiting_ = access.engine().keyspace_names();
   return backup;
 }
 
 RecordBackup::~RecordBackup() = default;
 
-Result<bool> RecordBackup::step() {
-  if (!waiting_.empty() && state_.engine->generation() == generation_) {
-    KeyspaceState* const keyspace = state_.engine->find_keyspace(waiting_.back());
+Result<bool> RecordBackup::step(const WriteAccess& access) {
+  if (!waiting_.empty() && access.engine().generation() == generation_) {
+    KeyspaceState* const keyspace = access.engine().find_keyspace(waiting_.back());
     SYNCLINE_ASSERT(keyspace != nullptr);
-    if (auto done = read_slice(*keyspace); !done) return tl::unexpected(done.error());
+    if (auto done = read_slice(access, *keyspace); !done) return tl::unexpected(done.error());
     return true;
   }
-  if (auto done = read_last_slice(); !done) return tl::unexpected(done.error());
+  if (auto done = read_last_slice(access); !done) return tl::unexpected(done.error());
   return false;
 }
 
@@ -59,14 +52,14 @@ Result<void> RecordBackup::save_step() {
   return copy_->commit(std::exchange(slice_, {}));
 }
 
-Result<void> RecordBackup::read_slice(KeyspaceState& keyspace) {
+Result<void> RecordBackup::read_slice(const WriteAccess& access, KeyspaceState& keyspace) {
   KeyspaceRecord part;
   part.name = waiting_.back();
-  if (from_.empty()) begun_.emplace(part.name, state_.engine->version(keyspace));
+  if (from_.empty()) begun_.emplace(part.name, access.engine().version(keyspace));
   std::size_t bytes = 0;
   bool more = false;
   const auto scanned =
-      state_.engine->scan(keyspace, from_, [&](std::string_view leaf, std::string_view value) {
+      access.engine().scan(keyspace, from_, [&](std::string_view leaf, std::string_view value) {
         more = part.leaves.size() == slice_leaves || bytes >= slice_bytes;
         if (more) return false;
         part.leaves.emplace_back(leaf, value);
@@ -84,22 +77,22 @@ Result<void> RecordBackup::read_slice(KeyspaceState& keyspace) {
   return {};
 }
 
-Result<void> RecordBackup::read_last_slice() {
+Result<void> RecordBackup::read_last_slice(const WriteAccess& access) {
   Record record;
-  record.hlc = Hlc::from_wall(state_.now().wall);
-  record.cluster = state_.cluster.name;
-  record.addresses = state_.cluster.addresses;
-  record.tokens = tokens_of(state_);
+  record.hlc = Hlc::from_wall(access.now().wall);
+  record.cluster = cluster_.name;
+  record.addresses = cluster_.addresses;
+  record.tokens = keyspaces_.valid_tokens();
   const auto drop = [&record](const std::string& name) {
     KeyspaceRecord& dropped = record.keyspaces.emplace_back();
     dropped.name = name;
     dropped.dropped = true;
   };
   for (const auto& [name, version] : begun_)
-    if (state_.engine->find_keyspace(name) == nullptr) drop(name);
-  for (const std::string& name : state_.engine->keyspace_names()) {
+    if (access.engine().find_keyspace(name) == nullptr) drop(name);
+  for (const std::string& name : access.engine().keyspace_names()) {
     bool again = false;
-    auto part = read_rest(*state_.engine->find_keyspace(name), again);
+    auto part = read_rest(access, *access.engine().find_keyspace(name), again);
     if (!part) return tl::unexpected(part.error());
     if (again && begun_.contains(name)) drop(name);
     changes_kept_ += part->log.size();
@@ -111,8 +104,9 @@ Result<void> RecordBackup::read_last_slice() {
 
 // Returns what was written since copying of the keyspace began. If that is unknown, returns everything and
 // sets `again`.
-Result<KeyspaceRecord> RecordBackup::read_rest(KeyspaceState& keyspace, bool& again) const {
-  const Engine& engine = *state_.engine;
+Result<KeyspaceRecord> RecordBackup::read_rest(const WriteAccess& access, KeyspaceState& keyspace,
+                                               bool& again) const {
+  const Engine& engine = access.engine();
   KeyspaceRecord part = engine.head_record(keyspace);
   const auto begun = begun_.find(part.name);
   Result<std::vector<std::string>> touched;

@@ -12,28 +12,26 @@
 #include "crdt/version.h"
 #include "store/file/draft.h"
 #include "store/file/sqlite_store.h"
+#include "store/keyspaces/slot_table.h"
 
 namespace syncline {
-
-class KeyspaceState;
-struct ReplicaState;
 
 // Copies leaves in slices while the replica is used. The last step copies again what was written meanwhile.
 // So the copy shows one moment: that of the last step.
 class RecordBackup {
  public:
-  // Starts a copy to `path`. Fails with `invalid_argument` if that file exists. Call it under the replica's
-  // lock. `state` must outlive the backup.
-  static Result<std::unique_ptr<RecordBackup>> begin(const ReplicaState& state, std::string path);
+  // Starts a copy to `path`. Fails with `invalid_argument` if that file exists. `keyspaces` and
+  // `cluster` must outlive the backup.
+  static Result<std::unique_ptr<RecordBackup>> begin(const WriteAccess& access, const SlotTable& keyspaces,
+                                                     const KnownCluster& cluster, std::string path);
   // Removes an unfinished copy.
   ~RecordBackup();
   RecordBackup(const RecordBackup&) = delete;
   RecordBackup& operator=(const RecordBackup&) = delete;
 
-  static bool needs_commit() { return true; }
   // Reads the next slice. Returns whether there is more to copy. Call it under the replica's lock, when all
   // writes are committed.
-  Result<bool> step();
+  Result<bool> step(const WriteAccess& access);
   // Writes that slice to the copy. Call it after each step, without the lock.
   Result<void> save_step();
   // Gives the copy its final name. Call it after the last step, without the lock.
@@ -42,12 +40,14 @@ class RecordBackup {
   std::size_t changes_kept() const { return changes_kept_; }
 
  private:
-  RecordBackup(const ReplicaState& state, std::string path) : state_(state), path_(std::move(path)) {}
-  Result<void> read_slice(KeyspaceState& keyspace);
-  Result<void> read_last_slice();
-  Result<KeyspaceRecord> read_rest(KeyspaceState& keyspace, bool& again) const;
+  RecordBackup(const SlotTable& keyspaces, const KnownCluster& cluster, std::string path)
+      : keyspaces_(keyspaces), cluster_(cluster), path_(std::move(path)) {}
+  Result<void> read_slice(const WriteAccess& access, KeyspaceState& keyspace);
+  Result<void> read_last_slice(const WriteAccess& access);
+  Result<KeyspaceRecord> read_rest(const WriteAccess& access, KeyspaceState& keyspace, bool& again) const;
 
-  const ReplicaState& state_;
+  const SlotTable& keyspaces_;
+  const KnownCluster& cluster_;
   std::string path_;
   std::unique_ptr<Draft> draft_;
   std::unique_ptr<SqliteStore> copy_;  // Null before the first save_step().

@@ -1,6 +1,6 @@
 // Decides when the engine's changes are committed.
 //
-// Reads no clock and calls nothing. For each round of ReplicaState::drain_engine(), plan() says what to do
+// Reads no clock and calls nothing. For each round of Committer::drain(), plan() says what to do
 // with the changes, and follow_up() says what comes after that.
 //
 // Internal to store/. Use it under the replica's lock.

@@ -1,11 +1,13 @@
-// Brings the engine's changes to the disk. docs/internals/commits.md explains the steps.
+#include "store/commit/committer.h"
+
 #include <chrono>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "store/commit/disk_flight.h"
-#include "store/replica/replica_state.h"
+#include "sync/agreed/names.h"
+#include "sync/delivery/delivery_desk.h"
 
 namespace syncline {
 namespace {
@@ -13,241 +15,354 @@ namespace {
 // If no other call commits a change that was put off, the replica's chores do so after this time.
 constexpr std::chrono::milliseconds put_off_patience{10};
 
+// Returns the limit for the recent logs of all keyspaces together, or zero for none.
+std::size_t logs_bytes_max(const ReplicaOptions& options) {
+  return options.path.empty() ? 0 : options.memory_bytes / 4;
+}
+
+FairLock& fair_lock_of(ReplicaLock& lock) { return *lock.to_release().mutex(); }
+
 }  // namespace
+
+Committer::Committer(const ReplicaOptions& options, CommitListener& listener, Timekeeper& keeper,
+                     ReplicaLog& log, Links& links, ScrubbedFile& file, Agreements& agreements,
+                     AsideList& aside)
+    : listener_(listener),
+      keeper_(keeper),
+      log_(log),
+      links_(links),
+      file_(file),
+      agreements_(agreements),
+      aside_(aside),
+      has_store_(options.store != nullptr),
+      schedule_(options.commit_window),
+      writer_(logs_bytes_max(options)) {}
+
+void Committer::open(ReplicaLock& lock, std::shared_ptr<RecordStore> store, KnownCluster cluster) {
+  cluster_ = std::move(cluster);
+  writer_.open(std::move(store), &fair_lock_of(lock));
+}
+
+void Committer::close(WriteAccess access) {
+  if (has_store_) {
+    access.engine().delivery_desk().record_all();
+    Result<void> done = commit_exclusively(std::move(access).give_up(), Urgency::now);
+    if (done) done = writer_.close();
+    if (!done)
+      log_.add(LogLevel::error, "the store couldn't be closed completely",
+               {{"detail", to_string(done.error())}});
+  }
+  callers_.end_commit(tl::unexpected(closed_error()));
+}
+
+ReadAccess::View Committer::view_of(std::string_view keyspace) const {
+  const bool shows_persisted =
+      has_store_ && !schedule_.gathers() && !is_agreed(keyspace) && !has_votes(keyspace);
+  return shows_persisted ? ReadAccess::View::persisted : ReadAccess::View::newest;
+}
 
 // ---- the ways to ask for a commit ----
 
-Result<void> ReplicaState::drain_engine(Commit when) {
-  const Result<void> earlier = writer.flight() ? complete(Hold::keep) : Result<void>();
-  const Result<void> done = drain(when, Hold::keep);
+Committed Committer::commit(WriteAccess access, Need need, std::optional<WhenWritten> when_written) {
+  SYNCLINE_ASSERT(need == Need::alone || !when_written);
+  ReplicaLock& lock = std::move(access).give_up();
+  Result<void> stored = meet(lock, need, when_written);
+  return {std::move(stored), lock.access()};
+}
+
+Result<void> Committer::meet(ReplicaLock& lock, Need need, std::optional<WhenWritten> when_written) {
+  switch (need) {
+    case Need::durable:
+      return share_commit(lock, Urgency::now);
+    case Need::when_due:
+      return share_commit(lock, Urgency::when_due);
+    case Need::soon:
+      return commit_soon(lock, Urgency::when_due);
+    case Need::with_next_vote:
+      return commit_soon(lock, Urgency::with_next_vote);
+    case Need::own_vote:
+      return speak(lock);
+    case Need::alone:
+      return commit_alone(lock, when_written);
+    case Need::exclusive:
+      break;
+  }
+  return commit_exclusively(lock, Urgency::now);
+}
+
+Result<void> Committer::commit_exclusively(ReplicaLock& lock, Urgency when) {
+  const Result<void> earlier = writer_.flight() ? complete(lock, Hold::keep) : Result<void>();
+  const Result<void> done = drain(lock, when, Hold::keep);
   return earlier ? done : earlier;
 }
 
-Result<void> ReplicaState::share_commit(Commit when) {
-  if (!writer.is_busy()) return drain(when, Hold::release);
-  if (when == Commit::when_due && schedule.can_gather()) return commit_soon(when);
-  auto ended = await_commit();
-  if (!ended) return drain(when, Hold::release);
-  mutex.base().lock();
+Result<void> Committer::share_commit(ReplicaLock& lock, Urgency when) {
+  if (!writer_.is_busy()) return drain(lock, when, Hold::release);
+  if (when == Urgency::when_due && schedule_.can_gather()) return commit_soon(lock, when);
+  auto ended = await_commit(lock);
+  if (!ended) return drain(lock, when, Hold::release);
+  fair_lock_of(lock).lock();
   return std::move(*ended);
 }
 
-Result<void> ReplicaState::commit_soon(Commit when) {
-  if (!writer.is_busy()) return drain(when, Hold::release);
-  if (schedule.is_overfull() || engine->is_moving()) return share_commit(Commit::now);
+Result<void> Committer::commit_soon(ReplicaLock& lock, Urgency when) {
+  if (!writer_.is_busy()) return drain(lock, when, Hold::release);
+  if (schedule_.is_overfull() || lock.open_access().engine().is_moving())
+    return share_commit(lock, Urgency::now);
   put_off();
-  report();
+  report(lock.open_access());
   return {};
 }
 
-void ReplicaState::put_off() {
-  schedule.put_off();
+Result<void> Committer::speak(ReplicaLock& lock) {
+  constexpr auto when = Urgency::with_next_vote;
+  // A caller that waits for a commit lets the council act for all.
+  if (writer_.is_busy() && callers_.has_members()) return commit_soon(lock, when);
+  Result<void> stored = share_commit(lock, when);
+  while (stored && lock.is_open() && !writer_.is_busy() && !callers_.has_members() && schedule_.take_look())
+    stored = share_commit(lock, when);
+  return stored;
+}
+
+void Committer::put_off() {
+  schedule_.put_off();
   commit_later();
 }
 
-void ReplicaState::commit_later() {
-  if (writer.state() == RecordWriter::State::refusing) return;  // No commit would end the wait.
-  if (!schedule.gathers()) {
+void Committer::commit_later() {
+  if (writer_.state() == RecordWriter::State::refusing) return;  // No commit would end the wait.
+  if (!schedule_.gathers()) {
     commit_within(put_off_patience);
-  } else if (schedule.gather(keeper.chore_time())) {
-    keeper.reconsider();
+  } else if (schedule_.gather(keeper_.chore_time())) {
+    keeper_.reconsider();
   }
 }
 
-Result<void> ReplicaState::commit_alone(WhenWritten when_written) {
-  SYNCLINE_ASSERT(!writer.flight());
-  const bool commits = schedule.plan(step_council(Commit::now)).action == CommitSchedule::Action::commit;
-  Result<void> done = commits ? begin_commit() : Result<void>();
-  when_written(done);
-  if (writer.flight()) done = complete(Hold::release);
-  if (closed() || writer.flight()) return done;
-  links.wake_later();
-  if (!done) report();
-  if (done) static_cast<void>(drain(Commit::now, Hold::release));  // On error, the next write reports it.
+Result<void> Committer::commit_alone(ReplicaLock& lock, std::optional<WhenWritten> when_written) {
+  SYNCLINE_ASSERT(!writer_.flight());
+  const bool commits =
+      schedule_.plan(step_council(lock.open_access(), Urgency::now)).action == CommitSchedule::Action::commit;
+  Result<void> done = commits ? begin_commit(lock) : Result<void>();
+  if (when_written) (*when_written)(lock.open_access(), done);
+  if (writer_.flight()) done = complete(lock, Hold::release);
+  if (!lock.is_open() || writer_.flight()) return done;
+  links_.wake_later();
+  if (!done) report(lock.open_access());
+  if (done)
+    static_cast<void>(drain(lock, Urgency::now, Hold::release));  // On error, the next write reports it.
   return done;
 }
 
-Result<void> ReplicaState::commit_facts(const Record& record) {
-  SYNCLINE_ASSERT(!writer.flight());
-  Result<void> begun = writer.store() != nullptr ? writer.begin_facts(record) : Result<void>();
-  if (writer.flight()) return complete(Hold::release);
-  if (begun) cluster.note(record);
+Result<void> Committer::store_facts(WriteAccess access, const Record& record) {
+  ReplicaLock& lock = std::move(access).give_up();
+  SYNCLINE_ASSERT(!writer_.flight());
+  Result<void> begun = writer_.store() != nullptr ? writer_.begin_facts(record) : Result<void>();
+  if (writer_.flight()) return complete(lock, Hold::release);
+  if (begun) cluster_.note(record);
   return begun;
 }
 
-std::optional<Result<void>> ReplicaState::await_commit() {
-  return callers.wait(mutex.base(), [this] { return writer.is_busy(); });
+Result<void> Committer::store_doubts(const WriteAccess& access) {
+  if (!has_store_) return {};
+  const bool is_refused = writer_.state() == RecordWriter::State::refusing;
+  Result<void> saved = is_refused ? tl::unexpected(*writer_.refusal())
+                                  : writer_.store_doubts(access.engine().doubts().to_bytes());
+  if (writer_.has_unsaved_doubts()) commit_later();
+  return saved;
 }
 
-Result<void> Turn::await_writer() {
+Result<void> Committer::store_first_doubts(const WriteAccess& access) {
+  Record record;
+  record.doubts = access.engine().doubts().to_bytes();
+  return writer_.store()->commit(record);
+}
+
+std::optional<Result<void>> Committer::await_commit(ReplicaLock& lock) {
+  return callers_.wait(fair_lock_of(lock), [this] { return writer_.is_busy(); });
+}
+
+Result<WriteAccess> Committer::await_idle(ReplicaLock& lock) {
   for (;;) {
-    state_->writer.await_turn(lock_);
-    if (state_->closed()) return failure(Errc::closed, "the replica was closed");
-    if (!state_->engine->is_moving() || state_->writer.refusal()) break;
+    writer_.await_turn(lock.to_release());
+    if (!lock.is_open()) return tl::unexpected(closed_error());
+    if (!lock.open_access().engine().is_moving() || writer_.refusal()) break;
     // Only its own commit ends a move, so the keyspace mustn't be dropped or moved again before.
-    static_cast<void>(state_->share_commit(ReplicaState::Commit::now));  // On error, the move is undone.
+    static_cast<void>(share_commit(lock, Urgency::now));  // On error, the move is undone.
   }
   call_leader();
-  return {};
+  return lock.open_access();
 }
 
-Result<void> Turn::finish_update() {
-  ReplicaState& state = *state_;
-  const bool leaves_it_to_others = state.writer.state() == RecordWriter::State::writing &&
-                                   !state.schedule.gathers() && !state.schedule.is_overfull() &&
-                                   state.callers.expects_writer();
-  if (leaves_it_to_others || (state.writer.is_busy() && !state.schedule.can_gather())) {
-    if (auto ended = state.await_commit()) {
-      lock_.release();  // The thread that commits tells links and watchers.
+Result<void> Committer::end_update(WriteAccess access) {
+  ReplicaLock& lock = std::move(access).give_up();
+  const bool leaves_it_to_others = writer_.state() == RecordWriter::State::writing && !schedule_.gathers() &&
+                                   !schedule_.is_overfull() && callers_.expects_writer();
+  if (leaves_it_to_others || (writer_.is_busy() && !schedule_.can_gather())) {
+    if (auto ended = await_commit(lock)) {
+      lock.to_release().release();  // The thread that commits tells links and watchers.
       return std::move(*ended);
     }
   }
-  return finish(state.share_commit());
+  return share_commit(lock, Urgency::when_due);
 }
 
 // ---- the loop ----
 
 // No commit may be running.
-Result<void> ReplicaState::drain(Commit when, Hold hold) {
+Result<void> Committer::drain(ReplicaLock& lock, Urgency when, Hold hold) {
   Result<void> first;
-  for (std::optional<Commit> next = when; next;) {
-    const CommitSchedule::Plan plan = schedule.plan(step_council(*next));
-    const Result<void> done = carry_out(plan.action, hold);
+  for (std::optional<Urgency> next = when; next;) {
+    const CommitSchedule::Plan plan = schedule_.plan(step_council(lock.open_access(), *next));
+    const Result<void> done = carry_out(lock, plan.action, hold);
     if (first) first = done;
-    if (closed() || writer.flight()) return first;  // Another thread has completed the commit.
-    const bool has_answered = engine->has_events() && handle_events();
-    const CommitSchedule::Sequel sequel = schedule.follow_up(plan, {!done, has_answered});
-    if (sequel.wakes_links) links.wake_later();
+    if (!lock.is_open() || writer_.flight()) return first;  // Another thread has completed the commit.
+    const bool has_answered = handle_events(lock.open_access());
+    const CommitSchedule::Sequel sequel = schedule_.follow_up(plan, {!done, has_answered});
+    if (sequel.wakes_links) links_.wake_later();
     if (sequel.patience) commit_within(*sequel.patience);
     next = sequel.again;
     // A waiting caller goes on, so that this one doesn't work for others without end.
-    if (hold == Hold::release && callers.has_members()) break;
-    const bool owes_round = next || schedule.state() == CommitSchedule::State::sending_vote;
-    if (hold == Hold::release && owes_round && writer.is_busy()) {
+    if (hold == Hold::release && callers_.has_members()) break;
+    const bool owes_round = next || schedule_.state() == CommitSchedule::State::sending_vote;
+    if (hold == Hold::release && owes_round && writer_.is_busy()) {
       put_off();
       break;
     }
   }
-  if (!writer.is_busy() && writer.take_need_for_log_room()) free_log_room();
-  if (writer.begin_merge()) static_cast<void>(complete(hold));  // On error, the next commit reports it.
+  if (!writer_.is_busy() && writer_.take_need_for_log_room()) free_log_room(lock);
+  if (writer_.begin_merge())
+    static_cast<void>(complete(lock, hold));  // On error, the next commit reports it.
   return first;
 }
 
 // Drops the recent logs as a purge does, because they keep the room of erased values. On error, the next
 // write reports it.
-void ReplicaState::free_log_room() {
-  if (admit_removal() || !drain(Commit::now, Hold::keep) || engine->has_record() || admit_removal()) return;
-  engine->purge();
-  if (!links.follows(engine->generation()))
-    links.follow(engine->generation(), {Errc::closed, "this replica made room on its disk: connect again"});
-  static_cast<void>(drain(Commit::now, Hold::keep));
+void Committer::free_log_room(ReplicaLock& lock) {
+  if (admit_removal(lock.open_access()) || !drain(lock, Urgency::now, Hold::keep)) return;
+  const WriteAccess access = lock.open_access();
+  Engine& engine = access.engine();
+  if (engine.has_record() || admit_removal(access)) return;
+  engine.purge();
+  if (!links_.follows(engine.generation()))
+    links_.follow(engine.generation(), {Errc::closed, "this replica made room on its disk: connect again"});
+  static_cast<void>(drain(lock, Urgency::now, Hold::keep));
 }
 
 // The council acts before the commit, so that the commit takes its votes along.
-CommitSchedule::Situation ReplicaState::step_council(Commit when) {
+CommitSchedule::Situation Committer::step_council(const WriteAccess& access, Urgency when) {
+  Council& council = agreements_.council(access);
   const Council::Step step =
-      writer.refusal() ? Council::Step::none : agreed.council->step([this] { return now(); });
-  const bool can_write = writer.state() == RecordWriter::State::writing;
-  return {.urgency = engine->awaits_slice() ? Commit::now : when,
+      writer_.refusal() ? Council::Step::none : council.step([this] { return keeper_.now(); });
+  const bool can_write = writer_.state() == RecordWriter::State::writing;
+  return {.urgency = access.engine().awaits_slice() ? Urgency::now : when,
           .step = step,
           .can_write = can_write,
-          .is_moving = engine->is_moving(),
-          .has_only_votes = when == Commit::with_next_vote && agreed.council->can_commit_later(),
-          .sends_proposal = step == Council::Step::proposed && can_write &&
-                            links.propose(agreed.council->take_proposals())};
+          .is_moving = access.engine().is_moving(),
+          .has_only_votes = when == Urgency::with_next_vote && council.can_commit_later(),
+          .sends_proposal =
+              step == Council::Step::proposed && can_write && links_.propose(council.take_proposals())};
 }
 
-Result<void> ReplicaState::carry_out(CommitSchedule::Action action, Hold hold) {
+Result<void> Committer::carry_out(ReplicaLock& lock, CommitSchedule::Action action, Hold hold) {
   if (action == CommitSchedule::Action::await_vote) return {};
   if (action == CommitSchedule::Action::gather) commit_later();
-  Result<void> done = action == CommitSchedule::Action::commit ? commit(hold) : Result<void>();
-  if (closed() || writer.flight()) return done;
-  if (engine->is_untidy()) keeper.reconsider(tidying.due());
-  tend_members(hold);
-  if (!closed()) report_problems();
+  Result<void> done = action == CommitSchedule::Action::commit ? commit_records(lock, hold) : Result<void>();
+  if (!lock.is_open() || writer_.flight()) return done;
+  if (lock.open_access().engine().is_untidy()) listener_.handle_untidy();
+  tend_members(lock, hold);
+  if (lock.is_open()) report_problems(lock.open_access());
   return done;
 }
 
-// Does what follows a commit, but makes none.
-void ReplicaState::report() {
-  report_problems();
-  if (engine->has_events() && handle_events()) commit_later();
+// Looks again after this store wrote to the list. If the list keeps changing, the next call goes on.
+void Committer::tend_members(ReplicaLock& lock, Hold hold) {
+  for (int looks = 0; looks < 3 && listener_.tend_members(lock.open_access()); ++looks) {
+    // On error, everything was undone, and the next call tries again.
+    if (!commit_records(lock, hold) || !lock.is_open() || writer_.flight()) return;
+  }
 }
 
-void ReplicaState::report_problems() {
-  file.report_damage(*engine, log);
-  if (!links.follows(engine->generation()))
-    links.follow(engine->generation(), Error{Errc::closed, "this replica undid changes: see its notices"});
+void Committer::report(const WriteAccess& access) {
+  report_problems(access);
+  if (handle_events(access)) commit_later();
 }
 
-void ReplicaState::commit_within(std::chrono::milliseconds patience) {
-  const std::chrono::milliseconds time = keeper.chore_time();
-  if (schedule.commit_within(time, patience)) keeper.reconsider(time + patience);
+void Committer::report_problems(const WriteAccess& access) {
+  file_.report_damage(access.engine(), log_);
+  if (!links_.follows(access.engine().generation()))
+    links_.follow(access.engine().generation(),
+                  Error{Errc::closed, "this replica undid changes: see its notices"});
+}
+
+void Committer::commit_within(std::chrono::milliseconds patience) {
+  const std::chrono::milliseconds time = keeper_.chore_time();
+  if (schedule_.commit_within(time, patience)) keeper_.reconsider(time + patience);
 }
 
 // ---- one commit ----
 
 // Commits the engine's records. No commit may be running.
-Result<void> ReplicaState::commit(Hold hold) {
-  while (writer.state() == RecordWriter::State::writing) {
-    if (auto begun = begin_commit(); !writer.flight()) return begun;
-    const std::shared_ptr<DiskFlight> flight = writer.flight();
-    Result<void> done = complete(hold);
+Result<void> Committer::commit_records(ReplicaLock& lock, Hold hold) {
+  while (writer_.state() == RecordWriter::State::writing) {
+    if (auto begun = begin_commit(lock); !writer_.flight()) return begun;
+    const std::shared_ptr<DiskFlight> flight = writer_.flight();
+    Result<void> done = complete(lock, hold);
     // The end of a commit can cause another record, for example when it truncates the recent log.
-    if (!flight->has_sequel() || writer.is_busy() || callers.has_members()) return done;
+    if (!flight->has_sequel() || writer_.is_busy() || callers_.has_members()) return done;
   }
   return {};
 }
 
 // Hands the engine's record to the store. If that leaves a flight, the caller must complete() it.
-Result<void> ReplicaState::begin_commit() {
-  const bool gathered = schedule.begin_commit();
-  const bool is_awaited = callers.begin_commit();
-  Result<void> done = aside.redo(*engine);
-  if (done) done = writer.begin_commit(*engine, mutex.base(), gathered || is_awaited);
-  if (!writer.flight()) end_commit(done, gathered || is_awaited);
+Result<void> Committer::begin_commit(ReplicaLock& lock) {
+  const bool gathered = schedule_.begin_commit();
+  const bool is_awaited = callers_.begin_commit();
+  Engine& engine = lock.open_access().engine();
+  Result<void> done = aside_.redo(engine);
+  if (done) done = writer_.begin_commit(engine, fair_lock_of(lock), gathered || is_awaited);
+  if (!writer_.flight()) end_commit(lock.open_access(), done, gathered || is_awaited);
   return done;
 }
 
 // Waits for the disk, and ends the running commit or merge, unless another thread has done so meanwhile.
-Result<void> ReplicaState::complete(Hold hold) {
-  const std::shared_ptr<DiskFlight> flight = writer.flight();
+Result<void> Committer::complete(ReplicaLock& lock, Hold hold) {
+  const std::shared_ptr<DiskFlight> flight = writer_.flight();
   const auto wait_for_disk = [&flight] { flight->run(); };
   const bool releases = hold == Hold::release && flight->is_slow();
   if (releases) {
-    agreed.notify();
-    mutex.base().leave_for(wait_for_disk);
+    agreements_.notify();
+    fair_lock_of(lock).leave_for(wait_for_disk);
   } else if (flight->is_slow()) {
-    mutex.base().lend_for(wait_for_disk);
+    fair_lock_of(lock).lend_for(wait_for_disk);
   }
-  if (flight != writer.flight()) return flight->result();
-  if (releases) links.wake_later();  // Links may have looked for the changes too early.
-  const bool has_waited = flight->has_waited() || schedule.due();
-  end_commit(writer.finish(*engine), has_waited);
-  if (flight->record() && flight->result()) cluster.note(*flight->record());
+  if (flight != writer_.flight()) return flight->result();
+  if (releases) links_.wake_later();  // Links may have looked for the changes too early.
+  const bool has_waited = flight->has_waited() || schedule_.due();
+  const WriteAccess access = lock.open_access();
+  end_commit(access, writer_.finish(access.engine()), has_waited);
+  if (flight->record() && flight->result()) cluster_.note(*flight->record());
   return flight->result();
 }
 
-void ReplicaState::end_commit(const Result<void>& done, bool has_waited) {
-  if (!done) fail_commit(done.error());
-  aside.note_commit(*engine);
-  callers.end_commit(done);
+void Committer::end_commit(const WriteAccess& access, const Result<void>& done, bool has_waited) {
+  if (!done) fail_commit(access, done.error());
+  aside_.note_commit(access.engine());
+  callers_.end_commit(done);
   if (!has_waited) return;
   // Links were woken when the changes were made, but couldn't send them before they were on disk (I4).
-  links.wake_later();
-  links.device_waits().tend(*this, nullptr);
+  links_.wake_later();
+  listener_.handle_awaited_commit(access);
 }
 
-void ReplicaState::fail_commit(const Error& error) {
-  links.end_sessions(error);
-  engine->handle_failed(error);
-  aside.note_failed_commit();
-  links.follow(engine->generation(), error);
-  schedule.begin_commit();  // The changes that waited for the next commit are gone.
-  if (schedule.gathers())
-    for (auto& [name, slot] : slots) slot.undone = error;
-  writer.refuse(error);
-  static_cast<void>(refusal());  // The store may be able to continue at once.
+void Committer::fail_commit(const WriteAccess& access, const Error& error) {
+  links_.end_sessions(error);
+  access.engine().handle_failed(error);
+  aside_.note_failed_commit();
+  links_.follow(access.engine().generation(), error);
+  schedule_.begin_commit();  // The changes that waited for the next commit are gone.
+  if (schedule_.gathers()) listener_.handle_undone(error);
+  writer_.refuse(error);
+  static_cast<void>(refusal(access));  // The store may be able to continue at once.
 }
 
 }  // namespace syncline

@@ -12,10 +12,10 @@
 #include <utility>
 
 #include "store/access/fair_lock.h"
-#include "store/keyspaces/update_tokens.h"
-#include "store/record_store.h"
 #include "store/commit/log_budget.h"
 #include "store/commit/reservations.h"
+#include "store/keyspaces/update_tokens.h"
+#include "store/record_store.h"
 #include "sync/engine.h"
 
 namespace syncline {

@@ -18,18 +18,28 @@ Error loading_error(std::string_view keyspace, Obstacle obstacle) {
                             remedy_of(obstacle))};
 }
 
+std::shared_ptr<void> ending_delivery_watch(const std::shared_ptr<ReplicaState>& state,
+                                            const std::shared_ptr<Watcher>& watcher) {
+  return std::shared_ptr<void>(watcher.get(), [state, watcher](void*) {
+    auto held = state->gate.lock();
+    state->notifier.deliveries().remove(held, watcher);
+    state->notifier.silence(held, *watcher);
+  });
+}
+
 }  // namespace
 
 Delivery Keyspace::delivery() const {
-  const auto lock = state_->mutex.lock();
-  const KeyspaceState* const keyspace = state_->find(*slot_);
-  if (keyspace == nullptr) {
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  if (!access) {
     Delivery closed;
     closed.keyspace = slot_->name;
     return closed;
   }
-  static_cast<void>(state_->need_logs());  // Without the logs, the count is too small, but not 0.
-  return state_->engine->delivery_desk().state_of(*keyspace, state_->now());
+  // Without the logs, the count is too small, but not 0.
+  static_cast<void>(state_->committer.need_logs(*access));
+  return access->engine().delivery_desk().state_of(slot_->keyspace(*access), access->now());
 }
 
 Result<void> Keyspace::wait_loaded(std::chrono::milliseconds timeout) const {
@@ -37,49 +47,54 @@ Result<void> Keyspace::wait_loaded(std::chrono::milliseconds timeout) const {
     return failure(Errc::invalid_argument,
                    fmt::format("keyspace \"{}\" belongs to Syncline, and has no first sync", slot_->name));
   std::optional<Error> hopeless;
-  Result<void> waited = wait(timeout, [&](const KeyspaceState* keyspace) -> std::optional<Error> {
-    DeliveryDesk& desk = state_->engine->delivery_desk();
-    const Delivery now = desk.state_of(*keyspace, state_->now());
+  const auto why_not = [&](const WriteAccess& access) -> std::optional<Error> {
+    const KeyspaceState& keyspace = slot_->keyspace(access);
+    DeliveryDesk& desk = access.engine().delivery_desk();
+    const Delivery now = desk.state_of(keyspace, access.now());
     if (now.loaded) return std::nullopt;
-    hopeless = state_->writer.refusal();
+    hopeless = state_->committer.known_refusal();
     if (now.progress && now.progress->stage == PassProgress::Stage::paused) hopeless = now.progress->problem;
-    if (const auto obstacle = desk.obstacle_to_loading(*keyspace))
+    if (const auto obstacle = desk.obstacle_to_loading(keyspace))
       hopeless = loading_error(now.keyspace, *obstacle);
     if (hopeless) return std::nullopt;
     return Error{Errc::timeout,
                  fmt::format("the first sync of keyspace \"{}\" didn't come in time: {}", now.keyspace,
                              now.connected ? "a hub is connected, so wait longer" : "no hub is connected")};
-  });
+  };
+  Result<void> waited = state_->notifier.wait(*slot_, timeout, why_not);
   if (hopeless) return tl::unexpected(*hopeless);
   return waited;
 }
 
 std::vector<Delivery> Replica::deliveries() const {
-  const auto lock = state_->mutex.lock();
+  auto lock = state_->gate.lock();
   std::vector<Delivery> all;
-  if (state_->closed()) return all;
-  static_cast<void>(state_->need_logs());  // Without the logs, counts are too small, but not 0.
-  Engine& engine = *state_->engine;
-  const Time time = state_->now();
+  const auto access = lock.access();
+  if (!access) return all;
+  // Without the logs, counts are too small, but not 0.
+  static_cast<void>(state_->committer.need_logs(*access));
+  Engine& engine = access->engine();
+  const Time time = access->now();
   for (const std::string& name : engine.keyspace_names())
     if (has_delivery(name)) all.push_back(engine.delivery_desk().state_of(*engine.find_keyspace(name), time));
   return all;
 }
 
 void Replica::note_denied() {
-  Turn turn(state_);
-  if (!turn->closed()) {
-    turn->engine->delivery_desk().note_denied();
+  CallTurn turn(state_);
+  if (auto access = turn.access()) {
+    access->engine().delivery_desk().note_denied();
     // On error, the next write reports it.
-    static_cast<void>(turn->commit_soon(ReplicaState::Commit::when_due));
+    static_cast<void>(turn->committer.commit(std::move(*access), Need::soon));
   }
   turn.finish();
 }
 
 std::vector<RefusedWork> Replica::refused_work() const {
-  const auto lock = state_->mutex.lock();
-  if (state_->closed()) return {};
-  std::vector<RefusedWork> all = state_->engine->turned_away(state_->now());
+  auto lock = state_->gate.lock();
+  const auto access = lock.access();
+  if (!access) return {};
+  std::vector<RefusedWork> all = access->engine().turned_away(access->now());
   for (const auto& link : state_->links.all()) {
     if (!link->session) continue;
     for (RefusedWork& work : link->session->refused_work()) all.push_back(std::move(work));
@@ -90,6 +105,46 @@ std::vector<RefusedWork> Replica::refused_work() const {
   });
   all.erase(std::unique(all.begin(), all.end()), all.end());
   return all;
+}
+
+Result<std::vector<SetAside>> Replica::set_aside() {
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  CallTurn turn(state_);
+  auto access = turn.access();
+  if (!access) return turn.fail(access.error());
+  return turn.finish(turn->aside.read(access->engine()));
+}
+
+Result<void> Replica::dismiss(std::uint64_t id) {
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  CallTurn turn(state_);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  return turn.finish(turn->setting_aside.dismiss(std::move(*access), id));
+}
+
+Subscription Replica::watch_deliveries(std::function<void(const Delivery&)> notify) {
+  auto watcher = std::make_shared<Watcher>();
+  watcher->signal = [state = state_.get(), self = watcher.get(), tell = std::move(notify)] {
+    std::optional<Delivery> delivery;
+    if (const auto held = state->gate.lock(); held.is_open())
+      delivery = state->notifier.deliveries().take(*self);
+    if (delivery) tell(*delivery);
+  };
+  auto lock = state_->gate.lock();
+  const auto access = lock.access();
+  if (!access) return {};
+  state_->notifier.deliveries().add(*access, watcher);
+  return Subscription(ending_delivery_watch(state_, watcher));
+}
+
+Subscription Replica::watch_set_aside(std::function<void()> notify) {
+  auto watcher = std::make_shared<Watcher>();
+  watcher->signal = std::move(notify);
+  const auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
+  state_->notifier.deliveries().add_for_aside(watcher);
+  return Subscription(ending_delivery_watch(state_, watcher));
 }
 
 }  // namespace syncline

@@ -7,27 +7,29 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "store/commit/committer.h"
+#include "store/watch/watch_queue.h"
 #include "sync/delivery.h"
 
 namespace syncline {
 
-struct ReplicaState;
-struct Watcher;
-
 class DeliveryWatch {
  public:
+  DeliveryWatch(WatchQueue& queue, Committer& committer) : queue_(queue), committer_(committer) {}
+
   // The watcher gets one signal for each state that take() has for it.
-  void add(ReplicaState& state, std::shared_ptr<Watcher> watcher);
+  void add(const WriteAccess& access, std::shared_ptr<Watcher> watcher);
   void add_for_aside(std::shared_ptr<Watcher> watcher) { of_aside_.push_back(std::move(watcher)); }
-  void remove(ReplicaState& state, const std::shared_ptr<Watcher>& watcher);
+  void remove(ReplicaLock& lock, const std::shared_ptr<Watcher>& watcher);
   // Finds the states that have changed, and queues calls of watchers.
-  void tend(ReplicaState& state) {
-    if (!hearers_.empty()) find_changes(state);
+  void tend(const WriteAccess& access) {
+    if (!hearers_.empty()) find_changes(access);
   }
   std::optional<Delivery> take(const Watcher& watcher);
-  void notify_aside(ReplicaState& state) const;
+  void notify_aside() const;
 
  private:
   struct Hearer {
@@ -35,8 +37,10 @@ class DeliveryWatch {
     std::map<std::string, Delivery> untold;  // A slow watcher gets only the newest state of a keyspace.
   };
 
-  void find_changes(ReplicaState& state);
+  void find_changes(const WriteAccess& access);
 
+  WatchQueue& queue_;
+  Committer& committer_;
   std::vector<Hearer> hearers_;
   std::map<std::string, Delivery> last_;  // By keyspace.
   std::vector<std::shared_ptr<Watcher>> of_aside_;

@@ -39,15 +39,16 @@ std::vector<std::string> touched_beyond(const Engine& engine, const KeyspaceStat
 }
 
 // Returns the keys with something that the active hub lacks, or else with changes that wait.
-std::set<std::string> keys_only_here(ReplicaState& state, std::string_view name, Reader& reader) {
-  const KeyspaceState* const keyspace = state.engine->find_keyspace(name);
-  std::optional<Version> hub = version_of_hub(state.links, name);
-  if (!hub) hub = state.engine->delivery_desk().delivered(*keyspace);
+std::set<std::string> keys_only_here(const WriteAccess& access, const Links& links, std::string_view name,
+                                     Reader& reader) {
+  const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
+  std::optional<Version> hub = version_of_hub(links, name);
+  if (!hub) hub = access.engine().delivery_desk().delivered(*keyspace);
   std::set<std::string> keys;
   const auto add_key_of = [&keys](std::string_view leaf) {
     if (const auto path = parse_leaf_key(leaf)) keys.emplace(path->key);
   };
-  for (const std::string& leaf : touched_beyond(*state.engine, *keyspace, *hub)) add_key_of(leaf);
+  for (const std::string& leaf : touched_beyond(access.engine(), *keyspace, *hub)) add_key_of(leaf);
   reader.scan({}, [&](std::string_view leaf, std::span<const LiveDotView> dots) {
     const auto is_new = [&](const LiveDotView& live) { return !hub->contains(live.dot); };
     if (std::any_of(dots.begin(), dots.end(), is_new)) add_key_of(leaf);
@@ -58,38 +59,43 @@ std::set<std::string> keys_only_here(ReplicaState& state, std::string_view name,
 
 }  // namespace
 
-Result<std::string> read_only_here(ReplicaState& state, std::string_view name) {
-  const KeyspaceState* const keyspace = state.closed() ? nullptr : state.engine->find_keyspace(name);
-  if (keyspace == nullptr || is_local_keyspace(name))
-    return failure(Errc::invalid_argument, fmt::format("there is no keyspace \"{}\" here", name));
-  const DeliveryDesk& desk = state.engine->delivery_desk();
+Error no_keyspace_error(std::string_view name) {
+  return {Errc::invalid_argument, fmt::format("there is no keyspace \"{}\" here", name)};
+}
+
+Result<std::string> read_only_here(const WriteAccess& access, Committer& committer, const Links& links,
+                                   std::string_view name) {
+  const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
+  if (keyspace == nullptr || is_local_keyspace(name)) return tl::unexpected(no_keyspace_error(name));
+  const DeliveryDesk& desk = access.engine().delivery_desk();
   const bool has_hub =
-      (desk.is_device(*keyspace) && desk.has_met_hub(*keyspace)) || state.engine->options().has_one_hub;
-  if (!has_hub && !version_of_hub(state.links, name)) {
+      (desk.is_device(*keyspace) && desk.has_met_hub(*keyspace)) || access.engine().options().has_one_hub;
+  if (!has_hub && !version_of_hub(links, name)) {
     return failure(
         Errc::no_peer,
         fmt::format("no hub has said what it has of \"{}\": connect this device, and try again", name));
   }
-  if (const auto logs = state.need_logs(); !logs) return tl::unexpected(logs.error());
-  Reader reader(*state.engine, *keyspace);
-  std::string json = keys_to_json(reader, keys_only_here(state, name, reader));
+  if (const auto logs = committer.need_logs(access); !logs) return tl::unexpected(logs.error());
+  Reader reader(access.engine(), *keyspace);
+  std::string json = keys_to_json(reader, keys_only_here(access, links, name, reader));
   if (reader.error()) return tl::unexpected(*reader.error());
   return json;
 }
 
-Result<std::string> read_waiting_work(ReplicaState& state, std::string_view name) {
-  if (const auto logs = state.need_logs(); !logs) return tl::unexpected(logs.error());
-  const KeyspaceState& keyspace = *state.engine->find_keyspace(name);
-  Reader scanner(*state.engine, keyspace);
-  std::set<std::string> keys = keys_only_here(state, name, scanner);
+Result<std::string> read_waiting_work(const WriteAccess& access, Committer& committer, const Links& links,
+                                      std::string_view name) {
+  if (const auto logs = committer.need_logs(access); !logs) return tl::unexpected(logs.error());
+  const KeyspaceState& keyspace = *access.engine().find_keyspace(name);
+  Reader scanner(access.engine(), keyspace);
+  std::set<std::string> keys = keys_only_here(access, links, name, scanner);
   if (scanner.error() && scanner.error()->code != Errc::damaged) return tl::unexpected(*scanner.error());
   const auto is_damaged = [&](const std::string& key) {
-    Reader one(*state.engine, keyspace);
+    Reader one(access.engine(), keyspace);
     keys_to_json(one, {key});
     return one.error() && one.error()->code == Errc::damaged;
   };
   if (scanner.error()) std::erase_if(keys, is_damaged);
-  Reader reader(*state.engine, keyspace);
+  Reader reader(access.engine(), keyspace);
   std::string json = keys_to_json(reader, keys);
   if (reader.error()) return tl::unexpected(*reader.error());
   return json;

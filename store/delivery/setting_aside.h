@@ -1,19 +1,35 @@
 // Removes a keyspace from a device without losing the work that waits there.
 //
-// Internal to store/. Call Turn::await_writer() first.
+// Internal to store/. Call Committer::await_idle() first.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "store/replica/replica_state.h"
+#include "store/delivery/aside_list.h"
+#include "store/dropping/drops.h"
 
 namespace syncline {
 
-// Like ReplicaState::drop() for one keyspace. On a device, the same record sets its waiting work aside.
-Result<void> drop_and_set_aside(ReplicaState& state, std::string_view name);
-// Like drop_and_set_aside(), but sets these values aside, unless they are an empty object.
-Result<void> drop_and_set_aside(ReplicaState& state, std::string_view name, std::string values,
-                                absl::FunctionRef<void()> when_gone);
+class SettingAside {
+ public:
+  SettingAside(AsideList& aside, Drops& drops, Committer& committer, Notifier& notifier, const Links& links)
+      : aside_(aside), drops_(drops), committer_(committer), notifier_(notifier), links_(links) {}
+
+  // Like Drops::drop() for one keyspace. On a device, the same record sets its waiting work aside.
+  Result<void> drop(WriteAccess access, std::string_view name);
+  // Like drop(), but sets these values aside, unless they are an empty object.
+  Result<void> drop(WriteAccess access, std::string_view name, std::string values, Drops::WhenGone when_gone);
+  // See Replica::dismiss().
+  Result<void> dismiss(WriteAccess access, std::uint64_t id);
+
+ private:
+  AsideList& aside_;
+  Drops& drops_;
+  Committer& committer_;
+  Notifier& notifier_;
+  const Links& links_;
+};
 
 }  // namespace syncline

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "fmt/core.h"
+#include "store/quorum/members.h"
 #include "sync/agreed/names.h"
 #include "sync/holding.h"
 #include "sync/seed_id.h"
@@ -21,15 +22,16 @@ class FormerData {
     vanished,   // The note says `elsewhere`, but linked hubs show that they have nothing more.
   };
 
-  FormerData(ReplicaState& state, std::string_view name) : state_(state), name_(name) {
-    const DropNotes notes(*state.engine);
+  FormerData(const WriteAccess& access, const Links& links, std::string_view name)
+      : links_(links), name_(name) {
+    const DropNotes notes(access.engine());
     if (notes.empty() || name.starts_with("syncline.") || is_agreed(name) || has_votes(name)) return;
     note_ = notes.find(name);
     // The new hubs may have keyspaces under the prefix that this replica never had.
-    const KeyspacePrefixes& held = state.engine->holding().prefixes();
+    const KeyspacePrefixes& held = access.engine().holding().prefixes();
     if (!note_ && held.is_narrow() && !held.covers(name) && notes.is_handed_over(name))
       note_ = DropNote{DropNote::Fate::awaited};
-    if (note_ && is_back()) {
+    if (note_ && is_back(access)) {
       where_ = Where::here;
     } else if (note_ && note_->fate != DropNote::Fate::given_up) {
       where_ = has_vanished() ? Where::vanished : Where::elsewhere;
@@ -42,12 +44,12 @@ class FormerData {
   bool is_awaited() const { return where_ == Where::elsewhere && note_->fate == DropNote::Fate::awaited; }
 
  private:
-  bool is_back() const {
-    const KeyspaceState* const keyspace = state_.engine->find_keyspace(name_);
+  bool is_back(const WriteAccess& access) const {
+    const KeyspaceState* const keyspace = access.engine().find_keyspace(name_);
     if (keyspace == nullptr) return false;
-    const Version version = state_.engine->persisted_version(*keyspace);
+    const Version version = access.engine().persisted_version(*keyspace);
     if (!note_->version.empty()) return version.includes(note_->version);
-    const auto is_from_peer = [own = state_.engine->own_actor(*keyspace)](const Version::Entry& entry) {
+    const auto is_from_peer = [own = access.engine().own_actor(*keyspace)](const Version::Entry& entry) {
       return entry.first != own && !has_seed_mark(entry.first);
     };
     return std::any_of(version.entries().begin(), version.entries().end(), is_from_peer);
@@ -56,7 +58,7 @@ class FormerData {
   // Only the heir can witness that, and only while it hasn't handed the keyspace on.
   bool has_vanished() const {
     bool has_witness = false;
-    for (const auto& link : state_.links.all()) {
+    for (const auto& link : links_.all()) {
       if (!link->session || !link->session->is_to_hub()) continue;
       const Session& hub = *link->session;
       if (hub.lists_revision() == 0) return false;
@@ -68,7 +70,7 @@ class FormerData {
     return has_witness;
   }
 
-  ReplicaState& state_;
+  const Links& links_;
   std::string_view name_;
   std::optional<DropNote> note_;
   Where where_ = Where::nowhere;
@@ -78,40 +80,42 @@ class FormerData {
 
 // ---- at the drop ----
 
-Bequest::Bequest(ReplicaState& state) : state_(state) {
-  state.writer.tokens().for_each(
+Bequest::Bequest(Committer& committer, SlotTable& keyspaces, const Links& links, ReplicaLog& log)
+    : committer_(committer), keyspaces_(keyspaces), links_(links), log_(log) {
+  keyspaces.tokens().for_each(
       [this](UpdateTokens::Life life, const std::string& token) { tokens_[life].push_back(&token); });
 }
 
-void Bequest::add(const std::string& name, DropNote::Fate fate, const Session* heir) {
-  const KeyspaceState* const keyspace = state_.engine->find_keyspace(name);
+void Bequest::add(const WriteAccess& access, const std::string& name, DropNote::Fate fate,
+                  const Session* heir) {
+  const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
   if (keyspace == nullptr || is_agreed(name) || has_votes(name)) return;
   Entry entry{
       name,
-      {fate, heir != nullptr ? member_id_of(heir->peer_node()) : "", state_.engine->version(*keyspace)}};
-  if (const auto slot = state_.slots.find(name); slot != state_.slots.end())
-    for (const std::string* const token : tokens_[slot->second.life]) entry.tokens.push_back(*token);
-  const FormerData older(state_, name);
+      {fate, heir != nullptr ? member_id_of(heir->peer_node()) : "", access.engine().version(*keyspace)}};
+  if (const KeyspaceSlot* const slot = keyspaces_.find_slot(name))
+    for (const std::string* const token : tokens_[slot->life()]) entry.tokens.push_back(*token);
+  const FormerData older(access, links_, name);
   if (older.exists()) entry.note.version.merge(older.note()->version);
   entry.voids_older_tokens = older.note() && !older.exists();
   if (fate == DropNote::Fate::awaited || older.note() || !entry.tokens.empty())
     entries_.push_back(std::move(entry));
 }
 
-void Bequest::add_unchecked(const std::string& name) {
-  const KeyspaceState* const keyspace = state_.engine->find_keyspace(name);
+void Bequest::add_unchecked(const WriteAccess& access, const std::string& name) {
+  const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
   if (keyspace == nullptr) return;
-  const Version version = state_.engine->version(*keyspace);
-  for (const auto& link : state_.links.all())
+  const Version version = access.engine().version(*keyspace);
+  for (const auto& link : links_.all())
     if (link->session && link->session->is_to_hub() && link->session->peer_has(name, version))
-      return add(name, DropNote::Fate::copied, &*link->session);
-  add(name, DropNote::Fate::given_up, nullptr);
+      return add(access, name, DropNote::Fate::copied, &*link->session);
+  add(access, name, DropNote::Fate::given_up, nullptr);
 }
 
-Result<void> Bequest::write() {
-  if (const auto refused = state_.admit_removal()) return tl::unexpected(*refused);
-  DropNotes notes(*state_.engine);
-  const Time now = state_.now();
+Result<void> Bequest::write(const WriteAccess& access) {
+  if (const auto refused = committer_.admit_removal(access)) return tl::unexpected(*refused);
+  DropNotes notes(access.engine());
+  const Time now = access.now();
   for (const Entry& entry : entries_) {
     Result<void> done = entry.voids_older_tokens ? notes.remove_tokens(entry.name, now) : Result<void>();
     if (done) done = notes.put(entry.name, entry.note, now);
@@ -121,30 +125,32 @@ Result<void> Bequest::write() {
   return notes.trim_tokens(now);
 }
 
-void Bequest::try_commit() {
-  if (entries_.empty() || state_.closed()) return;
-  Result<void> done = write();
-  if (done) done = state_.share_commit(ReplicaState::Commit::now);
+void Bequest::try_commit(ReplicaLock& lock) {
+  if (entries_.empty() || !lock.is_open()) return;
+  WriteAccess access = lock.open_access();
+  Result<void> done = write(access);
+  if (done) done = committer_.commit(std::move(access), Need::durable).stored;
   if (!done)
-    state_.log.add(LogLevel::warning, "the update tokens of a dropped keyspace are forgotten",
-                   {{"detail", done.error().detail}});
+    log_.add(LogLevel::warning, "the update tokens of a dropped keyspace are forgotten",
+             {{"detail", done.error().detail}});
 }
 
 // ---- at later updates ----
 
-bool awaits_former_data(ReplicaState& state, std::string_view name) {
-  return FormerData(state, name).is_awaited();
+bool awaits_former_data(const WriteAccess& access, const Links& links, std::string_view name) {
+  return FormerData(access, links, name).is_awaited();
 }
 
-bool begin_without_former_data(ReplicaState& state, KeyspaceSlot& slot) {
-  const FormerData data(state, slot.name);
-  if (data.where() == FormerData::Where::vanished && !state.writer.refusal()) {
+bool begin_without_former_data(const WriteAccess& access, const Links& links, const Committer& committer,
+                               KeyspaceSlot& slot) {
+  const FormerData data(access, links, slot.name);
+  if (data.where() == FormerData::Where::vanished && !committer.known_refusal()) {
     // On error, the next update looks again.
     static_cast<void>(
-        DropNotes(*state.engine).put(slot.name, {.version = data.note()->version}, state.now()));
+        DropNotes(access.engine()).put(slot.name, {.version = data.note()->version}, access.now()));
   }
   slot.is_whole = (data.where() == FormerData::Where::nowhere || data.where() == FormerData::Where::here) &&
-                  !state.engine->is_on_trial(*slot.keyspace);
+                  !access.engine().is_on_trial(slot.keyspace(access));
   return data.is_awaited();
 }
 
@@ -165,20 +171,15 @@ Result<Version> commit_without_former_data(Engine& engine, std::string_view name
   return tl::unexpected(std::move(error));
 }
 
-std::optional<Version> repeated_since_drop(ReplicaState& state, std::string_view name,
-                                           std::string_view token) {
-  if (!DropNotes(*state.engine).has_token(name, token)) return std::nullopt;
-  const FormerData data(state, name);
+std::optional<Version> repeated_since_drop(const WriteAccess& access, const Links& links,
+                                           std::string_view name, std::string_view token) {
+  if (!DropNotes(access.engine()).has_token(name, token)) return std::nullopt;
+  const FormerData data(access, links, name);
   if (!data.exists()) return std::nullopt;
   Version version = data.note()->version;
-  if (const KeyspaceState* const keyspace = state.engine->find_keyspace(name))
-    version.merge(state.engine->version(*keyspace));
+  if (const KeyspaceState* const keyspace = access.engine().find_keyspace(name))
+    version.merge(access.engine().version(*keyspace));
   return version;
-}
-
-std::optional<Version> repeated_update(ReplicaState& state, KeyspaceSlot& slot, std::string_view token) {
-  if (state.writer.tokens().knows(slot.life, token)) return state.engine->version(*slot.keyspace);
-  return repeated_since_drop(state, slot.name, token);
 }
 
 }  // namespace syncline

@@ -9,8 +9,8 @@
 #include "fmt/core.h"
 #include "store/dropping/copy_questions.h"
 #include "store/dropping/former_data.h"
-#include "store/replica.h"
 #include "store/quorum/member_watch.h"
+#include "store/replica.h"
 #include "store/replica/replica_state.h"
 #include "sync/agreed/names.h"
 #include "sync/holding.h"
@@ -18,9 +18,9 @@
 namespace syncline {
 namespace {
 
-std::vector<const Session*> sessions_with_hubs(const ReplicaState& state) {
+std::vector<const Session*> sessions_with_hubs(const Links& links) {
   std::vector<const Session*> hubs;
-  for (const auto& link : state.links.all())
+  for (const auto& link : links.all())
     if (link->session && link->session->is_to_hub()) hubs.push_back(&*link->session);
   return hubs;
 }
@@ -28,32 +28,32 @@ std::vector<const Session*> sessions_with_hubs(const ReplicaState& state) {
 // One call of Replica::hand_over(). Use it under the replica's lock.
 class HandOver {
  public:
-  HandOver(ReplicaState& state, std::string_view prefix)
-      : state_(state), prefix_(prefix), questions_(state.links) {}
+  HandOver(Links& links, const Members& list, std::string_view prefix)
+      : links_(links), list_(list), prefix_(prefix), questions_(links) {}
 
   // Returns why the keyspaces can't be dropped now, or nothing. Only `timeout` may pass.
-  std::optional<Error> why_not() {
-    if (const auto looked = members_.look(state_.members, *state_.engine); !looked) return looked.error();
+  std::optional<Error> why_not(const WriteAccess& access) {
+    if (const auto looked = members_.look(list_, access.engine()); !looked) return looked.error();
     // Each frame may lead here, so go on where the last call stopped. One round without a stop ends the wait.
-    if (auto reason = advance()) return reason;
-    names_ = state_.engine->holding().leavers(prefix_);
+    if (auto reason = advance(access)) return reason;
+    names_ = access.engine().holding().leavers(prefix_);
     next_ = 0;
     for (const std::string& name : names_) ask_older_heirs(name);
-    return advance();
+    return advance(access);
   }
 
   // Drops the keyspaces, and returns their number. Call it right after why_not() has returned nothing.
-  Result<std::size_t> carry_out() {
-    const std::vector<const Session*> hubs = sessions_with_hubs(state_);
-    Bequest bequest(state_);
+  Result<std::size_t> carry_out(WriteAccess access, Drops& drops) {
+    const std::vector<const Session*> hubs = sessions_with_hubs(links_);
+    Bequest bequest = drops.bequest();
     for (const std::string& name : names_) {
       const auto heir =
           std::find_if(hubs.begin(), hubs.end(), [&](const Session* hub) { return hub->peer_holds(name); });
-      if (heir != hubs.end()) bequest.add(name, DropNote::Fate::awaited, *heir);
+      if (heir != hubs.end()) bequest.add(access, name, DropNote::Fate::awaited, *heir);
     }
-    Result<void> done = bequest.write();
-    if (done) done = DropNotes(*state_.engine).add_prefix(prefix_, state_.now());
-    if (done) done = state_.drop(names_);
+    Result<void> done = bequest.write(access);
+    if (done) done = DropNotes(access.engine()).add_prefix(prefix_, access.now());
+    if (done) done = drops.drop(std::move(access), names_).stored;
     return done.map([this] { return names_.size(); });
   }
 
@@ -62,17 +62,17 @@ class HandOver {
   // Returns whether all such heirs have answered.
   bool ask_older_heirs(const std::string& name) {
     bool have_answered = true;
-    for (const auto& link : state_.links.all()) {
+    for (const auto& link : links_.all()) {
       if (!link->session || link->session->peer_guards_drops() || !link->session->peer_holds(name)) continue;
       if (questions_.ask(link, name) == CopyQuestions::Answer::none) have_answered = false;
     }
     return have_answered;
   }
 
-  std::optional<Error> advance() {
-    const std::vector<const Session*> hubs = sessions_with_hubs(state_);
+  std::optional<Error> advance(const WriteAccess& access) {
+    const std::vector<const Session*> hubs = sessions_with_hubs(links_);
     for (; next_ < names_.size(); ++next_) {
-      const std::string missing = what_is_missing(names_[next_], hubs);
+      const std::string missing = what_is_missing(access, names_[next_], hubs);
       if (!missing.empty())
         return Error{Errc::timeout,
                      fmt::format("keyspace \"{}\" can't be handed over yet, because {}; nothing was dropped",
@@ -82,12 +82,13 @@ class HandOver {
   }
 
   // A hub that only has the keyspace is no heir, because it may be handing it over, too.
-  std::string what_is_missing(const std::string& name, std::vector<const Session*> heirs) {
-    const KeyspaceState* const keyspace = state_.engine->find_keyspace(name);
+  std::string what_is_missing(const WriteAccess& access, const std::string& name,
+                              std::vector<const Session*> heirs) {
+    const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
     if (keyspace == nullptr) return {};
     std::erase_if(heirs, [&](const Session* hub) { return !hub->peer_holds(name); });
     if (heirs.empty()) return "no connected hub holds it";
-    const Version version = state_.engine->version(*keyspace);
+    const Version version = access.engine().version(*keyspace);
     for (const Session* const heir : heirs) {
       if (!heir->peer_has(name, version))
         return fmt::format("the hub with the store {} lacks some of its changes",
@@ -100,13 +101,14 @@ class HandOver {
         return link->session && is_on_member(link->session->peer_node(), member.id) &&
                link->session->peer_has(name, version);
       };
-      if (std::none_of(state_.links.all().begin(), state_.links.all().end(), has_all))
+      if (std::none_of(links_.all().begin(), links_.all().end(), has_all))
         return fmt::format("the member {} holds it, and isn't known to have all its changes", member.id);
     }
     return {};
   }
 
-  ReplicaState& state_;
+  Links& links_;
+  const Members& list_;
   std::string prefix_;
   MemberWatch members_;
   CopyQuestions questions_;
@@ -114,36 +116,37 @@ class HandOver {
   std::size_t next_ = 0;  // The keyspaces before this place were ready.
 };
 
-Result<std::size_t> wait_and_drop(Turn& turn, std::string_view prefix, std::chrono::milliseconds timeout) {
+Result<WriteAccess> wait_for_holders(ReplicaLock& lock, Committer& committer, Notifier& notifier,
+                                     HandOver& call, std::chrono::milliseconds timeout) {
   constexpr std::chrono::milliseconds longest = std::chrono::hours(24 * 365 * 100);  // Longer ones overflow.
   const auto deadline =
       std::chrono::steady_clock::now() + std::clamp(timeout, std::chrono::milliseconds(0), longest);
-  HandOver call(*turn, prefix);
   for (bool is_late = false;; is_late = std::chrono::steady_clock::now() >= deadline) {
     // From the last look to the drop, no write may get in. So a running commit must end first.
-    if (const auto idle = turn.await_writer(); !idle) return tl::unexpected(idle.error());
-    const std::optional<Error> reason = call.why_not();
-    if (!reason) break;
+    auto access = committer.await_idle(lock);
+    if (!access) return access;
+    const std::optional<Error> reason = call.why_not(*access);
+    if (!reason) return access;
     if (reason->code != Errc::timeout || is_late) return tl::unexpected(*reason);
     // Waking links releases the lock, so look again.
-    if (!turn->links.wake(turn.lock(), nullptr, turn->log))
-      turn->mutex.wait_for_change(turn.lock(), deadline);
+    if (!notifier.wake_links(lock)) lock.wait_for_change(deadline);
   }
-  return call.carry_out();
 }
 
 }  // namespace
 
 std::vector<std::string> Replica::held_prefixes() const {
-  const auto lock = state_->mutex.lock();
-  return state_->engine->holding().prefixes().all();
+  auto lock = state_->gate.lock();
+  const WriteAccess access = lock.open_access();
+  return access.engine().holding().prefixes().all();
 }
 
 std::vector<std::string> Replica::unheld() const {
-  const auto lock = state_->mutex.lock();
-  Engine& engine = *state_->engine;
+  auto lock = state_->gate.lock();
+  const WriteAccess access = lock.open_access();
+  Engine& engine = access.engine();
   const KeyspacePrefixes& own = engine.holding().prefixes();
-  const std::vector<const Session*> hubs = sessions_with_hubs(*state_);
+  const std::vector<const Session*> hubs = sessions_with_hubs(state_->links);
   const auto is_held = [&](const std::string& name) {
     return (engine.is_hub() && own.covers(name)) ||
            std::any_of(hubs.begin(), hubs.end(), [&](const Session* hub) {
@@ -167,9 +170,10 @@ std::vector<std::string> Replica::unheld() const {
 }
 
 Result<std::size_t> Replica::hand_over(std::string_view prefix, std::chrono::milliseconds timeout) {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  Turn turn(state_);
-  HeldKeyspaces& holding = turn->engine->holding();
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  CallTurn turn(state_);
+  const WriteAccess access = turn.open_access();
+  HeldKeyspaces& holding = access.engine().holding();
   if (!holding.prefixes().is_narrow() || holding.prefixes().covers(prefix)) {
     return turn.fail(
         {Errc::invalid_argument,
@@ -177,8 +181,11 @@ Result<std::size_t> Replica::hand_over(std::string_view prefix, std::chrono::mil
                      prefix)});
   }
   holding.begin_leaving(prefix);
-  Result<std::size_t> dropped = wait_and_drop(turn, prefix, timeout);
-  if (!turn->closed()) holding.end_leaving(prefix);
+  HandOver call(turn->links, turn->quorums.members(), prefix);
+  auto idle = wait_for_holders(turn.lock(), turn->committer, turn->notifier, call, timeout);
+  Result<std::size_t> dropped =
+      idle ? call.carry_out(std::move(*idle), turn->drops) : tl::unexpected(idle.error());
+  if (turn.is_open()) holding.end_leaving(prefix);
   return turn.finish(std::move(dropped));
 }
 

@@ -2,10 +2,10 @@
 #include "store/json/json.h"
 
 #include "crdt/reading.h"
+#include "store/json/keyspace_json.h"
 #include "store/json/object_json.h"
 #include "store/key_json.h"
 #include "store/keyspaces/leaf_group.h"
-#include "store/replica/replica_state.h"
 
 namespace syncline {
 namespace {

@@ -1,30 +1,33 @@
 // Removes what one name wrote.
-#include "sync/own/erasing.h"
+#include <utility>
 
 #include "store/dropping/former_data.h"
 #include "store/keyspace.h"
 #include "store/replica/replica_state.h"
 #include "sync/agreed/names.h"
+#include "sync/own/erasing.h"
 
 namespace syncline {
 
 Result<std::size_t> Keyspace::erase_by(const ActorPrefix& writers) {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
   if (name() == members_keyspace || has_votes(name())) return tl::unexpected(system_error());
   Erasing erasing(writers);
   std::size_t erased = 0;
   // Others may use the replica between two parts.
   while (!erasing.finished()) {
-    Turn turn(state_);
-    KeyspaceState* const keyspace = turn->find(*slot_);
-    if (keyspace == nullptr) return turn.fail(slot_->problem);
-    if (const auto why = turn->admit_removal()) return turn.fail(*why);
-    if (awaits_former_data(*turn, name())) return turn.fail(former_data_error(name()));
-    Transaction transaction = turn->engine->begin(*keyspace, turn->now());
+    CallTurn turn(state_);
+    auto access = slot_->enter(turn.lock());
+    if (!access) return turn.fail(access.error());
+    KeyspaceState* const keyspace = slot_->find(*access);
+    if (const auto why = turn->committer.admit_removal(*access)) return turn.fail(*why);
+    if (awaits_former_data(*access, turn->links, name())) return turn.fail(former_data_error(name()));
+    Transaction transaction = access->engine().begin(*keyspace, access->now());
     const std::size_t more = erasing.write(transaction);
-    if (const auto written = turn->engine->commit(std::move(transaction)); !written)
+    if (const auto written = access->engine().commit(std::move(transaction)); !written)
       return turn.fail(written.error());
-    if (const auto stored = turn->share_commit(); !stored) return turn.fail(stored.error());
+    if (const auto stored = turn->committer.commit(std::move(*access), Need::when_due).stored; !stored)
+      return turn.fail(stored.error());
     erased += more;
     turn->links.wake_later();
     turn.finish();

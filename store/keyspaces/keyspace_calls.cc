@@ -1,10 +1,10 @@
-#include "store/keyspace.h"
-
 #include <algorithm>
 #include <type_traits>
+#include <utility>
 
 #include "crdt/reading.h"
-#include "store/dropping/former_data.h"
+#include "store/json/keyspace_json.h"
+#include "store/keyspace.h"
 #include "store/keyspaces/leaf_group.h"
 #include "store/keyspaces/update_batch.h"
 #include "store/replica/replica_state.h"
@@ -14,15 +14,12 @@
 namespace syncline {
 namespace {
 
-// Longer waits would overflow steady_clock.
-constexpr std::chrono::milliseconds longest_wait = std::chrono::hours(24 * 365);
-
 Result<Version> wrong_token() { return failure(Errc::invalid_argument, "a token has 1 to 256 bytes"); }
 
-Result<void> need_logs(ReplicaState& state) {
-  if (state.mutex.is_inside()) return tl::unexpected(inside_error());
-  const auto lock = state.mutex.lock();
-  return state.need_logs();
+Result<void> need_logs(ReplicaGate& gate, Committer& committer) {
+  if (gate.is_inside()) return tl::unexpected(inside_error());
+  auto lock = gate.lock();
+  return lock.is_open() ? committer.need_logs(lock.open_access()) : Result<void>();
 }
 
 }  // namespace
@@ -45,84 +42,16 @@ Result<Version> Keyspace::update(std::string_view token, absl::FunctionRef<void(
 
 namespace {
 
-// Runs `write`, and applies what it wrote.
-[[gnu::always_inline]] inline Result<Version> run_update(ReplicaState& state, KeyspaceSlot& slot,
-                                                         absl::FunctionRef<void(Update&)> write) {
-  const bool lacks_data = !slot.is_whole && begin_without_former_data(state, slot);
-  Transaction transaction = state.engine->begin(*slot.keyspace, {.wall = state.keeper.wall_time()});
-  {
-    const Inside inside(state.mutex);
-    Update update(transaction);
-    write(update);
-  }
-  if (state.writer.refusal()) state.screen_update(transaction);
-  state.links.wake_later();
-  if (lacks_data) return commit_without_former_data(*state.engine, slot.name, std::move(transaction));
-  return state.engine->commit(std::move(transaction));
-}
-
-// Like run_update(), for a replica without a file. It has nothing to commit.
-Result<Version> write_in_memory(ReplicaState& state, KeyspaceSlot& slot,
-                                absl::FunctionRef<void(Update&)> write) {
-  Result<Version> written = run_update(state, slot, write);
-  if (state.engine->has_events()) static_cast<void>(state.drain_engine());  // Only a file can fail.
-  return written;
-}
-
-// Like run_update(), but also remembers the token, if there is one.
-Result<Version> write_to(ReplicaState& state, KeyspaceSlot& slot, const std::string_view* token,
-                         absl::FunctionRef<void(Update&)> write) {
-  const FairLock::Pausing pausing(state.mutex.base());
-  const std::size_t before = state.engine->leaf_memory_bytes(*slot.keyspace);
-  Result<Version> written = run_update(state, slot, write);
-  if (written && token != nullptr) {
-    UpdateTokens& tokens = state.writer.tokens();
-    tokens.remember(slot.life, *token);
-    if (state.has_store) tokens.store_later(slot.life, slot.name, std::string(*token));
-  }
-  state.schedule.add(std::max(state.engine->leaf_memory_bytes(*slot.keyspace), before) - before);
-  return written;
-}
-
-// Writes, commits, and ends the turn.
-[[gnu::noinline]] Result<Version> write_and_commit(Turn& turn, KeyspaceSlot& slot,
-                                                   const std::string_view* token,
-                                                   absl::FunctionRef<void(Update&)> write) {
-  if (turn->has_store) turn->callers.arrive();
-  if (turn->find(slot) == nullptr) return turn.fail(slot.problem);
-  const auto repeated = token != nullptr ? repeated_update(*turn, slot, *token) : std::nullopt;
-  if (repeated && turn->schedule.gathers()) return turn.finish(Result<Version>(*repeated));
-  if (!repeated)
-    if (const auto refused = turn->update_refusal()) return turn.fail(*refused);
-  Result<Version> written = repeated ? *repeated : write_to(*turn, slot, token, write);
-  // Even an update that wrote nothing waits, because its result may rest on changes that aren't on disk yet.
-  const Result<void> stored = turn.finish_update();
-  if (!stored) return tl::unexpected(stored.error());
-  return written;
-}
-
-[[gnu::cold]] Result<Version> refuse_write(const ReplicaState& state, const KeyspaceSlot& slot) {
-  if (state.mutex.is_inside()) return tl::unexpected(inside_error());
+[[gnu::cold]] Result<Version> refuse_write(const ReplicaGate& gate, const KeyspaceSlot& slot) {
+  if (gate.is_inside()) return tl::unexpected(inside_error());
   if (slot.name == members_keyspace) return tl::unexpected(system_error());
   if (is_local_keyspace(slot.name)) return tl::unexpected(aside_error());
   return failure(Errc::invalid_argument, "only Keyspace::agree() writes to the votes of an agreed keyspace");
 }
 
-bool takes_updates(const ReplicaState& state, const KeyspaceSlot& slot) {
-  return !state.mutex.is_inside() && slot.name != members_keyspace && !has_votes(slot.name) &&
+bool takes_updates(const ReplicaGate& gate, const KeyspaceSlot& slot) {
+  return !gate.is_inside() && slot.name != members_keyspace && !has_votes(slot.name) &&
          !is_local_keyspace(slot.name);
-}
-
-// Makes one update of a batch, and commits nothing.
-Result<Version> write_in_batch(ReplicaState& state, KeyspaceSlot& slot, const std::string_view* token,
-                               absl::FunctionRef<void(Update&)> write) {
-  if (token != nullptr && (token->empty() || token->size() > Keyspace::token_bytes_max)) return wrong_token();
-  if (!takes_updates(state, slot)) return refuse_write(state, slot);
-  if (state.find(slot) == nullptr) return tl::unexpected(slot.problem);
-  if (token != nullptr)
-    if (auto repeated = repeated_update(state, slot, *token)) return *std::move(repeated);
-  if (const auto refused = state.update_refusal()) return tl::unexpected(*refused);
-  return write_to(state, slot, token, write);
 }
 
 }  // namespace
@@ -133,55 +62,63 @@ std::vector<Result<Version>> UpdateBatch::run(absl::FunctionRef<void()> before_w
     before_waiting();
     return results;
   }
-  const std::shared_ptr<ReplicaState>& state = entries_.front().keyspace.state_;
-  SYNCLINE_ASSERT(!state->mutex.is_inside());
-  state->callers.announce();
-  Turn turn(state);
-  state->callers.arrive();
+  const auto& state = entries_.front().keyspace.state_;
+  SYNCLINE_ASSERT(!state->gate.is_inside());
+  state->committer.announce_update();
+  CallTurn turn(state);
+  turn->committer.begin_update();
   for (const Entry& entry : entries_) {
     const std::string_view token = entry.token ? std::string_view(*entry.token) : std::string_view();
-    results.push_back(
-        write_in_batch(*turn, *entry.keyspace.slot_, entry.token ? &token : nullptr, entry.write));
+    KeyspaceSlot& slot = *entry.keyspace.slot_;
+    if (entry.token && (token.empty() || token.size() > Keyspace::token_bytes_max)) {
+      results.push_back(wrong_token());
+    } else if (!takes_updates(turn->gate, slot)) {
+      results.push_back(refuse_write(turn->gate, slot));
+    } else {
+      results.push_back(
+          turn->updater.write_in_batch(turn.lock(), slot, entry.token ? &token : nullptr, entry.write));
+    }
   }
   before_waiting();
-  if (turn->closed()) return turn.finish(std::move(results));
-  if (const Result<void> stored = turn.finish_update(); !stored)
+  if (!turn.is_open()) return turn.finish(std::move(results));
+  if (const Result<void> stored = turn.finish_update(turn.open_access()); !stored)
     results.assign(results.size(), tl::unexpected(stored.error()));
   return results;
 }
 
 Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef<void(Update&)> write) {
-  if (!takes_updates(*state_, *slot_)) return refuse_write(*state_, *slot_);
-  if (state_->has_store) state_->callers.announce();
-  Turn turn(state_);
-  if (token != nullptr || turn->has_store || slot_->keyspace == nullptr)
-    return write_and_commit(turn, *slot_, token, write);
-  Result<Version> written = write_in_memory(*turn, *slot_, write);
+  if (!takes_updates(state_->gate, *slot_)) return refuse_write(state_->gate, *slot_);
+  state_->committer.announce_update();
+  CallTurn turn(state_);
+  if (token != nullptr || turn->committer.has_store() || !slot_->is_found())
+    return turn->updater.write_and_commit(turn, *slot_, token, write);
+  WriteAccess access = turn.open_access();
+  Result<Version> written = turn->updater.run(access, *slot_, write);
+  turn->committer.end_update_in_memory(std::move(access));
   turn.finish();
   return written;
 }
 
 // ---- reads ----
 
-// Returns the result of fn(Reader&), or the error of the read.
+// Returns the result of fn(const ReadAccess&, Reader&), or the error of the read.
 template <class Fn>
 auto Keyspace::look(Fn&& fn) const {
-  using Answer = std::invoke_result_t<Fn, Reader&>;
-  if (state_->mutex.is_inside()) return Result<Answer>(tl::unexpected(inside_error()));
-  const auto lock = state_->mutex.lock_to_read(slot_->shows_persisted);
-  KeyspaceState* keyspace = state_->find(*slot_);
-  if (keyspace == nullptr) return Result<Answer>(tl::unexpected(slot_->problem));
-  const PersistedView view(*state_->engine, slot_->shows_persisted);
-  Reader reader(*state_->engine, *keyspace);
+  using Answer = std::invoke_result_t<Fn, const ReadAccess&, Reader&>;
+  if (state_->gate.is_inside()) return Result<Answer>(tl::unexpected(inside_error()));
+  const ReadAccess reading(state_->gate, slot_->view);
+  const KeyspaceState* keyspace = slot_->find(reading);
+  if (keyspace == nullptr) return Result<Answer>(tl::unexpected(slot_->problem()));
+  Reader reader(reading.engine(), *keyspace);
   const auto see_to_damage = [&] {
-    if (reader.error() && reader.error()->code == Errc::damaged) state_->scrub_soon();
+    if (reader.error()) state_->chores.note_failed_read(*reader.error());
   };
   if constexpr (std::is_void_v<Answer>) {
-    fn(reader);
+    fn(reading, reader);
     see_to_damage();
     return reader.error() ? Result<void>(tl::unexpected(*reader.error())) : Result<void>();
   } else {
-    Result<Answer> answer = fn(reader);
+    Result<Answer> answer = fn(reading, reader);
     see_to_damage();
     if (reader.error()) answer = tl::unexpected(*reader.error());
     return answer;
@@ -189,16 +126,16 @@ auto Keyspace::look(Fn&& fn) const {
 }
 
 Result<void> Keyspace::read(absl::FunctionRef<void(Reader&)> look_at) const {
-  return look([&](Reader& reader) {
-    const Inside inside(state_->mutex);
+  return look([&](const ReadAccess& reading, Reader& reader) {
+    const Inside inside = reading.inside();
     look_at(reader);
   });
 }
 
 Result<void> Keyspace::for_each_key(std::string_view prefix,
                                     absl::FunctionRef<bool(std::string_view key, Type type)> visit) const {
-  return look([&](Reader& reader) {
-    const Inside inside(state_->mutex);
+  return look([&](const ReadAccess& reading, Reader& reader) {
+    const Inside inside = reading.inside();
     for_each_group(reader, prefix, [&](const LeafGroup& group) {
       return !object_exists(reader, group.key, group.type) || visit(group.key, group.type);
     });
@@ -206,12 +143,12 @@ Result<void> Keyspace::for_each_key(std::string_view prefix,
 }
 
 Result<std::string> Keyspace::to_json(std::string_view prefix, JsonTypes types) const {
-  return look([&](Reader& reader) { return syncline::to_json(reader, prefix, types); });
+  return look([&](const ReadAccess&, Reader& reader) { return syncline::to_json(reader, prefix, types); });
 }
 
 Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {
-  if (auto logs = need_logs(*state_); !logs) return tl::unexpected(logs.error());
-  return look([&](Reader& reader) {
+  if (auto logs = need_logs(state_->gate, state_->committer); !logs) return tl::unexpected(logs.error());
+  return look([&](const ReadAccess& reading, Reader& reader) {
     std::vector<LiveWrite> all;
     std::vector<std::string> documents;
     std::string buffer;
@@ -230,7 +167,7 @@ Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {
       const std::vector<Value> shown = leaf_reading(write.type, element, live);
       for (const LiveDotView& dot : live) {
         write.dot = dot.dot;
-        const auto made = state_->engine->made_at(*slot_->keyspace, dot.dot);
+        const auto made = reading.engine().made_at(*slot_->find(reading), dot.dot);
         const std::uint64_t hlc = made.value_or(dot.stamp);
         write.time = hlc == 0 ? std::nullopt : std::optional(Hlc::to_wall(hlc));
         write.values = leaf_reading(write.type, element, {&dot, 1});
@@ -247,56 +184,31 @@ Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {
 // ---- waiting ----
 
 Result<void> Keyspace::wait_for(const Version& version, std::chrono::milliseconds timeout) const {
-  return wait(timeout, [&](const KeyspaceState* keyspace) -> std::optional<Error> {
-    if (state_->engine->version(*keyspace).includes(version)) return std::nullopt;
+  const auto why_not = [&](const WriteAccess& access) -> std::optional<Error> {
+    const KeyspaceState& keyspace = slot_->keyspace(access);
+    if (access.engine().version(keyspace).includes(version)) return std::nullopt;
     return Error{Errc::timeout, "the version didn't arrive in time"};
-  });
-}
-
-// Waits until `why_not` returns nothing. After the timeout, fails with the last reason that it returned.
-Result<void> Keyspace::wait(std::chrono::milliseconds timeout,
-                            absl::FunctionRef<std::optional<Error>(const KeyspaceState*)> why_not) const {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  const auto deadline = std::chrono::steady_clock::now() + std::min(timeout, longest_wait);
-  auto lock = state_->mutex.lock();
-  Result<void> outcome;
-  for (bool late = false;;) {
-    KeyspaceState* keyspace = state_->find(*slot_);
-    if (keyspace == nullptr) {
-      outcome = tl::unexpected(slot_->problem);
-      break;
-    }
-    auto reason = [&] {
-      const PersistedView view(*state_->engine, slot_->shows_persisted);
-      return why_not(keyspace);
-    }();
-    if (!reason) break;
-    if (late) {
-      outcome = tl::unexpected(std::move(*reason));
-      break;
-    }
-    // `why_not` may have asked peers. Waking links releases the lock, so look again.
-    if (state_->links.wake(lock, nullptr, state_->log)) continue;
-    late = !state_->mutex.wait_for_change(lock, deadline);
-  }
-  return outcome;
+  };
+  return state_->notifier.wait(*slot_, timeout, why_not);
 }
 
 Result<void> Keyspace::wait_until(absl::FunctionRef<bool(Reader&)> enough,
                                   std::chrono::milliseconds timeout) const {
-  return wait(timeout, [&](const KeyspaceState* keyspace) -> std::optional<Error> {
-    Reader reader(*state_->engine, *keyspace);
-    const Inside inside(state_->mutex);
+  const auto why_not = [&](const WriteAccess& access) -> std::optional<Error> {
+    const KeyspaceState& keyspace = slot_->keyspace(access);
+    Reader reader(access.engine(), keyspace);
+    const Inside inside = access.inside();
     const bool done = enough(reader);
     if (reader.error()) return reader.error();
     if (done) return std::nullopt;
     return Error{Errc::timeout, "the condition wasn't met in time"};
-  });
+  };
+  return state_->notifier.wait(*slot_, timeout, why_not);
 }
 
 Result<std::vector<std::string>> Keyspace::changes_since(const Version& version) const {
-  if (auto logs = need_logs(*state_); !logs) return tl::unexpected(logs.error());
-  auto answer = look([&](Reader& reader) { return reader.changes_since(version); });
+  if (auto logs = need_logs(state_->gate, state_->committer); !logs) return tl::unexpected(logs.error());
+  auto answer = look([&](const ReadAccess&, Reader& reader) { return reader.changes_since(version); });
   if (!answer) return tl::unexpected(std::move(answer.error()));
   return std::move(*answer);
 }
@@ -314,71 +226,71 @@ Result<std::vector<std::string>> Reader::changes_since(const Version& version) c
 }
 
 std::uint64_t Keyspace::repairs() const {
-  const auto lock = state_->mutex.lock_to_read(slot_->shows_persisted);
-  const KeyspaceState* keyspace = state_->find(*slot_);
+  const ReadAccess reading(state_->gate, slot_->view);
+  const KeyspaceState* keyspace = slot_->find(reading);
   if (keyspace == nullptr) return 0;
-  const PersistedView view(*state_->engine, slot_->shows_persisted);
-  return state_->engine->repairs(*keyspace);
+  return reading.engine().repairs(*keyspace);
 }
 
 Version Keyspace::version() const {
-  const auto lock = state_->mutex.lock_to_read(slot_->shows_persisted);
-  const KeyspaceState* keyspace = state_->find(*slot_);
+  const ReadAccess reading(state_->gate, slot_->view);
+  const KeyspaceState* keyspace = slot_->find(reading);
   if (keyspace == nullptr) return {};
-  const PersistedView view(*state_->engine, slot_->shows_persisted);
-  return state_->engine->version(*keyspace);
+  return reading.engine().version(*keyspace);
 }
 
 DigestPair Keyspace::digests() const {
-  const auto lock = state_->mutex.lock_to_read(slot_->shows_persisted);
-  const KeyspaceState* keyspace = state_->find(*slot_);
+  const ReadAccess reading(state_->gate, slot_->view);
+  const KeyspaceState* keyspace = slot_->find(reading);
   if (keyspace == nullptr) return {};
-  const PersistedView view(*state_->engine, slot_->shows_persisted);
-  return state_->engine->digests(*keyspace);
+  return reading.engine().digests(*keyspace);
 }
 
 std::optional<ActorId> Keyspace::actor() const {
-  const auto lock = state_->mutex.lock();
-  const KeyspaceState* keyspace = state_->find(*slot_);
-  return keyspace == nullptr ? std::nullopt : state_->engine->own_actor(*keyspace);
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  return access ? access->engine().own_actor(slot_->keyspace(*access)) : std::nullopt;
 }
 
 Result<ActorId> Keyspace::reserve_actor() {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  Turn turn(state_);
-  KeyspaceState* const keyspace = turn->find(*slot_);
-  if (keyspace == nullptr) return turn.fail(slot_->problem);
-  if (const auto refused = turn->refusal()) return turn.fail(*refused);
-  const ActorId actor = turn->engine->reserve_actor(*keyspace);
-  const auto stored = turn->share_commit(ReplicaState::Commit::now);
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  CallTurn turn(state_);
+  auto access = slot_->enter(turn.lock());
+  if (!access) return turn.fail(access.error());
+  KeyspaceState* const keyspace = slot_->find(*access);
+  if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
+  const ActorId actor = access->engine().reserve_actor(*keyspace);
+  const auto stored = turn->committer.commit(std::move(*access), Need::durable).stored;
   return turn.finish(stored ? Result<ActorId>(actor) : tl::unexpected(stored.error()));
 }
 
 std::uint64_t Keyspace::pending() const {
-  const auto lock = state_->mutex.lock();
-  const KeyspaceState* keyspace = state_->find(*slot_);
-  return keyspace == nullptr ? 0 : state_->engine->pending(*keyspace);
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  return access ? access->engine().pending(slot_->keyspace(*access)) : 0;
 }
 
 PeerLag Keyspace::lag_of(const Version& version) const {
-  const auto lock = state_->mutex.lock();
-  const KeyspaceState* keyspace = state_->find(*slot_);
-  return keyspace == nullptr ? PeerLag() : lag_behind(*keyspace, version);
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  return access ? lag_behind(slot_->keyspace(*access), version) : PeerLag();
 }
 
 Result<void> Keyspace::flush() {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  Turn turn(state_);
-  if (turn->find(*slot_) == nullptr) return turn.fail(slot_->problem);
-  if (const auto done = turn->share_commit(ReplicaState::Commit::now); !done) return turn.fail(done.error());
-  if (const auto undone = std::exchange(slot_->undone, std::nullopt)) return turn.fail(*undone);
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  CallTurn turn(state_);
+  auto access = slot_->enter(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (const auto done = turn->committer.commit(std::move(*access), Need::durable).stored; !done)
+    return turn.fail(done.error());
+  if (const auto undone = slot_->take_undone()) return turn.fail(*undone);
   return turn.finish(Result<void>());
 }
 
 bool Keyspace::durable(const Version& version) const {
-  const auto lock = state_->mutex.lock_to_read();
-  const KeyspaceState* keyspace = state_->find(*slot_);
-  return keyspace != nullptr && state_->engine->persisted_version(*keyspace).includes(version);
+  const ReadAccess reading(state_->gate, ReadAccess::View::persisted);
+  const KeyspaceState* keyspace = slot_->find(reading);
+  return keyspace != nullptr && reading.engine().persisted_version(*keyspace).includes(version);
 }
 
 }  // namespace syncline

@@ -7,7 +7,7 @@
 namespace syncline {
 
 std::vector<std::string> Replica::offered() const {
-  const auto lock = state_->mutex.lock();
+  const auto lock = state_->gate.lock();
   std::vector<std::string> names;
   for (const auto& link : state_->links.all()) {
     if (!link->session) continue;
@@ -22,12 +22,12 @@ std::vector<std::string> Replica::offered() const {
 Subscription Replica::watch_offered(std::function<void(std::span<const std::string>)> notify) {
   auto watcher = std::make_shared<Watcher>();
   watcher->notify_offered = std::move(notify);
-  const auto lock = state_->mutex.lock();
-  if (state_->closed()) return {};
-  state_->watch_queue.watch_offers(watcher);
+  const auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
+  state_->notifier.watch_offers(watcher);
   return Subscription(std::shared_ptr<void>(watcher.get(), [state = state_, watcher](void*) {
-    auto held = state->mutex.lock();
-    state->watch_queue.end_offers(held, watcher);
+    auto held = state->gate.lock();
+    state->notifier.end_offers(held, watcher);
   }));
 }
 

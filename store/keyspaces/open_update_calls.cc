@@ -1,10 +1,8 @@
-#include "store/keyspaces/open_update.h"
-
-#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "store/dropping/former_data.h"
+#include "store/keyspaces/open_update.h"
 #include "store/replica/replica_state.h"
 #include "sync/agreed/names.h"
 
@@ -13,9 +11,15 @@ namespace syncline {
 // locked -> open -> ended, or locked -> ended if open() fails.
 class OpenUpdate::Writing {
  public:
-  Writing(std::shared_ptr<ReplicaState> state, KeyspaceSlot& slot, std::optional<std::string> token)
-      : token_(std::move(token)), slot_(slot), turn_(announced(std::move(state))) {
-    if (turn_->has_store) turn_->callers.arrive();
+  Writing(std::shared_ptr<Turns> turns, Committer& committer, SlotTable& keyspaces, Updater& updater,
+          KeyspaceSlot& slot, std::optional<std::string> token)
+      : committer_(committer),
+        keyspaces_(keyspaces),
+        updater_(updater),
+        token_(std::move(token)),
+        slot_(slot),
+        turn_(announced(std::move(turns))) {
+    committer_.begin_update();
   }
   ~Writing() {
     if (!transaction_) return;
@@ -26,14 +30,15 @@ class OpenUpdate::Writing {
   Writing& operator=(const Writing&) = delete;
 
   Result<void> open() {
-    if (turn_->find(slot_) == nullptr) return turn_.fail(slot_.problem);
-    if (token_) repeated_ = repeated_update(*turn_, slot_, *token_);
+    const auto access = slot_.enter(turn_.lock());
+    if (!access) return turn_.fail(access.error());
+    if (token_) repeated_ = updater_.repeated(*access, slot_, *token_);
     if (!repeated_)
-      if (const auto refused = turn_->update_refusal()) return turn_.fail(*refused);
-    lacks_data_ = !slot_.is_whole && begin_without_former_data(*turn_, slot_);
-    if (turn_->has_store) pausing_.emplace(turn_->mutex.base());
-    bytes_before_ = turn_->engine->leaf_memory_bytes(*slot_.keyspace);
-    transaction_.emplace(turn_->engine->begin(*slot_.keyspace, {.wall = turn_->keeper.wall_time()}));
+      if (const auto refused = committer_.update_refusal(*access)) return turn_.fail(*refused);
+    lacks_data_ = updater_.lacks_data(*access, slot_);
+    if (committer_.has_store()) long_write_.emplace(*access);
+    bytes_before_ = access->engine().leaf_memory_bytes(slot_.keyspace(*access));
+    transaction_.emplace(access->engine().begin(slot_.keyspace(*access), {.wall = access->wall_time()}));
     return {};
   }
 
@@ -41,49 +46,46 @@ class OpenUpdate::Writing {
   bool is_repeated() const { return repeated_.has_value(); }
 
   Result<Version> commit() {
+    WriteAccess access = turn_.open_access();
     if (repeated_) drop_writes();
-    Result<Version> written = repeated_ ? *repeated_ : apply_writes();
-    if (repeated_ && turn_->schedule.gathers()) return turn_.finish(std::move(written));
-    if (!turn_->has_store) {
-      if (turn_->engine->has_events()) static_cast<void>(turn_->drain_engine());  // Only a file can fail.
+    Result<Version> written = repeated_ ? *repeated_ : apply_writes(access);
+    if (repeated_ && committer_.gathers()) return turn_.finish(std::move(written));
+    if (!committer_.has_store()) {
+      committer_.end_update_in_memory(std::move(access));
       return turn_.finish(std::move(written));
     }
     // Even an update that wrote nothing waits, because its result may rest on changes that aren't on disk.
-    const Result<void> stored = turn_.finish_update();
+    const Result<void> stored = turn_.finish_update(std::move(access));
     return stored ? std::move(written) : tl::unexpected(stored.error());
   }
 
  private:
-  static std::shared_ptr<ReplicaState> announced(std::shared_ptr<ReplicaState> state) {
-    if (state->has_store) state->callers.announce();
-    return state;
+  std::shared_ptr<Turns> announced(std::shared_ptr<Turns> turns) {
+    committer_.announce_update();
+    return turns;
   }
 
   void drop_writes() {
     transaction_.reset();
-    pausing_.reset();
+    long_write_.reset();
   }
 
-  Result<Version> apply_writes() {
-    turn_->screen_update(*transaction_);
-    turn_->links.wake_later();
-    Result<Version> written =
-        lacks_data_ ? commit_without_former_data(*turn_->engine, slot_.name, *std::move(transaction_))
-                    : turn_->engine->commit(*std::move(transaction_));
+  Result<Version> apply_writes(const WriteAccess& access) {
+    Result<Version> written = updater_.apply(access, slot_, *std::move(transaction_), lacks_data_);
     drop_writes();
-    if (written && token_) {
-      turn_->writer.tokens().remember(slot_.life, *token_);
-      if (turn_->has_store) turn_->writer.tokens().store_later(slot_.life, slot_.name, *std::move(token_));
-    }
-    const std::size_t bytes = turn_->engine->leaf_memory_bytes(*slot_.keyspace);
-    if (turn_->has_store) turn_->schedule.add(std::max(bytes, bytes_before_) - bytes_before_);
+    if (written && token_) keyspaces_.add_token(slot_, *token_);
+    const std::size_t bytes = access.engine().leaf_memory_bytes(slot_.keyspace(access));
+    if (committer_.has_store()) committer_.note_growth(bytes_before_, bytes);
     return written;
   }
 
+  Committer& committer_;
+  SlotTable& keyspaces_;
+  Updater& updater_;
   std::optional<std::string> token_;
   KeyspaceSlot& slot_;
   Turn turn_;
-  std::optional<FairLock::Pausing> pausing_;
+  std::optional<LongWrite> long_write_;
   std::optional<Transaction> transaction_;  // Exists while the update is open.
   std::size_t bytes_before_ = 0;
   std::optional<Version> repeated_;  // The answer, if the token is known.
@@ -92,13 +94,15 @@ class OpenUpdate::Writing {
 
 Result<OpenUpdate> OpenUpdate::begin(Keyspace keyspace, std::optional<std::string_view> token) {
   const bool has_bad_token = token && (token->empty() || token->size() > Keyspace::token_bytes_max);
-  if (has_bad_token || keyspace.state_->mutex.is_inside() || keyspace.name() == members_keyspace ||
+  if (has_bad_token || keyspace.state_->gate.is_inside() || keyspace.name() == members_keyspace ||
       is_local_keyspace(keyspace.name()) || has_votes(keyspace.name())) {
     const auto nothing = [](Update&) {};  // update() refuses these calls, too, and has the messages.
     return tl::unexpected((token ? keyspace.update(*token, nothing) : keyspace.update(nothing)).error());
   }
-  auto writing = std::make_unique<Writing>(std::move(keyspace.state_), *keyspace.slot_,
-                                           token ? std::optional<std::string>(*token) : std::nullopt);
+  const auto state = std::move(keyspace.state_);
+  auto writing =
+      std::make_unique<Writing>(turns_of(state), state->committer, state->keyspaces, state->updater,
+                                *keyspace.slot_, token ? std::optional<std::string>(*token) : std::nullopt);
   if (auto opened = writing->open(); !opened) return tl::unexpected(std::move(opened).error());
   return OpenUpdate(std::move(writing));
 }

@@ -1,5 +1,6 @@
 // Writes defaults that exist once, however many replicas write them.
-#include <algorithm>
+
+#include <utility>
 
 #include "store/keyspace.h"
 #include "store/replica/replica_state.h"
@@ -8,29 +9,32 @@
 namespace syncline {
 
 Result<Version> Keyspace::seed(absl::FunctionRef<void(Update&)> write) {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  Turn turn(state_);
-  KeyspaceState* const keyspace = turn->find(*slot_);
-  if (keyspace == nullptr) return turn.fail(slot_->problem);
-  const auto seed = Seed::make(name(), turn->engine->options(), [&](Transaction& transaction) {
-    const Inside inside(turn->mutex);
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  CallTurn turn(state_);
+  auto access = slot_->enter(turn.lock());
+  if (!access) return turn.fail(access.error());
+  KeyspaceState* const keyspace = slot_->find(*access);
+  const auto seed = Seed::make(name(), access->engine().options(), [&](Transaction& transaction) {
+    const Inside inside = access->inside();
     Update update(transaction);
     write(update);
   });
   if (!seed) return turn.fail(seed.error());
   // Apps seed at every start, also while the disk is full.
-  if (!turn->engine->version(*keyspace).includes(seed->version())) {
-    if (const auto why = turn->refusal()) return turn.fail(*why);
-    const std::size_t before = turn->engine->leaf_memory_bytes(*keyspace);
-    const Result<Version> applied = turn->engine->seed(*keyspace, *seed);
-    turn->schedule.add(std::max(turn->engine->leaf_memory_bytes(*keyspace), before) - before);
+  if (!access->engine().version(*keyspace).includes(seed->version())) {
+    if (const auto why = turn->committer.refusal(*access)) return turn.fail(*why);
+    const std::size_t before = access->engine().leaf_memory_bytes(*keyspace);
+    const Result<Version> applied = access->engine().seed(*keyspace, *seed);
+    turn->committer.note_growth(before, access->engine().leaf_memory_bytes(*keyspace));
     turn->links.wake_later();
-    const Result<void> stored = turn->share_commit();
+    const Result<void> stored = turn->committer.commit(std::move(*access), Need::when_due).stored;
     if (!applied) return turn.fail(applied.error());
     if (!stored) return turn.fail(stored.error());
-  } else if (!turn->engine->persisted_version(*keyspace).includes(seed->version())) {
+  } else if (!access->engine().persisted_version(*keyspace).includes(seed->version())) {
     // Another caller or a peer brought the seed, and it isn't on disk yet.
-    if (const Result<void> stored = turn->share_commit(); !stored) return turn.fail(stored.error());
+    if (const Result<void> stored = turn->committer.commit(std::move(*access), Need::when_due).stored;
+        !stored)
+      return turn.fail(stored.error());
   }
   return turn.finish(seed->version());
 }

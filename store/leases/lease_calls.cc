@@ -1,10 +1,9 @@
-#include "store/lease.h"
-
 #include <string>
 #include <utility>
 
 #include "fmt/core.h"
 #include "store/keyspace.h"
+#include "store/lease.h"
 #include "store/leases/contest.h"
 #include "store/leases/holder.h"
 #include "store/leases/lease_table.h"
@@ -15,16 +14,18 @@ namespace syncline {
 Result<Lease> Keyspace::hold(std::string_view key, const Value& value, std::chrono::milliseconds ttl,
                              std::chrono::milliseconds timeout) {
   if (const auto checked = check_lease(*this, ttl); !checked) return tl::unexpected(checked.error());
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
   LeaseContest contest(*this, std::string(key), value, ttl);
-  auto lock = state_->mutex.lock();
-  const UpdateTokens::Life life = slot_->life;
-  if (slot_->leases) contest.continue_from(slot_->leases->recall(key));
-  lock.unlock();
+  UpdateTokens::Life life = 0;
+  {
+    const auto lock = state_->gate.lock();
+    life = slot_->life();
+    if (slot_->leases) contest.continue_from(slot_->leases->recall(key));
+  }
   Result<Lease> lease = contest.win(timeout);
   if (lease) return lease;
-  lock.lock();
-  if (slot_->life != life) return lease;  // After a drop, the dots of renewals may belong to another order.
+  const auto lock = state_->gate.lock();
+  if (slot_->life() != life) return lease;  // After a drop, the dots of renewals may belong to another order.
   if (!slot_->leases) slot_->leases = std::make_unique<SeenLeases>();
   slot_->leases->remember(key, contest.seen());
   return lease;

@@ -13,8 +13,8 @@
 #include "fmt/core.h"
 #include "store/keyspace.h"
 #include "store/quorum/majority_round.h"
+#include "store/quorum/quorums.h"
 #include "store/replica/polled_call.h"
-#include "store/replica/replica_state.h"
 
 namespace syncline {
 namespace {
@@ -23,7 +23,7 @@ namespace {
 // Use it under the replica's lock.
 class LinkQuestions {
  public:
-  LinkQuestions(ReplicaState& state, std::string keyspace) : state_(state), keyspace_(std::move(keyspace)) {}
+  LinkQuestions(Links& links, std::string keyspace) : links_(links), keyspace_(std::move(keyspace)) {}
 
   void ask(const std::shared_ptr<LinkState>& link) {
     if (asked_.contains(link)) return;
@@ -31,7 +31,7 @@ class LinkQuestions {
                   [](const auto& each) { return !each.first->session; });  // A wait may last for days.
     if (const auto question = link->session->ask_version(keyspace_)) {
       asked_[link] = *question;
-      state_.links.wake_later();
+      links_.wake_later();
     }
   }
   // Returns what the peer had on disk after ask(), or nothing if it hasn't answered.
@@ -48,24 +48,24 @@ class LinkQuestions {
   const std::string& keyspace() const { return keyspace_; }
 
  private:
-  ReplicaState& state_;
+  Links& links_;
   std::string keyspace_;
   std::map<std::shared_ptr<LinkState>, std::uint64_t> asked_;
 };
 
 // Returns the links to a member that are in use. There are several if copies of its store run.
-std::vector<std::shared_ptr<LinkState>> links_to(const ReplicaState& state, const Member& member) {
+std::vector<std::shared_ptr<LinkState>> links_to(const Links& all, const Member& member) {
   std::vector<std::shared_ptr<LinkState>> links;
-  for (const auto& link : state.links.all())
+  for (const auto& link : all.all())
     if (link->session && is_on_member(link->session->peer_node(), member.id)) links.push_back(link);
   return links;
 }
 
-Result<std::vector<Member>> members_of(ReplicaState& state, const KeyspaceSlot& slot) {
-  if (state.mutex.is_inside()) return tl::unexpected(inside_error());
-  const auto lock = state.mutex.lock();
-  if (state.closed()) return tl::unexpected(slot.problem);
-  return state.members.read(*state.engine).map([&](std::vector<Member> all) {
+Result<std::vector<Member>> members_of(ReplicaGate& gate, const Members& list, const KeyspaceSlot& slot) {
+  if (gate.is_inside()) return tl::unexpected(inside_error());
+  auto lock = gate.lock();
+  if (!lock.is_open()) return tl::unexpected(slot.problem());
+  return list.read(lock.open_access().engine()).map([&](std::vector<Member> all) {
     return counting_for(slot.name, std::move(all));
   });
 }
@@ -81,15 +81,15 @@ class MemberAnswer {
 
   // Takes the answer if it has come, and otherwise asks for it. With `of_list`, a member that answers about
   // the list of members, and hasn't listed the keyspace before, has nothing.
-  void look(const ReplicaState& state, LinkQuestions& questions, LinkQuestions* of_list) {
+  void look(const WriteAccess& access, const Links& all, LinkQuestions& questions, LinkQuestions* of_list) {
     if (member_.self) {
-      is_sure_ = !state.engine->doubts().cover(questions.keyspace());
+      is_sure_ = !access.engine().doubts().cover(questions.keyspace());
       return;
     }
     // Callers go on to look at the keyspaces that these members list, and only a link in use knows them.
     if (questions.keyspace() == members_keyspace) *this = MemberAnswer(member_);
     if (is_sure_) return;
-    const auto links = links_to(state, member_);
+    const auto links = links_to(all, member_);
     // An answer in doubt ends with its link, because the member may have caught up since.
     std::optional<Version> in_doubt = std::exchange(version_, std::nullopt);
     Version together;
@@ -124,11 +124,11 @@ class MemberAnswer {
 // Counts members over this replica's own links, for one wait. Use it under the replica's lock.
 class MemberCount {
  public:
-  MemberCount(ReplicaState& state, const std::string& keyspace, std::vector<Member> members)
-      : state_(state),
+  MemberCount(Links& links, const std::string& keyspace, std::vector<Member> members)
+      : links_(links),
         members_(std::move(members)),
         answers_(members_.begin(), members_.end()),
-        questions_(state, keyspace),
+        questions_(links, keyspace),
         keyspace_(keyspace) {}
 
   const std::vector<Member>& members() const { return members_; }
@@ -139,7 +139,7 @@ class MemberCount {
     std::vector<const Member*> found;
     std::vector<std::shared_ptr<LinkState>> lacking;
     for (const Member& member : members_) {
-      const auto links = links_to(state_, member);
+      const auto links = links_to(links_, member);
       const bool has = member.self ? is_here : std::any_of(links.begin(), links.end(), [&](const auto& link) {
         return link->session->peer_has(keyspace_, version);
       });
@@ -154,11 +154,12 @@ class MemberCount {
     return found;
   }
 
-  void take_unlisted_for_empty() { of_list_.emplace(state_, std::string(members_keyspace)); }
+  void take_unlisted_for_empty() { of_list_.emplace(links_, std::string(members_keyspace)); }
   // Asks all members once. Returns how many have answered, and had nothing that `version` lacks. Members in
   // doubt only count if this makes `all`.
-  std::size_t included_in(const Version& version, std::size_t all) {
-    for (MemberAnswer& answer : answers_) answer.look(state_, questions_, of_list_ ? &*of_list_ : nullptr);
+  std::size_t included_in(const WriteAccess& access, const Version& version, std::size_t all) {
+    for (MemberAnswer& answer : answers_)
+      answer.look(access, links_, questions_, of_list_ ? &*of_list_ : nullptr);
     const std::size_t within = count([&](const MemberAnswer& answer) { return answer.is_within(version); });
     return within == all ? all : sure_within(version);
   }
@@ -181,7 +182,7 @@ class MemberCount {
     return static_cast<std::size_t>(std::count_if(answers_.begin(), answers_.end(), fits));
   }
 
-  ReplicaState& state_;
+  Links& links_;
   std::vector<Member> members_;
   std::vector<MemberAnswer> answers_;
   LinkQuestions questions_;
@@ -200,9 +201,9 @@ std::uint64_t number_of(const Member& member) {
 // replicas.
 class HubQuestion {
  public:
-  HubQuestion(ReplicaState& state, const std::string& keyspace, const std::vector<Member>& members,
+  HubQuestion(Links& links, const std::string& keyspace, const std::vector<Member>& members,
               std::size_t needed)
-      : state_(state), keyspace_(keyspace), after_answer_(state, keyspace) {
+      : links_(links), keyspace_(keyspace), after_answer_(links, keyspace) {
     for (const Member& member : members)
       if (!member.self) question_.members.push_back(number_of(member));
     own_ = members.size() - question_.members.size();
@@ -245,17 +246,17 @@ class HubQuestion {
   }
 
   // Ends the question. Call it without the lock.
-  void withdraw(const std::shared_ptr<ReplicaState>& state) {
+  void withdraw(const std::shared_ptr<Turns>& turns) {
     if (asked_.empty()) return;
-    Turn turn(state);
+    Turn turn(turns);
     withdraw();
     turn.finish();
   }
-  // Like withdraw(state), but under the lock.
+  // Like withdraw(turns), but under the lock.
   void withdraw() {
     for (const auto& [link, number] : std::exchange(asked_, {})) {
       if (link->session) link->session->counts().withdraw(number);
-      state_.links.wake_later();
+      links_.wake_later();
     }
   }
 
@@ -265,14 +266,14 @@ class HubQuestion {
     std::erase_if(asked_, [](const auto& each) {
       return !each.first->session || !each.first->session->counts().has(each.second);
     });
-    for (const auto& link : state_.links.all()) {
+    for (const auto& link : links_.all()) {
       if (!link->session || !link->session->is_to_active_hub() || asked_.contains(link) ||
           !is_ready(*link->session))
         continue;
       if (!subject_.empty() && link->session->peer_excludes(subject_)) continue;
       if (const auto number = link->session->ask_count(keyspace_, question_)) {
         asked_[link] = *number;
-        state_.links.wake_later();
+        links_.wake_later();
       }
     }
   }
@@ -281,7 +282,7 @@ class HubQuestion {
     return counted && *counted >= question_.needed ? counted : std::nullopt;
   }
 
-  ReplicaState& state_;
+  Links& links_;
   std::string keyspace_;
   std::string subject_;
   AskCount question_;
@@ -294,8 +295,9 @@ class HubQuestion {
 class Confirming {
  public:
   // Call it without the lock.
-  static Result<Confirming> begin(ReplicaState& state, const KeyspaceSlot& slot, Quorum quorum) {
-    const auto members = members_of(state, slot);
+  static Result<Confirming> begin(ReplicaGate& gate, const Members& list, Links& links,
+                                  const KeyspaceSlot& slot, Quorum quorum) {
+    const auto members = members_of(gate, list, slot);
     if (!members) return tl::unexpected(members.error());
     const std::size_t needed = quorum.of(members->size());
     if (members->empty() || needed > members->size()) {
@@ -304,12 +306,13 @@ class Confirming {
                                  "Replica::add_member()",
                                  std::max<std::size_t>(needed, 1), members->size()));
     }
-    return Confirming(state, slot.name, *members, needed);
+    return Confirming(links, slot.name, *members, needed);
   }
 
   // Asks the members. Returns why too few are known to have `version`, or nothing.
-  std::optional<Error> why_not(const KeyspaceState& keyspace, const Version& version) {
-    const bool is_here = state_->engine->persisted_version(keyspace).includes(version);
+  std::optional<Error> why_not(const WriteAccess& access, const KeyspaceState& keyspace,
+                               const Version& version) {
+    const bool is_here = access.engine().persisted_version(keyspace).includes(version);
     const std::vector<const Member*> lacking = count_.missing(version, is_here, needed_);
     reached_.held_by = reached_.of - lacking.size();
     // Both counts may have the same members, so they don't add up.
@@ -325,18 +328,16 @@ class Confirming {
                     reached_.held_by, reached_.of, needed_, missing, hub_.remark())};
   }
   const Reached& reached() const { return reached_; }
-  void withdraw(const std::shared_ptr<ReplicaState>& state) { hub_.withdraw(state); }
+  void withdraw(const std::shared_ptr<Turns>& turns) { hub_.withdraw(turns); }
 
  private:
-  Confirming(ReplicaState& state, const std::string& keyspace, const std::vector<Member>& members,
+  Confirming(Links& links, const std::string& keyspace, const std::vector<Member>& members,
              std::size_t needed)
-      : state_(&state),
-        count_(state, keyspace, members),
-        hub_(state, keyspace, members, needed),
+      : count_(links, keyspace, members),
+        hub_(links, keyspace, members, needed),
         needed_(needed),
         reached_{.held_by = 0, .of = members.size()} {}
 
-  ReplicaState* state_;
   MemberCount count_;
   HubQuestion hub_;
   std::size_t needed_;
@@ -345,25 +346,25 @@ class Confirming {
 
 class PolledConfirm final : public PolledCall<Reached> {
  public:
-  PolledConfirm(std::shared_ptr<ReplicaState> replica, KeyspaceSlot& slot, Version version, Quorum quorum,
-                Millis timeout)
+  PolledConfirm(std::shared_ptr<Turns> replica, const Members& list, Links& links, KeyspaceSlot& slot,
+                Version version, Quorum quorum, Millis timeout)
       : PolledCall(std::move(replica), timeout),
         slot_(&slot),
         version_(std::move(version)),
-        call_(Confirming::begin(*state(), slot, quorum)) {}
+        call_(Confirming::begin(turns()->gate(), list, links, slot, quorum)) {}
   ~PolledConfirm() override {
-    if (call_) call_->withdraw(state());
+    if (call_) call_->withdraw(turns());
   }
 
  private:
   std::optional<Result<Reached>> step(Millis now) override {
     if (!call_) return Result<Reached>(tl::unexpected(call_.error()));
-    Turn turn(state());
-    const KeyspaceState* const keyspace = turn->find(*slot_);
-    const auto reason = keyspace == nullptr ? slot_->problem : call_->why_not(*keyspace, version_);
+    Turn turn(turns());
+    const auto access = slot_->enter(turn.lock());
+    const auto reason = access ? call_->why_not(*access, slot_->keyspace(*access), version_) : access.error();
     turn.finish();
     if (reason && reason->code == Errc::timeout && now < end()) return std::nullopt;
-    call_->withdraw(state());
+    call_->withdraw(turns());
     return reason ? Result<Reached>(tl::unexpected(*reason)) : call_->reached();
   }
 
@@ -378,20 +379,20 @@ class PolledConfirm final : public PolledCall<Reached> {
 
 class DeviceWaits::Wait {
  public:
-  Wait(ReplicaState& state, std::shared_ptr<LinkState> device, const CountTalk::Open& open,
-       std::vector<Member> members)
+  Wait(const WriteAccess& access, Links& links, std::shared_ptr<LinkState> device,
+       const CountTalk::Open& open, std::vector<Member> members)
       : device_(std::move(device)),
         number_(open.question.number),
-        count_(state, open.keyspace, std::move(members)) {
+        count_(links, open.keyspace, std::move(members)) {
     std::vector<Version::Entry> entries;
     for (const Dot& dot : open.question.version) entries.emplace_back(dot.actor, dot.counter);
-    version_ = open.question.kind == AskCount::Kind::have_all ? on_disk(state, open)
+    version_ = open.question.kind == AskCount::Kind::have_all ? on_disk(access, open)
                                                               : Version::of(std::move(entries));
     // The hub's count stands for this one only if it is about the same members.
     const std::vector<Member>& known = count_.members();
     if (known.size() == open.question.members.size() &&
         std::none_of(known.begin(), known.end(), [](const Member& each) { return each.self; }))
-      hub_.emplace(state, open.keyspace, known, open.question.needed);
+      hub_.emplace(links, open.keyspace, known, open.question.needed);
   }
 
   bool is_open() const {
@@ -405,19 +406,19 @@ class DeviceWaits::Wait {
                              std::any_of(count_.members().begin(), count_.members().end(), is_peer)));
   }
   // Answers the device if enough members count. The wait must be open.
-  void look(ReplicaState& state) {
+  void look(const WriteAccess& access, Links& links) {
     CountTalk& talk = device_->session->counts();
     const CountTalk::Open& open = talk.open().at(number_);
-    const Version here = on_disk(state, open);
+    const Version here = on_disk(access, open);
     std::size_t counted =
         open.question.kind == AskCount::Kind::are_included
-            ? count_.included_in(here, open.question.members.size())
+            ? count_.included_in(access, here, open.question.members.size())
             : count_.members().size() -
                   count_.missing(version_, here.includes(version_), open.question.needed).size();
     if (counted < open.question.needed) counted = count_at_hub(open.question, here);
     if (counted < open.question.needed) return;
     talk.give_answer({number_, static_cast<std::uint16_t>(counted)});
-    state.links.wake_later();
+    links.wake_later();
   }
   void end() {
     if (hub_) hub_->withdraw();
@@ -431,8 +432,8 @@ class DeviceWaits::Wait {
     return hub_->holders(version_, here.includes(version_));
   }
   // The keyspace exists, because dropping it ends the questions about it.
-  static Version on_disk(const ReplicaState& state, const CountTalk::Open& open) {
-    return state.engine->persisted_version(*state.engine->find_keyspace(open.keyspace));
+  static Version on_disk(const WriteAccess& access, const CountTalk::Open& open) {
+    return access.engine().persisted_version(*access.engine().find_keyspace(open.keyspace));
   }
 
   std::shared_ptr<LinkState> device_;
@@ -442,24 +443,24 @@ class DeviceWaits::Wait {
   std::optional<HubQuestion> hub_;
 };
 
-void DeviceWaits::take_questions(ReplicaState& state, const std::shared_ptr<LinkState>& link) {
+void DeviceWaits::take_questions(const WriteAccess& access, const std::shared_ptr<LinkState>& link) {
   if (!link->session || !link->session->established()) return;
   const auto& open = link->session->counts().open();
   for (auto next = open.upper_bound(link->question_taken); next != open.end(); ++next) {
-    auto members = state.members.read(*state.engine);
+    auto members = members_.read(access.engine());
     if (!members) return;  // The disk failed. The next call tries again.
     const std::vector<std::uint64_t>& listed = next->second.question.members;
     std::erase_if(*members, [&](const Member& each) {
       return std::find(listed.begin(), listed.end(), number_of(each)) == listed.end();
     });
-    all_.push_back(std::make_shared<Wait>(state, link, next->second, std::move(*members)));
+    all_.push_back(std::make_shared<Wait>(access, links_, link, next->second, std::move(*members)));
     link->question_taken = next->first;
   }
 }
 
-void DeviceWaits::tend(ReplicaState& state, const LinkState* cause) {
+void DeviceWaits::tend(const WriteAccess& access, const LinkState* cause) {
   for (const auto& wait : all_)
-    if (wait->is_open() && (cause == nullptr || wait->involves(*cause))) wait->look(state);
+    if (wait->is_open() && (cause == nullptr || wait->involves(*cause))) wait->look(access, links_);
   for (const auto& wait : all_)
     if (!wait->is_open()) wait->end();
   std::erase_if(all_, [](const auto& wait) { return !wait->is_open(); });
@@ -467,20 +468,22 @@ void DeviceWaits::tend(ReplicaState& state, const LinkState* cause) {
 
 // ---- the calls ----
 
-Result<Reached> Keyspace::confirm(const Version& version, Quorum quorum,
-                                  std::chrono::milliseconds timeout) const {
-  auto call = Confirming::begin(*state_, *slot_, quorum);
+Result<Reached> Quorums::confirm(const std::shared_ptr<Turns>& turns, KeyspaceSlot& slot,
+                                 const Version& version, Quorum quorum, Millis timeout) {
+  auto call = Confirming::begin(gate_, members_, links_, slot, quorum);
   if (!call) return tl::unexpected(call.error());
-  const Result<void> waited =
-      wait(timeout, [&](const KeyspaceState* keyspace) { return call->why_not(*keyspace, version); });
-  call->withdraw(state_);
+  const Result<void> waited = notifier_.wait(slot, timeout, [&](const WriteAccess& access) {
+    return call->why_not(access, slot.keyspace(access), version);
+  });
+  call->withdraw(turns);
   if (!waited) return tl::unexpected(waited.error());
   return call->reached();
 }
 
-std::unique_ptr<Polled<Reached>> Keyspace::begin_confirm(Version version, Quorum quorum,
-                                                         std::chrono::milliseconds timeout) const {
-  return std::make_unique<PolledConfirm>(state_, *slot_, std::move(version), quorum, timeout);
+std::unique_ptr<Polled<Reached>> Quorums::begin_confirm(std::shared_ptr<Turns> turns, KeyspaceSlot& slot,
+                                                        Version version, Quorum quorum, Millis timeout) {
+  return std::make_unique<PolledConfirm>(std::move(turns), members_, links_, slot, std::move(version), quorum,
+                                         timeout);
 }
 
 // ---- for fresh reads ----
@@ -491,16 +494,16 @@ struct MajorityRound::Impl {
   std::size_t needed = 0;
 };
 
-MajorityRound::MajorityRound(ReplicaState& state, const std::string& keyspace, std::vector<Member> members,
-                             Unlisted unlisted, std::string subject) {
+MajorityRound::MajorityRound(const WriteAccess& access, Links& links, const std::string& keyspace,
+                             std::vector<Member> members, Unlisted unlisted, std::string subject) {
   const std::size_t needed = Quorum::majority().of(members.size());
   // A device in doubt can't count itself, so its hub must find one more member, if there is one.
   const bool is_member =
       std::any_of(members.begin(), members.end(), [](const Member& each) { return each.self; });
-  const bool needs_more = is_member && state.engine->doubts().cover(keyspace) && needed < members.size();
-  HubQuestion hub(state, keyspace, members, needed + (needs_more ? 1 : 0));
+  const bool needs_more = is_member && access.engine().doubts().cover(keyspace) && needed < members.size();
+  HubQuestion hub(links, keyspace, members, needed + (needs_more ? 1 : 0));
   if (subject != keyspace) hub.ask_holders_of(std::move(subject));
-  impl_ = std::make_unique<Impl>(Impl{{state, keyspace, std::move(members)}, std::move(hub), needed});
+  impl_ = std::make_unique<Impl>(Impl{{links, keyspace, std::move(members)}, std::move(hub), needed});
   if (unlisted == Unlisted::has_nothing) impl_->count.take_unlisted_for_empty();
 }
 
@@ -508,9 +511,10 @@ MajorityRound::~MajorityRound() { impl_->hub.withdraw(); }
 
 // Two majorities have a member in common. So one of those that answer had each write that a majority
 // confirmed before, and still has it unless it is in doubt.
-bool MajorityRound::is_within(const Version& version) {
+bool MajorityRound::is_within(const WriteAccess& access, const Version& version) {
   MemberCount& count = impl_->count;
-  return count.included_in(version, count.members().size()) >= impl_->needed || impl_->hub.is_level(version);
+  return count.included_in(access, version, count.members().size()) >= impl_->needed ||
+         impl_->hub.is_level(version);
 }
 
 std::string MajorityRound::shortfall(const Version& version) const {

@@ -12,21 +12,22 @@
 #include <vector>
 
 #include "crdt/version.h"
+#include "store/access/replica_gate.h"
 #include "store/member.h"
+#include "store/replica/links.h"
 
 namespace syncline {
-
-struct ReplicaState;
 
 class MajorityRound {
  public:
   // What it means that a member doesn't list the keyspace.
   enum class Unlisted { no_answer, has_nothing };
 
-  // `members` must not be empty. `state` must outlive the round. A round about the list of members may
+  // `members` must not be empty. `links` must outlive the round. A round about the list of members may
   // stand for a keyspace that isn't here. A device then asks only hubs that may hold `subject`.
-  MajorityRound(ReplicaState& state, const std::string& keyspace, std::vector<Member> members,
-                Unlisted unlisted = Unlisted::no_answer, std::string subject = {});
+  MajorityRound(const WriteAccess& access, Links& links, const std::string& keyspace,
+                std::vector<Member> members, Unlisted unlisted = Unlisted::no_answer,
+                std::string subject = {});
   // Withdraws what a device has asked its hub.
   ~MajorityRound();
   MajorityRound(const MajorityRound&) = delete;
@@ -35,7 +36,7 @@ class MajorityRound {
   MajorityRound& operator=(MajorityRound&&) = delete;
 
   // Asks the members that weren't asked yet. Returns whether `version` includes what enough of them had.
-  bool is_within(const Version& version);
+  bool is_within(const WriteAccess& access, const Version& version);
   // Says for people why is_within() returned false.
   std::string shortfall(const Version& version) const;
 

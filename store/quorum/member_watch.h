@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "store/replica/links.h"
 #include "store/quorum/members.h"
+#include "store/replica/links.h"
 
 namespace syncline {
 

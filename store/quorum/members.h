@@ -49,7 +49,7 @@ class Members {
   StabilityReport stability(const Engine& engine, const KeyspaceState& keyspace, std::string_view name,
                             Time now) const;
 
-  // ---- to keep up with the list on disk; see ReplicaState::tend_members() ----
+  // ---- to keep up with the list on disk; see Quorums::tend_list() ----
   // Returns whether the list on disk changed since settle(), or lacks this store's current id or share.
   bool is_outdated(Engine& engine, const KeyspaceState& list) const;
   // Reads the list. Returns whether announce() must add this store's current id.

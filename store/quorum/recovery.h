@@ -16,6 +16,7 @@
 #include <string>
 #include <string_view>
 
+#include "store/commit/committer.h"
 #include "store/quorum/majority_round.h"
 #include "store/quorum/member_watch.h"
 #include "sync/record.h"
@@ -29,22 +30,25 @@ class Recovery {
   // After this time, a round gives way to keyspaces that wait, and those that were passed over get a look.
   static constexpr std::chrono::milliseconds patience{1'000};
 
+  Recovery(const Members& list, Committer& committer, Links& links, ReplicaLog& log)
+      : list_(list), committer_(committer), links_(links), log_(log) {}
+
   // Returns the doubts of a store that is being opened.
   static Doubts doubts_of(const Head& head);
   // Hands the doubts to the engine. Stores them unless they are those of `stored`.
-  void begin(ReplicaState& state, Doubts doubts, std::string_view stored);
+  void begin(const WriteAccess& access, Doubts doubts, std::string_view stored);
 
   // Begins again, because a peer has shown that this store went back in time.
-  void doubt_everything(ReplicaState& state);
+  void doubt_everything(const WriteAccess& access);
   // Puts a member's keyspaces in doubt. Call it before they are dropped, and before the member begins to
   // count for them: the doubts then reach the disk no later than that change. Fails if the disk does.
-  Result<void> doubt(ReplicaState& state, std::span<const std::string> keyspaces);
+  Result<void> doubt(const WriteAccess& access, std::span<const std::string> keyspaces);
 
   // Asks members, and ends the doubts that their answers allow. Does nothing if `cause` is a link that can't
   // bring an answer.
-  void tend(ReplicaState& state, const LinkState* cause);
+  void tend(const WriteAccess& access, const LinkState* cause);
   // Stores what is left of the doubts, and ends all questions.
-  void close(ReplicaState& state);
+  void close(const WriteAccess& access);
 
  private:
   struct Round {
@@ -53,11 +57,17 @@ class Recovery {
   };
 
   void restart();
-  void name_keyspaces(ReplicaState& state);
-  void end_foreign_doubts(ReplicaState& state);
-  void begin_rounds(ReplicaState& state);
-  bool end_rounds(ReplicaState& state);
-  Result<void> save(ReplicaState& state);
+  void announce_recovered(const WriteAccess& access, std::string_view keyspace);
+  void name_keyspaces(const WriteAccess& access);
+  void end_foreign_doubts(const WriteAccess& access);
+  void begin_rounds(const WriteAccess& access);
+  bool end_rounds(const WriteAccess& access);
+  Result<void> save(const WriteAccess& access);
+
+  const Members& list_;
+  Committer& committer_;
+  Links& links_;
+  ReplicaLog& log_;
 
   MemberWatch members_;
   std::unique_ptr<MajorityRound> of_list_;  // While everything is in doubt.

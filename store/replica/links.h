@@ -12,9 +12,8 @@
 #include <vector>
 
 #include "crdt/error.h"
-#include "store/quorum/device_waits.h"
-#include "store/replica/replica_log.h"
 #include "store/access/replica_mutex.h"
+#include "store/replica/replica_log.h"
 #include "store/replica/waker.h"
 #include "sync/session.h"
 #include "wire/codec.h"
@@ -42,10 +41,13 @@ class Links {
   const std::vector<std::shared_ptr<LinkState>>& all() const { return all_; }
   void add(std::shared_ptr<LinkState> link) { all_.push_back(std::move(link)); }
   void remove(const std::shared_ptr<LinkState>& link) { std::erase(all_, link); }
-  DeviceWaits& device_waits() { return device_waits_; }
 
   // Notes that all links must hear of new work. wake() tells them.
   void wake_later() { must_wake_ = !all_.empty(); }
+  // Like wake_later(), if Engine::news() has changed since `before`.
+  void wake_for_news(const Engine& engine, std::uint64_t before) {
+    if (engine.news() != before) wake_later();
+  }
   bool must_wake() const { return must_wake_; }
   // If wake_later() was called, calls `wake` of all links but `caller`, which looks for work itself. Releases
   // the lock meanwhile. Returns whether it did.
@@ -73,7 +75,6 @@ class Links {
 
  private:
   std::vector<std::shared_ptr<LinkState>> all_;
-  DeviceWaits device_waits_;
   bool must_wake_ = false;
   std::uint64_t generation_ = 0;
 };

@@ -11,7 +11,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "store/polled.h"
-#include "store/replica/replica_state.h"
+#include "store/replica/turn.h"
 
 namespace syncline {
 
@@ -22,7 +22,7 @@ class PolledCall : public Polled<T> {
 
   std::optional<Result<T>> poll() final {
     if (result_) return result_;
-    if (state_->mutex.is_inside()) return Result<T>(tl::unexpected(inside_error()));
+    if (turns_->gate().is_inside()) return Result<T>(tl::unexpected(inside_error()));
     if (std::exchange(phase_, Phase::asked_again) != Phase::idle) return std::nullopt;
     const absl::Cleanup rests = [this] { phase_ = Phase::idle; };
     while (!result_ && std::exchange(phase_, Phase::stepping) == Phase::asked_again) result_ = step(now());
@@ -31,10 +31,10 @@ class PolledCall : public Polled<T> {
   Millis deadline() const final { return result_ ? Millis::max() : std::min(end_, next_step()); }
 
  protected:
-  PolledCall(std::shared_ptr<ReplicaState> state, Millis timeout)
-      : state_(std::move(state)), end_(now() + std::clamp(timeout, Millis(0), timeout_max)) {}
+  PolledCall(std::shared_ptr<Turns> turns, Millis timeout)
+      : turns_(std::move(turns)), end_(now() + std::clamp(timeout, Millis(0), timeout_max)) {}
 
-  const std::shared_ptr<ReplicaState>& state() const { return state_; }
+  const std::shared_ptr<Turns>& turns() const { return turns_; }
   // Returns when the timeout ends.
   Millis end() const { return end_; }
 
@@ -47,12 +47,9 @@ class PolledCall : public Polled<T> {
   // Returns the result, or nothing while the call is open. Must return a result from end() on.
   virtual std::optional<Result<T>> step(Millis now) = 0;
   virtual Millis next_step() const { return Millis::max(); }
-  Millis now() const {
-    const auto lock = state_->mutex.lock_to_read();
-    return state_->now().monotonic;
-  }
+  Millis now() const { return turns_->gate().now().monotonic; }
 
-  std::shared_ptr<ReplicaState> state_;
+  std::shared_ptr<Turns> turns_;
   Millis end_;
   std::optional<Result<T>> result_;
   Phase phase_ = Phase::idle;

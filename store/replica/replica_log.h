@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "store/replica.h"
 #include "store/access/replica_mutex.h"
+#include "store/replica.h"
 #include "sync/engine.h"
 
 namespace syncline {

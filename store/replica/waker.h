@@ -8,8 +8,8 @@
 #include <thread>
 #include <utility>
 
-#include "store/replica/replica_log.h"
 #include "store/access/replica_mutex.h"
+#include "store/replica/replica_log.h"
 
 namespace syncline {
 

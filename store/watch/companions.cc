@@ -6,23 +6,13 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "store/file/sqlite_store.h"
-#include "store/watch/stale_set.h"
-#include "store/replica/replica_state.h"
 #include "store/system/files.h"
 #include "store/watch/companion.h"
+#include "store/watch/stale_set.h"
 #include "sync/leaf_listener.h"
 
 namespace syncline {
 namespace {
-
-constexpr std::string_view tables_infix = "-tables-";
-
-// SQLite knows the absolute path, which still holds after the program has changed its folder.
-std::string store_path_of(const ReplicaState& state) {
-  if (state.file.store() == nullptr) return {};
-  const char* const path = sqlite3_db_filename(state.file.store()->database().connection().get(), "main");
-  return path != nullptr ? path : "";
-}
 
 // Returns the database that a file belongs to, or an empty text if it isn't a file of this store's tables.
 std::string_view tables_file_of(std::string_view path, std::string_view store) {
@@ -37,10 +27,17 @@ std::string_view tables_file_of(std::string_view path, std::string_view store) {
 
 }  // namespace
 
+// SQLite knows the absolute path, which still holds after the program has changed its folder.
+std::string store_path_of(const ScrubbedFile& file) {
+  if (file.store() == nullptr) return {};
+  const char* const path = sqlite3_db_filename(file.store()->database().connection().get(), "main");
+  return path != nullptr ? path : "";
+}
+
 // Finds the sets that follow the keyspace of a changed leaf.
 class Companions::Routes final : public LeafListener {
  public:
-  explicit Routes(const ReplicaState& state) : state_(state) {}
+  explicit Routes(const Committer& committer) : committer_(committer) {}
 
   bool empty() const { return sets_.empty(); }
   void add(StaleSet& set) {
@@ -96,7 +93,8 @@ class Companions::Routes final : public LeafListener {
     return *(last_route_ = &found->second);
   }
   Route make_route(const std::string& keyspace) const {
-    Route route{state_.shows_persisted(keyspace) ? View::persisted : View::newest, {}};
+    const bool shows_persisted = committer_.view_of(keyspace) == ReadAccess::View::persisted;
+    Route route{shows_persisted ? View::persisted : View::newest, {}};
     for (auto at = named_.lower_bound({keyspace, nullptr}); at != named_.end() && at->first == keyspace; ++at)
       route.targets.emplace_back(at->second, &at->second->keyspace(keyspace));
     for (StaleSet* const set : wide_)
@@ -108,7 +106,7 @@ class Companions::Routes final : public LeafListener {
     last_keyspace_ = nullptr;
   }
 
-  const ReplicaState& state_;
+  const Committer& committer_;
   std::set<StaleSet*> sets_;
   std::set<std::pair<std::string, StaleSet*>> named_;      // By the keyspaces that the sets name.
   std::vector<StaleSet*> wide_;                            // The sets that cover further keyspaces.
@@ -117,7 +115,7 @@ class Companions::Routes final : public LeafListener {
   const Route* last_route_ = nullptr;
 };
 
-Companions::Companions() = default;
+Companions::Companions(const Committer& committer) : committer_(committer) {}
 Companions::~Companions() = default;
 
 bool Companions::attach(const std::shared_ptr<Companion>& companion, std::string file) {
@@ -144,8 +142,8 @@ std::chrono::milliseconds Companions::due() const {
   return first;
 }
 
-Result<void> Companions::remove_closed_files(const ReplicaState& state) const {
-  const std::string store = store_path_of(state);
+Result<void> Companions::remove_closed_files(const ScrubbedFile& of_store) const {
+  const std::string store = store_path_of(of_store);
   if (store.empty()) return {};
   const std::string folder = store.substr(0, store.size() - os::name_in_folder(store).size());
   const auto names = os::Folder::around(store).names();
@@ -162,89 +160,22 @@ Result<void> Companions::remove_closed_files(const ReplicaState& state) const {
   return failure(Errc::storage, "the files of tables beside the store can't be removed: " + error.message());
 }
 
-void Companions::add(ReplicaState& state, StaleSet& set) {
-  if (routes_ == nullptr) routes_ = std::make_unique<Routes>(state);
+void Companions::add(const WriteAccess& access, StaleSet& set) {
+  if (routes_ == nullptr) routes_ = std::make_unique<Routes>(committer_);
   routes_->add(set);
-  state.engine->listen(routes_.get());
+  access.engine().listen(routes_.get());
 }
 
-void Companions::remove(ReplicaState& state, StaleSet& set) {
+void Companions::remove(ReplicaLock& lock, StaleSet& set) {
   if (routes_ == nullptr) return;
   routes_->remove(set);
   if (!routes_->empty()) return;
-  if (!state.closed()) state.engine->listen(nullptr);
+  if (lock.is_open()) lock.open_access().engine().listen(nullptr);
   routes_.reset();
 }
 
 void Companions::close() {
   if (routes_ != nullptr) routes_->close();
-}
-
-// ---- what companions call ----
-
-CompanionHost::CompanionHost(Replica& replica) : state_(replica.state_) {}
-
-bool CompanionHost::attach(const std::shared_ptr<Companion>& companion, std::string file) const {
-  const auto lock = state_->mutex.lock();
-  return state_->companions.attach(companion, std::move(file));
-}
-
-void CompanionHost::detach(const Companion& companion) const {
-  const auto lock = state_->mutex.lock();
-  state_->companions.detach(companion);
-}
-
-std::string CompanionHost::store_path() const {
-  const auto lock = state_->mutex.lock();
-  return store_path_of(*state_);
-}
-
-std::string CompanionHost::tables_path(std::string_view name) const {
-  std::string path = store_path();
-  return path.empty() ? path : path.append(tables_infix).append(name);
-}
-
-std::string CompanionHost::store_id() const { return member_id_of(state_->node); }
-
-bool CompanionHost::host_runs() const { return state_->keeper.host_runs(); }
-
-std::chrono::milliseconds CompanionHost::now() const {
-  const auto lock = state_->mutex.lock_to_read();
-  return state_->keeper.chore_time();
-}
-
-Result<void> CompanionHost::check_outside() const {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
-  return {};
-}
-
-void CompanionHost::log(LogLevel level, std::string_view text, std::string detail) const {
-  {
-    const auto lock = state_->mutex.lock();
-    if (state_->closed()) return;  // The application's hook may be gone.
-  }
-  state_->log.write_now(level, text, {{"detail", std::move(detail)}});
-}
-
-StaleKeys::StaleKeys(const CompanionHost& host, Options options)
-    : state_(host.state_), set_(std::make_unique<StaleSet>(std::move(options), signs_)) {}
-
-StaleKeys::~StaleKeys() {
-  const auto lock = state_->mutex.lock();
-  state_->companions.remove(*state_, *set_);
-}
-
-void StaleKeys::start(Cursors cursors) {
-  const auto lock = state_->mutex.lock();
-  if (state_->closed()) return set_->note_closed();
-  set_->start(*state_, std::move(cursors));
-  state_->companions.add(*state_, *set_);
-}
-
-Result<StaleKeys::Progress> StaleKeys::take(StaleKeyReader& reader, bool renews_cursors) {
-  const auto lock = state_->mutex.lock();
-  if (state_->closed()) return failure(Errc::closed, "the replica was closed");
-  return set_->take(*state_, reader, renews_cursors);
 }
 
 }  // namespace syncline

@@ -1,4 +1,5 @@
-// The parts that stand on a replica (store/watch/companion.h), and their sets of stale keys (store/watch/stale_keys.h).
+// The parts that stand on a replica (store/watch/companion.h), and their sets of stale keys
+// (store/watch/stale_keys.h).
 //
 // Internal to store/. Use it under the replica's lock.
 #pragma once
@@ -6,19 +7,26 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "crdt/error.h"
+#include "store/commit/committer.h"
 
 namespace syncline {
 
 class Companion;
-struct ReplicaState;
 class StaleSet;
+
+// The name of a file of tables has this between the store's path and the name of the tables.
+inline constexpr std::string_view tables_infix = "-tables-";
+
+// Returns the absolute path of the store, or an empty text if it isn't in a file.
+std::string store_path_of(const ScrubbedFile& file);
 
 class Companions {
  public:
-  Companions();
+  explicit Companions(const Committer& committer);
   Companions(const Companions&) = delete;
   Companions& operator=(const Companions&) = delete;
   ~Companions();
@@ -31,11 +39,11 @@ class Companions {
   // Returns when the first one is due, or milliseconds::max().
   std::chrono::milliseconds due() const;
   // Deletes the files of tables that no companion has open. Fails with `storage`.
-  Result<void> remove_closed_files(const ReplicaState& state) const;
+  Result<void> remove_closed_files(const ScrubbedFile& of_store) const;
 
   // Passes the engine's changes to a set, until remove(). Call add() again after StaleSet::start().
-  void add(ReplicaState& state, StaleSet& set);
-  void remove(ReplicaState& state, StaleSet& set);
+  void add(const WriteAccess& access, StaleSet& set);
+  void remove(ReplicaLock& lock, StaleSet& set);
   // Tells all sets that the replica is being closed.
   void close();
 
@@ -47,6 +55,7 @@ class Companions {
     std::string file;
   };
 
+  const Committer& committer_;
   std::vector<Attached> attached_;
   std::unique_ptr<Routes> routes_;  // Null while there is no set, so that writes pay nothing.
 };

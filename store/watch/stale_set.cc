@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "store/replica/replica_state.h"
-
 namespace syncline {
 namespace {
 
@@ -24,8 +22,8 @@ std::string_view key_path_of(std::string_view leaf) {
 
 }  // namespace
 
-StaleSet::StaleSet(StaleKeys::Options options, StaleSigns& signs)
-    : options_(std::move(options)), signs_(signs) {
+StaleSet::StaleSet(StaleKeys::Options options, StaleSigns& signs, Committer& committer, Chores& chores)
+    : options_(std::move(options)), signs_(signs), committer_(committer), chores_(chores) {
   for (const std::string& prefix : options_.prefixes)
     append_escaped_prefix(leaf_prefixes_.emplace_back(), prefix);
 }
@@ -101,7 +99,7 @@ void StaleSet::clear(StaleKeyspace& keyspace, State state) {
 
 // ---- reading ----
 
-void StaleSet::start(ReplicaState& state, StaleKeys::Cursors&& cursors) {
+void StaleSet::start(const WriteAccess& access, StaleKeys::Cursors&& cursors) {
   queued_.clear();
   moved_.clear();
   keyspaces_.clear();
@@ -116,14 +114,15 @@ void StaleSet::start(ReplicaState& state, StaleKeys::Cursors&& cursors) {
     if (!keyspaces_.contains(name)) clear(keyspace(name), State::unread);
   };
   for (const std::string& name : options_.keyspaces)
-    if (state.engine->find_keyspace(name) != nullptr) add_unread(name);
+    if (access.engine().find_keyspace(name) != nullptr) add_unread(name);
   if (options_.also_covers)
-    for (const std::string& name : state.engine->keyspace_names())
+    for (const std::string& name : access.engine().keyspace_names())
       if (options_.also_covers(name)) add_unread(name);
   raise(signs_.has_keys);
 }
 
-Result<StaleKeys::Progress> StaleSet::take(ReplicaState& state, StaleKeyReader& copy, bool renews_cursors) {
+Result<StaleKeys::Progress> StaleSet::take(const WriteAccess& access, StaleKeyReader& copy,
+                                           bool renews_cursors) {
   using Progress = StaleKeys::Progress;
   if (renews_cursors) {
     for (StaleKeyspace* const moved : std::exchange(moved_, {}))
@@ -136,14 +135,14 @@ Result<StaleKeys::Progress> StaleSet::take(ReplicaState& state, StaleKeyReader& 
   added_ = 0;
   for (; !queued_.empty() && room > 0 && !copy.is_full(); room -= std::min<std::size_t>(room, 1)) {
     StaleKeyspace& next = *queued_.front();
-    const KeyspaceState* const stored = state.engine->find_keyspace(*next.name_);
-    if (next.state_ == State::resuming) resume(state, next, stored);
-    if (next.state_ == State::outdated && is_most(state, next, stored)) return Progress::mostly_void;
+    const KeyspaceState* const stored = access.engine().find_keyspace(*next.name_);
+    if (next.state_ == State::resuming) resume(access, next, stored);
+    if (next.state_ == State::outdated && is_most(access, next, stored)) return Progress::mostly_void;
     if (stored == nullptr) {
       copy.begin(*next.name_, true);
       clear(next, State::following);
     } else {
-      const Result<bool> is_current = read(state, next, *stored, copy, room);
+      const Result<bool> is_current = read(access, next, *stored, copy, room);
       if (!is_current) return tl::unexpected(is_current.error());
       if (!*is_current) break;
     }
@@ -158,16 +157,16 @@ Result<StaleKeys::Progress> StaleSet::take(ReplicaState& state, StaleKeyReader& 
 }
 
 // Marks what changed while the copy was closed, or the whole keyspace if that is unknown.
-void StaleSet::resume(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState* stored) {
+void StaleSet::resume(const WriteAccess& access, StaleKeyspace& keyspace, const KeyspaceState* stored) {
   const std::unique_ptr<CopyCursor> cursor = std::move(keyspace.cursor_);
   if (stored == nullptr) return clear(keyspace, State::outdated);
-  const Version version = state.engine->version(*stored);
-  if (!version.includes(cursor->version) || state.engine->repairs(*stored) != cursor->repairs)
+  const Version version = access.engine().version(*stored);
+  if (!version.includes(cursor->version) || access.engine().repairs(*stored) != cursor->repairs)
     return clear(keyspace, State::outdated);
   std::vector<std::string> leaves;
   if (version != cursor->version) {
-    if (!state.need_logs()) return clear(keyspace, State::outdated);
-    auto touched = state.engine->touched_since(*stored, cursor->version);
+    if (!committer_.need_logs(access)) return clear(keyspace, State::outdated);
+    auto touched = access.engine().touched_since(*stored, cursor->version);
     if (!touched) return clear(keyspace, State::outdated);
     leaves = std::move(*touched);
   }
@@ -178,26 +177,26 @@ void StaleSet::resume(ReplicaState& state, StaleKeyspace& keyspace, const Keyspa
 }
 
 // Returns whether the keyspace is so much of the copy that a new copy is faster than replacing it.
-bool StaleSet::is_most(ReplicaState& state, const StaleKeyspace& keyspace,
+bool StaleSet::is_most(const WriteAccess& access, const StaleKeyspace& keyspace,
                        const KeyspaceState* stored) const {
   if (keyspaces_.size() == 1) return true;
   const std::size_t leaves =
-      std::max(keyspace.leaves_, stored != nullptr ? state.engine->leaf_count(*stored) : 0);
+      std::max(keyspace.leaves_, stored != nullptr ? access.engine().leaf_count(*stored) : 0);
   if (leaves < large_keyspace_leaves) return false;
   std::size_t all = 0;
   for (const auto& [name, each] : keyspaces_)
-    if (const KeyspaceState* const other = state.engine->find_keyspace(name))
-      all += state.engine->leaf_count(*other);
+    if (const KeyspaceState* const other = access.engine().find_keyspace(name))
+      all += access.engine().leaf_count(*other);
   return 4 * leaves >= all;
 }
 
 // Returns whether the copy of the keyspace is current. Changes nothing if a read fails.
-Result<bool> StaleSet::read(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState& stored,
+Result<bool> StaleSet::read(const WriteAccess& access, StaleKeyspace& keyspace, const KeyspaceState& stored,
                             StaleKeyReader& copy, std::size_t& room) {
-  const bool shows_persisted = state.shows_persisted(*keyspace.name_);
-  const PersistedView view(*state.engine, shows_persisted);
-  const Inside inside(state.mutex);
-  Reader reader(*state.engine, stored);
+  const ReadAccess::View view = committer_.view_of(*keyspace.name_);
+  const ReadAccess reading(access, view);
+  const Inside inside = reading.inside();
+  Reader reader(reading.engine(), stored);
   copy.begin(*keyspace.name_, keyspace.state_ == State::outdated);
 
   std::vector<std::string> keys;
@@ -215,7 +214,7 @@ Result<bool> StaleSet::read(ReplicaState& state, StaleKeyspace& keyspace, const 
   }
   if (reader.error()) {
     copy.cancel();
-    if (reader.error()->code == Errc::damaged) state.scrub_soon();
+    chores_.note_failed_read(*reader.error());
     return tl::unexpected(*reader.error());
   }
 
@@ -225,26 +224,26 @@ Result<bool> StaleSet::read(ReplicaState& state, StaleKeyspace& keyspace, const 
     bytes_ -= key.size();
   }
   keys_ -= keys.size();
-  keyspace.leaves_ = state.engine->leaf_count(stored);
+  keyspace.leaves_ = access.engine().leaf_count(stored);
   keyspace.last_.clear();
   keyspace.state_ = from ? State::scanning : State::following;
   keyspace.from_ = from.value_or(std::string());
   if (from || !keyspace.keys_.empty()) return false;
   keyspace.keys_.rehash(0);
-  if (options_.has_cursors) copy.finish(cursor_of(state, stored, shows_persisted));
+  if (options_.has_cursors) copy.finish(cursor_of(access, stored, view));
   return true;
 }
 
-std::optional<CopyCursor> StaleSet::cursor_of(const ReplicaState& state, const KeyspaceState& stored,
-                                              bool shows_persisted) const {
-  const PersistedView view(*state.engine);
-  CopyCursor cursor{state.engine->version(stored), state.engine->repairs(stored), {}};
-  if (shows_persisted) return cursor;
+std::optional<CopyCursor> StaleSet::cursor_of(const WriteAccess& access, const KeyspaceState& stored,
+                                              ReadAccess::View view) const {
+  const ReadAccess on_disk(access, ReadAccess::View::persisted);
+  CopyCursor cursor{on_disk.engine().version(stored), on_disk.engine().repairs(stored), {}};
+  if (view == ReadAccess::View::persisted) return cursor;
   const auto add_ahead = [&](std::string_view leaf) {
     if (follows(leaf) && (cursor.ahead.empty() || !leaf.starts_with(cursor.ahead.back())))
       cursor.ahead.emplace_back(key_path_of(leaf));
   };
-  if (!state.engine->for_each_unpersisted(stored, leaves_ahead_max, add_ahead)) return std::nullopt;
+  if (!access.engine().for_each_unpersisted(stored, leaves_ahead_max, add_ahead)) return std::nullopt;
   return cursor;
 }
 

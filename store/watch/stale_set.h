@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "store/chores/chores.h"
+#include "store/commit/committer.h"
 #include "store/watch/stale_keys.h"
 
 namespace syncline {
@@ -44,7 +46,7 @@ class StaleKeyspace {
 
 class StaleSet {
  public:
-  StaleSet(StaleKeys::Options options, StaleSigns& signs);
+  StaleSet(StaleKeys::Options options, StaleSigns& signs, Committer& committer, Chores& chores);
 
   const StaleKeys::Options& options() const { return options_; }
   // The reference is valid until start().
@@ -56,9 +58,9 @@ class StaleSet {
   void note_moved(StaleKeyspace& keyspace);
   void note_closed() { raise(signs_.has_keys); }
 
-  // Like the functions of StaleKeys. The replica must be open.
-  void start(ReplicaState& state, StaleKeys::Cursors&& cursors);
-  Result<StaleKeys::Progress> take(ReplicaState& state, StaleKeyReader& copy, bool renews_cursors);
+  // Like the functions of StaleKeys.
+  void start(const WriteAccess& access, StaleKeys::Cursors&& cursors);
+  Result<StaleKeys::Progress> take(const WriteAccess& access, StaleKeyReader& copy, bool renews_cursors);
 
  private:
   using State = StaleKeyspace::State;
@@ -69,16 +71,18 @@ class StaleSet {
   void add(StaleKeyspace& keyspace, std::string_view path);
   void clear(StaleKeyspace& keyspace, State state);
 
-  void resume(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState* stored);
-  bool is_most(ReplicaState& state, const StaleKeyspace& keyspace, const KeyspaceState* stored) const;
-  Result<bool> read(ReplicaState& state, StaleKeyspace& keyspace, const KeyspaceState& stored,
+  void resume(const WriteAccess& access, StaleKeyspace& keyspace, const KeyspaceState* stored);
+  bool is_most(const WriteAccess& access, const StaleKeyspace& keyspace, const KeyspaceState* stored) const;
+  Result<bool> read(const WriteAccess& access, StaleKeyspace& keyspace, const KeyspaceState& stored,
                     StaleKeyReader& copy, std::size_t& room);
-  std::optional<CopyCursor> cursor_of(const ReplicaState& state, const KeyspaceState& stored,
-                                      bool shows_persisted) const;
+  std::optional<CopyCursor> cursor_of(const WriteAccess& access, const KeyspaceState& stored,
+                                      ReadAccess::View view) const;
 
   StaleKeys::Options options_;
   std::vector<std::string> leaf_prefixes_;
   StaleSigns& signs_;
+  Committer& committer_;
+  Chores& chores_;
   std::map<std::string, StaleKeyspace> keyspaces_;
   std::deque<StaleKeyspace*> queued_;
   std::vector<StaleKeyspace*> moved_;

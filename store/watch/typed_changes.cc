@@ -1,4 +1,5 @@
-// Turns changed leaves into the events that watchers receive.
+#include "store/watch/typed_changes.h"
+
 #include <algorithm>
 #include <chrono>
 #include <optional>
@@ -10,7 +11,6 @@
 #include "crdt/hlc.h"
 #include "crdt/reading.h"
 #include "store/keyspaces/leaf_group.h"
-#include "store/replica/replica_state.h"
 #include "store/watch/document_events.h"
 #include "store/watch/past.h"
 
@@ -271,16 +271,17 @@ std::vector<Event> events_of(const LeavesChanged& change, Past& before, Past& af
 
 // Undoes all changes, and then goes through them in their order. A change that is too large can't be undone,
 // so those before it get no events either.
-std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceSlot& slot,
-                                       std::span<LeavesChanged> changes, WatchedIndexes& indexes) {
+std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState& keyspace,
+                                       const KeyspaceSlot& slot, std::span<LeavesChanged> changes,
+                                       WatchedIndexes& indexes) {
   bool is_too_large = false;
   for (auto change = changes.rbegin(); change != changes.rend(); ++change) {
     is_too_large = is_too_large || change->is_too_large;
     if (is_too_large && !change->leaves.empty()) change->is_too_large = true, change->leaves.clear();
   }
   if (is_too_large) indexes.drop(&slot);
-  Past before(engine, *slot.keyspace);
-  Past after(engine, *slot.keyspace);
+  Past before(engine, keyspace);
+  Past after(engine, keyspace);
   for (std::size_t i = changes.size(); i-- > 0;) {
     std::vector<ChangedLeaf>& leaves = changes[i].leaves;
     const auto by_leaf = [](const ChangedLeaf& a, const ChangedLeaf& b) { return a.leaf < b.leaf; };

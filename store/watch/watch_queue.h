@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "store/event.h"
 #include "store/access/replica_mutex.h"
+#include "store/event.h"
 #include "sync/watched_leaves.h"
 
 namespace syncline {
@@ -68,7 +68,7 @@ class Watchers {
   std::vector<std::shared_ptr<Watcher>> of_drops_;
   std::shared_ptr<WatchedLeaves> leaves_;  // Null until the first watcher comes.
   std::size_t expected_ = 0;
-  std::size_t choosy_ = 0;                 // How many watchers have WatchOptions::needs_details.
+  std::size_t choosy_ = 0;  // How many watchers have WatchOptions::needs_details.
   std::shared_ptr<Version> told_ = std::make_shared<Version>();
   // What changes that concerned no watcher did to the version: it went back, and then grew.
   std::vector<Dot> lowered_;

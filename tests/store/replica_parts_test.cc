@@ -1,6 +1,8 @@
 // The small parts of a replica's state, each by itself.
 #include <map>
+#include <type_traits>
 
+#include "store/access/read_access.h"
 #include "store/chores/collecting_schedule.h"
 #include "store/chores/timekeeper.h"
 #include "store/commit/commit_window.h"
@@ -111,6 +113,40 @@ TEST(RecordWriter, RefusesAfterAFailureUntilTheStoreIsReady) {
   EXPECT_EQ(store->asked, 2);
   EXPECT_EQ(writer.refusal(), std::nullopt);
   must(writer.begin_commit(*engine, lock, false));
+}
+
+static_assert(!std::is_copy_constructible_v<WriteAccess>, "a wait must consume its access");
+static_assert(!std::is_constructible_v<WriteAccess, ReplicaLock&>, "only an open gate gives an access");
+static_assert(std::is_same_v<decltype(std::declval<ReadAccess&>().engine()), const Engine&>);
+
+TEST(ReplicaGate, AWaitEndsAllEarlierAccesses) {
+  const Timekeeper keeper({}, true);
+  ReplicaGate gate(keeper);
+  gate.open(std::make_unique<Engine>(EngineOptions{.entropy = {1}}));
+  auto lock = gate.lock();
+  const WriteAccess before = lock.open_access();
+  EXPECT_TRUE(before.is_current());
+  lock.wait_for_change({});
+  EXPECT_FALSE(before.is_current());
+  const WriteAccess after = lock.open_access();
+  EXPECT_TRUE(after.is_current());
+  lock.open_access().give_up();
+  EXPECT_FALSE(after.is_current());
+}
+
+TEST(ReplicaGate, GivesNoAccessAfterItWasClosed) {
+  const Timekeeper keeper({}, true);
+  ReplicaGate gate(keeper);
+  gate.open(std::make_unique<Engine>(EngineOptions{.entropy = {1}}));
+  {
+    auto lock = gate.lock();
+    ASSERT_TRUE(lock.open_access().engine().open_keyspace("notes").has_value());
+    gate.close(lock.open_access());
+    const auto access = lock.access();
+    ASSERT_FALSE(access.has_value());
+    EXPECT_EQ(access.error().code, Errc::closed);
+  }
+  EXPECT_EQ(ReadAccess(gate, ReadAccess::View::persisted).find_keyspace("notes"), nullptr);
 }
 
 }  // namespace

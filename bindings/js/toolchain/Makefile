@@ -32,11 +32,13 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 # files, so store/file/ is left out, and module/without_files.cc stands in for it.
 rooms   := crdt wire sync store
 folders := $(filter-out store/file,$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
-unused  := $(addprefix store/,chores/record_backup.cc leases/elected_job.cc json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
+unused  := $(addprefix store/,chores/backup_calls.cc chores/record_backup.cc leases/elected_job.cc \
+           json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
            operations/json.cc system/file_lock.cc system/files.cc system/publishing.cc)
 # The ways of a write and of its events leave their folders, to be compiled for speed.
 writing  := $(addprefix sync/,engine_commit.cc transaction.cc run_edits.cc)
-watching := $(addprefix store/,keyspaces/keyspace_calls.cc replica/replica_state.cc watch/typed_changes.cc watch/sequence_events.cc keyspaces/leaf_group.cc \
+watching := $(addprefix store/,keyspaces/keyspace_calls.cc keyspaces/leaf_group.cc keyspaces/updater.cc \
+            replica/turn.cc watch/notifier.cc watch/sequence_events.cc watch/typed_changes.cc \
             watch/watch_queue.cc) sync/engine.cc sync/engine_receiving.cc sync/event_queue.cc
 # These leave their folders to be compiled for size, because no keystroke waits for them.
 apart   := sync/pass/staged_pass.cc store/leases/contest.cc \

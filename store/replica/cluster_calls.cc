@@ -1,8 +1,9 @@
-#include "store/replica/known_cluster.h"
-
+// The cluster of a store and the addresses of its nodes: their text, and the calls that change them.
 #include <algorithm>
+#include <utility>
 
 #include "fmt/core.h"
+#include "store/replica/known_cluster.h"
 #include "store/replica/replica_state.h"
 
 namespace syncline {
@@ -57,25 +58,26 @@ std::vector<NodeAddress> addresses_from(std::string_view text) {
 }
 
 Result<void> Replica::bind_cluster(std::string_view cluster) {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
   if (cluster.empty() || cluster.size() > cluster_bytes_max) {
     return failure(Errc::invalid_argument, "the name of a cluster must have 1 to 255 bytes");
   }
-  Turn turn(state_);
-  const KnownCluster& known = turn->cluster;
-  if (!known.name)
-    if (const auto idle = turn.await_writer(); !idle) return turn.fail(idle.error());
+  CallTurn turn(state_);
+  const KnownCluster& known = turn->committer.cluster();
+  auto access = known.name ? turn.access() : turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
   if (!known.name) {
     Record record;
     record.cluster = cluster;
-    if (const auto bound = turn->commit_facts(record); !bound) return turn.fail(bound.error());
+    if (const auto bound = turn->committer.store_facts(std::move(*access), record); !bound)
+      return turn.fail(bound.error());
   }
   return turn.finish(*known.name == cluster ? Result<void>() : tl::unexpected(known.refusal()));
 }
 
 std::vector<NodeAddress> Replica::addresses() const {
-  const auto lock = state_->mutex.lock();
-  return state_->cluster.addresses;
+  const auto lock = state_->gate.lock();
+  return state_->committer.cluster().addresses;
 }
 
 namespace {
@@ -94,26 +96,28 @@ std::vector<NodeAddress> updated(std::vector<NodeAddress> known, const std::vect
   return known;
 }
 
-Result<void> store_addresses(ReplicaState& state, std::vector<NodeAddress> addresses) {
-  if (addresses == state.cluster.addresses) return {};
+Result<void> store_addresses(WriteAccess access, Committer& committer, std::vector<NodeAddress> addresses) {
+  if (addresses == committer.cluster().addresses) return {};
   Record record;
   record.addresses = std::move(addresses);
-  return state.commit_facts(record);
+  return committer.store_facts(std::move(access), record);
 }
 
 }  // namespace
 
 Result<void> Replica::keep_addresses(const std::vector<NodeAddress>& found,
                                      const std::vector<std::string>& gone) {
-  if (state_->mutex.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
   for (const NodeAddress& one : found)
     if (!is_word(one.address) || !is_word(one.store))
       return failure(Errc::invalid_argument,
                      "an address and its store must have 1 to 300 bytes and no spaces");
-  Turn turn(state_);
-  if (const auto idle = turn.await_writer(); !idle) return turn.fail(idle.error());
-  if (const auto refused = turn->refusal()) return turn.fail(*refused);
-  return turn.finish(store_addresses(*turn, updated(turn->cluster.addresses, found, gone)));
+  CallTurn turn(state_);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
+  return turn.finish(store_addresses(std::move(*access), turn->committer,
+                                     updated(turn->committer.cluster().addresses, found, gone)));
 }
 
 }  // namespace syncline

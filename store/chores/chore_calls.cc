@@ -1,0 +1,55 @@
+// The calls that do chores, or ask when the next one is due.
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <utility>
+
+#include "store/file/sqlite_store.h"
+#include "store/replica/replica_state.h"
+#include "store/watch/companion.h"
+
+namespace syncline {
+
+void Replica::run() {
+  CallTurn turn(state_);
+  turn->chores.run(turn.lock());
+  const auto companions = turn.finish(turn->notifier.companions().all());
+  for (const auto& companion : companions) companion->run();
+}
+
+std::chrono::milliseconds Replica::deadline() const {
+  auto lock = state_->gate.lock();
+  return state_->keeper.host_runs()
+             ? std::min(state_->chores.next_due(lock), state_->notifier.companions().due())
+             : Timekeeper::never;
+}
+
+FileHealth Replica::health() const {
+  const auto lock = state_->gate.lock();
+  return state_->file.health();
+}
+
+Result<FileHealth> Replica::scrub() {
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  for (bool begun = false;; begun = true) {
+    CallTurn turn(state_);
+    auto access = turn.access();
+    if (!access) return turn.fail(access.error());
+    if (!turn->file.store()) return turn.fail({Errc::unsupported, "this replica isn't in a file"});
+    if (!begun) turn->file.store()->scrub_from_start();
+    const auto more = turn->chores.scrub(std::move(*access));
+    if (!more) return turn.fail(more.error());
+    if (!*more) return turn.finish(Result<FileHealth>(turn->file.health()));
+    turn.finish();
+  }
+}
+
+Result<Collected> Keyspace::collect(std::size_t leaves_max) {
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  CallTurn turn(state_);
+  auto access = slot_->enter(turn.lock());
+  if (!access) return turn.fail(access.error());
+  return turn.finish(turn->chores.collect(std::move(*access), *slot_, leaves_max));
+}
+
+}  // namespace syncline

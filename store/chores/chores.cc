@@ -1,0 +1,62 @@
+#include "store/chores/chores.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+namespace syncline {
+
+void Chores::start(std::shared_ptr<Turns> turns) {
+  file_.schedule(keeper_.chore_time());
+  if (keeper_.host_runs() || !committer_.has_store()) return;
+  keeper_.start([this, turns = std::move(turns)] {
+    while (wait_until_due(turns->gate())) {
+      Turn turn(turns);
+      if (turn.is_open()) run(turn.lock());
+      turn.finish();
+    }
+  });
+}
+
+// Returns false once the replica is closed.
+bool Chores::wait_until_due(ReplicaGate& gate) {
+  auto lock = gate.lock();
+  return keeper_.wait(lock.to_release(), [&] { return next_due(lock); });
+}
+
+std::chrono::milliseconds Chores::next_due(ReplicaLock& lock) const {
+  const bool is_untidy = lock.is_open() && lock.open_access().engine().is_untidy();
+  return std::min({committer_.due().value_or(Timekeeper::never), file_.due().value_or(Timekeeper::never),
+                   is_untidy ? tidying_.due() : Timekeeper::never});
+}
+
+void Chores::run(ReplicaLock& lock) {
+  const std::chrono::milliseconds time = keeper_.chore_time();
+  if (lock.is_open() && committer_.due() && *committer_.due() <= time) {
+    // On error, flush() and the links report it.
+    static_cast<void>(committer_.commit(lock.open_access(), Need::durable));
+  }
+  if (lock.is_open() && file_.due() && *file_.due() <= time) {
+    static_cast<void>(scrub(lock.open_access()));  // On error, the next read or write reports it.
+    file_.schedule(keeper_.chore_time());
+  }
+  if (auto access = lock.access(); access && access->engine().is_untidy() && tidying_.due() <= time) {
+    const bool has_tidied = !committer_.refusal(*access) && access->engine().tidy();
+    const bool has_worked = has_tidied && committer_.commit(std::move(*access), Need::durable).stored;
+    tidying_.note_slice(has_worked, keeper_.chore_time());
+  }
+}
+
+Result<bool> Chores::scrub(WriteAccess access) {
+  auto more = file_.check_slice();
+  // If the store has failed, the next write reports it, too.
+  static_cast<void>(committer_.commit(std::move(access), Need::soon));
+  return more;
+}
+
+void Chores::note_failed_read(const Error& error) {
+  if (error.code == Errc::damaged && file_.hurry(keeper_.chore_time())) keeper_.reconsider();
+}
+
+}  // namespace syncline

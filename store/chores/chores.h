@@ -1,0 +1,66 @@
+// The upkeep of a replica: commits that are due, checks of the file, tidying, collecting and purging.
+//
+// Internal to store/. Use it under the replica's lock.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+
+#include "store/chores/collecting_schedule.h"
+#include "store/chores/tidying.h"
+#include "store/commit/committer.h"
+#include "store/keyspaces/slot_table.h"
+#include "store/replica/turn.h"
+
+namespace syncline {
+
+class Chores {
+ public:
+  Chores(std::size_t collect_leaves, Committer& committer, SlotTable& keyspaces, Timekeeper& keeper,
+         ScrubbedFile& file, Links& links, ReplicaLog& log)
+      : committer_(committer),
+        keyspaces_(keyspaces),
+        keeper_(keeper),
+        file_(file),
+        links_(links),
+        log_(log),
+        collecting_(collect_leaves) {}
+
+  // Starts the replica's own thread, if it needs one. Call it without the lock.
+  void start(std::shared_ptr<Turns> turns);
+  // Returns when the next chore is due, by Timekeeper::chore_time().
+  std::chrono::milliseconds next_due(ReplicaLock& lock) const;
+  // Does the chores that are due: commits gathered updates, and checks and tidies a slice of the file.
+  void run(ReplicaLock& lock);
+
+  // Checks the next slice of the file. Returns false if this was the last one.
+  Result<bool> scrub(WriteAccess access);
+  // Makes a check of the file due if a read has found damage.
+  void note_failed_read(const Error& error);
+  void note_untidy() { keeper_.reconsider(tidying_.due()); }
+
+  // Collects markers in one keyspace; see Keyspace::collect(). The slot's keyspace must exist.
+  Result<Collected> collect(WriteAccess access, KeyspaceSlot& slot, std::size_t leaves_max);
+  // Collects markers in the next keyspace if that is due.
+  void collect_in_time(WriteAccess access);
+
+  // Removes erased and overwritten values from the store; see docs/operations.md. Lets only readers in.
+  Result<Purged> purge(ReplicaLock& lock);
+
+ private:
+  bool wait_until_due(ReplicaGate& gate);
+  Result<void> commit_purged(WriteAccess access);
+
+  Committer& committer_;
+  SlotTable& keyspaces_;
+  Timekeeper& keeper_;
+  ScrubbedFile& file_;
+  Links& links_;
+  ReplicaLog& log_;
+
+  Tidying tidying_;
+  CollectingSchedule collecting_;
+};
+
+}  // namespace syncline

@@ -1,0 +1,49 @@
+// Removes keyspaces from the engine, the disk, and each part that knows them.
+//
+// Internal to store/. Use it under the replica's lock.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "store/dropping/former_data.h"
+#include "store/quorum/quorums.h"
+#include "store/watch/notifier.h"
+
+namespace syncline {
+
+class Drops {
+ public:
+  using WhenGone = absl::FunctionRef<void(const WriteAccess&)>;
+
+  Drops(Committer& committer, SlotTable& keyspaces, Notifier& notifier, Quorums& quorums,
+        Agreements& agreements, Links& links, ReplicaLog& log)
+      : committer_(committer),
+        keyspaces_(keyspaces),
+        notifier_(notifier),
+        quorums_(quorums),
+        agreements_(agreements),
+        links_(links),
+        log_(log) {}
+
+  // Begins the notes of a drop.
+  Bequest bequest() const { return {committer_, keyspaces_, links_, log_}; }
+  // Drops these keyspaces with one commit; see Replica::drop_keyspace(). Before it releases the lock, it
+  // calls `when_gone`, which may open them again. Call Committer::await_idle() first.
+  Committed drop(
+      WriteAccess access, std::span<const std::string> names, WhenGone when_gone = [](const WriteAccess&) {});
+
+ private:
+  Result<void> let_go_of(const WriteAccess& access, std::span<const std::string> names);
+
+  Committer& committer_;
+  SlotTable& keyspaces_;
+  Notifier& notifier_;
+  Quorums& quorums_;
+  Agreements& agreements_;
+  Links& links_;
+  ReplicaLog& log_;
+};
+
+}  // namespace syncline

@@ -1,0 +1,69 @@
+// Makes the updates of the application: alone, in a batch, or in two steps.
+//
+// Internal to store/. Use it under the replica's lock.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "store/commit/committer.h"
+#include "store/dropping/former_data.h"
+#include "store/keyspaces/slot_table.h"
+#include "store/replica/turn.h"
+
+namespace syncline {
+
+class Updater {
+ public:
+  using Write = absl::FunctionRef<void(Update&)>;
+
+  Updater(Committer& committer, SlotTable& keyspaces, Links& links)
+      : committer_(committer), keyspaces_(keyspaces), links_(links) {}
+
+  // Writes, commits, and ends the turn. `token` may be null.
+  Result<Version> write_and_commit(Turn& turn, KeyspaceSlot& slot, const std::string_view* token,
+                                   Write write);
+  // Makes one update of a batch, and commits nothing.
+  Result<Version> write_in_batch(ReplicaLock& lock, KeyspaceSlot& slot, const std::string_view* token,
+                                 Write write);
+
+  // ---- the steps; the slot's keyspace must exist ----
+  // Returns a version for the caller if an update with this token was made before, and still counts.
+  std::optional<Version> repeated(const WriteAccess& access, const KeyspaceSlot& slot,
+                                  std::string_view token) const;
+  // Returns whether the keyspace waits for data from before a drop.
+  bool lacks_data(const WriteAccess& access, KeyspaceSlot& slot) const {
+    return !slot.is_whole && begin_without_former_data(access, links_, committer_, slot);
+  }
+  // Runs `write`, and applies what it wrote.
+  [[gnu::always_inline]] Result<Version> run(const WriteAccess& access, KeyspaceSlot& slot, Write write) {
+    const bool is_partial = lacks_data(access, slot);
+    Transaction transaction = access.engine().begin(slot.keyspace(access), {.wall = access.wall_time()});
+    {
+      const Inside inside = access.inside();
+      Update update(transaction);
+      write(update);
+    }
+    return apply(access, slot, std::move(transaction), is_partial);
+  }
+  // Applies a transaction. `is_partial` is what lacks_data() returned before it began.
+  [[gnu::always_inline]] Result<Version> apply(const WriteAccess& access, const KeyspaceSlot& slot,
+                                               Transaction&& transaction, bool is_partial) {
+    if (committer_.known_refusal()) committer_.screen_update(transaction);
+    links_.wake_later();
+    if (is_partial) return commit_without_former_data(access.engine(), slot.name, std::move(transaction));
+    return access.engine().commit(std::move(transaction));
+  }
+
+ private:
+  Result<Version> write_to(const WriteAccess& access, KeyspaceSlot& slot, const std::string_view* token,
+                           Write write);
+
+  Committer& committer_;
+  SlotTable& keyspaces_;
+  Links& links_;
+};
+
+}  // namespace syncline
