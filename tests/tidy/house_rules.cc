@@ -121,6 +121,12 @@ bool belongs_to(std::string_view path, std::string_view folder) {
          path.starts_with("tests/" + std::string(folder) + "/");
 }
 
+// Returns whether the file puts a replica together, or defines the calls of its handles.
+bool knows_all_parts(std::string_view path) {
+  return path.starts_with("store/replica/replica_state.") ||
+         (path.starts_with("store/") && path.ends_with("_calls.cc"));
+}
+
 class Checker {
  public:
   explicit Checker(std::string_view path) : path_(path), folder_(first_folder(path)) {}
@@ -131,12 +137,14 @@ class Checker {
       if (code.find("#pragma once") == std::string::npos) report(1, "add #pragma once to this header");
       check_header_name();
     }
+    if (folder_ == "store") check_store_path();
     each_line(code, [this](std::string_view line) {
       if (const auto include = include_of(line)) {
         check_include(*include);
       } else {
         check_tokens(line);
         check_portable_tokens(line);
+        if (folder_ == "store") check_store_tokens(line);
       }
     });
   }
@@ -197,6 +205,8 @@ class Checker {
       if (target.empty()) report("write the path from the root: " + std::string(name));
     }
     check_owner(name);
+    if (name == "store/replica/replica_state.h" && !knows_all_parts(path_))
+      report("only the *_calls.cc of store/ may include this: " + std::string(name));
     const bool own = include.quoted && (its || aside || target.empty());
     const bool has_unicode = path_ == "crdt/sequence/graphemes.cc" && name == "utf8proc.h";
     if (folder_ == "crdt" && !own && !is_standard(name) && name != "tl/expected.hpp" && !has_unicode) {
@@ -242,6 +252,31 @@ class Checker {
         report("headers may not include Cap'n Proto: " + std::string(name));
       }
     }
+  }
+
+  void check_store_path() {
+    if (path_.ends_with(".cc") && path_.rfind('/') == folder_.size())
+      report(1, "move this into a folder: the top of store/ has only the public headers");
+  }
+
+  void check_store_tokens(std::string_view line) {
+    static const Words handles = {"store/keyspace.h", "store/replica.h", "store/keyspaces/keyspace_admin.h",
+                                  "store/watch/companion.h", "store/watch/stale_keys.h"};
+    static const Words whole = {"ReplicaState&", "ReplicaState*", "CallTurn&", "CallTurn*"};
+    static const Words of_commit = {"CommitQueue", "CommitSchedule", "DiskFlight", "RecordWriter"};
+    static const Words of_gate = {"unique_ptr<Engine>", "shared_ptr<Engine>", "show_persisted",
+                                  "lock_to_read"};
+    const auto has = [line](const Words& tokens) {
+      return std::any_of(tokens.begin(), tokens.end(),
+                         [line](std::string_view token) { return mentions(line, token); });
+    };
+    const bool may_share = knows_all_parts(path_) || is_one_of(path_, handles);
+    if (path_ != "store/replica/replica_state.h" && (may_share ? has(whole) : mentions(line, "ReplicaState")))
+      report("pass an access and the parts that are needed, not the whole replica");
+    if (!path_.starts_with("store/commit/") && has(of_commit))
+      report("only store/commit/ may know the schedule and the writer: tell the Committer your Need");
+    if (!path_.starts_with("store/access/") && has(of_gate))
+      report("only store/access/ may own the engine and its view: use a ReadAccess or a WriteAccess");
   }
 
   void check_pure_include(std::string_view name) {
