@@ -37,6 +37,11 @@ bool has_totals(Type type) {
 }
 
 [[gnu::noinline]] bool is_in_object_with_totals(std::string_view leaf) {
+  // The last element has the object's type. It begins behind the last zero but one, unless it contains zeros.
+  const std::size_t zero = leaf.size() < 3 ? std::string_view::npos : leaf.rfind('\0', leaf.size() - 3);
+  if (zero != std::string_view::npos && leaf[zero + 1] == '\1' &&
+      Type{static_cast<std::uint8_t>(leaf[zero + 2])} == Type::document)
+    return false;
   const auto object = object_leaf(leaf);
   return object && has_totals(object->type);
 }

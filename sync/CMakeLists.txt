@@ -265,6 +265,7 @@ syncline_library(sync
     state/short_queue.h
     transaction.cc
     transaction_scratch.h
+    vacant_range.h
   LINKS
     syncline::wire
     syncline_dep::absl

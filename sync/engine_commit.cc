@@ -55,12 +55,22 @@ void order_by_leaf(TransactionScratch& scratch) {
     if (op.write == TransactionScratch::Write::none || op.write == TransactionScratch::Write::edit) continue;
     shared = order.empty() ? op.leaf.size()
                            : common_prefix(scratch.ops[order.front().op].leaf.substr(0, shared), op.leaf);
-    order.push_back({0, i, 0});
+    order.push_back({0, i, 0, 0});
   }
   if (order.size() < 2) return;
-  for (OrderedOp& each : order) each.head = head_of(scratch.ops[each.op].leaf, shared);
+  for (std::size_t i = 0; i < order.size(); ++i) {
+    const std::string_view leaf = scratch.ops[order[i].op].leaf;
+    order[i].head = head_of(leaf, shared);
+    if (i == 0) continue;
+    const OrderedOp& before = order[i - 1];
+    const bool ascends =
+        before.head != order[i].head ? before.head < order[i].head : scratch.ops[before.op].leaf < leaf;
+    order[i].ascent = before.ascent + (ascends ? 0 : 1);
+  }
+  if (order.back().ascent == 0) return;
   std::sort(order.begin(), order.end(), [&](const OrderedOp& a, const OrderedOp& b) {
-    return a.head != b.head ? a.head < b.head : scratch.ops[a.op].leaf < scratch.ops[b.op].leaf;
+    if (a.head != b.head) return a.head < b.head;
+    return a.ascent == b.ascent ? a.op < b.op : scratch.ops[a.op].leaf < scratch.ops[b.op].leaf;
   });
 }
 

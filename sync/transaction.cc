@@ -32,6 +32,52 @@ void each_in_order(std::string_view value, const ActorTable& actors,
   });
 }
 
+// Adds the operations that `scratch.index` lacks.
+void complete_index(TransactionScratch& scratch) {
+  for (auto i = static_cast<std::uint32_t>(scratch.index.size()); i < scratch.ops.size(); ++i)
+    scratch.index.emplace(scratch.ops[i].leaf, i);
+}
+
+// Returns the escaped key that a leaf or a prefix starts with, or an empty view if it has no whole key.
+std::string_view escaped_key_of(std::string_view leaf) {
+  constexpr std::string_view end("\0\1", 2);
+  const std::size_t at = leaf.find(end);
+  return at == std::string_view::npos ? std::string_view() : leaf.substr(0, at + end.size());
+}
+
+// Returns false only if no open leaf starts with `prefix`. It spares a change of many keys from sorting them.
+bool may_have_opened(TransactionScratch& scratch, std::string_view prefix) {
+  if (scratch.ops.empty()) return false;
+  const std::string_view key = escaped_key_of(prefix);
+  if (key.empty() || scratch.ops.back().leaf.starts_with(key)) return true;
+  for (std::string_view last; scratch.keyed_ops < scratch.ops.size(); ++scratch.keyed_ops) {
+    const std::string_view leaf = scratch.ops[scratch.keyed_ops].leaf;
+    if (!last.empty() && leaf.starts_with(last)) continue;
+    last = escaped_key_of(leaf);
+    scratch.by_key.emplace(last, scratch.keyed_ops);
+  }
+  return scratch.by_key.contains(key);
+}
+
+// Opens a leaf of the vacant range, and returns its place in `scratch.ops`.
+[[gnu::noinline]] std::uint32_t open_vacant(TransactionScratch& scratch, std::string_view leaf) {
+  scratch.vacant.take(scratch.ops.emplace_back(scratch.arena.copy(leaf)).leaf);
+  return static_cast<std::uint32_t>(scratch.ops.size() - 1);
+}
+
+// Scans a prefix that has no open leaves. If it has no stored ones either, makes it the vacant range.
+Result<void> scan_unopened(TransactionScratch& scratch, const LeafStore& leaves, std::string_view prefix,
+                           std::string_view from, LeafStore::Visit visit) {
+  bool is_vacant = from == prefix;
+  auto scanned = leaves.scan(from, [&](std::string_view leaf, std::string_view value) {
+    if (!leaf.starts_with(prefix)) return false;
+    is_vacant = false;
+    return visit(leaf, value);
+  });
+  if (scanned && is_vacant && leaves.lost().empty()) scratch.vacant.assign(prefix);
+  return scanned;
+}
+
 // One scan of the stored leaves with a transaction's writes on top.
 class MergedScan {
  public:
@@ -42,6 +88,9 @@ class MergedScan {
       : scratch_(scratch), prefix_(prefix), stored_(stored), pending_(pending) {}
 
   Result<void> run(const LeafStore& leaves, std::string_view from) {
+    auto& by_leaf = scratch_.by_leaf;
+    for (auto i = static_cast<std::uint32_t>(by_leaf.size()); i < scratch_.ops.size(); ++i)
+      by_leaf.emplace(scratch_.ops[i].leaf, i);
     Result<void> scanned = run_to_jump(leaves, from);
     while (scanned && jump_) scanned = run_to_jump(leaves, *std::exchange(jump_, std::nullopt));
     end_empty_stretch();
@@ -135,6 +184,7 @@ void Transaction::fail(Error error) {
 
 [[gnu::flatten]] Transaction::Slot Transaction::open(std::string_view leaf) {
   const auto& ops = scratch_->ops;
+  if (scratch_->vacant.contains(leaf)) return {open_vacant(*scratch_, leaf)};
   if (ops.empty()) return add_op(scratch_->arena.copy(leaf));
   return equal_bytes(ops.back().leaf, leaf) ? Slot{static_cast<std::uint32_t>(ops.size() - 1)}
                                             : open_further(leaf);
@@ -149,8 +199,7 @@ void Transaction::fail(Error error) {
       if (ops[i].leaf == leaf) return {i};
     return add_op(scratch_->arena.copy(leaf));
   }
-  for (std::uint32_t i = static_cast<std::uint32_t>(places.size()); i < next; ++i)
-    places.emplace(ops[i].leaf, i);
+  complete_index(*scratch_);
   bool fresh = false;
   const auto at = places.lazy_emplace(leaf, [&](const auto& make) {
     fresh = true;
@@ -347,7 +396,10 @@ void Transaction::each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&
 
 void Transaction::each_live(std::string_view leaf, absl::FunctionRef<void(const LiveDotView&)> fn) const {
   scratch_->has_looked = true;
-  if (const auto& index = scratch_->index; !index.empty()) {
+  if (!scratch_->reads && scratch_->vacant.contains(leaf)) return;
+  if (scratch_->ops.size() > unindexed_max) {
+    complete_index(*scratch_);
+    const auto& index = scratch_->index;
     if (const auto it = index.find(leaf); it != index.end()) return each_live(Slot{it->second}, fn);
   } else {
     for (std::uint32_t i = 0; i < scratch_->ops.size(); ++i)
@@ -380,13 +432,13 @@ void Transaction::scan_values(std::string_view prefix, std::string_view from,
                               absl::FunctionRef<bool(std::string_view, const LiveDotView&)> pending) const {
   scratch_->has_looked = true;
   if (scratch_->reads) scratch_->reads->add_range(from, prefix_end(prefix));
-  auto& by_leaf = scratch_->by_leaf;
-  for (auto i = static_cast<std::uint32_t>(by_leaf.size()); i < scratch_->ops.size(); ++i)
-    by_leaf.emplace(scratch_->ops[i].leaf, i);
+  if (scratch_->vacant.contains(prefix)) return;
   const auto put = [&](const Op& op) {
     return pending(op.leaf, {{self_, pending_counter}, op.stamp, op.payload});
   };
-  const auto scanned = MergedScan(*scratch_, prefix, stored, put).run(keyspace_->leaves, from);
+  const auto scanned = may_have_opened(*scratch_, prefix)
+                           ? MergedScan(*scratch_, prefix, stored, put).run(keyspace_->leaves, from)
+                           : scan_unopened(*scratch_, keyspace_->leaves, prefix, from, stored);
   if (!scanned && !scratch_->error) scratch_->error = scanned.error();
 }
 

@@ -19,6 +19,7 @@
 #include "sync/run_edits.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/transaction.h"
+#include "sync/vacant_range.h"
 
 namespace syncline {
 
@@ -27,6 +28,7 @@ struct OrderedOp {
   std::uint64_t head;     // Eight bytes of its leaf, which make sorting fast: see head_of().
   std::uint32_t op;       // Its index in TransactionScratch::ops.
   std::uint32_t removed;  // How many dots it removes.
+  std::uint32_t ascent;   // Operations with the same number were opened in the order of their leaves.
 };
 
 struct TransactionScratch {
@@ -50,7 +52,11 @@ struct TransactionScratch {
   RunEdits edits;
   absl::flat_hash_map<std::string_view, std::uint32_t> index;  // Places in `ops`, once there are many.
   std::map<std::string_view, std::uint32_t> by_leaf;           // Places in `ops`, sorted. Only scans fill it.
+  // The keys of the first `keyed_ops` operations, each with its first place in `ops`. Only scans fill it.
+  absl::flat_hash_map<std::string_view, std::uint32_t> by_key;
+  std::uint32_t keyed_ops = 0;
   EmptyRanges empty_ranges;
+  VacantRange vacant;
   std::optional<Error> error;
   std::optional<ReadSet> reads;           // What was read without open(), if that is recorded.
   std::optional<ActorPrefix> removes_of;  // Set by Transaction::remove_only_of().
@@ -76,6 +82,8 @@ struct TransactionScratch {
     if (index.size() > kept_max) index.clear();
     if (!index.empty()) index.erase(index.begin(), index.end());
     if (!by_leaf.empty()) by_leaf.clear(), empty_ranges.clear();
+    if (keyed_ops > 0) by_key.clear(), keyed_ops = 0;
+    vacant.clear();
     error.reset();
     reads.reset();
     removes_of.reset();

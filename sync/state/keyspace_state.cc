@@ -9,6 +9,7 @@
 #include "sync/pass/sliced_merge.h"
 #include "sync/seed_id.h"
 #include "sync/state/dot_ranges.h"
+#include "sync/vacant_range.h"
 
 namespace syncline {
 
@@ -39,6 +40,25 @@ void for_each_leaf_of(const ChangeView& change, const Fn& fn) {
     while (end != rows.cend() && !by_leaf(*begin, *end)) ++end;
     fn(std::span(begin, end));
   }
+}
+
+// Appends the value of each leaf that the change writes. The leaves of a new object take one search together.
+Result<void> read_leaves_of(const ChangeView& change, const LeafStore& leaves,
+                            std::vector<std::string>& values) {
+  values.reserve(change.rows.size());
+  Result<FoundLeaf> found;
+  VacantRange vacant;
+  for_each_leaf_of(change, [&](std::span<const NumberedRow> rows) {
+    if (!found) return;
+    const RowView* const row = rows.front().row;
+    const bool begins_object = rows.size() == 1 && row->removed.empty() && row != &change.rows.back() &&
+                               std::next(row)->leaf.starts_with(row->leaf);
+    if (begins_object && !vacant.contains(row->leaf) && leaves.is_vacant(row->leaf)) vacant.assign(row->leaf);
+    found = vacant.contains(row->leaf) ? FoundLeaf() : leaves.find_for_write(row->leaf);
+    if (found) values.emplace_back(found->value);
+  });
+  if (!found) return tl::unexpected(found.error());
+  return {};
 }
 
 // Returns what the rows remove, sorted and joined.
@@ -172,14 +192,8 @@ Result<void> KeyspaceState::apply(const ChangeView& change, Origin origin,
                                   std::span<const FoundLeaf* const> known) {
   SYNCLINE_ASSERT(known.empty() || known.size() == change.rows.size());
   std::vector<std::string> from_disk;  // One value for each leaf.
-  if (known.empty() && !in_memory()) {
-    Result<FoundLeaf> found;
-    for_each_leaf_of(change, [&](std::span<const NumberedRow> rows) {
-      if (found) found = leaves.find_for_write(rows.front().row->leaf);
-      if (found) from_disk.emplace_back(found->value);
-    });
-    if (!found) return tl::unexpected(found.error());
-  }
+  if (known.empty() && !in_memory())
+    if (auto read = read_leaves_of(change, leaves, from_disk); !read) return read;
   const bool may_move = begin_change(change, origin);
   auto next_from_disk = from_disk.begin();
   for_each_leaf_of(change, [&](std::span<const NumberedRow> rows) {

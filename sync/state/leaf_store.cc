@@ -1,8 +1,9 @@
 #include "sync/state/leaf_store.h"
 
-#include <algorithm>
+#include <array>
 #include <cstring>
 
+#include "crdt/bytes.h"
 #include "crdt/leaf_key.h"
 #include "sync/state/leaf_value.h"
 
@@ -124,6 +125,15 @@ Result<void> LeafStore::scan_all(std::string_view from, Lost lost, Visit visit) 
   return {};
 }
 
+bool LeafStore::is_vacant(std::string_view prefix) const {
+  bool has_leaf = false;
+  const auto scanned = scan(prefix, [&](std::string_view leaf, std::string_view) {
+    has_leaf = leaf.starts_with(prefix);
+    return false;
+  });
+  return scanned && !has_leaf && lost_.empty();
+}
+
 bool LeafStore::for_each_pending(absl::FunctionRef<void(std::string_view, std::string_view)> fn) const {
   if (in_memory()) return false;
   for (auto at = table_.begin(); at.valid(); at.next()) fn(at.key(), at.value());
@@ -153,10 +163,13 @@ void LeafStore::put(std::string_view leaf, const FoundLeaf& found, std::string_v
 }
 
 [[gnu::noinline]] void LeafStore::put_for_record(std::string_view leaf, std::string_view value) {
-  std::string entry(reinterpret_cast<const char*>(&epoch_), epoch_bytes);  // See overlay_epoch().
-  entry.append(value);
-  table_.put(leaf, entry);
-  written_.emplace_back(leaf);
+  std::array<char, 96> usual{};  // Most entries fit, and need no allocation.
+  std::string large;
+  const std::size_t size = epoch_bytes + value.size();
+  ByteWriter entry = size <= usual.size() ? ByteWriter(usual.data()) : ByteWriter(large, size);
+  entry.raw({reinterpret_cast<const char*>(&epoch_), epoch_bytes});  // See overlay_epoch().
+  entry.raw(value);
+  table_.put(leaf, entry.view());
 }
 
 // ---- lost leaves ----
@@ -189,21 +202,28 @@ Result<bool> LeafStore::tidy_staging_area(std::size_t bytes) {
 // ---- records ----
 
 LeafStore::Written LeafStore::begin_record(std::vector<std::pair<std::string, std::string>>& leaves) {
-  std::sort(written_.begin(), written_.end());
-  written_.erase(std::unique(written_.begin(), written_.end()), written_.end());
-  for (const std::string& leaf : written_) {
-    const auto entry = table_.find(leaf);
-    SYNCLINE_ASSERT(entry.has_value());
-    leaves.emplace_back(leaf, overlay_value(*entry).value_or(std::string_view()));
+  Written written{epoch_++, {}};
+  leaves.reserve(leaves.size() + table_.size());
+  written.keys.reserve(table_.memory_bytes() / 2);  // About the share of the keys.
+  for (auto at = table_.begin(); at.valid(); at.next()) {
+    if (overlay_epoch(at.value()) != written.epoch) continue;
+    leaves.emplace_back(at.key(), at.value().substr(epoch_bytes));
+    put_varint(written.keys, at.key().size());
+    written.keys += at.key();
   }
-  return {epoch_++, std::exchange(written_, {})};
+  return written;
 }
 
+void LeafStore::Written::for_each_leaf(absl::FunctionRef<void(std::string_view)> fn) const {
+  for (TrustedReader in(keys); !in.done();) fn(in.text());
+}
+
+// Copying the newer entries in order is faster than searching and erasing each older one.
 void LeafStore::handle_persisted(const Written& written) {
-  for (const std::string& leaf : written.leaves) {
-    const auto entry = table_.find(leaf);
-    if (entry && overlay_epoch(*entry) <= written.epoch) table_.erase(leaf);
-  }
+  LeafTable newer(LeafTable::Entries::brief);
+  for (auto at = table_.begin(); at.valid(); at.next())
+    if (overlay_epoch(at.value()) > written.epoch) newer.put(at.key(), at.value());
+  table_ = std::move(newer);
   lost_.handle_persisted(written.epoch);
   if (area_ != nullptr) area_->handle_persisted(written.epoch);
 }
@@ -211,7 +231,6 @@ void LeafStore::handle_persisted(const Written& written) {
 void LeafStore::undo(std::size_t persisted_count) {
   lost_.undo();
   if (area_ != nullptr) area_->undo();
-  written_.clear();
   table_.clear();
   count_ = persisted_count;
 }

@@ -44,7 +44,11 @@ class LeafStore {
   // lost. Everything must outlive the object.
   LeafStore(const std::string& keyspace, const ActorTable& actors, LeafSource* source,
             std::vector<const LeafStore*>& losing)
-      : keyspace_(keyspace), actors_(actors), source_(source), losing_(losing) {}
+      : keyspace_(keyspace),
+        actors_(actors),
+        source_(source),
+        losing_(losing),
+        table_(in_memory() ? LeafTable::Entries::lasting : LeafTable::Entries::brief) {}
 
   const std::string& keyspace() const { return keyspace_; }
   bool in_memory() const { return source_ == nullptr; }
@@ -78,6 +82,8 @@ class LeafStore {
   Result<void> scan_sound(std::string_view from, Visit visit) const {
     return scan_all(from, Lost::left_out, visit);
   }
+  // Returns true only if no leaf starts with `prefix`. Returns false if the disk can't tell.
+  bool is_vacant(std::string_view prefix) const;
   // Like find() and scan(), but read what is on disk, which peers may see.
   Result<std::optional<std::string_view>> find_persisted(std::string_view leaf) const;
   Result<void> scan_persisted(std::string_view from, Visit visit) const;
@@ -121,9 +127,11 @@ class LeafStore {
   // The leaves that a record stores.
   struct Written {
     std::uint64_t epoch = 0;
-    std::vector<std::string> leaves;
+    std::string keys;  // Each behind its size, so that they share one allocation.
+
+    void for_each_leaf(absl::FunctionRef<void(std::string_view leaf)> fn) const;
   };
-  // Appends what was written since the last call to `leaves`, sorted, each leaf once.
+  // Appends what was written since the last call to `leaves`, sorted, each leaf once. O(overlay).
   Written begin_record(std::vector<std::pair<std::string, std::string>>& leaves);
   // Notes that a record is on disk. Removes its leaves from memory, unless they were written again.
   void handle_persisted(const Written& written);
@@ -152,9 +160,8 @@ class LeafStore {
   std::vector<const LeafStore*>& losing_;
   LeafTable table_;  // With a source, each entry begins with the number of the record that stores it.
   std::size_t count_ = 0;
-  std::uint64_t epoch_ = 1;           // The number of the next record.
-  std::vector<std::string> written_;  // Written since the last record, in any order, perhaps twice.
-  mutable LostLeaves lost_;           // Mutable, because reading finds the damage.
+  std::uint64_t epoch_ = 1;  // The number of the next record.
+  mutable LostLeaves lost_;  // Mutable, because reading finds the damage.
   mutable std::vector<std::string> newly_lost_;
   std::unique_ptr<StagingArea> area_;
 };

@@ -168,6 +168,16 @@ void LeafTable::remove_blocks(Node& node, std::size_t index, std::size_t count) 
 
 // --- Memory ---
 
+inline LeafTable::Block* LeafTable::place_block(void* memory, std::size_t capacity, std::string_view key,
+                                                std::string_view value) noexcept {
+  auto* block =
+      new (memory) Block{static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value.size()),
+                         static_cast<std::uint32_t>(capacity)};
+  key.copy(block->bytes(), key.size());
+  value.copy(block->bytes() + key.size(), value.size());
+  return block;
+}
+
 // Creates a block whose value can grow by `slack` bytes, and by what malloc rounds up.
 LeafTable::Block* LeafTable::make_block(std::string_view key, std::string_view value,
                                         std::size_t slack) noexcept {
@@ -176,16 +186,34 @@ LeafTable::Block* LeafTable::make_block(std::string_view key, std::string_view v
   SYNCLINE_ASSERT(capacity <= std::numeric_limits<std::uint32_t>::max());
   void* memory = std::malloc(capacity);
   SYNCLINE_ASSERT(memory != nullptr);
-  auto* block =
-      new (memory) Block{static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value.size()),
-                         static_cast<std::uint32_t>(capacity)};
-  key.copy(block->bytes(), key.size());
-  value.copy(block->bytes() + key.size(), value.size());
   bytes_ += taken;
-  return block;
+  return place_block(memory, capacity, key, value);
+}
+
+struct LeafTable::Slab {
+  Slab* older = nullptr;
+  std::size_t used = 0;
+  char bytes[16 * 1024];
+};
+
+// Creates the first block of an entry.
+LeafTable::Block* LeafTable::make_entry(std::string_view key, std::string_view value) noexcept {
+  constexpr std::size_t packed_entries_min = 32, packed_bytes_max = 512;
+  const std::size_t capacity = (sizeof(Block) + key.size() + value.size()) | (alignof(Block) - 1);
+  if (entries_ == Entries::lasting || size_ < packed_entries_min || capacity > packed_bytes_max)
+    return make_block(key, value, 0);
+  if (slab_ == nullptr || slab_->used + capacity >= sizeof slab_->bytes) {
+    auto* const slab = new (std::nothrow) Slab;
+    SYNCLINE_ASSERT(slab != nullptr);
+    slab->older = std::exchange(slab_, slab);
+    bytes_ += sizeof(Slab);
+  }
+  void* const memory = slab_->bytes + std::exchange(slab_->used, slab_->used + capacity + 1);
+  return place_block(memory, capacity, key, value);
 }
 
 void LeafTable::free_block(Block* block) noexcept {
+  if (block->is_in_slab()) return;
   bytes_ -= malloc_bytes(block->capacity);
   std::free(block);
 }
@@ -233,6 +261,8 @@ void LeafTable::swap(LeafTable& other) noexcept {
   std::swap(size_, other.size_);
   std::swap(bytes_, other.bytes_);
   std::swap(hint_, other.hint_);
+  std::swap(slab_, other.slab_);
+  std::swap(entries_, other.entries_);
   // Invalidates the positions of both tables, because their content changed places.
   freed_ = other.freed_ = std::max(freed_, other.freed_) + 1;
   moves_ = other.moves_ = std::max(moves_, other.moves_) + 1;
@@ -274,6 +304,7 @@ void LeafTable::take_out(EntryNode& leaf, std::size_t index) {
 
 void LeafTable::clear() {
   if (root_ != nullptr) free_tree(root_, height_);
+  for (; slab_ != nullptr; bytes_ -= sizeof(Slab)) delete std::exchange(slab_, slab_->older);
   root_ = nullptr;
   height_ = 0;
   size_ = 0;
@@ -423,7 +454,7 @@ bool LeafTable::write(EntryNode* leaf, const Path* path, Slot slot, std::string_
     return false;
   }
   ++moves_;
-  Block* block = make_block(key, value, 0);
+  Block* block = make_entry(key, value);
   if (leaf->count == node_size) {
     Path found;
     if (path == nullptr) {

@@ -75,7 +75,12 @@ class LeafTable {
     std::size_t index_ = 0;
   };
 
+  // How long the entries live. A large table of `brief` ones packs them into slabs, which is faster than
+  // malloc, but frees that memory only in clear().
+  enum class Entries : std::uint8_t { lasting, brief };
+
   LeafTable() = default;
+  explicit LeafTable(Entries entries) : entries_(entries) {}
   // Moving leaves an empty table that can be used. Cursors and views stay valid and belong to the new table.
   LeafTable(LeafTable&& other) noexcept;
   LeafTable& operator=(LeafTable&& other) noexcept;
@@ -133,8 +138,9 @@ class LeafTable {
   struct Block {
     std::uint32_t key_size;
     std::uint32_t value_size;
-    std::uint32_t capacity;  // Of the whole block, including this header.
+    std::uint32_t capacity;  // Of the whole block, including this header. Odd if the block is in a slab.
 
+    bool is_in_slab() const { return capacity % 2 != 0; }
     char* bytes() { return reinterpret_cast<char*>(this + 1); }
     const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
     std::string_view key() const { return {bytes(), key_size}; }
@@ -190,8 +196,11 @@ class LeafTable {
   static void move_children(Inner& from, std::size_t index, std::size_t count, Inner& to,
                             std::size_t to_index);
 
+  static Block* place_block(void* memory, std::size_t capacity, std::string_view key,
+                            std::string_view value) noexcept;
   Block* make_separator(std::string_view left, std::string_view right) noexcept;
   Block* make_block(std::string_view key, std::string_view value, std::size_t slack) noexcept;
+  Block* make_entry(std::string_view key, std::string_view value) noexcept;
   void free_block(Block* block) noexcept;
   EntryNode* make_leaf() noexcept;
   Inner* make_inner() noexcept;
@@ -237,6 +246,10 @@ class LeafTable {
     std::uint64_t moves = 0;
   };
   Overwritten overwritten_;
+
+  struct Slab;
+  Slab* slab_ = nullptr;  // The newest one.
+  Entries entries_ = Entries::lasting;
 };
 
 inline std::string_view LeafTable::Cursor::key() const { return leaf_->blocks[index_]->key(); }

@@ -115,8 +115,8 @@ bool KeyspaceState::handle_persisted(std::uint64_t sequence) {
   leaves.handle_persisted(flight->leaves);
   if (LeafListener* const listener = work_.listener) {
     if (was_showing_pass && !is_showing_pass()) listener->note_all(name, LeafListener::View::persisted);
-    for (const std::string& leaf : flight->leaves.leaves)
-      listener->note_leaf(name, leaf, LeafListener::View::persisted);
+    flight->leaves.for_each_leaf(
+        [&](std::string_view leaf) { listener->note_leaf(name, leaf, LeafListener::View::persisted); });
   }
   leaf_digests.handle_persisted(flight->range_deltas);
   feed.handle_persisted(flight->events);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <random>
 
 #include "crdt/hlc.h"
 #include "sync/state/keyspace_state.h"
@@ -28,6 +29,81 @@ TEST(Engine, AChangeIsOneRowALeafAndReadsItsOwnWrites) {
   EXPECT_EQ(a.version().counter(first.actor), 2U);
   EXPECT_EQ(a.engine->leaf_count(*a.shop), 2U);
   EXPECT_EQ(a.engine->own_actor(*a.shop), first.actor);
+}
+
+// Writes and reads at random in one transaction, and compares each read with a map.
+class ModelledChange {
+ public:
+  using Texts = std::map<std::string, std::string>;
+
+  ModelledChange(Transaction& tx, Texts& model, std::mt19937& random)
+      : tx_(tx), model_(model), random_(random) {}
+
+  void step() {
+    const std::string key(random_() % 8, '\0');
+    const std::string root = leaf_key(key, Type::document, {});
+    const auto member = [&](auto number) {
+      return child_path(Place::at(root), Type::document, std::to_string(number));
+    };
+    if (random_() % 2 == 0) check_scan(random_() % 4 == 0 ? root.substr(0, random_() % root.size()) : root);
+    const bool removes = random_() % 2 == 0, ascends = random_() % 4 != 0;
+    if (random_() % 4 != 0) write(root, removes);
+    for (unsigned i = 0; i < 4; ++i) {
+      write(member(ascends ? i : random_() % 4), removes);
+      const std::string other = member(random_() % 4);
+      random_() % 4 == 0 ? check_scan(other) : check_leaf(other);
+    }
+  }
+
+ private:
+  void write(const std::string& key, bool removes) {
+    if (!removes) return tx_.put(tx_.open(key), 0, model_[key] = std::to_string(random_()));
+    EXPECT_EQ(tx_.remove(tx_.open(key)), model_.erase(key) == 1);
+  }
+  void check_leaf(const std::string& key) {
+    std::string read;
+    tx_.for_each_live(std::string_view(key), [&](const LiveDotView& dot) { read += dot.bytes; });
+    EXPECT_EQ(read, model_.contains(key) ? model_[key] : "");
+  }
+  void check_scan(const std::string& prefix) {
+    Texts read, expected = model_;
+    std::erase_if(expected, [&](const auto& each) { return !each.first.starts_with(prefix); });
+    tx_.scan(prefix, [&](std::string_view key, std::span<const LiveDotView> live) {
+      return read.emplace(key, live.front().bytes).second;
+    });
+    EXPECT_EQ(read, expected);
+  }
+
+  Transaction& tx_;
+  Texts& model_;
+  std::mt19937& random_;
+};
+
+TEST(Engine, NewAndOldObjectsReadLikeAMapInAnyOrderOfWrites) {
+  for (const bool with_disk : {false, true}) {
+    TestClock clock;
+    Peer writer(1, {}, with_disk), receiver(2, {}, true);
+    Link link(clock, writer, receiver);
+    ModelledChange::Texts model;
+    std::mt19937 random(1);
+    for (int round = 0; round < 200; ++round) {
+      Transaction tx = writer.engine->begin(*writer.shop, clock.now);
+      const std::uint64_t first = tx.next_counter();
+      for (int i = 0; i <= round % 7; ++i) ModelledChange(tx, model, random).step();
+      ASSERT_TRUE(writer.engine->commit(std::move(tx)));
+      ModelledChange::Texts stored;
+      std::vector<std::uint64_t> new_dots;
+      for (const auto& [key, live] : writer.content()) {
+        for (const LiveDot& dot : live) stored[key] += dot.payload.bytes;
+        if (live.front().dot.counter >= first) new_dots.push_back(live.front().dot.counter);
+      }
+      ASSERT_EQ(stored, model);
+      EXPECT_TRUE(std::is_sorted(new_dots.begin(), new_dots.end()));
+      if (round % 3 != 0) continue;
+      link.run(milliseconds(100));
+      ASSERT_EQ(receiver.content(), writer.content());
+    }
+  }
 }
 
 TEST(Engine, OnlyTheNetEffectMakesRows) {

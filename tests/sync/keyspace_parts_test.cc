@@ -177,6 +177,33 @@ TEST_P(LeafStoreTest, ReadsWhatWasWrittenLast) {
   EXPECT_EQ(store.count(), 2U);
 }
 
+TEST_P(LeafStoreTest, KeepsManyValuesThatGrowAndShrinkDuringCommits) {
+  std::map<std::string, std::string> model;
+  const auto write_each = [&](std::size_t step) {
+    for (std::size_t i = 0; i < 600; i += step) {
+      const std::string key = leaf(std::to_string(i));
+      put(key, model[key] = value(0, 1, std::string((i + 1) * step % 600, 'x')));
+    }
+  };
+  write_each(1);
+  write_each(2);
+  if (GetParam()) {
+    std::vector<std::pair<std::string, std::string>> written;
+    const LeafStore::Written record = store.begin_record(written);
+    EXPECT_EQ(written, decltype(written)(model.begin(), model.end()));
+    std::vector<std::string> named;
+    record.for_each_leaf([&](std::string_view key) { named.emplace_back(key); });
+    EXPECT_EQ(named, keys());
+    write_each(3);
+    disk.stored.insert(written.begin(), written.end());
+    store.handle_persisted(record);
+    persist();
+    EXPECT_EQ(store.memory_bytes(), 0U);
+  }
+  ASSERT_EQ(keys().size(), 600U);
+  for (const auto& [key, bytes] : model) EXPECT_EQ(read(key), bytes);
+}
+
 TEST_P(LeafStoreTest, ALostLeafStopsReadersUntilItIsMended) {
   put(a, value(0, 1, "one"));
   put(b, value(0, 2, "two"));
