@@ -1,12 +1,14 @@
 #include "crdt/document/json_scalars.h"
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
 #include <cmath>
 #include <cstdint>
 #include <cstdlib>
 #include <tuple>
 
+#include "crdt/bytes.h"
 #include "crdt/sequence/utf8.h"
 
 namespace syncline::document {
@@ -16,6 +18,23 @@ constexpr std::string_view escape_letters = "\"\\bfnrt/";
 constexpr std::string_view escaped_characters = "\"\\\b\f\n\r\t/";
 
 bool needs_escape(char c) { return static_cast<unsigned char>(c) < 0x20 || c == '"' || c == '\\'; }
+
+// Returns how many bytes at the front of `text` are ASCII that needs no escape. Reads eight bytes at once,
+// and so may leave out the last seven.
+std::size_t plain_ascii_size(std::string_view text) {
+  constexpr std::uint64_t ones = 0x0101'0101'0101'0101;
+  std::size_t size = 0;
+  for (std::uint64_t word = 0; size + sizeof word <= text.size(); size += sizeof word) {
+    word = first_word({text.data() + size, sizeof word});
+    // A byte that is too small for a subtraction gets its high bit set. Only later bytes suffer from the
+    // borrow.
+    const std::uint64_t others =
+        word | (word - ones * ' ') | ((word ^ ones * '"') - ones) | ((word ^ ones * '\\') - ones);
+    if (const std::uint64_t high_bits = others & ones * 0x80; high_bits != 0)
+      return size + static_cast<std::size_t>(std::countr_zero(high_bits)) / 8;
+  }
+  return size;
+}
 
 // Takes \uXXXX from the front of `text`.
 std::optional<std::uint32_t> take_code_unit(std::string_view& text) {
@@ -88,7 +107,7 @@ std::optional<Value> whole_number<double>(std::string_view json) {
 }  // namespace
 
 std::size_t plain_size(std::string_view text) {
-  std::size_t size = 0;
+  std::size_t size = plain_ascii_size(text);
   unsigned all_bits = 0;
   for (; size < text.size() && !needs_escape(text[size]); ++size)
     all_bits |= static_cast<unsigned char>(text[size]);

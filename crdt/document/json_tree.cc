@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "crdt/bytes.h"
 #include "crdt/document/json_scalars.h"
 
 namespace syncline::document {
@@ -16,9 +17,9 @@ class JsonParser {
   Result<JsonTree> parse() && {
     if (json_.size() > JsonTree::bytes_max) return failure(Errc::too_large, "JSON of more than 2 GiB");
     if (rest_.starts_with("\xef\xbb\xbf")) rest_.remove_prefix(3);
-    constexpr std::size_t usual_values = 16;
+    constexpr std::size_t usual_values = 20, usual_value_bytes = 20, guessed_max = 250'000;
     open_.reserve(usual_values);
-    tree_.nodes_.reserve(usual_values);
+    tree_.nodes_.reserve(std::clamp(json_.size() / usual_value_bytes, usual_values, guessed_max));
     JsonNode root;
     if (!take_value(root, 0) || (skip_space() && !expected("the end"))) return tl::unexpected(*error_);
     tree_.nodes_.push_back(root);
@@ -102,8 +103,10 @@ class JsonParser {
 
   bool take_name(JsonNode& member) {
     if (!skip_space() || rest_.front() != '"') return expected("a name in double quotes");
+    const char* const quote = rest_.data();
     std::string_view name;
     if (!take_content(name)) return false;
+    member.has_escaped_name_ = name.data() != quote + 1;
     member.name_ = name.data();
     member.name_size_ = static_cast<std::uint32_t>(name.size());
     return take(':') || expected("':'");
@@ -145,9 +148,13 @@ class JsonParser {
   // Keeps the order of equal names. For a record, inserting is faster than a sort that allocates.
   static void sort_members(std::span<JsonNode> members) {
     constexpr std::size_t record_members_max = 24;
-    const auto by_name = [](const JsonNode& a, const JsonNode& b) { return a.name() < b.name(); };
+    const auto by_name = [](const JsonNode& a, const JsonNode& b) {
+      const bool differ_at_once = a.name_size_ > 0 && b.name_size_ > 0 && *a.name_ != *b.name_;
+      return differ_at_once ? std::char_traits<char>::lt(*a.name_, *b.name_) : a.name() < b.name();
+    };
     if (members.size() > record_members_max) return std::stable_sort(members.begin(), members.end(), by_name);
     for (std::size_t i = 1; i < members.size(); ++i) {
+      if (!by_name(members[i], members[i - 1])) continue;
       const JsonNode member = members[i];
       std::size_t at = i;
       for (; at > 0 && by_name(member, members[at - 1]); --at) members[at] = members[at - 1];
@@ -175,7 +182,7 @@ class JsonParser {
 
   void write_name(JsonNode& member) {
     const std::string_view name = member.name();
-    if (plain_size(name) == name.size()) {
+    if (!member.has_escaped_name_) {
       *out_++ = '"';
       member.name_ = out_;
       write(name);
@@ -188,7 +195,7 @@ class JsonParser {
     *out_++ = ':';
   }
 
-  void write(std::string_view text) { out_ = std::copy(text.begin(), text.end(), out_); }
+  void write(std::string_view text) { out_ = copy_bytes(out_, text); }
   static void set_text(JsonNode& node, std::string_view text) {
     node.text_ = text.data();
     node.text_size_ = static_cast<std::uint32_t>(text.size());

@@ -55,6 +55,7 @@ class SYNCLINE_EXPORT JsonNode {
   std::uint32_t count_ = 0;
   std::uint16_t levels_ = 0;
   JsonKind kind_ = JsonKind::null;
+  bool has_escaped_name_ = false;  // In the input.
 };
 
 struct JsonLimits {

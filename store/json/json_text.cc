@@ -29,7 +29,11 @@ bool has_raw_text(const Json& json) {
 
 }  // namespace
 
-Json raw_json(std::string_view text) { return Json::binary({text.begin(), text.end()}); }
+Json raw_json(std::string_view text) {
+  const auto* const bytes =
+      reinterpret_cast<const std::uint8_t*>(text.data());  // So they are copied at once.
+  return Json::binary({bytes, bytes + text.size()});
+}
 
 std::optional<std::string_view> raw_text(const Json& json) {
   if (!json.is_binary()) return std::nullopt;
