@@ -1,6 +1,7 @@
 // Makes text that users or peers chose safe for terminals and logs.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -50,7 +51,13 @@ inline std::string control_escape(char32_t point) {
 inline std::string printable(std::string_view text, const PrintableOptions& options = {}) {
   std::string safe;
   safe.reserve(text.size());
-  while (!text.empty()) {
+  const auto is_visible_ascii = [](char c) { return c >= ' ' && c <= '~'; };
+  for (;;) {
+    const auto visible =
+        static_cast<std::size_t>(std::find_if_not(text.begin(), text.end(), is_visible_ascii) - text.begin());
+    safe += text.substr(0, visible);
+    text.remove_prefix(visible);
+    if (text.empty()) return safe;
     const auto first = static_cast<std::uint8_t>(text.front());
     const std::size_t size = first < 0x80 ? 1 : character_size(text);
     const std::string_view next = text.substr(0, size == 0 ? 1 : size);
@@ -65,7 +72,6 @@ inline std::string printable(std::string_view text, const PrintableOptions& opti
                         : detail::control_escape(detail::code_point_of(next));
     }
   }
-  return safe;
 }
 
 }  // namespace syncline

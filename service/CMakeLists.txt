@@ -70,6 +70,7 @@ add_library(syncline_service STATIC
   data/formats.cc data/formats.h
   data/key_form.cc data/key_form.h
   data/operations.cc data/operations.h
+  data/plain_documents.cc data/plain_documents.h
   data/refusal.h
   data/restoring.cc data/restoring.h
   data/sequence_actions.cc data/sequence_actions.h

@@ -178,8 +178,12 @@ class Renderer {
 }  // namespace
 
 std::optional<std::string> render(Source& source, std::string_view path, Held otherwise) {
-  const Snapshot snapshot(source, path);
-  constexpr std::size_t usual_name_bytes = 14;
+  return render(source, path, Snapshot(source, path), otherwise);
+}
+
+std::optional<std::string> render(Source& source, std::string_view path, const Snapshot& snapshot,
+                                  Held otherwise) {
+  constexpr std::size_t usual_name_bytes = 18;
   std::string json;
   json.reserve(snapshot.payload_bytes() + usual_name_bytes * snapshot.leaves().size());
   if (!Renderer(source, json).add_place(path, snapshot.leaves(), otherwise)) return std::nullopt;

@@ -8,6 +8,7 @@
 
 #include "crdt/document/layout.h"
 #include "crdt/document/parts.h"
+#include "crdt/document/snapshot.h"
 
 namespace syncline::document {
 
@@ -19,6 +20,10 @@ inline std::optional<std::string> render(Source& source, const Spot& spot) {
   return spot.form() == Form::value ? std::string(spot.held().bytes)
                                     : render(source, spot.path(), spot.held());
 }
+// Like render(), for a place whose leaves are copied. Reads `source` only for texts, counters and edited
+// arrays.
+SYNCLINE_EXPORT std::optional<std::string> render(Source& source, std::string_view path,
+                                                  const Snapshot& snapshot, Held otherwise = {});
 
 // What JSON doesn't show, at the places that readers see.
 struct Survey {

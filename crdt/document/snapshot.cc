@@ -6,20 +6,27 @@
 namespace syncline::document {
 
 // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): the first block is raw memory.
-Snapshot::Snapshot(Source& source, std::string_view path) {
-  constexpr std::size_t usual_leaves = 16;
+Snapshot::Snapshot() {
+  constexpr std::size_t usual_leaves = 24;
   leaves_.reserve(usual_leaves);
+}
+
+Snapshot::Snapshot(Source& source, std::string_view path) : Snapshot() {
   source.scan(path, [this](std::string_view leaf, std::span<const LiveDotView> live) {
-    const std::string_view object = sequence::object_of_any_page(leaf);
-    if (!object.empty() && sequence::type_of(object) == Type::text) return true;
-    auto* const dots = allocate<LiveDotView>(live.size());
-    for (std::size_t i = 0; i < live.size(); ++i) {
-      std::construct_at(dots + i, LiveDotView{live[i].dot, live[i].stamp, copy(live[i].bytes)});
-      payload_bytes_ += live[i].bytes.size();
-    }
-    leaves_.push_back({copy(leaf), {dots, live.size()}});
+    add(leaf, live);
     return true;
   });
+}
+
+void Snapshot::add(std::string_view leaf, std::span<const LiveDotView> live) {
+  const std::string_view object = sequence::object_of_any_page(leaf);
+  if (!object.empty() && sequence::type_of(object) == Type::text) return;
+  auto* const dots = allocate<LiveDotView>(live.size());
+  for (std::size_t i = 0; i < live.size(); ++i) {
+    std::construct_at(dots + i, LiveDotView{live[i].dot, live[i].stamp, copy(live[i].bytes)});
+    payload_bytes_ += live[i].bytes.size();
+  }
+  leaves_.push_back({copy(leaf), {dots, live.size()}});
 }
 
 std::string_view Snapshot::copy(std::string_view bytes) {

@@ -13,7 +13,7 @@
 
 namespace syncline::document {
 
-class Snapshot {
+class SYNCLINE_EXPORT Snapshot {
  public:
   struct Leaf {
     std::string_view key;
@@ -21,11 +21,14 @@ class Snapshot {
   };
   using Leaves = std::span<const Leaf>;
 
-  // Leaves out the pages of texts, which are read through their indexes.
+  Snapshot();
   Snapshot(Source& source, std::string_view path);
   Snapshot(const Snapshot&) = delete;
   Snapshot& operator=(const Snapshot&) = delete;
   ~Snapshot() = default;
+
+  // Copies the next leaf. Leaves out the pages of texts, which are read through their indexes.
+  void add(std::string_view leaf, std::span<const LiveDotView> live);
 
   // Sorted by key.
   Leaves leaves() const { return leaves_; }

@@ -1,6 +1,7 @@
 // The commands that read and write keys.
 #include <ctime>
 
+#include "crdt/document/json_scalars.h"
 #include "service/cli/pages.h"
 #include "service/cli/updates.h"
 #include "service/data/exact_json.h"
@@ -12,6 +13,29 @@ namespace {
 Client::Ask keys_request(const CommandLine& line, Fields query) {
   query.merge(with_options({{"keyspace", line.argument(0)}, {"prefix", line.argument(1)}}, line, {"fresh"}));
   return {Client::Method::get, "/v1/data", std::move(query), {}, whole_key_patience};
+}
+
+// Prints the keys of all pages, one in each line, and counts them in `printed`.
+void print_exported_keys(const CommandLine& line, Fields query, std::size_t& printed) {
+  Client::Ask ask = keys_request(line, std::move(query));
+  std::string body;
+  std::string member;
+  for (Client client(line);; body.clear()) {
+    client.stream(ask, [&](std::string_view bytes) { body += bytes; });
+    const document::JsonTree page = parse_answer(body);
+    const document::JsonNode* const keys = page.root().member("keys");
+    const document::JsonNode* const next = page.root().member("next");
+    if (keys == nullptr || next == nullptr)
+      throw Failure(failed, "unknown", "the answer isn't a page of keys: check --url");
+    for (const document::JsonNode& form : keys->children()) {
+      member.clear();
+      document::append_string(member, form.name());
+      member.append(":").append(form.text());
+      fmt::print("{}\n{}", printed++ == 0 ? '{' : ',', printable(member, {.kept = kept_separators}));
+    }
+    if (next->kind() != document::JsonKind::string) return;
+    ask.query["after"] = next->string();
+  }
 }
 
 std::string time_text(const Json& write) {
@@ -83,12 +107,8 @@ int run_update(const CommandLine& line) {
 
 int run_export(const CommandLine& line) {
   std::size_t keys = 0;
-  const auto print_page = [&](const Json& page) {
-    for (const auto& [key, form] : page.at("keys").items())
-      fmt::print("{}\n{}:{}", keys++ == 0 ? '{' : ',', shown_json(key), shown_json(form));
-  };
   try {
-    for_each_page(line, keys_request(line, {{"types", ""}, {"formats", ""}}), print_page);
+    print_exported_keys(line, {{"types", ""}, {"formats", ""}}, keys);
   } catch (const std::exception&) {
     const Failure failure = current_failure();
     if (keys > 0 && line.has("json")) {
@@ -100,7 +120,7 @@ int run_export(const CommandLine& line) {
     if (keys > 0 || !std::string_view(failure.what()).starts_with(R"(there is no parameter "formats")"))
       throw;
     tell("warning: this daemon is older, and exports no formats of texts");
-    for_each_page(line, keys_request(line, {{"types", ""}}), print_page);
+    print_exported_keys(line, {{"types", ""}}, keys);
   }
   fmt::print("{}}}\n", keys == 0 ? '{' : '\n');
   return done;

@@ -91,11 +91,13 @@ JsonTree parse_document(std::string_view text) {
   return *std::move(tree);
 }
 
-Json parse_exact(std::string_view text) {
-  const auto tree = JsonTree::parse(text, {enveloped_levels_max, SIZE_MAX});
+JsonTree parse_answer(std::string_view text) {
+  auto tree = JsonTree::parse(text, {enveloped_levels_max, SIZE_MAX});
   if (!tree) throw refusal_of(tree.error());
-  return converted(tree->root(), exact_number);
+  return *std::move(tree);
 }
+
+Json parse_exact(std::string_view text) { return converted(parse_answer(text).root(), exact_number); }
 
 Json parse_writes(std::string_view text) {
   const auto tree = JsonTree::parse(text, {enveloped_levels_max, document_values_max});

@@ -14,6 +14,9 @@ namespace syncline::service {
 // Parses the JSON of a request for a document. Throws a Refusal.
 document::JsonTree parse_document(std::string_view text);
 
+// Parses an answer of the daemon, which may have any size. Throws a Refusal.
+document::JsonTree parse_answer(std::string_view text);
+
 // Parses an answer of the daemon, or input for it. Each number that would print differently is a raw node.
 // Throws a Refusal.
 Json parse_exact(std::string_view text);

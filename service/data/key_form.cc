@@ -6,7 +6,9 @@
 #include <cmath>
 #include <map>
 
+#include "crdt/document/json_scalars.h"
 #include "service/data/formats.h"
+#include "service/data/plain_documents.h"
 #include "service/data/refusal.h"
 #include "store/keyspaces/leaf_group.h"
 
@@ -90,16 +92,74 @@ Json form_of(Reader& reader, std::string_view key, std::map<Type, KeySurvey::Obj
   return form;
 }
 
-std::string document_member(Reader& reader, std::string_view key) {
-  return json_text(member_name(key)) + ":" + reader.doc(key).json().value_or("null");
-}
-
-std::string page_member(Reader& reader, std::string_view key, const PageQuery& query) {
-  if (query.content == PageOf::documents) return document_member(reader, key);
+std::string page_value(Reader& reader, std::string_view key, const PageQuery& query) {
+  if (query.content == PageOf::documents) return reader.doc(key).json().value_or("null");
   Json form = key_form(reader, key, query.types);
   if (query.has_formats) add_formats(reader, key, form);
-  return json_text(member_name(key)) + ":" + json_text(form);
+  return json_text(form);
 }
+
+// Fills one page with keys, in their order.
+class PageFiller {
+ public:
+  PageFiller(Reader& reader, const PageQuery& query) : reader_(reader), query_(query), last_(query.after) {}
+
+  KeyPage fill() && {
+    do {
+      const std::string first_key = last_.value_or("");
+      for_each_group(
+          reader_, query_.prefix, [this](const LeafGroup& group) { return visit(group); }, first_key);
+    } while (std::exchange(jumps_, false));
+    return std::move(page_);
+  }
+
+ private:
+  // Passing fewer groups that the page already has costs less than starting the walk again behind them.
+  static constexpr std::size_t jumped_keys_min = 8;
+
+  bool is_full() const { return keys_ == query_.keys_max || page_.members.size() >= query_.bytes_max; }
+
+  bool visit(const LeafGroup& group) {
+    if (query_.content == PageOf::documents && group.type != Type::document) return true;
+    if (group.key <= last_ || !object_exists(reader_, group.key, group.type)) return true;
+    if (is_full()) {
+      page_.next = last_;
+      return false;
+    }
+    const std::size_t before = keys_;
+    if (group.type == Type::document) add_plain_documents(group.key);
+    if (keys_ == before) begin_member(group.key) += page_value(reader_, group.key, query_);
+    jumps_ = keys_ - before >= jumped_keys_min;
+    return !jumps_;
+  }
+
+  void add_plain_documents(std::string_view first_key) {
+    for_each_plain_document(
+        reader_, query_.prefix, first_key, [this](std::string_view key, std::string_view json) {
+          if (query_.content == PageOf::documents) {
+            begin_member(key).append(json);
+          } else {
+            begin_member(key).append(R"({"type":"document","value":)").append(json).push_back('}');
+          }
+          return !is_full();
+        });
+  }
+
+  // Returns the text to which the caller must append the member's value.
+  std::string& begin_member(std::string_view key) {
+    if (keys_++ > 0) page_.members += ',';
+    last_ = key;
+    document::append_string(page_.members, member_name(key));
+    return page_.members += ':';
+  }
+
+  Reader& reader_;
+  const PageQuery& query_;
+  KeyPage page_;
+  std::optional<std::string> last_;  // The keys up to this one are done.
+  std::size_t keys_ = 0;
+  bool jumps_ = false;
+};
 
 }  // namespace
 
@@ -163,23 +223,6 @@ TaggedForm tagged_form(Reader& reader, std::string_view key, JsonTypes types) {
   return {form_of(reader, key, std::move(survey.objects), types), std::move(survey.tag)};
 }
 
-KeyPage read_page(Reader& reader, const PageQuery& query) {
-  KeyPage page;
-  std::optional<std::string> last = query.after;
-  std::size_t keys = 0;
-  const auto visit = [&](const LeafGroup& group) {
-    if (query.content == PageOf::documents && group.type != Type::document) return true;
-    if (group.key == last || !object_exists(reader, group.key, group.type)) return true;
-    if (keys++ == query.keys_max || page.members.size() >= query.bytes_max) {
-      page.next = last;
-      return false;
-    }
-    append_item(page.members, page_member(reader, group.key, query));
-    last = group.key;
-    return true;
-  };
-  for_each_group(reader, query.prefix, visit, query.after.value_or(""));
-  return page;
-}
+KeyPage read_page(Reader& reader, const PageQuery& query) { return PageFiller(reader, query).fill(); }
 
 }  // namespace syncline::service

@@ -37,7 +37,56 @@ class DocumentCase(Case):
             return response.read().decode().rstrip("\n")
 
 
+class Pages(DocumentCase):
+    def fill(self):
+        """Writes rows of plain documents, with all kinds of others between them. Returns the keys."""
+        keys = [f"k{n:02}" for n in range(60)] + ["", "k05\0", 'k05"\u00e9\n', "l"]
+        self.daemon.update(*({"document": key, "put": {"a": [1, {"b": key}], "s": "x"}} for key in keys))
+        self.put(EXACT, key="k03")
+        self.daemon.update(
+            {"document": "k12", "pointer": "/s", "make": "text"},
+            {"document": "k13", "pointer": "/n", "add": 2},
+            {"document": "k15", "pointer": "/a", "move": {"from": 0, "to": 1}},
+            {"document": "k27", "put": {str(n): n for n in range(1_100)}},
+            {"document": "k28", "put": "long" * 9_000},
+            {"put": "k40", "value": {"$types": {"document": {"a": 1}, "or_set": [1]}}},
+            {"put": "k42", "type": "pn_counter", "value": 3},
+        )
+        return sorted(keys)
+
+    def test_a_page_shows_each_key_like_a_read_of_that_key(self):
+        keys = self.fill()
+        for path, member, options in (
+            ("/v1/data", "keys", {"types": "", "formats": ""}),
+            ("/v1/documents", "documents", {}),
+        ):
+            listed = [key for key in keys if member == "keys" or key != "k42"]
+            alone = {key: self.text(path, key=key, **options) for key in listed}
+            for prefix, limit in ("", 100), ("", 1), ("", 9), ("k0", 12), ("k05", 2):
+                rest, after = [key for key in listed if key.startswith(prefix)], {}
+                while rest:
+                    page, rest = rest[:limit], rest[limit:]
+                    members = ",".join(json.dumps(key, ensure_ascii=False) + ":" + alone[key] for key in page)
+                    last = json.dumps(page[-1] if rest else None, ensure_ascii=False)
+                    self.assertEqual(
+                        self.text(path, prefix=prefix, limit=limit, **options, **after),
+                        '{"%s":{%s},"next":%s}' % (member, members, last),
+                    )
+                    after = {"after": page[-1]}
+
+
 class Resource(DocumentCase):
+    def test_special_characters_count_at_each_place_of_a_string(self):
+        texts = ["a" * n + c + "b" * 9 for n in range(18) for c in '"\\\0\x1f !#[]\x7f\u00e9\U0001f600']
+        value = {text: text for text in texts}
+        expected = json.dumps(value, ensure_ascii=False, sort_keys=True, separators=(",", ":"))
+        for key, given in ("escaped", json.dumps(value)), ("raw", expected):
+            self.put(given.encode(), key=key)
+            self.assertEqual(self.text(key=key), expected)
+        for n in range(18):
+            for bad in b"\x1f", b"\x80", b"\xff":
+                self.assertEqual(self.ask("PUT", b'"' + b"a" * n + bad + b'bbbbbbbbb"').status, 400)
+
     def test_any_json_reads_back_as_given(self):
         for text in (EXACT, "null", "[]", '"a\\u0000"', "1" * 40, "[" * 512 + "]" * 512):
             self.put(text)
