@@ -2,17 +2,23 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <functional>
 #include <utility>
 
+#include "crdt/document/json_scalars.h"
 #include "service/cli/key_pieces.h"
 #include "service/cli/output.h"
 #include "service/cli/updates.h"
 #include "service/data/exact_json.h"
+#include "sync/agreed/names.h"
 
 namespace syncline::service {
 namespace {
 
 constexpr std::size_t import_body_bytes_max = std::size_t{16} << 20;  // The daemon reads no larger request.
+// Under random keys, each commit writes much of the file's index again. So a long import makes larger ones.
+constexpr std::size_t import_batch_bytes_max = std::size_t{1} << 20;
 
 std::string shown_key(const std::string& key) { return fmt::format("{:.100}", printable(json_text(key))); }
 
@@ -23,17 +29,38 @@ bool is_about_content(const Failure& failure) {
 
 }  // namespace
 
+// A proxy, a quota or the timeout of a confirmation may not allow larger batches.
+Importer::Importer(const CommandLine& line, Source source)
+    : line_(line),
+      source_(source),
+      batch_bytes_(import_bytes),
+      client_(line),
+      may_grow_(!line.has("url") && !line.has("confirm") && !is_agreed(line.argument(0))) {}
+
 void Importer::add(Entry entry, std::optional<std::size_t> percent) {
   const std::size_t bytes = entry.key.size() + entry.form.size();
-  if (waiting_bytes_ + bytes > import_bytes) flush();
-  percent_ = percent;
+  if (waiting_bytes_ + bytes > batch_bytes_) send_waiting();
+  waiting_percent_ = percent;
   waiting_bytes_ += bytes;
   waiting_.push_back(std::move(entry));
 }
 
 void Importer::flush() {
+  send_waiting();
+  wait_for_sent();
+}
+
+void Importer::send_waiting() {
+  if (waiting_.empty()) return;
+  wait_for_sent();
   waiting_bytes_ = 0;
-  if (!waiting_.empty()) write(std::exchange(waiting_, {}));
+  batch_bytes_ = may_grow_ ? std::min(batch_bytes_ + batch_bytes_ / 4, import_batch_bytes_max) : import_bytes;
+  percent_ = waiting_percent_;
+  sent_ = std::async(std::launch::async, [this, batch = std::exchange(waiting_, {})] { write(batch); });
+}
+
+void Importer::wait_for_sent() {
+  if (sent_.valid()) sent_.get();
 }
 
 // Halves a batch that is refused, to get by the limits of a change, or to find the line of a bad record.
@@ -44,6 +71,7 @@ void Importer::write(std::span<const Entry> entries) {
   } catch (const Failure& failure) {
     if (source_ == Source::records ? !is_about_content(failure) : failure.error != "too_large") throw;
   }
+  may_grow_ = false;
   write(entries.first(entries.size() / 2));
   write(entries.subspan(entries.size() / 2));
 }
@@ -67,11 +95,16 @@ void Importer::write_alone(const Entry& entry) {
   }
 }
 
+// The daemon is faster if the keys of a change ascend.
 void Importer::put(std::span<const Entry> entries) {
+  std::vector<std::reference_wrapper<const Entry>> sorted(entries.begin(), entries.end());
+  std::stable_sort(sorted.begin(), sorted.end(),
+                   [](const Entry& a, const Entry& b) { return a.key < b.key; });
   std::string body = "[";
-  for (const Entry& entry : entries) {
+  for (const Entry& entry : sorted) {
     body.append(entry.form, 0, entry.form.size() - 1);
-    body += fmt::format(R"(,"put":{}}},)", json_text(entry.key));
+    document::append_string(body.append(R"(,"put":)"), entry.key);
+    body += "},";
   }
   body.back() = ']';
   if (body.size() > import_body_bytes_max)

@@ -1,7 +1,10 @@
 // Sends the keys of an import to the daemon, in order, and knows how far it came.
+//
+// A second thread sends one batch while the caller reads the next.
 #pragma once
 
 #include <cstddef>
+#include <future>
 #include <optional>
 #include <span>
 #include <string>
@@ -21,13 +24,15 @@ class Importer {
   };
 
   // `line` must outlive the importer.
-  Importer(const CommandLine& line, Source source) : line_(line), source_(source), client_(line) {}
+  Importer(const CommandLine& line, Source source);
 
-  // Writes the key now or with later ones. `percent` says how much of the input is done, if that is known.
-  // Both calls throw a Failure or a Refusal.
+  // Writes the key soon. `percent` says how much of the input is done, if that is known. Throws the Failure
+  // or Refusal of an earlier key, after which nothing more was sent.
   void add(Entry entry, std::optional<std::size_t> percent);
+  // Waits until all keys are written. Throws like add().
   void flush();
 
+  // The calls below must follow flush(), or an exception of add().
   std::size_t written() const { return written_; }
   // Returns the failure of the whole import, which also says what was written.
   Failure stopped_by(const Failure& failure);
@@ -35,6 +40,8 @@ class Importer {
   void end_progress();
 
  private:
+  void send_waiting();
+  void wait_for_sent();
   void write(std::span<const Entry> entries);
   void write_alone(const Entry& entry);
   void put(std::span<const Entry> entries);
@@ -46,14 +53,21 @@ class Importer {
 
   const CommandLine& line_;
   Source source_;
-  Client client_;
   std::vector<Entry> waiting_;
   std::size_t waiting_bytes_ = 0;
+  std::size_t batch_bytes_;
+  std::optional<std::size_t> waiting_percent_;
+
+  // While a batch is on its way, only its thread uses these.
+  Client client_;
+  bool may_grow_;  // Batches may exceed `import_bytes`.
   std::size_t written_ = 0;
   std::string last_written_;                // Describes the last entry that was written.
   std::optional<std::string> partial_key_;  // Some of its pieces were written.
   std::optional<std::size_t> percent_;
   bool shows_progress_ = false;  // The terminal's line has the progress.
+
+  std::future<void> sent_;  // It is last, because its destructor waits for the thread.
 };
 
 }  // namespace syncline::service

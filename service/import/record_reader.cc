@@ -21,6 +21,27 @@ class ValueScanner {
  public:
   bool is_outside() const { return state_ == State::between && open_.empty(); }
 
+  // Sees the bytes at the front of `text` that are inside the value and on this line, and that are no
+  // brackets. Returns their number. It is faster than see() for each.
+  std::size_t see_ordinary(std::string_view text) {
+    if (open_.empty() || state_ == State::escaped) return 0;
+    bool is_in_string = state_ == State::in_string;
+    char last = last_;
+    std::size_t size = 0;
+    for (const char c : text) {
+      if (static_cast<unsigned char>(c) < ' ' || c == '\\') break;
+      if (!is_in_string) {
+        if (c == '{' || c == '}' || c == '[' || c == ']') break;
+        if (c != ' ') last = c;
+      }
+      is_in_string = is_in_string != (c == '"');
+      ++size;
+    }
+    state_ = is_in_string ? State::in_string : State::between;
+    last_ = last;
+    return size;
+  }
+
   // Returns false if the value is broken here, so that it doesn't swallow the lines after it.
   bool see(char c) {
     if (state_ != State::between) {
@@ -243,6 +264,13 @@ std::string RecordReader::take_value(bool is_member, bool keeps_text) {
   const std::size_t first_line = line_;
   std::string record = is_member ? "{" : "";
   for (ValueScanner scanner; has_bytes(1);) {
+    const std::size_t room = limits_.record_bytes_max - std::min(record.size(), limits_.record_bytes_max);
+    if (const std::size_t size = scanner.see_ordinary(std::string_view(text_).substr(at_, room)); size > 0) {
+      if (keeps_text) record.append(text_, at_, size);
+      at_ += size;
+      follows_return_ = false;
+      continue;
+    }
     const char c = text_[at_];
     const bool separates = c == ',' || c == ']' || c == '}' || (!is_member && is_json_space(c));
     if (scanner.is_outside() && separates && !record.empty()) break;

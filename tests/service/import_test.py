@@ -186,6 +186,14 @@ class Records(ImportCase):
             self.assertIn('up to the key "2" in line 2', done.stderr)
             self.assertEqual(list(self.daemon.keys(keyspace=f"k{number}")), ["1", "2"])
 
+    def test_nothing_follows_a_record_that_the_daemon_refuses_in_a_later_batch(self):
+        lines = [json.dumps({"id": f"{n:03}", "text": "x" * 10_000}) for n in range(120)]
+        lines[40] = json.dumps({"id": "040"})[:-1] + ',"deep":' + "[" * 520 + "]" * 520 + "}"
+        for keyspace, rest in ("long", lines[41:]), ("broken", lines[41:60] + ["{"]):
+            done = self.run_import("\n".join(lines[:41] + rest), "--key-member", "id", keyspace=keyspace)
+            self.assertRegex(done.stderr, "line 41.* 40 records were imported")
+            self.assertEqual(list(json.loads(self.cli("export", keyspace))), [f"{n:03}" for n in range(40)])
+
     def test_an_array_that_is_cut_off_is_no_success(self):
         done = self.run_import('[{"id":1},\n{"id":2}', "--key-member=id")
         self.assertRegex(done.stderr, r"line 2: .* ends before its closing \]; 2 records were imported")
