@@ -43,6 +43,8 @@ syncline_bench(document_bench
   SOURCES data.h document_bench.cc document_data.h document_report.cc document_report.h home.h links.h record.h
   LINKS syncline::store syncline_dep::fmt)
 
+syncline_bench(records_bench SOURCES record.h records_bench.cc LINKS syncline::store syncline_dep::fmt)
+
 syncline_bench(store_bench SOURCES data.h record.h store_bench.cc
   LINKS syncline::store syncline_dep::fmt syncline_dep::sqlite)
 
@@ -73,4 +75,5 @@ syncline_bench(cluster_bench SOURCES cluster_bench.cc record.h virtual_cluster.c
 
 if(SYNCLINE_SERVICE)
   syncline_bench(http_bench SOURCES http_bench.cc record.h LINKS syncline_service)
+  add_dependencies(benchmarks syncline_program)
 endif()
