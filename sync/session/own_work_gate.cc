@@ -47,9 +47,15 @@ void OwnWorkGate::try_open(Time now, bool is_equal) {
     state_ = State::asked;
     return link_.outbox.send(ask);
   }
+  // An older peer can't say whose changes it has. Ours got fingerprints when a link opened. Assume that the
+  // peer has these, or a lost acknowledgement would move them and count them twice.
   Prints told;
-  for (const Dot& mine : ask.above)
-    told.known.push_back({mine.actor, peer_.version()[keyspace_.state.actors.find(mine.actor)], {}});
+  for (const Dot& mine : ask.above) {
+    const std::uint32_t actor = keyspace_.state.actors.find(mine.actor);
+    const std::vector<ChangePrint>& linked = keyspace_.state.prints.of(actor);
+    if (linked.empty() || linked.back().last < peer_.version()[actor])
+      told.known.push_back({mine.actor, peer_.version()[actor], linked});
+  }
   // Errors need no handling: all sessions are void then, or the disk failed.
   static_cast<void>(compare(told, now));
 }
@@ -76,6 +82,9 @@ void OwnWorkGate::open() {
   open_at_once();
   if (link_.is_inner()) return;
   keyspace_.state.add_own_prints();
+  // An older peer won't keep the fingerprints, so they must survive a restart here.
+  if (!link_.peer.reads(Hello::reads_prints) && !keyspace_.state.own_work.all_sent() && !link_.core.read_only)
+    keyspace_.state.note_delivery();
   note_received();
   if (keyspace_.believes()) link_.core.check_amnesia(keyspace_.state, peer_.version().known);
 }
