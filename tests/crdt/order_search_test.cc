@@ -201,7 +201,7 @@ std::size_t merge_all(const Copy& merged, std::span<const std::vector<Copy>> use
 }
 
 TEST(TextOrder, WhatPeopleTypeAtOnePlaceDoesNotInterleave) {
-  for (const auto& [count, steps] : {std::pair(2U, depth(2, 4, 5)), std::pair(3U, depth(1, 2, 3))}) {
+  for (const auto& [count, steps] : {std::pair(2U, depth(2, 4, 5)), std::pair(3U, depth(2, 2, 3))}) {
     std::size_t merges = 0;
     for (unsigned shape = 0; shape < count * count * 2; ++shape) {
       Copy base;  // Two characters, by any users, typed forwards or backwards.

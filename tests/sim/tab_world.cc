@@ -27,7 +27,8 @@ void Meeting::run() {
   for (const auto& end : ends_) end->run();
 }
 
-TabWorld::TabWorld(const Scene& scene) : checks_names_(scene.checks_names) {
+TabWorld::TabWorld(const Scene& scene)
+    : checks_names_(scene.checks_names), loses_last_sync_(scene.loses_last_sync) {
   web_.clock = [this] { return now_; };
   hub_ = *Replica::open(web_.options());
   hub_->keyspace("shop");
@@ -70,6 +71,8 @@ void TabWorld::take(const Step& step) {
   Browser& acting = browser(step.who);
   std::uint64_t event = static_cast<std::uint64_t>(step.act) << 8 | step.tab;
   pass(std::chrono::milliseconds(1));  // Copies never write in the same millisecond.
+  if (loses_last_sync_ && step.who == y && (step.act == Act::sync || step.act == Act::reload))
+    stale_disk_ = acting.disk();
   switch (step.act) {
     case Act::add:
     case Act::clear:
@@ -88,7 +91,7 @@ void TabWorld::take(const Step& step) {
       acting.settle(step.tab);
       break;
     case Act::take_over:
-      acting.take_over();
+      stale_disk_ ? acting.replace_disk(*stale_disk_) : acting.take_over();
       break;
     case Act::meet:
     case Act::part: {

@@ -56,6 +56,7 @@ class TabWorld {
     Path before_copy;  // Steps of Y, after its tabs have written and met the hub once.
     Path after_copy;
     bool checks_names = true;
+    bool loses_last_sync = false;  // A planted defect: Y's next keeper lacks the last `sync` or `reload`.
   };
 
   explicit TabWorld(const Scene& scene);
@@ -83,6 +84,8 @@ class TabWorld {
   Time now_{{}, std::chrono::milliseconds(1'735'689'600'000)};
   Web web_;
   bool checks_names_;
+  bool loses_last_sync_;
+  std::optional<std::string> stale_disk_;  // With that defect, what Y's next keeper starts from.
   std::optional<Replica> hub_;
   std::vector<std::unique_ptr<Browser>> browsers_;
   std::array<std::uint64_t, 3> histories_{};  // Of Y, X and the hub.

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "tests/sim/tab_world.h"
+#include "tests/sync/planted_defect.h"
 #include "tests/sync/search_worlds.h"
 
 namespace syncline::sim {
@@ -13,7 +14,7 @@ namespace {
 using enum TabWorld::Act;
 using enum TabWorld::Who;
 
-void search_tabs(const TabWorld::Scene& scene, unsigned steps) {
+void search_tabs(TabWorld::Scene scene, unsigned steps) {
   const auto holds = [](TabWorld& world, const TabWorld::Path& path) {
     const std::string wrong = world.verdict();
     EXPECT_EQ(wrong, "") << TabWorld::describe(path);
@@ -22,6 +23,9 @@ void search_tabs(const TabWorld::Scene& scene, unsigned steps) {
   const std::size_t states = search_worlds<TabWorld, TabWorld::Step>(scene, steps, holds);
   std::printf("%s: depth %u, %zu states of real replicas\n", scene.name, steps, states);
   EXPECT_GT(states, steps * steps);
+  scene.loses_last_sync = true;
+  expect_defect_found<TabWorld, TabWorld::Step>(
+      scene, steps, [](TabWorld& world) { EXPECT_EQ(world.verdict(), ""); }, TabWorld::describe);
 }
 
 TEST(OwnWorkSearch, TabsLoseNothingThatWasSaved) { search_tabs({.name = "tabs"}, depth(3, 3, 5)); }

@@ -11,6 +11,7 @@
 #include "sim/rng.h"
 #include "tests/support/scale.h"
 #include "tests/sync/border.h"
+#include "tests/sync/planted_defect.h"
 #include "tests/sync/search_worlds.h"
 
 namespace syncline {
@@ -117,8 +118,15 @@ std::string describe(const std::vector<Step>& path) {
   return text;
 }
 
+enum class Defect : std::uint8_t {
+  none,
+  adopts_one_device,  // H takes nothing back from Y.
+  adopts_unasked,     // H takes any pass of X, also with changes of others.
+};
+
 struct Scene {
   bool needs_own_pass = false;  // H lacks changes of X that have left the log of X.
+  Defect defect = Defect::none;
 };
 
 class World {
@@ -181,7 +189,7 @@ class World {
     const bool must_arrive = has_only_own(peers_[1].version());
     const Content merged = merge_of(std::span(peers_).first(2));
     const std::uint64_t passes = peers_[0].engine->metrics().passes_merged;
-    meet(1, false);
+    meet(1, scene_.defect == Defect::adopts_unasked);
     EXPECT_TRUE(has_only_own(peers_[0].version()));
     EXPECT_TRUE(!must_arrive || peers_[0].content() == merged);
     return peers_[0].engine->metrics().passes_merged > passes;
@@ -190,7 +198,7 @@ class World {
   // Adopts both devices. Then all stores must hold the merge of what they had before.
   void expect_nothing_lost() {
     const Content expected = merge_of(peers_);
-    meet(1, true), meet(2, true), meet(1, false);
+    meet(1, true), meet(2, scene_.defect != Defect::adopts_one_device), meet(1, false);
     EXPECT_EQ(peers_[0].content(), expected);
     for (const std::size_t device : {1U, 2U}) expect_equal(peers_[0], peers_[device]);
   }
@@ -234,7 +242,7 @@ class World {
 };
 
 TEST(AdoptionSearch, AHubThatWasRestoredGetsBackAllThatItsDevicesHave_R_AE_5) {
-  const unsigned steps = depth(2, 3, 5);
+  const unsigned steps = depth(3, 3, 5);
   const std::size_t states =
       search_worlds<World, Step>(Scene{}, steps, [](World& world, const std::vector<Step>& path) {
         SCOPED_TRACE(describe(path));
@@ -243,6 +251,8 @@ TEST(AdoptionSearch, AHubThatWasRestoredGetsBackAllThatItsDevicesHave_R_AE_5) {
       });
   std::printf("a restored hub: depth %u, %zu states of real engines\n", steps, states);
   EXPECT_GT(states, 50U);
+  expect_defect_found<World, Step>(Scene{.defect = Defect::adopts_one_device}, steps,
+                                   &World::expect_nothing_lost, describe);
 }
 
 TEST(OwnPassSearch, AHubTakesAllOwnWorkOfAWriterAndNoOtherChange_R_SEC_3) {
@@ -257,6 +267,8 @@ TEST(OwnPassSearch, AHubTakesAllOwnWorkOfAWriterAndNoOtherChange_R_SEC_3) {
                                                         });
   std::printf("own passes: depth %u, %zu states of real engines, %zu with a pass\n", steps, states, passes);
   EXPECT_GT(passes, 50U);
+  expect_defect_found<World, Step>(Scene{.needs_own_pass = true, .defect = Defect::adopts_unasked}, steps,
+                                   &World::expect_only_own_work_taken, describe);
 }
 
 }  // namespace

@@ -15,11 +15,13 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <deque>
 #include <memory>
 #include <set>
 
 #include "sim/rng.h"
 #include "tests/sync/peers.h"
+#include "tests/sync/planted_defect.h"
 #include "tests/sync/search_worlds.h"
 
 namespace syncline {
@@ -48,11 +50,48 @@ std::string describe(const Path& path) {
   return text;
 }
 
+enum class Defect : std::uint8_t {
+  none,
+  pushes_remove_nothing,  // A pushed row doesn't name the dots that it replaces.
+  passes_lose_a_dot,      // A pass brings only one dot of a leaf that two replicas wrote at once.
+  passes_lose_leaves,     // A pass brings its version without its leaves.
+};
+
+// Alters each message as a sender with this defect would have written it.
+class FlawedSender {
+ public:
+  explicit FlawedSender(Defect defect) : defect_(defect) {}
+
+  bool operator()(Message& message) {
+    if (auto* const push = std::get_if<Push>(&message);
+        push != nullptr && defect_ == Defect::pushes_remove_nothing) {
+      for (ChangeView& change : push->changes) {
+        std::vector<RowView>& rows = rows_.emplace_back(change.rows.begin(), change.rows.end());
+        for (RowView& row : rows)
+          if (row.has_payload) row.removed = {};
+        change.rows = rows;
+      }
+    }
+    if (auto* const chunk = std::get_if<Chunk>(&message)) {
+      if (defect_ == Defect::passes_lose_leaves) chunk->leaves.clear();
+      for (LeafView& each : chunk->leaves)
+        if (defect_ == Defect::passes_lose_a_dot && each.dots.size() > 1) each.dots = each.dots.first(1);
+    }
+    return true;
+  }
+
+ private:
+  Defect defect_;
+  std::deque<std::vector<RowView>> rows_;  // The altered messages point into these.
+};
+
 struct Scope {
   unsigned leaves = 1;
   std::size_t log_bytes = 64 << 20;
   bool large_steps = false;
   std::size_t actors_named = 256;
+  Path start;  // Comes before each path.
+  Defect defect = Defect::none;
 };
 
 // Numbers of frames after which a pass of a few leaves has sent nothing, its first chunk, or more chunks.
@@ -66,6 +105,7 @@ class World {
       peers_.push_back(std::make_unique<Peer>(r + 1, EngineOptions{.log_bytes_max = scope.log_bytes}));
     for (std::size_t pair = 0; pair < replicas; ++pair) connect(pair);
     for (const auto& link : links_) link->settle();
+    for (const Step& step : scope.start) take(step);
   }
 
   void take(const Step& step) {
@@ -197,6 +237,8 @@ class World {
     const auto [a, b] = pairs[pair];
     const SessionOptions options{.chunk_bytes = 1, .actors_named = scope_.actors_named};
     links_[pair] = std::make_unique<Link>(clock_, *peers_[a], *peers_[b], options);
+    for (const std::size_t end : {0U, 1U})
+      if (scope_.defect != Defect::none) links_[pair]->operate_on(end, FlawedSender(scope_.defect));
     links_[pair]->settle(4);  // Two Hellos and two lists of keyspaces.
   }
 
@@ -212,7 +254,7 @@ class World {
   std::array<std::uint64_t, replicas> histories_{};
 };
 
-void search(const char* what, const Scope& scope, unsigned depth) {
+void search(const char* what, Scope scope, Defect planted, unsigned depth) {
   const std::size_t states = search_worlds<World, Step>(scope, depth, [](World& world, const Path& path) {
     const bool holds = world.holds();
     EXPECT_TRUE(holds) << describe(path);
@@ -220,22 +262,41 @@ void search(const char* what, const Scope& scope, unsigned depth) {
   });
   std::printf("%s: depth %u, %zu states of real engines\n", what, depth, states);
   EXPECT_GT(states, depth * depth * depth);
+  if (planted == Defect::none) return;
+  scope.defect = planted;
+  expect_defect_found<World, Step>(
+      scope, depth, [](World& world) { EXPECT_TRUE(world.holds()); }, describe);
 }
 
-TEST(EngineSearch, OneLeafHolds) { search("one leaf", Scope{.leaves = 1}, depth(3, 6, 7)); }
+TEST(EngineSearch, OneLeafHolds) {
+  search("one leaf", Scope{.leaves = 1}, Defect::pushes_remove_nothing, depth(4, 6, 7));
+}
 TEST(EngineSearch, TwoLeavesHold) {
-  search("two leaves", Scope{.leaves = 2, .actors_named = 1}, depth(3, 5, 6));
+  search("two leaves", Scope{.leaves = 2, .actors_named = 1}, Defect::pushes_remove_nothing, depth(4, 5, 6));
 }
 TEST(EngineSearch, WithoutALogHolds) {
-  search("one leaf, no log", Scope{.leaves = 1, .log_bytes = 0, .actors_named = 1}, depth(3, 5, 7));
+  search("one leaf, no log", Scope{.leaves = 1, .log_bytes = 0, .actors_named = 1}, Defect::none,
+         depth(3, 5, 7));
+  // Only passes bring data here, and one takes about eight steps. So the search also starts in the middle of
+  // one.
+  using enum Step::Kind;
+  const Path asked{{write, 0, 0}, {cut, 0, 0}, {deliver, 0, 0}, {deliver, 0, 1}};
+  search("during a pass", Scope{.log_bytes = 0, .start = asked}, Defect::passes_lose_leaves, depth(4, 5, 6));
 }
 TEST(EngineSearch, WholeAndPartialPassesHold) {
   search("two leaves, large steps", Scope{.leaves = 2, .large_steps = true, .actors_named = 1},
-         depth(2, 4, 5));
+         Defect::passes_lose_leaves, depth(2, 4, 5));
 }
 TEST(EngineSearch, WholeAndPartialFullPassesHold) {
   search("one leaf, large steps, no log", Scope{.leaves = 1, .log_bytes = 0, .large_steps = true},
-         depth(2, 4, 5));
+         Defect::passes_lose_leaves, depth(2, 4, 5));
+}
+TEST(EngineSearch, PassesAfterConcurrentWritesHold) {
+  const Path writes{{Step::Kind::write, 0, 0}, {Step::Kind::write, 1, 0}};
+  for (const std::size_t log_bytes : {Scope().log_bytes, std::size_t{0}})
+    search("concurrent writes, large steps",
+           Scope{.log_bytes = log_bytes, .large_steps = true, .start = writes}, Defect::passes_lose_a_dot,
+           depth(2, 3, 4));
 }
 
 }  // namespace

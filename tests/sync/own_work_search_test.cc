@@ -29,6 +29,7 @@
 #include "sim/rng.h"
 #include "tests/sim/operations.h"
 #include "tests/sync/border.h"
+#include "tests/sync/planted_defect.h"
 #include "tests/sync/search_worlds.h"
 
 namespace syncline {
@@ -84,6 +85,14 @@ std::string describe(const Path& path) {
 // Numbers of frames after which a first meeting has exchanged versions, or a part of the data.
 constexpr std::uint8_t parts[] = {8, 10, 12};
 
+enum class Defect : std::uint8_t {
+  none,
+  no_prints,     // The stores don't compare what they have of an actor.
+  false_proof,   // Like no_prints, and a reopened copy continues the actor of its image.
+  saves_late,    // A write reaches the disk only with the next meeting.
+  hides_damage,  // A damaged leaf reads as absent.
+};
+
 struct Scene {
   const char* name;
   unsigned writes = 3;
@@ -92,14 +101,28 @@ struct Scene {
   bool crashes = false;
   bool direct = false;  // The copies also meet each other, not only the hub.
   bool rots = false;
+  bool is_older =
+      false;  // Y writes nothing, and each store takes its peers for release 0.1, which has no prints.
+  Defect defect = Defect::none;
 };
+
+// Returns the Hello in `frame` as a store would send it that can't read prints.
+std::string without_prints(std::string_view frame) {
+  const auto alter = [](Message& message) {
+    std::get<Hello>(message).reads &=
+        static_cast<std::uint16_t>(~(Hello::reads_prints | Hello::reads_offers));
+    return true;
+  };
+  return FrameSurgeon().operate(frame, alter).at(0);
+}
 
 // Links two stores until they agree, and links them again if a link ends. Returns false if they don't agree
 // after six links.
-bool meet(TestClock& clock, Peer& a, Peer& b, std::size_t frames_max = ~std::size_t{0}) {
+bool meet(TestClock& clock, bool has_prints, Peer& a, Peer& b, std::size_t frames_max = ~std::size_t{0}) {
   const std::array<Peer*, 2> ends{&a, &b};
   for (int links = 0; links < 6; ++links) {
     std::array<std::unique_ptr<Session>, 2> sessions;
+    std::array<bool, 2> alters_hello{!has_prints, !has_prints};
     for (std::size_t i = 0; i < 2; ++i) {
       ends[i]->persist();
       const SessionOptions options{.node = ends[i]->node, .chunk_bytes = 1, .actors_named = 1};
@@ -110,10 +133,11 @@ bool meet(TestClock& clock, Peer& a, Peer& b, std::size_t frames_max = ~std::siz
       for (bool any = true; any && !broken;) {
         any = false;
         for (std::size_t i = 0; i < 2 && !broken; ++i) {
-          const auto frame = sessions[i]->poll_frame(clock.now);
+          auto frame = sessions[i]->poll_frame(clock.now);
           if (!frame) continue;
           if (frames_max-- == 0) return true;
           any = true;
+          if (std::exchange(alters_hello[i], false)) frame = without_prints(*frame);
           broken = !sessions[1 - i]->handle_frame(clock.now, *frame);
           for (Peer* const end : ends) end->persist();
         }
@@ -146,7 +170,7 @@ class World {
     // Before the copy, all stores get one element and one count.
     image([](Transaction& tx) { set_insert(tx, Type::or_set, "set", element(0)), count_one(tx); }, 0);
     note({Act::add, x, 0}, 0), note({Act::count, x, 0}, 0);
-    for (const Who each : {x, y}) EXPECT_TRUE(meet(clock_, *peers_[each], *peers_[hub]));
+    for (const Who each : {x, y}) EXPECT_TRUE(meet(clock_, true, *peers_[each], *peers_[hub]));
     elements_ = 1;
     if (scene.copied_with_unsent) {
       image([](Transaction& tx) { set_insert(tx, Type::or_set, "set", element(1)), count_one(tx); }, 1);
@@ -165,7 +189,8 @@ class World {
       case Act::meet:
       case Act::part: {
         event = sim::mix(event, sim::mix(histories_[step.who], histories_[step.other]));
-        meet(clock_, peer, *peers_[step.other], step.act == Act::part ? step.frames : ~std::size_t{0});
+        meet(clock_, has_prints(), peer, *peers_[step.other],
+             step.act == Act::part ? step.frames : ~std::size_t{0});
         histories_[step.other] = sim::mix(histories_[step.other] + 1, event);
         break;
       }
@@ -206,7 +231,7 @@ class World {
     for (std::uint8_t who = 0; who < stores; ++who) {
       if (who == y && scene_.rots && !has_rotted_) add(Act::rot, who, 0), add(Act::rot, who, 1);
       // A write to a damaged leaf would fail.
-      if (writes_ < scene_.writes && !(who == y && has_rotted_)) {
+      if (writes_ < scene_.writes && !(who == y && (has_rotted_ || scene_.is_older))) {
         if (who != hub) add(Act::add, who, elements_);
         add(Act::add_again, who), add(Act::count, who);
         if (total(who) != 0) add(Act::reset, who);
@@ -236,7 +261,7 @@ class World {
   std::string verdict() {
     for (int round = 0; round < 3; ++round) {
       for (const Who each : {x, y})
-        if (!meet(clock_, *peers_[each], *peers_[hub])) return "they never agree";
+        if (!meet(clock_, has_prints(), *peers_[each], *peers_[hub])) return "they never agree";
       if (has_rotted_) static_cast<void>(peers_[y]->engine->scrub(*peers_[y]->shop, 100));
     }
     for (const Who each : {x, y})
@@ -266,13 +291,18 @@ class World {
     bool undone = false;  // A store that had seen this write removed or reset it.
   };
 
+  bool has_prints() const {
+    return !scene_.is_older && scene_.defect != Defect::no_prints && scene_.defect != Defect::false_proof;
+  }
   void restart(std::uint8_t who) {
+    if (scene_.defect == Defect::false_proof) peers_[who]->proven = true;
     peers_[who]->restart(who == x ? 1'000 : 5'000);
     EXPECT_TRUE(peers_[who]->engine->write_as(phone, clock_.now));
   }
   void rot(Peer& peer, std::string_view object) {
     for (const auto& [leaf, dots] : peer.content())
-      if (leaf.starts_with(object)) peer.disk->rot("shop", leaf);
+      if (leaf.starts_with(object))
+        scene_.defect == Defect::hides_damage ? peer.disk->lose("shop", leaf) : peer.disk->rot("shop", leaf);
     has_rotted_ = true;
   }
   static std::string element(std::uint8_t which) { return Value(std::int64_t{which}).to_bytes(); }
@@ -304,7 +334,7 @@ class World {
     if (step.act == Act::reset) counter_reset(tx, Type::pn_counter, "counter");
     set_insert(tx, Type::g_set, "journal", number(write));
     EXPECT_TRUE(peer.engine->commit(std::move(tx)));
-    peer.persist();
+    if (scene_.defect != Defect::saves_late) peer.persist();
     if (step.act == Act::add) ++elements_;
   }
 
@@ -340,7 +370,7 @@ class World {
   bool has_rotted_ = false;
 };
 
-void search(const Scene& scene, unsigned depth) {
+void search(Scene scene, Defect planted, unsigned depth) {
   const std::size_t states = search_worlds<World, Step>(scene, depth, [](World& world, const Path& path) {
     const std::string wrong = world.verdict();
     EXPECT_EQ(wrong, "") << describe(path);
@@ -348,6 +378,9 @@ void search(const Scene& scene, unsigned depth) {
   });
   std::printf("%s: depth %u, %zu states of real engines\n", scene.name, depth, states);
   EXPECT_GT(states, depth * depth);
+  scene.defect = planted;
+  expect_defect_found<World, Step>(
+      scene, depth, [](World& world) { EXPECT_EQ(world.verdict(), ""); }, describe);
 }
 
 // ---- paths that broke a rule, or an earlier version of the code ----
@@ -370,6 +403,7 @@ TEST_P(OwnWorkTrace, LosesNoWrite_R_ID_4) {
 
 constexpr Scene killed = {.name = "killed copies", .crashes = true};
 constexpr Scene copied_file = {.name = "a copied file", .copied_with_unsent = true, .reopened = true};
+constexpr Scene older = {.name = "older peers", .crashes = true, .is_older = true};
 
 INSTANTIATE_TEST_SUITE_P(
     Found, OwnWorkTrace,
@@ -389,6 +423,9 @@ INSTANTIATE_TEST_SUITE_P(
         Trace{"AnUnsentLeafIsLost", {{Act::add, y, 1}, {Act::rot, y, 0}}},
         Trace{"AMovingLeafIsLost", {{Act::add, x, 1}, {Act::add, y, 2}, {Act::rot, y, 0}}},
         Trace{"AMovingShareIsLost", {{Act::count, x}, {Act::count, y}, {Act::rot, y, 1}}},
+        // An earlier version took its own change for that of a copy, and counted it twice.
+        Trace{"AnOlderPeerCantAcknowledge", {{Act::count, hub}, {Act::part, x, hub, 12}}, older},
+        Trace{"AnOlderPeerHasTheWorkOfACopy", {{Act::add, x, 1}, {Act::count, y}}, older},
         Trace{"ACopiedFile", {{Act::meet, x, hub}, {Act::cut, hub}, {Act::remove, x, 1}}, copied_file}),
     [](const auto& param) { return std::string(param.param.name); });
 
@@ -424,21 +461,38 @@ TEST(OwnWorkSearch, CopiesThatSendAtTheSameMomentLoseNothing_R_ID_4) {
   }
 }
 
-TEST(OwnWorkSearch, RunningCopiesLoseNothing_R_ID_4) { search({.name = "running copies"}, depth(3, 4, 5)); }
+TEST(OwnWorkSearch, RunningCopiesLoseNothing_R_ID_4) {
+  search({.name = "running copies"}, Defect::no_prints, depth(3, 4, 5));
+}
 TEST(OwnWorkSearch, CopiesThatAreKilledLoseNothing_R_ID_4) {
-  search({.name = "killed copies", .crashes = true}, depth(3, 3, 5));
+  search({.name = "killed copies", .crashes = true}, Defect::saves_late, depth(3, 3, 5));
 }
 TEST(OwnWorkSearch, ACopiedFileCountsNothingTwice_R_ID_4) {
-  search({.name = "a copied file", .copied_with_unsent = true, .reopened = true}, depth(2, 3, 5));
+  search({.name = "a copied file", .copied_with_unsent = true, .reopened = true}, Defect::false_proof,
+         depth(2, 3, 5));
 }
 TEST(OwnWorkSearch, ACopiedMachineCountsNothingTwice_R_ID_4) {
-  search({.name = "a copied machine", .copied_with_unsent = true}, depth(2, 3, 5));
+  search({.name = "a copied machine", .copied_with_unsent = true}, Defect::no_prints, depth(2, 3, 5));
 }
 TEST(OwnWorkSearch, ACopyWithDamagedLeavesLosesNothing_R_ID_4_R_DUR_6) {
-  search({.name = "a damaged copy", .rots = true}, depth(3, 3, 5));
+  search({.name = "a damaged copy", .rots = true}, Defect::hides_damage, depth(3, 3, 5));
+}
+TEST(OwnWorkSearch, OlderPeersMakeNothingCountTwice_R_ID_4) {
+  search(older, Defect::saves_late, depth(2, 3, 5));
+}
+TEST(OwnWorkSearch, ALinkToAnOlderPeerMayBreakAfterAnyFrame_R_ID_4) {
+  for (const unsigned writes : {1U, 40U}) {
+    for (std::uint8_t frames = 4; frames < 64; ++frames) {
+      World world(older);
+      for (unsigned i = 0; i < writes; ++i) world.take(Step{Act::count, x});
+      for (const Step& step : Path{{Act::part, x, hub, frames}, {Act::crash, x}, {Act::count, x}})
+        world.take(step);
+      ASSERT_EQ(world.verdict(), "") << writes << " writes, " << +frames << " frames";
+    }
+  }
 }
 TEST(OwnWorkSearch, CopiesThatMeetLoseNothing_R_ID_4) {
-  search({.name = "copies that meet", .direct = true}, depth(2, 3, 5));
+  search({.name = "copies that meet", .direct = true}, Defect::no_prints, depth(3, 3, 5));
 }
 
 }  // namespace

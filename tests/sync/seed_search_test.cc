@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "tests/support/scale.h"
+#include "tests/sync/planted_defect.h"
 #include "tests/sync/search_worlds.h"
 #include "tests/sync/seed_world.h"
 
@@ -13,7 +14,7 @@ namespace {
 
 using enum Act;
 
-void search(const Scene& scene) {
+void search(Scene scene) {
   const unsigned steps = depth(3, 4, 6);
   const std::size_t states = search_worlds<World, Step>(scene, steps, [&](World& world, const Path& path) {
     SCOPED_TRACE(describe(scene.start) + describe(path));
@@ -22,6 +23,8 @@ void search(const Scene& scene) {
   });
   std::printf("depth %u, %zu states of real engines\n", steps, states);
   EXPECT_GT(states, 20U);
+  scene.writes_defaults = true;
+  expect_defect_found<World, Step>(scene, steps, &World::expect_each_letter_once, describe);
 }
 
 TEST(SeedSearch, ALateSeedBringsBackNothing) {

@@ -61,6 +61,7 @@ struct Scene {
   std::size_t frames = 12;        // After so many, a meeting that only begins stands still.
   Path start;                     // Comes before each path.
   Path steps;                     // What a path may consist of.
+  bool writes_defaults = false;   // A planted defect: a store writes the defaults that it doesn't see.
 };
 
 inline std::int64_t bit_of(char letter) { return std::int64_t{1} << (letter - 'A'); }
@@ -264,10 +265,17 @@ class World {
         << to_string(written.error());
     return written.has_value();
   }
+  Result<Version> write_if_missing(Peer& peer, char letter) const {
+    if (Reader(*peer.engine, *peer.shop).text("note").str().find(letter) != std::string::npos)
+      return peer.version();
+    Transaction tx = peer.engine->begin(*peer.shop, clock_.now);
+    write_letter(tx, letter);
+    return peer.engine->commit(std::move(tx));
+  }
   void seed(Peer& peer, char letter) {
-    if (succeeded(peer.engine->seed(*peer.shop, the_seed(letter))) &&
-        written_.find(letter) == std::string::npos)
-      written_ += letter;
+    const Result<Version> seeded = scene_.writes_defaults ? write_if_missing(peer, letter)
+                                                          : peer.engine->seed(*peer.shop, the_seed(letter));
+    if (succeeded(seeded) && written_.find(letter) == std::string::npos) written_ += letter;
   }
   void edit(Peer& peer) {
     Transaction tx = peer.engine->begin(*peer.shop, clock_.now);
