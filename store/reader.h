@@ -64,12 +64,13 @@ class Reader {
   // Like scan(), but starts at the first leaf that isn't below `from`. `from` must not be below `prefix`.
   template <class Visit>
   void scan_from(std::string_view prefix, std::string_view from, Visit&& visit) {
-    auto scanned = engine_.scan(keyspace_, from, [&](std::string_view leaf, std::string_view value) -> bool {
-      if (!leaf.starts_with(prefix)) return false;
-      live_.clear();
-      engine_.for_each_live(keyspace_, value, [this](const LiveDotView& dot) { live_.push_back(dot); });
-      return visit(leaf, std::span<const LiveDotView>(live_));
-    });
+    auto scanned = engine_.scan_prefix(
+        keyspace_, prefix, from, [&](std::string_view leaf, std::string_view value) -> bool {
+          if (!leaf.starts_with(prefix)) return false;
+          live_.clear();
+          engine_.for_each_live(keyspace_, value, [this](const LiveDotView& dot) { live_.push_back(dot); });
+          return visit(leaf, std::span<const LiveDotView>(live_));
+        });
     if (!scanned) fail(std::move(scanned.error()));
   }
 

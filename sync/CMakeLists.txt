@@ -249,6 +249,8 @@ syncline_library(sync
     state/log_block.h
     state/log_entry.cc
     state/log_entry.h
+    state/leaf_ranges.h
+    state/lost_leaves.cc
     state/lost_leaves.h
     state/open_indexes.cc
     state/open_indexes.h

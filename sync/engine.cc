@@ -190,8 +190,14 @@ Result<std::optional<std::string_view>> Engine::find(const KeyspaceState& keyspa
 
 Result<void> Engine::scan(const KeyspaceState& keyspace, std::string_view from,
                           absl::FunctionRef<bool(std::string_view, std::string_view)> visit) const {
-  auto scanned = impl_->persisted.is_on ? keyspace.leaves.scan_persisted(from, visit)
-                                        : keyspace.leaves.scan(from, visit);
+  return scan_prefix(keyspace, {}, from, visit);
+}
+
+Result<void> Engine::scan_prefix(const KeyspaceState& keyspace, std::string_view prefix,
+                                 std::string_view from,
+                                 absl::FunctionRef<bool(std::string_view, std::string_view)> visit) const {
+  auto scanned = impl_->persisted.is_on ? keyspace.leaves.scan_persisted(from, visit, prefix)
+                                        : keyspace.leaves.scan(from, visit, prefix);
   if (!scanned) impl_->report_lost(keyspace);
   return scanned;
 }
@@ -317,6 +323,16 @@ bool Engine::for_each_unpersisted(const KeyspaceState& keyspace, std::size_t lea
 Result<bool> Engine::distrust(KeyspaceState& keyspace, std::string_view leaf) {
   if (!is_leaf_key(leaf)) return failure(Errc::invalid_argument, "not a leaf key");
   const bool lost = keyspace.leaves.lose(leaf);
+  impl_->report_lost(keyspace);
+  return lost;
+}
+
+Result<bool> Engine::distrust_range(KeyspaceState& keyspace, std::string_view leaf, std::string_view from,
+                                    std::string_view end) {
+  const LeafRange range{std::string(from), std::string(end)};
+  if (!is_leaf_key(leaf) || !range.contains(leaf))
+    return failure(Errc::invalid_argument, "not a leaf key of the range");
+  const bool lost = keyspace.leaves.lose(leaf, range);
   impl_->report_lost(keyspace);
   return lost;
 }

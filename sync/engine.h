@@ -132,7 +132,7 @@ struct Notice {
     name_limited,    // Peers of one name began too many actors or keyspaces (EngineOptions::begun_by_name).
     change_refused,  // A hub doesn't accept a change that no hub has. It waits here, with all later ones.
     joined [[deprecated("never reported: watchers get the events of a pass"), maybe_unused]],
-    founded_twice,   // A peer follows another order of an agreed keyspace; see Replica::rejoin().
+    founded_twice,  // A peer follows another order of an agreed keyspace; see Replica::rejoin().
   };
   Kind kind;
   std::string keyspace;
@@ -229,6 +229,10 @@ class SYNCLINE_EXPORT Engine {
   // Visits the leaves with keys >= `from`, in order, until `visit` returns false.
   Result<void> scan(const KeyspaceState& keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) const;
+  // Like scan(), for a `visit` that stops at the first leaf without `prefix`. Later leaves may be lost.
+  Result<void> scan_prefix(
+      const KeyspaceState& keyspace, std::string_view prefix, std::string_view from,
+      absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) const;
   // Calls fn(LiveDotView) for each live dot in `value`, which is a stored leaf of this keyspace.
   void for_each_live(const KeyspaceState& keyspace, std::string_view value,
                      absl::FunctionRef<void(const LiveDotView&)> fn) const;
@@ -384,6 +388,14 @@ class SYNCLINE_EXPORT Engine {
   // Returns false if the engine knows of the damage, or if a pending record writes the leaf anyway. Fails as
   // `invalid_argument` if `leaf` isn't a leaf key.
   Result<bool> distrust(KeyspaceState& keyspace, std::string_view leaf);
+  // Like distrust(), for a store that has lost all leaves from `from` on that are below `end`, and doesn't
+  // know their keys. An empty `end` is above all keys. Ranges must not overlap, and the repair takes a full
+  // pass.
+  //
+  // `leaf` is any leaf key in the range. The next record that has it replaces the whole range. After a
+  // restart before that record, the store must call this again.
+  Result<bool> distrust_range(KeyspaceState& keyspace, std::string_view leaf, std::string_view from,
+                              std::string_view end);
   // Continues a walk over all leaves, and reads at most `leaves_max` of them. At its end, compares the leaves
   // with the keyspace's digest. Call it now and then. Writes may come in between; a failed commit restarts
   // the walk.

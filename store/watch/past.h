@@ -112,12 +112,13 @@ class Past {
     const auto tell = [&](std::string_view leaf, std::string_view stored) {
       going = stored.empty() || visit(leaf, stored);
     };
-    const auto scanned = engine_.scan(keyspace_, from, [&](std::string_view leaf, std::string_view stored) {
-      if (!leaf.starts_with(prefix)) return false;
-      for (; going && next != was_.end() && next->first < leaf; ++next) tell(next->first, next->second);
-      if (going) tell(leaf, next != was_.end() && next->first == leaf ? next++->second : stored);
-      return going;
-    });
+    const auto scanned =
+        engine_.scan_prefix(keyspace_, prefix, from, [&](std::string_view leaf, std::string_view stored) {
+          if (!leaf.starts_with(prefix)) return false;
+          for (; going && next != was_.end() && next->first < leaf; ++next) tell(next->first, next->second);
+          if (going) tell(leaf, next != was_.end() && next->first == leaf ? next++->second : stored);
+          return going;
+        });
     if (!scanned) error_ = scanned.error();
     for (; going && next != was_.end() && next->first.starts_with(prefix); ++next)
       tell(next->first, next->second);

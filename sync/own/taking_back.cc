@@ -267,6 +267,7 @@ Result<void> KeyspaceState::replay_lost(TakingBack& taking) const {
   ChangeReader reader;
   for (std::uint64_t number = log.begin(); number < log.end() && !taking.lost.empty(); ++number) {
     const LogEntry entry = log[number];
+    add_lost_leaves(entry, leaves.lost(), taking.lost);
     if (!entry.whole) continue;
     const ChangeView change = reader.read(entry);
     entry.for_each_before([&](std::uint32_t row, std::string_view value) {

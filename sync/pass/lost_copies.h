@@ -15,7 +15,8 @@ namespace syncline {
 
 struct LostCopies {
   // Begins without a copy. `here` is the keyspace's version.
-  LostCopies(const std::vector<std::string>& leaves, LocalVersion here) : needed(std::move(here)) {
+  LostCopies(const std::vector<std::string>& leaves, LocalVersion here)
+      : needed(std::move(here)), keys(leaves.size()) {
     for (const std::string& leaf : leaves) values[leaf];
   }
 
@@ -23,6 +24,7 @@ struct LostCopies {
   LocalVersion version;  // A replica with this version has exactly these values.
   // The keyspace's version at the beginning. Its later rows of these leaves are in `version`.
   LocalVersion needed;
+  std::size_t keys;  // How many keys were known to be lost at the beginning.
 };
 
 }  // namespace syncline

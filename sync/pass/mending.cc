@@ -6,6 +6,8 @@
 // that we had. Otherwise they are merged with those of earlier passes, until the log has each row that
 // they lack (lost_copies.h). All other leaves of the pass are merged as usual.
 //
+// Of a lost range, the keys are unknown. Only a full pass and the log can name them.
+//
 // The digest describes the lost leaves only while our version covers nothing newer there. If a pass brings
 // newer rows of lost leaves and can't repair them, forget_what_was_lost() spoils the digest. Otherwise an
 // older copy could match it and bring back removed data.
@@ -27,20 +29,21 @@ LostCopies merge_copies(const KeyspaceState& keyspace,
                         const LocalVersion& version) {
   const LostLeaves& lost = keyspace.leaves.lost();
   const LostCopies* const earlier = keyspace.passes.copies.get();
-  const bool has_all = earlier != nullptr && earlier->values.size() == lost.waiting();
+  const bool has_all = earlier != nullptr && earlier->keys == lost.waiting();
   LostCopies copies = has_all ? *earlier : LostCopies(lost.list(), keyspace.version());
   const auto in_earlier = [&](const IndexedDot& dot) { return copies.version.contains(dot); };
   const auto in_theirs = [&](const IndexedDot& dot) { return version.contains(dot); };
   MergedRuns runs;
-  for (const std::string& leaf : lost.list()) {
+  for (const auto& [leaf, value] : told) copies.values[std::string(leaf)];
+  for (auto& [leaf, copy] : copies.values) {
     const auto theirs = told.find(leaf);
-    runs.read(copies.values[leaf], copies.version, theirs == told.end() ? std::string_view() : theirs->second,
-              version, pending_counter);
+    runs.read(copy, copies.version, theirs == told.end() ? std::string_view() : theirs->second, version,
+              pending_counter);
     merge_into(runs.merged, runs.mine, in_earlier, runs.theirs, in_theirs);
     std::string merged;
     LeafValueWriter value(merged);
     for (const IndexedLive& run : runs.merged) value.add(run);
-    copies.values[leaf] = std::move(merged);
+    copy = std::move(merged);
   }
   copies.version.merge(version);
   return copies;
@@ -58,6 +61,7 @@ bool complete_from_log(LostCopies& copies, const KeyspaceState& keyspace) {
     const auto is_missing = [&](std::uint64_t counter) {
       return copies.version[entry.actor] < counter && counter <= copies.needed[entry.actor];
     };
+    add_lost_leaves(entry, keyspace.leaves.lost(), values);
     if (entry.whole) {
       if (is_missing(entry.first)) replay(entry, values);
       continue;
@@ -94,7 +98,8 @@ Result<void> KeyspaceState::prepare_mending(Merging& merging) const {
     return true;
   });
   merging.outdates_lost = (pass.full || !told.empty()) && !version().includes(pass.version());
-  if (pass.is_repair() || (!pass.full && told.size() < waiting)) return {};
+  const bool has_all = pass.full || (told.size() == waiting && !leaves.lost().has_ranges());
+  if (pass.is_repair() || !has_all) return {};
   Digest whole;
   for (const auto& [leaf, value] : told) whole += leaf_digests.hash_value(LeafHash(leaf), value);
   merging.count_without_lost = 0;
@@ -146,9 +151,10 @@ void KeyspaceState::mend(Merging& merging) {
   sum -= merging.state_before;
   leaf_digests.set_sum(sum += merging.without_lost);
   leaves.set_count(leaves.count() - merging.count_before + merging.count_without_lost);
-  for (const std::string& leaf : leaves.lost().list()) {
-    const auto it = merging.told.find(leaf);
-    const std::string_view theirs = it == merging.told.end() ? std::string_view() : it->second;
+  LeafValues repaired;
+  for (const std::string& leaf : leaves.lost().list()) repaired[leaf];
+  for (const auto& [leaf, theirs] : merging.told) repaired[std::string(leaf)] = theirs;
+  for (const auto& [leaf, theirs] : repaired) {
     const LeafHash hash(leaf);
     leaf_digests.count(hash, leaf_digests.hash_value(hash, theirs));
     put_leaf(leaf, leaves.place_of_absent(leaf), theirs);

@@ -27,14 +27,13 @@ std::uint64_t known_from(const LocalVersion& version, const IndexedDot& dot) {
   return version.contains(dot) ? version[dot.actor] - dot.counter + 1 : 0;
 }
 
-// Returns whether the version has a dot of this stored value.
+}  // namespace
+
 bool has_any(const LocalVersion& version, std::string_view value) {
   bool has = false;
   for_each_run_in(value, [&](const IndexedLive& run) { has = has || version.contains(run.dot); });
   return has;
 }
-
-}  // namespace
 
 void MergedRuns::read(std::string_view my_value, const LocalVersion& my_version, std::string_view their_value,
                       const LocalVersion& their_version, std::uint64_t dots_max) {

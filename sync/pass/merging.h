@@ -16,6 +16,9 @@ namespace syncline {
 
 class DotBits;
 
+// Returns whether the version has a dot of this stored value.
+bool has_any(const LocalVersion& version, std::string_view value);
+
 // Buffers for the merge of one leaf.
 struct MergedRuns {
   std::vector<IndexedLive> mine, theirs, merged;

@@ -101,16 +101,17 @@ Result<void> SlicedMerge::merge_slice() {
   Walk& walk = *walk_;
   auto slice = staged_.read(walk.cursor, slice_bytes_);
   if (!slice) return tl::unexpected(slice.error());
-  std::vector<bool> is_equal(slice->copies.size());
-  const auto absent = pass_.full ? read_own(*slice, is_equal) : std::vector<std::string>();
+  std::vector<Own> own(slice->copies.size(), pass_.full ? Own::absent : Own::other);
+  walk.merging.edits.reserve(own.size());
+  const auto absent = pass_.full ? read_own(*slice, own) : std::vector<std::string>();
   if (!absent) return tl::unexpected(absent.error());
   for (const std::string& leaf : *absent)
     if (auto merged = merge(leaf, {}, staged_.chunk_covering(leaf)); !merged) return merged;
   std::size_t replaced_bytes = 0;  // A short copy may replace or remove a long value.
   for (std::size_t i = 0; i < slice->copies.size(); ++i) {
-    const StagedLeaves::Copy& copy = slice->copies[i];
+    StagedLeaves::Copy& copy = slice->copies[i];
     if (auto noted = note_sent(copy); !noted) return noted;
-    if (is_equal[i]) continue;
+    if (own[i] == Own::equal || (own[i] == Own::absent && take_if_new(copy))) continue;
     const std::size_t edits = walk.merging.edits.size();
     if (auto merged = merge(copy.leaf, copy.value, copy.chunk); !merged) return merged;
     if (walk.merging.edits.size() > edits) replaced_bytes += walk.merging.edits.back().before.size();
@@ -124,9 +125,8 @@ Result<void> SlicedMerge::merge_slice() {
 }
 
 // Compares a slice of a full pass with our leaves. Returns those that the pass lacks, and marks the copies
-// that equal ours. Shortens the slice if we have much more in its range.
-Result<std::vector<std::string>> SlicedMerge::read_own(StagedLeaves::Slice& slice,
-                                                       std::vector<bool>& is_equal) {
+// of leaves that we have. Shortens the slice if we have much more in its range.
+Result<std::vector<std::string>> SlicedMerge::read_own(StagedLeaves::Slice& slice, std::vector<Own>& own) {
   std::vector<StagedLeaves::Copy>& copies = slice.copies;
   std::vector<std::string> absent;
   std::size_t size = 0;
@@ -136,7 +136,7 @@ Result<std::vector<std::string>> SlicedMerge::read_own(StagedLeaves::Slice& slic
     if (slice.end && leaf > *slice.end) return false;
     while (at < copies.size() && copies[at].leaf < leaf) ++at;
     if (at < copies.size() && copies[at].leaf == leaf) {
-      is_equal[at] = copies[at].value == value;
+      own[at] = copies[at].value == value ? Own::equal : Own::other;
       ++at;
     } else {
       absent.emplace_back(leaf);
@@ -149,6 +149,16 @@ Result<std::vector<std::string>> SlicedMerge::read_own(StagedLeaves::Slice& slic
   });
   if (!scanned) return tl::unexpected(scanned.error());
   return absent;
+}
+
+// Like merge() for a leaf that we lack, but without a search or a copy. Returns false, and does nothing, if
+// we may have removed one of its dots.
+bool SlicedMerge::take_if_new(StagedLeaves::Copy& copy) {
+  if (copy.value.empty() || !keyspace_.leaves.lost().empty() || has_any(keyspace_.version(), copy.value))
+    return false;
+  walk_->merging.changed = true;
+  walk_->merging.edits.push_back({std::move(copy.leaf), {}, std::move(copy.value)});
+  return true;
 }
 
 // Adds a leaf of the pass to the sums that check the pass. Call it once for each.
@@ -183,6 +193,7 @@ void SlicedMerge::hide_edits(std::vector<std::string> taken_back) {
   const auto by_leaf = [](const Merging::Edit& a, const Merging::Edit& b) { return a.leaf < b.leaf; };
   if (!std::is_sorted(edits.begin(), edits.end(), by_leaf)) std::sort(edits.begin(), edits.end(), by_leaf);
   StagingArea& area = keyspace_.await_staging();
+  area.reserve(edits.size() + taken_back.size());
   auto gone = taken_back.begin();
   for (Merging::Edit& edit : edits) {
     while (gone != taken_back.end() && *gone < edit.leaf) area.put(std::move(*gone++), std::nullopt);
@@ -268,9 +279,15 @@ Result<std::vector<std::string>> SlicedMerge::merge_again(const StagedLeaves::Sl
 // Returns whether a leaf was lost after it got a hidden one. It is then unknown what that changes.
 Result<bool> SlicedMerge::has_merged_lost() {
   for (const std::string& leaf : keyspace_.leaves.lost().list()) {
-    const auto hidden = keyspace_.leaves.staging_area()->find_merged(leaf);
-    if (!hidden) return tl::unexpected(hidden.error());
-    if (*hidden) return true;
+    const LeafRange range = keyspace_.leaves.lost().range_around(leaf);
+    bool has_hidden = false;
+    const auto scanned = keyspace_.leaves.staging_area()->scan_merged(
+        range.from, [&](std::string_view first, std::string_view) {
+          has_hidden = range.contains(first);
+          return false;
+        });
+    if (!scanned) return tl::unexpected(scanned.error());
+    if (has_hidden) return true;
   }
   return false;
 }
@@ -307,9 +324,13 @@ Result<void> SlicedMerge::merge_touched() {
 
 // Returns what KeyspaceState::mend() needs. It refers to `summary_`.
 Result<std::unique_ptr<SlicedMerge::Merging>> SlicedMerge::prepare_mending() {
+  const LostLeaves& lost = keyspace_.leaves.lost();
+  const auto has_lost = [&](std::string_view first, std::string_view last) {
+    return lost.waits_between(first, last);
+  };
   for (;;) {
-    const std::vector<std::string> lost = keyspace_.leaves.lost().list();
-    auto slice = staged_.find(lost, any_size);
+    const std::size_t waiting = lost.waiting();
+    auto slice = staged_.gather(has_lost, any_size);
     if (!slice) return tl::unexpected(slice.error());
     auto& told = summary_.chunks.front().leaves;
     told.clear();
@@ -319,7 +340,7 @@ Result<std::unique_ptr<SlicedMerge::Merging>> SlicedMerge::prepare_mending() {
     if (const auto prepared = keyspace_.prepare_mending(*mending); !prepared)
       return tl::unexpected(prepared.error());
     // Otherwise that found more damage, and took those leaves for absent at the sender.
-    if (keyspace_.leaves.lost().waiting() == lost.size()) return mending;
+    if (lost.waiting() == waiting) return mending;
   }
 }
 

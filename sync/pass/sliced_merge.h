@@ -68,6 +68,7 @@ class SlicedMerge {
     merging,
     merged,
   };
+  enum class Own : std::uint8_t { absent, equal, other };  // Our leaf, compared with that of the pass.
   // What a leaf was when it was merged. It has been written since.
   struct Outdated {
     Digest digest;
@@ -96,7 +97,8 @@ class SlicedMerge {
   bool has_overflowed() const;
   Result<void> survey();
   Result<void> merge_slice();
-  Result<std::vector<std::string>> read_own(StagedLeaves::Slice& slice, std::vector<bool>& is_equal);
+  Result<std::vector<std::string>> read_own(StagedLeaves::Slice& slice, std::vector<Own>& own);
+  bool take_if_new(StagedLeaves::Copy& copy);
   Result<void> note_sent(const StagedLeaves::Copy& copy);
   Result<void> merge(std::string_view leaf, std::string_view theirs, std::size_t chunk);
   Result<StagedLeaves::Slice> read_outdated(std::size_t bytes);

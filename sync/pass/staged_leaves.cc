@@ -62,31 +62,34 @@ StagedLeaves::StagedLeaves(const std::string& keyspace, ActorTable& actors, Pass
 }
 
 Result<StagedLeaves::Slice> StagedLeaves::read(std::string_view after, std::size_t bytes) {
-  return gather(after, nullptr, bytes);
+  return gather([after](std::string_view, std::string_view last) { return last > after; }, bytes);
 }
 
 Result<StagedLeaves::Slice> StagedLeaves::find(std::span<const std::string> leaves, std::size_t bytes) {
-  return leaves.empty() ? Slice() : gather({}, &leaves, bytes);
+  const auto wants_any = [leaves](std::string_view first, std::string_view last) {
+    const auto wanted = std::lower_bound(leaves.begin(), leaves.end(), first);
+    return wanted != leaves.end() && *wanted <= last;
+  };
+  return leaves.empty() ? Slice() : gather(wants_any, bytes);
 }
 
 // Reads the chunks in the order of their first keys. Whenever the slice is too large, its end moves down.
-Result<StagedLeaves::Slice> StagedLeaves::gather(std::string_view after,
-                                                 const std::span<const std::string>* only,
-                                                 std::size_t bytes) {
-  const auto wants_any = [&](std::string_view first, std::string_view last) {
-    if (only == nullptr) return last > after;
-    const auto wanted = std::lower_bound(only->begin(), only->end(), first);
-    return wanted != only->end() && *wanted <= last;
-  };
+Result<StagedLeaves::Slice> StagedLeaves::gather(WantsAny wants_any, std::size_t bytes) {
   versions_.clear();
   Slice slice;
   std::size_t size = 0;
   for (const std::size_t number : by_first_) {
     if (slice.end && spans_[number].first > *slice.end) break;
     if (!wants_any(spans_[number].first, spans_[number].last)) continue;
+    // A slice that ends between two chunks spares reading one of them twice.
+    if (size > bytes / 4 * 3 && slice.copies.back().leaf < spans_[number].first) {
+      slice.end = slice.copies.back().leaf;
+      break;
+    }
     auto chunk = load(number);
     if (!chunk) return tl::unexpected(chunk.error());
     Copies more;
+    more.reserve(chunk->leaves.size());
     for (auto& [leaf, value] : chunk->leaves)
       if (wants_any(leaf, leaf) && (!slice.end || leaf <= *slice.end))
         more.push_back({std::move(leaf), std::move(value), number});

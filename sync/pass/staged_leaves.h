@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "crdt/error.h"
 #include "sync/pass/staged_pass.h"
 #include "sync/pass_staging.h"
@@ -44,6 +45,9 @@ class StagedLeaves {
   // `storage` or `damaged` if a chunk can't be read.
   Result<Slice> read(std::string_view after, std::size_t bytes);
   Result<Slice> find(std::span<const std::string> leaves, std::size_t bytes);
+  // Like find(). `wants_any` says whether any key from `first` to `last` is wanted.
+  using WantsAny = absl::FunctionRef<bool(std::string_view first, std::string_view last)>;
+  Result<Slice> gather(WantsAny wants_any, std::size_t bytes);
   // Returns the sender's version in a chunk, with the keyspace's indices. Valid until the next call.
   Result<const LocalVersion*> version_of(std::size_t chunk);
 
@@ -64,7 +68,6 @@ class StagedLeaves {
     std::string_view first, last;  // Empty if the chunk has no leaves.
   };
 
-  Result<Slice> gather(std::string_view after, const std::span<const std::string>* only, std::size_t bytes);
   Result<StagedChunk> load(std::size_t chunk);
 
   const std::string& keyspace_;

@@ -19,15 +19,15 @@ void put_staged_text(std::string& out, std::string_view text) {
   out.append(text);
 }
 
-bool take_text(ByteReader& in, std::string& text) {
+std::optional<std::string_view> take_text(ByteReader& in) {
   const auto size = in.varint();
-  if (!size) return false;
-  const auto taken = in.take(*size);
-  if (taken) text = std::string(*taken);
-  return taken.has_value();
+  return size ? in.take(*size) : std::nullopt;
 }
 
-bool take_leaf(ByteReader& in, std::string& leaf) { return take_text(in, leaf) && is_leaf_key(leaf); }
+bool take_leaf(ByteReader& in, std::string& leaf) {
+  leaf = take_text(in).value_or(std::string_view());
+  return is_leaf_key(leaf);
+}
 
 bool take_dot(ByteReader& in, std::uint32_t actors, IndexedDot& dot) {
   const auto actor = in.varint();
@@ -84,11 +84,13 @@ Result<StagedChunk> take_staged_chunk(ByteReader& in, std::uint64_t flags, std::
   chunk.new_round = (flags & new_round_flag) != 0;
   const auto leaf_count = in.varint();
   if (!leaf_count) return damaged();
+  chunk.leaves.reserve(std::min(clamped_size(*leaf_count), in.left() / 8));
   for (std::uint64_t i = 0; i < *leaf_count; ++i) {
-    std::pair<std::string, std::string> leaf;
-    if (!take_leaf(in, leaf.first) || !take_text(in, leaf.second)) return damaged();
-    if (!is_leaf_value(leaf.second, actors) || !lies_within(leaf.second, chunk.version)) return damaged();
-    chunk.leaves.push_back(std::move(leaf));
+    const auto leaf = take_text(in);
+    const auto value = take_text(in);
+    if (!leaf || !value || !is_leaf_key(*leaf)) return damaged();
+    if (!is_leaf_value(*value, actors) || !lies_within(*value, chunk.version)) return damaged();
+    chunk.leaves.emplace_back(*leaf, *value);
   }
   const auto dead_count = in.varint();
   if (!dead_count) return damaged();
@@ -156,6 +158,7 @@ std::size_t StagedChunk::memory_bytes() const {
 
 std::string StagedChunk::to_bytes(PassActors& actors) const {
   std::string out;
+  out.reserve(memory_bytes() - leaves.size() * (2 * sizeof out - 4));  // Most sizes take two bytes or less.
   const std::vector<ActorId> ids = actors.take_unstored();
   put_varint(out, (new_round ? new_round_flag : 0) | (ids.empty() ? 0 : has_ids_flag));
   if (!ids.empty()) put_ids(out, ids);

@@ -54,6 +54,7 @@ class StagingArea {
   void await_record() { needs_record_ = true; }
   // Writes a hidden leaf, or takes it back if there is no value. The keys of one record must ascend.
   void put(std::string leaf, std::optional<std::string> value);
+  void reserve(std::size_t puts) { edits_.reserve(puts); }
   void show();
   // Deletes about `bytes` of what is left of passes: dropped chunks, and then merged leaves. Moves shown ones
   // into the keyspace's leaves, unless `is_outdated`. Returns false, and changes nothing, if nothing is left.

@@ -100,8 +100,9 @@ void PassReceiver::begin(Time now) {
     kind = PassKind::mend;
     needs_.begin_mending(now.monotonic, link_.options.tick_interval);
   }
-  const bool full = needs_.needs_all() ||
-                    (kind == PassKind::mend && keyspace_.state.leaves.lost().waiting() > lost_named_max);
+  const LostLeaves& lost = keyspace_.state.leaves.lost();
+  const bool can_name_lost = lost.waiting() <= lost_named_max && !lost.has_ranges();
+  const bool full = needs_.needs_all() || (kind == PassKind::mend && !can_name_lost);
   std::unique_ptr<StagedPass> wanted;
   const StagedPass* const parked = slot().parked();
   const bool can_use_digests = !full && kind != PassKind::mend;

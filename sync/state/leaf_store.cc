@@ -42,7 +42,11 @@ bool LeafStore::shows_merged(For reader) const {
 // A store may report a failed commit and keep it all the same. Then its leaves name actors that were undone,
 // and count as damaged.
 Result<std::optional<std::string_view>> LeafStore::find_stored(std::string_view leaf, For reader) const {
-  if (lost_.is_unreadable(leaf)) return lost_leaf(leaf);
+  if (lost_.is_unreadable(leaf)) {
+    // The table has all leaves of a range that was just repaired.
+    if (reader == For::users && !lost_.waits(leaf)) return std::nullopt;
+    return lost_leaf(leaf);
+  }
   const auto found = shows_merged(reader) ? area_->find(leaf) : source_->find(keyspace_, leaf);
   const bool sound =
       found ? !*found || is_leaf_value(**found, actors_.size()) : found.error().code != Errc::damaged;
@@ -51,10 +55,16 @@ Result<std::optional<std::string_view>> LeafStore::find_stored(std::string_view 
   return lost_leaf(leaf);
 }
 
-Result<void> LeafStore::scan_stored(std::string_view from, Lost lost, For reader, Visit visit) const {
-  const auto gap = lost == Lost::left_out       ? std::nullopt
-                   : lost == Lost::waiting_fail ? lost_.first_waiting(from)
-                                                : lost_.first_unreadable(from);
+std::optional<std::string_view> LeafStore::first_lost(std::string_view from, std::string_view prefix,
+                                                      Lost lost) const {
+  if (lost == Lost::left_out || lost_.empty()) return std::nullopt;
+  using Which = LostLeaves::Which;
+  return lost_.first_of(lost == Lost::waiting_fail ? Which::waiting : Which::unreadable, from, prefix);
+}
+
+Result<void> LeafStore::scan_stored(std::string_view from, std::string_view prefix, Lost lost, For reader,
+                                    Visit visit) const {
+  const auto gap = first_lost(from, prefix, lost);
   std::optional<std::string> unsound;
   bool nameless = false;
   bool going = true;
@@ -95,10 +105,11 @@ Result<FoundLeaf> LeafStore::find_for_write(std::string_view leaf) const {
   return FoundLeaf{found->value_or(std::string_view()), {}};
 }
 
-Result<void> LeafStore::scan_all(std::string_view from, Lost lost, Visit visit) const {
+Result<void> LeafStore::scan_all(std::string_view from, std::string_view prefix, Lost lost,
+                                 Visit visit) const {
   auto overlay = table_.lower_bound(from);
   if (in_memory()) {
-    const auto gap = lost == Lost::left_out ? std::nullopt : lost_.first_waiting(from);
+    const auto gap = first_lost(from, prefix, lost);
     for (; overlay.valid(); overlay.next()) {
       if (gap && *gap < overlay.key()) return lost_leaf(*gap);
       if (!visit(overlay.key(), overlay.value())) return {};
@@ -111,7 +122,7 @@ Result<void> LeafStore::scan_all(std::string_view from, Lost lost, Visit visit) 
     overlay.next();
   };
   const auto scanned =
-      scan_stored(from, lost, For::users, [&](std::string_view leaf, std::string_view value) {
+      scan_stored(from, prefix, lost, For::users, [&](std::string_view leaf, std::string_view value) {
         while (going && overlay.valid() && overlay.key() < leaf) visit_overlay();
         if (going && overlay.valid() && overlay.key() == leaf) {
           visit_overlay();
@@ -144,8 +155,9 @@ Result<std::optional<std::string_view>> LeafStore::find_persisted(std::string_vi
   return in_memory() ? find(leaf) : find_stored(leaf, For::peers);
 }
 
-Result<void> LeafStore::scan_persisted(std::string_view from, Visit visit) const {
-  return in_memory() ? scan(from, visit) : scan_stored(from, Lost::unreadable_fail, For::peers, visit);
+Result<void> LeafStore::scan_persisted(std::string_view from, Visit visit, std::string_view prefix) const {
+  return in_memory() ? scan(from, visit, prefix)
+                     : scan_stored(from, prefix, Lost::unreadable_fail, For::peers, visit);
 }
 
 // ---- writing ----
@@ -180,6 +192,27 @@ bool LeafStore::lose(std::string_view leaf) {
       return false;  // It replaces the leaf.
   if (!note_lost(leaf)) return false;
   if (in_memory()) table_.erase(leaf);
+  return true;
+}
+
+// The repair writes or erases each known key. That also removes the merged leaves in the range.
+bool LeafStore::lose(std::string_view name, const LeafRange& range) {
+  if (!lost_.add(name, range)) return false;
+  for (auto at = table_.lower_bound(range.from); at.valid() && range.contains(at.key());
+       at = table_.lower_bound(range.from)) {
+    const std::string leaf(at.key());
+    lost_.add(leaf);
+    table_.erase(leaf);
+  }
+  std::erase_if(written_, [&](const std::string& leaf) { return range.contains(leaf); });
+  const auto add_merged = [&](std::string_view leaf, std::string_view) {
+    if (range.contains(leaf)) lost_.add(leaf);
+    return range.contains(leaf);
+  };
+  // If this fails, so does the repair, which reads all leaves.
+  if (shows_merged(For::users)) static_cast<void>(area_->scan_merged(range.from, add_merged));
+  if (newly_lost_.empty()) losing_.push_back(this);
+  newly_lost_.emplace_back(name);
   return true;
 }
 

@@ -74,19 +74,19 @@ class LeafStore {
   FoundLeaf place_of_absent(std::string_view leaf) const {
     return {{}, in_memory() ? table_.find_position(leaf) : LeafTable::Position()};
   }
-  // Visits all leaves from `from` on. Fails as `damaged` at the first lost leaf.
-  Result<void> scan(std::string_view from, Visit visit) const {
-    return scan_all(from, Lost::waiting_fail, visit);
+  // Visits all leaves from `from` on. Fails as `damaged` at the first lost leaf that starts with `prefix`.
+  Result<void> scan(std::string_view from, Visit visit, std::string_view prefix = {}) const {
+    return scan_all(from, prefix, Lost::waiting_fail, visit);
   }
   // Like scan(), but leaves out lost leaves.
   Result<void> scan_sound(std::string_view from, Visit visit) const {
-    return scan_all(from, Lost::left_out, visit);
+    return scan_all(from, {}, Lost::left_out, visit);
   }
   // Returns true only if no leaf starts with `prefix`. Returns false if the disk can't tell.
   bool is_vacant(std::string_view prefix) const;
   // Like find() and scan(), but read what is on disk, which peers may see.
   Result<std::optional<std::string_view>> find_persisted(std::string_view leaf) const;
-  Result<void> scan_persisted(std::string_view from, Visit visit) const;
+  Result<void> scan_persisted(std::string_view from, Visit visit, std::string_view prefix = {}) const;
   // Calls fn for each leaf that records which aren't on disk yet may change, in order. `kept` is what memory
   // has for the leaf: while `kept` stays equal, the leaf reads equal. All other leaves read as the source has
   // them. In memory, any leaf may have changed; then returns false and calls nothing.
@@ -107,6 +107,9 @@ class LeafStore {
   // Marks a leaf as lost, because its stored record isn't what was written. From now on, reads of it fail as
   // `damaged`. Returns false if the leaf was marked before, or if a pending record writes it.
   bool lose(std::string_view leaf);
+  // Marks a range as lost, with all that pending records and passes have in it. Returns false if it was
+  // known.
+  bool lose(std::string_view name, const LeafRange& range);
   const LostLeaves& lost() const { return lost_; }
   // Notes that the next record has the leaf again.
   void mend(std::string_view leaf) { lost_.mend(leaf, epoch_); }
@@ -147,8 +150,10 @@ class LeafStore {
   // The kind of reader: a local caller or a peer. A peer sees merged leaves only after they are on disk.
   enum class For { users, peers };
   bool shows_merged(For reader) const;
-  Result<void> scan_all(std::string_view from, Lost lost, Visit visit) const;
-  Result<void> scan_stored(std::string_view from, Lost lost, For reader, Visit visit) const;
+  Result<void> scan_all(std::string_view from, std::string_view prefix, Lost lost, Visit visit) const;
+  std::optional<std::string_view> first_lost(std::string_view from, std::string_view prefix, Lost lost) const;
+  Result<void> scan_stored(std::string_view from, std::string_view prefix, Lost lost, For reader,
+                           Visit visit) const;
   // Reads a leaf from the source. Fails as `damaged` if the value can't be a leaf of this keyspace.
   Result<std::optional<std::string_view>> find_stored(std::string_view leaf, For reader) const;
   void put_for_record(std::string_view leaf, std::string_view value);

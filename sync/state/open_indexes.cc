@@ -71,7 +71,7 @@ Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std:
   Result<void> scanned;
   const auto scan_pages = [&](std::string_view prefix, const sequence::PageVisit& visit) {
     std::vector<DotRun> runs;
-    scanned = scan(keyspace, prefix, [&](std::string_view leaf, std::string_view value) {
+    scanned = scan_prefix(keyspace, prefix, prefix, [&](std::string_view leaf, std::string_view value) {
       if (!leaf.starts_with(prefix)) return false;
       read_runs(value, keyspace.actors, runs);
       visit(leaf, runs);

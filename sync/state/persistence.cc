@@ -85,6 +85,8 @@ std::optional<KeyspaceRecord> KeyspaceState::take_record(std::uint64_t sequence)
   KeyspaceRecords::InFlight flight{.sequence = sequence, .snapshot = snapshot()};
   flight.leaves = leaves.begin_record(record.leaves);
   if (StagingArea* const area = leaves.staging_area()) area->begin_record(record, flight.leaves.epoch);
+  if (leaves.lost().has_ranges())  // The store would take a leaf that a pass moves for the range's repair.
+    std::erase_if(record.leaves, [this](const auto& leaf) { return leaves.lost().waits(leaf.first); });
   flight.events = feed.begin_record();
   flight.range_deltas = leaf_digests.begin_record();
   for (std::uint32_t i = before.actor_count; i < actors.size(); ++i) record.actors.push_back(actors[i]);

@@ -7,6 +7,12 @@
 
 namespace syncline {
 
+void add_lost_leaves(const LogEntry& entry, const LostLeaves& lost, LeafValues& values) {
+  entry.for_each_name([&](const RowName& row) {
+    if (lost.waits(row.leaf)) values[std::string(row.leaf)];
+  });
+}
+
 void replay(const LogEntry& entry, LeafValues& values) {
   ChangeReader reader;
   std::uint64_t next = entry.first;
