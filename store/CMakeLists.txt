@@ -118,22 +118,22 @@ syncline_library(store UMBRELLA
     file/file_room.h
     file/foreign_merge.cc
     file/foreign_merge.h
-    file/former_leaves.h
+    file/leaves/former_leaves.h
     file/gathered_writes.h
     file/head_sum.h
-    file/known_gaps.h
-    file/leaf_cache.cc
-    file/leaf_cache.h
-    file/leaf_page.cc
-    file/leaf_page.h
+    file/leaves/known_gaps.h
+    file/leaves/leaf_cache.cc
+    file/leaves/leaf_cache.h
+    file/leaves/leaf_page.cc
+    file/leaves/leaf_page.h
     file/making_room.cc
     file/merged_blocks.cc
     file/merged_blocks.h
     file/page_scrub.cc
     file/page_scrub.h
     file/proven_state.h
-    file/quarantine.cc
-    file/quarantine.h
+    file/leaves/quarantine.cc
+    file/leaves/quarantine.h
     file/record_sums.cc
     file/record_sums.h
     file/row_numbers.cc
@@ -157,8 +157,8 @@ syncline_library(store UMBRELLA
     file/sqlite_store.h
     file/sqlite_write.cc
     file/sqlite_write.h
-    file/stored_leaves.cc
-    file/stored_leaves.h
+    file/leaves/stored_leaves.cc
+    file/leaves/stored_leaves.h
     file/vote_seal.cc
     file/vote_seal.h
     file/vote_witness.cc

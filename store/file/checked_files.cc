@@ -10,7 +10,7 @@
 #include "fmt/core.h"
 #include "store/file/draft.h"
 #include "store/file/gathered_writes.h"
-#include "store/file/leaf_page.h"
+#include "store/file/leaves/leaf_page.h"
 #include "sync/state/digest.h"
 
 namespace syncline {

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "fmt/format.h"
-#include "store/file/leaf_page.h"
-#include "store/file/quarantine.h"
+#include "store/file/leaves/leaf_page.h"
+#include "store/file/leaves/quarantine.h"
 #include "store/file/record_sums.h"
 #include "store/file/sqlite_database.h"
 #include "store/file/sqlite_schema.h"

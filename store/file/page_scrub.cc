@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/file/leaf_page.h"
+#include "store/file/leaves/leaf_page.h"
 #include "store/file/record_sums.h"
 
 namespace syncline {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "store/file/leaves/stored_leaves.h"
 #include "store/file/sqlite_database.h"
-#include "store/file/stored_leaves.h"
 
 namespace syncline {
 

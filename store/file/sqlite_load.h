@@ -5,8 +5,8 @@
 #include <map>
 #include <vector>
 
+#include "store/file/leaves/quarantine.h"
 #include "store/file/proven_state.h"
-#include "store/file/quarantine.h"
 #include "store/file/row_numbers.h"
 #include "store/file/sqlite_database.h"
 #include "sync/record.h"

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "store/file/leaves/stored_leaves.h"
 #include "store/file/row_numbers.h"
 #include "store/file/sqlite_database.h"
-#include "store/file/stored_leaves.h"
 #include "sync/pass_staging.h"
 #include "sync/record.h"
 

@@ -19,13 +19,13 @@
 #include <vector>
 
 #include "store/file/disk_reserve.h"
+#include "store/file/leaves/stored_leaves.h"
 #include "store/file/page_scrub.h"
 #include "store/file/proven_state.h"
 #include "store/file/row_numbers.h"
 #include "store/file/sqlite_database.h"
 #include "store/file/sqlite_load.h"
 #include "store/file/sqlite_staging.h"
-#include "store/file/stored_leaves.h"
 #include "store/file/vote_seal.h"
 #include "store/file_health.h"
 #include "store/record_store.h"

@@ -1,10 +1,10 @@
 // Writes a record to the tables of a store. Internal to store/.
 #pragma once
 
+#include "store/file/leaves/stored_leaves.h"
 #include "store/file/proven_state.h"
 #include "store/file/row_numbers.h"
 #include "store/file/sqlite_database.h"
-#include "store/file/stored_leaves.h"
 
 namespace syncline {
 

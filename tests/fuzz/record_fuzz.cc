@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "crdt/leaf_key.h"
-#include "store/file/leaf_page.h"
+#include "store/file/leaves/leaf_page.h"
 #include "store/file/merged_blocks.h"
 #include "store/file/record_sums.h"
 #include "sync/member_share.h"

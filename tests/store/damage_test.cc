@@ -6,7 +6,7 @@
 #include <set>
 
 #include "store/file/checked_files.h"
-#include "store/file/leaf_page.h"
+#include "store/file/leaves/leaf_page.h"
 #include "sync/state/digest.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"

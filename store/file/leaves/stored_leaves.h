@@ -15,10 +15,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "store/access/fair_lock.h"
-#include "store/file/former_leaves.h"
-#include "store/file/known_gaps.h"
-#include "store/file/leaf_cache.h"
-#include "store/file/quarantine.h"
+#include "store/file/leaves/former_leaves.h"
+#include "store/file/leaves/known_gaps.h"
+#include "store/file/leaves/leaf_cache.h"
+#include "store/file/leaves/quarantine.h"
 #include "store/file/sqlite_database.h"
 #include "sync/record.h"
 

@@ -1,4 +1,4 @@
-#include "store/file/stored_leaves.h"
+#include "store/file/leaves/stored_leaves.h"
 
 #include <utility>
 

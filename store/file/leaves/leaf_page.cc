@@ -1,4 +1,4 @@
-#include "store/file/leaf_page.h"
+#include "store/file/leaves/leaf_page.h"
 
 #include <algorithm>
 #include <tuple>

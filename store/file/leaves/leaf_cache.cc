@@ -1,4 +1,4 @@
-#include "store/file/leaf_cache.h"
+#include "store/file/leaves/leaf_cache.h"
 
 #include <cstring>
 #include <limits>
