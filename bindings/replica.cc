@@ -72,7 +72,8 @@ Json status_to_json(Replica& replica) {
   const FileHealth health = replica.health();
   status["health"] = {{"pages", health.pages},
                       {"damaged_pages", health.damaged_pages},
-                      {"quarantined", health.quarantined.size()}};
+                      {"quarantined", health.quarantined.size()},
+                      {"migrated_percent", health.migrated_percent}};
   const EngineMetrics metrics = replica.metrics();
   status["metrics"] = {{"changes_local", metrics.changes_local},
                        {"changes_remote", metrics.changes_remote},

@@ -107,6 +107,8 @@ syncline_library(store UMBRELLA
     file/checked_files.h
     file/compacting.cc
     file/compacting.h
+    file/compressor.cc
+    file/compressor.h
     file/continuation.cc
     file/continuation.h
     file/deferred_io.cc
@@ -118,22 +120,32 @@ syncline_library(store UMBRELLA
     file/file_room.h
     file/foreign_merge.cc
     file/foreign_merge.h
-    file/leaves/former_leaves.h
     file/gathered_writes.h
     file/head_sum.h
+    file/leaves/bundle.cc
+    file/leaves/bundle.h
+    file/leaves/bundle_writer.cc
+    file/leaves/bundle_writer.h
+    file/leaves/former_leaves.h
     file/leaves/known_gaps.h
     file/leaves/leaf_cache.cc
     file/leaves/leaf_cache.h
+    file/leaves/leaf_damage.cc
+    file/leaves/leaf_damage.h
     file/leaves/leaf_page.cc
     file/leaves/leaf_page.h
+    file/leaves/leaf_rows.cc
+    file/leaves/leaf_rows.h
+    file/leaves/quarantine.cc
+    file/leaves/quarantine.h
+    file/leaves/stored_leaves.cc
+    file/leaves/stored_leaves.h
     file/making_room.cc
     file/merged_blocks.cc
     file/merged_blocks.h
     file/page_scrub.cc
     file/page_scrub.h
     file/proven_state.h
-    file/leaves/quarantine.cc
-    file/leaves/quarantine.h
     file/record_sums.cc
     file/record_sums.h
     file/row_numbers.cc
@@ -157,8 +169,8 @@ syncline_library(store UMBRELLA
     file/sqlite_store.h
     file/sqlite_write.cc
     file/sqlite_write.h
-    file/leaves/stored_leaves.cc
-    file/leaves/stored_leaves.h
+    file/upkeep.cc
+    file/upkeep.h
     file/vote_seal.cc
     file/vote_seal.h
     file/vote_witness.cc
@@ -288,10 +300,11 @@ syncline_library(store UMBRELLA
   PRIVATE_LINKS
     syncline_dep::fmt
     syncline_dep::sqlite
+    syncline_dep::zstd
     $<$<PLATFORM_ID:Windows>:bcrypt>
     # Header-only and used only inside, so users of the installed library don't need it.
     $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-syncline_compile_alone(syncline_store "/(keyspace_calls|notifier)[.]")
+syncline_compile_alone(syncline_store "/(bundle|keyspace_calls|notifier)[.]")
 # The macros of windows.h must reach no other source.
 set_source_files_properties(system/files_windows.cc system/machine_windows.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)

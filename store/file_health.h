@@ -25,6 +25,7 @@ struct FileHealth {
   std::uint64_t damaged_pages = 0;           // Their content is lost, so the replica writes nothing any more.
   std::uint64_t mended_leaves = 0;           // Written again after they were quarantined.
   std::vector<QuarantinedLeaf> quarantined;  // The current ones, sorted. At most 4,096.
+  int migrated_percent = 100;                // Below 100 while the data of an older format is converted.
 };
 
 }  // namespace syncline

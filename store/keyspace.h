@@ -377,8 +377,6 @@ class SYNCLINE_EXPORT Keyspace {
   Keyspace(std::shared_ptr<ReplicaState> state, KeyspaceSlot& slot);
   template <class Fn>
   auto look(Fn&& fn) const;
-  Result<void> wait(std::chrono::milliseconds timeout,
-                    absl::FunctionRef<std::optional<Error>(const KeyspaceState*)> why_not) const;
   Result<Version> write(const std::string_view* token, absl::FunctionRef<void(Update&)> write);
 
   std::shared_ptr<ReplicaState> state_;

@@ -69,11 +69,12 @@ bool may_have_opened(TransactionScratch& scratch, std::string_view prefix) {
 Result<void> scan_unopened(TransactionScratch& scratch, const LeafStore& leaves, std::string_view prefix,
                            std::string_view from, LeafStore::Visit visit) {
   bool is_vacant = from == prefix;
-  auto scanned = leaves.scan(from, [&](std::string_view leaf, std::string_view value) {
+  const auto visit_inside = [&](std::string_view leaf, std::string_view value) {
     if (!leaf.starts_with(prefix)) return false;
     is_vacant = false;
     return visit(leaf, value);
-  });
+  };
+  auto scanned = leaves.scan(from, visit_inside, prefix);
   if (scanned && is_vacant && leaves.lost().empty()) scratch.vacant.assign(prefix);
   return scanned;
 }
@@ -108,7 +109,7 @@ class MergedScan {
     };
     bool going = true;
     const auto visit_opened = [&] { going = visit(scratch_.ops[next++->second]); };
-    Result<void> scanned = leaves.scan(from, [&](std::string_view leaf, std::string_view value) {
+    const auto visit_stored = [&](std::string_view leaf, std::string_view value) {
       if (!leaf.starts_with(prefix_)) return false;
       while (going && has_opened() && next->first < leaf) visit_opened();
       if (going && has_opened() && next->first == leaf) {
@@ -117,7 +118,8 @@ class MergedScan {
         going = visit_value(leaf, value);
       }
       return going;
-    });
+    };
+    Result<void> scanned = leaves.scan(from, visit_stored, prefix_);
     while (going && has_opened()) visit_opened();
     return scanned;
   }

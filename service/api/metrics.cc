@@ -143,6 +143,8 @@ void expose_node(Exposition& out, const NodeMetrics& metrics) {
   out.metric("commits_failed_total", "Commits that the disk refused.").is(engine.commits_failed);
   out.metric("leaves_quarantined", "Damaged values that wait for a peer's copy.")
       .is(store.quarantined.size());
+  out.metric("store_migrated_percent", "How much of the store has today's format.")
+      .is(static_cast<std::uint64_t>(store.migrated_percent));
   out.metric("pages_damaged", "Pages of the store whose content is lost.").is(store.damaged_pages);
   out.metric("store_bytes", "Size of the store.").is(store.pages * 4096);
 }

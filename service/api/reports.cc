@@ -320,7 +320,8 @@ Json health_to_json(const FileHealth& health) {
           {"scrubs", health.scrubs},
           {"repaired_pages", health.mended_pages},
           {"damaged_pages", health.damaged_pages},
-          {"quarantined", health.quarantined.size()}};
+          {"quarantined", health.quarantined.size()},
+          {"migrated_percent", health.migrated_percent}};
 }
 
 Response get_status(Call& call) {

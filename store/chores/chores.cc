@@ -26,7 +26,7 @@ bool Chores::wait_until_due(ReplicaGate& gate) {
 }
 
 std::chrono::milliseconds Chores::next_due(ReplicaLock& lock) const {
-  const bool is_untidy = lock.is_open() && lock.open_access().engine().is_untidy();
+  const bool is_untidy = lock.is_open() && (lock.open_access().engine().is_untidy() || file_.needs_upkeep());
   return std::min({committer_.due().value_or(Timekeeper::never), file_.due().value_or(Timekeeper::never),
                    is_untidy ? tidying_.due() : Timekeeper::never});
 }
@@ -45,6 +45,10 @@ void Chores::run(ReplicaLock& lock) {
     const bool has_tidied = !committer_.refusal(*access) && access->engine().tidy();
     const bool has_worked = has_tidied && committer_.commit(std::move(*access), Need::durable).stored;
     tidying_.note_slice(has_worked, keeper_.chore_time());
+  } else if (access && file_.needs_upkeep() && tidying_.due() <= time) {
+    const bool has_worked = file_.keep_up(log_);
+    const std::chrono::milliseconds end = keeper_.chore_time();
+    tidying_.note_slice(has_worked, end + (end - time));  // Other callers get half of the time.
   }
 }
 

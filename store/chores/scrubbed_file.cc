@@ -35,11 +35,29 @@ bool ScrubbedFile::hurry(std::chrono::milliseconds now) {
 
 Result<bool> ScrubbedFile::check_slice() { return store_->scrub(slice_pages); }
 
+bool ScrubbedFile::needs_upkeep() const { return store_ && store_->needs_upkeep(); }
+
+bool ScrubbedFile::keep_up(ReplicaLog& log) {
+  const Result<void> done = store_->keep_up();
+  if (!done)
+    log.add(LogLevel::warning, "migrating or shrinking the store has to wait",
+            {{"cause", done.error().detail}});
+  const std::optional<int> percent = store_->upkeep().percent_bundled();
+  if (percent && std::exchange(reported_tenths_, *percent / 10) != *percent / 10)
+    log.add(LogLevel::info, "migrating the store to its new format", {{"percent", std::to_string(*percent)}});
+  return done.has_value();
+}
+
 void ScrubbedFile::report_damage(Engine& engine, ReplicaLog& log) {
   if (!store_) return;
-  for (const QuarantinedLeaf& leaf : store_->take_quarantined())
-    if (KeyspaceState* const keyspace = engine.find_keyspace(leaf.keyspace))
-      static_cast<void>(engine.distrust(*keyspace, leaf.leaf));  // Reports the leaf if its damage is new.
+  for (const QuarantinedLeaf& leaf : store_->take_quarantined()) {
+    KeyspaceState* const keyspace = engine.find_keyspace(leaf.keyspace);
+    if (keyspace == nullptr) continue;
+    const LeafRange* const range = store_->range_of(leaf);
+    // The engine reports the damage if it is new.
+    static_cast<void>(range != nullptr ? engine.distrust_range(*keyspace, leaf.leaf, range->from, range->end)
+                                       : engine.distrust(*keyspace, leaf.leaf));
+  }
   const FileHealth now = store_->counts();
   const auto report = [&](std::uint64_t FileHealth::*count, LogLevel level, const char* text) {
     if (now.*count != reported_.*count)

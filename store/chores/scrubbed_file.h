@@ -35,6 +35,11 @@ class ScrubbedFile {
   // Checks the next slice. Returns false if this was the last one.
   Result<bool> check_slice();
 
+  // Returns whether the file is to be migrated or shrunk (store/file/upkeep.h).
+  bool needs_upkeep() const;
+  // Does a slice of that, and logs its progress. Returns false if it failed.
+  bool keep_up(ReplicaLog& log);
+
   // Reports newly found damage to the engine and to the log.
   void report_damage(Engine& engine, ReplicaLog& log);
   void close() { store_.reset(); }
@@ -43,7 +48,8 @@ class ScrubbedFile {
   std::shared_ptr<SqliteStore> store_;
   std::chrono::milliseconds period_;
   std::optional<std::chrono::milliseconds> due_;
-  FileHealth reported_;  // The counts that the log knows.
+  FileHealth reported_;       // The counts that the log knows.
+  int reported_tenths_ = -1;  // Of the migration.
 };
 
 }  // namespace syncline

@@ -268,7 +268,7 @@ Result<void> Committer::carry_out(ReplicaLock& lock, CommitSchedule::Action acti
   if (action == CommitSchedule::Action::gather) commit_later();
   Result<void> done = action == CommitSchedule::Action::commit ? commit_records(lock, hold) : Result<void>();
   if (!lock.is_open() || writer_.flight()) return done;
-  if (lock.open_access().engine().is_untidy()) listener_.handle_untidy();
+  if (lock.open_access().engine().is_untidy() || file_.needs_upkeep()) listener_.handle_untidy();
   tend_members(lock, hold);
   if (lock.is_open()) report_problems(lock.open_access());
   return done;

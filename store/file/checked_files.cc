@@ -85,14 +85,13 @@ struct CheckedFilesCalls {
       static_cast<void>(owner.deferred_.write_back(handle.below(), {bytes, size}, offset));
       return;
     }
-    const auto leaves = leaves_on_page({bytes, size}, size - CheckedFiles::checksum_bytes);
+    auto suspect = CheckedFiles::Suspect::of({bytes, size});
     if (owner.looked_at_.size() < looked_at_max) owner.looked_at_[offset] = hash;
-    if (!leaves || owner.looked_at_.size() == looked_at_max) {
+    if (!suspect || owner.looked_at_.size() == looked_at_max) {
       ++owner.damaged_pages_;
       return;
     }
-    CheckedFiles::Suspect& suspect = owner.suspects_.emplace_back();
-    for (const StoredLeaf& leaf : *leaves) suspect.leaves.emplace_back(leaf.keyspace, std::string(leaf.leaf));
+    owner.suspects_.push_back(std::move(*suspect));
   }
 
   // The header of a commit's last frame says how many pages the database has then:
@@ -277,6 +276,18 @@ CheckedFiles::CheckedFiles(const std::string& base, bool syncs_commits)
   vfs_.xCurrentTime = CheckedFilesCalls::now;
   vfs_.xGetLastError = CheckedFilesCalls::last_error;
   sqlite3_vfs_register(&vfs_, 0);
+}
+
+std::optional<CheckedFiles::Suspect> CheckedFiles::Suspect::of(std::string_view page) {
+  Suspect suspect;
+  if (const auto rows = leaves_on_page(page, page.size() - checksum_bytes)) {
+    for (const StoredLeaf& row : *rows) suspect.leaves.emplace_back(row.keyspace, row.leaf);
+    return suspect;
+  }
+  const auto rows = bundles_on_page(page, page.size() - checksum_bytes);
+  if (!rows) return std::nullopt;
+  for (const BundleRow& row : *rows) suspect.bundles.push_back(row.number);
+  return suspect;
 }
 
 int CheckedFiles::write_checksum(sqlite3_file* file, const std::string& page, std::int64_t offset) {

@@ -17,8 +17,10 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -34,6 +36,10 @@ class CheckedFiles {
   // are whole.
   struct Suspect {
     std::vector<std::pair<std::int64_t, std::string>> leaves;  // Keyspace and leaf.
+    std::vector<std::int64_t> bundles;
+
+    // Returns nothing if the rows of the page are unknown.
+    static std::optional<Suspect> of(std::string_view page);
   };
   // What happens to a page that fails its checksum.
   enum class Checks {

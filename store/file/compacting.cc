@@ -35,9 +35,16 @@ Result<void> write_draft_back(const Draft& draft, SqliteDatabase& database) {
   return tl::unexpected(sqlite_error(to, "writing the store anew"));
 }
 
+// A damaged stub leaves its bundle behind when its keyspace is dropped. The place of a migration is a key.
+Result<void> erase_remains(SqliteDatabase& database) {
+  return erase_orphaned_bundles(database).and_then(
+      [&] { return database.connection().execute("DELETE FROM meta WHERE name = 'bundling leaf'"); });
+}
+
 }  // namespace
 
 Result<void> write_compact_copy(SqliteStore& store, const std::string& path) {
+  if (auto erased = erase_remains(store.database()); !erased) return erased;
   if (auto marked = mark_closed(store.database().connection()); !marked) return marked;
   const auto draft = make_compact_draft(store, path, 0644);
   return draft ? (*draft)->publish() : tl::unexpected(draft.error());
@@ -48,6 +55,7 @@ Result<void> SqliteStore::compact() {
   if (database_->options().path == ":memory:") return {};
   return retry_with_reserve([this]() -> Result<void> {
     if (auto swept = sweep_dropped(); !swept) return swept;
+    if (auto erased = transact([this] { return erase_remains(*database_); }); !erased) return erased;
     auto draft = make_compact_draft(*this, database_->path(), 0600);
     if (!draft) return tl::unexpected(draft.error());
     Result<void> done = write_draft_back(**draft, *database_);
@@ -58,8 +66,32 @@ Result<void> SqliteStore::compact() {
     if (!done && done.error().code != Errc::disk_full) stop(done.error());
     if (done) reserve_.fit();
     scrub_from_start();
-    return done;
+    return done ? upkeep_.plan() : done;
   });
+}
+
+Result<void> SqliteStore::keep_up() {
+  if (!needs_upkeep()) return {};
+  Result<void> done = finish_opening();
+  if (done) done = upkeep_.task() == Upkeep::Task::rewriting ? compact() : write_upkeep_slice();
+  if (!done && done.error().code == Errc::disk_full) {
+    upkeep_.note_full_disk();
+    make_room();
+  } else if (!done && state_ != State::stopped) {
+    stop(done.error());
+  }
+  return done;
+}
+
+Result<void> SqliteStore::write_upkeep_slice() {
+  auto done = transact([this] { return upkeep_.write_slice(); });
+  if (done) done = upkeep_.plan();
+  if (!done) return done;
+  const bool is_last = upkeep_.task() == Upkeep::Task::none;  // Only a merge makes the file shorter.
+  if (is_last || is_merge_due())
+    done = database_->merge_log(is_last ? SQLITE_CHECKPOINT_TRUNCATE : SQLITE_CHECKPOINT_PASSIVE);
+  reserve_.fit();
+  return done;
 }
 
 }  // namespace syncline

@@ -79,14 +79,10 @@ void DiskReserve::lend() {
   if (!exists() || is_lent() || file_->resize(0)) return;
   static_cast<void>(file_->sync());  // Some file systems reuse the room only after that.
   state_ = State::lent;
-  // Some builds of SQLite overwrite each page that becomes free, which takes as much room in the log.
-  secure_delete_ = database_.connection().integer("PRAGMA secure_delete").value_or(0);
-  if (secure_delete_ == 1) static_cast<void>(database_.connection().execute("PRAGMA secure_delete=OFF"));
 }
 
 void DiskReserve::take_back() {
   if (!is_lent()) return;
-  if (secure_delete_ == 1) static_cast<void>(database_.connection().execute("PRAGMA secure_delete=ON"));
   state_ = State::shared;
   bytes_ = 0;
   fit();

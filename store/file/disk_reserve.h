@@ -51,9 +51,8 @@ class DiskReserve {
   SqliteDatabase& database_;
   State state_ = State::absent;
   std::optional<os::File> file_;
-  std::int64_t bytes_ = 0;          // The size of the file. While it is lent, the size that it had.
-  std::int64_t opened_bytes_ = 0;   // The size of the database when it was opened.
-  std::int64_t secure_delete_ = 0;  // SQLite's setting before lend().
+  std::int64_t bytes_ = 0;         // The size of the file. While it is lent, the size that it had.
+  std::int64_t opened_bytes_ = 0;  // The size of the database when it was opened.
 };
 
 }  // namespace syncline

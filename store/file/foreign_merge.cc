@@ -45,8 +45,8 @@ Result<void> verify_closed_meta(Connection& connection) {
   });
 }
 
-// Heads, actors, logs and passes need no check here, because each opening or use checks them.
-Result<void> verify_tables(Connection& connection, bool has_quarantine) {
+// Heads, actors, logs, passes and bundles need no check here, because each opening or use checks them.
+Result<void> verify_tables(Connection& connection, bool has_quarantine, bool has_bundles) {
   auto done = visit_rows(connection, "PRAGMA integrity_check(1)", [](const Statement& row) -> Result<void> {
     if (row.bytes(0) == "ok") return {};
     return damaged(std::string(row.bytes(0)));
@@ -54,13 +54,15 @@ Result<void> verify_tables(Connection& connection, bool has_quarantine) {
   if (!done) return done;
   done = expect_no_row(connection, R"sql(
       SELECT 1 FROM meta WHERE substr(name, 1, instr(name || ' ', ' ') - 1) NOT IN (
-        'addresses', 'closed', 'cluster', 'doubts', 'dropped', 'hlc', 'log', 'repairs', 'scrubbed', 'seal',
-        'shows', 'store', 'tried', 'voter', 'votes'))sql",
+        'addresses', 'bundling', 'closed', 'cluster', 'doubts', 'dropped', 'hlc', 'log', 'repairs',
+        'scrubbed', 'seal', 'shows', 'store', 'tried', 'voter', 'votes'))sql",
                        "a fact about the store has an unknown name");
   if (!done) return done;
-  const std::string miscounted = R"sql(
-      SELECT 1 FROM keyspaces WHERE leaves != (SELECT count(*) FROM leaves WHERE keyspace = keyspaces.id)
-        AND 'shows ' || id NOT IN (SELECT name FROM meta))sql";
+  const std::string miscounted = fmt::format(
+      R"sql(
+      SELECT 1 FROM keyspaces WHERE leaves != (SELECT total({}) FROM leaves WHERE keyspace = keyspaces.id)
+        AND 'shows ' || id NOT IN (SELECT name FROM meta))sql",
+      has_bundles ? "iif(bundle, (SELECT bundles.leaves FROM bundles WHERE number = bundle), 1)" : "1");
   done = expect_no_row(
       connection, miscounted + (has_quarantine ? " AND id NOT IN (SELECT keyspace FROM quarantine)" : ""),
       "a keyspace lacks leaves");
@@ -74,15 +76,15 @@ Result<void> verify_tables(Connection& connection, bool has_quarantine) {
 }
 
 // Returns the leaves that fail their checksums and aren't in quarantine yet.
-Result<std::set<StoredPlace>> find_damaged_leaves(Connection& connection, bool has_quarantine) {
+Result<std::set<StoredPlace>> find_damaged_leaves(Connection& connection, bool has_quarantine,
+                                                  bool has_bundles) {
   constexpr std::size_t damaged_max = 4'096;
   const std::string query =
-      std::string("SELECT keyspace, leaf, value, checksum FROM leaves") +
+      fmt::format("SELECT leaf, value, checksum, {}, keyspace FROM leaves", has_bundles ? "bundle" : "NULL") +
       (has_quarantine ? " WHERE (keyspace, leaf) NOT IN (SELECT keyspace, leaf FROM quarantine)" : "");
   std::set<StoredPlace> places;
   const auto read = visit_rows(connection, query, [&](const Statement& row) -> Result<void> {
-    if (row.integer(3) != leaf_checksum(row.integer(0), row.bytes(1), row.bytes(2)))
-      places.emplace(row.integer(0), row.bytes(1));
+    if (!LeafRow::in(row, row.integer(4)).is_whole()) places.emplace(row.integer(4), row.bytes(0));
     if (places.size() > damaged_max) return damaged("too many leaves fail their checksums");
     return {};
   });
@@ -168,8 +170,9 @@ Result<void> restore_page_checksums(Connection& connection, const std::set<std::
       header[16] != SqliteDatabase::page_bytes / 256 || header[20] != CheckedFiles::checksum_bytes)
     return damaged("the file has no known format");
   const bool has_quarantine = *format >= 2;
-  if (auto verified = verify_tables(connection, has_quarantine); !verified) return verified;
-  const auto damaged_leaves = find_damaged_leaves(connection, has_quarantine);
+  const bool has_bundles = format_of_version(*format) >= 6;
+  if (auto verified = verify_tables(connection, has_quarantine, has_bundles); !verified) return verified;
+  const auto damaged_leaves = find_damaged_leaves(connection, has_quarantine, has_bundles);
   if (!damaged_leaves) return tl::unexpected(damaged_leaves.error());
   auto offsets = find_pages_to_restore(file, *damaged_leaves);
   if (!offsets) return tl::unexpected(offsets.error());

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "fmt/format.h"
-#include "store/file/merged_blocks.h"
 #include "store/file/sqlite_store.h"
 #include "store/file/sqlite_write.h"
 
@@ -44,6 +43,7 @@ RecordKind kind_of_record(const Record& record) {
 Result<void> SqliteStore::write_within_room(const Record& record) {
   const DroppedRows rows = reserve_.is_lent() ? DroppedRows::stay : DroppedRows::go;
   auto done = write_record(record, numbers_, *database_, leaves_, proven_, rows);
+  if (done) done = upkeep_.look_for_free_pages();
   if (!done || !reserve_.exists()) return done;
   const RecordKind kind = kind_of_record(record);
   if (shortage_ == Shortage::met &&
@@ -178,12 +178,12 @@ Result<void> SqliteStore::sweep_dropped() {
         "tokens", "number",
         fmt::format("number < {} AND hex(keyspace) = '{}'", dropped.tokens_end, dropped.name_in_hex));
     if (done) done = delete_in_slices("leaves", "leaf", its_rows);
+    if (done) done = delete_in_slices("bundles", "number", its_rows);
     if (done) done = delete_in_slices("log", "number", its_rows);
     if (done) done = delete_in_slices("staged", "number", its_rows);
-    if (done && MergedBlocks::exist_in(database_->connection()))
-      done = delete_in_slices("merged", "number", its_rows);
+    if (done) done = delete_in_slices("merged", "number", its_rows);
     if (done) make_room();
-    if (done) done = transact([&] { return forget_dropped(*database_, dropped); });
+    if (done) done = transact([&] { return forget_dropped(*database_); });
     if (!done) return done;
   }
 }
@@ -197,7 +197,7 @@ Result<void> SqliteStore::sweep_passes() {
   if (*has_rows != 0) done = transact([this] { return mark_passes_as_dropped(*database_); });
   if (done) done = delete_in_slices("staged", "number", "length(chunk) > 0");
   if (done) done = delete_in_slices("staged", "number", "length(chunk) = 0");
-  if (!done || !MergedBlocks::exist_in(database_->connection())) return done;
+  if (!done) return done;
   return delete_in_slices("merged", "number", "'shows ' || keyspace NOT IN (SELECT name FROM meta)");
 }
 

@@ -5,7 +5,6 @@
 #include "crdt/bytes.h"
 #include "fmt/core.h"
 #include "store/file/record_sums.h"
-#include "store/file/sqlite_schema.h"
 
 namespace syncline {
 namespace {
@@ -13,8 +12,8 @@ namespace {
 // Finding one leaf reads its whole block.
 constexpr std::size_t merged_block_bytes = std::size_t{32} << 10;
 
-std::int64_t block_checksum(std::int64_t keyspace, std::string_view last, std::string_view block) {
-  return record_checksum(block, keyspace, hash_bytes(last, 1));
+std::int64_t block_checksum(std::int64_t keyspace, std::string_view last, const Compressor::Stored& block) {
+  return record_checksum(block.bytes, keyspace, hash_bytes(last, 1)) ^ block.size;
 }
 
 std::optional<std::string_view> take_sized(ByteReader& in) {
@@ -23,12 +22,6 @@ std::optional<std::string_view> take_sized(ByteReader& in) {
 }
 
 }  // namespace
-
-bool MergedBlocks::exist_in(Connection& connection) {
-  // Other errors count as "yes", so that the next statement reports them.
-  return sqlite3_table_column_metadata(connection.get(), "main", "merged", nullptr, nullptr, nullptr, nullptr,
-                                       nullptr, nullptr) != SQLITE_ERROR;
-}
 
 Result<bool> MergedBlocks::parse(std::string_view block, Visit visit) {
   for (ByteReader in(block); in.left() > 0;) {
@@ -42,16 +35,17 @@ Result<bool> MergedBlocks::parse(std::string_view block, Visit visit) {
 
 Result<Statement> MergedBlocks::prepare_reading() {
   return connection_.prepare(
-      "SELECT last, block, checksum FROM merged WHERE keyspace = ? AND last >= ? ORDER BY last");
+      "SELECT last, block, checksum, size FROM merged WHERE keyspace = ? AND last >= ? ORDER BY last");
 }
 
-Result<std::string_view> MergedBlocks::block_in(const Statement& row) const {
-  if (row.integer(2) == block_checksum(keyspace_, row.bytes(0), row.bytes(1))) return row.bytes(1);
+Result<std::string> MergedBlocks::block_in(const Statement& row) const {
+  const Compressor::Stored stored{row.bytes(1), row.integer(3)};
+  if (row.integer(2) == block_checksum(keyspace_, row.bytes(0), stored))
+    if (auto block = compressor_.expand(stored)) return std::move(*block);
   return damaged("merged leaves of a pass fail their checksum");
 }
 
 Result<void> MergedBlocks::scan(std::string_view from, Visit visit) {
-  if (!exist_in(connection_)) return {};
   auto rows = prepare_reading();
   if (!rows) return tl::unexpected(rows.error());
   const auto visit_from = [&](std::string_view leaf, std::string_view value) {
@@ -69,12 +63,10 @@ Result<void> MergedBlocks::scan(std::string_view from, Visit visit) {
 // An edit belongs to the first block that doesn't end before its key. Edits after the last block make new
 // ones.
 Result<void> MergedBlocks::write(std::span<const Edit> edits, See replaced) {
-  if (!exist_in(connection_))
-    if (auto made = connection_.execute(store_schema_merged); !made) return made;
   auto find = prepare_reading();
   auto erase = connection_.prepare("DELETE FROM merged WHERE keyspace = ? AND last = ?");
-  auto insert =
-      connection_.prepare("INSERT INTO merged (keyspace, last, checksum, block) VALUES (?, ?, ?, ?)");
+  auto insert = connection_.prepare(
+      "INSERT INTO merged (keyspace, last, checksum, block, size) VALUES (?, ?, ?, ?, ?)");
   for (const auto* statement : {&find, &erase, &insert})
     if (!*statement) return tl::unexpected(statement->error());
   while (!edits.empty()) {
@@ -83,7 +75,7 @@ Result<void> MergedBlocks::write(std::span<const Edit> edits, See replaced) {
     if (!*has_block) return replace({}, edits, *insert, replaced);
     const auto stored = block_in(*find);
     if (!stored) return tl::unexpected(stored.error());
-    const std::string block(*stored);
+    const std::string& block = *stored;
     const std::string last(find->bytes(0));
     find->reset();
     const auto end =
@@ -114,9 +106,10 @@ Result<void> MergedBlocks::replace(std::string_view block, std::span<const Edit>
   std::string made;
   std::string_view last;
   const auto flush = [&] {
-    const std::string_view bytes = made;
+    const Compressor::Stored stored = compressor_.compress(made);
     if (done && !made.empty())
-      done = insert.bind(keyspace_, last, block_checksum(keyspace_, last, bytes), bytes).run();
+      done = insert.bind(keyspace_, last, block_checksum(keyspace_, last, stored), stored.bytes, stored.size)
+                 .run();
     made.clear();
   };
   const auto add = [&](std::string_view leaf, std::string_view value) {
@@ -148,7 +141,6 @@ Result<void> MergedBlocks::replace(std::string_view block, std::span<const Edit>
 }
 
 Result<void> MergedBlocks::clear() {
-  if (!exist_in(connection_)) return {};
   return connection_.execute(fmt::format("DELETE FROM merged WHERE keyspace = {}", keyspace_));
 }
 

@@ -1,7 +1,7 @@
 // The merged leaves of one keyspace in a store's file (sync/pass_staging.h).
 //
 // They are written in order, read in order and soon deleted. So many share a row, which costs a fraction of a
-// row for each. The table is made when it is first needed. Internal to store/.
+// row for each. Internal to store/.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "store/file/sqlite.h"
+#include "store/file/sqlite_database.h"
 
 namespace syncline {
 
@@ -22,14 +22,12 @@ class MergedBlocks {
   using See = absl::FunctionRef<void(std::string_view leaf, std::string_view value)>;
   using Edit = std::pair<std::string, std::optional<std::string>>;
 
-  // Returns whether the file has the table.
-  static bool exist_in(Connection& connection);
   // Visits the leaves in the bytes of a block, until `visit` returns false. Returns whether it never did.
   // Fails as `damaged` if the bytes are malformed.
   static Result<bool> parse(std::string_view block, Visit visit);
 
-  MergedBlocks(Connection& connection, std::int64_t keyspace)
-      : connection_(connection), keyspace_(keyspace) {}
+  MergedBlocks(SqliteDatabase& database, std::int64_t keyspace)
+      : connection_(database.connection()), compressor_(database.compressor()), keyspace_(keyspace) {}
 
   // Like PassStaging::scan_merged().
   Result<void> scan(std::string_view from, Visit visit);
@@ -41,10 +39,11 @@ class MergedBlocks {
 
  private:
   Result<Statement> prepare_reading();
-  Result<std::string_view> block_in(const Statement& row) const;
+  Result<std::string> block_in(const Statement& row) const;
   Result<void> replace(std::string_view block, std::span<const Edit> edits, Statement& insert, See replaced);
 
   Connection& connection_;
+  Compressor& compressor_;
   std::int64_t keyspace_;
 };
 

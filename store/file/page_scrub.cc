@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "fmt/core.h"
 #include "store/file/leaves/leaf_page.h"
 #include "store/file/record_sums.h"
 
@@ -28,53 +29,70 @@ bool PageScrub::finish_round(std::int64_t page_count) {
   return true;
 }
 
-Result<std::vector<StoredPlace>> PageScrub::check_next() {
+Result<std::optional<CheckedFiles::Suspect>> PageScrub::check_next() {
   auto checked = check(++last_);
   if (checked || checked.error().code == Errc::damaged) ++pages_checked_;
   return checked;
 }
 
-Result<std::vector<StoredPlace>> PageScrub::check(std::int64_t number) {
-  if (number == lock_page) return std::vector<StoredPlace>();
+Result<std::optional<CheckedFiles::Suspect>> PageScrub::check(std::int64_t number) {
+  if (number == lock_page) return std::nullopt;
   std::string page;
   const auto whole = database_.read_page(number, page);
   if (!whole) return tl::unexpected(whole.error());
   if (!*whole) return check_damaged(number, page);
   if (auto checked = check_leaves(page); !checked) return tl::unexpected(checked.error());
-  return std::vector<StoredPlace>();
+  return std::nullopt;
 }
 
 // A whole page may have damaged records, if they were damaged in memory. The page may also be out of date. So
 // this asks SQLite about each record that fails.
 Result<void> PageScrub::check_leaves(const std::string& page) {
-  const auto leaves = leaves_on_page(page, usable_bytes);
-  if (!leaves) return {};
-  for (const StoredLeaf& stored : *leaves) {
-    if (stored.whole && stored.checksum == leaf_checksum(stored.keyspace, stored.leaf, stored.value))
-      continue;
-    const auto examined = leaves_.examine({stored.keyspace, std::string(stored.leaf)});
+  for (const StoredLeaf& row : leaves_on_page(page, usable_bytes).value_or(std::vector<StoredLeaf>())) {
+    if (row.is_on_page && row.is_whole()) continue;
+    const auto examined = damage_.examine({row.keyspace, std::string(row.leaf)});
     if (!examined) return tl::unexpected(examined.error());
   }
-  return leaves_.check_pages();
+  for (const BundleRow& row : bundles_on_page(page, usable_bytes).value_or(std::vector<BundleRow>())) {
+    if (row.is_whole()) continue;
+    if (const auto examined = damage_.examine_bundle(row.number); !examined)
+      return tl::unexpected(examined.error());
+  }
+  return damage_.check_pages();
 }
 
 // The write-ahead log may have a newer version of the page, and an unused page may contain anything.
-Result<std::vector<StoredPlace>> PageScrub::check_damaged(std::int64_t number, std::string& page) {
-  std::vector<StoredPlace> places;
+Result<std::optional<CheckedFiles::Suspect>> PageScrub::check_damaged(std::int64_t number,
+                                                                      std::string& page) {
   if (auto done = database_.merge_log(SQLITE_CHECKPOINT_PASSIVE); !done) return tl::unexpected(done.error());
   const auto free = is_free(number);
   if (!free) return tl::unexpected(free.error());
-  if (*free) return places;
+  if (*free || number > database_.page_count().value_or(number)) return std::nullopt;
   auto whole = database_.read_page(number, page);
   if (!whole) return tl::unexpected(whole.error());
-  if (*whole) return places;
+  if (*whole) return std::nullopt;
   whole = database_.read_checked(number, page);
   if (!whole) return tl::unexpected(whole.error());
-  const auto leaves = leaves_on_page(page, usable_bytes);
-  if (auto checked = leaves_.check_pages(); !checked) return tl::unexpected(checked.error());
-  if (leaves && !*whole)
-    for (const StoredLeaf& stored : *leaves) places.emplace_back(stored.keyspace, stored.leaf);
-  return places;
+  if (auto checked = check_leaves(page); !checked) return tl::unexpected(checked.error());
+  return *whole ? std::nullopt : CheckedFiles::Suspect::of(page);
+}
+
+// SQLite doesn't write unchanged pages, so this changes a row, and changes it back.
+Result<void> PageScrub::write_again(const CheckedFiles::Suspect& suspect) {
+  if (!suspect.bundles.empty()) {
+    const std::string flip =
+        fmt::format("UPDATE bundles SET checksum = ~checksum WHERE number = {};", suspect.bundles.front());
+    return database_.connection().execute(flip + flip);
+  }
+  std::string buffer;
+  for (const auto& [keyspace, leaf] : suspect.leaves) {
+    const auto row = seek_row(database_, keyspace, leaf, buffer);
+    if (!row) return tl::unexpected(row.error());
+    if (!*row || !(*row)->is_whole()) continue;
+    auto erased = database_[Sql::erase_leaf].bind(keyspace, (*row)->leaf).run();
+    return erased ? put_row(database_, **row) : erased;
+  }
+  return {};
 }
 
 // Returns whether SQLite lists this page as unused.

@@ -5,17 +5,17 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
-#include <vector>
 
-#include "store/file/leaves/stored_leaves.h"
+#include "store/file/leaves/leaf_damage.h"
 #include "store/file/sqlite_database.h"
 
 namespace syncline {
 
 class PageScrub {
  public:
-  PageScrub(SqliteDatabase& database, StoredLeaves& leaves) : database_(database), leaves_(leaves) {}
+  PageScrub(SqliteDatabase& database, LeafDamage& damage) : database_(database), damage_(damage) {}
 
   // Continues after this page. With 0, begins at the first one.
   void continue_after(std::int64_t page) { last_ = page; }
@@ -25,22 +25,24 @@ class PageScrub {
   bool finish_round(std::int64_t page_count);
 
   // Checks the next page and the leaves on it, and quarantines damaged leaves. If the page is damaged but its
-  // leaves are known, returns them: writing a whole one again gives the page a new checksum. Fails with
-  // `damaged` if the content of the page is lost, and with `storage`.
-  Result<std::vector<StoredPlace>> check_next();
+  // rows are known, returns them. Fails with `damaged` if the content of the page is lost, and with
+  // `storage`.
+  Result<std::optional<CheckedFiles::Suspect>> check_next();
+  // Writes one of these rows again in the running transaction, so that their page gets a new checksum.
+  Result<void> write_again(const CheckedFiles::Suspect& suspect);
 
   // Count since the store was opened.
   std::uint64_t pages_checked() const { return pages_checked_; }
   std::uint64_t rounds() const { return rounds_; }
 
  private:
-  Result<std::vector<StoredPlace>> check(std::int64_t number);
+  Result<std::optional<CheckedFiles::Suspect>> check(std::int64_t number);
   Result<void> check_leaves(const std::string& page);
-  Result<std::vector<StoredPlace>> check_damaged(std::int64_t number, std::string& page);
+  Result<std::optional<CheckedFiles::Suspect>> check_damaged(std::int64_t number, std::string& page);
   Result<bool> is_free(std::int64_t number) const;
 
   SqliteDatabase& database_;
-  StoredLeaves& leaves_;
+  LeafDamage& damage_;
   std::int64_t last_ = 0;
   std::uint64_t pages_checked_ = 0;
   std::uint64_t rounds_ = 0;

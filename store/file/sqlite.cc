@@ -58,6 +58,14 @@ Result<void> Statement::run() {
   }
 }
 
+Result<std::int64_t> Statement::only_integer() {
+  const auto row = step();
+  if (!row) return tl::unexpected(row.error());
+  const std::int64_t number = *row ? integer(0) : 0;
+  reset();
+  return number;
+}
+
 std::string_view Statement::bytes(int column) const {
   const auto* data = static_cast<const char*>(sqlite3_column_blob(statement_.get(), column));
   return {data, static_cast<std::size_t>(sqlite3_column_bytes(statement_.get(), column))};
@@ -102,9 +110,7 @@ Result<Statement> Connection::prepare(std::string_view sql) {
 Result<std::int64_t> Connection::integer(std::string_view sql) {
   auto statement = prepare(sql);
   if (!statement) return tl::unexpected(statement.error());
-  const auto row = statement->step();
-  if (!row) return tl::unexpected(row.error());
-  return *row ? statement->integer(0) : 0;
+  return statement->only_integer();
 }
 
 }  // namespace syncline

@@ -43,6 +43,8 @@ class Statement {
   Result<void> each(absl::FunctionRef<Result<void>()> visit);
   // Runs the statement to its end and resets it.
   Result<void> run();
+  // Returns the first column of the first row, or 0 if there is none, and resets the statement.
+  Result<std::int64_t> only_integer();
   void reset() { sqlite3_reset(statement_.get()); }
 
   std::int64_t integer(int column) const { return sqlite3_column_int64(statement_.get(), column); }

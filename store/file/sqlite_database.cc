@@ -16,23 +16,35 @@ Error busy(const SqliteStoreOptions& options) {
   return Error{Errc::storage, fmt::format("{} is in use: {}", options.path, held)};
 }
 
-Result<void> make_tables(Connection& connection) {
-  return connection.execute(fmt::format(
-      "BEGIN IMMEDIATE; {} {} {} {} PRAGMA application_id={}; PRAGMA user_version={}; COMMIT", store_schema,
-      store_schema_since_1, store_schema_since_2, store_schema_since_3, store_application_id, store_format));
+std::string schema_since(std::int64_t format) {
+  return fmt::format("{} {} {} {} PRAGMA user_version={};", format < 2 ? store_schema_since_1 : "",
+                     format < 3 ? store_schema_since_2 : "", format < 4 ? store_schema_since_3 : "",
+                     store_schema_since_5, store_format);
 }
 
-Result<void> migrate(Connection& connection, std::int64_t format) {
-  auto done = connection.execute(fmt::format(
-      "BEGIN IMMEDIATE; {} {} {} PRAGMA user_version={}; COMMIT", format < 2 ? store_schema_since_1 : "",
-      format < 3 ? store_schema_since_2 : "", format < 4 ? store_schema_since_3 : "", store_format));
+Result<void> make_tables(Connection& connection) {
+  return connection.execute(fmt::format("BEGIN IMMEDIATE; {} {} PRAGMA application_id={}; COMMIT",
+                                        store_schema, schema_since(1), store_application_id));
+}
+
+// The old rows are valid as they are. Upkeep bundles them later.
+Result<void> migrate(Connection& connection, const CheckedFiles& files, std::int64_t format) {
+  auto done = connection.execute("BEGIN IMMEDIATE; SELECT * FROM meta");
+  // Writing a damaged page would give it a right checksum.
+  if (done && files.damaged_pages() > 0)
+    done = failure(Errc::damaged, "a page of the store fails its checksum");
+  if (done) done = mark_log(connection);
+  if (done) done = connection.execute(schema_since(format));
+  if (done)
+    done =
+        connection.execute("INSERT INTO meta VALUES ('bundling keyspace', 0), ('bundling rows', 0); COMMIT");
   if (!done && sqlite3_get_autocommit(connection.get()) == 0)
     static_cast<void>(connection.execute("ROLLBACK"));
   return done;
 }
 
 // Creates the tables in a new file, and updates those of an older format. Fails if it isn't a Syncline store.
-Result<void> check_format(Connection& connection, const std::string& path) {
+Result<void> check_format(Connection& connection, const CheckedFiles& files, const std::string& path) {
   const auto id = connection.integer("PRAGMA application_id");
   const auto format = connection.integer("PRAGMA user_version");
   const auto tables = connection.integer("SELECT count(*) FROM sqlite_schema");
@@ -43,19 +55,26 @@ Result<void> check_format(Connection& connection, const std::string& path) {
   if (!is_known_format(*format))
     return failure(Errc::unsupported,
                    fmt::format("{} has format {}; this version reads up to {}", path, *format, store_format));
-  return *format >= store_format ? Result<void>() : migrate(connection, *format);
+  return *format == store_format ? Result<void>() : migrate(connection, files, format_of_version(*format));
 }
 
 Result<void> set_up(Connection& connection, const SqliteStoreOptions& options) {
   int reserved = CheckedFiles::checksum_bytes;
   sqlite3_file_control(connection.get(), "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved);
+  // Some builds of SQLite would overwrite each page that becomes free, which doubles the cost of passing
+  // rows.
+  if (auto done = connection.execute(
+          "PRAGMA locking_mode=EXCLUSIVE; PRAGMA mmap_size=0; PRAGMA cell_size_check=ON;"
+          "PRAGMA temp_store=MEMORY; PRAGMA trusted_schema=OFF; PRAGMA secure_delete=FAST");
+      !done)
+    return done;
+  // This lets a new file shrink, and the copies of an old one. In any other file, it would be a write.
+  const char* const shrinking =
+      connection.integer("PRAGMA auto_vacuum") == 0 ? "PRAGMA auto_vacuum=INCREMENTAL;" : "";
   const std::string pragmas = fmt::format(
-      "PRAGMA locking_mode=EXCLUSIVE; PRAGMA mmap_size=0; PRAGMA cell_size_check=ON; PRAGMA "
-      "temp_store=MEMORY;"
-      "PRAGMA trusted_schema=OFF; PRAGMA journal_mode=WAL; PRAGMA "
-      "wal_autocheckpoint=0;"
-      "PRAGMA journal_size_limit={}; PRAGMA synchronous={}",
-      options.checkpoint_pages * 4096, options.relaxed ? "NORMAL" : "FULL");
+      "{} PRAGMA journal_mode=WAL; PRAGMA wal_autocheckpoint=0; PRAGMA journal_size_limit={};"
+      "PRAGMA synchronous={}",
+      shrinking, options.checkpoint_pages * 4096, options.relaxed ? "NORMAL" : "FULL");
   auto done = connection.execute(pragmas);
   // A backup's first opening changes its header, and a full disk has no room for the journal of that.
   if (!done && done.error().code == Errc::disk_full)
@@ -114,7 +133,7 @@ Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::open(const SqliteStoreOp
   auto connected = connect_recovered(options);
   if (!connected) return connected;
   std::unique_ptr<SqliteDatabase> database = std::move(*connected);
-  if (auto done = check_format(database->connection_, options.path); !done)
+  if (auto done = check_format(database->connection_, *database->files_, options.path); !done)
     return tl::unexpected(done.error());
   if (auto done = database->statements_.prepare(database->connection_); !done)
     return tl::unexpected(done.error());

@@ -15,6 +15,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "store/file/checked_files.h"
+#include "store/file/compressor.h"
 #include "store/file/sqlite.h"
 #include "store/file/sqlite_statements.h"
 
@@ -30,6 +31,7 @@ struct SqliteStoreOptions {
   // Without side files, the store never writes under its old ids again; see Continuation.
   bool side_files = true;
   std::optional<std::uint64_t> start;  // Replaces machine_start(), so that a test can restart the machine.
+  std::size_t upkeep_pages = 256;      // About how many pages a slice of Upkeep reads.
 };
 
 class SqliteDatabase {
@@ -48,6 +50,7 @@ class SqliteDatabase {
   Connection& connection() { return connection_; }
   Statements& statements() { return statements_; }
   Statement& operator[](Sql which) { return statements_[which]; }
+  Compressor& compressor() { return compressor_; }
   CheckedFiles& files() { return *files_; }
   const CheckedFiles& files() const { return *files_; }
 
@@ -101,6 +104,7 @@ class SqliteDatabase {
   std::unique_ptr<CheckedFiles> files_;
   Connection connection_;
   Statements statements_;
+  Compressor compressor_;
   bool is_log_marked_ = false;  // See mark_log().
   int log_pages_ = 0;           // Number of pages in the write-ahead log.
 };

@@ -193,7 +193,8 @@ Result<StoredLogs> read_logs(SqliteDatabase& database, const RowNumbers& numbers
   for (const auto& [name, known] : numbers.keyspaces) stored.logs[known.id].entries.name = name;
   if (auto begun = database.begin_reading(); !begun) return tl::unexpected(begun.error());
   auto rows = database.connection().prepare(
-      "SELECT number, keyspace, actor, first, entry, checksum FROM log WHERE number < ? ORDER BY number");
+      "SELECT number, keyspace, actor, first, entry, checksum, size FROM log WHERE number < ? ORDER BY "
+      "number");
   if (!rows) return tl::unexpected(rows.error());
   rows->bind(numbers.loaded_log);
   const auto read = rows->each([&]() -> Result<void> {
@@ -202,12 +203,15 @@ Result<StoredLogs> read_logs(SqliteDatabase& database, const RowNumbers& numbers
     const auto log = stored.logs.find(id);
     const std::string_view entry = rows->bytes(4);
     const auto checksum = record_checksum(entry, number, id, rows->integer(2), rows->integer(3));
-    if (log == stored.logs.end() || rows->integer(5) != checksum) {
+    const std::int64_t size = rows->integer(6);
+    auto bytes =
+        rows->integer(5) == (checksum ^ size) ? database.compressor().expand({entry, size}) : std::nullopt;
+    if (log == stored.logs.end() || !bytes) {
       stored.bad.push_back(number);
       return {};
     }
     log->second.entries.log.push_back(
-        {static_cast<std::uint32_t>(rows->integer(2)), unsigned_of(rows->integer(3)), std::string(entry)});
+        {static_cast<std::uint32_t>(rows->integer(2)), unsigned_of(rows->integer(3)), std::move(*bytes)});
     log->second.numbers.push_back(number);
     return {};
   });

@@ -15,21 +15,29 @@ constexpr int store_application_id = 0x534c7374;
 //   (sync/state/log_entry.h);
 //      staged passes have the ids of actors that the keyspace doesn't know (sync/pass/staged_pass.h)
 //   5  runs of dots in leaves (sync/state/leaf_value.h), in the log and in staged passes
-constexpr int store_format = 5;
-// Is added to the format while merged leaves cover those of a keyspace, so that earlier versions refuse the
-// file.
-constexpr int store_shows_merged = 1'000;
-// Is added instead while rows of a dropped keyspace remain. An earlier version could give them to a new one.
-constexpr int store_has_dropped_rows = 2'000;
+//   6  bundles; compressed rows in log, staged and merged
+constexpr int store_format = 6;
 
-constexpr bool is_known_format(std::int64_t format) {
-  return format <= store_format || format == store_format + store_shows_merged ||
-         format == store_format + store_has_dropped_rows;
+// Returns the format of a file with this `user_version`. Format 5 had two more numbers, for files with a pass
+// or a drop that was half done.
+constexpr std::int64_t format_of_version(std::int64_t version) {
+  return version == 1'005 || version == 2'005 ? 5 : version;
 }
+constexpr bool is_known_format(std::int64_t version) { return format_of_version(version) <= store_format; }
 
-// A file gets this table with its first large pass. Earlier versions ignore it.
-constexpr const char* store_schema_merged = R"sql(
-CREATE TABLE merged (  -- what a large pass changes, until it has moved into the table of leaves
+// These statements update a store of an older format.
+constexpr const char* store_schema_since_5 = R"sql(
+CREATE TABLE bundles (  -- neighbouring leaves of one object
+  number INTEGER PRIMARY KEY,
+  keyspace INTEGER NOT NULL,
+  stub INTEGER NOT NULL,     -- checksum of its row in the table of leaves
+  leaves INTEGER NOT NULL,   -- how many it has
+  checksum INTEGER NOT NULL,
+  bytes BLOB NOT NULL
+) STRICT;
+ALTER TABLE leaves ADD COLUMN
+  bundle INTEGER;            -- if the value is empty: the bundle that ends with this leaf
+CREATE TABLE IF NOT EXISTS merged (  -- what a large pass changes, until it has moved into the table of leaves
   number INTEGER PRIMARY KEY,
   keyspace INTEGER NOT NULL,
   last BLOB NOT NULL,        -- the greatest key in the block
@@ -37,9 +45,11 @@ CREATE TABLE merged (  -- what a large pass changes, until it has moved into the
   block BLOB NOT NULL,       -- keys and values, ascending
   UNIQUE (keyspace, last)
 ) STRICT;
+ALTER TABLE merged ADD COLUMN
+  size INTEGER;              -- before compression; 0 or NULL: not compressed
+ALTER TABLE staged ADD COLUMN size INTEGER;
+ALTER TABLE log ADD COLUMN size INTEGER;
 )sql";
-
-// These statements update a store of an older format.
 constexpr const char* store_schema_since_3 = R"sql(
 ALTER TABLE keyspaces ADD COLUMN
   unsent BLOB;               -- own changes that no peer may have yet, the engine's bytes; NULL: none

@@ -6,7 +6,6 @@
 #include "fmt/core.h"
 #include "store/file/merged_blocks.h"
 #include "store/file/record_sums.h"
-#include "store/file/sqlite_schema.h"
 
 namespace syncline {
 namespace {
@@ -20,26 +19,30 @@ Result<std::int64_t> last_drop_mark(SqliteDatabase& database, std::int64_t keysp
 }
 
 Result<std::string> read_staged_row(SqliteDatabase& database, std::int64_t keyspace, std::int64_t number) {
-  auto row = database.connection().prepare("SELECT chunk, checksum FROM staged WHERE number = ?");
+  auto row = database.connection().prepare("SELECT chunk, checksum, size FROM staged WHERE number = ?");
   if (!row) return tl::unexpected(row.error());
   const auto found = row->bind(number).step();
   if (!found) return tl::unexpected(found.error());
-  if (!*found || row->integer(1) != record_checksum(row->bytes(0), keyspace))
-    return damaged("a chunk of a staged pass fails its checksum");
-  return std::string(row->bytes(0));
+  if (*found && row->integer(1) == (record_checksum(row->bytes(0), keyspace) ^ row->integer(2)))
+    if (auto chunk = database.compressor().expand({row->bytes(0), row->integer(2)})) return std::move(*chunk);
+  return damaged("a chunk of a staged pass fails its checksum");
 }
 
-// Deleting gigabytes would keep all other writers waiting, so a large pass only gets a mark. Its checksum is
-// wrong on purpose: an earlier version, which knows no marks, then deletes all rows.
+Result<void> append_staged_row(SqliteDatabase& database, std::int64_t keyspace, std::string_view chunk) {
+  const auto [bytes, size] = database.compressor().compress(chunk);
+  return database[Sql::append_staged]
+      .bind(keyspace, bytes, record_checksum(bytes, keyspace) ^ size, size)
+      .run();
+}
+
+// Deleting gigabytes would keep all other writers waiting, so a large pass only gets a mark.
 Result<void> drop_staged_rows(SqliteDatabase& database, std::int64_t keyspace) {
   const auto has_many =
       database.connection().integer(fmt::format("SELECT 1 FROM staged WHERE keyspace = {} LIMIT 1 OFFSET {}",
                                                 keyspace, PassStaging::rows_cleared_at_once));
   if (!has_many) return tl::unexpected(has_many.error());
   if (*has_many == 0) return database[Sql::clear_staged].bind(keyspace).run();
-  return database[Sql::append_staged]
-      .bind(keyspace, std::string_view(), ~record_checksum({}, keyspace))
-      .run();
+  return append_staged_row(database, keyspace, {});
 }
 
 Result<void> sweep_staged_rows(SqliteDatabase& database, std::int64_t keyspace) {
@@ -62,7 +65,29 @@ Result<void> write_merged_leaves(SqliteDatabase& database, StoredLeaves& leaves,
   const auto keep = [&](std::string_view leaf, std::string_view value) {
     if (*are_shown != 0) leaves.keep_former(keyspace, leaf, value);
   };
-  return MergedBlocks(database.connection(), keyspace).write(part.merged, keep);
+  return MergedBlocks(database, keyspace).write(part.merged, keep);
+}
+
+Result<void> move_shown_leaves(SqliteDatabase& database, StoredLeaves& leaves, std::int64_t keyspace) {
+  constexpr std::size_t batch_bytes = std::size_t{1} << 20;
+  KeyspaceRecord batch;
+  std::size_t bytes = 0;
+  Result<void> done;
+  auto scanned =
+      MergedBlocks(database, keyspace).scan({}, [&](std::string_view leaf, std::string_view value) {
+        batch.leaves.emplace_back(leaf, value);
+        bytes += leaf.size() + value.size();
+        done = database[Sql::release_quarantined]
+                   .bind(keyspace, leaf)
+                   .run();  // A damaged bundle is found again.
+        if (done && bytes > batch_bytes) {
+          done = leaves.write(keyspace, std::exchange(batch, {}));
+          bytes = 0;
+        }
+        return done.has_value();
+      });
+  if (!scanned) return scanned;
+  return done ? leaves.write(keyspace, batch) : done;
 }
 
 // The rows of one keyspace after its last mark.
@@ -73,8 +98,8 @@ struct StoredPass {
 };
 
 Result<std::map<std::int64_t, StoredPass>> list_stored_passes(SqliteDatabase& database) {
-  auto rows =
-      database.connection().prepare("SELECT keyspace, number, length(chunk) FROM staged ORDER BY number");
+  auto rows = database.connection().prepare(
+      "SELECT keyspace, number, iif(size, size, length(chunk)) FROM staged ORDER BY number");
   if (!rows) return tl::unexpected(rows.error());
   std::map<std::int64_t, StoredPass> passes;
   const auto read = rows->each([&]() -> Result<void> {
@@ -143,7 +168,7 @@ Result<void> SqliteStaging::scan_merged(std::string_view keyspace, std::string_v
                                         absl::FunctionRef<bool(std::string_view, std::string_view)> visit) {
   const auto id = begin(keyspace);
   if (!id) return tl::unexpected(id.error());
-  const auto scanned = MergedBlocks(database_.connection(), *id).scan(from, visit);
+  const auto scanned = MergedBlocks(database_, *id).scan(from, visit);
   return scanned ? leaves_.check_pages() : scanned;  // A damaged page may have hidden a block.
 }
 
@@ -176,28 +201,17 @@ Result<void> load_staging(SqliteDatabase& database, absl::FunctionRef<KeyspaceHe
       return {};
     });
   };
-  if (MergedBlocks::exist_in(database.connection()))
-    if (auto done = mark_heads("SELECT DISTINCT keyspace FROM merged", &KeyspaceHead::has_leftovers); !done)
-      return done;
+  if (auto done = mark_heads("SELECT DISTINCT keyspace FROM merged", &KeyspaceHead::has_leftovers); !done)
+    return done;
   return mark_heads(showing_query, &KeyspaceHead::shows_merged);
 }
 
 // ---- writing ----
 
-// An earlier version would read the leaves without the merged ones. So the file has another format while any
-// keyspace shows merged leaves.
 Result<void> set_shows_merged(SqliteDatabase& database, std::int64_t keyspace, bool shows) {
-  Connection& connection = database.connection();
-  auto done =
-      connection.execute(shows ? fmt::format("INSERT OR REPLACE INTO meta VALUES ('shows {}', 1)", keyspace)
-                               : fmt::format("DELETE FROM meta WHERE name = 'shows {}'", keyspace));
-  if (!done) return done;
-  const auto showing = connection.integer("SELECT count(*) FROM meta WHERE name GLOB 'shows *'");
-  if (!showing) return tl::unexpected(showing.error());
-  const auto dropped = connection.integer("SELECT count(*) FROM meta WHERE name GLOB 'dropped *'");
-  if (!dropped) return tl::unexpected(dropped.error());
-  const int added = *dropped > 0 ? store_has_dropped_rows : *showing > 0 ? store_shows_merged : 0;
-  return connection.execute(fmt::format("PRAGMA user_version={}", store_format + added));
+  return database.connection().execute(
+      shows ? fmt::format("INSERT OR REPLACE INTO meta VALUES ('shows {}', 1)", keyspace)
+            : fmt::format("DELETE FROM meta WHERE name = 'shows {}'", keyspace));
 }
 
 Result<void> mark_passes_as_dropped(SqliteDatabase& database) {
@@ -215,8 +229,7 @@ Result<void> write_staging(SqliteDatabase& database, StoredLeaves& leaves, std::
   if (part.staged_cleared) done = drop_staged_rows(database, keyspace);
   if (done && part.sweeps_staged) done = sweep_staged_rows(database, keyspace);
   for (const std::string_view chunk : part.staged)
-    if (done)
-      done = database[Sql::append_staged].bind(keyspace, chunk, record_checksum(chunk, keyspace)).run();
+    if (done) done = append_staged_row(database, keyspace, chunk);
   if (done && !part.merged.empty()) done = write_merged_leaves(database, leaves, keyspace, part);
   if (done && part.shows_merged) done = set_shows_merged(database, keyspace, *part.shows_merged);
   return done;
@@ -224,26 +237,18 @@ Result<void> write_staging(SqliteDatabase& database, StoredLeaves& leaves, std::
 
 Result<void> drop_staging(SqliteDatabase& database, std::int64_t keyspace) {
   Result<void> done = database[Sql::clear_staged].bind(keyspace).run();
-  if (done) done = MergedBlocks(database.connection(), keyspace).clear();
+  if (done) done = MergedBlocks(database, keyspace).clear();
   return done ? set_shows_merged(database, keyspace, false) : done;
 }
 
 Result<void> settle_merged(SqliteDatabase& database) {
-  Connection& connection = database.connection();
-  if (!MergedBlocks::exist_in(connection)) return {};
+  StoredLeaves leaves(database);
   for (;;) {
-    const auto id = connection.integer(showing_query);
+    const auto id = database.connection().integer(showing_query);
     if (!id) return tl::unexpected(id.error());
-    if (*id == 0) return connection.execute("DELETE FROM merged");
-    Result<void> done;
-    auto scanned = MergedBlocks(connection, *id).scan({}, [&](std::string_view leaf, std::string_view value) {
-      done = value.empty()
-                 ? database[Sql::erase_leaf].bind(*id, leaf).run()
-                 : database[Sql::put_leaf].bind(*id, leaf, value, leaf_checksum(*id, leaf, value)).run();
-      if (done) done = database[Sql::release_quarantined].bind(*id, leaf).run();
-      return done.has_value();
-    });
-    if (!scanned) return scanned;
+    if (*id == 0) return database.connection().execute("DELETE FROM merged");
+    auto done = move_shown_leaves(database, leaves, *id);
+    if (done) done = leaves.damage().save();
     if (done) done = set_shows_merged(database, *id, false);
     if (!done) return done;
   }

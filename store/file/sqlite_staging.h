@@ -45,7 +45,7 @@ Result<void> load_staging(SqliteDatabase& database, absl::FunctionRef<KeyspaceHe
 Result<void> write_staging(SqliteDatabase& database, StoredLeaves& leaves, std::int64_t keyspace,
                            const KeyspaceRecord& part);
 Result<void> drop_staging(SqliteDatabase& database, std::int64_t keyspace);
-// Says whether the keyspace's merged leaves are a part of its state, and updates the file's format.
+// Says whether the keyspace's merged leaves are a part of its state.
 Result<void> set_shows_merged(SqliteDatabase& database, std::int64_t keyspace, bool shows);
 // Marks all staged rows as dropped, in the running transaction.
 Result<void> mark_passes_as_dropped(SqliteDatabase& database);

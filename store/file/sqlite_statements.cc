@@ -10,10 +10,19 @@ constexpr std::array<const char*, static_cast<std::size_t>(Sql::count)> texts{
     "BEGIN",
     "COMMIT",
     "INSERT OR REPLACE INTO meta VALUES (?, ?)",
-    "INSERT OR REPLACE INTO leaves VALUES (?, ?, ?, ?)",
-    "INSERT OR IGNORE INTO leaves VALUES (?, ?, ?, ?)",
+    "INSERT OR REPLACE INTO leaves VALUES (?, ?, ?, ?, ?)",
+    "INSERT OR IGNORE INTO leaves VALUES (?, ?, ?, ?, NULL)",
     "DELETE FROM leaves WHERE keyspace = ? AND leaf = ?",
     "SELECT value, checksum FROM leaves WHERE keyspace = ? AND leaf = ?",
+    "SELECT leaf, value, checksum, bundle FROM leaves WHERE keyspace = ? AND leaf >= ? ORDER BY leaf",
+    "SELECT leaf, bundle FROM leaves WHERE keyspace = ? AND leaf >= ? AND leaf < ? ORDER BY leaf DESC",
+    "DELETE FROM leaves WHERE keyspace = ? AND leaf BETWEEN ? AND ?",
+    "SELECT keyspace, stub, leaves, checksum, bytes FROM bundles WHERE number = ?",
+    "SELECT max(number) FROM bundles",
+    "INSERT INTO bundles VALUES (?, ?, ?, ?, ?, ?)",
+    "UPDATE bundles SET leaves = ?4, checksum = ?5, bytes = ?6 WHERE number = ?1",
+    "DELETE FROM bundles WHERE number = ?",
+    "PRAGMA freelist_count",
     "INSERT INTO keyspaces (hlc, writer, leaves, context, state, frontier, unsent, checksum, id, name)"
     " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
     "UPDATE keyspaces SET hlc = ?, writer = ?, leaves = ?, context = ?, state = ?, frontier = ?, unsent = ?,"
@@ -22,9 +31,9 @@ constexpr std::array<const char*, static_cast<std::size_t>(Sql::count)> texts{
     "INSERT OR REPLACE INTO prints VALUES (?, ?, ?, ?)",
     "INSERT OR REPLACE INTO quarantine VALUES (?, ?, ?)",
     "DELETE FROM quarantine WHERE keyspace = ? AND leaf = ?",
-    "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?)",
+    "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?, ?)",
     "DELETE FROM log WHERE number = ?",
-    "INSERT INTO staged (keyspace, chunk, checksum) VALUES (?, ?, ?)",
+    "INSERT INTO staged (keyspace, chunk, checksum, size) VALUES (?, ?, ?, ?)",
     "DELETE FROM staged WHERE keyspace = ?",
     "INSERT INTO tokens VALUES (?, ?, ?, ?)",
     "DELETE FROM tokens WHERE number <= ?",
@@ -42,9 +51,7 @@ Result<void> Statements::prepare(Connection& connection) {
 }
 
 Result<Statement> Statements::take_scan(Connection& connection) {
-  if (idle_scans_.empty())
-    return connection.prepare(
-        "SELECT leaf, value, checksum FROM leaves WHERE keyspace = ? AND leaf >= ? ORDER BY leaf");
+  if (idle_scans_.empty()) return connection.prepare(texts[static_cast<std::size_t>(Sql::seek_leaf)]);
   Statement scan = std::move(idle_scans_.back());
   idle_scans_.pop_back();
   return scan;

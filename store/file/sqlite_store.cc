@@ -27,7 +27,7 @@ bool is_own_list(const Part& keyspace) {
 // ---- opening and closing ----
 
 SqliteStore::SqliteStore(std::unique_ptr<SqliteDatabase> database)
-    : database_(std::move(database)), leaves_(*database_), scrub_(*database_, leaves_) {}
+    : database_(std::move(database)), leaves_(*database_), scrub_(*database_, leaves_.damage()) {}
 
 Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions options) {
   if (options.path == ":memory:") options.side_files = false;
@@ -35,6 +35,11 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions option
   const auto start = options.start ? options.start : machine_start();
   auto witness = options.side_files && start ? std::make_unique<VoteWitness>(options.path, *start) : nullptr;
   auto database = SqliteDatabase::open(options);
+  // A migration changes a few pages. load() takes the reserve again.
+  if (!database && database.error().code == Errc::disk_full && os::exists(options.path + "-reserve")) {
+    os::remove_file(options.path + "-reserve");
+    database = SqliteDatabase::open(options);
+  }
   if (!database) return tl::unexpected(database.error());
   std::unique_ptr<SqliteStore> store(new SqliteStore(std::move(*database)));
   if (!options.side_files) return store;
@@ -91,6 +96,8 @@ Result<void> SqliteStore::load_head(Head& head) {
       !swept && swept.error().code != Errc::disk_full)
     return swept;
   if (auto done = load_contents(*database_, numbers_, leaves_.quarantine(), head); !done) return done;
+  if (auto done = leaves_.damage().bound_ranges(); !done) return done;
+  if (auto done = upkeep_.plan(); !done) return done;
   return leaves_.check_pages();
 }
 
@@ -278,7 +285,7 @@ Result<void> SqliteStore::write_transaction(absl::FunctionRef<Result<void>()> wr
   Result<void> done = database_->begin_writing();
   if (done) done = write();
   if (done) done = leaves_.check_pages();
-  if (done) done = leaves_.save_quarantine();
+  if (done) done = leaves_.damage().save();
   if (done) done = seal_.renew(*database_);
   if (done) done = proven_.announce();
   if (done) done = database_->commit();
@@ -286,6 +293,7 @@ Result<void> SqliteStore::write_transaction(absl::FunctionRef<Result<void>()> wr
     proven_.undo();
     seal_.undo();
     database_->roll_back();
+    static_cast<void>(leaves_.damage().bound_ranges());  // After an error, check_pages() fails.
     return done;
   }
   leaves_.quarantine().note_saved();
@@ -453,6 +461,12 @@ std::vector<QuarantinedLeaf> SqliteStore::take_quarantined() {
   return describe(leaves_.quarantine().take_unreported());
 }
 
+const LeafRange* SqliteStore::range_of(const QuarantinedLeaf& leaf) const {
+  const auto* const known = numbers_.find(leaf.keyspace);
+  const auto* const range = known != nullptr ? leaves_.quarantine().range_at(known->id, leaf.leaf) : nullptr;
+  return range != nullptr && range->first == leaf.leaf ? &range->second : nullptr;
+}
+
 // Sorted by the names of keyspaces. Leaves of one keyspace keep their order.
 std::vector<QuarantinedLeaf> SqliteStore::describe(const std::vector<StoredPlace>& places) const {
   std::vector<QuarantinedLeaf> leaves;
@@ -484,30 +498,11 @@ Result<bool> SqliteStore::scrub(std::size_t pages) {
 }
 
 Result<void> SqliteStore::scrub_page() {
-  const auto leaves = scrub_.check_next();
-  if (!leaves) return tl::unexpected(leaves.error());
-  for (const StoredPlace& place : *leaves) {
-    const auto written = write_again(place);
-    if (!written) return tl::unexpected(written.error());
-    if (*written) break;
-  }
-  return {};
-}
-
-// Writes a whole leaf again, so that its page gets a new checksum. Returns false if the leaf is damaged.
-Result<bool> SqliteStore::write_again(const StoredPlace& place) {
-  const auto value = leaves_.examine(place);
-  if (!value) return tl::unexpected(value.error());
-  if (!*value) return false;
-  const std::string_view key = place.second;
-  const std::string_view dots = **value;
-  auto done = transact([&] {  // SQLite doesn't write unchanged pages, so erase the leaf first.
-    auto erased = (*database_)[Sql::erase_leaf].bind(place.first, key).run();
-    const std::int64_t checksum = leaf_checksum(place.first, key, dots);
-    return erased ? (*database_)[Sql::put_leaf].bind(place.first, key, dots, checksum).run() : erased;
-  });
-  if (!done && done.error().code != Errc::disk_full) return tl::unexpected(done.error());
-  return true;
+  const auto suspect = scrub_.check_next();
+  if (!suspect) return tl::unexpected(suspect.error());
+  if (!*suspect) return {};
+  auto done = transact([&] { return scrub_.write_again(**suspect); });
+  return done || done.error().code == Errc::disk_full ? Result<void>() : done;
 }
 
 FileHealth SqliteStore::health() const {
@@ -520,6 +515,7 @@ FileHealth SqliteStore::health() const {
 FileHealth SqliteStore::counts() const {
   FileHealth health;
   health.pages_checked = scrub_.pages_checked();
+  health.migrated_percent = upkeep_.percent_bundled().value_or(100);
   health.scrubs = scrub_.rounds();
   health.mended_pages = database_->files().mended_pages();
   health.damaged_pages = database_->files().damaged_pages();

@@ -26,6 +26,7 @@
 #include "store/file/sqlite_database.h"
 #include "store/file/sqlite_load.h"
 #include "store/file/sqlite_staging.h"
+#include "store/file/upkeep.h"
 #include "store/file/vote_seal.h"
 #include "store/file_health.h"
 #include "store/record_store.h"
@@ -77,6 +78,8 @@ class SqliteStore final : public RecordStore {
   std::vector<QuarantinedLeaf> quarantined() const;
   // Returns the leaves that were quarantined since the last call. Stores them, too, if the disk allows it.
   std::vector<QuarantinedLeaf> take_quarantined();
+  // Returns the range that is lost with one of these leaves, or null if it is lost alone.
+  const LeafRange* range_of(const QuarantinedLeaf& leaf) const;
   // Checks the next pages of the file and the leaves on them. Continues where the last call stopped, even
   // after a restart. Returns false at the end of the file. Fails with `storage`. Damage isn't an error;
   // health() reports it.
@@ -87,6 +90,14 @@ class SqliteStore final : public RecordStore {
 
   // Rewrites the file, and empties the write-ahead log, so that no deleted row remains (compacting.h).
   Result<void> compact();
+  // Returns whether keep_up() has work (upkeep.h).
+  bool needs_upkeep() const {
+    return upkeep_.task() != Upkeep::Task::none && state_ == State::writing &&
+           database_->files().damaged_pages() == 0;
+  }
+  // Does a slice of that work. After `disk_full`, a later call may work. After other errors, the store stops.
+  Result<void> keep_up();
+  const Upkeep& upkeep() const { return upkeep_; }
 
   // ---- on a full disk (making_room.cc) ----
   // Says whether the next records remove data, whatever they look like. They may then use the reserve.
@@ -145,7 +156,7 @@ class SqliteStore final : public RecordStore {
   Result<void> forget_writers(const std::vector<WrittenHead>& written);
   Result<void> forget_log(const std::vector<std::int64_t>& numbers);
   Result<void> scrub_page();
-  Result<bool> write_again(const StoredPlace& place);
+  Result<void> write_upkeep_slice();
   std::vector<QuarantinedLeaf> describe(const std::vector<StoredPlace>& places) const;
 
   ProvenState
@@ -155,6 +166,7 @@ class SqliteStore final : public RecordStore {
   StoredLeaves leaves_;
   SqliteStaging staging_{*database_, numbers_, leaves_};
   PageScrub scrub_;
+  Upkeep upkeep_{*database_, leaves_.damage()};
   VoteSealer seal_;
   DiskReserve reserve_{*database_};
   Shortage shortage_ = Shortage::none;

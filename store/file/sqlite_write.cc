@@ -107,7 +107,11 @@ Result<void> delete_dropped_rows(SqliteDatabase& database, std::string_view name
   auto forget = connection.prepare("DELETE FROM tokens WHERE keyspace = ?");
   if (!forget) return tl::unexpected(forget.error());
   if (auto done = forget->bind(SqlText{name}).run(); !done) return done;
-  return connection.execute(fmt::format("DELETE FROM leaves WHERE keyspace = {}", known.id));
+  return connection.execute(
+      fmt::format("DELETE FROM bundles WHERE keyspace = {0} AND number IN (SELECT bundle FROM leaves WHERE "
+                  "keyspace = {0});"
+                  "DELETE FROM leaves WHERE keyspace = {0}",
+                  known.id));
 }
 
 Result<void> note_dropped_rows(SqliteDatabase& database, std::string_view name, std::int64_t id,
@@ -153,10 +157,9 @@ Result<std::optional<DroppedKeyspace>> last_dropped(SqliteDatabase& database) {
   return DroppedKeyspace{row->integer(0), row->integer(1), std::string(row->bytes(2))};
 }
 
-Result<void> forget_dropped(SqliteDatabase& database, const DroppedKeyspace& dropped) {
-  auto done = database.connection().execute(
+Result<void> forget_dropped(SqliteDatabase& database) {
+  return database.connection().execute(
       "DELETE FROM meta WHERE name = (SELECT max(name) FROM meta WHERE name GLOB 'dropped *')");
-  return done ? set_shows_merged(database, dropped.id, false) : done;
 }
 
 Result<void> write_prints(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part) {
@@ -173,9 +176,9 @@ Result<void> append_log_entry(SqliteDatabase& database, std::int64_t number, std
                               const LogRecord& entry) {
   const std::int64_t actor = entry.actor;
   const std::int64_t first = signed_of(entry.first);
-  const std::string_view bytes = entry.bytes;
-  const std::int64_t checksum = record_checksum(bytes, number, id, actor, first);
-  return database[Sql::append_log].bind(number, id, actor, first, bytes, checksum).run();
+  const auto [bytes, size] = database.compressor().compress(entry.bytes);
+  const std::int64_t checksum = record_checksum(bytes, number, id, actor, first) ^ size;
+  return database[Sql::append_log].bind(number, id, actor, first, bytes, checksum, size).run();
 }
 
 Result<void> write_record(const Record& record, const RowNumbers& numbers, SqliteDatabase& database,

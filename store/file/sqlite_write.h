@@ -21,7 +21,7 @@ struct DroppedKeyspace {
 // Returns the one with the greatest id, if there is any.
 Result<std::optional<DroppedKeyspace>> last_dropped(SqliteDatabase& database);
 // Notes that its rows are gone, in the running transaction.
-Result<void> forget_dropped(SqliteDatabase& database, const DroppedKeyspace& dropped);
+Result<void> forget_dropped(SqliteDatabase& database);
 
 // Writes the record in the running transaction. Once it is committed, the caller must note it in `numbers`
 // and `leaves`.

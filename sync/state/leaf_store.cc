@@ -204,7 +204,6 @@ bool LeafStore::lose(std::string_view name, const LeafRange& range) {
     lost_.add(leaf);
     table_.erase(leaf);
   }
-  std::erase_if(written_, [&](const std::string& leaf) { return range.contains(leaf); });
   const auto add_merged = [&](std::string_view leaf, std::string_view) {
     if (range.contains(leaf)) lost_.add(leaf);
     return range.contains(leaf);

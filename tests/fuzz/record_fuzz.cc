@@ -4,6 +4,8 @@
 // each record that passes the check is also read that way.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -12,6 +14,7 @@
 #include <vector>
 
 #include "crdt/leaf_key.h"
+#include "store/file/leaves/bundle.h"
 #include "store/file/leaves/leaf_page.h"
 #include "store/file/merged_blocks.h"
 #include "store/file/record_sums.h"
@@ -169,11 +172,39 @@ std::string some_record(sim::Rng& rng) {
   return static_cast<char>(kind) + some_record_of(static_cast<Kind>(kind), rng);
 }
 
+// ---- bundles ----
+
+constexpr std::string_view bundled_object{"k\0\1\3", 4};
+
+bool read_bundled_leaves(std::string_view bytes) {
+  Bundle bundle, again;
+  if (!bundle.decode(bundled_object, bytes)) return false;
+  std::string buffer;
+  const auto encoded = Bundle::encode(bundle.leaves(), buffer);
+  if (!encoded) return true;
+  EXPECT_TRUE(again.decode(bundled_object, *encoded));
+  const auto is_equal = [](const LeafBytes& a, const LeafBytes& b) {
+    return a.leaf == b.leaf && a.value == b.value;
+  };
+  EXPECT_TRUE(std::equal(bundle.leaves().begin(), bundle.leaves().end(), again.leaves().begin(),
+                         again.leaves().end(), is_equal));
+  return true;
+}
+
+std::string some_bundle(sim::Rng& rng) {
+  const std::array keys{leaf_key("k", Type::or_set, "a"), leaf_key("k", Type::or_set, "ab"),
+                        leaf_key("k", Type::or_set, "b")};
+  const std::string runs = some_leaf(rng);
+  const std::array<LeafBytes, 3> leaves{{{keys[0], "\1\5\7\1x"}, {keys[1], "\1\6\7\1y"}, {keys[2], runs}}};
+  std::string buffer;
+  return std::string(Bundle::encode(leaves, buffer).value_or(""));
+}
+
 // ---- pages ----
 
 bool read_page(std::string_view page) {
   const auto leaves = leaves_on_page(page, page.size());
-  if (!leaves) return false;
+  if (!leaves) return bundles_on_page(page, page.size()).has_value();
   for (std::size_t i = 1; i < leaves->size(); ++i) {
     const StoredLeaf& before = (*leaves)[i - 1];
     const StoredLeaf& after = (*leaves)[i];
@@ -186,21 +217,25 @@ bool read_page(std::string_view page) {
 std::string page_with_leaves(sim::Rng& rng) {
   constexpr std::size_t page_bytes = 512;
   const std::size_t count = static_cast<std::size_t>(rng.below(6));
+  const bool has_bundles = count > 0 && rng.one_in(2);
   std::string places, cells;
   const auto put16 = [](std::string& out, std::size_t number) {
     out += {static_cast<char>(number >> 8), static_cast<char>(number)};
   };
   for (std::size_t i = 0; i < count; ++i) {
     const std::string key = "key" + std::to_string(i);
-    const std::string value(static_cast<std::size_t>(rng.below(20)), 'v');
+    const std::string value(static_cast<std::size_t>(1 + rng.below(20)), 'v');
     const auto blob = [](const std::string& bytes) { return static_cast<char>(12 + 2 * bytes.size()); };
     // The record: its head's size, the types of four columns (1 is a byte), and the columns.
     const std::string record =
         std::string{5, 1, blob(key), blob(value), 1} + '\1' + key + value + static_cast<char>(rng.next());
-    cells = static_cast<char>(record.size()) + record + cells;
+    // A bundle's cell has its size, its number, and a record whose numbers are all 1.
+    const std::string bundle{
+        static_cast<char>(7 + value.size()), static_cast<char>(i), 7, 0, 9, 9, 9, 9, blob(value)};
+    cells.insert(0, has_bundles ? bundle + value : static_cast<char>(record.size()) + record);
     put16(places, page_bytes - cells.size());
   }
-  std::string page{'\x0a', 0, 0};
+  std::string page{has_bundles ? '\x0d' : '\x0a', 0, 0};
   put16(page, count);
   put16(page, page_bytes - cells.size());
   page += '\0';  // No byte is lost between the cells.
@@ -209,8 +244,10 @@ std::string page_with_leaves(sim::Rng& rng) {
   return page + cells;
 }
 
-const AddTargets record_added({{.name = "record", .run = read_record, .seed = some_record, .bytes_max = 512},
-                               {.name = "page", .run = read_page, .seed = page_with_leaves}});
+const AddTargets record_added(
+    {{.name = "record", .run = read_record, .seed = some_record, .bytes_max = 512},
+     {.name = "bundle", .run = read_bundled_leaves, .seed = some_bundle, .bytes_max = 2'100},
+     {.name = "page", .run = read_page, .seed = page_with_leaves}});
 
 }  // namespace
 }  // namespace syncline::fuzz

@@ -60,6 +60,7 @@ class OtherPrograms(Case):
     def test_a_crashed_store_opens_after_sqlite_has_read_it(self) -> None:
         daemon = Daemon(self, "a")
         daemon.update(*({"reg": key, "set": text} for key, text in ITEMS.items()))
+        daemon.update({"put": "bundled", "value": {"a": 1, "b": 2, "c": 3, "d": 4}}, keyspace="other")
         with self.assertRaisesRegex(sqlite3.OperationalError, "locked"):
             run_sql("SELECT count(*) FROM leaves")
         for _ in range(3):
@@ -124,7 +125,7 @@ class Interruptions(Case):
         self.assertEqual((daemon.value("k"), list(daemon.keys(keyspace="logs"))), (1, ["new"]))
         daemon.stop()
         self.assertEqual(run_sql("SELECT count(*) FROM leaves WHERE length(value) > 400"), [(0,)])
-        self.assertEqual(run_sql("PRAGMA user_version"), [(5,)])
+        self.assertEqual(run_sql("SELECT name FROM meta WHERE name GLOB 'dropped *'"), [])
 
 
 @unittest.skipUnless("SYNCLINE_OWN_MOUNTS" in os.environ, "this process may not mount a file system")
@@ -239,6 +240,24 @@ class FullDisk(Case):
             self.drop()
             self.daemon.update({"reg": "k", "set": 1})
             os.remove("a/ballast")
+
+    def test_a_store_of_an_earlier_release_starts_and_migrates_later(self) -> None:
+        self.daemon.stop()
+        shutil.copy(ROOT / "tests/store/golden_records/format-5.db", "a/replica.db")
+        self.fill_disk()
+        self.daemon.start()
+        self.assertEqual(len(self.daemon.keys()), 60)
+        os.remove("a/ballast")
+
+        def has_bundles() -> bool:
+            Path("copy.db").unlink(missing_ok=True)
+            syncline("--data", "a", "backup", "copy.db")
+            with contextlib.closing(sqlite3.connect("copy.db")) as copy, contextlib.suppress(sqlite3.Error):
+                return copy.execute("SELECT count(*) FROM bundles").fetchall() == [(60,)]
+            return False
+
+        eventually(has_bundles)
+        self.assertEqual(len(self.daemon.keys()), 60)
 
     def test_a_restored_backup_starts(self) -> None:
         self.daemon.cli("backup", "copy.db")

@@ -2,7 +2,7 @@
 syncline_join_tests(store_data_tests keyspace_test journal_test stored_document_test)
 syncline_join_tests(store_link_tests link_test delivery_test set_back_test)
 syncline_join_tests(store_file_tests file_test system_files_test shared_commits_test store_parts_test)
-syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test)
+syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test bundles_test)
 add_compile_definitions(SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 
 syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
@@ -123,6 +123,10 @@ syncline_test(disk_faults_test SOURCES faulty_disk.cc faulty_disk.h harness.h di
   LINKS syncline::store syncline_dep::sqlite DEEP)
 # Passes that are larger than memory.
 syncline_test(large_pass_test SOURCES child.h faulty_disk.cc faulty_disk.h harness.h large_pass_test.cc
+  LINKS syncline::store syncline_dep::sqlite syncline_dep::absl DEEP)
+# Bundles: their rows, their damage, and the migration to them.
+syncline_test(bundles_test
+  SOURCES bundle_damage_test.cc bundle_fixture.h bundles_test.cc child.h faulty_disk.cc faulty_disk.h upkeep_test.cc
   LINKS syncline::store syncline_dep::sqlite syncline_dep::absl DEEP)
 # Many threads on one file. CI also runs it under the thread sanitizer, so keep it short.
 syncline_test(shared_commits_test

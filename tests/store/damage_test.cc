@@ -375,7 +375,7 @@ TEST_F(DamageTest, AScrubIgnoresUnusedPages_R_DUR_6) {
   }
   std::string file = bytes();
   std::size_t damaged = 0;
-  for (std::size_t at = 11 * page_bytes; at + page_bytes <= file.size(); at += page_bytes) {
+  for (std::size_t at = 16 * page_bytes; at + page_bytes <= file.size(); at += page_bytes) {
     // This page had removed leaves. Some builds of SQLite overwrite such pages with zeros.
     if (file.find_first_not_of('\0', at) < at + page_bytes - 8 && file[at] != '\x0a') continue;
     std::fill_n(file.begin() + static_cast<std::ptrdiff_t>(at), page_bytes, '\xee');
@@ -420,7 +420,7 @@ TEST_F(DamageTest, AllPagesThatSqliteWritesCanBeParsed) {
     ++understood;
     leaves += found->size();
   }
-  EXPECT_GE(understood + 4, lowest) << "the other tables have a few such pages";
+  EXPECT_GE(understood + 5, lowest) << "the other tables have a few such pages";
   EXPECT_GT(leaves, 1'000U);
 }
 

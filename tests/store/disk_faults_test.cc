@@ -140,9 +140,12 @@ class Workload {
       if (!known) keyspace.leaves.push_back(leaf);
       leaves[leaf] = known && random_.chance(1, 2) ? "" : bytes(random_.chance(1, 8) ? 6'000 : 40);
     }
+    const std::string key = std::to_string(random_.below(3));
+    for (int i = 0; i < 12; ++i)  // These share bundles.
+      leaves[leaf_key(key, Type::lww_map, std::to_string(random_.below(60)))] = bytes(random_.below(4) * 30);
     part.leaves.assign(leaves.begin(), leaves.end());
     part.leaf_count = number;
-    part.log = {{actor, counter_, bytes(random_.below(300) + 1)}};
+    part.log = {{actor, counter_, bytes(random_.below(300) + 1) + std::string(number % 2 * 600, 'z')}};
     if (keyspace.log.size() > 2) {
       part.log_cut.push_back(keyspace.log.front());
       keyspace.log.erase(keyspace.log.begin());

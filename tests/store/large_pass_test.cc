@@ -146,7 +146,6 @@ TEST_F(LargePass, ArrivesWholeBesideLocalWritesAndLeavesNothingBehind) {
     EXPECT_EQ(shop.digests(), hub.keyspace("shop").digests());
   }
   EXPECT_EQ(number_in(path, "SELECT (SELECT count(*) FROM staged) + (SELECT count(*) FROM merged)"), 0);
-  EXPECT_EQ(number_in(path, "PRAGMA user_version"), 5);
 }
 
 TEST_F(LargePass, ShowsItsBytesShareAndRate) {
@@ -241,12 +240,12 @@ TEST_F(LargePass, ContinuesWithAnotherPeer) {
   EXPECT_EQ(count_orders(replica, 'a'), orders);
 }
 
-TEST_F(LargePass, ThatIsShownSurvivesARestartAndKeepsEarlierVersionsOut) {
+TEST_F(LargePass, ThatIsShownSurvivesARestart) {
   {
     Replica replica = open(path);
     show_pass(replica, 'a');
   }
-  EXPECT_GT(number_in(path, "PRAGMA user_version"), 5);
+  EXPECT_GT(number_in(path, "SELECT count(*) FROM merged WHERE size > 2 * length(block)"), 0);
   Replica replica = open(path);
   EXPECT_EQ(count_orders(replica, 'a'), orders);
   must(replica.keyspace("shop").update([](auto& tx) { tx.reg("order/7").set("cancelled"); }));
@@ -254,19 +253,21 @@ TEST_F(LargePass, ThatIsShownSurvivesARestartAndKeepsEarlierVersionsOut) {
   EXPECT_EQ(count_orders(replica, 'a'), orders - 1);
 }
 
-// The file was closed right after show_pass(), with dropped chunks and with all orders still in `merged`.
+// Each file was closed right after show_pass(), with dropped chunks and with all orders still in `merged`.
 TEST_F(LargePass, ThatAnEarlierReleaseShowedOpensWhole) {
-  std::filesystem::copy_file(SYNCLINE_SOURCE_DIR "/tests/store/golden_passes/format-1005.db", path);
-  {
-    Replica replica = open(path);
-    EXPECT_EQ(stage_of(replica), Stage::moving);
-    EXPECT_EQ(count_orders(replica, 'a'), orders);
-    for (int slices = 0; slices < 100; ++slices, clock.advance(10ms)) replica.run();
-    EXPECT_EQ(count_orders(replica, 'a'), orders);
+  for (const std::string name : {"format-1005.db", "format-6.db"}) {
+    path = folder / name;
+    std::filesystem::copy_file(SYNCLINE_SOURCE_DIR "/tests/store/golden_passes/" + name, path);
+    {
+      Replica replica = open(path);
+      EXPECT_EQ(stage_of(replica), Stage::moving);
+      EXPECT_EQ(count_orders(replica, 'a'), orders);
+      for (int slices = 0; slices < 100; ++slices, clock.advance(10ms)) replica.run();
+      EXPECT_EQ(count_orders(replica, 'a'), orders);
+    }
+    EXPECT_EQ(number_in(path, "SELECT count(*) FROM leaves"), std::int64_t{orders});
+    EXPECT_EQ(number_in(path, "SELECT (SELECT count(*) FROM staged) + (SELECT count(*) FROM merged)"), 0);
   }
-  EXPECT_EQ(number_in(path, "SELECT count(*) FROM leaves"), std::int64_t{orders});
-  EXPECT_EQ(number_in(path, "SELECT (SELECT count(*) FROM staged) + (SELECT count(*) FROM merged)"), 0);
-  EXPECT_EQ(number_in(path, "PRAGMA user_version"), 5);
 }
 
 TEST_F(LargePass, IsDroppedWithItsKeyspace) {
@@ -277,7 +278,6 @@ TEST_F(LargePass, IsDroppedWithItsKeyspace) {
     EXPECT_EQ(count_orders(replica, 'a'), 0U);
   }
   EXPECT_EQ(number_in(path, "SELECT (SELECT count(*) FROM staged) + (SELECT count(*) FROM merged)"), 0);
-  EXPECT_EQ(number_in(path, "PRAGMA user_version"), 5);
 }
 
 TEST_F(LargePass, IsWholeInABackup) {
@@ -285,7 +285,6 @@ TEST_F(LargePass, IsWholeInABackup) {
   show_pass(replica, 'a');
   must(replica.backup(folder / "backup.db"));
 
-  EXPECT_EQ(number_in(folder / "backup.db", "PRAGMA user_version"), 5);
   EXPECT_EQ(number_in(folder / "backup.db", "SELECT count(*) FROM merged"), 0);
   Replica restored = open(folder / "backup.db");
   EXPECT_EQ(count_orders(restored, 'a'), orders);
@@ -484,9 +483,9 @@ TEST_F(LargePass, StaysShownWhileTheCommitThatMovesItWaitsForTheDisk) {
 
 TEST(MergedBlocks, ActLikeAMap) {
   Random random(1);
-  auto connection = Connection::open(":memory:", {});
-  ASSERT_TRUE(connection);
-  MergedBlocks blocks(*connection, 1);
+  const auto database = must(SqliteDatabase::open({.path = ":memory:"}));
+  Connection* const connection = &database->connection();
+  MergedBlocks blocks(*database, 1);
   std::map<std::string, std::string> expected;
   const auto some_key = [&] { return std::to_string(random.below(400)); };
   for (int round = 0; round < 60; ++round) {

@@ -46,7 +46,7 @@ TEST_F(ScanCost, NestedScansOfAFileCompileTheirQueriesOnce) {
   EXPECT_EQ(compiled, 2);
 }
 
-TEST_F(ScanCost, ANewRecordTakesOneSearchAndAStatementForEachRow) {
+TEST_F(ScanCost, ANewRecordTakesFewStatements) {
   Replica replica = open(path);
   Keyspace shop = replica.keyspace("shop");
   const auto put = [&](const std::string& key) {
@@ -59,8 +59,9 @@ TEST_F(ScanCost, ANewRecordTakesOneSearchAndAStatementForEachRow) {
   for (const char* const key : {"between", "zebra"}) {
     run = 0;
     put(key);
-    // Nine rows are the record's own. The others are the search, two transactions, the head and the version.
-    EXPECT_LE(run, 9 + 8) << key;
+    // Four are for the bundle. The others are the search, two transactions, the head, the log and the
+    // version.
+    EXPECT_LE(run, 4 + 10) << key;
     EXPECT_EQ(must(shop.to_json(key)).size(), std::string(key).size() + 54);
   }
 }

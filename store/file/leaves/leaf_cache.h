@@ -31,6 +31,9 @@ class LeafCache {
   void put(std::int64_t keyspace, std::string_view leaf, std::string_view value);
   // Changes the value of a leaf if it is in the cache. An empty value removes the leaf.
   void update(std::int64_t keyspace, std::string_view leaf, std::string_view value);
+  void clear() {
+    while (!ring_.empty()) remove(ring_.back());
+  }
 
   std::size_t memory_bytes() const { return bytes_; }
 

@@ -1,12 +1,14 @@
 #include "store/file/leaves/leaf_page.h"
 
 #include <algorithm>
+#include <span>
 #include <tuple>
 
 namespace syncline {
 namespace {
 
 constexpr std::uint8_t lowest_level = 0x0a;
+constexpr std::uint8_t lowest_level_with_rowids = 0x0d;
 constexpr std::size_t head_bytes = 8;
 
 std::size_t number16(std::string_view page, std::size_t at) {
@@ -70,21 +72,37 @@ std::size_t local_bytes(std::size_t size, std::size_t usable) {
   return some <= most ? some : least;
 }
 
-bool read_record(std::string_view local, bool whole, StoredLeaf& leaf) {
-  RecordReader body(local);
+// Reads the serial types of a record's columns. Missing ones stay NULL.
+bool read_types(RecordReader& body, std::span<std::uint64_t> types) {
+  const std::size_t size = body.left();
   std::uint64_t head_size = 0;
   if (!body.varint(head_size)) return false;
-  const std::size_t taken = local.size() - body.left();
+  const std::size_t taken = size - body.left();
   if (head_size < taken || head_size - taken > body.left()) return false;
   RecordReader head(body.take(static_cast<std::size_t>(head_size) - taken));
-  std::uint64_t types[4];
   for (std::uint64_t& type : types)
-    if (!head.varint(type)) return false;
-  if (head.left() != 0 || !body.integer(types[0], leaf.keyspace) || !body.blob(types[1], leaf.leaf))
+    if (head.left() > 0 && !head.varint(type)) return false;
+  return head.left() == 0;
+}
+
+bool read_record(std::string_view local, bool whole, StoredLeaf& leaf) {
+  RecordReader body(local);
+  std::uint64_t types[5] = {};
+  if (!read_types(body, types) || types[3] == 0 || !body.integer(types[0], leaf.keyspace) ||
+      !body.blob(types[1], leaf.leaf))
     return false;
-  leaf.whole = whole;
-  return !whole ||
-         (body.blob(types[2], leaf.value) && body.integer(types[3], leaf.checksum) && body.left() == 0);
+  leaf.is_on_page = whole;
+  if (!whole) return true;
+  return body.blob(types[2], leaf.value) && body.integer(types[3], leaf.checksum) &&
+         (leaf.is_stub() ? body.integer(types[4], leaf.bundle) : types[4] == 0) && body.left() == 0;
+}
+
+bool read_record(std::string_view local, BundleRow& row) {
+  RecordReader body(local);
+  std::uint64_t types[6] = {};
+  return read_types(body, types) && types[0] == 0 && body.integer(types[1], row.keyspace) &&
+         body.integer(types[2], row.stub) && body.integer(types[3], row.leaves) &&
+         body.integer(types[4], row.checksum) && body.blob(types[5], row.bytes) && body.left() == 0;
 }
 
 // Tracks which bytes of a page are in use.
@@ -122,6 +140,20 @@ bool read_cell(std::string_view page, std::size_t usable, std::size_t at, Accoun
   return account.take(at, std::max<std::size_t>(all, 4)) && read_record(cell.take(local), whole, leaf);
 }
 
+// A bundle is small enough to lie on one page.
+bool read_cell(std::string_view page, std::size_t usable, std::size_t at, Account& account, BundleRow& row) {
+  if (at >= usable) return false;
+  RecordReader cell(page.substr(at, usable - at));
+  std::uint64_t size = 0, number = 0;
+  if (!cell.varint(size) || !cell.varint(number) || size > cell.left()) return false;
+  row.number = signed_of(number);
+  const std::string_view record = cell.take(static_cast<std::size_t>(size));
+  return account.take(at, usable - at - cell.left()) && read_record(record, row);
+}
+
+auto order_on_page(const StoredLeaf& leaf) { return std::tie(leaf.keyspace, leaf.leaf); }
+auto order_on_page(const BundleRow& row) { return row.number; }
+
 bool take_free_blocks(std::string_view page, std::size_t usable, Account& account) {
   std::size_t last = 0;
   for (std::size_t at = number16(page, 1); at != 0; at = number16(page, at)) {
@@ -131,26 +163,35 @@ bool take_free_blocks(std::string_view page, std::size_t usable, Account& accoun
   return true;
 }
 
-}  // namespace
-
-std::optional<std::vector<StoredLeaf>> leaves_on_page(std::string_view page, std::size_t usable) {
-  if (usable < 512 || page.size() < usable || static_cast<std::uint8_t>(page[0]) != lowest_level)
-    return std::nullopt;
+template <class Row>
+std::optional<std::vector<Row>> rows_on_page(std::string_view page, std::size_t usable, std::uint8_t kind) {
+  if (usable < 512 || page.size() < usable || static_cast<std::uint8_t>(page[0]) != kind) return std::nullopt;
   const std::size_t count = number16(page, 3);
   const std::size_t content = number16(page, 5);
   const std::size_t pointers_end = head_bytes + 2 * count;
   if (pointers_end > content || content > usable) return std::nullopt;
   Account account(usable);
   account.take(0, content);
-  std::vector<StoredLeaf> leaves(count);
+  std::vector<Row> rows(count);
   for (std::size_t i = 0; i < count; ++i) {
-    if (!read_cell(page, usable, number16(page, head_bytes + 2 * i), account, leaves[i])) return std::nullopt;
-    const auto place = [&](std::size_t n) { return std::tie(leaves[n].keyspace, leaves[n].leaf); };
-    if (i > 0 && !(place(i - 1) < place(i))) return std::nullopt;
+    if (!read_cell(page, usable, number16(page, head_bytes + 2 * i), account, rows[i])) return std::nullopt;
+    if (i > 0 && !(order_on_page(rows[i - 1]) < order_on_page(rows[i]))) return std::nullopt;
   }
   const auto fragments = static_cast<std::uint8_t>(page[7]);
   if (!take_free_blocks(page, usable, account) || account.total() + fragments != usable) return std::nullopt;
-  return leaves;
+  return rows;
+}
+
+}  // namespace
+
+std::optional<std::vector<StoredLeaf>> leaves_on_page(std::string_view page, std::size_t usable) {
+  return rows_on_page<StoredLeaf>(page, usable, lowest_level);
+}
+
+std::optional<std::vector<BundleRow>> bundles_on_page(std::string_view page, std::size_t usable) {
+  auto rows = rows_on_page<BundleRow>(page, usable, lowest_level_with_rowids);
+  if (rows && rows->empty()) rows.reset();  // The page may belong to any table.
+  return rows;
 }
 
 }  // namespace syncline

@@ -20,8 +20,9 @@ void Quarantine::load(StoredPlace place) {
 }
 
 bool Quarantine::may_be(const StoredPlace& place) const {
+  if (contains(place) || range_at(place.first, place.second) != nullptr) return true;
   return std::any_of(leaves_.begin(), leaves_.end(), [&](const auto& one) {
-    if (!one.second) return one.first == place;
+    if (!one.second) return false;
     const auto& [above, below, absent] = *one.second;
     return (!above || *above < place) && (!below || place < *below) && !absent.contains(place);
   });
@@ -44,14 +45,58 @@ std::vector<StoredPlace> Quarantine::unsaved() const {
   return places;
 }
 
+void Quarantine::note_saved() {
+  unsaved_.clear();
+  replaced_.merge(replacing_);
+}
+
+std::optional<LeafRange> Quarantine::begin_repair(const StoredPlace& place) {
+  const auto* const named = range_at(place.first, place.second);
+  if (named == nullptr || named->first != place.second || !is_reported(place)) return std::nullopt;
+  const LeafRange& range = replacing_[place] = named->second;
+  ranges_[place.first].erase(place.second);
+  std::erase_if(unsaved_, [&](const StoredPlace& each) {
+    return each.first == place.first && range.contains(each.second);
+  });
+  return range;
+}
+
+bool Quarantine::end_repairs() {
+  if (replaced_.empty()) return false;
+  for (const StoredPlace& each : all())
+    for (const auto& [place, range] : replaced_)
+      if (each.first == place.first && range.contains(each.second)) release(each, false);
+  replaced_.clear();
+  return true;
+}
+
+void Quarantine::undo_ranges() {
+  for (const auto& [keyspace, leaf] : unreported_) ranges_[keyspace].erase(leaf);
+  for (auto& [place, range] : std::exchange(replacing_, {})) {
+    add_range(place, std::move(range));
+    unsaved_.push_back(place);
+  }
+}
+
+bool Quarantine::note_written(const StoredPlace& place) {
+  if (!contains(place) || range_at(place.first, place.second) != nullptr) return false;
+  std::erase(unsaved_, place);
+  return true;
+}
+
 void Quarantine::release(const StoredPlace& place, bool erased) {
-  released_ += leaves_.erase(place);
+  if (range_at(place.first, place.second) != nullptr) return;
+  if (leaves_.erase(place) > 0) {
+    ++released_;
+    std::erase(unreported_, place);
+  }
   if (!erased) return;
   for (auto& [damaged, gap] : leaves_)
     if (gap) gap->absent.insert(place);
 }
 
 void Quarantine::drop(std::int64_t keyspace) {
+  ranges_.erase(keyspace);
   std::erase_if(leaves_, [&](const auto& one) { return one.first.first == keyspace; });
 }
 

@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "sync/state/leaf_ranges.h"
+
 namespace syncline {
 
 using StoredPlace = std::pair<std::int64_t, std::string>;  // The id of a keyspace, and a leaf.
@@ -40,13 +42,36 @@ class Quarantine {
   // Returns whether the leaf is damaged, and take_unreported() has returned it.
   bool is_reported(const StoredPlace& place) const;
   std::vector<StoredPlace> all() const;
+  const std::vector<StoredPlace>& unreported() const { return unreported_; }
   bool has_unreported() const { return !unreported_.empty(); }
   // Returns the leaves that were added since the last call.
   std::vector<StoredPlace> take_unreported() { return std::exchange(unreported_, {}); }
   // Returns the leaves that the store doesn't have on its list yet.
   std::vector<StoredPlace> unsaved() const;
-  void note_saved() { unsaved_.clear(); }
+  // A transaction was committed, with these leaves.
+  void note_saved();
 
+  // ---- ranges, for rows that stand for many leaves ----
+  // Gives a range to a leaf that was added, unless it lies in another one's.
+  void add_range(const StoredPlace& place, LeafRange range) {
+    ranges_[place.first].add(place.second, std::move(range));
+  }
+  // Returns the range that has this key, or null.
+  const LeafRanges::Named* range_at(std::int64_t keyspace, std::string_view key) const {
+    const auto ranges = ranges_.find(keyspace);
+    return ranges == ranges_.end() ? nullptr : ranges->second.at(key);
+  }
+  // If the leaf is reported and has a range, returns that. The running transaction replaces the range, so
+  // range_at() doesn't show it any more.
+  std::optional<LeafRange> begin_repair(const StoredPlace& place);
+  // That transaction is on disk. Returns whether it has replaced any range.
+  bool end_repairs();
+  // A transaction was undone. Brings back the ranges that it replaced, and forgets those that aren't
+  // reported.
+  void undo_ranges();
+
+  // The running transaction writes the leaf. Returns whether the leaf must leave the store's list.
+  bool note_written(const StoredPlace& place);
   // A record wrote the leaf, or erased it.
   void release(const StoredPlace& place, bool erased);
   // The keyspace was dropped.
@@ -56,6 +81,9 @@ class Quarantine {
 
  private:
   std::map<StoredPlace, std::optional<Gap>> leaves_;
+  std::map<std::int64_t, LeafRanges> ranges_;
+  // The ranges that the running transaction replaces, and those whose transaction waits for the disk.
+  std::map<StoredPlace, LeafRange> replacing_, replaced_;
   std::vector<StoredPlace> unsaved_;
   std::vector<StoredPlace> unreported_;
   std::uint64_t released_ = 0;

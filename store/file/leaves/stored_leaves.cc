@@ -1,11 +1,11 @@
 #include "store/file/leaves/stored_leaves.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "crdt/leaf_key.h"
 #include "fmt/core.h"
-#include "store/file/record_sums.h"
+#include "store/file/leaves/bundle_writer.h"
 #include "store/keyspaces/leaf_group.h"
 
 namespace syncline {
@@ -20,19 +20,23 @@ Error damaged_leaf(std::string_view keyspace, std::string_view leaf) {
                            group.key, keyspace)};
 }
 
+bool visit_bundled(std::span<const LeafBytes> leaves, StoredLeaves::Visit visit) {
+  return std::all_of(leaves.begin(), leaves.end(),
+                     [&](const LeafBytes& each) { return visit(each.leaf, each.value); });
+}
+
 }  // namespace
 
 // ---- reading ----
 
-Result<StoredLeaves::Found> StoredLeaves::look_up(std::int64_t keyspace, std::string_view leaf,
-                                                  std::string& value) {
+Result<RowState> StoredLeaves::look_up(std::int64_t keyspace, std::string_view leaf, std::string& value) {
   Statement& find = database_[Sql::find_leaf];
   const auto row = find.bind(keyspace, leaf).step();
   if (!row) return tl::unexpected(row.error());
-  Found found = Found::absent;
+  RowState found = RowState::absent;
   if (*row) {
     value = find.bytes(0);
-    found = find.integer(1) == leaf_checksum(keyspace, leaf, value) ? Found::whole : Found::damaged;
+    found = find.integer(1) == leaf_checksum(keyspace, leaf, value) ? RowState::whole : RowState::damaged;
   }
   find.reset();
   return found;
@@ -43,46 +47,60 @@ Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keysp
   if (const auto* const former = former_.find(keyspace.id, leaf)) return find_former(keyspace, leaf, *former);
   if (gap_at(keyspace.id, leaf)) return std::nullopt;
   if (auto begun = database_.begin_reading(); !begun) return tl::unexpected(begun.error());
-  const auto found = look_up(keyspace.id, leaf, found_);
+  const auto found =
+      bundle_prefix(leaf).empty() ? look_up(keyspace.id, leaf, found_) : look_up_bundled(keyspace.id, leaf);
   // The code isn't `damaged`, because peers can't repair a page.
   if (!found) return failure(Errc::storage, found.error().detail);
-  if (*found == Found::whole) {
+  if (*found == RowState::whole) {
     cache_.put(keyspace.id, leaf, found_);
     return found_;
   }
   if (auto checked = check_pages(); !checked) return failure(Errc::storage, checked.error().detail);
+  if (*found == RowState::absent && quarantine().empty()) return std::nullopt;
   const StoredPlace place(keyspace.id, leaf);
-  if (*found == Found::damaged)
-    if (auto done = add_damaged(place, std::nullopt); !done) return tl::unexpected(done.error());
-  if (*found == Found::damaged || quarantine_.may_be(place))
+  if (*found == RowState::damaged)
+    if (auto done = damage_.examine(place); !done) return tl::unexpected(done.error());
+  if (*found == RowState::damaged || quarantine().may_be(place))
     return tl::unexpected(damaged_leaf(keyspace.name, leaf));
   return std::nullopt;
+}
+
+// Puts the value of a whole leaf into `found_`.
+Result<RowState> StoredLeaves::look_up_bundled(std::int64_t keyspace, std::string_view leaf) {
+  using Kind = LeafDamage::Spot::Kind;
+  if (!is_in_last_bundle(keyspace, leaf)) {
+    const auto spot = damage_.locate(keyspace, leaf, found_, reuse_bundle());
+    if (!spot) return tl::unexpected(spot.error());
+    if (spot->kind == Kind::gap) return RowState::absent;
+    if (spot->kind == Kind::damaged_row) return RowState::damaged;
+    if (spot->kind == Kind::own_row) {
+      found_.erase(0, leaf.size());
+      return RowState::whole;
+    }
+    bundle_keyspace_ = keyspace;
+  }
+  const std::span<const LeafBytes> rest = bundle_->leaves_from(leaf);
+  if (rest.empty() || rest.front().leaf != leaf) return RowState::absent;
+  found_ = rest.front().value;
+  return RowState::whole;
 }
 
 Result<std::optional<std::string_view>> StoredLeaves::find_former(const Keyspace& keyspace,
                                                                   std::string_view leaf,
                                                                   const FormerLeaves::Leaf& former) const {
   if (former.state == FormerLeaves::State::whole) return former.value;
-  if (former.state == FormerLeaves::State::damaged || quarantine_.may_be(StoredPlace(keyspace.id, leaf)))
+  if (former.state == FormerLeaves::State::damaged || quarantine().may_be(StoredPlace(keyspace.id, leaf)))
     return tl::unexpected(damaged_leaf(keyspace.name, leaf));
   return std::nullopt;
 }
 
-// Where there is damage, a leaf that SQLite doesn't find may not be absent.
-std::shared_ptr<const KnownGaps::Gap> StoredLeaves::gap_at(std::int64_t keyspace,
-                                                           std::string_view key) const {
-  return quarantine_.empty() && database_.files().damaged_pages() == 0 ? gaps_.find(keyspace, key) : nullptr;
-}
-
-Result<void> StoredLeaves::scan(
-    const Keyspace& keyspace, std::string_view from,
-    absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) {
+Result<void> StoredLeaves::scan(const Keyspace& keyspace, std::string_view from, Visit visit) {
   if (const auto gap = gap_at(keyspace.id, from)) {
     if (gap->next.empty() || !visit(gap->next, gap->value)) return {};
-    return scan_rows(keyspace, gap->next + '\0', visit);
+    return scan_shown(keyspace, gap->next + '\0', visit);
   }
   bool is_first = true;
-  auto scanned = scan_rows(keyspace, from, [&](std::string_view leaf, std::string_view value) {
+  auto scanned = scan_shown(keyspace, from, [&](std::string_view leaf, std::string_view value) {
     const bool goes_on = visit(leaf, value);
     if (std::exchange(is_first, false) && !goes_on && !leaf.empty())
       gaps_.add(keyspace.id, from, leaf, value);
@@ -92,70 +110,132 @@ Result<void> StoredLeaves::scan(
   return scanned;
 }
 
-Result<void> StoredLeaves::scan_rows(
-    const Keyspace& keyspace, std::string_view from,
-    absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) {
+// Scans the rows with the former leaves on top.
+Result<void> StoredLeaves::scan_shown(const Keyspace& keyspace, std::string_view from, Visit visit) {
+  if (former_.empty()) return scan_rows(keyspace, from, visit);
+  const FormerLeaves::Leaves& hidden = former_.of(keyspace.id);
+  auto former = hidden.lower_bound(from);
+  Result<void> checked;
+  bool going = true;
+  const auto visit_former = [&] {
+    const auto& [leaf, was] = *former++;
+    if (was.state == FormerLeaves::State::damaged) checked = check_reported(keyspace, leaf);
+    going = checked && (was.state != FormerLeaves::State::whole || visit(leaf, was.value));
+  };
+  auto scanned = scan_rows(keyspace, from, [&](std::string_view leaf, std::string_view value) {
+    while (going && former != hidden.end() && former->first < leaf) visit_former();
+    if (going && former != hidden.end() && former->first == leaf) {
+      visit_former();
+    } else if (going && !former_.is_new(keyspace.id, leaf)) {
+      going = visit(leaf, value);
+    }
+    return going;
+  });
+  if (!scanned) return scanned;
+  while (going && former != hidden.end()) visit_former();
+  return checked;
+}
+
+Result<void> StoredLeaves::scan_rows(const Keyspace& keyspace, std::string_view from, Visit visit) {
+  std::string after;
+  if (is_in_last_bundle(keyspace.id, from)) {
+    const std::shared_ptr<const Bundle> bundle = bundle_;
+    if (!visit_bundled(bundle->leaves_from(from), visit)) return {};
+    from = after.assign(bundle->leaves().back().leaf) += '\0';
+  }
   if (auto begun = database_.begin_reading(); !begun) return begun;
   auto rows = database_.statements().take_scan(database_.connection());
   if (!rows) return tl::unexpected(rows.error());
   const absl::Cleanup give_back = [&] { database_.statements().give_back_scan(std::move(*rows)); };
   rows->bind(keyspace.id, from);
-  const FormerLeaves::Leaves& hidden = former_.of(keyspace.id);
-  auto former = hidden.lower_bound(from);
-  for (;;) {
-    const auto row = rows->step();
-    if (!row) return tl::unexpected(row.error());
+  for (bool is_first = true;; is_first = false) {
+    const auto found = rows->step();
+    if (!found) return tl::unexpected(found.error());
     if (auto checked = check_pages(); !checked) return checked;
-    const std::string_view leaf = *row ? rows->bytes(0) : std::string_view();
-    bool is_hidden = false;
-    for (; former != hidden.end() && (!*row || former->first <= leaf); ++former) {
-      const auto& [key, was] = *former;
-      is_hidden = key == leaf;
-      if (was.state == FormerLeaves::State::damaged && !quarantine_.is_reported({keyspace.id, key}))
-        return tl::unexpected(damaged_leaf(keyspace.name, key));
-      if (was.state == FormerLeaves::State::whole && !visit(key, was.value)) return {};
-    }
-    if (!*row) return {};
-    if (is_hidden) continue;
-    const std::string_view value = rows->bytes(1);
-    if (rows->integer(2) != leaf_checksum(keyspace.id, leaf, value)) {
-      StoredPlace place(keyspace.id, leaf);
-      if (quarantine_.is_reported(place)) continue;  // The engine knows of it.
-      Error error = damaged_leaf(keyspace.name, place.second);
-      if (auto done = add_damaged(std::move(place), std::nullopt); !done) return done;
-      return tl::unexpected(std::move(error));
-    }
-    if (!visit(leaf, value)) return {};
+    // The row of a range may lie before `from`, if its key is damaged.
+    if (is_first && quarantine().range_at(keyspace.id, from) != nullptr)
+      if (auto checked = check_reported(keyspace, from); !checked) return checked;
+    if (!*found) return {};
+    const auto goes_on = visit_row(keyspace, LeafRow::in(*rows, keyspace.id), is_first ? from : "", visit);
+    if (!goes_on) return tl::unexpected(goes_on.error());
+    if (!*goes_on) return {};
   }
+}
+
+// Returns whether the scan goes on.
+Result<bool> StoredLeaves::visit_row(const Keyspace& keyspace, const LeafRow& row, std::string_view from,
+                                     Visit visit) {
+  if (row.is_whole() && quarantine().range_at(keyspace.id, row.leaf) == nullptr) {
+    if (!row.is_stub()) return visit(row.leaf, row.value);
+    auto is_read = read_bundle(database_, row, reuse_bundle());
+    if (!is_read) return is_read;
+    if (*is_read) {
+      bundle_keyspace_ = keyspace.id;
+      const std::shared_ptr<const Bundle> bundle = bundle_;
+      return visit_bundled(bundle->leaves_from(from), visit);
+    }
+  }
+  return damage_.examine({keyspace.id, std::string(row.leaf)})
+      .and_then([&](RowState) { return check_reported(keyspace, row.leaf); })
+      .map([] { return true; });
+}
+
+// A scan may skip a lost leaf only if the engine knows of it.
+Result<void> StoredLeaves::check_reported(const Keyspace& keyspace, std::string_view leaf) const {
+  if (const auto* const range = quarantine().range_at(keyspace.id, leaf)) leaf = range->first;
+  if (quarantine().is_reported({keyspace.id, std::string(leaf)})) return {};
+  return tl::unexpected(damaged_leaf(keyspace.name, leaf));
+}
+
+// ---- what earlier searches have found ----
+
+std::shared_ptr<const KnownGaps::Gap> StoredLeaves::gap_at(std::int64_t keyspace,
+                                                           std::string_view key) const {
+  return damage_.is_none() ? gaps_.find(keyspace, key) : nullptr;
+}
+
+bool StoredLeaves::is_in_last_bundle(std::int64_t keyspace, std::string_view key) const {
+  return bundle_keyspace_ == keyspace && bundle_->spans(key) && damage_.is_none();
+}
+
+Bundle& StoredLeaves::reuse_bundle() {
+  bundle_keyspace_ = 0;
+  if (bundle_.use_count() != 1) bundle_ = std::make_shared<Bundle>();
+  return *bundle_;
+}
+
+void StoredLeaves::forget_searches() {
+  gaps_.clear();
+  bundle_keyspace_ = 0;
 }
 
 // ---- writing ----
 
 Result<void> StoredLeaves::write(std::int64_t keyspace, const KeyspaceRecord& part) {
-  gaps_.clear();
-  for (const auto& [leaf, value] : part.leaves) {
-    const std::string_view key = leaf;
-    auto done = hides_writes_ ? write_hidden(keyspace, key, value) : write_leaf(keyspace, key, value);
-    if (done && quarantine_.contains({keyspace, leaf}))
-      done = database_[Sql::release_quarantined].bind(keyspace, key).run();
-    if (!done) return done;
+  forget_searches();
+  if (auto begun = damage_.begin_repairs(keyspace, part); !begun) return begun;
+  BundleWriter bundles(database_, damage_, keyspace, hides_writes_ ? &former_ : nullptr);
+  for (BundleWriter::Edits rest = part.leaves; !rest.empty();) {
+    if (hides_writes_) pause();
+    if (!database_.is_writing()) return failure(Errc::storage, "the store: a failed read ended the commit");
+    const auto& [leaf, value] = rest.front();
+    const auto written = bundle_prefix(leaf).empty()
+                             ? write_unbundled(keyspace, leaf, value).map([] { return std::size_t{1}; })
+                             : bundles.write_some(rest);
+    if (!written) return tl::unexpected(written.error());
+    rest = rest.subspan(*written);
   }
-  return {};
-}
-
-Result<void> StoredLeaves::write_leaf(std::int64_t keyspace, std::string_view leaf, std::string_view value) {
-  if (value.empty()) return database_[Sql::erase_leaf].bind(keyspace, leaf).run();
-  return database_[Sql::put_leaf].bind(keyspace, leaf, value, leaf_checksum(keyspace, leaf, value)).run();
+  return damage_.end_repairs(keyspace, part);
 }
 
 // A leaf that an update replaces is in the cache, and a new one needs no search. So most take one statement.
-Result<void> StoredLeaves::write_hidden(std::int64_t keyspace, std::string_view leaf,
-                                        std::string_view value) {
-  pause();
-  if (!database_.is_writing()) return failure(Errc::storage, "the store: a failed read ended the commit");
+Result<void> StoredLeaves::write_unbundled(std::int64_t keyspace, std::string_view leaf,
+                                           std::string_view value) {
+  if (quarantine().range_at(keyspace, leaf) != nullptr) return {};  // See BundleWriter::write_some().
+  if (!hides_writes_) return put_or_erase_row(database_, keyspace, {leaf, value});
   if (const auto kept = cache_.find(keyspace, leaf)) {
     former_.keep(keyspace, leaf, {FormerLeaves::State::whole, std::string(*kept)});
-    return write_leaf(keyspace, leaf, value);
+    return put_or_erase_row(database_, keyspace, {leaf, value});
   }
   if (!value.empty()) {
     const std::int64_t checksum = leaf_checksum(keyspace, leaf, value);
@@ -169,10 +249,10 @@ Result<void> StoredLeaves::write_hidden(std::int64_t keyspace, std::string_view 
   FormerLeaves::Leaf former;
   const auto found = look_up(keyspace, leaf, former.value);
   if (!found) return tl::unexpected(found.error());
-  if (*found == Found::whole) former.state = FormerLeaves::State::whole;
-  if (*found == Found::damaged) former = {FormerLeaves::State::damaged, {}};
+  if (*found == RowState::whole) former.state = FormerLeaves::State::whole;
+  if (*found == RowState::damaged) former = {FormerLeaves::State::damaged, {}};
   former_.keep(keyspace, leaf, std::move(former));
-  return write_leaf(keyspace, leaf, value);
+  return put_or_erase_row(database_, keyspace, {leaf, value});
 }
 
 void StoredLeaves::keep_former(std::int64_t keyspace, std::string_view leaf, std::string_view value) {
@@ -182,85 +262,18 @@ void StoredLeaves::keep_former(std::int64_t keyspace, std::string_view leaf, std
   former_.keep(keyspace, leaf, {state, std::string(value)});
 }
 
+void StoredLeaves::show_written() {
+  former_.clear();
+  forget_searches();
+}
+
 void StoredLeaves::note(std::int64_t keyspace, const KeyspaceRecord& part) {
-  gaps_.clear();
+  forget_searches();
+  if (quarantine().end_repairs()) cache_.clear();
   for (const auto& [leaf, value] : part.leaves) {
     cache_.update(keyspace, leaf, value);
-    quarantine_.release({keyspace, leaf}, value.empty());
+    if (!quarantine().empty()) quarantine().release({keyspace, leaf}, value.empty());
   }
-}
-
-Result<void> StoredLeaves::save_quarantine() {
-  for (const auto& [keyspace, leaf] : quarantine_.unsaved()) {
-    const std::string_view key = leaf;
-    auto done = database_[Sql::put_quarantined].bind(keyspace, key, record_checksum(key, keyspace)).run();
-    if (!done) return done;
-  }
-  return {};
-}
-
-// ---- damage ----
-
-Result<void> StoredLeaves::check_pages() {
-  CheckedFiles& files = database_.files();
-  for (auto suspects = files.take_suspects(); !suspects.empty(); suspects = files.take_suspects())
-    for (const auto& suspect : suspects)
-      if (auto judged = judge(suspect); !judged) return judged;
-  if (files.damaged_pages() == 0) return {};
-  return damaged("a page of the store fails its checksum: what is missing there can't be told");
-}
-
-// Checks the leaves of a damaged page whose list of leaves is known. Undamaged ones stay usable. For a
-// damaged one, not even the key is certain.
-Result<void> StoredLeaves::judge(const CheckedFiles::Suspect& suspect) {
-  std::string value;
-  for (const StoredPlace& place : suspect.leaves) {
-    const auto found = look_up(place.first, place.second, value);
-    if (!found) return tl::unexpected(found.error());
-    // SQLite doesn't find this leaf, so it may not find others, either.
-    if (*found == Found::absent) database_.files().give_up();
-    if (*found != Found::damaged) continue;
-    auto gap = gap_around(place);
-    if (!gap) return tl::unexpected(gap.error());
-    if (auto done = add_damaged(place, std::move(*gap)); !done) return done;
-  }
-  return {};
-}
-
-Result<std::optional<std::string>> StoredLeaves::examine(const StoredPlace& place) {
-  std::string value;
-  const auto found = look_up(place.first, place.second, value);
-  if (!found) return tl::unexpected(found.error());
-  if (*found == Found::whole) return value;
-  if (*found == Found::damaged)
-    if (auto done = add_damaged(place, std::nullopt); !done) return tl::unexpected(done.error());
-  return std::nullopt;
-}
-
-Result<Quarantine::Gap> StoredLeaves::gap_around(const StoredPlace& place) {
-  Quarantine::Gap gap;
-  for (const auto& [neighbour, sql] :
-       {std::pair(&gap.above,
-                  "SELECT keyspace, leaf FROM leaves WHERE (keyspace, leaf) < (?, ?)"
-                  " ORDER BY keyspace DESC, leaf DESC LIMIT 1"),
-        std::pair(&gap.below,
-                  "SELECT keyspace, leaf FROM leaves WHERE (keyspace, leaf) > (?, ?)"
-                  " ORDER BY keyspace, leaf LIMIT 1")}) {
-    auto rows = database_.connection().prepare(sql);
-    if (!rows) return tl::unexpected(rows.error());
-    const std::string_view leaf = place.second;
-    const auto row = rows->bind(place.first, leaf).step();
-    if (!row) return tl::unexpected(row.error());
-    if (*row) neighbour->emplace(rows->integer(0), rows->bytes(1));
-  }
-  return gap;
-}
-
-Result<void> StoredLeaves::add_damaged(StoredPlace place, std::optional<Quarantine::Gap> gap) {
-  // Without a valid key, no peer can be asked for the leaf.
-  if (is_leaf_key(place.second) && quarantine_.add(std::move(place), std::move(gap))) return {};
-  database_.files().give_up();
-  return damaged("too many leaves fail their checksums, or one has no valid key");
 }
 
 }  // namespace syncline

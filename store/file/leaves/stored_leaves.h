@@ -1,7 +1,6 @@
-// Reads the leaves of a store, and quarantines those that are damaged.
+// Reads and writes the leaves of a store, and hides those of a commit until it is on disk.
 //
-// Each leaf has a checksum. Data that fails it is reported as `damaged`, never as absent. If the content of a
-// damaged page is unknown, nothing may be called absent, and the store writes nothing more.
+// Each row has a checksum. Data that fails it is reported as `damaged`, never as absent (leaf_damage.h).
 //
 // Internal to store/. Call it under the replica's lock.
 #pragma once
@@ -18,7 +17,7 @@
 #include "store/file/leaves/former_leaves.h"
 #include "store/file/leaves/known_gaps.h"
 #include "store/file/leaves/leaf_cache.h"
-#include "store/file/leaves/quarantine.h"
+#include "store/file/leaves/leaf_damage.h"
 #include "store/file/sqlite_database.h"
 #include "sync/record.h"
 
@@ -26,6 +25,8 @@ namespace syncline {
 
 class StoredLeaves {
  public:
+  using Visit = absl::FunctionRef<bool(std::string_view leaf, std::string_view value)>;
+
   explicit StoredLeaves(SqliteDatabase& database)
       : database_(database), cache_(database.options().leaf_cache_bytes) {}
 
@@ -36,8 +37,7 @@ class StoredLeaves {
   };
   // Like LeafSource::find() and scan().
   Result<std::optional<std::string_view>> find(const Keyspace& keyspace, std::string_view leaf);
-  Result<void> scan(const Keyspace& keyspace, std::string_view from,
-                    absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit);
+  Result<void> scan(const Keyspace& keyspace, std::string_view from, Visit visit);
 
   // ---- writing ----
   // Writes the leaves of a record in the running transaction. Call note() once it is committed.
@@ -47,48 +47,45 @@ class StoredLeaves {
   void hide_writes(bool on) { hides_writes_ = on; }
   // While writes are hidden, makes the leaf read as this value, whatever its row has. Empty means absent.
   void keep_former(std::int64_t keyspace, std::string_view leaf, std::string_view value);
-  void show_written() {
-    former_.clear();
-    gaps_.clear();
-  }
+  void show_written();
   bool has_hidden() const { return !former_.empty(); }
   // Makes pause() call FairLock::pause(), as each hidden write does. `lock` may be null.
   void pause_on(FairLock* lock) { lock_ = lock; }
   void pause() {
     if (lock_ != nullptr) lock_->pause();
   }
-  // Adds new damage to the store's list of damaged leaves, in the running transaction.
-  Result<void> save_quarantine();
 
   // ---- damage ----
-  Quarantine& quarantine() { return quarantine_; }
-  const Quarantine& quarantine() const { return quarantine_; }
-  // Quarantines the leaves of damaged pages. Fails if a page has unknown content: then a missing leaf may not
-  // be treated as absent, and nothing may be written.
-  Result<void> check_pages();
-  // Quarantines the leaf if it is damaged. Returns its value if it is whole, and otherwise nothing.
-  Result<std::optional<std::string>> examine(const StoredPlace& place);
+  LeafDamage& damage() { return damage_; }
+  Quarantine& quarantine() { return damage_.quarantine(); }
+  const Quarantine& quarantine() const { return damage_.quarantine(); }
+  Result<void> check_pages() { return damage_.check_pages(); }
 
  private:
-  enum class Found { absent, whole, damaged };
-
-  Result<Found> look_up(std::int64_t keyspace, std::string_view leaf, std::string& value);
-  std::shared_ptr<const KnownGaps::Gap> gap_at(std::int64_t keyspace, std::string_view key) const;
-  Result<void> scan_rows(const Keyspace& keyspace, std::string_view from,
-                         absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit);
-  Result<void> write_leaf(std::int64_t keyspace, std::string_view leaf, std::string_view value);
-  Result<void> write_hidden(std::int64_t keyspace, std::string_view leaf, std::string_view value);
+  Result<RowState> look_up(std::int64_t keyspace, std::string_view leaf, std::string& value);
+  Result<RowState> look_up_bundled(std::int64_t keyspace, std::string_view leaf);
   Result<std::optional<std::string_view>> find_former(const Keyspace& keyspace, std::string_view leaf,
                                                       const FormerLeaves::Leaf& former) const;
-  Result<void> judge(const CheckedFiles::Suspect& suspect);
-  Result<Quarantine::Gap> gap_around(const StoredPlace& place);
-  Result<void> add_damaged(StoredPlace place, std::optional<Quarantine::Gap> gap);
+  Result<void> scan_shown(const Keyspace& keyspace, std::string_view from, Visit visit);
+  Result<void> scan_rows(const Keyspace& keyspace, std::string_view from, Visit visit);
+  Result<bool> visit_row(const Keyspace& keyspace, const LeafRow& row, std::string_view from, Visit visit);
+  Result<void> check_reported(const Keyspace& keyspace, std::string_view leaf) const;
+  Result<void> write_unbundled(std::int64_t keyspace, std::string_view leaf, std::string_view value);
+
+  // ---- what earlier searches have found ----
+  std::shared_ptr<const KnownGaps::Gap> gap_at(std::int64_t keyspace, std::string_view key) const;
+  bool is_in_last_bundle(std::int64_t keyspace, std::string_view key) const;
+  Bundle& reuse_bundle();
+  void forget_searches();
 
   SqliteDatabase& database_;
+  LeafDamage damage_{database_};
   LeafCache cache_;
-  Quarantine quarantine_;
   FormerLeaves former_;
   KnownGaps gaps_;
+  // The bundle that was read last, and its keyspace, or 0. A scan shares it while it calls its visitor.
+  std::shared_ptr<Bundle> bundle_;
+  std::int64_t bundle_keyspace_ = 0;
   bool hides_writes_ = false;
   FairLock* lock_ = nullptr;
   std::string found_;  // The storage of the value that find() returned.

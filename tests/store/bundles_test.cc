@@ -1,0 +1,144 @@
+// Neighbouring leaves share a row, and no reader can tell.
+#include <map>
+
+#include "crdt/leaf_key.h"
+#include "store/file/leaves/bundle.h"
+#include "tests/store/bundle_fixture.h"
+#include "tests/support/random.h"
+#include "tests/support/scale.h"
+
+namespace syncline {
+namespace {
+
+using LeafMapping = std::map<std::string, std::string>;
+
+std::string some_stored_value(Random& random) {
+  std::string payload(random.below(random.chance(1, 30) ? 1'500 : 30) + 1, 'p');
+  if (random.chance(1, 6)) return payload;  // A store takes any bytes.
+  std::string value;
+  const std::uint64_t head = random.below(3);
+  put_varint(value, head);
+  put_varint(value, random.chance(1, 9) ? random.next() : random.below(3));
+  if (head == 1) put_varint(value, random.chance(1, 9) ? random.next() : 7);
+  put_varint(value, payload.size());
+  return value + payload;
+}
+
+class Bundles : public RecordsInFile {
+ protected:
+  Bundles() { must(store->load()); }
+
+  static Record record_of(const LeafMapping& edits) {
+    return {.keyspaces = {{.name = "shop", .leaves = {edits.begin(), edits.end()}}}};
+  }
+  static std::string element(std::size_t number) {
+    return leaf_key("s", Type::or_set, std::to_string(number));
+  }
+  std::int64_t count(const std::string& query) { return must(store->database().connection().integer(query)); }
+  void expect_leaves(const LeafMapping& expected, const LeafMapping& asked) {
+    for (const auto& [leaf, edit] : asked)
+      ASSERT_EQ(must(store->find("shop", leaf)).value_or(""),
+                expected.contains(leaf) ? expected.at(leaf) : "");
+    for (const std::string& from : {asked.rbegin()->first, std::string()}) {
+      std::vector<LeafMapping::value_type> found;
+      must(store->scan("shop", from, [&](std::string_view leaf, std::string_view value) {
+        found.emplace_back(leaf, value);
+        return true;
+      }));
+      ASSERT_TRUE(std::equal(found.begin(), found.end(), expected.lower_bound(from), expected.end()));
+    }
+  }
+
+  std::unique_ptr<SqliteStore> store = must(SqliteStore::open(
+      {.path = folder / "parts.db", .leaf_cache_bytes = 4'096, .relaxed = true, .side_files = false}));
+};
+
+TEST_F(Bundles, ActLikeAMapThatShowsACommitOnlyAtItsEnd) {
+  Random random(1);
+  LeafMapping expected;
+  for (std::size_t round = 0; round < 150 + scaled(1'000) && !HasFailure(); ++round) {
+    LeafMapping edits;
+    const std::size_t erased_of_four = random.below(5);
+    const std::size_t first = random.below(200);
+    for (std::size_t i = 1 + random.below(random.chance(1, 4) ? 300 : 4); i > 0; --i) {
+      const std::string key("k\0k", 1 + random.below(3));
+      const Type type = random.chance(1, 9) ? Type::lww_register : Type::document;
+      edits[leaf_key(key, type, std::to_string(first + random.below(70)))] =
+          random.chance(erased_of_four, 4) ? "" : some_stored_value(random);
+    }
+    const Record record = record_of(edits);
+
+    must(store->write(record));
+    expect_leaves(expected, edits);
+    must(store->finish(record, store->sync()));
+
+    for (const auto& [leaf, value] : edits)
+      value.empty() ? void(expected.erase(leaf)) : void(expected[leaf] = value);
+    expect_leaves(expected, edits);
+    EXPECT_EQ(count("SELECT count(*) FROM bundles"), count("SELECT count(bundle) FROM leaves"));
+  }
+  EXPECT_GT(count("SELECT count(*) FROM bundles"), 5);
+}
+
+TEST_F(Bundles, OneEditOfALargeSetWritesAFewPages) {
+  LeafMapping all;
+  for (std::size_t i = 0; i < 10'000; ++i) all[element(i)] = "a value";
+  must(store->commit(record_of(all)));
+  const int before = store->database().log_pages();
+
+  must(store->commit(record_of({{element(5'000), "another"}})));
+
+  EXPECT_THAT(store->database().log_pages() - before, ::testing::AnyOf(1, 2));
+  EXPECT_LT(count("SELECT count(*) FROM leaves"), 10'000 / 32);
+}
+
+TEST_F(Bundles, LeavesThatComeOneAtATimeAreGathered) {
+  for (std::size_t i = 1'000; i < 2'000; ++i) must(store->commit(record_of({{element(i), "a value"}})));
+  EXPECT_LT(count("SELECT count(*) FROM leaves"), 200);
+}
+
+TEST_F(Bundles, ARecordHasOneAndATinyKeyNone) {
+  {
+    Replica replica = open_records();
+    put_records(replica, 100);
+    must(replica.keyspace("shop").update([](Update& tx) { tx.set("tiny").insert(1), tx.reg("r").set(1); }));
+  }
+  EXPECT_EQ(ask("SELECT count(*) FROM leaves"), 102);
+  EXPECT_EQ(ask("SELECT count(*) FROM bundles"), 100);
+  EXPECT_LT(ask("SELECT max(length(bytes)) FROM bundles"), std::ssize(record_json(99)) + 15);
+  EXPECT_GT(ask("SELECT max(size) / max(length(entry)) FROM log"), 3);
+  Replica replica = open_records();
+  EXPECT_EQ(must(replica.keyspace("shop").changes_since({})).size(), 102U)
+      << "the compressed log is read back";
+}
+
+TEST_F(Bundles, APurgeRemovesTheNamesOfErasedMembers) {
+  Replica replica = open_records();
+  Keyspace shop = replica.keyspace("shop");
+  must(shop.update([](Update& tx) { tx.doc("d").put(R"({"a":1,"b":2,"hidden":3,"x":4,"ztopsecret":5})"); }));
+  must(replica.purge());
+  ASSERT_THAT(read(path),
+              ::testing::AllOf(::testing::HasSubstr("hidden"), ::testing::HasSubstr("topsecret")));
+
+  must(shop.update([](Update& tx) { tx.doc("d").put(R"({"a":1,"b":2,"x":4})"); }));
+  must(replica.purge());
+
+  for (const char* const name : {"hidden", "topsecret"})
+    EXPECT_EQ((read(path) + read(path + "-wal")).find(name), std::string::npos);
+}
+
+TEST(BundleBytes, AreThoseOfFormat6) {
+  using namespace std::string_view_literals;
+  const std::array<LeafBytes, 3> leaves{
+      {{"k\0\1\3ab\0\1"sv, "\1\5\11\2hi"}, {"k\0\1\3ac\0\1"sv, "\1\6\11\0"sv}, {"k\0\1\3b\0\1"sv, "?"}}};
+  constexpr auto bytes = "\0\5ab\12hi\1\12\22\1\3c\1\0\3b\4?"sv;
+  std::string buffer;
+  EXPECT_EQ(Bundle::encode(leaves, buffer), bytes);
+  Bundle bundle;
+  ASSERT_TRUE(bundle.decode("k\0\1\3"sv, bytes));
+  EXPECT_EQ(bundle.leaves()[1].value, leaves[1].value);
+  EXPECT_FALSE(bundle.decode("k\0\1\3"sv, bytes.substr(0, bytes.size() - 1)));
+}
+
+}  // namespace
+}  // namespace syncline
