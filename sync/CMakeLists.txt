@@ -276,4 +276,4 @@ syncline_library(sync
     syncline_dep::md
     syncline_dep::xxhash)
 syncline_compile_alone(syncline_sync "^(state/|engine(_commit|_receiving)?[.]|transaction|run_edits)")
-syncline_compile_alone(syncline_sync "^pass/(digest_pass|leaf_symbols|merging|outbound_pass|sketch|staged_)")
+syncline_compile_alone(syncline_sync "^pass/(digest_pass|leaf_symbols|merging|outbound_pass|sketch|sliced_merge|staged_)")

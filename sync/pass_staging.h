@@ -38,6 +38,10 @@ class SYNCLINE_EXPORT PassStaging {
   virtual Result<void> scan_merged(
       std::string_view keyspace, std::string_view from,
       absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) = 0;
+
+  // Returns whether the store writes KeyspaceRecord::merged_packed, which spares two allocations for each
+  // leaf.
+  virtual bool takes_packed_leaves() const { return false; }
 };
 
 }  // namespace syncline

@@ -55,6 +55,10 @@ struct KeyspaceRecord {
   std::optional<bool> shows_merged{};  // Replaces KeyspaceHead::shows_merged, if set.
 
   std::string writers{};  // See KeyspaceHead::writers.
+
+  // Further merged leaves, if PassStaging::takes_packed_leaves(). Their keys ascend, and are above those of
+  // all other merged leaves. Each key and each value follows its size as a varint.
+  std::string merged_packed{};
 };
 
 // Marks an update as done, so that a retry doesn't apply it again: see Keyspace::update(). Only the replica

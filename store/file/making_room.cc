@@ -28,7 +28,7 @@ RecordKind kind_of_record(const Record& record) {
     for (const auto& [leaf, value] : part.leaves)
       (value.empty() ? erased : written) += leaf.size() + value.size();
     for (const auto& [leaf, value] : part.merged) (value ? stages : deletes) = true;
-    stages = stages || !part.staged.empty();
+    stages = stages || !part.staged.empty() || !part.merged_packed.empty();
     deletes = deletes || part.sweeps_staged || !part.log_cut.empty();
   }
   if (stages) return erased + written == 0 ? RecordKind::pass : RecordKind::ordinary;

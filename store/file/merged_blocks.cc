@@ -5,12 +5,15 @@
 #include "crdt/bytes.h"
 #include "fmt/core.h"
 #include "store/file/record_sums.h"
+#include "sync/state/leaf_value.h"
 
 namespace syncline {
 namespace {
 
 // Finding one leaf reads its whole block.
 constexpr std::size_t merged_block_bytes = std::size_t{32} << 10;
+constexpr const char* inserting_block =
+    "INSERT INTO merged (keyspace, last, checksum, block, size) VALUES (?, ?, ?, ?, ?)";
 
 std::int64_t block_checksum(std::int64_t keyspace, std::string_view last, const Compressor::Stored& block) {
   return record_checksum(block.bytes, keyspace, hash_bytes(last, 1)) ^ block.size;
@@ -65,8 +68,7 @@ Result<void> MergedBlocks::scan(std::string_view from, Visit visit) {
 Result<void> MergedBlocks::write(std::span<const Edit> edits, See replaced) {
   auto find = prepare_reading();
   auto erase = connection_.prepare("DELETE FROM merged WHERE keyspace = ? AND last = ?");
-  auto insert = connection_.prepare(
-      "INSERT INTO merged (keyspace, last, checksum, block, size) VALUES (?, ?, ?, ?, ?)");
+  auto insert = connection_.prepare(inserting_block);
   for (const auto* statement : {&find, &erase, &insert})
     if (!*statement) return tl::unexpected(statement->error());
   while (!edits.empty()) {
@@ -106,10 +108,7 @@ Result<void> MergedBlocks::replace(std::string_view block, std::span<const Edit>
   std::string made;
   std::string_view last;
   const auto flush = [&] {
-    const Compressor::Stored stored = compressor_.compress(made);
-    if (done && !made.empty())
-      done = insert.bind(keyspace_, last, block_checksum(keyspace_, last, stored), stored.bytes, stored.size)
-                 .run();
+    if (done && !made.empty()) done = insert_block(insert, last, made);
     made.clear();
   };
   const auto add = [&](std::string_view leaf, std::string_view value) {
@@ -138,6 +137,26 @@ Result<void> MergedBlocks::replace(std::string_view block, std::span<const Edit>
   while (next != edits.end()) add_next();
   flush();
   return done;
+}
+
+Result<void> MergedBlocks::append(std::string_view packed) {
+  auto insert = connection_.prepare(inserting_block);
+  if (!insert) return tl::unexpected(insert.error());
+  while (!packed.empty()) {
+    TrustedReader in(packed);
+    std::string_view last;
+    for (; !in.done() && packed.size() - in.rest().size() < merged_block_bytes; in.text()) last = in.text();
+    packed.remove_suffix(in.rest().size());
+    if (auto done = insert_block(*insert, last, packed); !done) return done;
+    packed = in.rest();
+  }
+  return {};
+}
+
+Result<void> MergedBlocks::insert_block(Statement& insert, std::string_view last, std::string_view block) {
+  const Compressor::Stored stored = compressor_.compress(block);
+  return insert.bind(keyspace_, last, block_checksum(keyspace_, last, stored), stored.bytes, stored.size)
+      .run();
 }
 
 Result<void> MergedBlocks::clear() {

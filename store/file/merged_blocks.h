@@ -34,12 +34,15 @@ class MergedBlocks {
   // Applies KeyspaceRecord::merged in the running transaction. Calls `replaced` with each leaf that is
   // overwritten or deleted.
   Result<void> write(std::span<const Edit> edits, See replaced);
+  // Like write(), for KeyspaceRecord::merged_packed.
+  Result<void> append(std::string_view packed);
   // Deletes all leaves in the running transaction.
   Result<void> clear();
 
  private:
   Result<Statement> prepare_reading();
   Result<std::string> block_in(const Statement& row) const;
+  Result<void> insert_block(Statement& insert, std::string_view last, std::string_view block);
   Result<void> replace(std::string_view block, std::span<const Edit> edits, Statement& insert, See replaced);
 
   Connection& connection_;

@@ -231,6 +231,7 @@ Result<void> write_staging(SqliteDatabase& database, StoredLeaves& leaves, std::
   for (const std::string_view chunk : part.staged)
     if (done) done = append_staged_row(database, keyspace, chunk);
   if (done && !part.merged.empty()) done = write_merged_leaves(database, leaves, keyspace, part);
+  if (done && !part.merged_packed.empty()) done = MergedBlocks(database, keyspace).append(part.merged_packed);
   if (done && part.shows_merged) done = set_shows_merged(database, keyspace, *part.shows_merged);
   return done;
 }

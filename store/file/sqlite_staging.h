@@ -28,6 +28,7 @@ class SqliteStaging final : public PassStaging {
   Result<bool> has_dropped_rows(std::string_view keyspace) override;
   Result<void> scan_merged(std::string_view keyspace, std::string_view from,
                            absl::FunctionRef<bool(std::string_view, std::string_view)> visit) override;
+  bool takes_packed_leaves() const override { return true; }
 
  private:
   // Begins to read, and returns the keyspace's id. Returns 0, which no row has, if it isn't stored.

@@ -102,16 +102,19 @@ Result<void> SlicedMerge::merge_slice() {
   auto slice = staged_.read(walk.cursor, slice_bytes_);
   if (!slice) return tl::unexpected(slice.error());
   std::vector<Own> own(slice->copies.size(), pass_.full ? Own::absent : Own::other);
-  walk.merging.edits.reserve(own.size());
+  std::vector<Merging::Edit> earlier = std::exchange(walk.merging.edits, {});
+  std::vector<const StagedLeaves::Copy*> taken;
   const auto absent = pass_.full ? read_own(*slice, own) : std::vector<std::string>();
   if (!absent) return tl::unexpected(absent.error());
   for (const std::string& leaf : *absent)
     if (auto merged = merge(leaf, {}, staged_.chunk_covering(leaf)); !merged) return merged;
   std::size_t replaced_bytes = 0;  // A short copy may replace or remove a long value.
   for (std::size_t i = 0; i < slice->copies.size(); ++i) {
-    StagedLeaves::Copy& copy = slice->copies[i];
-    if (auto noted = note_sent(copy); !noted) return noted;
-    if (own[i] == Own::equal || (own[i] == Own::absent && take_if_new(copy))) continue;
+    const StagedLeaves::Copy& copy = slice->copies[i];
+    const bool is_taken = own[i] == Own::absent && is_all_new(copy);
+    if (is_taken) taken.push_back(&copy);
+    if (auto noted = note_sent(copy, is_taken); !noted) return noted;
+    if (own[i] == Own::equal || is_taken) continue;
     const std::size_t edits = walk.merging.edits.size();
     if (auto merged = merge(copy.leaf, copy.value, copy.chunk); !merged) return merged;
     if (walk.merging.edits.size() > edits) replaced_bytes += walk.merging.edits.back().before.size();
@@ -119,6 +122,7 @@ Result<void> SlicedMerge::merge_slice() {
     slice->end = copy.leaf;
     break;
   }
+  hide_slice(std::exchange(walk.merging.edits, std::move(earlier)), taken);
   walk.cursor = slice->end.value_or(std::string());
   if (!slice->end) walk.stage = Stage::merged;
   return {};
@@ -151,23 +155,22 @@ Result<std::vector<std::string>> SlicedMerge::read_own(StagedLeaves::Slice& slic
   return absent;
 }
 
-// Like merge() for a leaf that we lack, but without a search or a copy. Returns false, and does nothing, if
-// we may have removed one of its dots.
-bool SlicedMerge::take_if_new(StagedLeaves::Copy& copy) {
-  if (copy.value.empty() || !keyspace_.leaves.lost().empty() || has_any(keyspace_.version(), copy.value))
-    return false;
-  walk_->merging.changed = true;
-  walk_->merging.edits.push_back({std::move(copy.leaf), {}, std::move(copy.value)});
-  return true;
+// Returns whether the merge of a leaf that we lack is the sender's value, because we can't have removed any
+// of its dots.
+bool SlicedMerge::is_all_new(const StagedLeaves::Copy& copy) const {
+  return !copy.value.empty() && keyspace_.leaves.lost().empty() && !has_any(keyspace_.version(), copy.value);
 }
 
-// Adds a leaf of the pass to the sums that check the pass. Call it once for each.
-Result<void> SlicedMerge::note_sent(const StagedLeaves::Copy& copy) {
+// Adds a leaf of the pass to the sums that check the pass. Call it once for each. Also counts a leaf that is
+// taken as it is.
+Result<void> SlicedMerge::note_sent(const StagedLeaves::Copy& copy, bool is_taken) {
   Walk& walk = *walk_;
   walk.ahead.add(copy.leaf, copy.value, keyspace_.version());
   if (!pass_.full && pass_.basis == nullptr) return {};
   const LeafHash hash(copy.leaf);
-  walk.sent += keyspace_.leaf_digests.hash_value(hash, copy.value);
+  const Digest digest = keyspace_.leaf_digests.hash_value(hash, copy.value);
+  walk.sent += digest;
+  if (is_taken) count(hash, digest, false, true);
   if (pass_.basis == nullptr) return {};
   const auto touched = pass_.basis->touched.find(copy.leaf);
   const auto then = touched != pass_.basis->touched.end() ? FoundLeaf{touched->second, {}}
@@ -186,20 +189,43 @@ Result<void> SlicedMerge::merge(std::string_view leaf, std::string_view theirs, 
   return !merged && keyspace_.leaves.lost().waits(leaf) ? Result<void>() : merged;
 }
 
+void SlicedMerge::sort_and_count(std::vector<Merging::Edit>& edits) {
+  const auto by_leaf = [](const Merging::Edit& a, const Merging::Edit& b) { return a.leaf < b.leaf; };
+  if (!std::is_sorted(edits.begin(), edits.end(), by_leaf)) std::sort(edits.begin(), edits.end(), by_leaf);
+  for (const Merging::Edit& edit : edits) {
+    const LeafHash hash(edit.leaf);
+    count(hash, keyspace_.leaf_digests.difference(hash, edit.before, edit.merged), !edit.before.empty(),
+          !edit.merged.empty());
+  }
+}
+
+// Turns the results of a slice into hidden leaves. They lie above all that are hidden so far.
+void SlicedMerge::hide_slice(std::vector<Merging::Edit> edits,
+                             std::span<const StagedLeaves::Copy* const> taken) {
+  if (edits.empty() && taken.empty()) return;
+  walk_->merging.changed = true;
+  sort_and_count(edits);
+  std::string packed;
+  packed.reserve(slice_bytes_);
+  auto edit = edits.begin();
+  for (const StagedLeaves::Copy* const copy : taken) {
+    for (; edit != edits.end() && edit->leaf < copy->leaf; ++edit)
+      pack_leaf(packed, edit->leaf, edit->merged);
+    pack_leaf(packed, copy->leaf, copy->value);
+  }
+  for (; edit != edits.end(); ++edit) pack_leaf(packed, edit->leaf, edit->merged);
+  keyspace_.await_staging().append(std::move(packed));
+}
+
 // Turns the edits into hidden leaves, and deletes the hidden leaves with these keys.
 void SlicedMerge::hide_edits(std::vector<std::string> taken_back) {
   std::vector<Merging::Edit> edits = std::exchange(walk_->merging.edits, {});
   if (edits.empty() && taken_back.empty()) return;
-  const auto by_leaf = [](const Merging::Edit& a, const Merging::Edit& b) { return a.leaf < b.leaf; };
-  if (!std::is_sorted(edits.begin(), edits.end(), by_leaf)) std::sort(edits.begin(), edits.end(), by_leaf);
+  sort_and_count(edits);
   StagingArea& area = keyspace_.await_staging();
-  area.reserve(edits.size() + taken_back.size());
   auto gone = taken_back.begin();
   for (Merging::Edit& edit : edits) {
     while (gone != taken_back.end() && *gone < edit.leaf) area.put(std::move(*gone++), std::nullopt);
-    const LeafHash hash(edit.leaf);
-    count(hash, keyspace_.leaf_digests.difference(hash, edit.before, edit.merged), !edit.before.empty(),
-          !edit.merged.empty());
     area.put(std::move(edit.leaf), std::move(edit.merged));
   }
   while (gone != taken_back.end()) area.put(std::move(*gone++), std::nullopt);
@@ -334,8 +360,7 @@ Result<std::unique_ptr<SlicedMerge::Merging>> SlicedMerge::prepare_mending() {
     if (!slice) return tl::unexpected(slice.error());
     auto& told = summary_.chunks.front().leaves;
     told.clear();
-    for (StagedLeaves::Copy& copy : slice->copies)
-      told.emplace_back(std::move(copy.leaf), std::move(copy.value));
+    for (const StagedLeaves::Copy& copy : slice->copies) told.emplace_back(copy.leaf, copy.value);
     auto mending = std::make_unique<Merging>(summary_);
     if (const auto prepared = keyspace_.prepare_mending(*mending); !prepared)
       return tl::unexpected(prepared.error());

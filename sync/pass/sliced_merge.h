@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -98,11 +99,13 @@ class SlicedMerge {
   Result<void> survey();
   Result<void> merge_slice();
   Result<std::vector<std::string>> read_own(StagedLeaves::Slice& slice, std::vector<Own>& own);
-  bool take_if_new(StagedLeaves::Copy& copy);
-  Result<void> note_sent(const StagedLeaves::Copy& copy);
+  bool is_all_new(const StagedLeaves::Copy& copy) const;
+  Result<void> note_sent(const StagedLeaves::Copy& copy, bool is_taken);
   Result<void> merge(std::string_view leaf, std::string_view theirs, std::size_t chunk);
   Result<StagedLeaves::Slice> read_outdated(std::size_t bytes);
   Result<std::vector<std::string>> merge_again(const StagedLeaves::Slice& slice);
+  void sort_and_count(std::vector<Merging::Edit>& edits);
+  void hide_slice(std::vector<Merging::Edit> edits, std::span<const StagedLeaves::Copy* const> taken);
   void hide_edits(std::vector<std::string> taken_back);
   void count(const LeafHash& leaf, const Digest& change, bool was_there, bool is_there);
   Result<bool> has_merged_lost();

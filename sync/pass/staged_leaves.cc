@@ -1,8 +1,9 @@
 #include "sync/pass/staged_leaves.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
+
+#include "sync/state/leaf_value.h"
 
 namespace syncline {
 namespace {
@@ -14,23 +15,23 @@ std::size_t size_of_copy(const StagedLeaves::Copy& copy) {
 }
 
 // Adds sorted copies to sorted copies. Of two with one key, keeps that of the later chunk. Updates `size`.
-void add_copies(Copies& all, Copies more, std::size_t& size) {
+void add_copies(Copies& all, const Copies& more, std::size_t& size) {
   if (more.empty()) return;
   const auto is_before = [&](const StagedLeaves::Copy& copy) { return copy.leaf < more.front().leaf; };
   const auto overlap = std::partition_point(all.begin(), all.end(), is_before);
-  Copies rest(std::make_move_iterator(overlap), std::make_move_iterator(all.end()));
+  const Copies rest(overlap, all.end());
   all.erase(overlap, all.end());
   auto old = rest.begin();
-  for (StagedLeaves::Copy& copy : more) {
-    while (old != rest.end() && old->leaf < copy.leaf) all.push_back(std::move(*old++));
+  for (const StagedLeaves::Copy& copy : more) {
+    while (old != rest.end() && old->leaf < copy.leaf) all.push_back(*old++);
     if (old != rest.end() && old->leaf == copy.leaf) {
       if (old->chunk > copy.chunk) continue;
       size -= size_of_copy(*old++);
     }
     size += size_of_copy(copy);
-    all.push_back(std::move(copy));
+    all.push_back(copy);
   }
-  all.insert(all.end(), std::make_move_iterator(old), std::make_move_iterator(rest.end()));
+  all.insert(all.end(), old, rest.end());
 }
 
 }  // namespace
@@ -77,63 +78,87 @@ Result<StagedLeaves::Slice> StagedLeaves::find(std::span<const std::string> leav
 Result<StagedLeaves::Slice> StagedLeaves::gather(WantsAny wants_any, std::size_t bytes) {
   versions_.clear();
   Slice slice;
+  Copies more;
   std::size_t size = 0;
+  std::size_t held = 0;  // In the buffers.
   for (const std::size_t number : by_first_) {
     if (slice.end && spans_[number].first > *slice.end) break;
     if (!wants_any(spans_[number].first, spans_[number].last)) continue;
     // A slice that ends between two chunks spares reading one of them twice.
-    if (size > bytes / 4 * 3 && slice.copies.back().leaf < spans_[number].first) {
+    if (size > bytes - bytes / 8 && slice.copies.back().leaf < spans_[number].first) {
       slice.end = slice.copies.back().leaf;
       break;
     }
-    auto chunk = load(number);
-    if (!chunk) return tl::unexpected(chunk.error());
-    Copies more;
-    more.reserve(chunk->leaves.size());
-    for (auto& [leaf, value] : chunk->leaves)
-      if (wants_any(leaf, leaf) && (!slice.end || leaf <= *slice.end))
-        more.push_back({std::move(leaf), std::move(value), number});
-    add_copies(slice.copies, std::move(more), size);
+    more.clear();
+    auto buffer = load(number, [&](std::string_view leaf, std::string_view value) {
+      if (wants_any(leaf, leaf) && (!slice.end || leaf <= *slice.end)) more.push_back({leaf, value, number});
+    });
+    if (!buffer) return tl::unexpected(buffer.error());
+    if (*buffer != nullptr) held += slice.buffers.emplace_back(std::move(*buffer))->size();
+    add_copies(slice.copies, more, size);
     const std::size_t count = slice.copies.size();
     for (; size > bytes && slice.copies.size() > 1; slice.copies.pop_back())
       size -= size_of_copy(slice.copies.back());
     if (slice.copies.size() < count) slice.end = slice.copies.back().leaf;
+    if (held <= 2 * size) continue;
+    repack(slice, false);
+    held = size;
   }
-  if (indices_)
-    for (Copy& copy : slice.copies) copy.value = renumbered(copy.value, pass_.actors.known(), *indices_);
+  if (indices_) repack(slice, true);
   return slice;
 }
 
-Result<StagedChunk> StagedLeaves::load(std::size_t number) {
-  Result<StagedChunk> chunk;
-  if (number == closing_chunk()) {
-    chunk = closing_;
-  } else if (!pass_.is_spilled()) {
-    chunk = pass_.chunks[number];
-  } else {
-    if (rows_.empty()) {
-      auto rows = staging_->staged_rows(keyspace_);
-      if (!rows) return tl::unexpected(rows.error());
-      if (rows->size() != spans_.size()) return failure(Errc::damaged, "a staged pass lacks chunks");
-      rows_ = std::move(*rows);
-    }
-    const auto row = staging_->staged_row(keyspace_, rows_[number + 1]);
-    if (!row) return tl::unexpected(row.error());
-    chunk = StagedChunk::read_again(*row, pass_.actors);
-    if (!chunk) return chunk;
+// Moves the copies into one buffer that has nothing else.
+void StagedLeaves::repack(Slice& slice, bool renumbers) const {
+  auto buffer = std::make_unique<std::string>();
+  for (const Copy& copy : slice.copies)
+    renumbers ? pack_leaf(*buffer, copy.leaf, renumbered(copy.value, pass_.actors.known(), *indices_))
+              : pack_leaf(*buffer, copy.leaf, copy.value);
+  TrustedReader in(*buffer);
+  for (Copy& copy : slice.copies) copy = {in.text(), in.text(), copy.chunk};
+  slice.buffers.clear();
+  slice.buffers.push_back(std::move(buffer));
+}
+
+// Returns the bytes that the leaves point into, or null if the chunk is in memory anyway.
+Result<std::unique_ptr<const std::string>> StagedLeaves::load(std::size_t number, StagedChunk::See see) {
+  if (number == closing_chunk() || !pass_.is_spilled()) {
+    const StagedChunk& chunk = number == closing_chunk() ? closing_ : pass_.chunks[number];
+    for (const auto& [leaf, value] : chunk.leaves) see(leaf, value);
+    keep_version(number, chunk.version);
+    return nullptr;
   }
-  LocalVersion version =
-      indices_ ? renumbered(chunk->version, pass_.actors.known(), *indices_) : std::move(chunk->version);
+  auto row = read_row(number);
+  if (!row) return tl::unexpected(row.error());
+  auto buffer = std::make_unique<const std::string>(std::move(*row));
+  auto chunk = StagedChunk::read_again(*buffer, pass_.actors, see);
+  if (!chunk) return tl::unexpected(chunk.error());
+  keep_version(number, std::move(chunk->version));
+  return buffer;
+}
+
+Result<std::string> StagedLeaves::read_row(std::size_t number) {
+  if (rows_.empty()) {
+    auto rows = staging_->staged_rows(keyspace_);
+    if (!rows) return tl::unexpected(rows.error());
+    if (rows->size() != spans_.size()) return failure(Errc::damaged, "a staged pass lacks chunks");
+    rows_ = std::move(*rows);
+  }
+  return staging_->staged_row(keyspace_, rows_[number + 1]);
+}
+
+void StagedLeaves::keep_version(std::size_t number, LocalVersion version) {
+  if (indices_) version = renumbered(std::move(version), pass_.actors.known(), *indices_);
   // Most chunks have the version of the one before, and copies share their memory.
   if (const auto before = versions_.find(number - 1); before != versions_.end() && before->second == version)
     version = before->second;
   versions_[number] = std::move(version);
-  return chunk;
 }
 
 Result<const LocalVersion*> StagedLeaves::version_of(std::size_t chunk) {
   if (!versions_.contains(chunk))
-    if (const auto loaded = load(chunk); !loaded) return tl::unexpected(loaded.error());
+    if (const auto loaded = load(chunk, [](std::string_view, std::string_view) {}); !loaded)
+      return tl::unexpected(loaded.error());
   return &versions_[chunk];
 }
 

@@ -1,7 +1,7 @@
 // Reads the staged chunks of a pass, in the order of its keys and a slice at a time.
 //
 // The chunks of one round ascend, but each round starts at the smallest key again. A slice has the newest
-// copy of each leaf, from whichever round. Only one chunk is in memory besides.
+// copy of each leaf, from whichever round. It takes at most twice its size in memory, and one chunk.
 //
 // Internal to sync/.
 #pragma once
@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -26,12 +27,14 @@ class StagedLeaves {
  public:
   // The sender's value of a leaf, with the keyspace's indices for actors. Empty if the leaf is absent there.
   struct Copy {
-    std::string leaf, value;
+    std::string_view leaf, value;
     std::size_t chunk = 0;
   };
   struct Slice {
     std::vector<Copy> copies;        // Sorted.
     std::optional<std::string> end;  // The last key that the slice covers. Nothing if it covers all the rest.
+    std::vector<std::unique_ptr<const std::string>>
+        buffers;  // The copies point into these, or into the pass.
   };
 
   // `pass` has all chunks but `closing`, and must stay as it is. `staging` is needed if it is spilled. Adds
@@ -68,7 +71,10 @@ class StagedLeaves {
     std::string_view first, last;  // Empty if the chunk has no leaves.
   };
 
-  Result<StagedChunk> load(std::size_t chunk);
+  Result<std::unique_ptr<const std::string>> load(std::size_t chunk, StagedChunk::See see);
+  Result<std::string> read_row(std::size_t chunk);
+  void keep_version(std::size_t chunk, LocalVersion version);
+  void repack(Slice& slice, bool renumbers) const;
 
   const std::string& keyspace_;
   PassStaging* staging_;

@@ -77,20 +77,20 @@ bool lies_within(std::string_view value, const LocalVersion& version) {
 }
 
 // Reads what follows a chunk's flags and ids.
-Result<StagedChunk> take_staged_chunk(ByteReader& in, std::uint64_t flags, std::uint32_t actors) {
+Result<StagedChunk> take_staged_chunk(ByteReader& in, std::uint64_t flags, std::uint32_t actors,
+                                      StagedChunk::See see) {
   if (flags > (new_round_flag | has_ids_flag)) return damaged();
   StagedChunk chunk;
   if (!take_local_version(in, actors, chunk.version)) return damaged();
   chunk.new_round = (flags & new_round_flag) != 0;
   const auto leaf_count = in.varint();
   if (!leaf_count) return damaged();
-  chunk.leaves.reserve(std::min(clamped_size(*leaf_count), in.left() / 8));
   for (std::uint64_t i = 0; i < *leaf_count; ++i) {
     const auto leaf = take_text(in);
     const auto value = take_text(in);
     if (!leaf || !value || !is_leaf_key(*leaf)) return damaged();
     if (!is_leaf_value(*value, actors) || !lies_within(*value, chunk.version)) return damaged();
-    chunk.leaves.emplace_back(*leaf, *value);
+    see(*leaf, *value);
   }
   const auto dead_count = in.varint();
   if (!dead_count) return damaged();
@@ -129,6 +129,11 @@ LocalVersion renumbered(LocalVersion version, std::uint32_t known,
   return version;
 }
 
+void pack_leaf(std::string& out, std::string_view leaf, std::string_view value) {
+  put_staged_text(out, leaf);
+  put_staged_text(out, value);
+}
+
 void put_local_version(std::string& out, const LocalVersion& counters) {
   const auto entries = counters.since({});
   put_varint(out, entries.size());
@@ -164,10 +169,7 @@ std::string StagedChunk::to_bytes(PassActors& actors) const {
   if (!ids.empty()) put_ids(out, ids);
   put_local_version(out, version);
   put_varint(out, leaves.size());
-  for (const auto& [leaf, value] : leaves) {
-    put_staged_text(out, leaf);
-    put_staged_text(out, value);
-  }
+  for (const auto& [leaf, value] : leaves) pack_leaf(out, leaf, value);
   put_varint(out, dead.size());
   for (const auto& [dot, leaf] : dead) {
     put_varint(out, dot.actor);
@@ -185,15 +187,19 @@ Result<StagedChunk> StagedChunk::from_bytes(std::string_view bytes, PassActors& 
   ByteReader in(bytes);
   const auto flags = in.varint();
   if (!flags || ((*flags & has_ids_flag) != 0 && !take_ids(in, pass_actors))) return damaged();
-  return take_staged_chunk(in, *flags, pass_actors.size());
+  decltype(leaves) copies;
+  const auto copy = [&](std::string_view leaf, std::string_view value) { copies.emplace_back(leaf, value); };
+  auto chunk = take_staged_chunk(in, *flags, pass_actors.size(), copy);
+  if (chunk) chunk->leaves = std::move(copies);
+  return chunk;
 }
 
-Result<StagedChunk> StagedChunk::read_again(std::string_view bytes, const PassActors& pass_actors) {
+Result<StagedChunk> StagedChunk::read_again(std::string_view bytes, const PassActors& pass_actors, See see) {
   ByteReader in(bytes);
   const auto flags = in.varint();
   const auto ids = flags && (*flags & has_ids_flag) != 0 ? in.varint() : 0;
   if (!flags || !ids || *ids > pass_actors.size() || !in.take(*ids * ActorId::size_bytes)) return damaged();
-  return take_staged_chunk(in, *flags, pass_actors.size());
+  return take_staged_chunk(in, *flags, pass_actors.size(), see);
 }
 
 void StagedPass::clear() {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "crdt/bytes.h"
 #include "crdt/error.h"
 #include "sync/pass/pass_actors.h"
@@ -19,6 +20,8 @@
 
 namespace syncline {
 
+// Appends a key and its value, each after its size.
+void pack_leaf(std::string& out, std::string_view leaf, std::string_view value);
 // Write and read a version for the store. Reading fails if it doesn't fit a keyspace with this many actors.
 void put_local_version(std::string& out, const LocalVersion& counters);
 [[nodiscard]] bool take_local_version(ByteReader& in, std::uint32_t actors, LocalVersion& counters);
@@ -46,8 +49,10 @@ struct StagedChunk {
   // Reads to_bytes() and adds its ids to `actors`. Fails as `damaged` if the bytes are malformed or refer to
   // other actors.
   static Result<StagedChunk> from_bytes(std::string_view bytes, PassActors& actors);
-  // Like from_bytes(), if `actors` has the chunk's ids already.
-  static Result<StagedChunk> read_again(std::string_view bytes, const PassActors& actors);
+  // Like from_bytes(), if `actors` has the chunk's ids already. Gives the leaves to `see` instead of copying
+  // them.
+  using See = absl::FunctionRef<void(std::string_view leaf, std::string_view value)>;
+  static Result<StagedChunk> read_again(std::string_view bytes, const PassActors& actors, See see);
 };
 
 // What stays in memory of a chunk that is only in the store.

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "sync/record.h"
+#include "sync/state/leaf_value.h"
 
 namespace syncline {
 namespace {
@@ -93,8 +94,14 @@ void StagingArea::put(std::string leaf, std::optional<std::string> value) {
   await_record();
 }
 
+void StagingArea::append(std::string packed) {
+  SYNCLINE_ASSERT(state_ == State::hidden && packed_.empty());
+  packed_ = std::move(packed);
+  await_record();
+}
+
 void StagingArea::show() {
-  SYNCLINE_ASSERT(edits_.empty() && persisted_ == State::hidden);
+  SYNCLINE_ASSERT(edits_.empty() && packed_.empty() && persisted_ == State::hidden);
   state_ = State::shown;
   await_record();
 }
@@ -137,6 +144,14 @@ void StagingArea::begin_record(KeyspaceRecord& record, std::uint64_t epoch) {
     moved_ = Leaves();
   }
   record.merged = std::exchange(edits_, {});
+  if (std::string packed = std::exchange(packed_, {}); source_.staging()->takes_packed_leaves()) {
+    record.merged_packed = std::move(packed);
+  } else {
+    for (TrustedReader in(packed); !in.done();) {
+      const std::string_view leaf = in.text();
+      record.merged.emplace_back(leaf, in.text());
+    }
+  }
   if (state_ == State::shown) {  // A merged leaf would cover what is written now.
     const auto others = static_cast<std::ptrdiff_t>(record.merged.size());
     for (const auto& [leaf, value] : record.leaves) record.merged.emplace_back(leaf, std::nullopt);
@@ -164,6 +179,7 @@ void StagingArea::undo() {
   state_epoch_ = awaited_epoch_ = 0;
   sweeps_ = false;
   edits_.clear();
+  packed_.clear();
   moved_.clear();
   await_record();  // It drops the chunks.
 }

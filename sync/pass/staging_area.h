@@ -54,7 +54,8 @@ class StagingArea {
   void await_record() { needs_record_ = true; }
   // Writes a hidden leaf, or takes it back if there is no value. The keys of one record must ascend.
   void put(std::string leaf, std::optional<std::string> value);
-  void reserve(std::size_t puts) { edits_.reserve(puts); }
+  // Writes hidden leaves like KeyspaceRecord::merged_packed. Call it at most once for a record.
+  void append(std::string packed);
   void show();
   // Deletes about `bytes` of what is left of passes: dropped chunks, and then merged leaves. Moves shown ones
   // into the keyspace's leaves, unless `is_outdated`. Returns false, and changes nothing, if nothing is left.
@@ -83,6 +84,7 @@ class StagingArea {
   bool needs_record_ = false;
   bool sweeps_ = false;  // The next record deletes dropped chunks.
   std::vector<std::pair<std::string, std::optional<std::string>>> edits_;
+  std::string packed_;
   Leaves moved_;  // Shown leaves that the next record moves.
   std::string found_;
 };

@@ -73,7 +73,7 @@ bool read_log_entry(std::string_view bytes) {
 bool read_staged_chunk(std::string_view bytes) {
   PassActors known(actors);
   const auto chunk = StagedChunk::from_bytes(bytes, known);
-  EXPECT_TRUE(StagedChunk::read_again(bytes, known) || !chunk);
+  EXPECT_TRUE(StagedChunk::read_again(bytes, known, [](std::string_view, std::string_view) {}) || !chunk);
   if (!chunk) return false;
   for (const auto& [leaf, value] : chunk->leaves)
     for_each_run_in(value, [&](const IndexedLive& run) { EXPECT_LT(run.dot.actor, known.size()); });
