@@ -75,7 +75,7 @@ TEST_F(ScanCost, DoesNotGrowWithTheWritesOfItsUpdate) {
       must(replica.keyspace("shop").update([&](Update& tx) {
         for (int key = i * keys; key < (i + 1) * keys; ++key) {
           auto cart = tx.set(std::to_string(key));
-          if (cart.size() == 0) cart.insert("apples");
+          while (cart.size() == 0) cart.insert("apples");  // Scans a new key, and then a written one.
         }
       }));
     }
