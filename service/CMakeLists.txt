@@ -64,6 +64,7 @@ add_library(syncline_service STATIC
   dashboard/files.h "${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc"
   data/action.h
   data/document_operations.cc data/document_operations.h
+  data/document_puts.cc data/document_puts.h
   data/duration.h
   data/exact_json.cc data/exact_json.h
   data/extra_members.cc data/extra_members.h

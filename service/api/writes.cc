@@ -5,6 +5,7 @@
 
 #include "service/api/reads.h"
 #include "service/api/seeding.h"
+#include "service/data/document_puts.h"
 #include "service/data/exact_json.h"
 #include "service/data/extra_members.h"
 #include "store/keyspaces/keyspace_admin.h"
@@ -210,6 +211,7 @@ Operations write_key(Call& call) {
 
 Operations post_update(Call& call) {
   admit(call);
+  if (auto puts = parse_document_puts(call.request.body)) return *std::move(puts);
   return Operations::parse(parse_writes(call.request.body));
 }
 

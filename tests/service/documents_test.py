@@ -37,6 +37,28 @@ class DocumentCase(Case):
             return response.read().decode().rstrip("\n")
 
 
+class Updates(DocumentCase):
+    def test_the_spelling_of_an_import_has_the_same_results_as_any_other(self):
+        for status, second in (
+            (200, '{"type":"document","value":%s,"put":"$$a\\u0000"}' % EXACT),
+            (200, '{"type":"document","value":{"b":2},"put":"k"}'),
+            (200, '{"type":"document","value":{"b":3},"patch":"k"}'),
+            (200, '{"type":"or_set","value":[2,1],"put":"k"}'),
+            (200, '{"type":"document","value":%s,"put":"deep"}' % ("[" * 512 + "]" * 512)),
+            (400, '{"type":"document","value":1,"put":"$bad"}'),
+            (400, '{"type":"document","value":1,"put":7}'),
+            (400, '{"type":"document","value":1,"put":"k","x":1}'),
+            (400, "[1,2,3]"),
+        ):
+            results = []
+            for keyspace, space in ("tight", ""), ("spaced", " "):
+                body = '[%s{"type":"document","value":{"a":1},"put":"k"},%s]' % (space, second)
+                answer = self.daemon.ask("POST", "/v1/update", body, keyspace=keyspace)
+                self.assertEqual(answer.status, status, answer)
+                results.append((answer.body, self.daemon.cli("export", keyspace)))
+            self.assertEqual(*results)
+
+
 class Pages(DocumentCase):
     def fill(self):
         """Writes rows of plain documents, with all kinds of others between them. Returns the keys."""
