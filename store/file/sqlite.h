@@ -33,7 +33,7 @@ class Statement {
   template <class... Values>
   Statement& bind(const Values&... values) {
     sqlite3_reset(statement_.get());
-    int place = 0;
+    [[maybe_unused]] int place = 0;
     (bind_one(++place, values), ...);
     return *this;
   }
