@@ -5,7 +5,7 @@
 #include "crdt/bytes.h"
 #include "fmt/core.h"
 #include "store/file/record_sums.h"
-#include "sync/state/leaf_value.h"
+#include "sync/state/key_head.h"
 
 namespace syncline {
 namespace {
@@ -24,6 +24,13 @@ std::optional<std::string_view> take_sized(ByteReader& in) {
   return size ? in.take(*size) : std::nullopt;
 }
 
+void put_merged_leaf(std::string& block, std::string_view leaf, std::string_view value) {
+  for (const std::string_view part : {leaf, value}) {
+    put_varint(block, part.size());
+    block.append(part);
+  }
+}
+
 }  // namespace
 
 Result<bool> MergedBlocks::parse(std::string_view block, Visit visit) {
@@ -36,6 +43,38 @@ Result<bool> MergedBlocks::parse(std::string_view block, Visit visit) {
   return true;
 }
 
+std::string MergedBlocks::shorten_keys(std::string_view block) {
+  std::string stored;
+  ByteWriter out(stored, block.size() + block.size() / 2);  // A leaf has two bytes or more, and grows by one.
+  std::string_view before;
+  const auto parsed = parse(block, [&](std::string_view leaf, std::string_view value) {
+    const std::size_t shared = common_prefix(std::exchange(before, leaf), leaf);
+    out.varint(shared);
+    for (const std::string_view part : {leaf.substr(shared), value}) {
+      out.varint(part.size());
+      out.raw(part);
+    }
+    return true;
+  });
+  SYNCLINE_ASSERT(parsed.has_value());
+  stored.resize(out.view().size());
+  return stored;
+}
+
+std::optional<std::string> MergedBlocks::restore_keys(std::string_view stored) {
+  std::string block, leaf;
+  for (ByteReader in(stored); in.left() > 0;) {
+    const auto shared = in.varint();
+    const auto rest = take_sized(in);
+    const auto value = take_sized(in);
+    // Only a block's last leaf reaches beyond its size.
+    if (!shared || *shared > leaf.size() || !rest || !value || block.size() >= merged_block_bytes)
+      return std::nullopt;
+    put_merged_leaf(block, leaf.erase(clamped_size(*shared)).append(*rest), *value);
+  }
+  return block;
+}
+
 Result<Statement> MergedBlocks::prepare_reading() {
   return connection_.prepare(
       "SELECT last, block, checksum, size FROM merged WHERE keyspace = ? AND last >= ? ORDER BY last");
@@ -43,8 +82,10 @@ Result<Statement> MergedBlocks::prepare_reading() {
 
 Result<std::string> MergedBlocks::block_in(const Statement& row) const {
   const Compressor::Stored stored{row.bytes(1), row.integer(3)};
-  if (row.integer(2) == block_checksum(keyspace_, row.bytes(0), stored))
-    if (auto block = compressor_.expand(stored)) return std::move(*block);
+  const bool is_whole = row.integer(2) == block_checksum(keyspace_, row.bytes(0), stored);
+  auto block = is_whole ? compressor_.expand(stored) : std::nullopt;
+  if (block && stored.size != 0) block = restore_keys(*block);
+  if (block) return std::move(*block);
   return damaged("merged leaves of a pass fail their checksum");
 }
 
@@ -113,10 +154,7 @@ Result<void> MergedBlocks::replace(std::string_view block, std::span<const Edit>
   };
   const auto add = [&](std::string_view leaf, std::string_view value) {
     if (made.size() >= merged_block_bytes) flush();
-    for (const std::string_view part : {leaf, value}) {
-      put_varint(made, part.size());
-      made.append(part);
-    }
+    put_merged_leaf(made, leaf, value);
     last = leaf;
   };
   auto next = edits.begin();
@@ -143,18 +181,23 @@ Result<void> MergedBlocks::append(std::string_view packed) {
   auto insert = connection_.prepare(inserting_block);
   if (!insert) return tl::unexpected(insert.error());
   while (!packed.empty()) {
-    TrustedReader in(packed);
-    std::string_view last;
-    for (; !in.done() && packed.size() - in.rest().size() < merged_block_bytes; in.text()) last = in.text();
-    packed.remove_suffix(in.rest().size());
-    if (auto done = insert_block(*insert, last, packed); !done) return done;
-    packed = in.rest();
+    std::string_view last, block;
+    const auto parsed = parse(packed, [&](std::string_view leaf, std::string_view value) {
+      last = leaf;
+      block = {packed.data(), value.data() + value.size()};
+      return block.size() < merged_block_bytes;
+    });
+    if (!parsed) return tl::unexpected(parsed.error());
+    if (auto done = insert_block(*insert, last, block); !done) return done;
+    packed.remove_prefix(block.size());
   }
   return {};
 }
 
 Result<void> MergedBlocks::insert_block(Statement& insert, std::string_view last, std::string_view block) {
-  const Compressor::Stored stored = compressor_.compress(block);
+  const std::string shortened_block = shorten_keys(block);
+  Compressor::Stored stored = compressor_.compress(shortened_block);
+  if (stored.size == 0) stored.bytes = block;
   return insert.bind(keyspace_, last, block_checksum(keyspace_, last, stored), stored.bytes, stored.size)
       .run();
 }

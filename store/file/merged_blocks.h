@@ -25,6 +25,10 @@ class MergedBlocks {
   // Visits the leaves in the bytes of a block, until `visit` returns false. Returns whether it never did.
   // Fails as `damaged` if the bytes are malformed.
   static Result<bool> parse(std::string_view block, Visit visit);
+  // Convert a block to its stored form, in which a key leaves out what it shares with the one before, and
+  // back. That costs a fraction of the time that the compressor would need to find these bytes.
+  static std::string shorten_keys(std::string_view block);
+  static std::optional<std::string> restore_keys(std::string_view stored);
 
   MergedBlocks(SqliteDatabase& database, std::int64_t keyspace)
       : connection_(database.connection()), compressor_(database.compressor()), keyspace_(keyspace) {}

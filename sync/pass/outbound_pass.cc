@@ -195,6 +195,7 @@ Result<void> OutboundPass::read_named(Chunk& chunk, const Names& names, std::siz
 Result<bool> OutboundPass::read_all(Chunk& chunk, std::size_t bytes) {
   std::size_t size = 0;
   bool more = false;
+  chunk.leaves.reserve(std::min(bytes / 64, keyspace_->leaves.count()));  // A guess.
   std::string from = cursor_;
   if (!from.empty()) from.push_back('\0');
   const auto scanned =

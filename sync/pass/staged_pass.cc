@@ -76,7 +76,7 @@ bool lies_within(std::string_view value, const LocalVersion& version) {
   return within;
 }
 
-// Reads what follows a chunk's flags and ids.
+// Reads what follows a chunk's flags and ids. Doesn't check the leaves.
 Result<StagedChunk> take_staged_chunk(ByteReader& in, std::uint64_t flags, std::uint32_t actors,
                                       StagedChunk::See see) {
   if (flags > (new_round_flag | has_ids_flag)) return damaged();
@@ -88,8 +88,7 @@ Result<StagedChunk> take_staged_chunk(ByteReader& in, std::uint64_t flags, std::
   for (std::uint64_t i = 0; i < *leaf_count; ++i) {
     const auto leaf = take_text(in);
     const auto value = take_text(in);
-    if (!leaf || !value || !is_leaf_key(*leaf)) return damaged();
-    if (!is_leaf_value(*value, actors) || !lies_within(*value, chunk.version)) return damaged();
+    if (!leaf || !value) return damaged();
     see(*leaf, *value);
   }
   const auto dead_count = in.varint();
@@ -190,10 +189,16 @@ Result<StagedChunk> StagedChunk::from_bytes(std::string_view bytes, PassActors& 
   decltype(leaves) copies;
   const auto copy = [&](std::string_view leaf, std::string_view value) { copies.emplace_back(leaf, value); };
   auto chunk = take_staged_chunk(in, *flags, pass_actors.size(), copy);
-  if (chunk) chunk->leaves = std::move(copies);
+  if (!chunk) return chunk;
+  for (const auto& [leaf, value] : copies)
+    if (!is_leaf_key(leaf) || !is_leaf_value(value, pass_actors.size()) ||
+        !lies_within(value, chunk->version))
+      return damaged();
+  chunk->leaves = std::move(copies);
   return chunk;
 }
 
+// The leaves were checked when they arrived or were restored, and a PassStaging returns no wrong bytes.
 Result<StagedChunk> StagedChunk::read_again(std::string_view bytes, const PassActors& pass_actors, See see) {
   ByteReader in(bytes);
   const auto flags = in.varint();

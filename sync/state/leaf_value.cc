@@ -103,7 +103,7 @@ void parse_leaf(std::string_view value, std::vector<IndexedLive>& runs) {
             [](const IndexedLive& a, const IndexedLive& b) { return a.dot < b.dot; });
 }
 
-bool is_leaf_value(std::string_view value, std::uint32_t actors) {
+[[gnu::flatten]] bool is_leaf_value(std::string_view value, std::uint32_t actors) {
   ByteReader in(value);
   while (in.left() > 0) {
     const auto head = in.varint();

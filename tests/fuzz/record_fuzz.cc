@@ -106,6 +106,9 @@ bool read_record(std::string_view input) {
     case Kind::frontier:
       return to_frontier(bytes).has_value();
     case Kind::merged_block:
+      if (const auto block = MergedBlocks::restore_keys(bytes)) {
+        EXPECT_EQ(MergedBlocks::restore_keys(MergedBlocks::shorten_keys(*block)), block);
+      }
       return MergedBlocks::parse(bytes, [](std::string_view, std::string_view) { return true; }).has_value();
     case Kind::share:
       return read_share(bytes);
