@@ -68,14 +68,14 @@ Result<void> set_up(Connection& connection, const SqliteStoreOptions& options) {
           "PRAGMA temp_store=MEMORY; PRAGMA trusted_schema=OFF; PRAGMA secure_delete=FAST");
       !done)
     return done;
+  const auto can_shrink = connection.integer("PRAGMA auto_vacuum");  // This takes the lock.
   // This lets a new file shrink, and the copies of an old one. In any other file, it would be a write.
-  const char* const shrinking =
-      connection.integer("PRAGMA auto_vacuum") == 0 ? "PRAGMA auto_vacuum=INCREMENTAL;" : "";
+  const char* const shrinking = can_shrink == 0 ? "PRAGMA auto_vacuum=INCREMENTAL;" : "";
   const std::string pragmas = fmt::format(
       "{} PRAGMA journal_mode=WAL; PRAGMA wal_autocheckpoint=0; PRAGMA journal_size_limit={};"
       "PRAGMA synchronous={}",
       shrinking, options.checkpoint_pages * 4096, options.relaxed ? "NORMAL" : "FULL");
-  auto done = connection.execute(pragmas);
+  auto done = can_shrink.and_then([&](std::int64_t) { return connection.execute(pragmas); });
   // A backup's first opening changes its header, and a full disk has no room for the journal of that.
   if (!done && done.error().code == Errc::disk_full)
     done = connection.execute("PRAGMA journal_mode=MEMORY;" + pragmas);
