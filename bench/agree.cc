@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -159,14 +160,17 @@ int run(int argc, char** argv) {
   std::filesystem::create_directories(folder);
   int address[2];
   require(::pipe(address) == 0, "there is a pipe");
+  std::vector<pid_t> voters;
   for (int number = 1; number <= 2; ++number)
-    if (::fork() == 0) run_voter(folder, number, address[0]);
+    if (voters.emplace_back(::fork()) == 0) run_voter(folder, number, address[0]);
   if (std::system("command -v etcd >/dev/null") == 0) {
     measure_beside_etcd(folder, changes, address[1]);
   } else {
     fmt::print(stderr, "etcd isn't installed, so there is nothing to compare with\n");
     measure_beside({}, folder, changes, address[1]);
   }
+  for (const pid_t voter : voters)  // They still rename files in the folder.
+    if (voter > 0 && ::kill(voter, SIGKILL) == 0) ::waitpid(voter, nullptr, 0);
   std::filesystem::remove_all(folder);
   return 0;
 }

@@ -76,7 +76,7 @@ Result<void> Upkeep::bundle_slice() {
     const std::int64_t keyspace = next->integer(0);
     const std::string from(next->bytes(1));
     next->reset();
-    const auto gathered = BundleWriter(database_, damage_, keyspace, nullptr).gather({}, from, rows);
+    const auto gathered = BundleWriter(database_, damage_).begin(keyspace, nullptr).gather({}, from, rows);
     if (!gathered) return tl::unexpected(gathered.error());
     const std::string leaf = gathered->next.value_or(std::string());
     auto done = put.bind(SqlText{"bundling keyspace"}, gathered->next ? keyspace : keyspace + 1).run();

@@ -68,6 +68,7 @@ TEST_F(Bundles, ActLikeAMapThatShowsACommitOnlyAtItsEnd) {
     }
     const Record record = record_of(edits);
 
+    must(store->find("shop", edits.begin()->first));  // As an update does.
     must(store->write(record));
     expect_leaves(expected, edits);
     must(store->finish(record, store->sync()));

@@ -29,7 +29,7 @@ Result<std::size_t> BundleWriter::write_some(Edits edits) {
   if (is_lost(leaf)) return 1;
   if (spot->row && spot->row->leaf < leaf) return damaged("the leaves of the store are out of order");
   if (spot->kind == Kind::gap) return fill_gap(edits, spot->row);
-  if (spot->kind == Kind::bundle) return edit_bundle(edits, *spot->row);
+  if (spot->kind == Kind::bundle) return edit_bundle(edits, bundle_, spot->row->bundle);
   spot->kind == Kind::own_row ? keep(leaf, FormerLeaves::State::whole, spot->row->value)
                               : keep(leaf, FormerLeaves::State::damaged);
   return put_or_erase_row(database_, keyspace_, {leaf, value}).map([] { return std::size_t{1}; });
@@ -58,8 +58,9 @@ Result<std::size_t> BundleWriter::fill_gap(Edits edits, const std::optional<Leaf
   return done.map([count] { return count; });
 }
 
-Result<std::size_t> BundleWriter::edit_bundle(Edits edits, const LeafRow& stub) {
-  const Leaves stored = bundle_.leaves();
+Result<std::size_t> BundleWriter::edit_bundle(Edits edits, const Bundle& bundle, std::int64_t number) {
+  const Leaves stored = bundle.leaves();
+  const LeafRow stub{.keyspace = keyspace_, .leaf = stored.back().leaf, .bundle = number};
   auto old = stored.begin();
   std::size_t count = 0;
   leaves_.clear();

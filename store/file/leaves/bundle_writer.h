@@ -20,17 +20,25 @@
 
 namespace syncline {
 
-// Use it for one transaction.
 class BundleWriter {
  public:
   using Edits = std::span<const std::pair<std::string, std::string>>;  // Like KeyspaceRecord::leaves.
 
-  // Keeps what it replaces in `former`, unless that is null.
-  BundleWriter(SqliteDatabase& database, LeafDamage& damage, std::int64_t keyspace, FormerLeaves* former)
-      : database_(database), damage_(damage), keyspace_(keyspace), former_(former) {}
+  BundleWriter(SqliteDatabase& database, LeafDamage& damage) : database_(database), damage_(damage) {}
+
+  // Call it for each keyspace of each transaction. Edits keep what they replace in `former`, unless that is
+  // null.
+  BundleWriter& begin(std::int64_t keyspace, FormerLeaves* former) {
+    keyspace_ = keyspace;
+    former_ = former;
+    last_number_.reset();
+    return *this;
+  }
 
   // Writes the first edit, and those that belong to the same row or gap. Returns how many these were.
   Result<std::size_t> write_some(Edits edits);
+  // Like write_some(), if the caller has read the bundle to which the first edit belongs.
+  Result<std::size_t> edit_bundle(Edits edits, const Bundle& bundle, std::int64_t number);
 
   struct Gathered {
     std::size_t rows = 0;             // How many were read.
@@ -48,7 +56,6 @@ class BundleWriter {
   }
   void keep(std::string_view leaf, FormerLeaves::State state, std::string_view value = {});
   Result<std::size_t> fill_gap(Edits edits, const std::optional<LeafRow>& next);
-  Result<std::size_t> edit_bundle(Edits edits, const LeafRow& stub);
   Result<void> add(Leaves leaves);
   Result<void> add_small(Leaves leaves);
   Result<void> put_bundle(const LeafRow& stub, std::size_t leaves, std::string_view bytes, Sql statement);
@@ -58,8 +65,8 @@ class BundleWriter {
 
   SqliteDatabase& database_;
   LeafDamage& damage_;
-  std::int64_t keyspace_;
-  FormerLeaves* former_;
+  std::int64_t keyspace_ = 0;
+  FormerLeaves* former_ = nullptr;
   std::optional<std::int64_t> last_number_;  // Of all bundles.
   std::string row_bytes_, bundle_bytes_;
   Bundle bundle_;

@@ -5,7 +5,6 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "fmt/core.h"
-#include "store/file/leaves/bundle_writer.h"
 #include "store/keyspaces/leaf_group.h"
 
 namespace syncline {
@@ -78,6 +77,7 @@ Result<RowState> StoredLeaves::look_up_bundled(std::int64_t keyspace, std::strin
       return RowState::whole;
     }
     bundle_keyspace_ = keyspace;
+    bundle_number_ = spot->row->bundle;
   }
   const std::span<const LeafBytes> rest = bundle_->leaves_from(leaf);
   if (rest.empty() || rest.front().leaf != leaf) return RowState::absent;
@@ -171,6 +171,7 @@ Result<bool> StoredLeaves::visit_row(const Keyspace& keyspace, const LeafRow& ro
     if (!is_read) return is_read;
     if (*is_read) {
       bundle_keyspace_ = keyspace.id;
+      bundle_number_ = row.bundle;
       const std::shared_ptr<const Bundle> bundle = bundle_;
       return visit_bundled(bundle->leaves_from(from), visit);
     }
@@ -212,16 +213,22 @@ void StoredLeaves::forget_searches() {
 // ---- writing ----
 
 Result<void> StoredLeaves::write(std::int64_t keyspace, const KeyspaceRecord& part) {
-  forget_searches();
   if (auto begun = damage_.begin_repairs(keyspace, part); !begun) return begun;
-  BundleWriter bundles(database_, damage_, keyspace, hides_writes_ ? &former_ : nullptr);
-  for (BundleWriter::Edits rest = part.leaves; !rest.empty();) {
+  writer_.begin(keyspace, hides_writes_ ? &former_ : nullptr);
+  BundleWriter::Edits rest = part.leaves;
+  if (!rest.empty() && is_in_last_bundle(keyspace, rest.front().first)) {  // An update has just read it.
+    const auto written = writer_.edit_bundle(rest, *bundle_, bundle_number_);
+    if (!written) return tl::unexpected(written.error());
+    rest = rest.subspan(*written);
+  }
+  forget_searches();
+  while (!rest.empty()) {
     if (hides_writes_) pause();
     if (!database_.is_writing()) return failure(Errc::storage, "the store: a failed read ended the commit");
     const auto& [leaf, value] = rest.front();
     const auto written = bundle_prefix(leaf).empty()
                              ? write_unbundled(keyspace, leaf, value).map([] { return std::size_t{1}; })
-                             : bundles.write_some(rest);
+                             : writer_.write_some(rest);
     if (!written) return tl::unexpected(written.error());
     rest = rest.subspan(*written);
   }

@@ -14,6 +14,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "store/access/fair_lock.h"
+#include "store/file/leaves/bundle_writer.h"
 #include "store/file/leaves/former_leaves.h"
 #include "store/file/leaves/known_gaps.h"
 #include "store/file/leaves/leaf_cache.h"
@@ -80,12 +81,14 @@ class StoredLeaves {
 
   SqliteDatabase& database_;
   LeafDamage damage_{database_};
+  BundleWriter writer_{database_, damage_};
   LeafCache cache_;
   FormerLeaves former_;
   KnownGaps gaps_;
   // The bundle that was read last, and its keyspace, or 0. A scan shares it while it calls its visitor.
   std::shared_ptr<Bundle> bundle_;
   std::int64_t bundle_keyspace_ = 0;
+  std::int64_t bundle_number_ = 0;
   bool hides_writes_ = false;
   FairLock* lock_ = nullptr;
   std::string found_;  // The storage of the value that find() returned.
