@@ -29,12 +29,13 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 # ---- the sources ----
 
 # Each folder is compiled as one unit, so that its sources share the work for templates. A browser has no
-# files, so store/file/ is left out, and module/without_files.cc stands in for it.
+# files, so store/file/ and passes on disk are left out, and module/without_files.cc stands in for them.
 rooms   := crdt wire sync store
 folders := $(filter-out store/file%,$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
 unused  := $(addprefix store/,chores/backup_calls.cc chores/record_backup.cc leases/elected_job.cc \
            json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
-           operations/json.cc system/file_lock.cc system/files.cc system/publishing.cc)
+           operations/json.cc system/file_lock.cc system/files.cc system/publishing.cc) \
+           sync/pass/sliced_merge.cc sync/pass/staging_area.cc
 # The ways of a write and of its events leave their folders, to be compiled for speed.
 writing  := $(addprefix sync/,engine_commit.cc transaction.cc run_edits.cc)
 watching := $(addprefix store/,keyspaces/keyspace_calls.cc keyspaces/leaf_group.cc keyspaces/updater.cc \
