@@ -114,8 +114,8 @@ asan-quick: deps-clang build/asan-clang/build.ninja
 	@cmake/run-tests --preset asan-quick -j $(JOBS)
 # The main tests of each folder. The daemon's run against a sanitized daemon.
 CORE_TESTS = crdt_types_test document_test wire_test engine_test keyspace_test watch_test large_pass_test \
-  shared_commits_test disk_faults_test fuzz_test net_node_test net_security_test query_test service_parts_test \
-  bindings_test http_test mirrored_keyspace_test kafka_test etcd_test consul_test zookeeper_test
+  bundles_test shared_commits_test disk_faults_test fuzz_test net_node_test net_security_test query_test \
+  service_parts_test bindings_test http_test mirrored_keyspace_test kafka_test etcd_test consul_test zookeeper_test
 CORE_DAEMON_TESTS = $(patsubst %,service_%_test,documents events http json login)
 asan-core-build: build/asan-core/build.ninja
 	@$(BUILD) build/asan-core -j $(JOBS) --target $(CORE_TESTS) syncline_program syncline-keys piped_peer
@@ -129,8 +129,8 @@ asan-wide: deps-test deps-clang build/asan-core/build.ninja
 	@$(BUILD) build/asan-core -j $(JOBS) --target syncline_small_tests
 	@$(SANITIZED) GTEST_FILTER='-OwnWorkSearch.*' cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
 	  -LE '^(slow|full)$$' -E $(call named,$(CORE_TESTS) $(CORE_DAEMON_TESTS) drops_search_test) $(ARGS)
-THREAD_TESTS = keyspace_test watch_test link_test file_test store_parts_test net_node_test net_security_test \
-  query_test bindings_test http_test etcd_test
+THREAD_TESTS = keyspace_test watch_test link_test file_test bundles_test store_parts_test net_node_test \
+  net_security_test query_test bindings_test http_test etcd_test
 THREAD_DAEMON_TESTS = $(patsubst %,service_%_test,commits events queries)
 tsan-wide: deps-test deps-clang build/tsan-quick/build.ninja
 	@$(FIXED_ADDRESSES) env $(BUILD) build/tsan-quick -j $(JOBS) --target $(THREAD_TESTS) \

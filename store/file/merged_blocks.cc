@@ -184,7 +184,7 @@ Result<void> MergedBlocks::append(std::string_view packed) {
     std::string_view last, block;
     const auto parsed = parse(packed, [&](std::string_view leaf, std::string_view value) {
       last = leaf;
-      block = {packed.data(), value.data() + value.size()};
+      block = packed.substr(0, static_cast<std::size_t>(value.data() - packed.data()) + value.size());
       return block.size() < merged_block_bytes;
     });
     if (!parsed) return tl::unexpected(parsed.error());

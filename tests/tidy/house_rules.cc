@@ -294,7 +294,8 @@ class Checker {
     static const Words libraries = {"absl", "fmt", "nlohmann", "tl", "capnp", "kj", "librdkafka", "openssl"};
     const bool is_portable =
         is_standard(name) ? !is_one_of(name, {"csignal", "filesystem", "fstream"})
-                          : is_one_of(first_folder(name), libraries) || name == "sqlite3.h" || name == "uv.h";
+                          : is_one_of(first_folder(name), libraries) ||
+                                is_one_of(name, {"sqlite3.h", "uv.h", "zstd.h"});
     if (!is_portable) report("only store/system/ and net/system.* may include this: " + std::string(name));
   }
 
