@@ -96,9 +96,11 @@ Result<void> SqliteStore::load_head(Head& head) {
       !swept && swept.error().code != Errc::disk_full)
     return swept;
   if (auto done = load_contents(*database_, numbers_, leaves_.quarantine(), head); !done) return done;
-  if (auto done = leaves_.damage().bound_ranges(); !done) return done;
   if (auto done = upkeep_.plan(); !done) return done;
-  return leaves_.check_pages();
+  if (auto done = leaves_.check_pages(); !done) return done;
+  // A lost page of leaves stops all writes, but the store must open, so that the other leaves can be read.
+  static_cast<void>(leaves_.damage().bound_ranges());
+  return {};
 }
 
 // If the store is the only continuation of its last run, it writes under the ids in the heads again.
