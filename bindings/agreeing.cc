@@ -20,7 +20,10 @@ std::vector<ActorId> parse_voters(sl_text text) {
   std::vector<ActorId> voters;
   for (const Json& id : ids) {
     const std::string digits = id.is_string() ? id.get<std::string>() : "";
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"  // Older Abseils lack the successor.
     const auto voter = ActorId::from(absl::HexStringToBytes(digits));
+#pragma GCC diagnostic pop
     if (!voter || to_string(*voter) != digits) refuse_text(text, expected);
     voters.push_back(*voter);
   }

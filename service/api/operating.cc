@@ -34,7 +34,10 @@ std::mutex backup_mutex;  // Guards the file of backup_file_in().
 std::vector<ActorId> voters_in(const std::string& list) {
   std::vector<ActorId> voters;
   for (const auto digits : absl::StrSplit(list, ',')) {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"  // Older Abseils lack the successor.
     const auto id = ActorId::from(absl::HexStringToBytes(digits));
+#pragma GCC diagnostic pop
     if (!id || to_string(*id) != digits)
       throw invalid(fmt::format("\"{}\" isn't the id of a voter, which has 32 hexadecimal digits",
                                 std::string(digits)));

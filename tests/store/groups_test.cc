@@ -239,7 +239,10 @@ TEST(MemberShares, KeepTheirBytes) {
   const MemberShare share({{prefix, "a/"}, {name, "shop"}, {stem, "b/1"}});
   const std::string golden = "010002007a8bad80fce4708f01040061eacaede23f6eb50203009f8f11bfcd5dfb4b";
   EXPECT_EQ(absl::BytesToHexString(share.to_bytes()), golden);
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"  // Older Abseils lack the successor.
   const std::string bytes = absl::HexStringToBytes(golden);
+#pragma GCC diagnostic pop
   EXPECT_EQ(MemberShare::from_bytes(bytes), share);
   EXPECT_TRUE(MemberShare::from_bytes(bytes.substr(0, bytes.size() - 1)).is_everything());
   EXPECT_TRUE(MemberShare::from_bytes('\2' + bytes.substr(1)).is_everything());
