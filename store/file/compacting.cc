@@ -35,7 +35,7 @@ Result<void> write_draft_back(const Draft& draft, SqliteDatabase& database) {
   return tl::unexpected(sqlite_error(to, "writing the store anew"));
 }
 
-// A damaged stub leaves its bundle behind when its keyspace is dropped. The place of a migration is a key.
+// Deletes rows that may have erased data: bundles without a stub, and the key at which a migration goes on.
 Result<void> erase_remains(SqliteDatabase& database) {
   return erase_orphaned_bundles(database).and_then(
       [&] { return database.connection().execute("DELETE FROM meta WHERE name = 'bundling leaf'"); });

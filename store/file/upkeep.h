@@ -21,7 +21,7 @@ class Upkeep {
     none,
     bundling,
     shrinking,
-    rewriting,  // A file from an older format can shrink in slices only after it was written anew.
+    rewriting,  // Rewrites a file of an older format once, so that SQLite can move its pages.
   };
 
   Upkeep(SqliteDatabase& database, LeafDamage& damage) : database_(database), damage_(damage) {}
