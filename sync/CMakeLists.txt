@@ -166,8 +166,10 @@ syncline_library(sync
     session/chunk_runs.cc
     session/cut_talk.h
     session/dictionary.h
+    session/feature_list.h
     session/devices.cc
     session/digest_passes.cc
+    session/features.cc
     session/hub_choice.h
     session/keyspace_announcer.cc
     session/keyspace_announcer.h

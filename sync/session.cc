@@ -23,7 +23,9 @@ Result<void> Session::handle_frame(Time now, std::string_view frame) {
   if (!decoded) return impl.close(decoded.error().code, decoded.error().detail);
   if (!*decoded) return {};
   impl.link.borrower.note_message();
-  const auto received = impl.receive((*decoded)->message, now);
+  const Decoded& whole = **decoded;
+  const auto received =
+      whole.feature ? impl.receive_feature(*whole.feature, now) : impl.receive(whole.message, now);
   if (!received && !impl.is_void()) return impl.close(received.error().code, received.error().detail);
   if (established()) impl.refusals.look(now);
   return received;

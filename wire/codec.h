@@ -85,6 +85,8 @@ class SYNCLINE_EXPORT Encoder {
   //
   // Takes O(bytes), and O(dots log dots) for chunks.
   std::vector<std::string> encode(const Message& message);
+  // Like encode(). Call it only if the peer's Hello has `reads_features`.
+  std::vector<std::string> encode_feature(const FeatureMessage& message);
 
   // Compresses chunks from now on if that saves at least an eighth. Call it only if the peer's Hello has
   // `reads_zstd`.
@@ -105,6 +107,8 @@ class SYNCLINE_EXPORT Encoder {
 struct Decoded {
   Message message;
   std::shared_ptr<const void> storage;
+  // If this is set, `message` is an empty list of addresses, which has no effect.
+  std::optional<FeatureMessage> feature{};
 };
 
 class SYNCLINE_EXPORT Decoder {

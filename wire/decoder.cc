@@ -99,7 +99,12 @@ struct Decoder::State {
       options.nestingLimit = nesting_max;
       capnp::FlatArrayMessageReader reader(
           kj::arrayPtr(reinterpret_cast<const capnp::word*>(words.data()), words.size()), options);
-      if (auto ok = take(reader, decoded.message, *whole); !ok) return tl::unexpected(ok.error());
+      if (type >= FeatureMessage::type_min && type <= FeatureMessage::type_max) {
+        decoded.message.emplace<Addresses>();
+        decoded.feature = FeatureMessage{type, view(reader.getRoot<schema::Feature>().getBody())};
+      } else if (auto ok = take(reader, decoded.message, *whole); !ok) {
+        return tl::unexpected(ok.error());
+      }
     } catch (const kj::Exception& exception) {
       return failure(Errc::malformed, std::string("message: ") + exception.getDescription().cStr());
     }

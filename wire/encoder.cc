@@ -411,6 +411,15 @@ std::vector<std::string> Encoder::encode(const Message& message) {
   return frames;
 }
 
+std::vector<std::string> Encoder::encode_feature(const FeatureMessage& message) {
+  SYNCLINE_ASSERT(message.type >= FeatureMessage::type_min && message.type <= FeatureMessage::type_max);
+  auto frames = state_->build<schema::Feature>(
+      static_cast<MessageType>(message.type), words_for(message.body.size()),
+      [&](schema::Feature::Builder root) { root.setBody(as_data(message.body)); });
+  release_large_buffers();
+  return frames;
+}
+
 void Encoder::compress_chunks() { state_->compresses = true; }
 
 void Encoder::put_headers_apart() { state_->splits_headers = true; }

@@ -142,6 +142,7 @@ struct Hello {
   static constexpr std::uint16_t reads_seeds = 512;          // Seeds from a device that may only write.
   static constexpr std::uint16_t reads_drops = 1024;         // Keyspaces that withdraw a name.
   static constexpr std::uint16_t reads_beacons = 2048;       // Beacon.
+  static constexpr std::uint16_t reads_features = 4096;      // FeatureMessage.
 
   std::uint16_t protocol = 1;
   std::uint16_t reads = 0;
@@ -528,5 +529,18 @@ struct Beacon {
 using Message = std::variant<Hello, Keyspaces, Tick, Status, Push, Want, Chunk, Refuse, Addresses, Bye, Cut,
                              Ranges, Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, Presence, AskCount,
                              Counted, Proposal, Beacon>;
+
+// A message of an optional feature, whose own code reads the body. A peer with Hello::reads_features ignores
+// the types that it doesn't know.
+struct FeatureMessage {
+  static constexpr std::uint8_t type_min = 24;  // Files have 24 to 27.
+  static constexpr std::uint8_t list = 28;      // The features that the sender serves.
+  static constexpr std::uint8_t grants = 29;
+  static constexpr std::uint8_t rules = 30;
+  static constexpr std::uint8_t type_max = 63;
+
+  std::uint8_t type = list;
+  std::string_view body;
+};
 
 }  // namespace syncline

@@ -208,3 +208,8 @@ struct Proposal {
 struct Beacon {
   body @0 :Data;
 }
+
+# The types 24 to 63.
+struct Feature {
+  body @0 :Data;
+}

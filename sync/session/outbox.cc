@@ -15,6 +15,10 @@ void Outbox::send(const Message& message) {
   for (std::string& frame : encoder_.encode(message)) frames_.push_back(std::move(frame));
 }
 
+void Outbox::send_feature(std::uint8_t type, std::string_view body) {
+  for (std::string& frame : encoder_.encode_feature({type, body})) frames_.push_back(std::move(frame));
+}
+
 std::optional<std::string> Outbox::poll_frame() {
   if (frames_.empty()) return std::nullopt;
   std::string frame = std::move(frames_.front());

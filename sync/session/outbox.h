@@ -25,6 +25,8 @@ class Outbox {
   // Uses the encodings that a peer with this greeting can read.
   void encode_for(const Hello& hello, bool may_compress);
   void send(const Message& message);
+  // Sends a FeatureMessage. The peer must have Hello::reads_features.
+  void send_feature(std::uint8_t type, std::string_view body);
   std::size_t frames() const { return frames_.size(); }
   std::optional<std::string> poll_frame();
   // Takes back all frames after the first `count`. send_withheld() queues them again.

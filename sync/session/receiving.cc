@@ -81,6 +81,7 @@ Result<void> Session::Impl::on(const Hello& hello, Time now) {
   decoder.accept_all();
   link.outbox.encode_for(hello, link.options.compress);
   link.outbox.emit(PeerGreeted{hello.node, hello.address, hello.attached});
+  begin_features();
   announcer.announce_news();
   return {};
 }

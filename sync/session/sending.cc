@@ -22,7 +22,8 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
   hello.guards_drops = !held.is_narrow() || (held.fit_message() && link.options.keyspaces.empty());
   hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
                 Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
-                Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops | Hello::reads_beacons;
+                Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops | Hello::reads_beacons |
+                Hello::reads_features;
   hello.attached = link.options.attached;
   hello.has_waiting = hello.attached && link.core.work.writes_as && link.core.desk.has_waiting();
   link.outbox.send(hello);

@@ -66,6 +66,12 @@ struct Session::Impl final : KeyspaceUser {
     return each.handle(message, now);
   }
 
+  // ---- optional features (features.cc) ----
+  FeatureList served_features() const;
+  // Sends what the peer must know before the first list of keyspaces.
+  void begin_features();
+  Result<void> receive_feature(const FeatureMessage& message, Time now);
+
   // ---- changes that only the other side can make (requests.cc) ----
   bool ask(std::string_view keyspace, std::string_view leaf, std::string_view request);
   bool send_ask(Time now);

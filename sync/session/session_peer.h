@@ -16,6 +16,7 @@
 
 #include "sync/access_rules.h"
 #include "sync/keyspace_prefixes.h"
+#include "sync/session/feature_list.h"
 #include "wire/message.h"
 
 namespace syncline {
@@ -37,6 +38,10 @@ class SessionPeer {
   bool reads(std::uint16_t feature) const { return (features_ & feature) != 0; }
   // Returns whether it is a device, and this replica is one of its hubs.
   bool is_attached() const { return is_attached_; }
+
+  // ---- what it serves; final once its first list of keyspaces is here ----
+  void handle_features(FeatureList served) { served_ = served; }
+  bool serves(Feature feature) const { return served_.has(feature); }
 
   // ---- what it holds ----
   bool is_hub() const { return !is_attached_ && rules_.may_introduce(); }
@@ -86,6 +91,7 @@ class SessionPeer {
   std::uint64_t store_ = 0;
   bool guards_drops_ = false;
   std::uint16_t features_ = 0;
+  FeatureList served_;
   bool is_attached_ = false;
   Feed::Kind wants_ = Feed::Kind::below;
   Feed::Kind gives_ = Feed::Kind::below;
