@@ -196,6 +196,14 @@ void DeliveryDesk::review(KeyspaceState& keyspace) {
   note_news(keyspace);
 }
 
+bool DeliveryDesk::has_active_hub(const KeyspaceState& keyspace) const {
+  return std::any_of(hubs_.begin(), hubs_.end(), [&](const HubViewer* hub) {
+    if (hub->is_reserve()) return false;
+    const HubView view = hub->view_of(keyspace);
+    return view.stance != HubView::Stance::absent && !view.obstacle;
+  });
+}
+
 bool DeliveryDesk::has_waiting() const {
   const auto all = keyspaces_.all();
   return std::any_of(all.begin(), all.end(), [](const auto& keyspace) {

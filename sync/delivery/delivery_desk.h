@@ -49,6 +49,8 @@ struct HubView {
 class HubViewer {
  public:
   virtual HubView view_of(const KeyspaceState& keyspace) const = 0;
+  // Returns whether the hub is only a reserve.
+  virtual bool is_reserve() const = 0;
 
  protected:
   ~HubViewer() = default;
@@ -88,6 +90,8 @@ class SYNCLINE_EXPORT DeliveryDesk {
   void note_at_hub(KeyspaceState& keyspace, const LocalVersion& hub);
   // Brings the keyspace's facts up to date with all links.
   void review(KeyspaceState& keyspace);
+  // Returns whether a hub that is no reserve takes the keyspace's changes, or hasn't answered yet.
+  bool has_active_hub(const KeyspaceState& keyspace) const;
   // Returns whether own changes wait in any keyspace. O(keyspaces).
   bool has_waiting() const;
   // Notes that the keyspace is dropped, or that its dots were taken back.

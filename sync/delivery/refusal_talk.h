@@ -40,6 +40,7 @@ class RefusalTalk final : public HubViewer {
 
   // ---- on a device ----
   HubView view_of(const KeyspaceState& keyspace) const override;
+  bool is_reserve() const override { return link_.peer.gives() == Feed::Kind::none; }
 
   // ---- on a hub; see Session ----
   std::optional<Obstacle> refuses(std::string_view keyspace) const;

@@ -149,7 +149,7 @@ void Pusher::tend_deliveries(Time now) {
   Millis patience = was_sent || is_coming                    ? 2 * link_.options.tick_interval
                     : link_.peer.gives() == Feed::Kind::none ? link_.options.pass_grace
                                                              : Millis{0};
-  if (lacking && !was_sent && link_.peer.gives() == Feed::Kind::none)
+  if (lacking && !was_sent && leaves_to_active_hub())
     patience += upload_time(keyspace_.state.log, *lacking, link_.options.push_bytes);
   switch (redelivery_.next(lacking, was_sent, now.monotonic, patience)) {
     case Redelivery::Step::none:
@@ -171,6 +171,11 @@ void Pusher::tend_deliveries(Time now) {
   keyspace_.wake();
 }
 
+// Returns whether the peer is a reserve hub that can expect this device's work from the active one.
+bool Pusher::leaves_to_active_hub() const {
+  return link_.peer.gives() == Feed::Kind::none && link_.core.desk.has_active_hub(keyspace_.state);
+}
+
 std::optional<Obstacle> Pusher::find_gap() const {
   const KeyspaceState& state = keyspace_.state;
   const LocalVersion& hub = peer_.version().known;
@@ -188,8 +193,7 @@ std::optional<Obstacle> Pusher::find_gap() const {
 void Pusher::watch_gap(Time now) {
   const std::optional<Obstacle> found = find_gap();
   const std::string& name = keyspace_.state.name;
-  const bool offers_pass =
-      (found ? found == Obstacle::log_lost : prefers_pass()) && link_.peer.gives() != Feed::Kind::none;
+  const bool offers_pass = (found ? found == Obstacle::log_lost : prefers_pass()) && !leaves_to_active_hub();
   using enum LinkObstacles::OwnPass;
   if (link_.obstacles.say_pass(name, offers_pass ? yes : no)) {
     status_.request(StatusSender::Reason::ask);  // The hub looks at the offer when a status comes.

@@ -70,6 +70,7 @@ class Pusher {
   bool is_unwelcome_seed(const LogEntry& entry) const;
   bool needs_pass(const LogEntry& entry) const;
   bool prefers_pass() const;
+  bool leaves_to_active_hub() const;
   bool awaits_pass(Time now) const;
   std::optional<Obstacle> find_gap() const;
   void watch_gap(Time now);

@@ -55,6 +55,7 @@ syncline_test(sim_delivery_test
     delivery/bad_days.cc delivery/bad_days.h delivery/bad_days_test.cc
     delivery/fleet.cc delivery/fleet.h
     delivery/narrow_link_test.cc
+    delivery/reserve_hub_test.cc
     delivery/small_disk.h
   LINKS syncline::sim
   TIMEOUT 900

@@ -137,7 +137,8 @@ std::unique_ptr<End> Fleet::connect(Host host, Host peer) {
       {.relay = false, .attached = !is_hub(host), .has_hubs = is_hub(host) && hubs() > 1}, [] {});
   if (!is_hub(peer)) {
     // A device without access still gets a link, as most policies have some keyspace for everyone.
-    link->limit_peer(AccessRules({{"shop*", access(peer)}, {"menu", Access::read}}, prefix_of(peer)));
+    const Access shop = options_.strict_hub == host ? Access::none : access(peer);
+    link->limit_peer(AccessRules({{"shop*", shop}, {"menu", Access::read}}, prefix_of(peer)));
     link->name_peer(name_of(peer));
   }
   return std::make_unique<Plug>(std::move(link));

@@ -25,6 +25,7 @@ class Fleet : private Hosts {
     Host hubs = 1;  // They have the first numbers.
     Faults faults;
     EngineOptions engine;
+    std::optional<Host> strict_hub;  // Its policy gives devices only the menu.
   };
 
   explicit Fleet(const Options& options);
