@@ -52,7 +52,7 @@ class Lingering final : public Socket::User {
     ++*count_;
     timer_->data = this;
   }
-  virtual ~Lingering() { --*count_; }
+  ~Lingering() { --*count_; }
 
   void start(std::chrono::milliseconds limit) {
     uv_timer_start(

@@ -53,13 +53,23 @@ bool attach(Options& options, const std::string& hub) {
   }
 }
 
+// Returns false if this version has no secrets.
+template <class Options>
+bool set_secret(Options& options, const std::string& file) {
+  if constexpr (requires { options.security; }) {
+    options.security.secret = file;
+    return true;
+  } else {
+    return false;
+  }
+}
+
 // Returns false if this version has no such option.
 bool set_option(std::string_view name, const std::string& value, ReplicaOptions& replica, NodeOptions& node) {
   if (name == "--attach") return attach(node, value);
+  if (name == "--secret") return set_secret(node, value);
   if (name == "--store") {
     replica.path = value;
-  } else if (name == "--secret") {
-    node.security.secret = value;
   } else if (name == "--dead-after") {
     node.dead_after = node.backoff_max = milliseconds(std::stoi(value));
   } else if (name == "--listen") {
@@ -80,7 +90,8 @@ std::string add(Keyspace& keyspace, const std::string& name) {
 std::string wait_for_names(const Keyspace& keyspace, std::size_t count) {
   std::size_t size = 0;
   const auto has_them = [&](Reader& reader) {
-    size = reader.at<Names>("names").size();
+    size = 0;  // Each name is one leaf. The Reader of 0.1 knows no types.
+    reader.scan("", [&](auto, auto) { return ++size > 0; });
     return size >= count;
   };
   const auto waited = keyspace.wait_until(has_them, patience);
