@@ -43,7 +43,6 @@ Result<std::unique_ptr<SqlConnection>> SqlConnection::open(Storage storage, cons
   sqlite3_drop_modules(db, modules.data());
   sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);  // A misspelled "column" would be a text.
   sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
-  if (const int code = add_unicode_to(db); code != SQLITE_OK) return opened->error(code);
   int reserved = PageFiles::checksum_bytes;
   if (is_file) sqlite3_file_control(db, "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved);
   const std::size_t cache_pages = std::clamp<std::size_t>(cache_bytes / PageFiles::page_bytes, 16, INT_MAX);
@@ -58,6 +57,8 @@ Result<std::unique_ptr<SqlConnection>> SqlConnection::open(Storage storage, cons
                  "PRAGMA wal_checkpoint(TRUNCATE)"
                : "; PRAGMA synchronous=OFF; PRAGMA journal_mode=OFF; PRAGMA mmap_size=1073741824"));
   if (!done) return tl::unexpected(done.error());
+  // Newer versions of SQLite read the file for this, which works only in the exclusive mode.
+  if (const int code = add_unicode_to(db); code != SQLITE_OK) return opened->error(code);
   return opened;
 }
 

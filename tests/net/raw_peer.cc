@@ -56,7 +56,10 @@ bool RawPeer::send(std::string_view bytes) {
 
 std::string RawPeer::receive() {
   std::array<char, 4096> buffer{};
-  const ssize_t size = ::recv(socket_, buffer.data(), buffer.size(), 0);
+  ssize_t size = 0;
+  do {  // Newer versions of libuv use io_uring, whose end interrupts the thread that made the loop.
+    size = ::recv(socket_, buffer.data(), buffer.size(), 0);
+  } while (size < 0 && errno == EINTR);
   return size <= 0 ? std::string() : std::string(buffer.data(), static_cast<std::size_t>(size));
 }
 
@@ -65,7 +68,7 @@ bool RawPeer::closed_by_peer() {
   while (true) {
     const ssize_t size = ::recv(socket_, buffer.data(), buffer.size(), 0);
     if (size == 0) return true;
-    if (size < 0) return errno == ECONNRESET;
+    if (size < 0 && errno != EINTR) return errno == ECONNRESET;
   }
 }
 

@@ -146,8 +146,11 @@ class Mistakes(Case):
     @needs("openssl")
     def test_an_expired_certificate(self):
         request = "openssl x509 -in edge.pem -x509toreq -key edge.key -copy_extensions copy"
-        signing = "openssl x509 -req -copy_extensions copy -CA authority.pem -CAkey authority.key -days -1"
-        signed = subprocess.run(f"{request} | {signing}", shell=True, check=True, capture_output=True)
+        signing = "openssl x509 -req -copy_extensions copy -CA authority.pem -CAkey authority.key"
+        # Each version of OpenSSL takes only one of these.
+        periods = "-days -1", "-not_before 20200101000000Z -not_after 20210101000000Z"
+        command = " || ".join(f"{request} | {signing} {period}" for period in periods)
+        signed = subprocess.run(command, shell=True, check=True, capture_output=True)
         Path("edge.pem").write_bytes(signed.stdout)
         a = self.daemon(*certified("localhost"))
         self.assertAdvises(
