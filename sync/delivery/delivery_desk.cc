@@ -200,7 +200,7 @@ bool DeliveryDesk::has_active_hub(const KeyspaceState& keyspace) const {
   return std::any_of(hubs_.begin(), hubs_.end(), [&](const HubViewer* hub) {
     if (hub->is_reserve()) return false;
     const HubView view = hub->view_of(keyspace);
-    return view.stance != HubView::Stance::absent && !view.obstacle;
+    return view.access >= Access::write && !view.obstacle;
   });
 }
 

@@ -90,7 +90,7 @@ class SYNCLINE_EXPORT DeliveryDesk {
   void note_at_hub(KeyspaceState& keyspace, const LocalVersion& hub);
   // Brings the keyspace's facts up to date with all links.
   void review(KeyspaceState& keyspace);
-  // Returns whether a hub that is no reserve takes the keyspace's changes, or hasn't answered yet.
+  // Returns whether a hub that is no reserve shares the keyspace, and isn't known to refuse its changes.
   bool has_active_hub(const KeyspaceState& keyspace) const;
   // Returns whether own changes wait in any keyspace. O(keyspaces).
   bool has_waiting() const;

@@ -308,6 +308,7 @@ void KeyspaceSession::handle_due(Time now) {
   cuts_.handle_due(now);
   receiver_.handle_due(now);
   sender_.handle_due(now);
+  pusher_.look_at_other_hubs(now);
   pusher_.tend_deliveries(now);
   keyspace_.shown_log_end(now);  // Another session may have begun to wait, and ended since.
   evaluate(now);

@@ -171,9 +171,17 @@ void Pusher::tend_deliveries(Time now) {
   keyspace_.wake();
 }
 
+// The active hub gets a tick to answer about a new keyspace.
+void Pusher::look_at_other_hubs(Time now) {
+  const bool is_unserved = link_.options.attached && link_.peer.gives() == Feed::Kind::none &&
+                           !link_.core.desk.has_active_hub(keyspace_.state);
+  unserved_since_ = is_unserved ? std::optional(unserved_since_.value_or(now.monotonic)) : std::nullopt;
+  is_last_resort_ = unserved_since_ && now.monotonic >= *unserved_since_ + link_.options.tick_interval;
+}
+
 // Returns whether the peer is a reserve hub that can expect this device's work from the active one.
 bool Pusher::leaves_to_active_hub() const {
-  return link_.peer.gives() == Feed::Kind::none && link_.core.desk.has_active_hub(keyspace_.state);
+  return link_.peer.gives() == Feed::Kind::none && !is_last_resort_;
 }
 
 std::optional<Obstacle> Pusher::find_gap() const {

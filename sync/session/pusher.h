@@ -48,6 +48,8 @@ class Pusher {
   void handle_feed();
 
   // ---- on a device ----
+  // Looks whether another hub takes the changes. Call it at each tick: no other link wakes this one.
+  void look_at_other_hubs(Time now);
   // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
   void tend_deliveries(Time now);
   // Notes that the hub answered a status that asked. This counts only if it knows no numbered questions.
@@ -85,7 +87,9 @@ class Pusher {
   std::uint64_t cursor_;  // The next entry of the log to look at.
   Redelivery redelivery_;
   bool has_pushed_large_ = false;
-  std::uint64_t question_ = 0;  // The last one that `redelivery_` has asked for.
+  std::optional<Millis> unserved_since_;  // Since then, no look has found an active hub that takes changes.
+  bool is_last_resort_ = false;           // That had lasted for a tick at the last look.
+  std::uint64_t question_ = 0;            // The last one that `redelivery_` has asked for.
 
   // Something that the hub lacks and that no push can bring.
   struct Gap {
