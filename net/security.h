@@ -95,6 +95,10 @@ struct Security {
   // `token`, and dials only once it has one. A JWT in `token` names its user anyway.
   std::string user;
 
+  // The JSON file with the app's roles, and with its rules for keys (docs/rules.md). Give each hub the same.
+  // Like a policy, it needs certificates, and Node::reload() reads it again.
+  std::string rules{};
+
   bool enabled() const {
     return !secret.empty() || !authority.empty() || !certificate.empty() || !key.empty() || !token.empty() ||
            !user.empty();

@@ -108,8 +108,6 @@ syncline_library(store UMBRELLA
     expiry/expiry_rules.h
     expiry/keyspace_sweep.cc
     expiry/keyspace_sweep.h
-    expiry/name_pattern.cc
-    expiry/name_pattern.h
     expiry/sweeper.cc
     expiry/sweeper.h
     file/backup_reader.cc

@@ -14,6 +14,9 @@ syncline_library(sync
     pass_staging.h
     prefix_map.h
     record.h
+    rules/name_pattern.h
+    rules/rules_file.h
+    rules/write_terms.h
     watched_leaves.h
     access_rules.h
     count_talk.h
@@ -144,6 +147,13 @@ syncline_library(sync
     pass/stamps_ahead.cc
     pass/stamps_ahead.h
     record.cc
+    rules/decimal.cc
+    rules/decimal.h
+    rules/name_pattern.cc
+    rules/rules_file.cc
+    rules/schema.cc
+    rules/schema.h
+    rules/write_terms.cc
     access_rules.cc
     removals.h
     run_edits.cc

@@ -24,6 +24,7 @@
 
 #include "crdt/dot.h"
 #include "crdt/export.h"
+#include "sync/rules/write_terms.h"
 #include "wire/message.h"
 
 namespace syncline {
@@ -101,6 +102,9 @@ class SYNCLINE_EXPORT AccessRules {
   }
   // Returns how the ids begin under which the peer writes now. The peer must be limited.
   const ActorPrefix& writer() const { return writers_.front(); }
+  // Returns which keys the peer may change where it may write, but not carry.
+  const WriteTerms& write_terms() const { return write_terms_; }
+  WriteTerms& write_terms() { return write_terms_; }
 
   friend bool operator==(const AccessRules&, const AccessRules&) = default;
 
@@ -115,6 +119,7 @@ class SYNCLINE_EXPORT AccessRules {
   std::vector<Rule> rules_;
   std::map<std::string, Access, std::less<>> answers_;  // By keyspace.
   std::vector<ActorPrefix> writers_;                    // Of its name, then of its former names.
+  WriteTerms write_terms_;
 };
 
 }  // namespace syncline

@@ -79,6 +79,15 @@ int check_certificate(int good, X509_STORE_CTX* chain) {
 
 }  // namespace
 
+Result<std::shared_ptr<const RulesFile>> read_rules_file(const std::string& file) {
+  const auto bytes = read_saved("the rules", file);
+  if (!bytes) return tl::unexpected(bytes.error());
+  const auto text = decode_saved_json(*bytes);
+  auto parsed = text ? RulesFile::parse(*text) : tl::unexpected(text.error());
+  if (!parsed) return failure(parsed.error().code, file + ": " + parsed.error().detail);
+  return parsed;
+}
+
 TlsContext::TlsContext(const std::string& cluster) : cluster_(cluster), handle_(SSL_CTX_new(TLS_method())) {
   SYNCLINE_ASSERT(handle_ != nullptr);
 }
@@ -251,6 +260,11 @@ Result<void> TlsContext::use_rules(const Security& security) {
   }
   // A peer without a certificate must send a token; see TlsStream::State::unproven.
   if (takes_tokens()) SSL_CTX_set_verify(handle_, SSL_VERIFY_PEER, check_certificate);
+  if (!security.rules.empty()) {
+    auto parsed = read_rules_file(security.rules);
+    if (!parsed) return tl::unexpected(parsed.error());
+    rules_ = *std::move(parsed);
+  }
   return use_policy(security);
 }
 
@@ -317,6 +331,9 @@ void TlsContext::set_rules(Proof& proof) const {
                     ? AccessRules::answered(writer)
                     : policy_.rules_with_claims(values_of, proof.grants, proof.name, proof.is_hub, writer);
   if (!proof.rules.is_limited()) return;
+  const std::string_view name = proof.name;
+  proof.rules.write_terms() =
+      WriteTerms(rules_, name.starts_with(user_prefix) ? name.substr(user_prefix.size()) : "");
   for (const std::string& former : proof.former) proof.rules.add_former_name(actors_of(cluster_, former));
 }
 

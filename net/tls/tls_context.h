@@ -17,10 +17,14 @@
 #include "net/tls/identity.h"
 #include "net/tls/secrets.h"
 #include "net/tls/tokens.h"
+#include "sync/rules/rules_file.h"
 
 struct ssl_ctx_st;
 
 namespace syncline {
+
+// Reads Security::rules. Fails like RulesFile::parse(), and names the file.
+SYNCLINE_EXPORT Result<std::shared_ptr<const RulesFile>> read_rules_file(const std::string& file);
 
 class TlsContext {
  public:
@@ -45,6 +49,8 @@ class TlsContext {
   const std::string& cluster() const { return cluster_; }
   const Identity& identity() const { return identity_; }
   const Policy& policy() const { return policy_; }
+  // Returns the content of Security::rules, or null.
+  const std::shared_ptr<const RulesFile>& rules() const { return rules_; }
   // Returns what is suspicious about the files. Each sentence names a file.
   const std::vector<std::string>& warnings() const { return warnings_; }
   // Returns whether devices may prove themselves by a token.
@@ -76,7 +82,7 @@ class TlsContext {
   Result<void> use_certificate(const Security& security);
   Result<void> use_token(const Security& security);
   Result<void> use_user(const std::string& user);
-  // Reads what judges peers: the tokens, the keys of JWTs, and the policy.
+  // Reads what judges peers: the tokens, the keys of JWTs, the rules and the policy.
   Result<void> use_rules(const Security& security);
   Result<void> use_tokens(const std::string& file);
   Result<void> use_policy(const Security& security);
@@ -88,6 +94,7 @@ class TlsContext {
   std::optional<TokenList> tokens_;
   std::shared_ptr<LoginCheck> logins_;
   Policy policy_;
+  std::shared_ptr<const RulesFile> rules_;
   std::vector<std::string> warnings_;
   std::function<Access(std::string_view, std::string_view)> access_;  // Empty if the policy decides.
 };

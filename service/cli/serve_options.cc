@@ -44,7 +44,8 @@ NodeOptions node_options_of(const CommandLine& line) {
                                 .token = line.option("token-file"),
                                 .tokens = line.option("tokens"),
                                 .policy = line.option("policy"),
-                                .user = line.option("user")},
+                                .user = line.option("user"),
+                                .rules = line.option("rules")},
                    .proxy = line.option("proxy")};
   node.devices_max += ServerOptions().connections_max;  // Each connection may be a device's WebSocket.
   if (line.has("user") && !line.has("token-file")) throw line.wrong("user", "needs --token-file");

@@ -3,33 +3,20 @@
 // Internal to store/ and service/.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <span>
-#include <string>
 #include <string_view>
 #include <vector>
 
 #include "crdt/error.h"
 #include "crdt/export.h"
-#include "store/expiry/name_pattern.h"
+#include "sync/rules/rules_file.h"
 
 namespace syncline {
 
-struct SYNCLINE_EXPORT ExpiryRule {
-  NamePattern keyspaces;
-  NamePattern keys;
-  std::string at{};  // Points to the deadline in a document. Empty if the key has a time in its name.
-  std::chrono::seconds after{0};  // From that time to the deadline.
-
-  // No rule covers an agreed keyspace, or one of Syncline itself.
-  bool covers(std::string_view keyspace) const;
-};
-
 class SYNCLINE_EXPORT ExpiryRules {
  public:
-  static constexpr std::size_t count_max = 256;
-  static constexpr std::size_t bytes_max = std::size_t{1} << 20;
+  static constexpr std::size_t count_max = RulesFile::rules_max;
 
   // Fails with `invalid_argument`, which names the wrong rule, or with `too_large`.
   static Result<ExpiryRules> parse(std::string_view json);
