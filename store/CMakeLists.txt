@@ -7,11 +7,13 @@ endif()
 
 syncline_library(store UMBRELLA
   HEADERS
+    attachments.h
     elected_job.h
     delivery.h
     event.h
     expiry.h
     file_health.h
+    file_storage.h
     journal.h
     key_json.h
     keyspace.h

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "crdt/export.h"
 #include "sync/delivery.h"
@@ -20,6 +21,8 @@ struct SetAside {
   std::chrono::milliseconds time{0};  // When it was set aside, since 1970.
   std::optional<Obstacle> obstacle;   // Empty if no hub had refused it.
   std::string values;                 // A JSON object, like the result of Replica::only_here().
+  // The references of the files that no hub had. Attachments::file() reads them until the item is dismissed.
+  std::vector<std::string> files{};
 
   friend bool operator==(const SetAside&, const SetAside&) = default;
 };

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <iosfwd>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +22,7 @@
 #include "crdt/leaf_key.h"
 #include "crdt/value.h"
 #include "crdt/version.h"
+#include "store/attachments.h"
 #include "store/delivery.h"
 #include "store/event.h"
 #include "store/member.h"
@@ -327,6 +329,26 @@ class SYNCLINE_EXPORT Keyspace {
   // Calls `notify` when others_present() may have changed. It runs like the function of watch(). Ends with
   // the Subscription, which is empty if the replica is closed.
   Subscription watch_presence(std::function<void()> notify);
+
+  // ---- files; see docs/attachments.md ----
+  // Stores the rest of the stream durably as a file of this keyspace, and returns its reference. Write that
+  // string into any value. Works offline; the upload begins as soon as a hub is connected. `type` is a media
+  // type, such as "image/png".
+  //
+  // Fails with `too_large` or `limit` (FileLimits), `denied`, `disk_full` or `storage`, and with
+  // `invalid_argument` for a malformed type or a stream that fails. Nothing is stored then.
+  Result<std::string> attach(std::istream& stream, std::string_view type);
+  Result<std::string> attach(std::string_view bytes, std::string_view type);
+  // Like attach(), for a caller that gets the bytes piece by piece.
+  Result<AttachmentWriter> begin_attach(std::string_view type, AttachOptions options = {});
+  // Returns a handle on the file with this reference. Downloads nothing.
+  Attachment file(std::string_view reference) const;
+  // Attaches a file of another keyspace here, so that its reference works in both. Its bytes must be on this
+  // replica. Fails like Attachment::read() and attach().
+  Result<void> copy_file(const Attachment& from);
+  // Waits until a hub has stored each file that was attached here. Fails with `timeout`, and at once with
+  // file_error() if a file is refused or the hub is too old. The bytes stay, and the replica keeps trying.
+  Result<void> uploaded(std::chrono::milliseconds timeout) const;
 
   // ---- access; see docs/security.md ----
   // Returns what the hubs let this replica do here, as the one said that was connected last. `carry` before

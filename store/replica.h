@@ -55,6 +55,9 @@ struct Purged {
   // Leaves with edits inside erased documents or elements that stay, because this replica can't write there.
   // Purge a hub, let this replica sync, and purge it again.
   std::uint64_t hidden_kept = 0;
+  std::uint64_t files_deleted = 0;  // Attached files without a reference that were older than an hour.
+  // Files without a reference that stay: they are younger, or a pass, a doubt or a backup forbids deleting.
+  std::uint64_t files_kept = 0;
 };
 
 struct ReplicaOptions {
@@ -108,6 +111,7 @@ struct ReplicaOptions {
   // happens while there are members and a link. With zero, only your own calls collect.
   std::size_t collect_leaves = 1'024;
   std::size_t events_max = 65'536;  // How many events may wait for slow watchers; see Keyspace::watch().
+  FileOptions files{};              // Where attached files are kept, and their limits.
 };
 
 class SYNCLINE_EXPORT Replica {
@@ -190,6 +194,9 @@ class SYNCLINE_EXPORT Replica {
   // Returns the work that this hub doesn't take, sorted by device and keyspace. Covers connected devices, and
   // up to 256 that it has turned away in the last ten minutes. O(links + what is returned).
   std::vector<RefusedWork> refused_work() const;
+
+  // Returns a handle on the attached files of all keyspaces; see docs/attachments.md.
+  Attachments files() const;
 
   // ---- groups of hubs; see docs/groups.md ----
   // Returns ReplicaOptions::hold, sorted, and without prefixes that another one covers.
@@ -373,6 +380,7 @@ class SYNCLINE_EXPORT Replica {
 
  private:
   friend class CompanionHost;
+  friend class FileHost;
   friend class KeyspaceAdmin;
   friend class PastedKeyspace;
   explicit Replica(std::shared_ptr<ReplicaState> state);
@@ -436,6 +444,8 @@ class SYNCLINE_EXPORT Replica::Link {
   // Like Session::take_arrivals() and Session::is_refused().
   Arrivals take_arrivals();
   bool is_refused() const;
+  // Returns how many bytes have arrived since the last call as pieces of files that this replica asked for.
+  std::size_t take_file_bytes();
   // Like Session::refuses().
   std::optional<Obstacle> refuses(std::string_view keyspace) const;
   // Sends the peer addresses at which other nodes can be dialled.

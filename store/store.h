@@ -2,6 +2,7 @@
 #pragma once
 
 #include "crdt/crdt.h"
+#include "store/attachments.h"
 #include "store/elected_job.h"
 #include "store/expiry.h"
 #include "store/journal.h"

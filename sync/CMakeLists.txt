@@ -1,6 +1,8 @@
 # The engine and its sessions: they decide what to send and what to store, and do no I/O.
 syncline_library(sync
   HEADERS
+    attachment.h
+    attachments/file_peer.h
     changed.h
     engine.h
     events.h

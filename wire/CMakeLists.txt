@@ -2,6 +2,7 @@
 syncline_library(wire
   HEADERS
     codec.h
+    file_message.h
     message.h
   SOURCES
     beacon_body.cc
