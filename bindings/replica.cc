@@ -59,6 +59,10 @@ const char* notice_name(Notice::Kind kind) {
       return "change_refused";
     case Notice::Kind::founded_twice:
       return "founded_twice";
+    case Notice::Kind::evicted:
+      return "evicted";
+    case Notice::Kind::started_over:
+      return "started_over";
     default:
       return "other";
   }

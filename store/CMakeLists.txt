@@ -12,6 +12,7 @@ syncline_library(store UMBRELLA
     delivery.h
     event.h
     expiry.h
+    grants.h
     file_health.h
     file_storage.h
     journal.h
@@ -112,6 +113,17 @@ syncline_library(store UMBRELLA
     expiry/keyspace_sweep.h
     expiry/sweeper.cc
     expiry/sweeper.h
+    grants/device_calls.cc
+    grants/evictions.cc
+    grants/evictions.h
+    grants/grant_host.h
+    grants/grant_request.cc
+    grants/grant_request.h
+    grants/grant_watch.h
+    grants/hub_calls.cc
+    grants/request_calls.cc
+    grants/told_store.cc
+    grants/told_store.h
     file/backup_reader.cc
     file/backup_reader.h
     file/checked_files.cc

@@ -380,6 +380,7 @@ class SYNCLINE_EXPORT Replica {
 
  private:
   friend class CompanionHost;
+  friend class Grants;
   friend class FileHost;
   friend class KeyspaceAdmin;
   friend class PastedKeyspace;
@@ -446,6 +447,8 @@ class SYNCLINE_EXPORT Replica::Link {
   bool is_refused() const;
   // Returns how many bytes have arrived since the last call as pieces of files that this replica asked for.
   std::size_t take_file_bytes();
+  // Like Session::owes_grant_answer().
+  bool owes_grant_answer() const;
   // Like Session::refuses().
   std::optional<Obstacle> refuses(std::string_view keyspace) const;
   // Sends the peer addresses at which other nodes can be dialled.

@@ -7,6 +7,7 @@
 #include "store/expiry.h"
 #include "store/journal.h"
 #include "store/key_json.h"
+#include "store/grants.h"
 #include "store/keyspace.h"
 #include "store/lease.h"
 #include "store/member.h"

@@ -13,6 +13,8 @@ syncline_library(sync
     member_share.h
     pass_progress.h
     delivery.h
+    grant.h
+    grants/peer_roles.h
     pass_staging.h
     prefix_map.h
     record.h
@@ -90,6 +92,13 @@ syncline_library(sync
     delivery/refusal_talk.cc
     delivery/refusal_talk.h
     delivery/turned_away.h
+    grants/grant_bytes.cc
+    grants/grant_bytes.h
+    grants/grant_desk.cc
+    grants/grant_desk.h
+    grants/grant_talk.cc
+    grants/grant_talk.h
+    grants/told_facts.h
     own/deliveries.cc
     own/deliveries.h
     own/drop_notes.cc

@@ -2,6 +2,7 @@
 
 #include "sync/agreed/names.h"
 #include "sync/engine.h"
+#include "sync/grants/peer_roles.h"
 
 namespace syncline {
 namespace {
@@ -28,6 +29,8 @@ bool AccessRules::Rule::matches(std::string_view keyspace) const {
 }
 
 bool AccessRules::allows_something() const {
+  // A user without any role must still hear of a removal, and be able to accept an invitation.
+  if (roles_ && !roles_->user().empty() && !shuts("*")) return true;
   // A rule grants nothing if a rule that says `none` covers all its keyspaces. Votes alone grant nothing.
   const auto grants = [this](const Rule& rule) {
     if (has_votes(rule.keyspaces)) return false;
@@ -45,7 +48,31 @@ bool AccessRules::needs_answer(std::string_view keyspace) const {
   return asks_ && !is_system(keyspace) && !answers_.contains(keyspace);
 }
 
+void AccessRules::set_roles(std::shared_ptr<const PeerRoles> roles) {
+  roles_ = std::move(roles);
+  if (!roles_ || !write_terms_.file()) return;
+  for (const Grant& each : roles_->entries())
+    write_terms_.set_role(each.keyspace, each.role.empty() ? std::string_view("none") : each.role);
+}
+
+std::string_view AccessRules::role_in(std::string_view keyspace) const {
+  const Grant* const grant = roles_ ? roles_->grant_in(keyspace) : nullptr;
+  return grant != nullptr ? grant->role : std::string_view();
+}
+
+bool AccessRules::shuts(std::string_view keyspace) const {
+  const Ruling found = ruling(keyspace);
+  return found.rule && found.access == Access::none;
+}
+
 Access AccessRules::of(std::string_view keyspace) const {
+  const Access otherwise = without_roles(keyspace);
+  if (!roles_) return otherwise;
+  const Access access = roles_->access(keyspace, otherwise);
+  return access > otherwise && shuts(keyspace) ? otherwise : access;
+}
+
+Access AccessRules::without_roles(std::string_view keyspace) const {
   if (!is_limited_) return Access::carry;
   if (is_system(keyspace))
     return !allows_something() ? Access::none : is_hub_ ? hub_access_to(keyspace, *this) : Access::read;
@@ -58,6 +85,7 @@ Access AccessRules::of(std::string_view keyspace) const {
 
 bool AccessRules::allows_all_under(std::string_view prefix, Access access) const {
   if (!is_limited_) return true;
+  if (roles_ && roles_->may_take_under(prefix)) return false;
   const auto spans = [&](const Rule& rule) { return rule.keyspaces.ends_with('*') && rule.matches(prefix); };
   const auto grants = [&](const Rule& rule) { return rule.access >= access && spans(rule); };
   const auto shuts = [&](const Rule& rule) {
@@ -69,7 +97,7 @@ bool AccessRules::allows_all_under(std::string_view prefix, Access access) const
 }
 
 bool AccessRules::allows_any_under(std::string_view prefix) const {
-  if (!is_limited_ || asks_) return true;
+  if (!is_limited_ || asks_ || (roles_ && roles_->may_add_under(prefix))) return true;
   const std::string begin = has_votes(prefix) ? agreed_by(prefix) : std::string(prefix);
   const auto grants = [&](const Rule& rule) {
     const bool spans = rule.keyspaces.ends_with('*') && rule.matches(begin);

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,6 +29,8 @@
 #include "wire/message.h"
 
 namespace syncline {
+
+class PeerRoles;
 
 // The first bytes of all actor ids under which one name writes.
 struct ActorPrefix {
@@ -76,6 +79,17 @@ class SYNCLINE_EXPORT AccessRules {
   void answer(std::string keyspace, Access access) { answers_.insert_or_assign(std::move(keyspace), access); }
   const std::map<std::string, Access, std::less<>>& answers() const { return answers_; }
 
+  // Adds the access that roles give (sync/grants/peer_roles.h). A rule that says `none` still wins.
+  void set_roles(std::shared_ptr<const PeerRoles> roles);
+  // Returns null on a hub without grants.
+  const std::shared_ptr<const PeerRoles>& roles() const { return roles_; }
+  // Returns an empty text if the peer has no role.
+  std::string_view role_in(std::string_view keyspace) const;
+  // Like of(), but ignores the roles.
+  Access without_roles(std::string_view keyspace) const;
+  // Returns whether a rule says `none`.
+  bool shuts(std::string_view keyspace) const;
+
   // Returns the greatest access of all rules that match. If one of them says `none`, it wins. Every peer that
   // can read anything can read system keyspaces.
   //
@@ -119,6 +133,7 @@ class SYNCLINE_EXPORT AccessRules {
   std::vector<Rule> rules_;
   std::map<std::string, Access, std::less<>> answers_;  // By keyspace.
   std::vector<ActorPrefix> writers_;                    // Of its name, then of its former names.
+  std::shared_ptr<const PeerRoles> roles_;
   WriteTerms write_terms_;
 };
 

@@ -112,6 +112,7 @@ Result<KeyspaceState*> Engine::open_keyspace(std::string_view name) {
 Result<KeyspaceState*> Engine::add_keyspace(std::string_view name) {
   if (!is_keyspace_name(name))
     return failure(Errc::invalid_argument, "the name of a keyspace must have 1 to 1024 bytes");
+  if (auto refused = impl_->grants.refusal(*this, name)) return tl::unexpected(std::move(*refused));
   if (awaits_drop(name))
     return failure(Errc::storage, fmt::format("the store still contains the dropped keyspace \"{}\"", name));
   if (impl_->keyspaces.size() >= impl_->options.keyspaces_max)
@@ -121,7 +122,11 @@ Result<KeyspaceState*> Engine::add_keyspace(std::string_view name) {
       std::make_unique<KeyspaceState>(std::string(name), impl_->options, impl_->source, impl_->work);
   keyspace->stability.take_members(impl_->members.of(name));
   impl_->desk.note_news(*keyspace);
-  return &impl_->keyspaces.add(std::move(keyspace));
+  impl_->grants.note_opened_or_dropped(name);
+  KeyspaceState& added = impl_->keyspaces.add(std::move(keyspace));
+  if (const auto grant = impl_->grants.entry(name); grant && grant->access == Access::read)
+    impl_->note_access(added, Access::read);
+  return &added;
 }
 
 bool Engine::awaits_drop(std::string_view name) const {
@@ -174,6 +179,7 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
   impl_->admission.holding.note_dropped(name);
   impl_->beacons.table().forget(name);
   impl_->desk.forget(*keyspace);
+  impl_->grants.note_opened_or_dropped(name);
   impl_->keyspaces.remove(*keyspace);
   // This replica no longer has what it acknowledged, so it must count as another member from now on.
   retire_member_id();

@@ -48,9 +48,11 @@ namespace syncline {
 
 class Beacons;
 class DeliveryDesk;
+class GrantDesk;
 class HeldKeyspaces;
 class KeyspaceState;
 class LeafListener;
+class ToldFacts;
 class WatchedLeaves;
 class Seed;
 enum class Origin : std::uint8_t;
@@ -63,9 +65,11 @@ inline constexpr std::string_view hubs_keyspace = "syncline.hubs";
 inline constexpr std::string_view aside_keyspace = "syncline.aside";
 // The system keyspace with notes about dropped keyspaces.
 inline constexpr std::string_view dropped_keyspace = "syncline.dropped";
+// The system keyspace with what hubs have told this replica, such as its roles.
+inline constexpr std::string_view told_keyspace = "syncline.told";
 // Returns whether a keyspace has facts about this store. No link serves it, and apps don't see it.
 inline bool is_local_keyspace(std::string_view name) {
-  return name == aside_keyspace || name == dropped_keyspace;
+  return name == aside_keyspace || name == dropped_keyspace || name == told_keyspace;
 }
 
 SYNCLINE_DEPRECATED_USE_BEGIN
@@ -133,6 +137,8 @@ struct Notice {
     change_refused,  // A hub doesn't accept a change that no hub has. It waits here, with all later ones.
     joined [[deprecated("never reported: watchers get the events of a pass"), maybe_unused]],
     founded_twice,  // A peer follows another order of an agreed keyspace; see Replica::rejoin().
+    evicted,        // The keyspace was deleted or the user was removed, so this replica dropped its copy.
+    started_over,   // The user may only read now, so this device set its waiting work aside.
   };
   Kind kind;
   std::string keyspace;
@@ -451,6 +457,9 @@ class SYNCLINE_EXPORT Engine {
 
   // Returns what computes the states of delivery. For store/.
   DeliveryDesk& delivery_desk();
+  // Return what this replica knows about grants, and all that it stores of what hubs have said. For store/.
+  GrantDesk& grants();
+  ToldFacts& told();
   // Returns the refused work of devices whose links this hub has ended in the last ten minutes.
   std::vector<RefusedWork> turned_away(Time now) const;
 

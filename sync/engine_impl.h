@@ -16,6 +16,7 @@
 #include "sync/delivery/turned_away.h"
 #include "sync/engine.h"
 #include "sync/event_queue.h"
+#include "sync/grants/grant_desk.h"
 #include "sync/holding.h"
 #include "sync/id_source.h"
 #include "sync/keyspace_table.h"
@@ -180,6 +181,8 @@ struct Engine::Impl {
   Beacons beacons{keyspaces, work.changes, ids};
   DeliveryDesk desk{keyspaces, work};
   TurnedAway turned_away;
+  ToldFacts told;
+  GrantDesk grants{told};
   EventQueue events;
   EngineMetrics metrics;
   bool read_only = false;

@@ -70,6 +70,7 @@ void Engine::handle_failed(const Error& error) { impl_->fail_commit(error); }
 
 void Engine::Impl::fail_commit(const Error& error) {
   ++metrics.commits_failed;
+  told.note_failed_commit();
   ++generation;
   moves = 0;
   for (const PendingRecords::InFlight& record :

@@ -193,6 +193,8 @@ bool Session::peer_guards_drops() const { return impl_->link.peer.guards_drops()
 
 bool Session::must_answer() const { return impl_->link.questions.must_answer(); }
 
+bool Session::owes_grant_answer() const { return impl_->grants.owes_answer(); }
+
 bool Session::is_to_active_hub() const {
   return impl_->link.options.attached && impl_->link.peer.gives() != Feed::Kind::none;
 }

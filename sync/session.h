@@ -241,6 +241,8 @@ class SYNCLINE_EXPORT Session {
   bool peer_guards_drops() const;
   // Returns whether the peer has asked what this replica has on disk, and wasn't answered yet.
   bool must_answer() const;
+  // Returns whether the peer waits for the answer to a request about grants.
+  bool owes_grant_answer() const;
   // Returns whether this replica is a device, and the peer is a hub to which it pushes its changes.
   bool is_to_active_hub() const;
   // Asks the peer to wait for members, and returns the number of the question in counts(). Returns nothing

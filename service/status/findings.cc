@@ -155,6 +155,10 @@ Finding explain(const Notice& notice) {
       return finding(LogLevel::info, "A peer restored damaged values", "");
     case joined:
       return finding(LogLevel::info, "The state of a peer has arrived", "");
+    case evicted:
+      return finding(LogLevel::info, "A keyspace was deleted or its user removed, so this copy is gone", "");
+    case started_over:
+      return finding(LogLevel::info, "The user may now only read, so the keyspace started over", "");
     case early_dropped:
       break;
   }

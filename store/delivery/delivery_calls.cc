@@ -120,7 +120,10 @@ Result<void> Replica::dismiss(std::uint64_t id) {
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());
-  return turn.finish(turn->setting_aside.dismiss(std::move(*access), id));
+  Result<void> dismissed = turn->setting_aside.dismiss(std::move(*access), id);
+  turn->evictions.note_room();
+  turn->evictions.tend(turn.lock());
+  return turn.finish(std::move(dismissed));
 }
 
 Subscription Replica::watch_deliveries(std::function<void(const Delivery&)> notify) {

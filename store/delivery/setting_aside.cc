@@ -23,12 +23,13 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name) {
 }
 
 Result<void> SettingAside::drop(WriteAccess access, std::string_view name, std::string values,
-                                Drops::WhenGone when_gone) {
+                                Drops::WhenGone when_gone, std::optional<Obstacle> cause) {
   const std::array names{std::string(name)};
   if (values == "{}") return drops_.drop(std::move(access), names, when_gone).stored;
   Engine& engine = access.engine();
   const Time now = access.now();
-  const Delivery delivery = engine.delivery_desk().state_of(*engine.find_keyspace(name), now);
+  Delivery delivery = engine.delivery_desk().state_of(*engine.find_keyspace(name), now);
+  if (cause) delivery.obstacle = cause;
   const auto id = aside_.add(engine, {0, names.front(), now.wall, delivery.obstacle, std::move(values)});
   if (!id) return tl::unexpected(id.error());
   const std::uint64_t generation = engine.generation();  // A drop raises it.

@@ -19,8 +19,10 @@ class SettingAside {
 
   // Like Drops::drop() for one keyspace. On a device, the same record sets its waiting work aside.
   Result<void> drop(WriteAccess access, std::string_view name);
-  // Like drop(), but sets these values aside, unless they are an empty object.
-  Result<void> drop(WriteAccess access, std::string_view name, std::string values, Drops::WhenGone when_gone);
+  // Like drop(), but sets these values aside, unless they are an empty object. Without a `cause`, the state
+  // of delivery gives it.
+  Result<void> drop(WriteAccess access, std::string_view name, std::string values, Drops::WhenGone when_gone,
+                    std::optional<Obstacle> cause = {});
   // See Replica::dismiss().
   Result<void> dismiss(WriteAccess access, std::uint64_t id);
 

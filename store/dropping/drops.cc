@@ -25,7 +25,7 @@ Result<void> Drops::let_go_of(const WriteAccess& access, std::span<const std::st
     if (auto dropped = links_.drop_keyspace(access.engine(), name, why); !dropped) return dropped;
     if (is_agreed(name)) agreements_.forget(access, name);
     if (KeyspaceSlot* const slot = keyspaces_.find_slot(name)) {
-      keyspaces_.note_dropped(*slot, why);
+      keyspaces_.note_dropped(*slot, access.engine().grants().refusal(access.engine(), name).value_or(why));
       notifier_.add_drop(*slot);
     }
   }

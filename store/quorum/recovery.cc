@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sync/agreed/names.h"
+#include "sync/grants/grant_desk.h"
 #include "sync/holding.h"
 
 namespace syncline {
@@ -52,6 +53,7 @@ Result<void> Recovery::doubt(const WriteAccess& access, std::span<const std::str
   bool has_added = false;
   for (const std::string& keyspace : keyspaces) {
     if (!is_read_by_majority(keyspace) || access.engine().find_keyspace(keyspace) == nullptr) continue;
+    if (access.engine().grants().refusal(access.engine(), keyspace)) continue;  // It never comes back.
     access.engine().doubts().add(keyspace);
     has_added = true;
   }
@@ -125,7 +127,8 @@ void Recovery::end_foreign_doubts(const WriteAccess& access) {
   const MemberShare& share = access.engine().holding().share();
   const Doubts::Names names = access.engine().doubts().names();
   for (const std::string& name : names) {
-    if (share.covers(name) || members_.counts_self_for(name)) continue;
+    const bool is_deleted = access.engine().grants().refusal(access.engine(), name).has_value();
+    if (!is_deleted && (share.covers(name) || members_.counts_self_for(name))) continue;
     access.engine().doubts().remove(name);
     announce_recovered(access, name);
     if (!save_at_) save_at_ = access.now().monotonic + patience;

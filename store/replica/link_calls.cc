@@ -89,6 +89,7 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   const Received before = received_by(access);
   const std::uint64_t ticks_before = link->session->metrics().ticks_equal;
   const Result<void> handled = handle(access, bytes);
+  turn->evictions.save(access);
   const bool has_tick = handled && link->session && link->session->metrics().ticks_equal != ticks_before;
   const Received after = received_by(access);
   const Committer::Arrival arrival{.bytes = bytes.size(),
@@ -102,6 +103,7 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   // of the store comes first, because it can end all sessions.
   Result<bool> stored = turn->committer.after_receiving(std::move(access), arrival);
   if (stored && !handled) link->error = handled.error();
+  turn->evictions.tend(turn.lock());
   if (turn.is_open()) turn->quorums.handle_frames(turn.open_access(), link);
   // Answering a tick puts off the own one, so run() may never be due on this side of an idle link.
   if (has_tick && turn.is_open()) turn->chores.collect_in_time(turn.open_access());
@@ -137,6 +139,7 @@ void Replica::Link::run() {
     const std::uint64_t news_before = access.engine().news();
     static_cast<void>(turn->committer.refusal(access));  // Checks whether the disk has room again.
     link.session->handle_timeout(access.now());
+    turn->evictions.save(access);
     turn->chores.collect_in_time(std::move(access));
     // On error, this session was ended like all others, and error() returns the reason.
     if (turn.is_open()) static_cast<void>(turn->committer.commit(turn.open_access(), Need::with_next_vote));
@@ -144,6 +147,7 @@ void Replica::Link::run() {
       turn->links.wake_for_news(later->engine(), news_before);
       turn->quorums.tend(*later, link);
     }
+    turn->evictions.tend(turn.lock());
   }
   turn.finish();
 }
@@ -228,6 +232,10 @@ Arrivals Replica::Link::take_arrivals() {
 
 bool Replica::Link::is_refused() const {
   return impl_->ask(false, [](const Session& s) { return s.is_refused(); });
+}
+
+bool Replica::Link::owes_grant_answer() const {
+  return impl_->ask(false, [](const Session& s) { return s.owes_grant_answer(); });
 }
 
 std::optional<Obstacle> Replica::Link::refuses(std::string_view keyspace) const {

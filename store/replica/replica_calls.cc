@@ -59,6 +59,7 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   {
     CallTurn turn(state);  // If this store is a member, announces its current id.
     const auto done = turn->committer.commit(turn.open_access(), Need::exclusive).stored;
+    turn->evictions.tend(turn.lock());
     report_lost_votes(turn.open_access(), turn->agreements, turn->file, turn->log);
     turn.finish();
     // A full disk must not keep users from reading. The replica writes again when there is room.

@@ -26,6 +26,8 @@ LogLevel level_of(Notice::Kind kind) {
     case Notice::Kind::leaf_mended:
     case Notice::Kind::early_dropped:
     case Notice::Kind::access_changed:
+    case Notice::Kind::evicted:
+    case Notice::Kind::started_over:
     case Notice::Kind::joined:
       break;
   }
@@ -64,6 +66,10 @@ const char* text_of(Notice::Kind kind) {
       return "the state of a peer has arrived";
     case Notice::Kind::founded_twice:
       return "an agreed keyspace was founded twice";
+    case Notice::Kind::evicted:
+      return "dropped a keyspace that was deleted, or from which the user was removed";
+    case Notice::Kind::started_over:
+      return "started over in a keyspace that the user may now only read";
     case Notice::Kind::early_dropped:
       break;
   }

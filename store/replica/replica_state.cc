@@ -36,6 +36,7 @@ Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
   const WriteAccess access = lock.open_access();
   access.engine().hold(std::move(options.hold), std::min(options.hold_max, options.engine.keyspaces_max));
   agreements.open(access);
+  evictions.restore(access);
   return {};
 }
 

@@ -17,6 +17,7 @@
 #include "store/commit/committer.h"
 #include "store/delivery/setting_aside.h"
 #include "store/dropping/drops.h"
+#include "store/grants/evictions.h"
 #include "store/keyspaces/rights_giver.h"
 #include "store/keyspaces/slot_table.h"
 #include "store/keyspaces/updater.h"
@@ -26,6 +27,8 @@
 #include "store/watch/notifier.h"
 
 namespace syncline {
+
+class GrantAuthority;
 
 struct ReplicaState final : private CommitListener {
   using NodeId = std::array<std::uint8_t, 16>;
@@ -60,6 +63,8 @@ struct ReplicaState final : private CommitListener {
   Chores chores;
   Drops drops;
   SettingAside setting_aside;
+  Evictions evictions{setting_aside, committer, keyspaces, links, log};
+  std::weak_ptr<GrantAuthority> grant_authority;  // Empty unless this is a hub with grants.
 
  private:
   Result<void> restore(const EngineOptions& options, std::shared_ptr<RecordStore> store, Head head);

@@ -104,6 +104,7 @@ void Notifier::tell(ReplicaLock& lock, const LinkState* caller) {
     const WriteAccess access = lock.open_access();
     presence_.tend(access);
     deliveries_.tend(access);
+    grants_.tend(access);
   }
   lock.notify_change();
   agreements_.notify();

@@ -14,6 +14,7 @@
 #include "absl/functional/function_ref.h"
 #include "store/commit/committer.h"
 #include "store/delivery/delivery_watch.h"
+#include "store/grants/grant_watch.h"
 #include "store/keyspaces/slot_table.h"
 #include "store/watch/companions.h"
 #include "store/watch/presence_watch.h"
@@ -44,6 +45,7 @@ class Notifier {
 
   PresenceWatch& presence() { return presence_; }
   DeliveryWatch& deliveries() { return deliveries_; }
+  GrantWatch& grants() { return grants_; }
   Companions& companions() { return companions_; }
 
   // ---- watches ----
@@ -98,6 +100,7 @@ class Notifier {
   WatchedIndexes indexes_;  // Their owners are slots.
   PresenceWatch presence_;
   DeliveryWatch deliveries_;
+  GrantWatch grants_{queue_};
   Companions companions_;
 };
 

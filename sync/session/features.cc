@@ -5,6 +5,7 @@ namespace syncline {
 
 FeatureList Session::Impl::served_features() const {
   FeatureList served;
+  if (link.core.grants.source() != nullptr) served.add(Feature::grants);
   return served;
 }
 
@@ -12,13 +13,16 @@ void Session::Impl::begin_features() {
   if (!link.peer.reads(Hello::reads_features)) return;
   const FeatureList served = served_features();
   if (!served.empty()) link.outbox.send_feature(FeatureMessage::list, served.body());
+  grants.begin();
 }
 
-Result<void> Session::Impl::receive_feature(const FeatureMessage& message, [[maybe_unused]] Time now) {
+Result<void> Session::Impl::receive_feature(const FeatureMessage& message, Time now) {
   switch (message.type) {
     case FeatureMessage::list:
       link.peer.handle_features(FeatureList(message.body));
       return {};
+    case FeatureMessage::grants:
+      return grants.handle(message.body, now);
     default:  // A feature of a later release.
       return {};
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sync/agreed/names.h"
+#include "sync/grants/peer_roles.h"
 
 namespace syncline {
 
@@ -29,6 +30,9 @@ std::uint64_t ticks_heard_on(const LinkContext& link) {
 bool KeyspaceAnnouncer::is_served(const std::string& name) const {
   if (is_local_keyspace(name)) return false;
   if (link_.is_inner()) return lent_.contains(name) || name == members_keyspace;
+  const GrantSource* const source = link_.core.grants.source();
+  if (source != nullptr && source->is_secret(name))
+    return !link_.peer.is_attached() && link_.peer.rules().of(name) > Access::none;
   if (name == hubs_keyspace)
     return link_.peer.rules().of(name) == Access::carry && !link_.peer.is_attached() &&
            !link_.options.attached;
@@ -62,6 +66,7 @@ void KeyspaceAnnouncer::announce(std::vector<KeyspaceState*> fresh) {
   });
   std::sort(fresh.begin(), fresh.end(),
             [](const KeyspaceState* a, const KeyspaceState* b) { return a->name < b->name; });
+  grants_.tell_created(fresh);
   // The peer compares when the first message arrives, so all names should fit into it.
   const std::size_t bytes_max = link_.options.limits.message_bytes_max / 2;
   std::size_t bytes = 0;
@@ -185,6 +190,7 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
       offered.push_back(name);
     }
   }
+  grants_.tell_deleted(keyspaces.names);
   for (const std::string& name : keyspaces.names) explain(name, now);
   link_.core.events.add(KeyspacesOffered{std::move(offered)});
   shared_.begin_ticks(now);
@@ -196,6 +202,9 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
 bool KeyspaceAnnouncer::take_offer(const std::string& name, Time now) {
   // A name that the peer may not write to isn't worth a keyspace, or a word.
   if (link_.peer.rules().of(name) < Access::write) return true;
+  if (link_.core.grants.refusal(link_.engine, name)) return true;
+  // Any user can give a role, so that alone must not make a device download anything.
+  if (const auto grant = link_.core.grants.entry(name); grant && grant->is_shared) return false;
   if (!link_.core.takes_offer(name, link_.peer.rules(), now, lacks_offer_)) return false;
   const auto opened = link_.engine.open_keyspace(name);
   if (!opened) return false;
@@ -211,7 +220,9 @@ void KeyspaceAnnouncer::explain(const std::string& name, Time now) {
   if (!link_.peer.is_attached() || link_.is_inner() || !has_delivery(name) || rules.needs_answer(name) ||
       !shared_.lists().offers().contains(name))
     return;
-  if (rules.of(name) == Access::none) return link_.obstacles.say(name, Obstacle::no_access);
+  if (rules.roles() && rules.roles()->is_undecided(name)) return;
+  if (rules.of(name) == Access::none || link_.core.grants.refusal(link_.engine, name))
+    return link_.obstacles.say(name, Obstacle::no_access);
   if (!is_served(name)) return link_.obstacles.say(name, Obstacle::not_held);
   if (link_.engine.find_keyspace(name) != nullptr) return;
   if (!link_.engine.holds(name)) {
@@ -240,7 +251,8 @@ void KeyspaceAnnouncer::handle_timeout(Time now) {
 std::vector<std::string> KeyspaceAnnouncer::offered() const {
   std::vector<std::string> names;
   for (const auto& [name, offer] : shared_.lists().offers())
-    if (link_.engine.find_keyspace(name) == nullptr && link_.peer.rules().of(name) >= Access::write)
+    if (link_.engine.find_keyspace(name) == nullptr && link_.peer.rules().of(name) >= Access::write &&
+        !link_.core.grants.refusal(link_.engine, name))
       names.push_back(name);
   return names;
 }

@@ -21,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sync/grants/grant_talk.h"
 #include "sync/session/link_context.h"
 #include "sync/session/shared_keyspaces.h"
 
@@ -28,7 +29,8 @@ namespace syncline {
 
 class KeyspaceAnnouncer {
  public:
-  KeyspaceAnnouncer(LinkContext& link, SharedKeyspaces& shared) : link_(link), shared_(shared) {}
+  KeyspaceAnnouncer(LinkContext& link, SharedKeyspaces& shared, GrantTalk& grants)
+      : link_(link), shared_(shared), grants_(grants) {}
 
   // ---- our list ----
   // Returns whether the peer may learn of this keyspace.
@@ -78,6 +80,7 @@ class KeyspaceAnnouncer {
 
   LinkContext& link_;
   SharedKeyspaces& shared_;
+  GrantTalk& grants_;
 
   std::size_t keyspaces_seen_ = 0;      // How many of the engine's keyspaces were announced or skipped.
   std::set<std::string> skipped_;       // Keyspaces among those that need another look.

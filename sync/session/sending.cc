@@ -9,7 +9,7 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
     : link(engine, std::move(options), now),
       decoder(link.options.limits),
       shared(link),
-      announcer(link, shared),
+      announcer(link, shared, grants),
       beacons(link, shared),
       refusals(link, shared, announcer),
       in_engine(link.core.sessions.insert(link.core.sessions.end(), this)) {
@@ -32,6 +32,7 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
 Session::Impl::~Impl() {
   link.core.sessions.erase(in_engine);
   beacons.end();
+  grants.end();
   refusals.end();
   // A new generation has reset what the keyspaces know of links, and let_go() no longer follows them.
   if (link.core.generation == link.generation) shared.end();
@@ -55,6 +56,7 @@ Result<void> Session::Impl::close(Errc code, std::string reason) {
 }
 
 bool Session::Impl::send_next(Time now) {
+  if (grants.send()) return true;
   if (announcer.has_news()) {
     announcer.announce_news();
     if (link.outbox.frames() > 0) return true;

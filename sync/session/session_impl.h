@@ -6,6 +6,7 @@
 //       KeyspaceSession   one busy keyspace, with a part for each role
 //     BeaconTalk          presence
 //     RefusalTalk         work that the hub doesn't take
+//     GrantTalk           roles, and requests to change them
 //
 // All of them work with one LinkContext, and write to its Outbox. None calls the session.
 //
@@ -18,6 +19,7 @@
 #include <string_view>
 
 #include "sync/delivery/refusal_talk.h"
+#include "sync/grants/grant_talk.h"
 #include "sync/session.h"
 #include "sync/session/beacon_talk.h"
 #include "sync/session/keyspace_announcer.h"
@@ -85,6 +87,7 @@ struct Session::Impl final : KeyspaceUser {
   State state = State::greeting;
   LinkContext link;
   Decoder decoder;
+  GrantTalk grants{link};
   SharedKeyspaces shared;
   KeyspaceAnnouncer announcer;
   BeaconTalk beacons;

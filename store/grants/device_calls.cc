@@ -1,0 +1,59 @@
+// The calls that show a device its entries.
+#include <utility>
+
+#include "store/grants.h"
+#include "store/json/json.h"
+#include "store/replica/replica_state.h"
+
+namespace syncline {
+
+Grants::Grants(Replica& replica, std::chrono::milliseconds timeout)
+    : state_(replica.state_), timeout_(timeout) {}
+
+std::vector<Grant> Grants::mine() const {
+  auto lock = state_->gate.lock();
+  const auto access = lock.access();
+  return access ? access->engine().grants().mine(access->engine()) : std::vector<Grant>();
+}
+
+std::vector<Grant> Grants::entries() const {
+  auto lock = state_->gate.lock();
+  const auto access = lock.access();
+  return access ? access->engine().grants().entries() : std::vector<Grant>();
+}
+
+std::uint64_t Grants::revision() const {
+  auto lock = state_->gate.lock();
+  const auto access = lock.access();
+  return access ? access->engine().grants().revision() : 0;
+}
+
+Subscription Grants::watch(std::function<void()> notify) const {
+  auto watcher = std::make_shared<Watcher>();
+  watcher->signal = std::move(notify);
+  auto lock = state_->gate.lock();
+  const auto access = lock.access();
+  if (!access) return {};
+  state_->notifier.grants().add(*access, watcher);
+  return Subscription(std::shared_ptr<void>(watcher.get(), [state = state_, watcher](void*) {
+    auto held = state->gate.lock();
+    state->notifier.grants().remove(watcher);
+    state->notifier.silence(held, *watcher);
+  }));
+}
+
+std::string grants_json(std::span<const Grant> grants) {
+  constexpr std::string_view accesses[] = {"none", "read", "write", "carry"};
+  Json all = Json::array();
+  for (const Grant& each : grants) {
+    Json json;
+    json["keyspace"] = each.keyspace;
+    json["role"] = each.role.empty() ? Json() : Json(each.role);
+    json["access"] = accesses[static_cast<std::size_t>(each.access)];
+    json["manages"] = each.manages;
+    all.push_back(std::move(json));
+  }
+  return dump_json(all);
+}
+
+}  // namespace syncline

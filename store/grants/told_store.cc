@@ -1,0 +1,67 @@
+#include "store/grants/told_store.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "fmt/core.h"
+#include "store/reader.h"
+#include "store/update.h"
+#include "sync/grants/told_facts.h"
+
+namespace syncline {
+namespace {
+
+// One map has all facts in pieces, because a fact may exceed the limits of a change. The name of a field is
+// the number of the piece, and then the key.
+constexpr std::string_view told_map = "facts";
+constexpr std::size_t told_digits = 6;
+
+Result<void> save_fact(Engine& engine, KeyspaceState& keyspace, const std::string& key) {
+  const std::size_t room = std::min(engine.options().value_bytes_max, engine.options().change_bytes_max);
+  const std::size_t piece_bytes = std::clamp<std::size_t>(room / 2, 1, 32 * 1024);
+  std::string_view rest = engine.told().find(key);
+  for (std::size_t number = 0;; ++number) {
+    const std::string field = fmt::format("{:06x}{}", number, key);
+    const std::string_view piece = rest.substr(0, piece_bytes);
+    rest.remove_prefix(piece.size());
+    Transaction transaction = engine.begin(keyspace, {});
+    Update tx(transaction);
+    if (!piece.empty()) {
+      tx.map(told_map).set(field, Blob{std::string(piece)});
+    } else if (!tx.map(told_map).erase(field)) {
+      return {};
+    }
+    if (const auto done = engine.commit(std::move(transaction)); !done) return tl::unexpected(done.error());
+  }
+}
+
+}  // namespace
+
+Result<void> load_told(Engine& engine) {
+  const KeyspaceState* const keyspace = engine.find_keyspace(told_keyspace);
+  if (keyspace == nullptr) return {};
+  ToldFacts::All facts;
+  Reader reader(engine, *keyspace);
+  reader.map(told_map).for_each({}, [&](std::string_view field, const Value& piece) {
+    if (field.size() > told_digits && piece.blob() != nullptr)
+      facts[std::string(field.substr(told_digits))] += piece.blob()->bytes;
+    return true;
+  });
+  if (reader.error()) return tl::unexpected(*reader.error());
+  engine.told().restore(std::move(facts));
+  return {};
+}
+
+Result<void> save_told(Engine& engine) {
+  const std::set<std::string> keys = engine.told().take_unsaved();
+  const auto keyspace = engine.open_keyspace(told_keyspace);
+  if (!keyspace) return tl::unexpected(keyspace.error());
+  Result<void> all;
+  for (const std::string& key : keys)
+    if (auto saved = save_fact(engine, **keyspace, key); !saved) all = std::move(saved);
+  engine.cut_log(**keyspace, 0);  // No peer needs it.
+  return all;
+}
+
+}  // namespace syncline

@@ -1,0 +1,101 @@
+// What a replica knows about grants: a device its user's entries, and a hub which keyspaces were deleted.
+//
+// Internal to sync/, store/ and net/.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "sync/access_rules.h"
+#include "sync/grant.h"
+#include "sync/grants/told_facts.h"
+#include "sync/time.h"
+
+namespace syncline {
+
+class Engine;
+
+// A hub's copy of the grants. It only reads the engine.
+class GrantSource {
+ public:
+  virtual ~GrantSource() = default;
+  // Returns whether this is the keyspace with the grants, or that of its votes.
+  virtual bool is_secret(std::string_view keyspace) const = 0;
+  // Returns the serial of the keyspace's deletion, or 0.
+  virtual std::uint64_t deleted_at(Engine& engine, std::string_view keyspace) const = 0;
+};
+
+// A request of a device to its hub. Only store/grants/ reads the bytes.
+struct GrantCall {
+  std::string request{};
+  std::string answer{};   // Empty until it is there.
+  bool was_sent = false;  // On a device: a hub may have got the request.
+  // On a hub: who asks, and since when.
+  std::string name{};
+  AccessRules caller{};
+  Time arrived{};
+};
+
+class SYNCLINE_EXPORT GrantDesk {
+ public:
+  // With so many facts, a device takes no entries of keyspaces that it neither knows nor has.
+  static constexpr std::size_t facts_max = 65'536;
+
+  explicit GrantDesk(ToldFacts& told) : told_(told) {}
+
+  // Returns why this replica may not have the keyspace, or nothing.
+  std::optional<Error> refusal(Engine& engine, std::string_view keyspace) const;
+  // Grows when mine() or entries() may have changed, and when a hub has got a call.
+  std::uint64_t revision() const { return revision_; }
+
+  // ---- on a device ----
+  std::string user() const;
+  std::optional<Grant> entry(std::string_view keyspace) const;
+  // Return these sorted by keyspace.
+  std::vector<Grant> entries() const;
+  std::vector<Grant> mine(const Engine& engine) const;
+  // Takes GrantMessage::user without its first byte. Forgets the entries of another user.
+  void handle_user(std::string_view bytes);
+  // Keeps the entry, unless there is one with a greater serial. Returns whether its own is greater.
+  bool handle_entry(const Grant& grant, bool has_keyspace);
+  void note_opened_or_dropped(std::string_view keyspace);
+
+  // Finds the duties that an earlier run has left.
+  void restore();
+  // Returns the keyspaces that the replica may still have to evict, or to start over.
+  const std::set<std::string>& duties() const { return duties_; }
+  bool was_demoted(const std::string& keyspace) const;
+  void end_duty(const std::string& keyspace);
+
+  // ---- on a hub ----
+  void use(std::shared_ptr<const GrantSource> source) { source_ = std::move(source); }
+  // Returns null unless this replica is a hub with grants.
+  const GrantSource* source() const { return source_.get(); }
+
+  // ---- calls that wait for a link on a device, and for their turn on a hub ----
+  // The call ends with its last owner.
+  void add_call(const std::shared_ptr<GrantCall>& call);
+  std::shared_ptr<GrantCall> take_call();
+
+ private:
+  // Returns the role that the user has as the keyspace's creator.
+  std::optional<Grant> as_creator(std::string_view keyspace) const;
+
+  ToldFacts& told_;
+  std::uint64_t revision_ = 0;
+  std::set<std::string> duties_;
+  std::shared_ptr<const GrantSource> source_;
+  std::list<std::weak_ptr<GrantCall>> calls_;
+};
+
+}  // namespace syncline
