@@ -6,11 +6,15 @@
 #include <curl/curl.h>
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "bridges/secrets.h"
@@ -46,13 +50,27 @@ inline std::string escaped_path(std::string_view path) {
 // One connection at a time. Only one thread may use it.
 class Http {
  public:
-  enum class Method { get, post, put, remove };
+  enum class Method { get, post, put, remove, head };
+  // A body that isn't in memory.
+  struct Source {
+    // Copies bytes from an offset on, and returns their number: 0 at the end, and nothing to give up.
+    std::function<std::optional<std::size_t>(std::uint64_t offset, std::span<char> out)> read;
+    std::optional<std::uint64_t> size;  // Without it, the body is read only once, and sent in chunks.
+  };
+  // For version 4 of Amazon's signatures.
+  struct Signer {
+    std::string scope;  // Such as "aws:amz:us-east-1:s3".
+    std::string id, secret;
+  };
   struct Request {
     Method method = Method::get;
     std::string url;
     std::string body;
     std::string header;                    // One more line, such as "X-Token: 1", or nothing.
     std::chrono::milliseconds timeout{0};  // For the whole answer.
+    std::vector<std::string> more_headers{};
+    Source source{};  // If set, it takes the place of `body`.
+    Signer signer{};
   };
   enum class End {
     complete,
@@ -89,8 +107,13 @@ class Http {
     curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));
     set_method(request);
-    const std::unique_ptr<curl_slist, FreeList> headers(
+    Sender sender{request.source};
+    if (request.source.read) set_source(sender);
+    if (!request.signer.scope.empty()) set_signer(request.signer);
+    std::unique_ptr<curl_slist, FreeList> headers(
         request.header.empty() ? nullptr : curl_slist_append(nullptr, request.header.c_str()));
+    for (const std::string& line : request.more_headers)
+      headers.reset(curl_slist_append(headers.release(), line.c_str()));
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers.get());
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, Receiver::on_data);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, &receiver);
@@ -154,6 +177,23 @@ class Http {
       return size;
     }
   };
+  struct Sender {
+    const Source& source;
+    std::uint64_t offset = 0;
+
+    static std::size_t on_read(char* data, std::size_t, std::size_t size, void* self) {
+      auto& sender = *static_cast<Sender*>(self);
+      const std::optional<std::size_t> count = sender.source.read(sender.offset, {data, size});
+      sender.offset += count.value_or(0);
+      return count.value_or(CURL_READFUNC_ABORT);
+    }
+    // libcurl begins again if a connection that it has reused turns out to be closed.
+    static int on_seek(void* self, curl_off_t offset, int) {
+      auto& sender = *static_cast<Sender*>(self);
+      sender.offset = static_cast<std::uint64_t>(offset);
+      return sender.source.size ? CURL_SEEKFUNC_OK : CURL_SEEKFUNC_FAIL;
+    }
+  };
   struct FreeList {
     void operator()(curl_slist* list) const { curl_slist_free_all(list); }
   };
@@ -168,9 +208,29 @@ class Http {
     CURL* const easy = easy_.get();
     if (request.method == Method::remove) curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, "DELETE");
     if (request.method == Method::put) curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, "PUT");
-    if (request.method == Method::get || request.method == Method::remove) return;
+    if (request.method == Method::head) curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
+    if (request.method == Method::post && request.source.read)
+      curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, "POST");
+    if ((request.method != Method::post && request.method != Method::put) || request.source.read) return;
     curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
     curl_easy_setopt(easy, CURLOPT_POSTFIELDS, request.body.data());
+  }
+
+  void set_source(Sender& sender) {
+    CURL* const easy = easy_.get();
+    curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
+    if (sender.source.size)
+      curl_easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(*sender.source.size));
+    curl_easy_setopt(easy, CURLOPT_READFUNCTION, Sender::on_read);
+    curl_easy_setopt(easy, CURLOPT_READDATA, &sender);
+    curl_easy_setopt(easy, CURLOPT_SEEKFUNCTION, Sender::on_seek);
+    curl_easy_setopt(easy, CURLOPT_SEEKDATA, &sender);
+  }
+
+  void set_signer(const Signer& signer) {
+    curl_easy_setopt(easy_.get(), CURLOPT_AWS_SIGV4, signer.scope.c_str());
+    curl_easy_setopt(easy_.get(), CURLOPT_USERNAME, signer.id.c_str());
+    curl_easy_setopt(easy_.get(), CURLOPT_PASSWORD, signer.secret.c_str());
   }
 
   // Waits for the end of the request. Looks ten times a second whether it must stop.

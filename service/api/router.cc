@@ -315,7 +315,7 @@ void dispatch(const Route& route, Call call, Reply reply) {
 
 }  // namespace
 
-std::variant<Response, BodyHandler> route(Daemon& daemon, const Request& request) {
+HeaderVerdict route(Daemon& daemon, const Request& request) {
   try {
     // A page can't see why a WebSocket didn't open, so get_peer() refuses it by a close code.
     if (request.path != "/v1/peer" || !daemon.gate.takes_logins()) daemon.gate.check_origin(request);

@@ -6,6 +6,6 @@
 namespace syncline::service {
 
 // The HeaderHandler of the daemon's server.
-std::variant<Response, BodyHandler> route(Daemon& daemon, const Request& request);
+HeaderVerdict route(Daemon& daemon, const Request& request);
 
 }  // namespace syncline::service

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <boost/asio/dispatch.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
@@ -37,15 +38,28 @@ Response overload_response() {
   return error_response(503, "limit", "too many large requests are under way: try again");
 }
 
+// Like string_body, but takes no memory for the length that the header announces.
+struct GrowingBody {
+  using value_type = std::string;
+  struct reader : http::string_body::reader {
+    using http::string_body::reader::reader;
+    static void init(const boost::optional<std::uint64_t>& /*length*/, ErrorCode& error) { error = {}; }
+  };
+};
+
 // One request and its response.
 struct Exchange {
-  http::request_parser<http::string_body> parser;
+  http::request_parser<GrowingBody> parser;
   Request request;
-  BodyHandler handler;  // Empty until the header is accepted.
+  BodyHandler handler;
+  PartHandler part_handler;
   std::size_t header_bytes = 0;
+
+  bool is_accepted() const { return handler || part_handler; }
 };
 
 // read header -> read body -> wait for the reply -> write -> read header ...
+// With a PartHandler, reading and waiting take turns.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(std::shared_ptr<Channel> channel, bool is_local)
@@ -59,7 +73,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     now_.emplace();
     channel_->release(Room::Use::header);
     now_->parser.header_limit(ServerOptions::header_bytes_max);
-    now_->parser.body_limit(ServerOptions::body_bytes_max);
+    now_->parser.body_limit(UINT64_MAX);  // Until the handler is known.
     if (input_.capacity() > header_step_bytes) input_.shrink_to_fit();
     is_first || has_begun() ? channel_->start_timeout() : channel_->start_idling();
     parse();
@@ -86,7 +100,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     if (channel_->end_receiving()) return has_begun() ? refuse_slow_caller() : channel_->close();
     if (error) return;
     if (channel_->is_idle()) channel_->start_timeout();
-    if (now_->handler) channel_->credit(bytes);
+    if (now_->is_accepted()) channel_->credit(bytes);
     parse();
   }
 
@@ -95,6 +109,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void parse() {
     auto& parser = now_->parser;
     while (!parser.is_done()) {
+      if (now_->part_handler && parser.get().body().size() + body_step_bytes >= ServerOptions::part_bytes_max)
+        return hand_over_part(false, &Connection::begin_body);
       if (input_.size() == 0) return read();
       ErrorCode error;
       // The parser throws if one field has 64 KiB, so it gets less at a time.
@@ -102,18 +118,19 @@ class Connection : public std::enable_shared_from_this<Connection> {
           parser.put(asio::buffer(input_.data(), ServerOptions::header_bytes_max), error);
       input_.consume(used);
       // The parser's own limit forgets the lines that it has taken.
-      if (!now_->handler && (now_->header_bytes += used) > ServerOptions::header_bytes_max)
+      if (!now_->is_accepted() && (now_->header_bytes += used) > ServerOptions::header_bytes_max)
         error = http::error::header_limit;
       // Each field takes far more memory than its shortest line.
-      if (!now_->handler && used > 0 &&
+      if (!now_->is_accepted() && used > 0 &&
           std::distance(parser.get().begin(), parser.get().end()) > ServerOptions::header_fields_max)
         error = http::error::header_limit;
       if (error == http::error::need_more && used > 0) continue;
       if (error == http::error::need_more) return read();
       if (error) return refuse(error);
-      if (!now_->handler && parser.is_header_done()) return handle_header();
-      if (parser.chunked() && !count_chunks()) return respond(overload_response());
+      if (!now_->is_accepted() && parser.is_header_done()) return handle_header();
+      if (now_->handler && parser.chunked() && !count_chunks()) return respond(overload_response());
     }
+    if (now_->part_handler) return hand_over_part(true, nullptr);
     channel_->stop_timeout();
     now_->request.body = std::move(parser.get().body());
     now_->handler(std::move(now_->request), [self = shared_from_this()](Response response) mutable {
@@ -125,6 +142,22 @@ class Connection : public std::enable_shared_from_this<Connection> {
     });
   }
 
+  // Calls `go_on` when the handler wants more.
+  void hand_over_part(bool is_last, void (Connection::*go_on)()) {
+    channel_->stop_timeout();
+    // All copies of the reply share one pointer and give it away, so the connection ends on the server's
+    // thread.
+    const auto held = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
+    PartReply reply = [held, go_on](std::optional<Response> response) {
+      SYNCLINE_ASSERT(response || go_on != nullptr);
+      const Executor executor = (*held)->channel_->executor();
+      asio::post(executor, [self = std::move(*held), go_on, response = std::move(response)]() mutable {
+        response ? self->respond(*std::move(response)) : (*self.*go_on)();
+      });
+    };
+    now_->part_handler(std::exchange(now_->parser.get().body(), {}), is_last, std::move(reply));
+  }
+
   void handle_header() {
     ++server_.metrics.requests;
     const auto& header = now_->parser.get();
@@ -132,22 +165,40 @@ class Connection : public std::enable_shared_from_this<Connection> {
     request = {.method = is_head() ? "GET" : std::string(header.method_string()),
                .headers = headers(),
                .has_body = !now_->parser.is_done(),
-               .is_local = is_local_};
+               .is_local = is_local_,
+               .is_head = is_head()};
+    const std::uint64_t length = now_->parser.content_length().value_or(0);
+    if (!now_->parser.chunked()) request.length = length;
     if (!request.set_target({header.target().data(), header.target().size()}))
       return refuse(400, "invalid_argument",
                     "the URL has a parameter twice, a % without two digits, or a bad host");
     auto verdict = server_.handler(request);
     if (auto* const response = std::get_if<Response>(&verdict)) return respond(std::move(*response));
-    if (!channel_->take(Room::Use::body, static_cast<std::size_t>(now_->parser.content_length().value_or(0))))
+    if (auto* const handler = std::get_if<PartHandler>(&verdict)) {
+      if (!channel_->take(Room::Use::body, ServerOptions::part_bytes_max))
+        return respond(overload_response());
+      now_->part_handler = std::move(*handler);
+      return hand_over_part(false, &Connection::ask_for_body);
+    }
+    if (length > ServerOptions::body_bytes_max) return refuse(http::error::body_limit);
+    if (!channel_->take(Room::Use::body, static_cast<std::size_t>(length)))
       return respond(overload_response());
+    now_->parser.body_limit(ServerOptions::body_bytes_max);
     now_->handler = std::move(std::get<BodyHandler>(verdict));
-    if (request.header("expect").empty() || header.version() < 11) return begin_body();
+    ask_for_body();
+  }
+
+  void ask_for_body() {
+    if (now_->request.header("expect").empty() || now_->parser.get().version() < 11) return begin_body();
     channel_->write("HTTP/1.1 100 Continue\r\n\r\n", [self = shared_from_this()](ErrorCode error) {
       if (!error) self->begin_body();
     });
   }
 
   void begin_body() {
+    now_->parser.get().body().reserve(now_->part_handler
+                                          ? ServerOptions::part_bytes_max
+                                          : static_cast<std::size_t>(now_->request.length.value_or(0)));
     channel_->start_timeout();
     parse();
   }
@@ -182,6 +233,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
 
   void respond(Response response) {
+    now_->part_handler = nullptr;
     std::string().swap(now_->parser.get().body());
     channel_->release(Room::Use::body);
     if (!channel_->take(Room::Use::response, response.body.size())) {
@@ -195,9 +247,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const bool stays_open =
         is_http_11 && now_->parser.is_done() && now_->parser.keep_alive() && !response.stream;
     std::string bytes = header_lines(response, stays_open);
-    if (response.stream && !is_head())
-      return serve_body(channel_, std::move(bytes), is_http_11, std::move(response.stream));
-    if (response.status != 304) bytes += fmt::format("Content-Length: {}\r\n", response.body.size());
+    const bool streams = response.stream && !is_head();
+    if (response.length || (!streams && response.status != 304))
+      bytes += fmt::format("Content-Length: {}\r\n", response.length.value_or(response.body.size()));
+    if (streams)
+      return serve_body(channel_, std::move(bytes), is_http_11 && !response.length,
+                        std::move(response.stream));
     bytes += "\r\n";
     if (!is_head()) bytes += response.body;
     channel_->write(std::move(bytes), [self = shared_from_this(), stays_open](ErrorCode error) {

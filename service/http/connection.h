@@ -9,7 +9,7 @@ namespace syncline::service {
 
 // Reads requests and answers them, one after the other.
 void serve_requests(std::shared_ptr<Channel> channel, bool is_local);
-// Sends `header`, and then the parts of the stream: as chunks, or as they are for HTTP/1.0.
+// Sends `header`, and then the parts of the stream: as chunks, or as they are.
 void serve_body(std::shared_ptr<Channel> channel, std::string header, bool in_chunks,
                 std::shared_ptr<Stream> stream);
 // Answers the request for a WebSocket that had these headers, and lets the response's stream talk over it.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -24,6 +25,8 @@ struct Request {
   std::string body;
   bool has_body = false;  // Known before the body has arrived.
   bool is_local = false;  // The request came over the local socket.
+  bool is_head = false;   // `method` is GET, but the server sends no body.
+  std::optional<std::uint64_t> length{};  // Of the body, unless it comes in chunks.
 
   // Returns the value of a header, or an empty text if there is none.
   std::string_view header(std::string_view name) const;
@@ -74,6 +77,7 @@ struct Response {
   std::string type = "application/json";
   std::vector<std::pair<std::string, std::string>> headers;
   std::shared_ptr<Stream> stream;  // If set, it takes the place of `body`.
+  std::optional<std::uint64_t> length{};  // Of the stream, or of the body that a response to HEAD leaves out.
 };
 
 }  // namespace syncline::service

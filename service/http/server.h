@@ -18,15 +18,23 @@ namespace syncline::service {
 using Reply = std::function<void(Response)>;
 // Takes a request with its body. Runs on the server's thread, so it must not wait.
 using BodyHandler = std::function<void(Request, Reply)>;
+// Asks for the next part of a body, or ends the request with a response. Call it like a Reply.
+using PartReply = std::function<void(std::optional<Response>)>;
+// Takes a body of any size, one part at a time. The first part is empty, and comes before the server reads
+// the body. The last part must get a response. If the caller leaves before, the server only destroys the
+// handler. Runs on the server's thread, so it must not wait.
+using PartHandler = std::function<void(std::string part, bool is_last, PartReply)>;
+using HeaderVerdict = std::variant<Response, BodyHandler, PartHandler>;
 // Judges a request by its header. If it returns a response, the server doesn't keep the body. So a stranger
 // can't make the server hold one.
-using HeaderHandler = std::function<std::variant<Response, BodyHandler>(const Request&)>;
+using HeaderHandler = std::function<HeaderVerdict(const Request&)>;
 
 struct ServerOptions {
   static constexpr std::size_t header_bytes_max = 60 * 1024;  // Has room for the longest key, escaped.
   static constexpr std::ptrdiff_t header_fields_max = 256;
   static constexpr std::size_t body_bytes_max = std::size_t{16} << 20;
   static constexpr std::size_t bodies_bytes_max = std::size_t{256} << 20;  // Of a listener's large bodies.
+  static constexpr std::size_t part_bytes_max = 320 * 1024;                // For a PartHandler.
   // The rate at which a caller must send a body and read a response.
   static constexpr std::int64_t bytes_per_second_min = 4 * 1024;
 

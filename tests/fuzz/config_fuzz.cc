@@ -1,4 +1,4 @@
-// Fuzzes the configuration file of the daemon.
+// Fuzzes the configuration file of the daemon, and its header Range.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -9,6 +9,7 @@
 
 #include "net/printable.h"
 #include "service/config/config_value.h"
+#include "service/http/byte_range.h"
 #include "tests/fuzz/target.h"
 
 namespace syncline::fuzz {
@@ -53,7 +54,26 @@ std::string some_config(sim::Rng& rng) {
   return text;
 }
 
-const AddTargets config_targets({{.name = "config", .run = read_config, .seed = some_config}});
+bool read_range(std::string_view bytes) {
+  using service::ByteRange;
+  for (const std::uint64_t total : std::array<std::uint64_t, 4>{0, 1, 1'000, UINT64_MAX}) {
+    const ByteRange range = ByteRange::of(bytes, total);
+    EXPECT_TRUE(range.offset <= total && range.size <= total - range.offset);
+    EXPECT_TRUE(range.kind != ByteRange::Kind::part || range.size > 0);
+    EXPECT_TRUE(range.kind != ByteRange::Kind::whole || range.size == total);
+  }
+  return ByteRange::of(bytes, 1'000).kind != ByteRange::Kind::whole;
+}
+
+std::string some_range(sim::Rng& rng) {
+  constexpr std::array<std::string_view, 3> ends = {"999", "1000, ", "18446744073709551616"};
+  std::string text = "bytes=";
+  if (!rng.one_in(4)) text += std::to_string(rng.below(1'000));
+  return text.append("-").append(rng.pick(ends));
+}
+
+const AddTargets config_targets({{.name = "config", .run = read_config, .seed = some_config},
+                                 {.name = "range", .run = read_range, .seed = some_range}});
 
 }  // namespace
 }  // namespace syncline::fuzz
