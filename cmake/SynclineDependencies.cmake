@@ -88,7 +88,7 @@ endif()
 macro(syncline_find_for_bridge bridge)
   if("${bridge}" STREQUAL "kafka")
     syncline_find(rdkafka librdkafka-dev rdkafka)
-  elseif("${bridge}" MATCHES "^(etcd|consul)$")
+  elseif("${bridge}" MATCHES "^(etcd|consul|s3)$")
     syncline_find(curl libcurl4-openssl-dev libcurl)
   elseif("${bridge}" STREQUAL "zookeeper" AND NOT TARGET syncline_dep::zookeeper)
     # It has no .pc file.

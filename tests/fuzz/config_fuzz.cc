@@ -1,4 +1,4 @@
-// Fuzzes the configuration file of the daemon, and its header Range.
+// Fuzzes the configuration file of the daemon, its header Range, and the lists of its bucket.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "bridges/s3/s3_answers.h"
 #include "net/printable.h"
 #include "service/config/config_value.h"
 #include "service/http/byte_range.h"
@@ -72,8 +73,26 @@ std::string some_range(sim::Rng& rng) {
   return text.append("-").append(rng.pick(ends));
 }
 
-const AddTargets config_targets({{.name = "config", .run = read_config, .seed = some_config},
-                                 {.name = "range", .run = read_range, .seed = some_range}});
+bool read_bucket_listing(std::string_view bytes) {
+  const auto page = bridges::S3Page::parse(bytes);
+  if (!page) return false;
+  for (const auto& object : page->objects) EXPECT_NE(bytes.find(object.first), std::string_view::npos);
+  return true;
+}
+
+std::string some_bucket_listing(sim::Rng& rng) {
+  std::string xml = "<ListBucketResult>";
+  if (rng.one_in(2))
+    xml += "<IsTruncated>true</IsTruncated><NextContinuationToken>a=</NextContinuationToken>";
+  for (std::uint64_t left = rng.below(4); left > 0; --left)
+    xml.append("<Contents><Key>hub/ab</Key><Size>").append(std::to_string(left)).append("</Size></Contents>");
+  return xml + "</ListBucketResult>";
+}
+
+const AddTargets config_targets(
+    {{.name = "config", .run = read_config, .seed = some_config},
+     {.name = "range", .run = read_range, .seed = some_range},
+     {.name = "bucket_listing", .run = read_bucket_listing, .seed = some_bucket_listing}});
 
 }  // namespace
 }  // namespace syncline::fuzz
