@@ -2,6 +2,7 @@
 
 add_library(syncline_c SHARED
   agreeing.cc
+  attaching.cc
   call.cc
   call.h
   delivering.cc

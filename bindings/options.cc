@@ -54,6 +54,10 @@ void Options::read(const char* name, std::vector<Options>& to) {
   }
 }
 
+void Options::read_wide(const char* name, std::uint64_t& to) {
+  read_if([](const Json& json) { return json.is_number_unsigned(); }, "an integer from 0 on", name, to);
+}
+
 void Options::finish() const {
   if (!unread_.empty()) refuse("there is no option `" + unread_.begin().key() + "`: docs/c.md lists all");
 }

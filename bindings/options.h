@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ class Options {
   void read(const char* name, std::string& to);
   void read(const char* name, std::vector<std::string>& to);
   void read(const char* name, std::vector<Options>& to);
+  void read_wide(const char* name, std::uint64_t& to);
 
   // Refuses options that weren't read. Otherwise, a misspelled "path" would silently keep all data in memory.
   void finish() const;

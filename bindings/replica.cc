@@ -18,6 +18,12 @@ ReplicaOptions parse_replica_options(sl_text text) {
   given.read("memory_bytes", options.memory_bytes);
   given.read("commit_window_ms", options.commit_window);
   given.read("hold", options.hold);
+  given.read("files_folder", options.files.folder);
+  given.read_wide("files_size_bytes", options.files.limits.file_bytes_max);
+  given.read_wide("files_keyspace_bytes", options.files.limits.keyspace_bytes_max);
+  given.read_wide("files_daily_bytes", options.files.limits.daily_bytes_max);
+  given.read_wide("files_cache_bytes", options.files.limits.cache_bytes_max);
+  given.read_wide("files_free_bytes", options.files.limits.disk_free_bytes_min);
   given.finish();
   if (durability == "relaxed") {
     options.durability = Durability::relaxed;

@@ -59,6 +59,7 @@ typedef struct sl_tables sl_tables;              // Free it with sl_tables_close
 typedef struct sl_lease sl_lease;                // Free it with sl_release().
 typedef struct sl_node sl_node;                  // Free it with sl_node_stop().
 typedef struct sl_link sl_link;                  // Free it with sl_disconnect().
+typedef struct sl_draft sl_draft;                // Free it with sl_draft_free().
 typedef struct sl_history sl_history;            // Free it with sl_history_free().
 typedef struct sl_queue sl_queue;                // Free it with sl_queue_free().
 typedef struct sl_expiry sl_expiry;              // Free it with sl_expiry_stop().
@@ -443,6 +444,46 @@ sl_code sl_query_explain(sl_tables* tables, sl_text sql, sl_text parameters, sl_
 // "detail". Fails like sl_query(), and with sl_limit if there are too many live queries.
 sl_code sl_query_watch(sl_tables* tables, sl_text sql, sl_text parameters, sl_text options, sl_watcher notify,
                        void* context, sl_subscription** subscription);
+
+// ---- attached files; see docs/attachments.md ----
+// A reference is plain text that names a file of a keyspace. Write it into any value, as a whole JSON string.
+
+// Stores a file durably, also offline, and returns its reference. `type` is empty, or a media type such as
+// image/png. Fails with sl_too_large, sl_limit or sl_denied.
+sl_code sl_attach(sl_keyspace* keyspace, sl_text bytes, sl_text type, sl_bytes* reference);
+// Like sl_attach(), but piece by piece. One thread at a time may use a draft. After an error, only free it.
+sl_code sl_draft_open(sl_keyspace* keyspace, sl_text type, sl_draft** draft);
+sl_code sl_draft_write(sl_draft* draft, sl_text bytes);
+sl_code sl_draft_finish(sl_draft* draft, sl_bytes* reference);
+// Frees the handle. Without sl_draft_finish(), nothing stays. Don't call it inside an update.
+void sl_draft_free(sl_draft* draft);
+// Waits until a hub has each file that was attached here. Fails with sl_timeout, and at once with the reason
+// if a file is refused. The bytes stay, and the replica keeps trying.
+sl_code sl_uploaded(sl_keyspace* keyspace, uint32_t timeout_ms);
+// Returns a JSON object with "keyspace", "reference", "state", "obstacle", "message", "size", "bytes_done",
+// "copies", "readable" and "pinned".
+sl_code sl_file_status(sl_keyspace* keyspace, sl_text reference, sl_bytes* json);
+// Begins the download unless the bytes are here, and returns at once. Tries a refused transfer again.
+sl_code sl_file_request(sl_keyspace* keyspace, sl_text reference);
+// Like sl_file_request(), and waits for the bytes. Fails with sl_timeout, or with the reason of a refusal.
+sl_code sl_file_fetch(sl_keyspace* keyspace, sl_text reference, uint32_t timeout_ms);
+// Returns `size` bytes from `offset` on, or fewer where the file ends. Fails with sl_no_peer if the bytes
+// aren't here.
+sl_code sl_file_read(sl_keyspace* keyspace, sl_text reference, uint64_t offset, size_t size, sl_bytes* bytes);
+// Like sl_file_read(), but for work that was set aside, whose keyspace may be gone.
+sl_code sl_set_aside_file(sl_replica* replica, sl_text keyspace, sl_text reference, uint64_t offset,
+                          size_t size, sl_bytes* bytes);
+// Fetches a file, and keeps it beside the cache. If `is_pinned` is 0, ends that.
+sl_code sl_file_pin(sl_keyspace* keyspace, sl_text reference, int is_pinned);
+// Deletes the bytes on this device. Fails with sl_no_peer until enough hubs have them, and with sl_denied on
+// a hub.
+sl_code sl_file_evict(sl_keyspace* keyspace, sl_text reference);
+// Makes a reference of `from` work in `keyspace`, too. Fails like sl_file_read() and sl_attach().
+sl_code sl_copy_file(sl_keyspace* keyspace, sl_text reference, sl_keyspace* from);
+// Returns a JSON array with the sl_file_status() of each file that is here or is wanted.
+sl_code sl_files(sl_replica* replica, sl_text keyspace, sl_bytes* json);
+// Calls `notify` with the sl_file_status() of a file whenever its state or its progress may have changed.
+sl_code sl_watch_files(sl_replica* replica, sl_watcher notify, void* context, sl_subscription** subscription);
 
 // ---- keys that expire; see docs/expiry.md ----
 // A key is over once its deadline has come. All other functions show it until a sweep erases it.

@@ -23,6 +23,7 @@ constexpr std::optional<Kind> kind_of() {
   if (std::is_same_v<T, sl_subscription>) return Kind::subscription;
   if (std::is_same_v<T, sl_lease>) return Kind::lease;
   if (std::is_same_v<T, sl_expiry>) return Kind::expiry;
+  if (std::is_same_v<T, sl_draft>) return Kind::draft;
   if (std::is_same_v<T, sl_tables>) return Kind::tables;
   if (std::is_same_v<T, sl_link>) return Kind::link;
   if (std::is_same_v<T, sl_node>) return Kind::node;

@@ -20,6 +20,7 @@ enum class Kind {
   subscription,
   lease,
   expiry,
+  draft,
   tables,
   link,
   node,
@@ -52,8 +53,8 @@ class Resource : public std::enable_shared_from_this<Resource> {
   bool is_inherited() const { return forks_ != all().forks; }
   bool is_open() const { return state_ == State::open && !is_inherited(); }
   bool is_freed() const { return state_ == State::freed || is_inherited(); }
-  // Notes that a replica is in a file.
-  void note_file() { has_file_ = true; }
+  // Notes that the replica uses SQLite, for its data or for attached files.
+  void note_file() { (replica_ ? *replica_ : *this).has_file_ = true; }
 
   // Bracket a call that uses the handle without the GIL.
   void enter() {
@@ -185,6 +186,8 @@ class Resource : public std::enable_shared_from_this<Resource> {
       }
       case Kind::expiry:
         return sl_expiry_stop(static_cast<sl_expiry*>(handle_));
+      case Kind::draft:
+        return sl_draft_free(static_cast<sl_draft*>(handle_));
       case Kind::tables:
         return sl_tables_close(static_cast<sl_tables*>(handle_));
       case Kind::link:

@@ -31,6 +31,7 @@ from ._errors import (
 )
 from ._events import Batch, Event
 from ._expiry import Expiry, ExpiryReport
+from ._files import File, FileStatus
 from ._keyspace import Keyspace, Other, Transaction
 from ._network import Link, Node
 from ._queries import Row, RowChanges, Rows, Tables
@@ -56,6 +57,8 @@ __all__ = [
     "Event",
     "Expiry",
     "ExpiryReport",
+    "File",
+    "FileStatus",
     "History",
     "IntegerOverflowError",
     "InternalError",

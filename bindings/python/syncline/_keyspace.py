@@ -12,6 +12,7 @@ from ._delivery import Delivery, delivery_of
 from ._documents import LONG_INTEGER, NOTHING, Doc
 from ._errors import InvalidArgumentError, WrongTypeError
 from ._events import Batch, batch_of
+from ._files import Content, File, attach, use_files
 from ._library import in_thread
 from ._native import Handle
 from ._other_types import assign_other, read_other
@@ -341,6 +342,30 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         return Stream(
             mailbox, [drops, _native.sl_watch(self._target, prefix, since, mailbox.handle)], batch_of
         )
+
+    # ---- files; see docs/attachments.md ----
+
+    def attach(self, content: Content, type: str = "") -> str:
+        """Stores bytes, a Path or a binary file, also offline. Returns a reference for any value."""
+        return attach(self._target, content, type)
+
+    async def attach_async(self, content: Content, type: str = "") -> str:
+        return await in_thread(lambda: self.attach(content, type))
+
+    def file(self, reference: str) -> File:
+        """Returns the file with this reference. Downloads nothing."""
+        return File(self._target, reference)
+
+    def copy_file(self, file: File) -> None:
+        """Makes the reference of another keyspace's file work here, too. Fetch the file first."""
+        _native.sl_copy_file(use_files(self._target), file.reference, file._keyspace)
+
+    def uploaded(self, timeout: float | None = None) -> None:
+        """Waits until a hub has each file that was attached here. Raises at once if one is refused."""
+        _native.sl_uploaded(self._target, milliseconds(timeout))
+
+    async def uploaded_async(self, timeout: float | None = None) -> None:
+        await in_thread(lambda: self.uploaded(timeout))
 
     # ---- presence; see docs/presence.md ----
 

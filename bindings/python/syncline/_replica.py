@@ -9,6 +9,7 @@ from . import _native
 from ._delivery import Delivery, RefusedWork, SetAside, delivery_of, refused_work_of, set_aside_of
 from ._errors import StorageError
 from ._expiry import Expiry
+from ._files import FileStatus, file_status_of
 from ._keyspace import Keyspace
 from ._library import check_usable_after_fork, close_and_wait, in_thread
 from ._network import Link, Node
@@ -22,7 +23,7 @@ def open(
 ) -> "Replica":
     """Opens the replica in a file, or a new one in memory. Its log goes to `log`.
 
-    The options are `durability`, `memory_bytes`, `commit_window` and `hold`; see docs/c.md.
+    The options are `durability`, `memory_bytes`, `commit_window`, `hold` and `files_*`; see docs/c.md.
     """
     if path is not None:
         check_usable_after_fork("SQLite")
@@ -190,6 +191,23 @@ class Replica:
     def rejoin(self, keyspace: str) -> dict[str, Any]:
         """Gives up this copy of an agreed keyspace, and gets it from peers again. Returns what it had."""
         return dict(decode_json(_native.sl_rejoin(self._handle, keyspace)))
+
+    # ---- files; see docs/attachments.md ----
+
+    def files(self, keyspace: str) -> list[FileStatus]:
+        """Returns the files of a keyspace that are here or are wanted."""
+        return [file_status_of(each) for each in decode_json(_native.sl_files(self._handle, keyspace))]
+
+    def watch_files(self) -> Stream[FileStatus]:
+        """Reports the status of a file whenever its state or its progress may have changed."""
+        mailbox = Mailbox()
+        return Stream(mailbox, [_native.sl_watch_files(self._handle, mailbox.handle)], file_status_of)
+
+    def set_aside_file(
+        self, work: SetAside, reference: str, offset: int = 0, size: int | None = None
+    ) -> bytes:
+        """Like File.read(), for a reference in work that was set aside."""
+        return _native.sl_set_aside_file(self._handle, work.keyspace, reference, offset, size)
 
     # ---- the end ----
 
