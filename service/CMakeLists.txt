@@ -19,7 +19,7 @@ target_link_libraries(syncline_http PUBLIC syncline::crdt
 set(dashboard_files "")
 foreach(file IN ITEMS index.html dashboard.css dashboard.js
                       charts.js cluster_view.js daemon.js data_view.js document_editor.js document_tree.js page.js
-                      paged_table.js query_view.js record_table.js)
+                      files_view.js paged_table.js query_view.js record_table.js)
   file(READ dashboard/${file} content)
   string(APPEND dashboard_files "      {\"${file}\", R\"file(${content})file\"},\n")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS dashboard/${file})
@@ -64,6 +64,11 @@ add_library(syncline_service STATIC
   access/gate.cc access/gate.h
   access/user_view.h
   access/write_quotas.h
+  attachments/download.cc
+  attachments/file_report.cc attachments/file_report.h
+  attachments/file_routes.cc attachments/file_routes.h
+  attachments/file_words.h
+  attachments/media_types.h
   dashboard/files.h "${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc"
   data/action.h
   data/document_operations.cc data/document_operations.h
@@ -108,6 +113,10 @@ target_link_libraries(syncline_service
   PRIVATE syncline_service_bridges syncline_dep::xxhash)
 
 add_executable(syncline_program
+  cli/attachments/backup_files.cc cli/attachments/backup_files.h
+  cli/attachments/file_client.cc cli/attachments/file_client.h
+  cli/attachments/file_commands.cc
+  cli/attachments/file_options.cc cli/attachments/file_options.h
   cli/client.cc cli/client.h
   cli/command_line.cc cli/command_line.h
   cli/commands.cc cli/commands.h
@@ -126,6 +135,7 @@ add_executable(syncline_program
   cli/keyspace_commands.cc
   cli/login_options.cc cli/login_options.h
   cli/manual.cc
+  cli/new_file.h
   cli/operator_commands.cc
   cli/output.h
   cli/pages.h
@@ -140,6 +150,8 @@ add_executable(syncline_program
 set_target_properties(syncline_program PROPERTIES OUTPUT_NAME syncline)
 target_compile_definitions(syncline_program PRIVATE SYNCLINE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(syncline_program PRIVATE syncline_import syncline_service syncline_dep::curl syncline_dep::utf8proc)
+target_link_libraries(syncline_program PRIVATE $<TARGET_NAME_IF_EXISTS:syncline_s3>)
+target_compile_definitions(syncline_program PRIVATE SYNCLINE_WITH_S3=$<TARGET_EXISTS:syncline_s3>)
 add_dependencies(libraries syncline_program)
 
 foreach(target IN ITEMS syncline_config syncline_http syncline_service syncline_program)

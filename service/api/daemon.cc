@@ -130,6 +130,7 @@ void Daemon::stop() {
   journals.tick();
   waiting_workers.stop();
   key_workers.stop();
+  file_workers.stop();
   query_turns.stop();
   expiry.reset();
   catalog.stop();

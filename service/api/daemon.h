@@ -71,6 +71,7 @@ struct Daemon {
   SmallWrites small_writes;
   Workers waiting_workers{256, 256};
   Workers key_workers{256, 256};
+  Workers file_workers{16, 4'096};
   QueryTurns query_turns;
 };
 

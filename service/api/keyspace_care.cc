@@ -69,14 +69,16 @@ struct Dropping {
   Version version;
   KeyspaceAdmin::Copies copies{};
   bool is_only_voter = false;
+  std::size_t files = 0;
 
-  bool loses_data() const { return is_only_voter || (!copies.has_heir && !version.empty()); }
+  bool loses_data() const { return is_only_voter || (!copies.has_heir && (!version.empty() || files > 0)); }
 };
 
 Dropping plan_drop(Replica& replica, const Keyspace& keyspace) {
   const std::string& name = keyspace.name();
   Dropping dropping{keyspace, keyspace.version()};
   dropping.copies = KeyspaceAdmin(replica).copies(name, dropping.version);
+  for (const AttachmentStatus& file : replica.files().list(name)) dropping.files += file.is_readable ? 1 : 0;
   const std::vector<Voter> voters = replica.voting(name).voters;
   dropping.is_only_voter = std::any_of(voters.begin(), voters.end(),
                                        [](const Voter& each) { return each.state == Voter::State::self; });
@@ -106,6 +108,7 @@ Json drops_to_json(Daemon& daemon, const std::vector<Dropping>& plan) {
                     {"more_keys", keys == Census::keys_counted_max},
                     {"copies", each.copies.hubs},
                     {"last_copy", each.loses_data()}});
+    if (each.files > 0) rows.back()["files"] = each.files;
   }
   const auto last_copies =
       std::count_if(plan.begin(), plan.end(), [](const Dropping& each) { return each.loses_data(); });

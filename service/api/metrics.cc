@@ -4,6 +4,7 @@
 
 #include "net/printable.h"
 #include "service/api/call.h"
+#include "service/attachments/file_report.h"
 #include "service/status/troubles.h"
 
 namespace syncline::service {
@@ -131,6 +132,21 @@ void expose_expiry(Exposition& out, const std::vector<ExpiryReport>& reports) {
   out.metric("expiry_horizon_age_seconds", "How far erasing is behind the clock.").is(all.horizon_age);
 }
 
+void expose_files(Exposition& out, const FilesReport& report) {
+  const AttachmentReport& all = report.total();
+  out.metric("files", "Attached files that are here.").is(all.files);
+  out.metric("files_bytes", "Size of the attached files that are here.").is(all.bytes);
+  out.metric("files_unsent", "Files that wait for a hub.").is(all.unsent);
+  out.metric("files_unsent_bytes", "Size of the files that wait for a hub.").is(all.unsent_bytes);
+  out.metric("files_fetching", "Files that are on their way here.").is(all.fetching);
+  out.metric("files_missing", "Wanted files that no connected peer has.").is(all.missing);
+  out.metric("files_refused", "Files whose transfer was refused.").is(all.refused);
+  out.metric("files_damaged", "Files that wait for a sound copy.").is(all.damaged);
+  out.metric("files_unreferenced", "Files that no value refers to.").is(all.unreferenced);
+  out.metric("files_storage_up", "0 if the folder or the bucket fails.")
+      .is(report.has_storage_error() ? 0 : 1);
+}
+
 void expose_node(Exposition& out, const NodeMetrics& metrics) {
   const auto& [links, roster, addresses, traffic, engine, store] = metrics;
   out.metric("links", "Connected peers.")
@@ -183,7 +199,8 @@ void expose_daemon(Exposition& out, Daemon& daemon) {
   out.metric("http_requests_total", "Requests.").is(http.requests);
   out.metric("http_overloads_total", "Connections and requests for which there was no room.")
       .is(http.overloads + daemon.disk_workers.refused() + daemon.waiting_workers.refused() +
-          daemon.key_workers.refused() + daemon.read_workers.refused() + daemon.small_writes.refused());
+          daemon.key_workers.refused() + daemon.read_workers.refused() + daemon.small_writes.refused() +
+          daemon.file_workers.refused());
   out.metric("events_bytes", "Memory of the changes that are kept for readers.").is(daemon.journals.bytes());
   out.metric("leases", "Leases that the daemon holds for callers.").is(daemon.leases.size());
 }
@@ -213,6 +230,7 @@ Response get_metrics(Call& call) {
   if (!call.caller.is_user()) {
     expose_node(out, daemon.node->metrics());
     expose_daemon(out, daemon);
+    expose_files(out, FilesReport(call));
     expose_logins(out, daemon.gate.login_status());
   }
   return {.body = out.take(), .type = "text/plain; version=0.0.4; charset=utf-8"};

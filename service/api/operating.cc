@@ -8,6 +8,7 @@
 #include "net/admission/entrance.h"
 #include "service/api/backup_file.h"
 #include "service/api/call.h"
+#include "service/attachments/file_report.h"
 
 namespace syncline::service {
 namespace {
@@ -141,7 +142,10 @@ Response post_reload(Call& call) {
 }
 
 Response post_scrub(Call& call) {
-  return json_response(health_to_json(or_refuse(call.daemon.replica.scrub())));
+  Json health = health_to_json(or_refuse(call.daemon.replica.scrub()));
+  if (const FilesReport files(call); !files.is_empty())
+    health.update({{"files", files.total().files}, {"files_damaged", files.total().damaged}});
+  return json_response(health);
 }
 
 // The caller gets the bytes and names no path, because a daemon often may write only to its own folder.
@@ -163,6 +167,8 @@ Response post_purge(Call& call) {
   const Purged purged = or_refuse(call.daemon.replica.purge());
   Json answer = {{"changes_kept", purged.changes_kept}};
   if (purged.hidden_kept > 0) answer["hidden_kept"] = purged.hidden_kept;
+  if (purged.files_deleted + purged.files_kept > 0)
+    answer.update({{"files_deleted", purged.files_deleted}, {"files_kept", purged.files_kept}});
   return json_response(answer);
 }
 

@@ -9,6 +9,7 @@
 #include "service/access/login_findings.h"
 #include "service/access/user_view.h"
 #include "service/api/call.h"
+#include "service/attachments/file_report.h"
 #include "service/status/expiring.h"
 #include "service/status/groups.h"
 #include "service/status/passes.h"
@@ -182,10 +183,11 @@ Json findings_for_user(const Survey& survey, const Symptoms& symptoms, const std
 
 Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& symptoms,
                       const std::vector<VoterReport>& voters, const std::vector<PassProgress>& passes,
-                      const GroupReport& groups) {
+                      const GroupReport& groups, const FilesReport& files) {
   if (call.caller.is_user()) return findings_for_user(survey, symptoms, voters, passes);
   std::vector<Finding> found = diagnose(survey, symptoms);
   groups.diagnose(found);
+  files.diagnose(found);
   if (call.caller.is_operator || !call.caller.proof.rules.is_limited())
     diagnose_logins(call.daemon.gate.login_status(), symptoms.now, found);
   diagnose_deliveries(survey.undelivered, found);
@@ -350,6 +352,7 @@ Response get_status(Call& call) {
   const std::vector<VoterReport> voters = call.voters();
   const std::vector<PassProgress> passes = passes_for(call);
   const GroupReport groups = groups_for(call, survey);
+  const FilesReport files(call);
   const auto is_equal = [](const Survey::Peer& peer) { return peer.overall.state == Standing::State::equal; };
   Json store = health_to_json(symptoms.health);
   store["id"] = daemon.replica.member_id();
@@ -357,6 +360,7 @@ Response get_status(Call& call) {
   if (symptoms.free_bytes) store["free_bytes"] = *symptoms.free_bytes;
   if (call.caller.is_user()) store = Json{{"id", daemon.replica.member_id()}};
   const auto respond = [&](Json status) {
+    if (!files.is_empty()) status["files"] = files.json();
     if (call.has("mark")) status["mark_reached"] = has_reached_mark(call, survey);
     return json_response(is_brief ? briefly(call, survey, std::move(status)) : std::move(status));
   };
@@ -377,7 +381,7 @@ Response get_status(Call& call) {
                   {"bridges", bridges_to_json(call.bridges())},
                   {"store", store},
                   {"agreed", agreed_to_json(voters)},
-                  {"findings", findings_to_json(call, survey, symptoms, voters, passes, groups)}});
+                  {"findings", findings_to_json(call, survey, symptoms, voters, passes, groups, files)}});
 }
 
 Response get_notices(Call& call) {

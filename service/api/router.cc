@@ -6,6 +6,7 @@
 #include "service/access/user_view.h"
 #include "service/api/call.h"
 #include "service/api/writes.h"
+#include "service/attachments/file_routes.h"
 #include "service/dashboard/files.h"
 #include "service/status/wording.h"
 
@@ -22,8 +23,8 @@ enum class Needs {
   local_socket,
 };
 
-// How a handler waits, which decides about its thread.
-enum class Waits { never, for_lock, for_commit, for_disk, for_long, for_key, for_query };
+// How a handler waits, which decides about its thread. With `for_parts`, an HttpUpload is the handler.
+enum class Waits { never, for_lock, for_commit, for_disk, for_long, for_key, for_query, for_file, for_parts };
 
 // Larger writes go to the few workers for the disk, because their parsed bodies take much memory.
 constexpr std::size_t small_write_bytes = 16 * 1'024;
@@ -82,6 +83,14 @@ constexpr Route routes[] = {
     {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from edits"},
     {"POST", "/v1/query", Needs::name, Waits::for_query, post_query, "tables keyspace live explain lines"},
     {"GET", "/v1/tables", Needs::name, Waits::never, get_tables},
+    {"POST", "/v1/files", Needs::write, Waits::for_parts, nullptr, "keyspace type"},
+    {"GET", "/v1/files", Needs::read, Waits::for_file, get_files,
+     "keyspace file timeout status fetch after limit"},
+    {"POST", "/v1/files/copy", Needs::write, Waits::for_file, post_copy_file, "keyspace file from"},
+    {"POST", "/v1/files/pin", Needs::operating, Waits::for_file, change_pin, "keyspace file"},
+    {"DELETE", "/v1/files/pin", Needs::operating, Waits::for_file, change_pin, "keyspace file"},
+    {"POST", "/v1/files/evict", Needs::operating, Waits::for_file, post_evict, "keyspace file"},
+    {"POST", "/v1/files/pause-deletion", Needs::local_socket, Waits::for_long, post_deletion_pause},
     {"POST", "/v1/hold", Needs::write, Waits::for_key, post_hold, "keyspace key value ttl timeout lease"},
     {"DELETE", "/v1/hold", Needs::write, Waits::for_long, delete_hold, "keyspace key lease"},
     {"POST", "/v1/actor", Needs::write, Waits::for_disk, post_actor, "keyspace"},
@@ -129,6 +138,7 @@ constexpr Route routes[] = {
     {"GET", "/data_view.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/document_editor.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/document_tree.js", Needs::nothing, Waits::never, get_script},
+    {"GET", "/files_view.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/page.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/paged_table.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/record_table.js", Needs::nothing, Waits::never, get_script},
@@ -186,6 +196,8 @@ Caller authorise(const Gate& gate, const Request& request, Needs needs) {
 
 Waits waits_of(const Route& route, const Call& call) {
   if (route.handle == post_hold) return call.has("lease") ? Waits::never : route.waits;
+  if (route.handle == get_files && (call.has("status") || !call.has("file"))) return Waits::for_disk;
+  if (route.handle == get_files && call.has("timeout")) return Waits::for_long;
   const bool asks_voters = route.needs == Needs::write && is_agreed(call.required("keyspace"));
   if (asks_voters || call.has("confirm") || call.has("fresh") || call.has("offered")) return Waits::for_long;
   if (route.plan != nullptr)
@@ -203,6 +215,7 @@ Waits waits_of(const Route& route, const Call& call) {
 Workers& workers_for(Daemon& daemon, Waits waits) {
   if (waits == Waits::for_lock) return daemon.read_workers;
   if (waits == Waits::for_disk) return daemon.disk_workers;
+  if (waits == Waits::for_file) return daemon.file_workers;
   return waits == Waits::for_key ? daemon.key_workers : daemon.waiting_workers;
 }
 
@@ -226,14 +239,20 @@ Response response_to(const Refusal& refusal, const Request& request) {
 // Adds the headers that tell browsers what pages may do with the response.
 Response for_browsers(Response response, const Gate& gate, const Request& request) {
   auto& headers = response.headers;
-  headers.emplace_back("Cache-Control", "no-store");
+  const bool is_file = request.path == "/v1/files";
+  headers.emplace_back("Cache-Control", is_file ? "private, no-cache" : "no-store");
+  if (is_file) headers.emplace_back("Vary", "Origin");
+  // Any writer chooses a file's content, and the dashboard keeps its token in this origin.
+  if (is_file) headers.emplace_back("Content-Security-Policy", "sandbox");
   headers.emplace_back("X-Content-Type-Options", "nosniff");
   if (request.path == "/")
     headers.emplace_back("Content-Security-Policy",
                          "default-src 'self'; img-src data:; frame-ancestors 'none'");
   if (!gate.lists_origin(request.header("origin"))) return response;
   headers.emplace_back("Access-Control-Allow-Origin", request.header("origin"));
-  headers.emplace_back("Access-Control-Expose-Headers", "ETag");
+  headers.emplace_back(
+      "Access-Control-Expose-Headers",
+      is_file ? "ETag, Content-Range, Accept-Ranges, Content-Disposition, Retry-After" : "ETag");
   if (request.method != "OPTIONS") return response;
   headers.emplace_back("Access-Control-Allow-Methods", methods_of(request.path));
   headers.emplace_back("Access-Control-Allow-Headers", "Authorization, *");
@@ -298,6 +317,25 @@ SmallWrites::Job small_write(const Route& route, const std::shared_ptr<std::pair
   return {join, finish};
 }
 
+PartHandler upload_handler(Call call) {
+  return [upload = std::make_shared<HttpUpload>(std::move(call))](std::string part, bool is_last,
+                                                                  const PartReply& reply) {
+    auto take = [upload, part = std::move(part), is_last, reply] {
+      bool wants_more = false;
+      Response response = guarded(upload->call(), [&] {
+        const std::optional<Response> last = upload->take(part, is_last);
+        wants_more = !last;
+        return last.value_or(Response());
+      });
+      reply(wants_more ? std::nullopt : std::optional(std::move(response)));
+    };
+    if (upload->call().daemon.file_workers.run(std::move(take))) return;
+    reply(guarded(upload->call(), []() -> Response {
+      throw Refusal(Errc::limit, "too many requests are waiting: try again");
+    }));
+  };
+}
+
 void dispatch(const Route& route, Call call, Reply reply) {
   const Waits waits = waits_of(route, call);
   if (waits == Waits::never) return reply(answer(route, call));
@@ -326,6 +364,7 @@ HeaderVerdict route(Daemon& daemon, const Request& request) {
     Caller caller = authorise(daemon.gate, request, found.needs);
     if (found.needs != Needs::write && found.handle != post_query && request.has_body)
       throw invalid("this request takes no body: put its parameters into the query");
+    if (found.waits == Waits::for_parts) return upload_handler({daemon, std::move(caller), request});
     return BodyHandler([&daemon, &found, caller = std::move(caller)](Request whole, Reply reply) {
       dispatch(found, {daemon, caller, std::move(whole)}, std::move(reply));
     });

@@ -107,8 +107,19 @@ void Client::stream(const Ask& ask, absl::FunctionRef<void(std::string_view)> ta
   const auto take_header = [&](std::string_view header) {
     if (header.starts_with("HTTP/")) is_good = header.find(" 200") != std::string_view::npos;
   };
-  const auto answer =
-      http_.send({ask.method, url_of(ask), ask.body, authorization()}, take_body, take_header);
+  const auto give_body = [&](std::uint64_t offset, std::span<char> out) {
+    std::optional<std::size_t> count;
+    try {
+      count = ask.source.read(offset, out);
+    } catch (...) {
+      thrown = std::current_exception();
+    }
+    give_up_ = Clock::now() + ask.patience;
+    return count;
+  };
+  bridges::Http::Request request{ask.method, url_of(ask), ask.body, authorization()};
+  if (ask.source.read) request.source = {give_body, ask.source.size};
+  const auto answer = http_.send(request, take_body, take_header);
   if (thrown) std::rethrow_exception(thrown);
   if (!answer) throw unreachable(answer.error(), ask.method);
   if (!is_good) throw failure_of(answer->status, refusal);
@@ -118,6 +129,19 @@ Json Client::ask(const Ask& ask) {
   std::string body;
   stream(ask, [&](std::string_view bytes) { body += bytes; });
   return parse_exact(body);
+}
+
+void Client::while_open(const Ask& ask, absl::FunctionRef<void()> work) {
+  struct Finished {};
+  try {
+    stream(ask, [&](std::string_view) {
+      work();
+      throw Finished();
+    });
+  } catch (const Finished&) {
+    return;
+  }
+  throw Failure(failed, "unreachable", "the daemon's answer is empty: try again");
 }
 
 Failure Client::unreachable(const Error& error, Method method) const {

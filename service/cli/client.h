@@ -33,6 +33,7 @@ class Client {
     std::string body;
     // Gives up after so long without a byte. The time that the query lets the daemon wait comes on top.
     milliseconds patience = std::chrono::seconds(30);
+    bridges::Http::Source source{};  // Takes the place of `body`. It may throw.
   };
 
   explicit Client(const CommandLine& line);
@@ -41,6 +42,8 @@ class Client {
   void stream(const Ask& ask, absl::FunctionRef<void(std::string_view)> take);
   // Returns the whole answer. Throws a Failure.
   Json ask(const Ask& ask);
+  // Calls `work` when an endless answer has begun, and then ends the request. Throws like stream().
+  void while_open(const Ask& ask, absl::FunctionRef<void()> work);
 
  private:
   std::string url_of(const Ask& ask) const;

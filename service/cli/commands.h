@@ -41,6 +41,14 @@ int run_doc_get(const CommandLine& line);
 int run_doc_put(const CommandLine& line);
 int run_doc_patch(const CommandLine& line);
 int run_doc_list(const CommandLine& line);
+// attachments/file_commands.cc
+int run_file_attach(const CommandLine& line);
+int run_file_fetch(const CommandLine& line);
+int run_file_list(const CommandLine& line);
+int run_file_copy(const CommandLine& line);
+int run_file_pin(const CommandLine& line);
+int run_file_unpin(const CommandLine& line);
+int run_file_evict(const CommandLine& line);
 // watch.cc
 int run_watch(const CommandLine& line);
 // query.cc

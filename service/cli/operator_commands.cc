@@ -1,51 +1,35 @@
 // The commands by which operators look after a cluster.
 #include <unistd.h>
 
-#include <csignal>
 #include <cstdio>
 
+#include "service/attachments/file_words.h"
+#include "service/cli/attachments/backup_files.h"
+#include "service/cli/new_file.h"
 #include "service/cli/output.h"
-#include "store/system/publishing.h"
 
 namespace syncline::service {
 namespace {
 
 constexpr std::chrono::hours whole_store_patience{24};
 
-// A file that gets its name only when it is complete and on disk. Only its owner can read it.
-class NewFile {
- public:
-  explicit NewFile(std::string path) : path_(std::move(path)), file_(os::File::open_unnamed(path_, 0600)) {
-    if (::access(path_.c_str(), F_OK) == 0) throw invalid(path_ + " exists already: choose another name");
-    if (!file_) check(file_.error());
-  }
-
-  void write(std::string_view bytes) {
-    check(file_->write_at(size_, bytes));
-    size_ += std::ssize(bytes);
-  }
-  // Signals wait meanwhile, because some file systems need a copy under another name.
-  void finish() {
-    sigset_t all, before;
-    sigfillset(&all);
-    ::pthread_sigmask(SIG_BLOCK, &all, &before);
-    const std::error_code error = os::publish(*file_, path_);
-    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-    check(error);
-  }
-
- private:
-  void check(std::error_code error) const {
-    if (!error) return;
-    const char* const remedy =
-        error == std::errc::no_space_on_device ? ": make room, or choose another disk" : "";
-    throw Refusal(Errc::storage, fmt::format("{} can't be written: {}{}", path_, error.message(), remedy));
-  }
-
-  const std::string path_;
-  const os::OrError<os::File> file_;
-  std::int64_t size_ = 0;
-};
+// Returns the size of the new file.
+std::size_t write_backup(const CommandLine& line) {
+  NewFile file(line.argument(0));
+  std::size_t size = 0;
+  const bool shows_progress = ::isatty(STDERR_FILENO) != 0;
+  if (shows_progress) fmt::print(stderr, "The daemon copies its store...\n");
+  Client(line).stream(
+      {.method = Client::Method::post, .path = "/v1/backup", .patience = whole_store_patience},
+      [&](std::string_view bytes) {
+        file.write(bytes);
+        size += bytes.size();
+        if (shows_progress && size % 1'000'000 < bytes.size())
+          fmt::print(stderr, "{} MB\r", size / 1'000'000);
+      });
+  file.finish();
+  return size;
+}
 
 }  // namespace
 
@@ -96,27 +80,43 @@ int run_rejoin(const CommandLine& line) {
 }
 
 int run_backup(const CommandLine& line) {
-  NewFile file(line.argument(0));
-  std::size_t size = 0;
-  const bool shows_progress = ::isatty(STDERR_FILENO) != 0;
-  if (shows_progress) fmt::print(stderr, "The daemon copies its store...\n");
-  Client(line).stream(
-      {.method = Client::Method::post, .path = "/v1/backup", .patience = whole_store_patience},
-      [&](std::string_view bytes) {
-        file.write(bytes);
-        size += bytes.size();
-        if (shows_progress && size % 1'000'000 < bytes.size())
-          fmt::print(stderr, "{} MB\r", size / 1'000'000);
-      });
-  file.finish();
-  return show(line, {{"bytes", size}},
-              fmt::format("Wrote {} kB to {}.\n", size / 1000, printable(line.argument(0))));
+  Json answer;
+  std::string text;
+  const auto copy_store = [&] {
+    const std::size_t size = write_backup(line);
+    answer["bytes"] = size;
+    text = fmt::format("Wrote {} kB to {}.\n", size / 1000, printable(line.argument(0)));
+  };
+  if (!line.has("files")) {
+    copy_store();
+    if (const std::uint64_t omitted = count_files_of_daemon(line); omitted > 0) {
+      answer["files_omitted"] = omitted;
+      tell(fmt::format("warning: this backup omits {}: add --files DIR", file_count_text(omitted)));
+    }
+    return show(line, answer, text);
+  }
+  const BackedUpFiles files = back_up_with_files(line, copy_store);
+  answer.update(
+      {{"files_added", files.added}, {"files_present", files.present}, {"files_missing", files.missing}});
+  text += fmt::format("Added {} to {}, which had {} already.\n", file_count_text(files.added),
+                      printable(line.option("files")), files.present);
+  if (files.missing > 0)
+    text += fmt::format("The backup lacks {} that it refers to: see syncline doctor.\n",
+                        file_count_text(files.missing));
+  show(line, answer, text);
+  return files.missing == 0 ? done : answer_is_no;
 }
 
 int run_purge(const CommandLine& line) {
   if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "The daemon writes its whole store anew...\n");
   const Json answer = Client(line).ask(
       {.method = Client::Method::post, .path = "/v1/purge", .patience = whole_store_patience});
+  const auto files_kept = answer.value("files_kept", std::uint64_t{0});
+  if (answer.contains("files_deleted") && !line.has("json"))
+    fmt::print("Deleted {} without a reference.\n", file_count_text(answer["files_deleted"]));
+  if (files_kept > 0 && !line.has("json"))
+    fmt::print("Kept {} without a reference: purge again in an hour, while no backup or sync runs.\n",
+               file_count_text(files_kept));
   if (answer.contains("hidden_kept")) {
     show(line, answer,
          fmt::format("Purged this store, except for {} edits inside erased documents or elements, where it "
@@ -131,16 +131,18 @@ int run_purge(const CommandLine& line) {
            : fmt::format("Purged this store, except for {} changes that wait for a hub: connect it, and "
                          "purge again.\n",
                          kept));
-  return kept == 0 ? done : answer_is_no;
+  return kept + files_kept == 0 ? done : answer_is_no;
 }
 
 int run_scrub(const CommandLine& line) {
   if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "The daemon reads its whole store...\n");
   const Json health = Client(line).ask(
       {.method = Client::Method::post, .path = "/v1/scrub", .patience = whole_store_patience});
-  const bool is_sound = health.at("damaged_pages") == 0 && health.at("quarantined") == 0;
+  const bool is_sound = health.at("damaged_pages") == 0 && health.at("quarantined") == 0 &&
+                        health.value("files_damaged", 0) == 0;
   show(line, health,
-       fmt::format("Checked {} kB: {}.\n", health.at("bytes").get<std::uint64_t>() / 1000,
+       fmt::format("Checked {} kB{}: {}.\n", health.at("bytes").get<std::uint64_t>() / 1000,
+                   health.contains("files") ? " and the attached files" : "",
                    is_sound ? "no damage" : "there is damage, see syncline doctor"));
   return is_sound ? done : answer_is_no;
 }

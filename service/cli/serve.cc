@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "service/cli/attachments/file_options.h"
 #include "service/cli/daemon_log.h"
 #include "service/cli/output.h"
 #include "service/cli/serve_options.h"
@@ -52,6 +53,7 @@ Replica open_replica(const CommandLine& line, const DaemonLog& log) {
     throw with_config_lines(line, {Errc::invalid_argument, fmt::format("the data folder {} can't be made: {}",
                                                                        folder, error.message())});
   }
+  if (line.command().run == run_serve) options.files = prepare_file_options(line);
   return or_refuse(Replica::open(std::move(options)));
 }
 
@@ -90,6 +92,7 @@ int run_serve(const CommandLine& line) {
 
   const DaemonLog log(line);
   ServiceOptions options = service_options_of(line);
+  check_file_options(line);
   options.on_reload = [log, config = line.config()] {
     if (config.file_has_changed())
       log(LogLevel::warning, "the configuration has changed, and takes effect only after a restart",
@@ -136,6 +139,7 @@ int run_config_check(const CommandLine& line) {
   if (file.empty()) throw invalid("name the file to check: syncline config check FILE");
   static_cast<void>(DaemonLog(line));
   replica_options_of(line);
+  check_file_options(line);
   const auto warnings = Service::check(service_options_of(line));
   if (!warnings) throw with_config_lines(line, warnings.error());
   std::string text;

@@ -2,6 +2,7 @@
 #include <random>
 #include <thread>
 
+#include "service/attachments/file_words.h"
 #include "service/cli/output.h"
 
 namespace syncline::service {
@@ -51,6 +52,16 @@ std::string copies_text(const Json& status) {
   return text;
 }
 
+std::string files_text(const Json& files) {
+  std::string text = printable(files.value("text", "")) + ".\n";
+  for (const Json& each : files.at("transfers"))
+    text += printable(fmt::format("A file of {} is {}, at {}", shown_json(each.at("keyspace")),
+                                  each.value("state", ""),
+                                  file_progress_text(each.at("bytes_done"), each.at("size")))) +
+            ".\n";
+  return text;
+}
+
 std::string status_text(const CommandLine& line, const Json& status) {
   constexpr std::size_t rows_max = 500;
   const bool is_long = status.at("keyspaces").size() * status.at("peers").size() > rows_max;
@@ -64,6 +75,7 @@ std::string status_text(const CommandLine& line, const Json& status) {
                         status["unheld_total"].dump());
   for (const Json& pass : status.value("passes", Json::array()))
     text += printable(pass.value("text", "")) + ".\n";
+  if (status.contains("files")) text += files_text(status["files"]);
   for (const Json& bridge : status.value("bridges", Json::array()))
     text += printable(fmt::format("The bridge \"{}\" ({}) {}", bridge.value("name", ""),
                                   bridge.value("kind", ""), bridge.value("text", ""))) +

@@ -2,6 +2,7 @@
 
 import {showChart} from './charts.js';
 import {askJson, keyspaceName} from './daemon.js';
+import {showFiles} from './files_view.js';
 import { $, bytes, count, dataLink, duration, element, fill, fillTable, moment } from './page.js';
 import {PagedTable} from './paged_table.js';
 
@@ -190,5 +191,6 @@ export async function showCluster(status, keyspace) {
   showFigures(status);
   showBridges(status.bridges);
   showStore(status.store);
+  showFiles(status.files);
   await Promise.all([keyspaces.show('v1/keyspaces?trouble_first'), showPeers(keyspace), showNotices()]);
 }

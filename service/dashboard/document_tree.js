@@ -1,7 +1,8 @@
 // Shows a document as a tree. Only open branches become elements, so a large document costs little.
 
 import { isContainer, keepsDigits } from './daemon.js';
-import { count, element, fill } from './page.js';
+import { download, downloadButton } from './files_view.js';
+import { chosenPlace, count, element, fill } from './page.js';
 
 const CHILDREN_PER_STEP = 100;
 const CHARACTERS_SHOWN = 2000;
@@ -25,6 +26,7 @@ export class DocumentTree {
   constructor(parent) {
     this.#parent = parent;
     parent.onclick = (event) => {
+      if (event.target.dataset.file) download(chosenPlace().keyspace, event.target);
       const { branch, more } = event.target.closest('summary, button')?.dataset ?? {};
       if (branch === undefined && more === undefined) return;
       event.preventDefault();
@@ -51,7 +53,7 @@ export class DocumentTree {
 
   #node(value, pointer, label) {
     const names = isContainer(value) ? Object.keys(value) : [];
-    if (names.length === 0) return [...label, scalar(value)];
+    if (names.length === 0) return [...label, scalar(value), ...downloadButton(value)];
     const shown = names.slice(0, this.#shown.get(pointer) ?? CHILDREN_PER_STEP);
     if (!this.#isOpen.has(pointer)) this.#isOpen.set(pointer, pointer === '' || this.#rows + shown.length <= ROWS_OPENED);
     const isArray = Array.isArray(value);

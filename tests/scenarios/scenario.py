@@ -13,7 +13,7 @@ CALLERS = {"ada": ["ada"], "bob": ["bob"], "both": DEVICES, "hub": ["hub"]}
 # A misspelt member must not turn a check off.
 MEMBERS = set(
     "call is becomes fails as online key type parent child pointer value base identified_by text name at to "
-    "erase begin end by amount actor timeout_ms ttl_ms token writes prefix sql declaration".split()
+    "file erase begin end by amount actor timeout_ms ttl_ms token writes prefix sql declaration".split()
 )
 # By the first word of a call.
 DEFAULTS = {

@@ -11,6 +11,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
+from attached import PHOTO, keep, post
 from harness import BUILD, PATIENCE, ROOT, Case, Daemon, also_on_websockets, eventually, needs, read_line
 from large_cluster import DEVICES, KEYSPACES, LargeCluster
 
@@ -91,6 +92,25 @@ class Dashboard(Case):
             if each.is_displayed()
         ]
         self.assertTrue(names and all(names), names)
+
+    def test_files_show_their_state_and_run_no_script(self):
+        hub = Daemon(self, "hub", "--files-size-mib", "1")
+        ada = Daemon(self, "ada", "--attach", hub.address)
+        keep(ada, PHOTO)
+        self.browser.get(ada.url)
+        self.wait_for("#files-part", "1 file here.* shop refused the file exceeds.* of 1.1 MB")
+        self.check_that_all_can_read("files")
+        folder = Path("downloads").resolve()
+        self.browser.execute_cdp_cmd("Page.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(folder)})
+        self.browser.get(ada.url + "/#data?keyspace=shop&key=photo")
+        self.wait_for("#tree", "Download 1.1 MB")
+        self.find("#tree button").click()
+        eventually(lambda: [path.read_bytes() for path in folder.glob("?" * 12)] == [PHOTO])
+        svg = b'<svg xmlns="http://www.w3.org/2000/svg"><script>sessionStorage.ran = 1</script></svg>'
+        file = post(ada, svg, type="image/svg+xml").body["file"].replace("+", "%2B")
+        self.browser.get(f"{ada.url}/v1/files?keyspace=shop&file={file}")
+        eventually(lambda: (folder / "files").exists())
+        self.assertIsNone(self.browser.execute_script("return sessionStorage.ran"))
 
     def test_a_query_shows_a_live_result_as_text(self):
         Path("sales.json").write_text('{"keyspaces":"shop","tables":{"orders":{"prefix":"order/","columns":["item"]}}}')

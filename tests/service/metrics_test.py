@@ -21,6 +21,7 @@ class Metrics(Case):
 
     def test_the_metrics_in_the_docs_exist(self):
         named = set(re.findall(r"`(syncline_\w+)", (ROOT / "docs/operations.md").read_text()))
+        named |= set(re.findall(r"`(syncline_\w+)", (ROOT / "docs/file-storage.md").read_text()))
         offered = set(re.findall(r"# TYPE (\w+)", Daemon(self, "a").ask("GET", "/metrics").body))
         named -= {"syncline_bridge_up"}  # Only a daemon with bridges has it: see bridges_test.py.
         self.assertTrue(named and named <= offered, named - offered)

@@ -15,6 +15,7 @@ import time
 import unittest
 from pathlib import Path
 
+from attached import PHOTO, get, keep
 from harness import PATIENCE, ROOT, Case, Daemon, eventually, needs
 
 NGINX = shutil.which("nginx") or "/usr/sbin/nginx"
@@ -263,6 +264,9 @@ class BehindNginx(Case):
         self.assertEqual(send("GET", If_None_Match=tag).status, 304)
         self.assertEqual([send("PUT", {"value": 1}, If_Match=tag).status for _ in range(2)], [200, 412])
         self.check_events(daemon, token=tokens["web"], headers={"Accept-Encoding": "gzip"})
+        file = keep(daemon, PHOTO * 16, token=tokens["web"])
+        end = get(daemon, file, headers={"Range": "bytes=-9"}, token=tokens["web"])
+        self.assertEqual(end[:2], (206, PHOTO[-9:]))
 
 
 unittest.main()

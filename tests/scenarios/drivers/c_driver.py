@@ -13,6 +13,7 @@ from serving import PATIENCE, RULES, Failure, Step, serve
 HEADER = (Path(__file__).resolve().parents[3] / "bindings" / "syncline.h").read_text()
 CODES = {int(number): name for name, number in re.findall(r"^  sl_(\w+) = (\d+)", HEADER, re.MULTILINE)}
 INTEGERS = {"size_t": ctypes.c_size_t, "int64_t": ctypes.c_int64, "uint32_t": ctypes.c_uint32}
+INTEGERS["uint64_t"] = ctypes.c_uint64
 WAIT_MS = PATIENCE * 1000
 SIZE_MAX = -1
 
@@ -160,6 +161,11 @@ def watch(s: Step) -> None:
     kept["watch"] = sl("watch", shop(), s.prefix, "", library.sl_queue_push, kept["queue"])
 
 
+def read_file(s: Step) -> Any:
+    sl("file_fetch", shop(), s.file, WAIT_MS)
+    return sl("file_read", shop(), s.file, 0, SIZE_MAX)
+
+
 def query(s: Step) -> Any:
     tables = sl("tables_open", replica, "scenario", dumps(s.declaration), dumps({"time_max_ms": WAIT_MS}))
     try:
@@ -191,6 +197,9 @@ CALLS = dict.fromkeys(WRITES, write_alone) | {
     "watch": watch,
     "watch.next": lambda s: [e["place"][0] for e in read("queue_take", kept["queue"], WAIT_MS)["events"]],
     "query": query,
+    "file.attach": lambda s: sl("attach", shop(), s.text, s.type),
+    "file.read": read_file,
+    "file.state": lambda s: read("file_status", shop(), s.file)["state"],
     "presence.set": lambda s: sl("presence_set", shop(), dumps(s.value)),
     "presence": lambda s: [loads(other["value"]) for other in read("presence", shop())],
     "hold": lambda s: kept.update(lease=sl("hold", shop(), s.key, dumps(s.value), 60_000, s.timeout_ms)),

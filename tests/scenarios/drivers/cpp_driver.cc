@@ -159,6 +159,12 @@ std::string read_unexpired(Player& p, Step s) {
   return json.value_or("null");
 }
 
+std::string read_file(Player& p, Step s) {
+  const Attachment file = p.shop->file(s.text("file"));
+  take(file.fetch(patience));
+  return json_of(take(file.read()));
+}
+
 std::string run_query(Player& p, Step s) {
   Tables tables = take(Tables::open(p.replica, "scenario", s.json("declaration"), {.time_max = patience}));
   take(tables.wait_built(patience));
@@ -188,6 +194,10 @@ const std::map<std::string, std::string (*)(Player&, Step)> questions = {
     {"expiry.renew", renew},
     {"expiry.get", read_unexpired},
     {"query", run_query},
+    {"file.attach",
+     [](Player& p, Step s) { return json_of(take(p.shop->attach(s.text("text"), s.text("type")))); }},
+    {"file.read", read_file},
+    {"file.state", [](Player& p, Step s) { return json_of(name(p.shop->file(s.text("file")).state())); }},
     {"presence",
      [](Player& p, Step) {
        return joined(p.shop->others_present(), [](const PeerPresence& other) { return other.value; });

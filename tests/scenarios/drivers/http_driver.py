@@ -120,6 +120,12 @@ def catch_up(s: Step) -> None:
     ask(s, "GET", "data", fresh=WAIT)
 
 
+def read_file(s: Step) -> Any:
+    ask(s, "GET", "files", file=s.file, fetch="")
+    with send(s, "GET", "files", file=s.file, timeout=WAIT) as response:
+        return response.read().decode()
+
+
 def run_query(s: Step) -> Any:
     """Uses the daemon's own table `keys`, which the other interfaces declare."""
     return ask(s, "POST", "query", dumps({"sql": s.sql, "parameters": [s.value]}))["rows"]
@@ -161,6 +167,9 @@ CALLS = dict.fromkeys(OPERATIONS, update) | {
     "watch": watch,
     "watch.next": lambda s: next_event(),
     "query": run_query,
+    "file.attach": lambda s: ask(s, "POST", "files", s.text, type=s.type)["file"],
+    "file.read": read_file,
+    "file.state": lambda s: ask(s, "GET", "files", file=s.file, status="")["state"],
     "hold": hold,
     "release": lambda s: ask(s, "DELETE", "hold", key=s.key, lease=kept["lease"]),
     "expiry.put": lambda s: document(s, "PUT", dumps(s.value), ttl=f"{s.ttl_ms}ms"),
