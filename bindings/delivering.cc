@@ -14,6 +14,20 @@ sl_code sl_delivery(sl_keyspace* keyspace, sl_bytes* json) {
   });
 }
 
+sl_code sl_may_write(sl_keyspace* keyspace, sl_text key, int* may) {
+  return call([&] {
+    int& out = required(may, "may");
+    out = take(unwrap(keyspace).may_write(view(key))) ? 1 : 0;
+  });
+}
+
+sl_code sl_may_remove(sl_keyspace* keyspace, sl_text key, int* may) {
+  return call([&] {
+    int& out = required(may, "may");
+    out = take(unwrap(keyspace).may_remove(view(key))) ? 1 : 0;
+  });
+}
+
 sl_code sl_deliveries(sl_replica* replica, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");

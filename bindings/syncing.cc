@@ -69,6 +69,7 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("token", options.security.token);
   given.read("tokens", options.security.tokens);
   given.read("policy", options.security.policy);
+  given.read("rules", options.security.rules);
   given.read("user", options.security.user);
   given.read("jwt_keys", options.security.jwt.keys);
   given.read("jwt_issuer", options.security.jwt.issuer);

@@ -362,6 +362,11 @@ void sl_unwatch(sl_subscription* subscription);
 // Returns how a device's keyspace stands with its hubs: "state", "loaded", "connected", "access", "progress",
 // "waiting", "cause", "reason" and "remedy".
 sl_code sl_delivery(sl_keyspace* keyspace, sl_bytes* json);
+// Sets `may` to 1 if the access and the write rules let this replica write the key, and else to 0. Works
+// offline; see docs/rules.md.
+sl_code sl_may_write(sl_keyspace* keyspace, sl_text key, int* may);
+// Like sl_may_write(), but asks about erasing the key.
+sl_code sl_may_remove(sl_keyspace* keyspace, sl_text key, int* may);
 // Returns a JSON array with sl_delivery() of each keyspace.
 sl_code sl_deliveries(sl_replica* replica, sl_bytes* json);
 // Calls `notify` with sl_delivery() of a keyspace whose state has changed. A slow watcher skips states.

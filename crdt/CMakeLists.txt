@@ -114,6 +114,8 @@ syncline_library(crdt UMBRELLA
     document/layout.cc
     document/layout.h
     document/patches.cc
+    document/pieces.cc
+    document/pieces.h
     document/pointer.cc
     document/rendering.cc
     document/rendering.h

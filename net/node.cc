@@ -15,6 +15,7 @@
 #include "net/system.h"
 #include "net/tls/identity.h"
 #include "net/web/web_address.h"
+#include "store/rules/rules_admin.h"
 #include "sync/agreed/names.h"
 
 namespace syncline {
@@ -80,6 +81,12 @@ struct Node::Impl {
     entrance = opened.entrance(board);
     port = opened.port();
     address = opened.address();
+    announce_rules();
+  }
+
+  void announce_rules() const {
+    const Credentials::Files files = entrance.admission->credentials()->files();
+    if (files && files->rules()) RulesAdmin(*replica).announce(*files->rules());
   }
 
   void stop(bool for_good = false) {
@@ -185,6 +192,7 @@ Result<void> Node::reload() {
   if ((*tls)->knows_names()) impl_->entrance.admission->credentials()->use(*tls);
   const bool posted = impl_->mailbox->post([mesh = impl_->mesh, tls = *tls] { mesh->set_tls(tls); });
   if (!posted) return failure(Errc::closed, "the node was stopped");
+  impl_->announce_rules();
   impl_->file_warnings = (*tls)->warnings();
   return {};
 }

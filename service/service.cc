@@ -82,6 +82,9 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   Daemon& daemon = impl->daemon;
   if (const auto read = daemon.gate.reload(); !read) return tl::unexpected(read.error());
   daemon.log_for_gate(daemon.gate.warnings());
+  const auto rules_file = daemon.write_rules.read();
+  if (!rules_file) return tl::unexpected(rules_file.error());
+  daemon.write_rules.use(*rules_file);
   if (const auto opened = daemon.catalog.open(); !opened) return tl::unexpected(opened.error());
   auto server = HttpServer::open(*server_options);
   if (!server) return tl::unexpected(server.error());

@@ -57,7 +57,7 @@ class Service {
   Node& node();
   // Returns where callers reach the service, such as "http://127.0.0.1:7947".
   const std::string& url() const;
-  // Reads the files with certificates, tokens and the policy again. Any thread may call it.
+  // Reads the files with certificates, tokens, the policy and the rules again. Any thread may call it.
   Result<void> reload();
 
  private:

@@ -289,6 +289,8 @@ syncline_library(store UMBRELLA
     replica/turn.h
     replica/waker.cc
     replica/waker.h
+    rules/rules_admin.h
+    rules/rules_calls.cc
     system/file_lock.cc
     system/file_lock.h
     system/files${for_system}.cc

@@ -21,6 +21,7 @@ struct SetAside {
   std::chrono::milliseconds time{0};  // When it was set aside, since 1970.
   std::optional<Obstacle> obstacle;   // Empty if no hub had refused it.
   std::string values;                 // A JSON object, like the result of Replica::only_here().
+  std::string rule{};  // With `forbidden`, a sentence that names the key, the place and the rule.
   // The references of the files that no hub had. Attachments::file() reads them until the item is dismissed.
   std::vector<std::string> files{};
 

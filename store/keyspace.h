@@ -354,6 +354,14 @@ class SYNCLINE_EXPORT Keyspace {
   // Returns what the hubs let this replica do here, as the one said that was connected last. `carry` before
   // the first connection. Below `write`, update() fails with `denied`.
   Access access() const;
+  // Returns whether the access and the write rules let this replica write the key, as a hub said last
+  // (docs/rules.md). Works offline, and returns true before the first connection. A schema may still refuse a
+  // value. Fails like read().
+  Result<bool> may_write(std::string_view key) const;
+  // Like may_write(), but asks about erasing the key.
+  Result<bool> may_remove(std::string_view key) const;
+  // Returns a number that grows when this replica gets other rules or roles.
+  std::uint64_t rules_revision() const;
   // Returns the changes that this replica made but may no longer send, because its access was lowered. Each
   // has the dot of its last row. They leave as soon as a hub allows it again.
   std::vector<Dot> refused() const;

@@ -383,6 +383,7 @@ class SYNCLINE_EXPORT Replica {
   friend class Grants;
   friend class FileHost;
   friend class KeyspaceAdmin;
+  friend class RulesAdmin;
   friend class PastedKeyspace;
   explicit Replica(std::shared_ptr<ReplicaState> state);
   std::shared_ptr<ReplicaState> state_;

@@ -160,6 +160,22 @@ syncline_library(sync
     record.cc
     rules/decimal.cc
     rules/decimal.h
+    rules/document_rows.cc
+    rules/document_rows.h
+    rules/judge.cc
+    rules/judge.h
+    rules/leaf_place.cc
+    rules/leaf_place.h
+    rules/own_change.cc
+    rules/own_change.h
+    rules/pass_check.cc
+    rules/pass_check.h
+    rules/rules_border.cc
+    rules/rules_border.h
+    rules/rules_desk.cc
+    rules/rules_desk.h
+    rules/rules_talk.cc
+    rules/rules_talk.h
     rules/name_pattern.cc
     rules/rules_file.cc
     rules/schema.cc

@@ -32,6 +32,8 @@ constexpr ObstacleWords obstacle_words[] = {
      "adopt the device on the hub, or start over on the device"},
     {"hub_cannot_write", "the hub can't store the changes", "make room on the hub's disk, or repair it"},
     {"hub_too_old", "the hub is too old to accept a seed", "upgrade the hub"},
+    {"forbidden", "the hub's rules forbid a change",
+     "change the rules or the user's role, or start over on the device"},
 };
 
 const ObstacleWords& words_about(Obstacle obstacle) {

@@ -26,6 +26,7 @@ enum class Obstacle : std::uint8_t {
   foreign_actor,     // The device wrote changes under another name, or under none.
   hub_cannot_write,  // The hub's store takes no writes.
   hub_too_old,       // The hub's release can't read a change.
+  forbidden,         // The hub's write rules forbid a change.
 };
 
 // Returns the name of the value, such as "read_only".
@@ -63,6 +64,7 @@ struct Delivery {
   // lacks count as one for each writer.
   std::uint64_t waiting = 0;
   std::optional<Obstacle> obstacle;  // It stays while the device is offline.
+  std::string rule{};  // With `forbidden`, a sentence that names the key, the place and the rule.
 };
 
 // Returns the name of the value, such as "loading".
@@ -74,6 +76,7 @@ struct RefusedWork {
   std::array<std::uint8_t, 16> node{};  // As in PeerGreeted.
   std::string keyspace;                 // Empty if the hub doesn't let the device in at all.
   Obstacle obstacle = Obstacle::not_accepted;
+  std::string rule{};  // With `forbidden`, a sentence that names the key, the place and the rule.
 
   friend bool operator==(const RefusedWork&, const RefusedWork&) = default;
 };

@@ -46,6 +46,10 @@
 
 namespace syncline {
 
+namespace rules {
+class RulesDesk;
+}
+
 class Beacons;
 class DeliveryDesk;
 class GrantDesk;
@@ -172,6 +176,8 @@ struct EngineMetrics {
   std::uint64_t log_cut = 0;            // Log entries dropped to keep the size limit.
   std::uint64_t log_cut_stable = 0;     // Log entries dropped because all members have them.
   std::uint64_t acknowledgements = 0;   // How often we learned something new about what members have.
+  std::uint64_t changes_forbidden = 0;  // How often write rules stopped a peer's work. Each link counts.
+  std::uint64_t updates_forbidden = 0;  // Commits here that write rules refused.
 };
 
 // The result of one call of Engine::scrub().
@@ -227,6 +233,7 @@ class SYNCLINE_EXPORT Engine {
   // nothing was written.
   Result<Version> commit(Transaction&& transaction);
   // Applies the seed (sync/seed.h), unless the keyspace has it already. Returns a version that includes it.
+  // Does nothing, and returns an empty version, if this replica's role may not write one of its keys.
   // Fails like commit(), and as `invalid_argument` if the seed was made for another keyspace.
   Result<Version> seed(KeyspaceState& keyspace, const Seed& seed);
 
@@ -451,6 +458,9 @@ class SYNCLINE_EXPORT Engine {
   bool holds(std::string_view name) const;
   // Returns what this replica holds, and what it hands over. For store/.
   HeldKeyspaces& holding();
+
+  // Returns the write rules that bind this replica. For store/.
+  rules::RulesDesk& rules_desk();
 
   // Returns what replicas show each other while they are connected. For store/.
   Beacons& beacons();

@@ -7,6 +7,7 @@
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
 #include "sync/engine_impl.h"
+#include "sync/rules/own_change.h"
 #include "sync/seed.h"
 #include "sync/state/key_head.h"
 
@@ -221,15 +222,31 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
   return {};
 }
 
+[[gnu::noinline]] bool Engine::Impl::obeys_rules(const KeyspaceState& keyspace, const Transaction& open,
+                                                 std::span<const RowView> rows) {
+  rules::TransactionOutcome outcome(open);
+  for (const rules::Judge* const judge : {scratch.judge, write_rules.judge_in(keyspace)}) {
+    if (judge == nullptr) continue;
+    auto breach = judge->check(rows, &outcome);
+    if (scratch.error) return false;  // A document couldn't be read.
+    if (!breach) continue;
+    ++metrics.updates_forbidden;
+    scratch.error = Error{Errc::denied, std::move(breach->sentence)};
+    return false;
+  }
+  return true;
+}
+
 // `flatten` inlines all that a change of one row needs. Calls took a twentieth of its time. Without `hot`,
 // g++ takes the code behind so many conditions for rare, and makes it small instead of fast.
 [[gnu::flatten, gnu::hot]] Result<Version> Engine::commit(Transaction&& transaction) {
   const KeyspaceState& keyspace = *transaction.keyspace_;
   RowView row;
   const Op* const only = only_write(impl_->scratch.ops);
-  const bool is_one_row = only != nullptr && is_plain(keyspace, impl_->scratch, impl_->options) &&
-                          make_only_row(impl_->scratch, keyspace, *only, row) &&
-                          is_small(row, impl_->options);
+  const bool is_one_row =
+      only != nullptr && is_plain(keyspace, impl_->scratch, impl_->options) &&
+      make_only_row(impl_->scratch, keyspace, *only, row) && is_small(row, impl_->options) &&
+      (!impl_->is_judged(keyspace) || impl_->obeys_rules(keyspace, transaction, {&row, 1}));
   Result<Version> committed =
       is_one_row ? commit_row(transaction, row, only->known) : commit_rows(transaction);
   transaction.end();
@@ -266,6 +283,8 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
   const std::uint32_t self = is_own ? keyspace.self() : keyspace.actors.intern(open.self_);
   const IndexedDot first{self, keyspace.version()[self] + 1};
   const bool has_runs = make_rows(scratch, keyspace, first);
+  if (impl_->is_judged(keyspace) && !impl_->obeys_rules(keyspace, open, scratch.rows))
+    return tl::unexpected(*scratch.error);
   if (!scratch.rows.empty()) {
     // In an agreed keyspace, there is one actor, and its changes follow each other.
     const bool follows_all = origin == Origin::here && !stands_alone(keyspace, scratch);
@@ -287,6 +306,13 @@ Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
                                                        seed.keyspace(), keyspace.name));
   Version version = seed.version();
   if (version.empty() || keyspace.version()[keyspace.actors.find(seed.actor())] > 0) return version;
+  // Apps seed at every start, whoever their user is.
+  if (const rules::Judge* const judge = impl_->write_rules.judge_in(keyspace)) {
+    const Result<bool> may_seed =
+        access(keyspace) < Access::write ? false : rules::judge_seed(*judge, seed.rows());
+    if (!may_seed) return tl::unexpected(may_seed.error());
+    if (!*may_seed) return Version();
+  }
   if (const auto allowed = check_access(keyspace, impl_->options); !allowed)
     return tl::unexpected(allowed.error());
   if (const auto applied = keyspace.apply_seed(seed); !applied) return tl::unexpected(applied.error());

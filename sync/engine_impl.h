@@ -22,6 +22,7 @@
 #include "sync/keyspace_table.h"
 #include "sync/keyspace_work.h"
 #include "sync/name_quotas.h"
+#include "sync/rules/rules_desk.h"
 #include "sync/stability/listed_members.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/transaction_scratch.h"
@@ -76,6 +77,13 @@ struct Engine::Impl {
   // Fails as `too_large` if the open transaction exceeds a limit. A writer must push each change whole, so
   // what its rows take besides keys and payloads counts, too.
   Result<void> check_limits(bool is_writer) const;
+
+  // Returns whether write rules bind the open transaction: those of this replica, or of a caller.
+  bool is_judged(const KeyspaceState& keyspace) {
+    return write_rules.judge_in(keyspace) != nullptr || scratch.judge != nullptr;
+  }
+  // Returns false if these rules forbid a row. The transaction then has the error.
+  bool obeys_rules(const KeyspaceState& keyspace, const Transaction& open, std::span<const RowView> rows);
 
   // Returns the actor to write under. Draws one if there is none.
   std::uint32_t writer(KeyspaceState& keyspace);
@@ -183,6 +191,7 @@ struct Engine::Impl {
   TurnedAway turned_away;
   ToldFacts told;
   GrantDesk grants{told};
+  rules::RulesDesk write_rules{told, work};
   EventQueue events;
   EngineMetrics metrics;
   bool read_only = false;

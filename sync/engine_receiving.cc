@@ -7,6 +7,7 @@
 #include "sync/engine_impl.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/pass/stamps_ahead.h"
+#include "sync/rules/own_change.h"
 
 namespace syncline {
 
@@ -146,6 +147,8 @@ Result<void> Engine::Impl::remove_again(KeyspaceState& keyspace,
     again.push_back({dots[i].first, {gone.data() + i, end - i}, false, 0, {}});
     i = end;
   }
+  rules::skip_forbidden_keys(write_rules.judge_in(keyspace), again);
+  if (again.empty()) return {};
   const std::uint32_t self = writer(keyspace);
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();
   ++metrics.changes_local;

@@ -22,6 +22,7 @@ struct SYNCLINE_EXPORT Loan {
   ActorId actor;
   Version version;  // What the keeper had. The front writes only once it has the actor's changes in it.
   std::uint64_t last_front = 0;  // The store id of the front that made the actor's last change.
+  std::string terms{};           // The write rules that bind the keeper. Later ones come over the link.
 
   std::string to_bytes() const;
   // Returns the loan in `bytes`, or `malformed`.

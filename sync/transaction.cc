@@ -182,6 +182,8 @@ std::string_view Transaction::keep(std::string_view bytes) { return scratch_->ar
 
 bool Transaction::failed() const { return scratch_->error.has_value(); }
 const std::optional<Error>& Transaction::error() const { return scratch_->error; }
+void Transaction::submit_to(const rules::Judge& judge) { scratch_->judge = &judge; }
+
 void Transaction::fail(Error error) {
   if (!scratch_->error) scratch_->error = std::move(error);
 }

@@ -28,6 +28,10 @@
 
 namespace syncline {
 
+namespace rules {
+class Judge;
+}
+
 class KeyspaceState;
 struct ActorPrefix;
 struct FoundLeaf;
@@ -110,6 +114,9 @@ class SYNCLINE_EXPORT Transaction {
   // Takes the size of a write that a small input can cause many of. Fails the transaction with `too_large`
   // soon after it has outgrown a change, so that its writer can stop.
   void note_growth(std::size_t bytes);
+  // Makes the commit fail with `denied` if a row is forbidden for the caller whom this replica serves.
+  // `judge` must outlive the transaction.
+  void submit_to(const rules::Judge& judge);
   // Makes the transaction fail: it won't commit. Keeps only the first error.
   void fail(Error error);
   bool failed() const;

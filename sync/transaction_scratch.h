@@ -60,6 +60,7 @@ struct TransactionScratch {
   std::optional<Error> error;
   std::optional<ReadSet> reads;           // What was read without open(), if that is recorded.
   std::optional<ActorPrefix> removes_of;  // Set by Transaction::remove_only_of().
+  const rules::Judge* judge = nullptr;    // Set by Transaction::submit_to().
   std::string key_buffer;
   std::chrono::milliseconds drift_max{0};  // The engine sets it once.
   LeafLimits leaf_limits;                  // The engine sets them once.
@@ -87,6 +88,7 @@ struct TransactionScratch {
     error.reset();
     reads.reset();
     removes_of.reset();
+    judge = nullptr;
     growth = 0;
     open = has_looked = false;
   }

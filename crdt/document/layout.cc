@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "crdt/document/fresh_list.h"
+#include "crdt/document/pieces.h"
 
 namespace syncline::document {
 
@@ -48,6 +49,10 @@ Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise)
     form_ = read.form;
     bytes_ = read.bytes;
   });
+  if (form_ != Form::pieces || has_all_pieces(source, content())) return;
+  form_ = otherwise.form;
+  bytes_ = otherwise.bytes;
+  has_losers_ = true;  // The next write removes the rest of the pieces.
 }
 
 Spot Spot::root(Source& source, Place document) {

@@ -121,7 +121,7 @@ struct Reach {
   Spot spot;
   Steps rest;  // Lead into a value, or nowhere.
 };
-Reach reach(Source& source, Place document, Steps steps);
+SYNCLINE_EXPORT Reach reach(Source& source, Place document, Steps steps);
 
 // Returns the step of a pointer that names an element by its identity.
 std::string pinned_step(sequence::ElementId id);

@@ -6,6 +6,7 @@
 #include "crdt/counter_logic.h"
 #include "crdt/document/fresh_list.h"
 #include "crdt/document/json_scalars.h"
+#include "crdt/document/pieces.h"
 #include "crdt/document/snapshot.h"
 
 namespace syncline::document {
@@ -20,15 +21,17 @@ class Renderer {
       : source_(source), out_(out), survey_(survey), pointer_(pointer) {}
 
   // Appends the JSON of a place, whose leaves are given. Returns false if it is absent.
-  bool add_place(std::string_view path, Leaves leaves, Held held) {
+  bool add_place(std::string_view path, Leaves leaves, Held otherwise) {
+    Held held = otherwise;
     const bool has_register = !leaves.empty() && leaves.front().key.size() == path.size();
     const LiveDotView* const winner = has_register ? winner_of(leaves.front().live, held) : nullptr;
     const Leaves below = leaves.subspan(has_register ? 1 : 0);
     const std::size_t begin = out_.size();
     add_held(path, below, held);
+    if (held.form == Form::pieces && out_.size() == begin) add_held(path, below, otherwise);
     if (survey_ != nullptr && survey_->scope == Survey::Scope::writes && winner != nullptr)
       note_writes(path, leaves.front().live, *winner, below, begin);
-    return held.form != Form::absent;
+    return out_.size() > begin;
   }
 
  private:
@@ -46,7 +49,7 @@ class Renderer {
 
   void add_content(Form form, const std::string& content, Leaves below) {
     if (form == Form::array) return add_array(content, below);
-    if (form == Form::pieces) return add_pieces(Snapshot::below(below, content));
+    if (form == Form::pieces) return add_pieces(content.size(), Snapshot::below(below, content));
     const Place place = Place::at(content);
     if (form == Form::text) {
       append_string(out_, source_.index(leaf_prefix(place, Type::text)).text());
@@ -135,11 +138,15 @@ class Renderer {
     return elements;
   }
 
-  // Pieces are written and removed together. So only a lying peer makes some that aren't JSON.
-  void add_pieces(Leaves pieces) {
+  // Adds nothing unless the pieces make a whole value.
+  void add_pieces(std::size_t content_size, Leaves pieces) {
     const std::size_t begin = out_.size();
-    for (const Snapshot::Leaf& piece : pieces) out_.append(piece.live.back().bytes);
-    if (!is_canonical(std::string_view(out_).substr(begin))) out_.replace(begin, std::string::npos, "null");
+    PieceChain chain(content_size);
+    for (const Snapshot::Leaf& piece : pieces) {
+      if (!chain.follow(piece.key, piece.live.back())) return out_.resize(begin);
+      out_.append(piece.live.back().bytes);
+    }
+    if (!is_canonical(std::string_view(out_).substr(begin))) out_.resize(begin);
   }
 
   // Takes the leaves that begin with `path` from the front.
@@ -164,7 +171,8 @@ class Renderer {
       Write write{pointer_, dot.dot, time.count() != 0 ? std::optional(time) : std::nullopt, {}, false};
       if (dot.bytes != winner.bytes || held.form == Form::value)
         Renderer(source_, write.json).add_held(path, below, held);
-      write.is_lost = dot.bytes != winner.bytes && write.json != std::string_view(out_).substr(begin);
+      write.is_lost = dot.bytes != winner.bytes && !write.json.empty() &&
+                      write.json != std::string_view(out_).substr(begin);
       survey_->writes.push_back(std::move(write));
     }
   }

@@ -17,8 +17,9 @@ namespace syncline::document {
 std::optional<std::string> render(Source& source, std::string_view path, Held otherwise = {});
 inline std::optional<std::string> render(Source& source, const Spot& spot) {
   if (spot.form() == Form::absent) return std::nullopt;
+  // A Spot doesn't parse pieces. Those of a lying peer may be complete, but no JSON.
   return spot.form() == Form::value ? std::string(spot.held().bytes)
-                                    : render(source, spot.path(), spot.held());
+                                    : render(source, spot.path(), spot.held()).value_or("null");
 }
 // Like render(), for a place whose leaves are copied. Reads `source` only for texts, counters and edited
 // arrays.

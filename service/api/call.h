@@ -59,6 +59,8 @@ struct Call {
   bool is_over(Reader& reader, std::string_view key) const {
     return daemon.expiry && daemon.expiry->is_over(reader, key);
   }
+  // Returns what judges the caller's writes in the request's keyspace, or null if no rule binds them.
+  std::shared_ptr<const rules::Judge> judge() const;
   // Returns the refusal for a keyspace that isn't here, with the reason if one is known.
   Refusal missing_keyspace(const std::string& name) const;
   // Returns a survey of the keyspaces that the caller may read; see Census::take().
@@ -132,6 +134,9 @@ Response get_delivery(Call& call);
 Response post_load(Call& call);
 Response get_set_aside(Call& call);
 Response delete_set_aside(Call& call);
+// service/rules/rules_api.cc
+Response get_may_write(Call& call);
+Response post_rules_check(Call& call);
 // metrics.cc
 Response get_metrics(Call& call);
 // operating.cc

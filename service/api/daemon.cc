@@ -75,13 +75,19 @@ std::vector<std::string> Daemon::offered() const {
 Result<void> Daemon::reload() {
   if (options.on_reload) options.on_reload();
   if (auto checked = bridges.check_files(); !checked) return checked;
+  const auto file = write_rules.read();
+  if (!file) return tl::unexpected(file.error());
   bridges.reload();
-  if (!options.node.security.enabled() && !gate.needs_tokens()) return {};
+  if (!options.node.security.enabled() && !gate.needs_tokens()) {
+    write_rules.use(*file);
+    return {};
+  }
   // The gate reads the node's files. So if one file is wrong, nothing has changed yet.
-  return server->reload([this] {
+  return server->reload([&] {
     Result<void> reloaded = options.node.security.enabled() ? node->reload() : Result<void>();
     if (reloaded) reloaded = gate.reload();
     if (reloaded) log_for_gate(gate.warnings());
+    if (reloaded) write_rules.use(*file);
     return reloaded;
   });
 }

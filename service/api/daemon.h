@@ -12,6 +12,7 @@
 #include "service/queries/allowances.h"
 #include "service/queries/catalog.h"
 #include "service/queries/turns.h"
+#include "service/rules/rules_in_use.h"
 #include "service/service.h"
 #include "service/status/findings.h"
 #include "service/status/marks.h"
@@ -57,6 +58,7 @@ struct Daemon {
   Trends trends;
   RecentNotices notices;
   LentLeases leases;
+  RulesInUse write_rules{replica, options};
   TableCatalog catalog{replica, options};
   QueryAllowances query_allowances;
   std::atomic<bool> is_joining;  // The store is new, and wasn't equal to a peer's yet.

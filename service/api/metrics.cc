@@ -165,6 +165,9 @@ void expose_node(Exposition& out, const NodeMetrics& metrics) {
   out.metric("changes_total", "Changes that were applied.")
       .is(engine.changes_local, {{"origin", "local"}})
       .is(engine.changes_remote, {{"origin", "remote"}});
+  out.metric("rules_refused_total", "Writes here, and work of devices, that the write rules refused.")
+      .is(engine.updates_forbidden, {{"origin", "local"}})
+      .is(engine.changes_forbidden, {{"origin", "remote"}});
   out.metric("divergence_total", "Times that equal versions had unequal data.")
       .is(engine.divergence_detected);
   out.metric("clock_drift_total", "Changes whose time was too far ahead.").is(engine.clock_drift);
@@ -194,6 +197,8 @@ void expose_logins(Exposition& out, const LoginStatus& status) {
 void expose_daemon(Exposition& out, Daemon& daemon) {
   const ServerMetrics& http = daemon.server->metrics();
   out.metric("ready", "1 if /readyz succeeds.").is(daemon.check_ready() ? 1 : 0);
+  out.metric("rules_differing_hubs", "Linked hubs that have other rules than this one.")
+      .is(daemon.write_rules.differing_hubs().size());
   out.metric("http_connections", "Open connections, with streams of events.").is(http.connections);
   out.metric("ws_links", "Peers on WebSockets.").is(http.websockets);
   out.metric("http_requests_total", "Requests.").is(http.requests);

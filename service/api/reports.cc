@@ -192,6 +192,10 @@ Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& sy
     diagnose_logins(call.daemon.gate.login_status(), symptoms.now, found);
   diagnose_deliveries(survey.undelivered, found);
   diagnose_expiry(call.expiry_reports(), found);
+  if (call.caller.is_operator || !call.caller.proof.rules.is_limited()) {
+    const bool has_names = !call.daemon.options.node.security.certificate.empty();
+    call.daemon.write_rules.diagnose(has_names || call.daemon.gate.needs_tokens(), found);
+  }
   diagnose_refused_work(call.refused_work(), found);
   diagnose_passes(passes, found);
   for (const BridgeReport& report : call.bridges()) report.diagnose(found);
@@ -361,6 +365,8 @@ Response get_status(Call& call) {
   if (call.caller.is_user()) store = Json{{"id", daemon.replica.member_id()}};
   const auto respond = [&](Json status) {
     if (!files.is_empty()) status["files"] = files.json();
+    if (call.caller.is_operator || !call.caller.proof.rules.is_limited())
+      if (Json in_use = daemon.write_rules.status(); !in_use.is_null()) status["rules"] = std::move(in_use);
     if (call.has("mark")) status["mark_reached"] = has_reached_mark(call, survey);
     return json_response(is_brief ? briefly(call, survey, std::move(status)) : std::move(status));
   };

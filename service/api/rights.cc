@@ -7,6 +7,7 @@
 #include "service/api/call.h"
 #include "service/api/writes.h"
 #include "service/data/sequence_actions.h"
+#include "sync/rules/judge.h"
 
 namespace syncline::service {
 namespace {
@@ -40,6 +41,8 @@ Response get_rights(Call& call) {
 
 Response post_rights(Call& call) {
   admit(call);
+  if (const auto judge = call.judge(); judge && !judge->may_write(call.required("key")))
+    throw Refusal(Errc::denied, judge->refusal_of(call.required("key"), false));
   const std::int64_t amount = amount_asked(call);
   const milliseconds timeout = call.wait_of("timeout");
   const auto counter = or_refuse(operations::request_rights(call.keyspace(), counter_asked(call), amount));

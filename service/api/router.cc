@@ -80,6 +80,8 @@ constexpr Route routes[] = {
     write_route("PATCH", "/v1/data", write_key, of_key_writes),
     write_route("DELETE", "/v1/data", write_key, of_key_writes),
     write_route("POST", "/v1/update", post_update, "keyspace once confirm timeout seed"),
+    {"GET", "/v1/may-write", Needs::name, Waits::for_lock, get_may_write, "keyspace key"},
+    {"POST", "/v1/rules/check", Needs::operating, Waits::for_disk, post_rules_check, "keyspace after"},
     {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from edits"},
     {"POST", "/v1/query", Needs::name, Waits::for_query, post_query, "tables keyspace live explain lines"},
     {"GET", "/v1/tables", Needs::name, Waits::never, get_tables},
@@ -362,7 +364,8 @@ HeaderVerdict route(Daemon& daemon, const Request& request) {
     if (request.method == "OPTIONS") return for_browsers({}, daemon.gate, request);
     const Route& found = route_of(request);
     Caller caller = authorise(daemon.gate, request, found.needs);
-    if (found.needs != Needs::write && found.handle != post_query && request.has_body)
+    if (found.needs != Needs::write && found.handle != post_query && found.handle != post_rules_check &&
+        request.has_body)
       throw invalid("this request takes no body: put its parameters into the query");
     if (found.waits == Waits::for_parts) return upload_handler({daemon, std::move(caller), request});
     return BodyHandler([&daemon, &found, caller = std::move(caller)](Request whole, Reply reply) {

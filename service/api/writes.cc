@@ -103,6 +103,7 @@ CheckedWrite::CheckedWrite(const Call& call, Operations operations)
 
 void CheckedWrite::apply(Update& update) {
   is_repeated_ = false;
+  if (judge_) update.leaves().submit_to(*judge_);
   // A seed must be the same on all replicas, so it can't depend on a clock.
   const Expiry* const expiry = is_seed_ ? nullptr : call_.daemon.expiry_of(update.leaves().keyspace_name());
   operations_.apply(update, puts_, expiry);

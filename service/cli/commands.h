@@ -49,6 +49,8 @@ int run_file_copy(const CommandLine& line);
 int run_file_pin(const CommandLine& line);
 int run_file_unpin(const CommandLine& line);
 int run_file_evict(const CommandLine& line);
+// rules_command.cc
+int run_rules_check(const CommandLine& line);
 // watch.cc
 int run_watch(const CommandLine& line);
 // query.cc

@@ -8,12 +8,12 @@
 
 #include "net/check_options.h"
 #include "net/saved_text.h"
+#include "net/tls/tls_context.h"
 #include "service/access/gate.h"
 #include "service/cli/commands.h"
 #include "service/cli/login_options.h"
 #include "service/data/duration.h"
 #include "service/http/server.h"
-#include "store/expiry/expiry_rules.h"
 
 namespace syncline::service {
 namespace {
@@ -90,12 +90,10 @@ std::map<std::string, Declaration> declarations_of(const CommandLine& line) {
 
 std::string rules_of(const CommandLine& line) {
   if (!line.has("rules")) return {};
-  const auto bytes = read_saved("the rules", line.option("rules"));
-  if (!bytes) throw with_config_lines(line, bytes.error());
-  const auto text = decode_saved_json(*bytes);
-  const auto rules = text ? ExpiryRules::parse(*text) : tl::unexpected(text.error());
-  if (!rules) throw Refusal(rules.error().code, line.option("rules") + ": " + rules.error().detail);
-  return *text;
+  const auto file = read_rules_file(line.option("rules"));
+  if (!file) throw with_config_lines(line, file.error());
+  const auto expires = [](const RulesSection& section) { return !section.expire.empty(); };
+  return std::string(std::ranges::any_of((*file)->sections(), expires) ? (*file)->text() : "");
 }
 
 milliseconds query_time_of(const CommandLine& line) {

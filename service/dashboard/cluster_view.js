@@ -118,6 +118,17 @@ function showFigures({keyspaces_total: allKeyspaces, peers_total: allPeers, devi
   showChart($('lag-chart'), {values: trends.lag_ms, interval, topMin: LATE_MS, words: duration});
 }
 
+function showRules(rules) {
+  $('rules-part').hidden = !rules;
+  if (!rules) return;
+  const roles = (names) => (names.includes('*') ? 'each writer' : names.join(', ') || 'no role');
+  const rowOf = ({keyspaces: pattern, keys, write, remove, schema}) =>
+      [keys, pattern, roles(write), roles([...new Set([...write, ...remove])]), schema ? 'yes' : 'no'];
+  fillTable('rules', ['Keys', 'Keyspaces', 'Write', 'Remove', 'Schema'], rules.keys.map(rowOf), 'No key is allowed.');
+  const refused = `${count(rules.refused_changes, 'change')} of devices, ${count(rules.refused_requests, 'request')}`;
+  fill($('rules-refused'), `Refused since the start: ${refused}.`);
+}
+
 function showBridges(bridges = []) {
   const kinds =
       {failing: 'error', waiting: 'warning', unfounded: 'warning', starting: 'quiet', running: 'equal'};
@@ -189,6 +200,7 @@ async function showNotices() {
 export async function showCluster(status, keyspace) {
   showFindings(status);
   showFigures(status);
+  showRules(status.rules);
   showBridges(status.bridges);
   showStore(status.store);
   showFiles(status.files);

@@ -20,6 +20,9 @@ std::string advice_for_refusal(Obstacle obstacle) {
   switch (obstacle) {
     case Obstacle::read_only:
       return grant + start_over;
+    case Obstacle::forbidden:
+      return std::string("If the rule is wrong, correct it on each hub, and run there: syncline reload.") +
+             start_over;
     case Obstacle::no_access:
       return grant + drop;
     case Obstacle::not_held:
@@ -47,22 +50,24 @@ void count_further_refusals(std::size_t total, std::vector<Finding>& findings) {
 
 void diagnose_deliveries(std::span<const Delivery> refused, std::vector<Finding>& findings) {
   for (const Delivery& each : refused.first(std::min(refused.size(), refusals_named_max))) {
-    findings.push_back({LogLevel::error,
-                        fmt::format("The hub refuses changes of this device in \"{}\", because {} ({})",
-                                    each.keyspace, reason_of(*each.obstacle), cause_of(*each.obstacle)),
-                        advice_for_refusal(*each.obstacle)});
+    findings.push_back(
+        {LogLevel::error,
+         fmt::format("The hub refuses changes of this device in \"{}\", because {} ({})", each.keyspace,
+                     each.rule.empty() ? reason_of(*each.obstacle) : each.rule, cause_of(*each.obstacle)),
+         advice_for_refusal(*each.obstacle)});
   }
   count_further_refusals(refused.size(), findings);
 }
 
 void diagnose_refused_work(std::span<const RefusedWork> refused, std::vector<Finding>& findings) {
   for (const RefusedWork& each : refused.first(std::min(refused.size(), refusals_named_max))) {
-    findings.push_back({LogLevel::error,
-                        fmt::format("This hub refuses changes of {}{}, because {} ({})",
-                                    each.device.empty() ? "a device without a name" : each.device,
-                                    each.keyspace.empty() ? "" : fmt::format(" in \"{}\"", each.keyspace),
-                                    reason_of(each.obstacle), cause_of(each.obstacle)),
-                        advice_for_refusal(each.obstacle)});
+    findings.push_back(
+        {LogLevel::error,
+         fmt::format("This hub refuses changes of {}{}, because {} ({})",
+                     each.device.empty() ? "a device without a name" : each.device,
+                     each.keyspace.empty() ? "" : fmt::format(" in \"{}\"", each.keyspace),
+                     each.rule.empty() ? reason_of(each.obstacle) : each.rule, cause_of(each.obstacle)),
+         advice_for_refusal(each.obstacle)});
   }
   count_further_refusals(refused.size(), findings);
 }

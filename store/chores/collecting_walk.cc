@@ -8,6 +8,8 @@
 #include "crdt/document/garbage.h"
 #include "crdt/reading.h"
 #include "store/watch/past.h"
+#include "sync/rules/judge.h"
+#include "sync/rules/rules_desk.h"
 
 namespace syncline {
 namespace {
@@ -84,10 +86,12 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
   std::string next;
   std::vector<std::string> of_documents;
   std::vector<std::string> floors;
+  const rules::Judge* const judge = engine.rules_desk().judge_in(keyspace);
   Past reader(engine, keyspace);
   reader.scan_from({}, from_, [&](std::string_view leaf, std::span<const LiveDotView> live) {
     if (seen == leaves_max) next = leaf;
     if (seen++ == leaves_max) return false;
+    if (judge != nullptr && !judge->may_remove_at(leaf)) return true;
     if (is_collectable(leaf, live, stable_, collects)) due.leaves.emplace_back(leaf);
     if (own && is_floor_of(*own, leaf)) floors.emplace_back(leaf);
     const auto is_ours = [&](const LiveDotView& each) { return collects(each.dot); };

@@ -8,6 +8,8 @@
 #include "crdt/hidden_leaves.h"
 #include "store/reader.h"
 #include "sync/agreed/names.h"
+#include "sync/rules/judge.h"
+#include "sync/rules/rules_desk.h"
 
 namespace syncline {
 namespace {
@@ -23,7 +25,8 @@ class HiddenSweep {
     is_finished_ = true;
     KeyspaceState* const keyspace = access.engine().find_keyspace(name_);
     if (keyspace == nullptr) return {};
-    const auto hidden = find(access.engine(), *keyspace);
+    auto hidden = find(access.engine(), *keyspace);
+    if (hidden) spare_forbidden(access.engine().rules_desk().judge_in(*keyspace), *hidden);
     if (!hidden && hidden.error().code != Errc::damaged) return tl::unexpected(hidden.error());
     if (!hidden) {
       warn(hidden.error());
@@ -62,6 +65,14 @@ class HiddenSweep {
     std::erase_if(leaves, [&](const std::string& leaf) { return !hidden.contains(leaf); });
     if (reader.error()) return tl::unexpected(*reader.error());
     return leaves;
+  }
+
+  void spare_forbidden(const rules::Judge* judge, std::vector<std::string>& leaves) {
+    if (judge == nullptr) return;
+    const std::size_t spared =
+        std::erase_if(leaves, [&](const std::string& leaf) { return !judge->may_remove_at(leaf); });
+    kept_ += spared;
+    if (spared > 0) warn({Errc::denied, "the rules don't let this device remove them: purge a hub first"});
   }
 
   Result<void> remove(WriteAccess access, KeyspaceState& keyspace, const std::vector<std::string>& leaves) {

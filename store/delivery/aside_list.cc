@@ -19,6 +19,7 @@ constexpr std::string_view ids_key = "ids";
 constexpr std::string_view keyspace_field = "keyspace";
 constexpr std::string_view time_field = "time";
 constexpr std::string_view cause_field = "cause";
+constexpr std::string_view rule_field = "rule";
 constexpr std::string_view bytes_field = "bytes";
 
 std::uint64_t count_in(const std::optional<Value>& value) {
@@ -54,6 +55,7 @@ Result<SetAside> read_aside_item(Engine& engine, std::uint64_t id, std::uint64_t
   item.keyspace = blob_in(fields.find(keyspace_field));
   item.time = std::chrono::milliseconds(static_cast<std::int64_t>(count_in(fields.find(time_field))));
   item.obstacle = obstacle_from(count_in(fields.find(cause_field)));
+  item.rule = blob_in(fields.find(rule_field));
   for (std::size_t number = 0; const auto piece = fields.find(std::to_string(number)); ++number)
     item.values += blob_in(piece);
   if (reader.error()) return tl::unexpected(*reader.error());
@@ -91,6 +93,7 @@ Result<void> write_aside_item(Engine& engine, const SetAside& item) {
     tx.map(key).set(keyspace_field, Blob{item.keyspace});
     tx.map(key).set(time_field, item.time.count());
     tx.map(key).set(cause_field, std::int64_t{number_of(item.obstacle)});
+    if (!item.rule.empty()) tx.map(key).set(rule_field, Blob{item.rule.substr(0, piece_bytes)});
     tx.map(key).set(bytes_field, item.values.size());
     tx.set(ids_key).insert(item.id);
     tx.reg(last_id_key).set(item.id);

@@ -6,10 +6,11 @@
 namespace syncline {
 namespace {
 
-Json json_about(std::optional<Obstacle> obstacle) {
+Json json_about(std::optional<Obstacle> obstacle, const std::string& rule) {
   Json json;
   json["cause"] = obstacle ? Json(cause_of(*obstacle)) : Json();
   json["reason"] = obstacle ? Json(reason_of(*obstacle)) : Json();
+  if (!rule.empty()) json["reason"] = rule;
   json["remedy"] = obstacle ? Json(remedy_of(*obstacle)) : Json();
   return json;
 }
@@ -26,7 +27,7 @@ Json json_about(const PassProgress& progress) {
 
 Json json_about(const Delivery& delivery) {
   constexpr std::string_view accesses[] = {"none", "read", "write", "carry"};
-  Json json = json_about(delivery.obstacle);
+  Json json = json_about(delivery.obstacle, delivery.rule);
   json["keyspace"] = delivery.keyspace;
   json["state"] = to_string(delivery.state);
   json["loaded"] = delivery.loaded;
@@ -44,12 +45,13 @@ Json json_about(const SetAside& item) {
   json["time"] = item.time.count();
   json["cause"] = item.obstacle ? Json(cause_of(*item.obstacle)) : Json();
   json["reason"] = item.obstacle ? reason_of(*item.obstacle) : "no hub was known to have the changes";
+  if (!item.rule.empty()) json["reason"] = item.rule;
   json["values"] = raw_json(item.values);
   return json;
 }
 
 Json json_about(const RefusedWork& work) {
-  Json json = json_about(work.obstacle);
+  Json json = json_about(work.obstacle, work.rule);
   json["device"] = work.device;
   json["store"] = member_id_of(work.node);
   json["keyspace"] = work.keyspace.empty() ? Json() : Json(work.keyspace);

@@ -12,7 +12,8 @@ namespace {
 auto essence_of(const Delivery& delivery) {
   const PassProgress progress = delivery.progress.value_or(PassProgress());
   return std::tuple(delivery.loaded, delivery.connected, delivery.access, delivery.waiting, delivery.obstacle,
-                    delivery.progress.has_value(), progress.stage, progress.bytes, progress.share);
+                    delivery.rule, delivery.progress.has_value(), progress.stage, progress.bytes,
+                    progress.share);
 }
 
 }  // namespace

@@ -30,7 +30,8 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name, std::
   const Time now = access.now();
   Delivery delivery = engine.delivery_desk().state_of(*engine.find_keyspace(name), now);
   if (cause) delivery.obstacle = cause;
-  const auto id = aside_.add(engine, {0, names.front(), now.wall, delivery.obstacle, std::move(values)});
+  const auto id = aside_.add(
+      engine, {0, names.front(), now.wall, delivery.obstacle, std::move(values), cause ? "" : delivery.rule});
   if (!id) return tl::unexpected(id.error());
   const std::uint64_t generation = engine.generation();  // A drop raises it.
   const Committed dropped = drops_.drop(std::move(access), names, when_gone);

@@ -4,6 +4,8 @@
 
 #include "crdt/asking.h"
 #include "store/access/guarded.h"
+#include "sync/rules/judge.h"
+#include "sync/rules/rules_desk.h"
 
 namespace syncline {
 
@@ -14,6 +16,8 @@ bool RightsGiver::answer(const WriteAccess& access, const Asked& asked) {
   // A replica that never wrote here has nothing to give.
   if (keyspace == nullptr || !object || !access.engine().own_actor(*keyspace) || committer_.refusal(access))
     return false;
+  const rules::Judge* const judge = access.engine().rules_desk().judge_in(*keyspace);
+  if (judge != nullptr && !judge->may_write_at(asked.leaf)) return false;
   Transaction transaction = access.engine().begin(*keyspace, access.now());
   const auto rule = [&](std::int64_t lacking, std::int64_t held) {
     if (!rule_) return rights_to_give(lacking, held);

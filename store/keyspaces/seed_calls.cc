@@ -30,6 +30,7 @@ Result<Version> Keyspace::seed(absl::FunctionRef<void(Update&)> write) {
     const Result<void> stored = turn->committer.commit(std::move(*access), Need::when_due).stored;
     if (!applied) return turn.fail(applied.error());
     if (!stored) return turn.fail(stored.error());
+    if (applied->empty()) return turn.finish(Version());  // The role forbids it.
   } else if (!access->engine().persisted_version(*keyspace).includes(seed->version())) {
     // Another caller or a peer brought the seed, and it isn't on disk yet.
     if (const Result<void> stored = turn->committer.commit(std::move(*access), Need::when_due).stored;

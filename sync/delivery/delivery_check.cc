@@ -78,6 +78,7 @@ void DeliveryCheck::check_device() {
 }
 
 std::optional<Obstacle> DeliveryCheck::obstacle_here() const {
+  if (keyspace_.border.is_shut()) return Obstacle::forbidden;
   const KeyspaceState& state = keyspace_.state;
   const bool is_reader = keyspace_.terms.peer < Access::write;
   const LinkObstacles::Entry talk = link_.obstacles.of(state.name);

@@ -45,6 +45,7 @@ HubView DeliveryDesk::view_of_all(const KeyspaceState& keyspace) const {
     if (rank_of(view) > rank_of(all)) {
       all.stance = view.stance;
       all.obstacle = view.obstacle;
+      all.rule = view.rule;
     }
     if (view.access) all.access = std::max(all.access.value_or(Access::none), *view.access);
     if (view.has && !all.has) all.has.emplace();
@@ -76,6 +77,7 @@ Delivery DeliveryDesk::state_of(const KeyspaceState& keyspace, Time now) {
   const std::optional<Obstacle> obstacle = view.obstacle ? view.obstacle : facts.obstacle();
   if (obstacle && (!dots.empty() || (stops_reading(*obstacle) && view.stance != HubView::Stance::serves)))
     delivery.obstacle = obstacle;
+  if (delivery.obstacle) delivery.rule = view.obstacle ? view.rule : facts.rule();
   delivery.state = summary_of(delivery);
   return delivery;
 }
@@ -186,7 +188,7 @@ void DeliveryDesk::review(KeyspaceState& keyspace) {
   const bool is_held_elsewhere =
       view.stance == HubView::Stance::absent && !hubs_.empty() && facts.obstacle() == Obstacle::not_held;
   if (view.obstacle || view.stance == HubView::Stance::serves || is_let_in || is_held_elsewhere)
-    is_news = facts.set_obstacle(view.obstacle) || is_news;
+    is_news = facts.set_obstacle(view.obstacle, view.rule) || is_news;
   // The log must keep what the hubs have lost.
   if (view.has && view.obstacle && view.obstacle != Obstacle::read_only) keyspace.deliveries.lower(*view.has);
   // A hub creates no keyspace for a reader, so this one is empty.

@@ -43,6 +43,7 @@ struct HubView {
   std::optional<Obstacle> obstacle{};
   std::optional<Access> access{};
   std::optional<LocalVersion> has{};
+  std::string_view rule{};  // See Delivery::rule. Valid until the link works again.
 };
 
 // A link to a hub, as the desk sees it.

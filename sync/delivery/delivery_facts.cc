@@ -16,8 +16,11 @@ constexpr std::string_view facts_mark("\0\1\0", 3);
 
 bool DeliveryFacts::set_access(Access access) { return std::exchange(access_, access) != access; }
 
-bool DeliveryFacts::set_obstacle(std::optional<Obstacle> obstacle) {
-  return std::exchange(obstacle_, obstacle) != obstacle;
+bool DeliveryFacts::set_obstacle(std::optional<Obstacle> obstacle, std::string_view sentence) {
+  if (obstacle_ == obstacle && rule() == sentence) return false;
+  obstacle_ = obstacle;
+  rule_ = sentence.empty() ? nullptr : std::make_unique<std::string>(sentence);
+  return true;
 }
 
 void DeliveryFacts::infer_first_sync(const KeyspaceState& keyspace) {
@@ -83,6 +86,10 @@ std::string DeliveryFacts::to_bytes(const KeyspaceState& keyspace) const {
     put_varint(bytes, range.actor);
     put_varint(bytes, range.counter - 1);
   }
+  if (obstacle_ == Obstacle::forbidden) {
+    put_varint(bytes, rule().size());
+    bytes.append(rule());
+  }
   return bytes;
 }
 
@@ -109,6 +116,11 @@ Result<std::string_view> DeliveryFacts::restore(std::string_view bytes, const Ke
     at_hubs_.forget(actor);
     at_hubs_.raise(actor, *had);
     recorded_.push_back({actor, *had + 1, keyspace.version()[actor] - *had});
+  }
+  if (obstacle_ == Obstacle::forbidden) {
+    const auto sentence = in.take(in.varint().value_or(bytes.size()));
+    if (!sentence) return damaged();
+    set_obstacle(obstacle_, *sentence);
   }
   return in.rest();
 }

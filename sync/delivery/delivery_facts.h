@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,9 +26,10 @@ class DeliveryFacts {
   bool has_met_hub() const { return access_ || obstacle_; }
   std::optional<Access> access() const { return access_; }
   std::optional<Obstacle> obstacle() const { return obstacle_; }
+  std::string_view rule() const { return rule_ ? std::string_view(*rule_) : std::string_view(); }
   // Return whether this is news.
   bool set_access(Access access);
-  bool set_obstacle(std::optional<Obstacle> obstacle);
+  bool set_obstacle(std::optional<Obstacle> obstacle, std::string_view sentence = {});
 
   // ---- the first sync ----
   bool awaits_first_sync() const { return first_sync_ == FirstSync::awaited; }
@@ -85,6 +87,7 @@ class DeliveryFacts {
 
   LocalVersion at_hubs_;
   std::vector<IndexedRange> recorded_;  // waiting() of the last record.
+  std::unique_ptr<std::string> rule_;   // See Delivery::rule. Null in most keyspaces.
   IndexedDot large_change_;
   std::uint64_t first_sync_record_ = 0;
   std::optional<Access> access_;

@@ -66,10 +66,17 @@ class LinkObstacles {
     unsent_.insert(keyspace);
     return true;
   }
+  // The hub's last sentence about a write rule. It counts only with `forbidden`.
+  void set_rule(const std::string& keyspace, std::string sentence) { rules_[keyspace] = std::move(sentence); }
+  std::string_view rule_of(std::string_view keyspace, std::optional<Obstacle> obstacle) const {
+    const auto found = obstacle == Obstacle::forbidden ? rules_.find(keyspace) : rules_.end();
+    return found != rules_.end() ? std::string_view(found->second) : std::string_view();
+  }
   // Forgets a keyspace that one side has withdrawn. The peer does so, too.
   void forget(const std::string& keyspace) {
     entries_.erase(keyspace);
     unsent_.erase(keyspace);
+    rules_.erase(keyspace);
   }
 
   // Returns what to send next, in about so many bytes.
@@ -97,6 +104,7 @@ class LinkObstacles {
 
   std::map<std::string, Entry, std::less<>> entries_;  // Only of keyspaces on the device's list.
   std::set<std::string> unsent_;
+  std::map<std::string, std::string, std::less<>> rules_;
 };
 
 }  // namespace syncline

@@ -54,7 +54,7 @@ bool is_open_to_own_pass(const LinkedKeyspace& keyspace) {
   const KeyspaceState& state = keyspace.state;
   return keyspace.terms.peer == Access::write && has_delivery(state.name) && !is_agreed(state.name) &&
          !keyspace.link.core.takes_nothing(state) && state.leaves.lost().waiting() == 0 &&
-         !state.leaf_digests.is_distrusted();
+         !state.leaf_digests.is_distrusted() && !keyspace.border.is_shut();
 }
 
 const ActorId& id_in_pass(const KeyspaceState& state, const StagedPass& pass, std::uint32_t number) {

@@ -82,6 +82,7 @@ HubView RefusalTalk::view_of(const KeyspaceState& keyspace) const {
   HubView view{.access = shared_.terms_of(number).here, .has = shared_.compared_version(number)};
   view.stance = view.has ? HubView::Stance::serves : HubView::Stance::undecided;
   if (view.has) view.obstacle = link_.obstacles.of(keyspace.name).found;
+  view.rule = link_.obstacles.rule_of(keyspace.name, view.obstacle);
   return view;
 }
 
@@ -112,7 +113,8 @@ std::vector<RefusedWork> RefusalTalk::refused_work() const {
   std::vector<RefusedWork> all;
   for (const auto& [name, entry] : link_.obstacles.all())
     if (const auto obstacle = refuses(name))
-      all.push_back({link_.peer.name(), link_.peer.node(), name, *obstacle});
+      all.push_back({link_.peer.name(), link_.peer.node(), name, *obstacle,
+                     std::string(link_.obstacles.rule_of(name, obstacle))});
   return all;
 }
 

@@ -7,6 +7,7 @@
 #include "crdt/moved_totals.h"
 #include "fmt/core.h"
 #include "sync/engine_impl.h"
+#include "sync/rules/own_change.h"
 
 namespace syncline {
 namespace {
@@ -149,6 +150,7 @@ Result<void> Engine::Impl::write_again(KeyspaceState& keyspace, std::vector<Keys
     if (!MovedTotals::concern(each.leaf) && sequence::object_of_any_page(each.leaf).empty() &&
         (rows.empty() || rows.back().leaf != each.leaf))
       rows.push_back({each.leaf, {}, true, each.stamp, each.payload});
+  rules::skip_forbidden_keys(write_rules.judge_in(keyspace), rows);
   if (rows.empty()) return {};
   const std::uint32_t self = writer(keyspace);
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();

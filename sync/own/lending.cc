@@ -14,20 +14,31 @@ namespace syncline {
 
 static_assert(Loan::slots_max < AskPrints::actors_max);
 
+// Stands in the place of the actor if the terms come first.
+constexpr std::string_view loan_terms_mark = "loan with terms:";
+
 std::string Loan::to_bytes() const {
-  std::string bytes(actor.view());
+  std::string bytes;
+  if (!terms.empty()) {
+    put_varint(bytes.assign(loan_terms_mark), terms.size());
+    bytes.append(terms);
+  }
+  bytes.append(actor.view());
   put_varint(bytes, last_front);
   return bytes + version.to_bytes();
 }
 
 Result<Loan> Loan::from_bytes(std::string_view bytes) {
   ByteReader in(bytes);
+  std::optional<std::string_view> its_terms = "";
+  if (bytes.starts_with(loan_terms_mark) && in.take(loan_terms_mark.size()))
+    its_terms = in.take(in.varint().value_or(0));
   const auto id = ActorId::from(in.take(ActorId::size_bytes).value_or(std::string_view()));
   const auto front = in.varint();
-  if (!id || !front) return failure(Errc::malformed, "these bytes aren't a loan");
+  if (!its_terms || !id || !front) return failure(Errc::malformed, "these bytes aren't a loan");
   auto had = Version::from_bytes(in.rest());
   if (!had) return tl::unexpected(had.error());
-  return Loan{*id, std::move(*had), *front};
+  return Loan{*id, std::move(*had), *front, std::string(*its_terms)};
 }
 
 // ---- the keeper ----
@@ -42,7 +53,7 @@ Result<Loan> Engine::Impl::lend(KeyspaceState& keyspace, std::uint32_t slot) {
     keyspace.lent.add(slot, keyspace.actors.intern(ids.draw_writer(work.writes_as)));
   keyspace.note_loan();
   const LentActors::Lent& lent = *keyspace.lent.of_slot(slot);
-  return Loan{keyspace.actors[lent.actor], {}, lent.front};
+  return Loan{keyspace.actors[lent.actor], {}, lent.front, std::string(write_rules.terms_json())};
 }
 
 void KeyspaceState::retire_lent() {
@@ -99,6 +110,7 @@ Result<bool> Engine::can_continue(const KeyspaceState& keyspace, const Loan& loa
 }
 
 void Engine::borrow(KeyspaceState& keyspace, const Loan& loan) {
+  impl_->write_rules.assume_terms(loan.terms);
   if (keyspace.own_work.borrowed_at()) return;
   keyspace.own_work.borrow(keyspace.actors.intern(loan.actor), loan.version.counter(loan.actor));
   keyspace.set_access(Access::write);  // A keeper takes no pass, so the log must keep each change.

@@ -13,6 +13,7 @@
 #include "sync/keyspace_work.h"
 #include "sync/pass/dot_bits.h"
 #include "sync/pass/pass_basis.h"
+#include "sync/rules/pass_check.h"
 #include "sync/state/dot_ranges.h"
 #include "sync/state/keyspace_state.h"
 
@@ -122,8 +123,11 @@ Result<void> KeyspaceState::merge_leaf(Merging& merging, std::string_view leaf, 
   const std::string_view merged =
       is_all_new ? theirs : merge_values(merging, leaf, mine, theirs, theirs_version);
   if (merged == mine) return {};
+  const rules::PassCheck* const check = merging.pass.check.get();
+  if (check != nullptr)
+    if (auto allowed = check->check_changed(leaf); !allowed) return allowed;
   merging.changed = true;
-  if (in_memory()) {
+  if (in_memory() && check == nullptr) {
     write_merged(leaf, *found, merged);
   } else {
     merging.edits.push_back({std::string(leaf), std::string(mine), std::string(merged)});
@@ -239,7 +243,9 @@ Result<void> KeyspaceState::merge_leaves(Merging& merging) {
   });
   if (merged && pass.basis != nullptr) merged = merge_touched(merging);
   if (!merged) return merged;
-  for (const Merging::Edit& edit : merging.edits) write_merged(edit.leaf, {edit.before, {}}, edit.merged);
+  for (const Merging::Edit& edit : merging.edits)
+    write_merged(edit.leaf, in_memory() ? leaves.find_in_memory(edit.leaf) : FoundLeaf{edit.before, {}},
+                 edit.merged);
   return {};
 }
 

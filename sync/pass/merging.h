@@ -40,7 +40,7 @@ struct KeyspaceState::Merging {
   const StagedPass& pass;
   Merged outcome;
   bool changed = false;
-  std::vector<Edit> edits;  // If leaves are on disk: changes to write once everything was read.
+  std::vector<Edit> edits;  // If the merge can fail: changes to write once everything was read.
   // These two are sorted by dot, and built on first use.
   std::optional<std::vector<RowName>> staged_live;
   std::optional<std::vector<IndexedRange>> removed_by_log;

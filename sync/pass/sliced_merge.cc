@@ -39,6 +39,7 @@ SlicedMerge::SlicedMerge(KeyspaceState& keyspace, const StagedPass& pass, Staged
       staged_(keyspace.name, keyspace.actors, keyspace.pass_room().staging(), pass, std::move(closing)) {
   summary_.kind = pass.kind;
   summary_.full = pass.full;
+  summary_.check = pass.check;
   summary_.chunks.emplace_back().version = **staged_.version_of(staged_.closing_chunk());  // It is in memory.
   begin_walk();
 }

@@ -31,6 +31,10 @@ std::string renumbered(std::string_view value, std::uint32_t known,
                        const std::vector<std::uint32_t>& indices);
 LocalVersion renumbered(LocalVersion version, std::uint32_t known, const std::vector<std::uint32_t>& indices);
 
+namespace rules {
+class PassCheck;
+}
+
 class SlicedMerge;
 struct PassBasis;
 struct KeyspaceHead;
@@ -94,11 +98,12 @@ struct StagedPass {
   std::size_t bytes = 0;  // The memory of both.
   CountedBytes counted;
   PassMeter meter;
-  std::uint64_t wasted_leaves = 0;      // What earlier attempts brought that no peer continued.
-  bool has_other_senders = false;       // Earlier chunks came from another node than `peer`.
-  std::shared_ptr<SlicedMerge> merge;   // Has the closing chunk of a spilled pass. Not stored.
-  DigestPair digests;                   // The sender's digests in the closing chunk.
-  std::vector<std::uint32_t> frontier;  // The sender's frontier, if it sent one.
+  std::uint64_t wasted_leaves = 0;          // What earlier attempts brought that no peer continued.
+  bool has_other_senders = false;           // Earlier chunks came from another node than `peer`.
+  std::shared_ptr<SlicedMerge> merge;       // Has the closing chunk of a spilled pass. Not stored.
+  DigestPair digests;                       // The sender's digests in the closing chunk.
+  std::vector<std::uint32_t> frontier;      // The sender's frontier, if it sent one.
+  std::shared_ptr<rules::PassCheck> check;  // Null unless write rules bind the sender. Not stored.
 
   bool is_repair() const { return kind == PassKind::repair; }
   bool is_spilled() const { return !spilled.empty(); }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "crdt/document/pointer.h"
+#include "crdt/leaf_key.h"
 #include "fmt/core.h"
 
 namespace syncline::rules {
@@ -119,6 +120,8 @@ std::string Schema::read_required(const JsonNode& json) {
   if (!json.is_array() || required_.size() != json.children().size()) return "give a list of names";
   std::sort(required_.begin(), required_.end());
   required_.erase(std::unique(required_.begin(), required_.end()), required_.end());
+  for (const std::string& name : required_)
+    append_escaped(required_steps_.emplace_back(1, static_cast<char>(Type::document)), name);
   return {};
 }
 
@@ -190,7 +193,7 @@ Flaw Schema::check_length(std::string_view json) const {
 }
 
 std::optional<Misfit> Schema::check(const JsonNode& value, bool with_required) const {
-  if (this == &anything()) return std::nullopt;
+  if (is_unstated()) return std::nullopt;
   const Flaw flaw =
       value.kind() >= JsonKind::array ? check_growing(value.kind()) : check_scalar(value.text());
   if (flaw != Flaw::none) return Misfit{{}, demand(flaw)};

@@ -48,8 +48,10 @@ class SYNCLINE_EXPORT Schema {
 
   const Schema& member(std::string_view name) const;
   const Schema& items() const { return items_ ? *items_ : anything(); }
-  // Returns the names of the required members, sorted.
-  std::span<const std::string> required() const { return required_; }
+  // Returns what the leaves of the required members have after the path of their object, sorted.
+  std::span<const std::string> required_steps() const { return required_steps_; }
+  // Returns whether the file says nothing about this place.
+  bool is_unstated() const { return this == &anything(); }
 
   // Says whether the place may hold an object, an array, a text (`string`) or a counter (`number`), whatever
   // is written into it later.
@@ -92,6 +94,7 @@ class SYNCLINE_EXPORT Schema {
   std::unique_ptr<const Schema> others_;
   std::unique_ptr<const Schema> items_;
   std::vector<std::string> required_;
+  std::vector<std::string> required_steps_;
   const document::JsonNode* choices_ = nullptr;  // `enum` or `const`.
   std::vector<std::string_view> chosen_texts_;   // Sorted.
   std::vector<Decimal> chosen_numbers_;          // Sorted.

@@ -6,6 +6,7 @@ namespace syncline {
 FeatureList Session::Impl::served_features() const {
   FeatureList served;
   if (link.core.grants.source() != nullptr) served.add(Feature::grants);
+  if (link.peer.rules().write_terms().file()) served.add(Feature::rules);
   return served;
 }
 
@@ -18,6 +19,9 @@ void Session::Impl::begin_features() {
 
 Result<void> Session::Impl::receive_feature(const FeatureMessage& message, Time now) {
   switch (message.type) {
+    case FeatureMessage::rules:
+      write_rules.handle(message.body);
+      return {};
     case FeatureMessage::list:
       link.peer.handle_features(FeatureList(message.body));
       return {};

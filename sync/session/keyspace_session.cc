@@ -191,8 +191,8 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
     meet_strangers();
   } else if (!gate_.is_surprised_by(IndexedDot{mapped->actor, last}) && gate_.may_merge() && !is_apart() &&
              keyspace_.keeps_members(change) && !keyspace_.is_rival(first.actor) &&
-             !rests_after_failures(keyspace_, now) && offered.admit(*mapped, link_.translator.strangers()) &&
-             is_within_quota()) {
+             !rests_after_failures(keyspace_, now) && keyspace_.border.admits(*mapped) &&
+             offered.admit(*mapped, link_.translator.strangers()) && is_within_quota()) {
     const auto origin = link_.peer.is_attached() || !keyspace_.believes() ? Origin::below : Origin::elsewhere;
     const auto applied =
         link_.core.receive_change(keyspace_.state, *mapped, link_.translator.strangers(), origin, now);

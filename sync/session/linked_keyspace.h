@@ -6,6 +6,7 @@
 
 #include <cstdint>
 
+#include "sync/rules/rules_border.h"
 #include "sync/session/actor_names.h"
 #include "sync/session/link_context.h"
 
@@ -58,6 +59,7 @@ class LinkedKeyspace {
   KeyspaceState& state;
   const KeyspaceTerms terms;
   ActorNames names;
+  rules::RulesBorder border{link, state, terms.peer};
 
  private:
   bool is_lent_to_peer(std::uint32_t actor) const;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sync/delivery/own_pass.h"
+#include "sync/rules/pass_check.h"
 #include "wire/column.h"
 
 namespace syncline {
@@ -271,6 +272,10 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
       return failure(Errc::denied, "the peer's pass alters another writer's change");
     if (*verdict == OwnChunk::untimely) return {};
   }
+  if (const Result<bool> obeys = check_rules(staged, chunk.closing); obeys != true) {
+    ask_again(PassSlot::Chunks::drop, now.monotonic);
+    return obeys ? Result<void>() : tl::unexpected(obeys.error());
+  }
   current.digests = chunk.digests;
   current.meter.expect(from_round_size(chunk.round_size));
   auto added = link_.core.stage_chunk(keyspace_.state, current, std::move(staged), chunk.closing, now);
@@ -280,6 +285,36 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
   statement_ = keyspace_.names.statement_of_peer();
   state_ = current.merge != nullptr ? State::slicing : State::merging;
   return {};
+}
+
+// Returns whether write rules let the chunk join the pass.
+Result<bool> PassReceiver::check_rules(const StagedChunk& staged, bool is_closing) {
+  StagedPass& current = pass();
+  if (keyspace_.takes_passes() || !keyspace_.border.judge()) {
+    current.check.reset();
+    return true;
+  }
+  if (current.chunks.empty()) current.check = std::make_shared<rules::PassCheck>();
+  if (!current.check) return false;  // The earlier chunks may be unchecked.
+  const auto breach =
+      current.check->add(keyspace_.border.judge(), keyspace_.state, current, staged, is_closing);
+  if (!breach) return tl::unexpected(breach.error());
+  if (!*breach) return true;
+  // The sender may have replaced a long value between two chunks. The next pass has it whole then.
+  const bool may_be_torn = (*breach)->is_incomplete && !current.chunks.empty() &&
+                           (current.by_digests || !current.round.start.includes(staged.version));
+  if (!may_be_torn) refuse_by_rule((*breach)->sentence);
+  return false;
+}
+
+// A pass doesn't tell which change is forbidden, so the refusal holds for all that one actor has written.
+void PassReceiver::refuse_by_rule(const std::string& sentence) {
+  if (keyspace_.believes()) return;
+  const Version theirs = peer_.version_with_ids();
+  const Version ours = link_.engine.version(keyspace_.state);
+  for (const auto& [actor, counter] : theirs.entries())
+    if (!ours.contains({actor, counter})) keyspace_.border.refuse({actor, counter}, sentence);
+  link_.obstacles.say_pass(keyspace_.state.name, LinkObstacles::OwnPass::no);
 }
 
 // A shut gate must compare our unsent changes first. If that takes too long, the ticket expires.
@@ -297,6 +332,7 @@ Result<void> PassReceiver::merge_slice(Time now) {
 
 void PassReceiver::handle_failed_slice(const Error& error, Time now) {
   ask_again(PassSlot::Chunks::drop, now.monotonic);
+  if (error.code == Errc::denied) return refuse_by_rule(error.detail);
   keyspace_.state.pause_passes(error, now.monotonic);
 }
 
@@ -314,6 +350,10 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   const auto merged = link_.core.merge_pass(state, *whole, now);
   // Also after an error, because the pass may be merged nevertheless.
   gate_.send_receipt(std::move(offered));
+  if (!merged && merged.error().code == Errc::denied) {
+    refuse_by_rule(merged.error().detail);
+    return Merge{.outcome = Merge::Outcome::barred};
+  }
   if (!merged) return tl::unexpected(merged.error());
   if (!*merged) {
     missed_something(*whole, now);

@@ -117,6 +117,8 @@ class PassReceiver {
   void add_resume(Want& want, const LocalVersion& persisted);
   bool would_repeat_all(const Chunk& chunk) const;
   Result<void> begin_chunks(const Chunk& chunk, Time now);
+  Result<bool> check_rules(const StagedChunk& staged, bool is_closing);
+  void refuse_by_rule(const std::string& sentence);
   Result<void> append(const Chunk& chunk, StagedChunk staged, Time now);
   void ask_again(PassSlot::Chunks chunks, Millis wait_from);
   void let_others_ask(Millis now);

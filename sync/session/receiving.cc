@@ -82,12 +82,14 @@ Result<void> Session::Impl::on(const Hello& hello, Time now) {
   link.outbox.encode_for(hello, link.options.compress);
   link.outbox.emit(PeerGreeted{hello.node, hello.address, hello.attached});
   begin_features();
+  write_rules.begin(hello);
   announcer.announce_news();
   return {};
 }
 
 Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
   if (announcer.lists_heard() == 0) refusals.begin();
+  if (announcer.lists_heard() == 0) write_rules.handle_first_list(keyspaces);
   refusals.handle(keyspaces.refusals);
   return announcer.handle(keyspaces, now);
 }

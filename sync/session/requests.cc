@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sync/rules/judge.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {
@@ -48,7 +49,9 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) 
   const LentActors::Lent* const lent = link.is_inner() ? keyspace.lent.of_slot(*link.options.front) : nullptr;
   const bool is_own =
       lent != nullptr ? keyspace.actors[lent->actor] == ask.asker : link.peer.rules().covers(ask.asker);
-  const bool may_ask = each.keyspace().terms.peer >= Access::write && is_own;
+  const auto& judge = each.keyspace().border.judge();
+  const bool may_ask =
+      each.keyspace().terms.peer >= Access::write && is_own && (!judge || judge->may_write_at(ask.leaf));
   const Asked asked{keyspace.name, ask.asker, ask.leaf, ask.bytes};
   const bool taken =
       may_ask && link.requests.admit(now.monotonic) && !link.core.read_only && link.core.events.add(asked);

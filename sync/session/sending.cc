@@ -63,7 +63,7 @@ bool Session::Impl::send_next(Time now) {
   }
   shared.look_for_changes();
   refusals.look(now);
-  if (refusals.send()) return true;
+  if (write_rules.send() || refusals.send()) return true;
   if (send_ask(now)) return true;
   if (const auto message = link.counts.poll_message()) {
     link.outbox.send(*message);

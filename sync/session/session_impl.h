@@ -7,6 +7,7 @@
 //     BeaconTalk          presence
 //     RefusalTalk         work that the hub doesn't take
 //     GrantTalk           roles, and requests to change them
+//     RulesTalk           write rules
 //
 // All of them work with one LinkContext, and write to its Outbox. None calls the session.
 //
@@ -20,6 +21,7 @@
 
 #include "sync/delivery/refusal_talk.h"
 #include "sync/grants/grant_talk.h"
+#include "sync/rules/rules_talk.h"
 #include "sync/session.h"
 #include "sync/session/beacon_talk.h"
 #include "sync/session/keyspace_announcer.h"
@@ -92,6 +94,7 @@ struct Session::Impl final : KeyspaceUser {
   KeyspaceAnnouncer announcer;
   BeaconTalk beacons;
   RefusalTalk refusals;
+  rules::RulesTalk write_rules{link};
   std::list<KeyspaceUser*>::iterator in_engine;  // Its entry in the engine's sessions.
 };
 

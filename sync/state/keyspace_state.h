@@ -41,6 +41,10 @@
 
 namespace syncline {
 
+namespace rules {
+class Judge;
+}
+
 struct ActorPrefix;
 struct EngineOptions;
 struct KeyspaceWork;
@@ -329,6 +333,11 @@ class KeyspaceState : public ChangeOrder::Item {
   Stability stability;
   std::chrono::milliseconds log_needed_until{0};  // For a long pass to a peer; see cut_stable().
   ChangeFeed feed;
+  // The cache of RulesDesk::judge_in().
+  mutable struct Judged {
+    std::shared_ptr<const rules::Judge> judge;
+    std::uint64_t revision = 0;
+  } judged;
 
  private:
   friend class SlicedMerge;

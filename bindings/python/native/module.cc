@@ -231,6 +231,8 @@ std::array module_methods = {
     OFFER(sl_watch_drop),
     OFFER(sl_watch_log),
     OFFER(sl_delivery),
+    OFFER(sl_may_write),
+    OFFER(sl_may_remove),
     OFFER(sl_deliveries),
     OFFER(sl_watch_deliveries),
     OFFER(sl_wait_loaded),

@@ -300,6 +300,14 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         """How this keyspace stands with the hubs; see docs/delivery.md."""
         return delivery_of(decode_json(_native.sl_delivery(self._target)))
 
+    def may_write(self, key: str) -> bool:
+        """Returns whether the hubs let this replica write the key. Works offline; see docs/rules.md."""
+        return bool(_native.sl_may_write(self._target, key))
+
+    def may_remove(self, key: str) -> bool:
+        """Like may_write(), but asks about erasing the key."""
+        return bool(_native.sl_may_remove(self._target, key))
+
     @property
     def repairs(self) -> int:
         """How often data was repaired. Versions don't show that, so store this number with a version."""

@@ -1,0 +1,147 @@
+#include "sync/rules/judge.h"
+
+#include <algorithm>
+
+#include "crdt/counter_logic.h"
+#include "crdt/reading.h"
+#include "crdt/sequence/utf8.h"
+#include "fmt/core.h"
+#include "sync/rules/document_rows.h"
+
+namespace syncline::rules {
+namespace {
+
+bool lists_role(const std::vector<std::string>& roles, std::string_view role) {
+  return std::ranges::any_of(roles, [&](const std::string& each) { return each == "*" || each == role; });
+}
+
+// Erasing a counter writes floors. A floor has only numbers, and shows nothing by itself.
+bool only_takes_away(const RowView& row) {
+  if (!row.has_payload) return true;
+  const auto object = object_leaf(row.leaf);
+  std::string buffer;
+  std::string_view element;
+  return object && is_resettable_counter(object->type) && row.count == 1 &&
+         flat_element(row.leaf, object->prefix_size(), buffer, element) &&
+         element.size() == counter::element_bytes && element.front() == counter::floor_mark &&
+         counter::from_bytes(row.payload).has_value();
+}
+
+}  // namespace
+
+std::shared_ptr<const Judge> Judge::of(const WriteTerms& terms, std::string_view keyspace) {
+  if (!terms.file() || !terms.file()->has_keys(keyspace)) return nullptr;
+  auto judge = std::make_shared<Judge>();
+  judge->file_ = terms.file();
+  judge->user_ = terms.spelled_user();
+  judge->role_ = terms.role_in(keyspace);
+  for (const RulesSection& section : terms.file()->sections()) {
+    if (!section.covers(keyspace)) continue;
+    for (const KeyRule& rule : section.keys) {
+      Entry entry{&rule, Right::none, rule.keys.has_user()};
+      if (lists_role(rule.removers, judge->role_)) entry.right = Right::remove;
+      if (lists_role(rule.writers, judge->role_)) entry.right = Right::write;
+      if (entry.is_personal && judge->user_.empty()) entry.right = Right::none;
+      judge->entries_.push_back(entry);
+    }
+  }
+  return judge;
+}
+
+Judge::Matches Judge::match(std::string_view key) const {
+  Matches found;
+  const char first = key.empty() ? '\0' : key.front();
+  for (const Entry& entry : entries_) {
+    const NamePattern& keys = entry.rule->keys;
+    const std::string_view prefix = keys.prefix();
+    if (!prefix.empty() && (prefix.front() != first || !key.starts_with(prefix))) continue;
+    Right right = entry.right;
+    if (keys.has_placeholders()) {
+      const auto parts = keys.match(key);
+      if (!parts) continue;
+      if (entry.is_personal && parts->user != user_) right = Right::none;  // Its schema applies all the same.
+    } else if (!keys.has_star() && key.size() != prefix.size()) {
+      continue;
+    }
+    found.right = std::max(found.right, right);
+    if (entry.rule->schema && found.schemas++ == 0) found.first_schema = &entry;
+  }
+  return found;
+}
+
+Judge::Matches Judge::match_at(std::string_view leaf) const {
+  std::string buffer;
+  return match(LeafName::at(leaf, 0).plain(buffer));
+}
+
+std::optional<Breach> Judge::check(std::span<const RowView> rows, Outcome* outcome) const {
+  DocumentRows documents(rows, outcome);
+  std::string buffer;
+  while (!rows.empty()) {
+    const LeafName name = LeafName::at(rows.front().leaf, 0);
+    const std::string_view path = rows.front().leaf.substr(0, name.end);
+    std::size_t count = 1;
+    while (count < rows.size() && rows[count].leaf.starts_with(path)) ++count;
+    const std::span<const RowView> of_key = rows.first(count);
+    rows = rows.subspan(count);
+
+    const std::string_view key = name.plain(buffer);
+    const Matches matches = match(key);
+    if (matches.right != Right::write) {
+      const bool removes = std::ranges::all_of(of_key, only_takes_away);
+      if (!removes || matches.right == Right::none) return Breach{refusal_of(key, removes)};
+    }
+    if (matches.schemas == 0) continue;
+    if (auto breach = check_schemas(key, matches, of_key, path.size(), documents)) return breach;
+  }
+  return std::nullopt;
+}
+
+std::optional<Breach> Judge::check_schemas(std::string_view key, Matches matches,
+                                           std::span<const RowView> of_key, std::size_t path_size,
+                                           DocumentRows& documents) const {
+  // Data from before the schema must stay erasable.
+  for (const RowView& row : of_key)
+    if (!is_in_document(row.leaf, path_size) && !only_takes_away(row))
+      return Breach{sentence_about(key, {{}, "must be a document"}, matches.first_schema->rule)};
+  for (const Entry* entry = matches.first_schema; matches.schemas > 0; ++entry) {
+    const KeyRule& rule = *entry->rule;
+    if (entry != matches.first_schema && (!rule.schema || !rule.keys.match(key))) continue;
+    --matches.schemas;
+    if (!documents.fit(of_key, path_size, *rule.schema))
+      return Breach{sentence_about(key, documents.misfit(), &rule), documents.is_incomplete()};
+  }
+  return std::nullopt;
+}
+
+std::string Judge::refusal_of(std::string_view key, bool removes) const {
+  const KeyRule* nearest = nullptr;
+  for (const Entry& entry : entries_)
+    if (entry.rule->keys.match(key) &&
+        (nearest == nullptr || entry.rule->keys.precision() > nearest->keys.precision()))
+      nearest = entry.rule;
+  std::string demand = fmt::format("may not be {} by {}", removes ? "removed" : "written",
+                                   user_.empty() ? "this writer" : shown_text(user_));
+  if (role_ != "none") demand.append(" as ").append(shown_text(role_));
+  return sentence_about(key, {{}, std::move(demand)}, nearest);
+}
+
+std::size_t key_path_size(std::string_view leaf) { return LeafName::at(leaf, 0).end; }
+
+std::string sentence_about(std::string_view key, const Misfit& misfit, const KeyRule* rule) {
+  return fmt::format(
+      "{}{}{} {} ({})", shown_text(key), misfit.pointer.empty() ? "" : " at ", shown_text(misfit.pointer),
+      shown_text(misfit.demand, Breach::sentence_bytes_max / 2),
+      rule != nullptr ? fmt::format("rule \"{}\"", shown_text(rule->keys.text())) : "no rule names this key");
+}
+
+std::string shown_text(std::string_view text, std::size_t bytes_max) {
+  std::string shown(text.substr(0, bytes_max));
+  for (std::size_t at = 0; (at += sequence::measure(std::string_view(shown).substr(at)).utf8) < shown.size();)
+    shown[at] = '?';
+  for (char& c : shown)
+    if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = '?';
+  return text.size() > bytes_max ? shown + "..." : shown;
+}
+
+}  // namespace syncline::rules

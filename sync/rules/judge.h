@@ -1,0 +1,93 @@
+// Decides whether one writer may make a change in one keyspace. docs/rules.md has the rules.
+//
+// The verdict depends only on the rows, the writer's id and its role. So a device reaches its hub's verdict
+// offline. A Judge never changes, and any thread may use it.
+//
+// Internal to Syncline.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "crdt/export.h"
+#include "sync/rules/rules_file.h"
+#include "sync/rules/schema.h"
+#include "sync/rules/write_terms.h"
+#include "wire/message.h"
+
+namespace syncline::rules {
+
+class DocumentRows;
+
+// Why a change is forbidden.
+struct Breach {
+  static constexpr std::size_t sentence_bytes_max = 2'048;
+
+  std::string sentence;        // Names the key, the place and the rule.
+  bool is_incomplete = false;  // A long value lacks its marker or pieces.
+};
+
+// What only the writer of a change can tell, because it needs the document.
+class Outcome {
+ public:
+  // Returns whether the member with this leaf is absent after the change, while its object is there.
+  virtual bool lacks_member(std::string_view leaf) = 0;
+
+ protected:
+  ~Outcome() = default;
+};
+
+class SYNCLINE_EXPORT Judge {
+ public:
+  // Returns null if the terms have no "keys" for the keyspace.
+  static std::shared_ptr<const Judge> of(const WriteTerms& terms, std::string_view keyspace);
+
+  // Returns why the first forbidden row is so. Checks `required` only with an `outcome`. O(bytes · rules).
+  std::optional<Breach> check(std::span<const RowView> rows, Outcome* outcome = nullptr) const;
+
+  bool may_write(std::string_view key) const { return match(key).right == Right::write; }
+  bool may_remove(std::string_view key) const { return match(key).right >= Right::remove; }
+  // Take a leaf instead of its key.
+  bool may_write_at(std::string_view leaf) const { return match_at(leaf).right == Right::write; }
+  bool may_remove_at(std::string_view leaf) const { return match_at(leaf).right >= Right::remove; }
+  bool has_schema_at(std::string_view leaf) const { return match_at(leaf).schemas > 0; }
+  // Returns the sentence for a key that the writer may not write, or not remove.
+  std::string refusal_of(std::string_view key, bool removes) const;
+
+ private:
+  enum class Right : std::uint8_t { none, remove, write };
+  struct Entry {
+    const KeyRule* rule = nullptr;
+    Right right = Right::none;  // What the rule gives the writer's role.
+    bool is_personal = false;   // It gives that only where {user} is the writer.
+  };
+  struct Matches {
+    const Entry* first_schema = nullptr;
+    std::uint32_t schemas = 0;
+    Right right = Right::none;
+  };
+
+  Matches match(std::string_view key) const;
+  Matches match_at(std::string_view leaf) const;
+  std::optional<Breach> check_schemas(std::string_view key, Matches matches, std::span<const RowView> of_key,
+                                      std::size_t path_size, DocumentRows& documents) const;
+
+  std::shared_ptr<const RulesFile> file_;
+  std::vector<Entry> entries_;
+  std::string user_;
+  std::string role_;
+};
+
+// Returns how many bytes of a leaf name its key.
+std::size_t key_path_size(std::string_view leaf);
+// Returns a sentence like: issue/4 at /title must be a string (rule "issue/*")
+SYNCLINE_EXPORT std::string sentence_about(std::string_view key, const Misfit& misfit, const KeyRule* rule);
+// Returns the beginning of a writer's text, as UTF-8 without control characters.
+std::string shown_text(std::string_view text, std::size_t bytes_max = 256);
+
+}  // namespace syncline::rules

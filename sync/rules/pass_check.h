@@ -1,0 +1,50 @@
+// Judges a writer's own pass (sync/delivery/own_pass.h), which has leaves instead of rows.
+//
+// The payloads that this hub lacks count as one change for each key, and are judged as their chunks arrive.
+// What a pass removes depends on the state that it meets, so the merge asks about each leaf that it changes.
+//
+// Internal to sync/.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sync/rules/judge.h"
+#include "sync/state/keyspace_state.h"
+
+namespace syncline::rules {
+
+class PassCheck {
+ public:
+  // The new values of one key with a schema wait in memory, up to this size.
+  static constexpr std::size_t held_bytes_max = std::size_t{256} << 20;
+
+  // Judges a chunk before it joins the pass. Fails if the keyspace's leaves can't be read.
+  Result<std::optional<Breach>> add(std::shared_ptr<const Judge> judge, const KeyspaceState& keyspace,
+                                    const StagedPass& pass, const StagedChunk& chunk, bool is_closing);
+  // Fails with `denied` if the sender may change nothing at this leaf.
+  Result<void> check_changed(std::string_view leaf) const;
+
+ private:
+  struct NewRun {
+    std::string leaf;
+    std::string payload;
+    std::uint64_t stamp = 0;
+    IndexedRange dots;  // With the pass's number for the actor.
+  };
+
+  Result<bool> hold_new(const KeyspaceState& keyspace, const StagedPass& pass, const std::string& leaf,
+                        std::string_view value);
+  void hold(const std::string& leaf, const IndexedLive& run);
+  std::optional<Breach> judge_held();
+
+  std::shared_ptr<const Judge> judge_;
+  std::vector<NewRun> held_;  // Of one key, which may continue in the next chunk.
+  std::size_t held_bytes_ = 0;
+};
+
+}  // namespace syncline::rules

@@ -1,0 +1,51 @@
+#include "sync/rules/rules_desk.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sync/engine_impl.h"
+#include "sync/rules/judge.h"
+
+namespace syncline {
+
+rules::RulesDesk& Engine::rules_desk() { return impl_->write_rules; }
+
+namespace rules {
+namespace {
+
+constexpr const char* terms_fact = "rules";
+
+}  // namespace
+
+std::string_view RulesDesk::terms_json() const { return told_.find(terms_fact); }
+
+void RulesDesk::set_terms(std::string_view json) { told_.set(terms_fact, json); }
+
+void RulesDesk::assume_terms(std::string_view json) {
+  if (std::ranges::none_of(hubs_, &Hub::gave_terms)) set_terms(json);
+}
+
+// A newer hub may send keywords that this release can't read. Then only the hub judges.
+const WriteTerms& RulesDesk::terms() {
+  if (std::exchange(parsed_revision_, told_.revision()) != told_.revision())
+    terms_ = WriteTerms::from_json(terms_json()).value_or(WriteTerms());
+  return terms_;
+}
+
+[[gnu::noinline]] void RulesDesk::bind(const KeyspaceState& keyspace) {
+  keyspace.judged = {may_have_rules(keyspace.name) ? Judge::of(terms(), keyspace.name) : nullptr,
+                     told_.revision()};
+}
+
+bool RulesDesk::allows(std::string_view name, const KeyspaceState* keyspace, std::string_view key,
+                       bool removes) {
+  const auto agrees = [&](const Judge* judge) {
+    return judge == nullptr || (removes ? judge->may_remove(key) : judge->may_write(key));
+  };
+  if (keyspace == nullptr) return work_.is_hub || agrees(Judge::of(terms(), name).get());
+  return keyspace->deliveries.access() >= Access::write &&
+         keyspace->delivery.access().value_or(Access::write) >= Access::write && agrees(judge_in(*keyspace));
+}
+
+}  // namespace rules
+}  // namespace syncline

@@ -1,0 +1,97 @@
+#include "sync/rules/rules_talk.h"
+
+#include <utility>
+
+#include "sync/rules/judge.h"
+#include "sync/session/link_context.h"
+
+namespace syncline::rules {
+namespace {
+
+// The first byte of a message.
+enum class RulesWord : char { terms = 1, breach = 2, fingerprint = 3 };
+
+constexpr std::size_t terms_bytes_max = std::size_t{8} << 20;
+
+void send_word(LinkContext& link, RulesWord word, std::string_view rest) {
+  if (link.peer.reads(Hello::reads_features))
+    link.outbox.send_feature(FeatureMessage::rules, std::string(1, static_cast<char>(word)).append(rest));
+}
+
+bool is_believed_hub(const LinkContext& link) {
+  return link.peer.is_hub() && !link.peer.rules().is_limited();
+}
+
+}  // namespace
+
+RulesTalk::~RulesTalk() {
+  if (hub_) link_.core.write_rules.remove_hub(*hub_);
+}
+
+RulesDesk::Hub& RulesTalk::hub() {
+  if (!hub_) hub_ = link_.core.write_rules.add_hub({link_.peer.node(), address_});
+  return **hub_;
+}
+
+void RulesTalk::begin(const Hello& hello) {
+  address_ = hello.address;
+  const AccessRules& access = link_.peer.rules();
+  const std::string terms = access.write_terms().to_json(access);
+  // Without its terms, the device hears of a rule when this hub refuses a change.
+  if (!terms.empty() && terms.size() <= std::min(terms_bytes_max, link_.options.limits.message_bytes_max / 2))
+    send_word(link_, RulesWord::terms, terms);
+  send();
+}
+
+bool RulesTalk::send() {
+  if (!link_.peer.reads(Hello::reads_features)) return false;
+  const RulesDesk& desk = link_.core.write_rules;
+  if (link_.is_inner()) {
+    const std::uint64_t revision = desk.revision();
+    if (std::exchange(revision_seen_, revision) == revision || terms_sent_ == desk.terms_json()) return false;
+    terms_sent_ = desk.terms_json();
+    send_word(link_, RulesWord::terms, terms_sent_);
+    return true;
+  }
+  if (fingerprint_sent_ == desk.fingerprint() || !link_.peer.is_hub() || link_.options.attached) return false;
+  fingerprint_sent_ = desk.fingerprint();
+  std::string number;
+  put_varint(number, fingerprint_sent_);
+  send_word(link_, RulesWord::fingerprint, number);
+  return true;
+}
+
+void RulesTalk::send_breach(LinkContext& link, std::string_view keyspace, std::string_view sentence) {
+  std::string rest;
+  put_varint(rest, keyspace.size());
+  send_word(link, RulesWord::breach, rest.append(keyspace).append(sentence));
+}
+
+void RulesTalk::handle(std::string_view body) {
+  if (body.empty() || body.size() > 1 + terms_bytes_max || !is_believed_hub(link_)) return;
+  const RulesWord word{body.front()};
+  ByteReader in(body.substr(1));
+  if (word == RulesWord::terms) {
+    hub().gave_terms = true;
+    link_.core.write_rules.set_terms(in.rest());
+    ++link_.core.news;  // Fronts must hear of them.
+  } else if (word == RulesWord::fingerprint) {
+    hub().fingerprint = in.varint().value_or(0);
+  } else if (word == RulesWord::breach) {
+    KeyspaceState* const keyspace = link_.core.keyspaces.find(in.take(in.varint().value_or(0)).value_or(""));
+    if (keyspace == nullptr) return;
+    link_.obstacles.set_rule(keyspace->name, shown_text(in.rest(), Breach::sentence_bytes_max));
+    keyspace->note_change();
+  }
+}
+
+void RulesTalk::handle_first_list(const Keyspaces& list) {
+  if (!is_believed_hub(link_) || hub().gave_terms) return;
+  // A hub that would judge this replica has no rules for it.
+  const bool is_above = link_.options.attached || !list.access.empty();
+  if (!is_above || link_.core.write_rules.terms_json().empty()) return;
+  link_.core.write_rules.assume_terms({});
+  ++link_.core.news;
+}
+
+}  // namespace syncline::rules
