@@ -29,6 +29,8 @@ syncline_bench(report SOURCES report.cc LINKS syncline_dep::fmt nlohmann_json::n
 
 syncline_bench(net_bench SOURCES net_bench.cc record.h LINKS syncline::net syncline_dep::fmt syncline_dep::uv)
 
+syncline_bench(rules_bench SOURCES rules_bench.cc LINKS syncline::store syncline_dep::fmt)
+
 syncline_bench(waits_bench SOURCES record.h waits_bench.cc
   LINKS syncline::net syncline_dep::absl syncline_dep::fmt)
 

@@ -96,6 +96,8 @@ add_library(syncline_service STATIC
   queries/result_streams.cc queries/result_streams.h
   queries/spooled_rows.cc queries/spooled_rows.h
   queries/turns.cc queries/turns.h
+  rules/rules_api.cc
+  rules/rules_in_use.cc rules/rules_in_use.h
   status/census.cc status/census.h
   status/groups.cc status/groups.h
   status/marks.cc status/marks.h
@@ -141,6 +143,7 @@ add_executable(syncline_program
   cli/pages.h
   cli/query.cc
   cli/result_text.cc cli/result_text.h
+  cli/rules_command.cc
   cli/serve.cc
   cli/serve_options.cc cli/serve_options.h
   cli/status.cc

@@ -72,6 +72,8 @@ TEST(CSyncing, ADeviceShowsItsDeliveryAndSetsWorkAside) {
   sl_disconnect(up);
   sl_disconnect(down);
 
+  EXPECT_EQ(output_of<int>(sl_may_write, phone.keyspace, "order"_t), 1);
+  EXPECT_EQ(sl_may_remove(phone.keyspace, "order"_t, nullptr), sl_invalid_argument);
   phone.merge(R"({"order":2})");
   EXPECT_EQ(Json::parse(fetch(sl_delivery, phone.keyspace))["waiting"], 1);
   EXPECT_EQ(Json::parse(fetch(sl_deliveries, phone.replica))[0]["state"], "offline");

@@ -1,6 +1,7 @@
-"""Starts a hub, and a driver for each device that a scenario needs. All scenarios share them."""
+"""Starts a hub, and a driver for each device that a scenario needs. Scenarios share them."""
 
 import contextlib
+import http.client
 import os
 import re
 import select
@@ -42,16 +43,18 @@ class Driver:
 
 
 class Cluster:
-    def __init__(self, stack: contextlib.ExitStack, wheel: Path | None) -> None:
+    def __init__(self, stack: contextlib.ExitStack, wheel: Path | None, has_users: bool) -> None:
+        self._has_users = has_users
+        self._login: dict[str, str] = {}  # Variables for the next driver.
         self._stack = stack
         self._folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self._devices: dict[tuple[str, str], Driver] = {}
         if wheel:
             with zipfile.ZipFile(wheel) as archive:
                 archive.extractall(self._folder / "wheel")
-        port = self._start_daemon("hub", "--listen", "127.0.0.1:0")
+        self._port = self._start_daemon("hub", "--listen", "127.0.0.1:0", *["--dev"] * has_users)
         self.hub = Driver(self._start_script("http", "hub/socket", "--hub"))
-        self.relay = stack.enter_context(contextlib.closing(Relay(port)))
+        self.relay = stack.enter_context(contextlib.closing(Relay(self._port)))
 
     def device(self, name: str, interface: str) -> Driver:
         if (name, interface) not in self._devices:
@@ -62,6 +65,8 @@ class Cluster:
 
     def _start_driver(self, name: str, interface: str) -> subprocess.Popen[bytes]:
         hub = self.relay.url
+        if self._has_users:
+            self._login = {"SCENARIO_TOKEN_FILE": self._save_token(name)}
         if interface == "cpp":
             return self._start(BUILD / "tests/scenarios/scenario_driver", hub)
         if interface == "c":
@@ -70,12 +75,20 @@ class Cluster:
             return self._start("node", features.ROOT / "bindings/js/test/scenario-driver.mjs", hub)
         if interface == "python":
             return self._start_script("python", hub)
-        self._start_daemon(name, "--attach", hub)
+        self._start_daemon(name, "--attach", hub, *(f"--token-file={file}" for file in self._login.values()))
         return self._start_script("http", f"{name}/socket")
+
+    def _save_token(self, user: str) -> str:
+        file = self._folder / f"{user}.token"
+        if not file.exists():
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self._port)) as connection:
+                connection.request("GET", f"/v1/dev/token?user={user}")
+                file.write_text(exact.loads(connection.getresponse().read())["token"])
+        return str(file)
 
     def _start_daemon(self, name: str, *more: str) -> int:
         options = f"serve --data {name} --http 127.0.0.1:0 --log-level error --query-timeout 30s".split()
-        options += ["--rules", str(Path(__file__).resolve().with_name("rules.json"))]
+        options += ["--rules", str(features.HERE / ("user_rules.json" if self._has_users else "rules.json"))]
         daemon = self._start(BUILD / "service/syncline", *options, *more)
         self._stack.callback(daemon.terminate)
         return int(re.findall(rb"http://127.0.0.1:(\d+)", read_line(daemon))[0])
@@ -84,7 +97,7 @@ class Cluster:
         return self._start(sys.executable, "-B", DRIVERS / f"{interface}_driver.py", *more)
 
     def _start(self, *words: str | Path) -> subprocess.Popen[bytes]:
-        variables = os.environ | {"no_proxy": "*", "PYTHONPATH": str(self._folder / "wheel")}
+        variables = os.environ | self._login | {"no_proxy": "*", "PYTHONPATH": str(self._folder / "wheel")}
         pipe = subprocess.PIPE
         process = subprocess.Popen(words, stdin=pipe, stdout=pipe, cwd=self._folder, env=variables)
         self._stack.callback(self._end, process)

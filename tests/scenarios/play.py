@@ -29,7 +29,8 @@ class Play:
         self._scenario = scenario
         self._relay = cluster.relay
         self._drivers = {"hub": cluster.hub} | {name: cluster.device(name, cast[name]) for name in cast}
-        self._keyspace = f"{'agreed' if scenario.agreed else 'play'}/{next(self._numbers)}"
+        prefix = "agreed" if scenario.agreed else "team/ada" if scenario.users else "play"
+        self._keyspace = f"{prefix}/{next(self._numbers)}"
         self._variables = scenario.variables | {"$keyspace": self._keyspace}
 
     def run(self) -> None:

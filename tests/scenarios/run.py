@@ -3,6 +3,7 @@
 import argparse
 import collections
 import contextlib
+import functools
 import itertools
 import sys
 from collections.abc import Iterator
@@ -60,12 +61,12 @@ def main() -> int:
     counts: collections.Counter[str] = collections.Counter()
     try:
         with contextlib.ExitStack() as stack:
-            cluster = Cluster(stack, options.wheel)
+            cluster_for = functools.cache(functools.partial(Cluster, stack, options.wheel))
             for scenario in (each for each in load() if options.only in each.name):
                 for cast in casts_of(scenario, scenario.all_pairs or options.all_pairs):
                     tested = set(cast.values()) - set(options.partners)
                     if tested and tested <= set(options.interfaces):
-                        counts[outcome_of(cluster, scenario, cast)] += 1
+                        counts[outcome_of(cluster_for(scenario.users), scenario, cast)] += 1
     except (Broken, OSError) as error:
         print(f"FAILED: the run ends here: {error}")
         counts["failed"] += 1

@@ -32,6 +32,7 @@ class Scenario:
     variables: dict[str, Any]
     all_pairs: bool = False
     agreed: bool = False
+    users: bool = False
 
     @property
     def devices(self) -> list[str]:

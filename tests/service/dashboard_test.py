@@ -132,6 +132,12 @@ class Dashboard(Case):
         self.find("#sql").send_keys(" nonsense", webdriver.Keys.CONTROL, webdriver.Keys.ENTER)
         self.wait_for("#query-error", "line 1.*nonsense")
 
+    def test_an_operator_sees_the_write_rules(self):
+        Path("app.json").write_text('{"shop":{"keys":{"<b>/*":{"remove":["*"]}}}}')
+        self.browser.get(Daemon(self, "a", "--dev", "--rules", "app.json").url)
+        self.wait_for("#rules", r"<b>/\* shop no role each writer no")
+        self.check_that_all_can_read("rules")
+
     def test_an_operator_sees_who_lacks_what(self):
         a, b = self.pair()
         Daemon(self, "c", "--join", a.address)

@@ -1,6 +1,6 @@
 # Tests of store/.
 syncline_join_tests(store_data_tests keyspace_test journal_test stored_document_test)
-syncline_join_tests(store_link_tests link_test delivery_test set_back_test)
+syncline_join_tests(store_link_tests rules_test link_test delivery_test set_back_test)
 syncline_join_tests(store_file_tests file_test system_files_test shared_commits_test store_parts_test)
 syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test bundles_test)
 add_compile_definitions(SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
@@ -91,6 +91,9 @@ syncline_test(delivery_test
   LINKS syncline::store)
 syncline_test(expiry_test SOURCES expiry_cluster_test.cc expiry_fixture.h expiry_test.cc LINKS syncline::store)
 syncline_test(expiry_search_test SOURCES expiry_search_test.cc LINKS syncline_dep::absl LABELS slow full OPTIMISED)
+syncline_test(rules_test
+  SOURCES rules/device_test.cc rules/forged_test.cc rules/judge_test.cc rules/rules_fixture.h
+  LINKS syncline::store)
 syncline_test(journal_test SOURCES journal_test.cc sample_journal.h LINKS syncline::store)
 # Replicas in files.
 syncline_test(file_test

@@ -47,6 +47,20 @@ class Delivery(Case):
             asyncio.run(self.db.keyspace("payroll").wait_loaded_async(PATIENCE))
         self.assertEqual([each.cause for each in self.db.deliveries()], ["no_access", None])
 
+    def test_rules_refuse_waiting_work_and_later_writes(self):
+        Path("rules").write_text('{"shop": {"keys": {"order": {"write": ["*"]}, "menu": {"remove": ["*"]}}}}')
+        self.node.stop()
+        self.node = self.start(self.hub, "hub", listen="127.0.0.1:0", policy="policy", rules="rules")
+        self.shop["price"] = 0
+        node = self.attach()
+        self.assert_refused("forbidden")
+        node.stop()
+        self.assertIn("price may not be written", self.shop.delivery.reason)
+        self.assertEqual([self.shop.may_write(key) for key in ("order", "menu")], [True, False])
+        self.assertTrue(self.shop.may_remove("menu"))
+        with self.assertRaisesRegex(syncline.DeniedError, 'rule "menu"'):
+            self.shop["menu"] = ["jam"]
+
     def test_a_demoted_device_starts_over_and_keeps_its_work(self):
         self.attach().stop()
         self.shop["order"] = {"tea": 2}

@@ -49,7 +49,7 @@ def read(name: str, *given: Any) -> Any:
 
 
 replica = sl("open", "")
-node = sl("node_start", replica, dumps({"cluster": "default", "attach": [sys.argv[2]]}))
+node = sl("node_start", replica, dumps({"cluster": "default", "attach": [sys.argv[2]]} | LOGIN))
 expiry = sl("expiry_start", replica, RULES)
 kept: dict[str, Any] = {}  # What a later call of the scenario needs.
 
@@ -205,6 +205,8 @@ CALLS = dict.fromkeys(WRITES, write_alone) | {
     "hold": lambda s: kept.update(lease=sl("hold", shop(), s.key, dumps(s.value), 60_000, s.timeout_ms)),
     "release": lambda s: library.sl_release(kept.pop("lease")),
     "expiry.renew": renew,
+    "may_write": lambda s: bool(sl("may_write", shop(), s.key)),
+    "may_remove": lambda s: bool(sl("may_remove", shop(), s.key)),
     "expiry.get": lambda s: read("expiry_get", shop(), s.key, expiry),
     "start_over": lambda s: read("start_over", replica, s.keyspace),
 }

@@ -3,6 +3,7 @@
 // usage: scenario_driver HUB_URL
 #include <cmath>
 #include <condition_variable>
+#include <cstdlib>
 #include <deque>
 #include <iostream>
 #include <mutex>
@@ -193,6 +194,8 @@ const std::map<std::string, std::string (*)(Player&, Step)> questions = {
     {"watch.next", [](Player& p, Step) { return p.watched->next(); }},
     {"expiry.renew", renew},
     {"expiry.get", read_unexpired},
+    {"may_write", [](Player& p, Step s) { return json_of(take(p.shop->may_write(s.key()))); }},
+    {"may_remove", [](Player& p, Step s) { return json_of(take(p.shop->may_remove(s.key()))); }},
     {"query", run_query},
     {"file.attach",
      [](Player& p, Step s) { return json_of(take(p.shop->attach(s.text("text"), s.text("type")))); }},
@@ -217,6 +220,7 @@ void serve(const char* hub) {
   NodeOptions options;
   options.cluster = "default";
   options.attach = {hub};
+  if (const char* const file = std::getenv("SCENARIO_TOKEN_FILE")) options.security.token = file;
   const Node node = take(Node::start(player.replica, options));
   std::vector<Value> calls;
   const auto offer = [&](const auto& table) {

@@ -174,6 +174,8 @@ CALLS = dict.fromkeys(OPERATIONS, update) | {
     "release": lambda s: ask(s, "DELETE", "hold", key=s.key, lease=kept["lease"]),
     "expiry.put": lambda s: document(s, "PUT", dumps(s.value), ttl=f"{s.ttl_ms}ms"),
     "expiry.renew": renew,
+    "may_write": lambda s: ask(s, "GET", "may-write", key=s.key)["may_write"],
+    "may_remove": lambda s: ask(s, "GET", "may-write", key=s.key)["may_remove"],
     "expiry.get": lambda s: document(s, "GET"),
     "start_over": lambda s: ask(s, "POST", "start-over", really=s.keyspace)["given_up"],
 }

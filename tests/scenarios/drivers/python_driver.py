@@ -10,7 +10,7 @@ import syncline
 from serving import PATIENCE, RULES, Step, serve
 
 replica = syncline.open()
-node = replica.start_node(attach=sys.argv[1])
+node = replica.start_node(attach=sys.argv[1], **LOGIN)
 expiry = replica.start_expiry(RULES)
 kept: dict[str, Any] = {}  # What a later call of the scenario needs.
 
@@ -109,6 +109,8 @@ CALLS = {
     "release": lambda s: kept.pop("lease").release(),
     "expiry.put": lambda s: expiry.put(shop(s), s.key, s.value, s.ttl_ms / 1000),
     "expiry.renew": lambda s: expiry.renew(shop(s), s.key, s.ttl_ms / 1000),
+    "may_write": lambda s: shop(s).may_write(s.key),
+    "may_remove": lambda s: shop(s).may_remove(s.key),
     "expiry.get": lambda s: expiry.get(shop(s), s.key),
     "start_over": lambda s: replica.start_over(s.keyspace),
 } | dict.fromkeys(WRITES, lambda s: WRITES[s.call](shop(s), s))

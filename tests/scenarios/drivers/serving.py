@@ -1,5 +1,6 @@
 """What the drivers in Python share. docs/internals/scenarios.md describes the lines that they exchange."""
 
+import os
 import sys
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -8,6 +9,7 @@ from typing import Any
 import exact
 
 PATIENCE = 30  # Seconds. Only a failing scenario waits so long.
+LOGIN = {"token": os.environ["SCENARIO_TOKEN_FILE"]} if "SCENARIO_TOKEN_FILE" in os.environ else {}
 RULES = (Path(__file__).parent.parent / "rules.json").read_text()
 
 

@@ -1,0 +1,129 @@
+"""Write rules in the daemon: HTTP, imports, both doors, reload, `rules check` and doctor."""
+
+import json
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from harness import Case, Daemon, also_on_websockets, eventually, syncline
+
+ISSUE = {"required": ["title"], "properties": {"title": {"type": "string", "maxLength": 20}}}
+KEYS = {"issue/*": {"write": ["*"], "schema": ISSUE}, "comment/{user}/*": {"write": ["*"]}}
+SENTENCE = 'issue/4 at /title must be a string (rule "issue/*")'
+
+
+def save(keys: dict[str, Any], name: str = "app.json", **more: Any) -> None:
+    Path(name).write_text(json.dumps({"shop": {"keys": keys, **more}}))
+
+
+def findings(daemon: Daemon) -> str:
+    return str(syncline("--data", daemon.folder, "doctor").stdout)
+
+
+class Callers(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        save(KEYS)
+        self.hub = Daemon(self, "hub", "--dev", "--rules", "app.json")
+        self.bob = self.hub.ask("GET", "/v1/dev/token", user="bob").body["token"]
+
+    def ask(self, method: str, path: str, body: Any = None, **query: str) -> Any:
+        return self.hub.ask(method, f"/v1/{path}", body, token=self.bob, keyspace="shop", **query)
+
+    def test_each_kind_of_write_is_judged(self) -> None:
+        refused = self.ask("PUT", "documents", {"title": 17}, key="issue/4")
+        self.assertEqual((refused.status, refused.body), (403, {"error": "denied", "detail": SENTENCE}))
+        self.assertNotIn("shop", self.hub.cli("keyspaces"))
+        self.hub.cli("put", "shop", "comment/ada/1", "1")
+        Path("issues.jsonl").write_text('{"id":4,"title":17}\n{"id":5,"title":"Tea"}\n')
+        words = f"import shop issues.jsonl --key-prefix issue/ --url {self.hub.url}".split()
+        self.assertIn(SENTENCE, syncline(*words, SYNCLINE_TOKEN=self.bob).stderr)
+        for answer in (
+            self.ask("PUT", "documents", {}, key="issue/4"),
+            self.ask("PUT", "documents", {"title": "long" * 9000}, key="issue/4", once="a"),
+            self.ask("DELETE", "data", key="comment/ada/1"),
+            self.ask("POST", "update", [{"counter": "settings", "add": 1}], seed=""),
+            self.ask("POST", "rights", key="stock", amount="1"),
+        ):
+            self.assertRefused(answer, 403, "denied")
+        self.assertEqual(list(self.hub.keys()), ["comment/ada/1"])
+        for key, may in (("comment/ada/1", False), ("comment/bob/1", True)):
+            self.assertEqual(self.ask("GET", "may-write", key=key).body["may_write"], may)
+
+    def test_a_refusal_does_not_fail_the_others_in_its_batch(self) -> None:
+        def put(number: int) -> Any:
+            return self.ask("PUT", "documents", {"title": number % 2 or "Tea"}, key=f"issue/{number}").status
+
+        with ThreadPoolExecutor(16) as pool:
+            self.assertEqual(list(pool.map(put, range(48))), [200, 403] * 24)
+        self.assertEqual(len(self.hub.keys()), 24)
+        self.assertIn('rules_refused_total{origin="local"} 24', self.hub.ask("GET", "/metrics").body)
+        self.assertEqual(self.hub.ask("GET", "/v1/status").body["rules"]["refused_requests"], 24)
+        self.assertNotIn("rules", self.hub.ask("GET", "/v1/status", token=self.bob).body)
+
+    def test_check_lists_the_stored_keys_that_do_not_fit(self) -> None:
+        self.hub.update(*({"counter": f"comment/ada/{number}", "add": 1} for number in range(1000)))
+        self.assertIn("All stored keys fit", self.hub.cli("rules", "check", "app.json", "shop"))
+        self.hub.update(
+            {"document": "issue/4", "put": {"title": 17}},
+            {"document": "issue/5", "put": {}},
+            {"counter": "issue/6", "add": 1},
+            {"document": "issue/7", "put": {"title": "Tea"}},
+            {"document": "issue/7", "pointer": "/title", "splice": {"at": 0, "insert": "!"}},
+            {"counter": "other", "add": 1},
+        )
+        lines = self.hub.cli("rules", "check", "app.json", "shop", status=1).splitlines()
+        for line, part in zip(lines, (SENTENCE, "required", "a document", "a text", "no rule"), strict=True):
+            self.assertIn(part, line)
+        self.assertEqual(syncline("rules", "check", "app.json").returncode, 0)
+        self.assertRefused(self.ask("POST", "rules/check", {}), 403, "denied")
+
+    def test_doctor_compares_hubs_and_a_wrong_file_changes_nothing(self) -> None:
+        save({}, "other.json")
+        other = Daemon(self, "other", "--rules", "other.json", "--join", self.hub.address)
+        bare = Daemon(self, "bare", "--join", self.hub.address)
+        eventually(lambda: f"other rules than this one: {other.address}" in findings(self.hub))
+        eventually(lambda: f"any change of a device: {bare.address}" in findings(self.hub))
+        self.assertIn("this one has none", findings(bare))
+        self.assertIn("bind no writer", findings(other))
+        save(KEYS, "other.json")
+        other.cli("reload")
+        eventually(lambda: "other rules" not in findings(self.hub))
+        save({"*": {"write": ["*"], "schema": {"maxItems": 1}}})
+        self.assertIn("maxItems", syncline("--data", "hub", "reload").stderr)
+        self.assertFalse(self.ask("GET", "may-write", key="settings").body["may_write"])
+        save({"*": {"write": ["*"]}}, expire={"*": {"at": "/until"}})
+        self.hub.cli("reload")
+        self.assertTrue(self.ask("GET", "may-write", key="settings").body["may_write"])
+        self.assertIn("still expire as before", findings(self.hub))
+
+
+class Devices(Case):
+    @also_on_websockets
+    def test_new_rules_hold_up_waiting_work_until_the_device_starts_over(self) -> None:
+        save({"issue/*": {"write": ["*"]}})
+        policy = "till shop write\nserver shop carry\n"
+        hub, tokens = self.secured_daemon(policy, ["till", "server"], "--rules", "app.json")
+        hub.keep_ports()
+        hub.update({"counter": "settings", "add": 1}, token=tokens["server"])
+        login = ("--authority", "authority.pem", "--token-file", "till.token")
+        till = Daemon(self, "till", "--attach", self.door(hub), *login)
+        eventually(lambda: till.value("settings") == 1)
+        hub.stop()
+        self.assertRefused(till.ask("DELETE", "/v1/data", key="settings"), 403, "denied")
+        till.update({"document": "issue/4", "put": {"title": 17}})
+        save(KEYS)
+        hub.start()
+        eventually(lambda: till.ask("GET", "/v1/delivery").body["keyspaces"][0]["reason"] == SENTENCE)
+        self.assertIn(SENTENCE, findings(till))
+        self.assertIn(SENTENCE, findings(hub))
+        till.cli("start-over", "shop", "--really", "shop")
+        self.assertIn(SENTENCE, till.cli("set-aside"))
+        eventually(lambda: SENTENCE not in findings(hub))
+        save({"*": {"write": ["*"]}})
+        hub.cli("reload")
+        eventually(lambda: till.ask("GET", "/v1/may-write", keyspace="shop", key="a").body["may_write"])
+
+
+unittest.main()

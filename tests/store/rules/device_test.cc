@@ -1,0 +1,201 @@
+// A device that knows its rules: offline, after a restart, in its fronts, and when the rules change.
+#include "store/journal.h"
+#include "tests/store/rules/rules_fixture.h"
+
+namespace syncline {
+namespace {
+
+constexpr const char* title_sentence = R"x(issue/4 at /title must be a string (rule "issue/*"))x";
+constexpr const char* guest_sentence = R"x(issue/4 may not be written by ada as guest (rule "issue/*"))x";
+
+TEST_F(RuledDevice, FailsAtOnceAlsoOfflineAndAfterARestart) {
+  EXPECT_TRUE(must(shop().may_write("settings")));
+  connect(as("editor"));
+  must(device->drop_keyspace("shop"));
+  must(device->purge());
+  start_device();
+  Keyspace project = shop();
+  const bool may_edit = project.may_write("comment/bob/1").value();
+  const auto written = project.update([](auto& tx) { tx.doc("issue/4").put(R"({"title":17})"); });
+  EXPECT_FALSE(may_edit);
+  EXPECT_EQ(denial_in(written), title_sentence);
+  EXPECT_EQ(try_put("comment/ada/1", "1"), "");
+  EXPECT_TRUE(must(device->keyspace("other").may_write("settings")));
+}
+
+TEST_F(RuledDevice, IsFreeAgainWithoutRulesOrWithCarry) {
+  AccessRules carrier = may(Access::carry);
+  carrier.write_terms() = terms_of_role("guest");
+  for (const AccessRules& access : {may(Access::write), carrier}) {
+    connect(as("guest"));
+    EXPECT_FALSE(must(shop().may_write("settings")));
+    connect(access);
+    must(shop().update([](Update& tx) { tx.counter("settings").add(1); }));
+    run(1s);
+    EXPECT_EQ(device_says(), "synced 0");
+  }
+}
+
+TEST_F(RuledDevice, AModeratorRemovesButAddsNothing) {
+  at_hub([](Update& tx) {
+    tx.text("comment/bob/1").insert(0, "rude");
+    tx.counter("comment/bob/2").add(3);
+  });
+  connect(as("owner"));
+  EXPECT_TRUE(must(shop().may_remove("comment/bob/1")));
+  EXPECT_NE(denial_in(shop().update([](Update& tx) { tx.text("comment/bob/1").insert(0, "!"); })), "");
+  EXPECT_NE(denial_in(shop().update([](Update& tx) { tx.counter("comment/bob/2").add(-3); })), "");
+  for (const char* const key : {"comment/bob/1", "comment/bob/2"})
+    must(shop().update([&](Update& tx) { tx.erase(key); }));
+  run(1s);
+  EXPECT_EQ(hub_json(), "{}");
+}
+
+TEST_F(RuledDevice, ReportsWorkThatANewRoleForbidsAndStartsOver) {
+  connect(as("editor"));
+  line.reset();
+  for (const char* const key : {"free/before", "issue/4", "free/after"})
+    EXPECT_EQ(try_put(key, R"({"title":"Tea"})"), "");
+  connect(as("guest"));
+  put(*hub, "news");
+  run(20s);
+  EXPECT_EQ(must(shop().reg("news").value()), Value(1)) << "the link stays";
+  EXPECT_EQ(hub_says(), "ada/shop: forbidden");
+  EXPECT_EQ(hub->refused_work().at(0).rule, guest_sentence);
+  EXPECT_EQ(hub->metrics().changes_forbidden, 1U);
+  EXPECT_EQ(hub->metrics().changes_waiting, 0U);
+  EXPECT_EQ(device_says(), "refused 2 forbidden");
+  must(device->start_over("shop"));
+  run(6s);
+  put(*device, "free/later");
+  run(6s);
+  EXPECT_EQ(device_says() + hub_says(), "synced 0");
+  const SetAside item = must(device->set_aside()).at(0);
+  EXPECT_EQ(item.rule, guest_sentence);
+  EXPECT_EQ(item.values, R"({"free/after":{"title":"Tea"},"issue/4":{"title":"Tea"}})");
+}
+
+TEST_F(RuledDevice, DeliversOnceTheRulesAllowIt) {
+  put(*device, "settings");
+  connect(as("guest"));
+  EXPECT_EQ(device_says(), "refused 1 forbidden");
+  connect(as("owner"));
+  EXPECT_EQ(device_says() + shop().delivery().rule + hub_json(), R"(synced 0{"settings":1})");
+}
+
+TEST_F(RuledDevice, AChangeThatAnotherHubTookIsNotJudgedAgain) {
+  put(*device, "settings");
+  connect(as("guest"));
+  Replica lenient = open_replica(clock, 900, {.hold = {""}});
+  second_line.emplace(*device, lenient, may(Access::write));
+  run(6s);
+  second_line.reset();
+  EXPECT_FALSE(must(shop().may_write("settings"))) << "a hub without rules doesn't overrule a linked one";
+  EXPECT_TRUE(Wire(clock, lenient, *hub).sync());
+  run(6s);
+  EXPECT_EQ(device_says() + hub_says() + hub_json(), R"(synced 0{"settings":1})");
+}
+
+TEST_F(RuledDevice, KeepsTermsAndRefusalsInAJournalOfThisReleaseAndOfTheFirstOne) {
+  auto journal = must(Journal::open({}));
+  device_options = [&journal] { return ReplicaOptions{.store = journal, .host_runs = true}; };
+  start_device();
+  EXPECT_EQ(try_put("issue/4", R"({"title":17})"), "");
+  connect(as("editor"));
+  must(device->start_over("shop"));
+  line.reset();
+  EXPECT_EQ(try_put("issue/4", R"({"title":"Tea"})"), "");
+  connect(as("guest"));
+  for (const std::string& saved : {journal->take_entry(true)->bytes, golden_of_rules("device-1.journal")}) {
+    journal = must(Journal::open(saved));
+    start_device();
+    EXPECT_EQ(must(device->set_aside()).at(0).rule, title_sentence) << testing::PrintToString(saved);
+    EXPECT_EQ(shop().delivery().rule, guest_sentence);
+    EXPECT_EQ(try_put("issue/4", "1"), guest_sentence);
+  }
+}
+
+TEST_F(RuledDevice, ASeedThatTheRoleForbidsDoesNothing) {
+  const auto defaults = [](Update& tx) { tx.reg("settings").set(1); };
+  must(shop().seed(defaults));
+  connect(as("editor"));
+  EXPECT_EQ(device_says() + hub_json(), "refused 1 forbidden{}");
+  must(device->start_over("shop"));
+  for (const char* const role : {"viewer", "editor"}) {
+    connect(as(role));
+    EXPECT_TRUE(must(shop().seed(defaults)).empty());
+    EXPECT_EQ(must(shop().to_json()), "{}");
+  }
+  EXPECT_EQ(denial_in(shop().seed([](Update& tx) { tx.doc("issue/4").put(R"({"title":17})"); })),
+            title_sentence);
+  connect(as("owner"));
+  must(shop().seed(defaults));
+  must(shop().seed([](Update& tx) { tx.doc("issue/4").put(R"({"title":"","tasks":[{"what":1}]})"); }));
+  run(2s);
+  EXPECT_EQ(hub_json(), R"({"issue/4":{"tasks":[{"what":1}],"title":""},"settings":1})");
+}
+
+TEST_F(RuledDevice, AFrontFollowsItsKeeper) {
+  connect(as("editor"));
+  Replica front = open_replica(clock, 900);
+  const auto up = front.connect({.attached = true}, nullptr);
+  const auto down = device->connect({.front = 0}, nullptr);
+  must(front.borrow("shop", must(Loan::from_bytes(must(down->lend("shop")).to_bytes()))));
+  Keyspace tab = front.keyspace("shop");
+  EXPECT_FALSE(must(tab.may_write("settings")));
+  must(tab.update([](Update& tx) { tx.doc("issue/4").put(R"({"title":"Tea"})"); }));
+  for (const bool is_guest : {true, false}) {
+    connect(as(is_guest ? "guest" : "editor"));
+    for (int step = 0; step < 40; ++step) {
+      run(100ms);
+      up->run();
+      down->run();
+      while (const auto frame = up->send()) must(down->receive(*frame));
+      while (const auto frame = down->send()) must(up->receive(*frame));
+    }
+    EXPECT_EQ(must(tab.may_write("issue/4")), !is_guest);
+    EXPECT_EQ(device_says(), is_guest ? "refused 1 forbidden" : "synced 0");
+  }
+}
+
+// Ada's edits lie inside documents that the hub has erased meanwhile. As a guest, she may remove only one.
+class RuledGarbage : public RuledDevice {
+ protected:
+  RuledGarbage() {
+    for (const char* const key : {"free/1", "issue/4"}) EXPECT_EQ(try_put(key, R"({"title":"a"})"), "");
+    connect(as("editor"));
+    for (const char* const key : {"free/1", "issue/4"}) {
+      at_hub([&](Update& tx) { tx.erase(key); });
+      EXPECT_EQ(try_put(key, R"({"title":"b"})"), "");
+    }
+    run(2s);
+    connect(as("guest"));
+  }
+  std::string keys_with_leaves() {
+    std::string keys;
+    must(shop().read([&](Reader& reader) {
+      reader.scan({}, [&](std::string_view leaf, auto) {
+        keys += path_names(leaf).key;
+        return true;
+      });
+    }));
+    return keys;
+  }
+};
+
+TEST_F(RuledGarbage, APurgeSkipsForbiddenKeys) {
+  must(device->purge());
+  EXPECT_EQ(keys_with_leaves(), "issue/4");
+}
+
+TEST_F(RuledGarbage, CollectingSkipsForbiddenKeys) {
+  must(hub->add_member(hub->member_id()));
+  for (int step = 0; step < 100 && keys_with_leaves() == "free/1issue/4"; ++step) {
+    run(100ms);
+    must(shop().collect());
+  }
+  EXPECT_EQ(keys_with_leaves(), "issue/4");
+}
+
+}  // namespace
+}  // namespace syncline
