@@ -117,7 +117,8 @@ class SYNCLINE_EXPORT Keyspace {
 
   // Like update(), but for defaults that every replica writes, such as a welcome text. They exist once,
   // however many replicas seed them. Each other write beats them, and erased ones never come back. Call it at
-  // every start, before other writes. If this replica has the seed already, does nothing.
+  // every start, before other writes. If this replica has the seed already, does nothing. If its
+  // role may not write the keys, does nothing and returns an empty version.
   //
   // `write` runs twice, each time on an empty keyspace. It must make the same calls in the same order on all
   // replicas. Anything else is another seed, which adds to the first one; see docs/types/seeds.md.

@@ -307,6 +307,7 @@ Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
   Version version = seed.version();
   if (version.empty() || keyspace.version()[keyspace.actors.find(seed.actor())] > 0) return version;
   // Apps seed at every start, whoever their user is.
+  if (access(keyspace) == Access::read && impl_->grants.entry(keyspace.name)) return Version();
   if (const rules::Judge* const judge = impl_->write_rules.judge_in(keyspace)) {
     const Result<bool> may_seed =
         access(keyspace) < Access::write ? false : rules::judge_seed(*judge, seed.rows());

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sync/grants/peer_roles.h"
 #include "sync/rules/judge.h"
 #include "sync/session/link_context.h"
 
@@ -22,6 +23,16 @@ bool is_believed_hub(const LinkContext& link) {
   return link.peer.is_hub() && !link.peer.rules().is_limited();
 }
 
+// A hub may lag behind the grants, while the device has the newest entry that any hub has sent.
+std::string with_newest_roles(std::string_view json, const GrantDesk& grants) {
+  if (grants.user().empty()) return std::string(json);
+  auto terms = WriteTerms::from_json(json);
+  if (!terms || terms->spelled_user() != spelled_id(grants.user())) return std::string(json);
+  for (const Grant& each : grants.entries())
+    terms->set_role(each.keyspace, each.role.empty() ? std::string_view("none") : each.role);
+  return terms->to_json(AccessRules({{"*", Access::write}}, {}));
+}
+
 }  // namespace
 
 RulesTalk::~RulesTalk() {
@@ -36,10 +47,13 @@ RulesDesk::Hub& RulesTalk::hub() {
 void RulesTalk::begin(const Hello& hello) {
   address_ = hello.address;
   const AccessRules& access = link_.peer.rules();
-  const std::string terms = access.write_terms().to_json(access);
-  // Without its terms, the device hears of a rule when this hub refuses a change.
-  if (!terms.empty() && terms.size() <= std::min(terms_bytes_max, link_.options.limits.message_bytes_max / 2))
+  // A hub that hasn't caught up with the grants leaves the device its terms.
+  if (access.write_terms().file() && !(access.roles() && access.roles()->is_behind())) {
+    std::string terms = access.write_terms().to_json(access);
+    // Without terms, the device hears of a rule when this hub refuses a change.
+    if (terms.size() > std::min(terms_bytes_max, link_.options.limits.message_bytes_max / 2)) terms.clear();
     send_word(link_, RulesWord::terms, terms);
+  }
   send();
 }
 
@@ -73,7 +87,7 @@ void RulesTalk::handle(std::string_view body) {
   ByteReader in(body.substr(1));
   if (word == RulesWord::terms) {
     hub().gave_terms = true;
-    link_.core.write_rules.set_terms(in.rest());
+    link_.core.write_rules.set_terms(with_newest_roles(in.rest(), link_.core.grants));
     ++link_.core.news;  // Fronts must hear of them.
   } else if (word == RulesWord::fingerprint) {
     hub().fingerprint = in.varint().value_or(0);
@@ -86,7 +100,7 @@ void RulesTalk::handle(std::string_view body) {
 }
 
 void RulesTalk::handle_first_list(const Keyspaces& list) {
-  if (!is_believed_hub(link_) || hub().gave_terms) return;
+  if (!is_believed_hub(link_) || hub().gave_terms || link_.peer.serves(Feature::rules)) return;
   // A hub that would judge this replica has no rules for it.
   const bool is_above = link_.options.attached || !list.access.empty();
   if (!is_above || link_.core.write_rules.terms_json().empty()) return;

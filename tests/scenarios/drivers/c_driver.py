@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from exact import dumps, loads
-from serving import PATIENCE, RULES, Failure, Step, serve
+from serving import LOGIN, PATIENCE, RULES, Failure, Step, serve
 
 HEADER = (Path(__file__).resolve().parents[3] / "bindings" / "syncline.h").read_text()
 CODES = {int(number): name for name, number in re.findall(r"^  sl_(\w+) = (\d+)", HEADER, re.MULTILINE)}

@@ -7,7 +7,7 @@ from typing import Any
 
 import exact
 import syncline
-from serving import PATIENCE, RULES, Step, serve
+from serving import LOGIN, PATIENCE, RULES, Step, serve
 
 replica = syncline.open()
 node = replica.start_node(attach=sys.argv[1], **LOGIN)

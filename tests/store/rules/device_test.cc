@@ -1,5 +1,6 @@
 // A device that knows its rules: offline, after a restart, in its fronts, and when the rules change.
 #include "store/journal.h"
+#include "sync/grants/peer_roles.h"
 #include "tests/store/rules/rules_fixture.h"
 
 namespace syncline {
@@ -155,6 +156,49 @@ TEST_F(RuledDevice, AFrontFollowsItsKeeper) {
     }
     EXPECT_EQ(must(tab.may_write("issue/4")), !is_guest);
     EXPECT_EQ(device_says(), is_guest ? "refused 1 forbidden" : "synced 0");
+  }
+}
+
+TEST_F(RuledDevice, ARepairWritesOnlyAllowedKeysAgain) {
+  // Two hubs with equal random bits write different keys under the same dots.
+  const std::uint64_t before = seed;
+  for (const bool is_first : {true, false}) {
+    seed = before;
+    start_hub();
+    put(*hub, is_first ? "free/1" : "a");
+    put(*hub, is_first ? "settings" : "b");
+    connect(as("guest"));
+  }
+  run(6s);
+  EXPECT_EQ(device_says() + hub_json(), R"(synced 0{"a":1,"b":1,"free/1":1})");
+}
+
+TEST_F(RuledDevice, NeitherGetsNorGivesRightsOfAForbiddenKey) {
+  const auto stock_up = [](Update& tx) { tx.at<BoundedCounter>("settings").add(10); };
+  at_hub(stock_up);
+  must(shop().update(stock_up));
+  connect(as("owner"));
+  for (const bool is_guest : {true, false}) {
+    connect(as(is_guest ? "guest" : "owner"));
+    for (Replica* const asker : {&*device, &*hub}) {
+      const Version before = shop().version();
+      must(asker->keyspace("shop").at<BoundedCounter>("settings").request_rights(19));
+      run(2s);
+      EXPECT_EQ(shop().version() == before, is_guest);
+    }
+  }
+}
+
+TEST_F(RuledDevice, AHubThatLagsTakesNoRoleAway) {
+  for (const std::uint64_t serial : {2U, 1U}) {
+    AccessRules access = as("none");
+    const Grant grant{.keyspace = "shop",
+                      .role = serial == 2 ? "editor" : "guest",
+                      .access = Access::write,
+                      .serial = serial};
+    access.set_roles(std::make_shared<PeerRoles>("ada", std::vector{grant}));
+    connect(access);
+    EXPECT_TRUE(must(shop().may_write("issue/4")));
   }
 }
 

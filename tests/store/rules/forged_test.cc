@@ -37,8 +37,8 @@ class ForgedRows : public RuledDevice, public testing::WithParamInterface<WayIn>
       start_hub({.path = folder / "hub.db",
                  .durability = Durability::relaxed,
                  .engine = {.pass_memory_bytes = 1},
-                 .hold = {""},
-                 .host_runs = true});
+                 .host_runs = true,
+                 .hold = {""}});
     at_hub([](Update& tx) {
       tx.doc("issue/4").put(R"({"title":"Tea"})");
       tx.reg("comment/bob/1").set("mine");
