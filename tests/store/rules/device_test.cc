@@ -182,7 +182,7 @@ TEST_F(RuledDevice, NeitherGetsNorGivesRightsOfAForbiddenKey) {
     connect(as(is_guest ? "guest" : "owner"));
     for (Replica* const asker : {&*device, &*hub}) {
       const Version before = shop().version();
-      must(asker->keyspace("shop").at<BoundedCounter>("settings").request_rights(19));
+      must(asker->keyspace("shop").at<BoundedCounter>("settings").request(19));
       run(2s);
       EXPECT_EQ(shop().version() == before, is_guest);
     }
