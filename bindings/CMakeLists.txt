@@ -8,6 +8,7 @@ add_library(syncline_c SHARED
   delivering.cc
   documents.cc
   expiring.cc
+  granting.cc
   handles.h
   json.h
   log_watchers.h

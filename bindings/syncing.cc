@@ -71,6 +71,7 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("policy", options.security.policy);
   given.read("rules", options.security.rules);
   given.read("user", options.security.user);
+  given.read("grants", options.security.grants);
   given.read("jwt_keys", options.security.jwt.keys);
   given.read("jwt_issuer", options.security.jwt.issuer);
   given.read("jwt_audience", options.security.jwt.audience);

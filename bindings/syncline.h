@@ -392,6 +392,36 @@ sl_code sl_watch_set_aside(sl_replica* replica, sl_watcher notify, void* context
 // "cause", "reason" and "remedy".
 sl_code sl_refused_work(sl_replica* replica, sl_bytes* json);
 
+// ---- grants; see docs/grants.md ----
+
+// Returns a JSON array of the roles of this device's user, also offline. Each has "keyspace", "role",
+// "access" and "manages".
+sl_code sl_my_grants(sl_replica* replica, sl_bytes* json);
+// Calls `notify` with {"grants":true} when sl_my_grants() may have changed.
+sl_code sl_watch_grants(sl_replica* replica, sl_watcher notify, void* context,
+                        sl_subscription** subscription);
+
+// In the calls below, a device asks its hub as its user, and a hub acts as an operator. They fail with
+// sl_denied, sl_limit, sl_no_peer, or sl_aborted if no user who may manage would remain. After sl_timeout,
+// the change may still take effect. Don't make them in a watcher.
+
+// Gives a user a role. An empty role removes the user, whose devices then evict the keyspace.
+sl_code sl_grant(sl_replica* replica, sl_text keyspace, sl_text user, sl_text role, uint32_t timeout_ms);
+// Returns "members" and "former" ones, each with "user", "role" and "writes_as", which begins the user's
+// "writer" in events, conflicts and writes.
+sl_code sl_grants_of(sl_replica* replica, sl_text keyspace, uint32_t timeout_ms, sl_bytes* json);
+// Returns a "code" that gives this role to one user, and "expires_ms".
+sl_code sl_invite(sl_replica* replica, sl_text keyspace, sl_text role, uint64_t ttl_ms, uint32_t timeout_ms,
+                  sl_bytes* json);
+// Accepts an invitation. Returns an object like those of sl_my_grants().
+sl_code sl_accept(sl_replica* replica, sl_text code, uint32_t timeout_ms, sl_bytes* json);
+// Makes all hubs and devices drop the keyspace, and refuse its name for ever.
+sl_code sl_delete_keyspace(sl_replica* replica, sl_text keyspace, uint32_t timeout_ms);
+// Shuts a user out for ever. Returns the keyspaces that were "deleted" and "left". Only an operator may.
+sl_code sl_delete_user(sl_replica* replica, sl_text user, uint32_t timeout_ms, sl_bytes* json);
+// Returns what sl_delete_user() would do. That fails while "needs_owner" has a keyspace.
+sl_code sl_preview_delete_user(sl_replica* replica, sl_text user, uint32_t timeout_ms, sl_bytes* json);
+
 // ---- queues ----
 // A queue keeps messages for a thread of your choice, so that the library's threads never run your code. Pass
 // sl_queue_push() as a watcher, and the queue as its context. A writer may call these functions.

@@ -21,6 +21,22 @@ syncline_library(net UMBRELLA
     admission/guest_link.h
     admission/guests.cc
     admission/guests.h
+    grants/deleted_copies.h
+    grants/errand.h
+    grants/footing.cc
+    grants/footing.h
+    grants/grant_book.h
+    grants/grant_change.cc
+    grants/grant_change.h
+    grants/grant_clerk.cc
+    grants/grant_clerk.h
+    grants/grant_hub.cc
+    grants/grant_hub.h
+    grants/hub_roles.cc
+    grants/hub_roles.h
+    grants/link_requests.h
+    grants/role_cache.cc
+    grants/role_cache.h
     board.cc
     board.h
     check_options.cc

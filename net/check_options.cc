@@ -4,6 +4,7 @@
 
 #include "net/system.h"
 #include "net/tls/tls_context.h"
+#include "sync/agreed/names.h"
 
 namespace syncline {
 namespace {
@@ -90,6 +91,10 @@ Result<NodeOptions> checked(NodeOptions options) {
     return bad("only a hub checks the tokens of users, and this is a device");
   if (options.security.takes_logins() && options.security.certificate.empty())
     return bad("a hub needs a certificate before users can send it their tokens");
+  if (const std::string& grants = options.security.grants;
+      !grants.empty() && (!is_agreed(grants) || grants == agreed_prefix || grants.size() > 255 ||
+                          grants.find('*') != std::string::npos || grants.starts_with("agreed/syncline.")))
+    return bad("grants must name an agreed keyspace of their own, such as agreed/grants, not " + grants);
   if (options.seed == 0 && os::fill_random(&options.seed, sizeof options.seed) != 0) {
     return failure(Errc::network, "the system has no random numbers");
   }

@@ -89,8 +89,18 @@ struct Node::Impl {
     if (files && files->rules()) RulesAdmin(*replica).announce(*files->rules());
   }
 
+  Result<void> start_grants() const {
+    const Credentials::Files files = entrance.admission->credentials()->files();
+    if (files || security.rules.empty())
+      return entrance.admission->use_roles(files ? files->rules() : nullptr);
+    // A hub that knows no names must still drop what was deleted.
+    auto read = read_rules_file(security.rules);
+    return read ? entrance.admission->use_roles(*std::move(read)) : tl::unexpected(read.error());
+  }
+
   void stop(bool for_good = false) {
     const std::lock_guard lock(stopping);
+    if (entrance.admission) entrance.admission->stop_grants();
     if (own) {
       SYNCLINE_ASSERT(std::this_thread::get_id() != loop_thread);
       if (for_good) mailbox->post([this] { mesh->leave(); });
@@ -137,6 +147,7 @@ Result<Node> Node::start(Replica& replica, NodeOptions options) {
     impl->loop_thread = std::this_thread::get_id();
     impl->attached = std::move(*mesh);
     impl->know(*impl->attached);
+    if (auto started = impl->start_grants(); !started) return tl::unexpected(std::move(started.error()));
     impl->attached->start();
     return Node(std::move(impl));
   }
@@ -147,6 +158,7 @@ Result<Node> Node::start(Replica& replica, NodeOptions options) {
     return tl::unexpected(std::move(bound.error()));
   impl->own = std::move(*own);
   impl->know(impl->own->mesh());
+  if (auto started = impl->start_grants(); !started) return tl::unexpected(std::move(started.error()));
   if (auto running = impl->own->start(); !running) return tl::unexpected(std::move(running.error()));
   impl->loop_thread = impl->own->id();
   return Node(std::move(impl));
@@ -194,7 +206,7 @@ Result<void> Node::reload() {
   if (!posted) return failure(Errc::closed, "the node was stopped");
   impl_->announce_rules();
   impl_->file_warnings = (*tls)->warnings();
-  return {};
+  return (*tls)->rules() ? impl_->entrance.admission->use_roles((*tls)->rules()) : Result<void>();
 }
 
 Result<void> Node::log_in(std::string token) {

@@ -98,6 +98,9 @@ struct Security {
   // The JSON file with the app's roles, and with its rules for keys (docs/rules.md). Give each hub the same.
   // Like a policy, it needs certificates, and Node::reload() reads it again.
   std::string rules{};
+  // The agreed keyspace in which hubs keep the roles of users (docs/grants.md). If this is empty and `rules`
+  // has roles, it is "agreed/grants". A device ignores it.
+  std::string grants{};
 
   bool enabled() const {
     return !secret.empty() || !authority.empty() || !certificate.empty() || !key.empty() || !token.empty() ||

@@ -19,7 +19,7 @@ target_link_libraries(syncline_http PUBLIC syncline::crdt
 set(dashboard_files "")
 foreach(file IN ITEMS index.html dashboard.css dashboard.js
                       charts.js cluster_view.js daemon.js data_view.js document_editor.js document_tree.js page.js
-                      files_view.js paged_table.js query_view.js record_table.js)
+                      files_view.js grants_view.js paged_table.js query_view.js record_table.js)
   file(READ dashboard/${file} content)
   string(APPEND dashboard_files "      {\"${file}\", R\"file(${content})file\"},\n")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS dashboard/${file})
@@ -41,6 +41,10 @@ add_library(syncline_service STATIC
   api/call.h
   api/daemon.cc api/daemon.h
   api/deliveries.cc
+  grants/grant_routes.cc
+  grants/grant_routes.h
+  grants/grant_status.cc
+  grants/grant_status.h
   api/documents.cc
   api/keyspace_care.cc
   api/lent_leases.cc api/lent_leases.h
@@ -125,6 +129,7 @@ add_executable(syncline_program
   cli/daemon_log.cc cli/daemon_log.h
   cli/data_commands.cc
   cli/delivery_commands.cc
+  grants/grant_commands.cc
   cli/document_commands.cc
   cli/event_parser.h
   cli/hold.cc

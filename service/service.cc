@@ -94,6 +94,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   daemon.node = std::move(*node);
   if (const auto started = daemon.start_expiry(); !started) return tl::unexpected(started.error());
   daemon.gate.share(Entrance::of(*daemon.node).admission->credentials());
+  if (const auto used = daemon.use_roles(); !used) return tl::unexpected(used.error());
   daemon.bridges.start(replica, *daemon.node, daemon.options.bridges, !daemon.options.node.join.empty());
 
   impl->url = (server_options->certificate.empty() ? "http://" : "https://") +

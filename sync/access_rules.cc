@@ -60,6 +60,13 @@ std::string_view AccessRules::role_in(std::string_view keyspace) const {
   return grant != nullptr ? grant->role : std::string_view();
 }
 
+Access AccessRules::by_name(std::string_view keyspace) const {
+  Access greatest = Access::none;
+  for (const Rule& rule : rules_)
+    if (rule.keyspaces == keyspace) greatest = std::max(greatest, rule.access);
+  return greatest;
+}
+
 bool AccessRules::shuts(std::string_view keyspace) const {
   const Ruling found = ruling(keyspace);
   return found.rule && found.access == Access::none;

@@ -87,6 +87,8 @@ class SYNCLINE_EXPORT AccessRules {
   std::string_view role_in(std::string_view keyspace) const;
   // Like of(), but ignores the roles.
   Access without_roles(std::string_view keyspace) const;
+  // Returns the greatest access of the rules that name the keyspace without a star.
+  Access by_name(std::string_view keyspace) const;
   // Returns whether a rule says `none`.
   bool shuts(std::string_view keyspace) const;
 

@@ -39,6 +39,11 @@ void release_large_buffers() {
     std::vector<std::uint64_t>().swap(scratch);
 }
 
+std::vector<std::string> finished(std::vector<std::string> frames) {
+  release_large_buffers();
+  return frames;
+}
+
 // Sets `list` to `texts`.
 template <class List>
 void fill(List list, const std::vector<std::string>& texts) {
@@ -406,18 +411,14 @@ Encoder& Encoder::operator=(Encoder&&) noexcept = default;
 
 std::vector<std::string> Encoder::encode(const Message& message) {
   body.clear();
-  auto frames = std::visit([this](const auto& kind) { return state_->encode(kind); }, message);
-  release_large_buffers();
-  return frames;
+  return finished(std::visit([this](const auto& kind) { return state_->encode(kind); }, message));
 }
 
 std::vector<std::string> Encoder::encode_feature(const FeatureMessage& message) {
   SYNCLINE_ASSERT(message.type >= FeatureMessage::type_min && message.type <= FeatureMessage::type_max);
-  auto frames = state_->build<schema::Feature>(
+  return finished(state_->build<schema::Feature>(
       static_cast<MessageType>(message.type), words_for(message.body.size()),
-      [&](schema::Feature::Builder root) { root.setBody(as_data(message.body)); });
-  release_large_buffers();
-  return frames;
+      [&](schema::Feature::Builder root) { root.setBody(as_data(message.body)); }));
 }
 
 void Encoder::compress_chunks() { state_->compresses = true; }

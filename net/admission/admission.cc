@@ -4,13 +4,45 @@
 #include <utility>
 #include <vector>
 
+#include "sync/grants/peer_roles.h"
+
 namespace syncline {
 
 PeerAdmission::PeerAdmission(Replica& replica, const NodeOptions& options)
     : replica_(replica),
       devices_max_(options.devices_max),
       bytes_per_second_(options.device_bytes_per_second),
-      changes_per_second_(options.device_changes_per_second) {}
+      changes_per_second_(options.device_changes_per_second) {
+  if (!options.attach.empty()) return;
+  const auto is_stopped = [kept = std::weak_ptr(credentials_)](std::string_view name,
+                                                               std::string_view keyspace) {
+    const auto credentials = kept.lock();
+    const Credentials::Files files = credentials ? credentials->files() : nullptr;
+    return files && files->policy().rules_for(name, false, {}).shuts(keyspace);
+  };
+  grant_options_ = {options.security.grants, options.cluster, !options.join.empty(), is_stopped};
+}
+
+Result<void> PeerAdmission::use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only) {
+  const std::lock_guard lock(starting_grants_);
+  if (!grant_options_) return {};
+  if (const auto running = credentials_->grants()) {
+    running->use(std::move(rules), roles_only);
+    return {};
+  }
+  if (grant_options_->keyspace.empty() && !has_any_roles(rules.get())) return {};
+  if (grant_options_->keyspace.empty()) grant_options_->keyspace = default_grants_keyspace;
+  auto started = GrantHub::start(replica_, *grant_options_, std::move(rules), roles_only);
+  if (!started) return tl::unexpected(started.error());
+  credentials_->use_grants(std::move(*started));
+  return {};
+}
+
+void PeerAdmission::stop_grants() {
+  const std::lock_guard lock(starting_grants_);
+  grant_options_.reset();
+  if (const auto running = credentials_->grants()) running->stop();
+}
 
 void PeerAdmission::adopt(std::string names, std::string keyspace, Milliseconds duration) {
   const Milliseconds until = now() + duration;
@@ -28,9 +60,12 @@ void PeerAdmission::forget_unused() {
 }
 
 void PeerAdmission::Visit::prove(Proof proof) {
+  admission_.credentials_->add_roles(proof);
   if (Credentials::Files files = admission_.credentials_->files(); files && files->asks_about(proof)) {
     asking_ = std::move(files);
     for (const std::string& keyspace : admission_.replica_.keyspaces()) asking_->answer(proof, keyspace);
+    if (const auto& roles = proof.rules.roles())
+      for (const Grant& each : roles->entries()) asking_->answer(proof, each.keyspace);
     checked_ = asking_;
   }
   // A limited hub learns its access only to keyspaces that exist, and must know that it can't change this
@@ -80,7 +115,21 @@ void PeerAdmission::Visit::end() {
 
 std::optional<Denial> PeerAdmission::Visit::check() {
   if (!peer_.proof) return std::nullopt;
-  return admission_.credentials_->check(*peer_.proof, checked_, admission_.wall());
+  return after_answer(admission_.credentials_->check(*peer_.proof, checked_, admission_.wall()));
+}
+
+std::optional<Denial> PeerAdmission::Visit::check_roles() {
+  if (!peer_.proof || !peer_.proof->rules.roles()) return std::nullopt;
+  return after_answer(admission_.credentials_->check_roles(*peer_.proof));
+}
+
+// A request may change the roles of its own user, who must still get the answer.
+std::optional<Denial> PeerAdmission::Visit::after_answer(std::optional<Denial> denial) {
+  constexpr Milliseconds patience{1'000};
+  if (!denial || denial->kind != Denial::Kind::access_changed || !link_.owes_grant_answer()) return denial;
+  if (!answer_due_) answer_due_ = admission_.now() + patience;
+  if (admission_.now() < *answer_due_) return std::nullopt;
+  return denial;
 }
 
 std::optional<Denial> PeerAdmission::Visit::check_anew() {

@@ -16,6 +16,7 @@
 #include <string_view>
 
 #include "net/admission/credentials.h"
+#include "net/grants/grant_hub.h"
 #include "net/peers/adoptions.h"
 #include "net/peers/quota.h"
 
@@ -43,6 +44,10 @@ class PeerAdmission {
   void set_open(bool is_open) { is_open_ = is_open; }
   // Forgets the quotas of quiet names, because no list bounds the names of users.
   void forget_unused();
+  // Lets a hub's grants follow these rules, which may be null; see GrantHub::use(). Starts the grants if the
+  // rules have roles, or if Security::grants is set.
+  Result<void> use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only = false);
+  void stop_grants();
 
  private:
   Milliseconds now() const { return replica_.now().monotonic; }
@@ -56,6 +61,9 @@ class PeerAdmission {
   std::atomic<bool> is_open_{true};
   std::atomic<std::uint64_t> links_{0};
   std::atomic<std::uint64_t> adoption_calls_{0};
+
+  std::mutex starting_grants_;                      // Guards `grant_options_`.
+  std::optional<GrantHub::Options> grant_options_;  // Empty on a device, and after stop_grants().
 
   std::mutex mutex_;  // Guards the fields below. No call of the replica happens under it.
   std::size_t devices_ = 0;
@@ -90,6 +98,8 @@ class PeerAdmission::Visit {
   std::optional<Denial> check();
   // Like check(), but also asks Security::access again.
   std::optional<Denial> check_anew();
+  // Like check(), but only looks at the roles, which is cheap enough for each frame.
+  std::optional<Denial> check_roles();
   std::optional<Denial> check_open() const;
   // Counts bytes that the session got, and the changes in them. Returns how long to read nothing.
   Milliseconds charge(std::size_t bytes);
@@ -99,12 +109,15 @@ class PeerAdmission::Visit {
   void handle_adopted(const PeerAdopted& adopted);
 
  private:
+  std::optional<Denial> after_answer(std::optional<Denial> denial);
+
   PeerAdmission& admission_;
   LinkPeer& peer_;
   Replica::Link& link_;
   Credentials::Files checked_;        // See Credentials::check().
   Credentials::Files asking_;         // Null unless the application decides about this peer.
   std::uint64_t adoption_calls_ = 0;  // How many the link has followed.
+  std::optional<Milliseconds> answer_due_;  // See after_answer().
   bool takes_room_ = false;
 };
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "net/grants/grant_hub.h"
+
 namespace syncline {
 namespace {
 
@@ -25,6 +27,25 @@ Credentials::Files Credentials::files() const {
   return files_;
 }
 
+void Credentials::use_grants(std::shared_ptr<GrantHub> grants) {
+  const std::lock_guard lock(mutex_);
+  grants_ = std::move(grants);
+}
+
+std::shared_ptr<GrantHub> Credentials::grants() const {
+  const std::lock_guard lock(mutex_);
+  return grants_;
+}
+
+void Credentials::add_roles(Proof& proof) const {
+  if (const auto hub = grants(); hub && !proof.rules.roles()) hub->add_roles(proof);
+}
+
+std::optional<Denial> Credentials::check_roles(const Proof& proof) const {
+  if (const auto hub = grants(); hub && !hub->confirms(proof)) return denial_of_old_access();
+  return std::nullopt;
+}
+
 tl::expected<Proof, Denial> Credentials::prove(std::string_view token, Moment now) const {
   const Files current = files();
   auto proof = current->check_token(token, now);
@@ -35,6 +56,7 @@ tl::expected<Proof, Denial> Credentials::prove(std::string_view token, Moment no
                is_login ? proof.error().detail
                         : "the token is unknown or has expired: ask the operator for a new one"});
   }
+  add_roles(*proof);
   return std::move(*proof);
 }
 
@@ -73,10 +95,11 @@ std::optional<Denial> Credentials::check(const Proof& proof, Files& checked, Mom
     return Denial{Denial::Kind::bad_token, "the token or its key is no longer listed"};
   if (current == checked || current->confirms(proof)) {
     checked = std::move(current);
-    return std::nullopt;
+    return check_roles(proof);
   }
   Proof changed = proof;
   current->set_rules(changed);
+  add_roles(changed);
   return changed.rules.is_nothing() ? denial_of_everything(proof) : denial_of_old_access();
 }
 

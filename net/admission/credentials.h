@@ -12,6 +12,8 @@
 
 namespace syncline {
 
+class GrantHub;
+
 // Why a node turns a peer or a caller away.
 struct Denial {
   enum class Kind {
@@ -35,6 +37,14 @@ class Credentials {
   void use(Files files);
   // Returns null if no peer can prove a name.
   Files files() const;
+  // Also judges by these grants from now on.
+  void use_grants(std::shared_ptr<GrantHub> grants);
+  // Returns null unless this is a hub with grants.
+  std::shared_ptr<GrantHub> grants() const;
+  // Adds the roles to a proof, unless it has them.
+  void add_roles(Proof& proof) const;
+  // Like check(), but only looks at the roles.
+  std::optional<Denial> check_roles(const Proof& proof) const;
 
   // Returns what a token proves, even if its name may do nothing. Needs files().
   tl::expected<Proof, Denial> prove(std::string_view token, Moment now) const;
@@ -49,8 +59,9 @@ class Credentials {
   std::optional<Denial> check(const Proof& proof, Files& checked, Moment now) const;
 
  private:
-  mutable std::mutex mutex_;  // Guards `files_`.
+  mutable std::mutex mutex_;  // Guards the fields below.
   Files files_;
+  std::shared_ptr<GrantHub> grants_;
 };
 
 }  // namespace syncline

@@ -228,7 +228,13 @@ void TcpLink::receive_greeting(std::string_view& bytes) {
   }
 }
 
+bool TcpLink::keeps_roles() {
+  if (const auto denial = visit_.check_roles()) end(Error{Errc::network, denial->reason});
+  return !ended();
+}
+
 bool TcpLink::receive(std::string_view bytes) {
+  if (!keeps_roles()) return false;
   reported_ = now();
   const auto received = link_->hand_in(bytes);
   // The loop first reads the other sockets, so that their changes share the commit.
@@ -261,9 +267,9 @@ void TcpLink::handle_end(const Error& reason) {
 void TcpLink::send_frames() {
   if (ended() || (tls_ && !peer_.proof) || (tunnel_ && !tunnel_->is_open())) return;
   drain_events();
-  if (ended()) return;
+  if (ended() || !keeps_roles()) return;
   const bool full = send_what_fits();
-  if (ended()) return;
+  if (ended() || !keeps_roles()) return;
   if (const auto error = link_->error()) return end(*error);
   if (finish_until_ && !full) {
     if (std::exchange(leaves_, false)) {

@@ -134,6 +134,8 @@ class TcpLink final : private Socket::User {
   void handle_login(std::string_view name, std::string_view token);
   void handle_proof();
   bool receive(std::string_view bytes);
+  // Ends the link if the roles of its user have changed. Returns false if it has ended.
+  bool keeps_roles();
   void receive_greeting(std::string_view& bytes);
   void drain_events();
   void handle_greeting(const PeerGreeted& greeting);

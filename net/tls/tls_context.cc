@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "net/grants/grant_hub.h"
 #include "net/login/claims.h"
 #include "net/login/own_token.h"
 #include "net/saved_text.h"
@@ -296,7 +297,7 @@ Result<Proof> TlsContext::check_token(std::string_view token,
                 .key = std::move(checked->key),
                 .claims = std::move(checked->claims)};
     set_rules(proof);
-    if (proof.rules.is_nothing())
+    if (proof.rules.is_nothing() && (!has_any_roles(rules_.get()) || proof.rules.shuts("*")))
       logins_->refused().add({LoginFault::no_access, "the policy allows the user nothing"}, now);
     return proof;
   }
@@ -347,6 +348,7 @@ bool TlsContext::confirms(const Proof& proof) const {
   if (!still_accepts(proof)) return false;
   Proof now = proof;
   set_rules(now);
+  now.rules.set_roles(proof.rules.roles());
   for (const auto& [keyspace, _] : proof.rules.answers()) answer(now, keyspace);
   return now.rules == proof.rules;
 }

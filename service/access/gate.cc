@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "net/grants/grant_hub.h"
 #include "net/peers/address.h"
 #include "service/access/dev_login.h"
 #include "service/data/refusal.h"
@@ -41,7 +42,8 @@ Result<void> Gate::reload() {
   auto read = TlsContext::read_for_callers(security_, cluster_);
   if (!read) return tl::unexpected(read.error());
   LoginCheck* const logins = (*read)->logins();
-  if (security_.policy.empty() && (logins == nullptr || !logins->may_grant()))
+  const bool has_roles = has_any_roles((*read)->rules().get());
+  if (security_.policy.empty() && (logins == nullptr || !(logins->may_grant() || has_roles)))
     return failure(Errc::invalid_argument, "tokens need a policy that says what their names may do");
   if (logins != nullptr && credentials_->files()) logins->fetch_soon();
   credentials_->use(std::move(*read));
@@ -105,6 +107,7 @@ Caller Gate::identify(const Request& request) const {
 Caller Gate::identify_token(std::string_view token) const {
   auto proof = credentials_->identify(token, now());
   if (!proof) throw refusal_of(proof.error());
+  if (GrantHub::is_deleted_user(*proof)) throw Refusal(Errc::denied, "this user was deleted");
   const bool is_operator =
       credentials_->files()->policy().check(proof->name, false, members_keyspace).access == Access::carry;
   return {std::move(*proof), is_operator};

@@ -123,6 +123,8 @@ Response get_notices(Call& call);
 Response get_keyspaces(Call& call);
 Response get_peers(Call& call);
 // keyspace_care.cc
+// Returns true if the request shall take effect, and false for a dry run.
+bool is_meant(const Call& call, const std::string& subject);
 // Throws a Refusal if a bridge of this daemon uses a keyspace that `is_dropped` accepts.
 void check_no_bridge_uses(const Daemon& daemon, const std::function<bool(const std::string&)>& is_dropped);
 Response post_fetch(Call& call);

@@ -64,6 +64,8 @@ Result<void> Daemon::check_ready() {
     is_joining = false;
     std::remove(joining_mark(options).c_str());
   }
+  if (const auto hub = grants(); hub && hub->report().state == GrantReport::State::behind)
+    return failure(Errc::no_peer, "this hub hasn't caught up with the grants yet");
   return replica.check_writable();
 }
 
@@ -80,12 +82,13 @@ Result<void> Daemon::reload() {
   bridges.reload();
   if (!options.node.security.enabled() && !gate.needs_tokens()) {
     write_rules.use(*file);
-    return {};
+    return use_roles();
   }
   // The gate reads the node's files. So if one file is wrong, nothing has changed yet.
   return server->reload([&] {
     Result<void> reloaded = options.node.security.enabled() ? node->reload() : Result<void>();
     if (reloaded) reloaded = gate.reload();
+    if (reloaded) reloaded = use_roles();
     if (reloaded) log_for_gate(gate.warnings());
     if (reloaded) write_rules.use(*file);
     return reloaded;
@@ -126,6 +129,21 @@ Result<void> Daemon::start_expiry() {
 
 const Expiry* Daemon::expiry_of(std::string_view keyspace) const {
   return expiry && expiry->covers(keyspace) ? &*expiry : nullptr;
+}
+
+Result<void> Daemon::use_roles() {
+  const Security& security = options.node.security;
+  if (security.rules.empty()) return {};
+  PeerAdmission& admission = *Entrance::of(*node).admission;
+  const Credentials::Files files = admission.credentials()->files();
+  auto in_use = files && files->rules() ? files->rules() : read_rules_file(security.rules);
+  if (!in_use) return tl::unexpected(in_use.error());
+  // Without a policy, --dev lets each user write everything, so roles would mean nothing.
+  return admission.use_roles(*std::move(in_use), options.dev && security.policy.empty());
+}
+
+std::shared_ptr<GrantHub> Daemon::grants() const {
+  return node ? Entrance::of(*node).admission->credentials()->grants() : nullptr;
 }
 
 void Daemon::stop() {

@@ -44,6 +44,10 @@ struct Daemon {
   Result<void> start_expiry();
   // Returns null unless keys of this keyspace can expire.
   const Expiry* expiry_of(std::string_view keyspace) const;
+  // Lets the grants follow the roles in the rules, also if only the gate reads those.
+  Result<void> use_roles();
+  // Returns null unless this is a hub with grants.
+  std::shared_ptr<GrantHub> grants() const;
   void stop();
 
   Replica& replica;

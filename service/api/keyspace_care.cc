@@ -16,17 +16,6 @@ constexpr std::size_t named_keyspaces_max = 100;  // An answer only counts furth
 // A drop waits this long for the answers of hubs, and a millisecond for each keyspace.
 constexpr milliseconds drop_patience{5'000};
 
-// Returns true if the request shall take effect, and false for a dry run.
-bool is_meant(const Call& call, const std::string& subject) {
-  if (call.has("dry_run") == call.has("really"))
-    throw invalid(fmt::format(
-        "this removes data: pass dry_run to see what it would do, or really with the value \"{}\"", subject));
-  if (call.has("really") && call.required("really") != subject)
-    throw invalid(
-        fmt::format("really must repeat \"{}\", but it is \"{}\"", subject, call.required("really")));
-  return call.has("really");
-}
-
 // Returns the keyspace that the request names, if it is here and the caller may write to it.
 std::string own_keyspace(const Call& call) {
   std::string name = call.required("keyspace");
@@ -196,6 +185,16 @@ void check_takes_removals(Replica& replica) {
 }
 
 }  // namespace
+
+bool is_meant(const Call& call, const std::string& subject) {
+  if (call.has("dry_run") == call.has("really"))
+    throw invalid(fmt::format(
+        "this removes data: pass dry_run to see what it would do, or really with the value \"{}\"", subject));
+  if (call.has("really") && call.required("really") != subject)
+    throw invalid(
+        fmt::format("really must repeat \"{}\", but it is \"{}\"", subject, call.required("really")));
+  return call.has("really");
+}
 
 Refusal Call::missing_keyspace(const std::string& name) const {
   const Result<void> whole = KeyspaceAdmin(daemon.replica).check_whole(name);

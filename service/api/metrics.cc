@@ -2,6 +2,7 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_replace.h>
 
+#include "net/grants/grant_hub.h"
 #include "net/printable.h"
 #include "service/api/call.h"
 #include "service/attachments/file_report.h"
@@ -147,6 +148,14 @@ void expose_files(Exposition& out, const FilesReport& report) {
       .is(report.has_storage_error() ? 0 : 1);
 }
 
+void expose_grants(Exposition& out, const GrantReport& report) {
+  out.metric("grants_ready", "1 if this hub serves the keyspaces with roles.")
+      .is(report.serves_users() ? 1 : 0);
+  out.metric("grants_changes_total", "Requests to change grants that succeeded.").is(report.changes);
+  out.metric("grants_refusals_total", "Requests to change grants that failed.").is(report.refusals);
+  out.metric("grants_dropped_total", "Deleted keyspaces that this hub dropped.").is(report.dropped);
+}
+
 void expose_node(Exposition& out, const NodeMetrics& metrics) {
   const auto& [links, roster, addresses, traffic, engine, store] = metrics;
   out.metric("links", "Connected peers.")
@@ -236,6 +245,7 @@ Response get_metrics(Call& call) {
     expose_node(out, daemon.node->metrics());
     expose_daemon(out, daemon);
     expose_files(out, FilesReport(call));
+    if (const auto hub = daemon.grants()) expose_grants(out, hub->report());
     expose_logins(out, daemon.gate.login_status());
   }
   return {.body = out.take(), .type = "text/plain; version=0.0.4; charset=utf-8"};

@@ -8,6 +8,7 @@
 #include "service/data/formats.h"
 #include "service/data/sequence_actions.h"
 #include "service/events/event_stream.h"
+#include "service/grants/grant_routes.h"
 #include "store/operations/json.h"
 
 namespace syncline::service {
@@ -26,6 +27,7 @@ void add_writes(const Call& call, const Keyspace& keyspace, const std::string& k
   for (const NodeInfo& node : call.daemon.node ? call.daemon.node->nodes() : std::vector<NodeInfo>())
     if (!node.name.empty() && (!call.caller.is_user() || node.name == call.caller.proof.name))
       names[actors_of(call.daemon.options.node.cluster, node.name)] = node.name;
+  for (const auto& [prefix, user] : users_by_prefix(call)) names[prefix] = name_of_user(user);
   const std::optional<ActorId> own = keyspace.actor();
   const std::vector<LiveWrite> writes = operations::condensed(or_refuse(keyspace.describe(key)));
   const auto leaf_of = [&](std::size_t i) {

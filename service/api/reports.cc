@@ -4,12 +4,14 @@
 #include <fstream>
 #include <sstream>
 
+#include "net/grants/grant_hub.h"
 #include "net/keys.h"
 #include "service/access/file_findings.h"
 #include "service/access/login_findings.h"
 #include "service/access/user_view.h"
 #include "service/api/call.h"
 #include "service/attachments/file_report.h"
+#include "service/grants/grant_status.h"
 #include "service/status/expiring.h"
 #include "service/status/groups.h"
 #include "service/status/passes.h"
@@ -196,6 +198,7 @@ Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& sy
     const bool has_names = !call.daemon.options.node.security.certificate.empty();
     call.daemon.write_rules.diagnose(has_names || call.daemon.gate.needs_tokens(), found);
   }
+  diagnose_grants(call.daemon, found);
   diagnose_refused_work(call.refused_work(), found);
   diagnose_passes(passes, found);
   for (const BridgeReport& report : call.bridges()) report.diagnose(found);
@@ -307,7 +310,12 @@ Survey Call::survey(std::size_t devices) const {
 
 std::vector<VoterReport> Call::voters() const {
   const std::string prefix = request.parameter("prefix").value_or("");
+  const auto hub = daemon.grants();
+  const GrantReport grants = hub ? hub->report() : GrantReport();
   return report_voters(daemon.replica, *daemon.node, [&](std::string_view name) {
+    // No token may read the grants. A lone hub takes their vote by itself.
+    if (name == grants.keyspace && (caller.is_operator || grants.state == GrantReport::State::alone))
+      return name.starts_with(prefix) && grants.state != GrantReport::State::alone;
     return name.starts_with(prefix) && caller.may(Access::read, name);
   });
 }
@@ -367,6 +375,7 @@ Response get_status(Call& call) {
     if (!files.is_empty()) status["files"] = files.json();
     if (call.caller.is_operator || !call.caller.proof.rules.is_limited())
       if (Json in_use = daemon.write_rules.status(); !in_use.is_null()) status["rules"] = std::move(in_use);
+    if (Json grants = grants_status(call); !grants.is_null()) status["grants"] = std::move(grants);
     if (call.has("mark")) status["mark_reached"] = has_reached_mark(call, survey);
     return json_response(is_brief ? briefly(call, survey, std::move(status)) : std::move(status));
   };

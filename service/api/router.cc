@@ -8,7 +8,9 @@
 #include "service/api/writes.h"
 #include "service/attachments/file_routes.h"
 #include "service/dashboard/files.h"
+#include "service/grants/grant_routes.h"
 #include "service/status/wording.h"
+#include "sync/grants/peer_roles.h"
 
 namespace syncline::service {
 namespace {
@@ -121,6 +123,14 @@ constexpr Route routes[] = {
     {"POST", "/v1/load", Needs::operating, Waits::for_long, post_load, "keyspace timeout"},
     {"GET", "/v1/set-aside", Needs::name, Waits::for_disk, get_set_aside, "keyspace"},
     {"DELETE", "/v1/set-aside", Needs::operating, Waits::for_disk, delete_set_aside, "id"},
+    {"GET", "/v1/grants", Needs::name, Waits::for_disk, get_grants, "keyspace user"},
+    {"PUT", "/v1/grants", Needs::name, Waits::for_long, change_grant, "keyspace user role timeout"},
+    {"DELETE", "/v1/grants", Needs::name, Waits::for_long, change_grant, "keyspace user timeout"},
+    {"POST", "/v1/grants/invite", Needs::name, Waits::for_long, post_invite, "keyspace role ttl timeout"},
+    {"POST", "/v1/grants/accept", Needs::name, Waits::for_long, post_accept, "code timeout"},
+    {"DELETE", "/v1/grants/keyspace", Needs::name, Waits::for_long, delete_granted_keyspace,
+     "keyspace timeout"},
+    {"DELETE", "/v1/grants/user", Needs::name, Waits::for_long, delete_user, "user dry_run really timeout"},
     {"POST", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
     {"DELETE", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
     {"POST", "/v1/adopt", Needs::operating, Waits::for_disk, post_adopt, "names keyspace"},
@@ -141,6 +151,7 @@ constexpr Route routes[] = {
     {"GET", "/document_editor.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/document_tree.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/files_view.js", Needs::nothing, Waits::never, get_script},
+    {"GET", "/grants_view.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/page.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/paged_table.js", Needs::nothing, Waits::never, get_script},
     {"GET", "/record_table.js", Needs::nothing, Waits::never, get_script},
@@ -192,11 +203,19 @@ Caller authorise(const Gate& gate, const Request& request, Needs needs) {
     throw invalid("keyspaces that begin with syncline. or votes/ are reserved: choose another name");
   const Access access = needs == Needs::read ? Access::read : Access::write;
   if (caller.may(access, keyspace)) return caller;
+  if (const auto& roles = caller.proof.rules.roles(); roles && !caller.is_shut_out_of(keyspace)) {
+    if (roles->is_undecided(keyspace))
+      throw Refusal(Errc::no_peer, "this hub hasn't caught up with the grants yet: try again");
+    if (!roles->user().empty())
+      throw Refusal(Errc::denied, fmt::format("neither a role nor the policy lets '{}' {} \"{}\"",
+                                              caller.proof.name, to_string(access), keyspace));
+  }
   throw Refusal(Errc::denied, fmt::format("the policy doesn't let '{}' {} \"{}\"", caller.proof.name,
                                           to_string(access), keyspace));
 }
 
 Waits waits_of(const Route& route, const Call& call) {
+  if (route.handle == get_grants && !call.daemon.options.node.attach.empty()) return Waits::for_long;
   if (route.handle == post_hold) return call.has("lease") ? Waits::never : route.waits;
   if (route.handle == get_files && (call.has("status") || !call.has("file"))) return Waits::for_disk;
   if (route.handle == get_files && call.has("timeout")) return Waits::for_long;
@@ -365,7 +384,7 @@ HeaderVerdict route(Daemon& daemon, const Request& request) {
     const Route& found = route_of(request);
     Caller caller = authorise(daemon.gate, request, found.needs);
     if (found.needs != Needs::write && found.handle != post_query && found.handle != post_rules_check &&
-        request.has_body)
+        found.handle != post_accept && request.has_body)
       throw invalid("this request takes no body: put its parameters into the query");
     if (found.waits == Waits::for_parts) return upload_handler({daemon, std::move(caller), request});
     return BodyHandler([&daemon, &found, caller = std::move(caller)](Request whole, Reply reply) {

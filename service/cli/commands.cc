@@ -12,7 +12,7 @@ std::span<const Command> all_commands() {
       "key token-file tokens policy http-certificate http-key allow-origin behind-proxy jwt-keys jwt-issuer "
       "jwt-issuer-alias jwt-audience-claim jwt-require jwt-authority jwt-refresh jwt-proxy dev "
       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout sql-for-users log-level "
-      "log-format rules behind-remote-proxy peers-max";
+      "log-format rules grants behind-remote-proxy peers-max";
   static const std::string keeps_files =
       " files-folder files-size-mib files-keyspace-mib files-daily-mib files-cache-mib files-free-mib "
       "files-keep"
@@ -91,6 +91,16 @@ std::span<const Command> all_commands() {
       {"set-aside", "[KEYSPACE]", "Print the work that start-over and drop have set aside", asks,
        run_set_aside},
       {"dismiss", "ID", "Remove work that was set aside, for good", asks, run_dismiss},
+      {"grant", "KEYSPACE USER ROLE", "Give a user a role; none takes it away", "timeout" + asks, run_grant},
+      {"grants", "[KEYSPACE]", "List the users of a keyspace, or the keyspaces of a user", "of" + asks,
+       run_grants},
+      {"invite", "KEYSPACE ROLE", "Print a code that gives one user this role", "ttl timeout" + asks,
+       run_invite},
+      {"accept", "CODE", "Accept an invitation, as a user", "timeout" + asks, run_accept},
+      {"delete-keyspace", "KEYSPACE", "Delete a keyspace with roles everywhere; needs --really",
+       "really timeout" + asks, run_delete_keyspace},
+      {"delete-user", "USER", "Shut a user out, and delete what only that user has; needs --really",
+       "really dry-run timeout" + asks, run_delete_user},
       {"backup", "FILE", "Copy the store to a new file while it is in use", "files" + asks, run_backup},
       {"purge", "", "Remove erased and overwritten values from the files of the store", asks, run_purge},
       {"scrub", "", "Check the whole store for damage", asks, run_scrub},
@@ -144,6 +154,8 @@ std::span<const Option> all_options() {
       {"user", "ID", "Whose tokens --token-file has (default the sub of its JWT)"},
       {"proxy", "URL", "Reach the URLs of --attach through this HTTP proxy"},
       {"rules", "FILE", "The roles, who may write which keys, and which keys expire"},
+      {"grants", "KEYSPACE", "Where hubs keep the roles of users (default agreed/grants)"},
+      {"of", "USER", "List the keyspaces of this user"},
       {"tables", "FILE,...", "Keep tables for queries; sales.json declares the tables named sales"},
       {"query-timeout", "DURATION", "How long one query may run (default 1s)"},
       {"sql-for-users", "", "Let users with a JWT send SQL, and not only named queries"},
@@ -177,7 +189,7 @@ std::span<const Option> all_options() {
       {"conflicts", "", "Show the values that lost against concurrent writes"},
       {"if-absent", "", "Write only if the key does not exist"},
       {"seed", "", "Write defaults, which exist once however many daemons write them"},
-      {"dry-run", "", "Write nothing, but show the first records and their types"},
+      {"dry-run", "", "Change nothing, but show the first records, or what would go"},
       {"show", "NUMBER", "How many records a dry run shows (default 5)"},
       {"key-member", "NAME", "The member or column with the key, or several like city,day"},
       {"generate-keys", "", "Number the records, even if they have an id"},
@@ -209,7 +221,7 @@ std::span<const Option> all_options() {
       {"offered", "", "List the keyspaces that peers have and this daemon doesn't"},
       {"really", "NAME", "Repeat the name to give up the data; otherwise only see what would go"},
       {"last-copy", "", "Also drop data that no connected hub has"},
-      {"ttl", "DURATION", "How long a document lasts, or a held key after its holder died (then 10s)"},
+      {"ttl", "DURATION", "How long a document, an invitation (7d) or a dead holder's key (10s) lasts"},
       {"found", "", "Create the keyspace, with this daemon as its only voter"}};
   return options;
 }

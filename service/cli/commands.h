@@ -82,6 +82,13 @@ int run_delivery(const CommandLine& line);
 int run_load(const CommandLine& line);
 int run_set_aside(const CommandLine& line);
 int run_dismiss(const CommandLine& line);
+// grants/grant_commands.cc
+int run_grant(const CommandLine& line);
+int run_grants(const CommandLine& line);
+int run_invite(const CommandLine& line);
+int run_accept(const CommandLine& line);
+int run_delete_keyspace(const CommandLine& line);
+int run_delete_user(const CommandLine& line);
 // Returns the peers and keyspaces with the worst trouble, for a cluster whose whole status is too long.
 // Returns nothing if the daemon is too old for that.
 std::string trouble_text(const CommandLine& line);

@@ -45,7 +45,8 @@ NodeOptions node_options_of(const CommandLine& line) {
                                 .tokens = line.option("tokens"),
                                 .policy = line.option("policy"),
                                 .user = line.option("user"),
-                                .rules = line.option("rules")},
+                                .rules = line.option("rules"),
+                                .grants = line.option("grants")},
                    .proxy = line.option("proxy")};
   node.devices_max += ServerOptions().connections_max;  // Each connection may be a device's WebSocket.
   if (line.has("user") && !line.has("token-file")) throw line.wrong("user", "needs --token-file");

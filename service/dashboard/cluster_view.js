@@ -3,6 +3,7 @@
 import {showChart} from './charts.js';
 import {askJson, keyspaceName} from './daemon.js';
 import {showFiles} from './files_view.js';
+import {showGrants} from './grants_view.js';
 import { $, bytes, count, dataLink, duration, element, fill, fillTable, moment } from './page.js';
 import {PagedTable} from './paged_table.js';
 
@@ -202,6 +203,7 @@ export async function showCluster(status, keyspace) {
   showFigures(status);
   showRules(status.rules);
   showBridges(status.bridges);
+  showGrants(status.grants);
   showStore(status.store);
   showFiles(status.files);
   await Promise.all([keyspaces.show('v1/keyspaces?trouble_first'), showPeers(keyspace), showNotices()]);

@@ -53,6 +53,32 @@ TEST(CSyncing, LinksCarryChangesAndWakeTheirTransport) {
   sl_disconnect(back);
 }
 
+TEST(CSyncing, AHubGivesRolesAndDeletes) {
+  const Folder folder;
+  std::ofstream(folder / "app.json") << R"({"p/{owner}":{"roles":{"owner":"manage","viewer":"read"}}})";
+  const std::string options =
+      Json{{"cluster", "c"}, {"rules", folder / "app.json"}, {"grants", "agreed/roles"}}.dump();
+  const CReplica hub;
+  Json calls;
+  auto* watch = output_of<sl_subscription*>(sl_watch_grants, hub.replica, collect, &calls);
+  auto* node = output_of<sl_node*>(sl_node_start, hub.replica, sl_str(options.c_str()));
+  constexpr uint32_t wait = 30'000;
+  EXPECT_EQ(sl_grant(hub.replica, "p/ada"_t, "bob"_t, "viewer"_t, wait), sl_ok);
+  EXPECT_EQ(sl_grant(hub.replica, "p/ada"_t, "ada"_t, none, wait), sl_aborted);
+  EXPECT_EQ(Json::parse(fetch(sl_grants_of, hub.replica, "p/ada"_t, wait))["members"][1]["user"], "bob");
+  const std::string code =
+      Json::parse(fetch(sl_invite, hub.replica, "p/ada"_t, "viewer"_t, wait, wait))["code"];
+  sl_bytes unused{};
+  EXPECT_EQ(sl_accept(hub.replica, sl_str(code.c_str()), wait, &unused), sl_denied);  // A hub is no user.
+  EXPECT_EQ(fetch(sl_my_grants, hub.replica), "[]");
+  EXPECT_EQ(Json::parse(fetch(sl_preview_delete_user, hub.replica, "ada"_t, wait))["needs_owner"][0],
+            "p/ada");
+  EXPECT_EQ(Json::parse(fetch(sl_delete_user, hub.replica, "bob"_t, wait))["left"][0], "p/ada");
+  EXPECT_EQ(sl_delete_keyspace(hub.replica, "p/ada"_t, wait), sl_ok);
+  sl_unwatch(watch);
+  sl_node_stop(node);
+}
+
 TEST(CSyncing, ADeviceShowsItsDeliveryAndSetsWorkAside) {
   const CReplica phone, hub;
   hub.merge(R"({"menu":1})");

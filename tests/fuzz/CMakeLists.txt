@@ -50,7 +50,7 @@ syncline_fuzz(store SOURCES local_facts_fuzz.cc store_fuzz.cc LINKS syncline_fuz
 syncline_fuzz(record SOURCES record_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(journal SOURCES journal_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(keys SOURCES keys_fuzz.cc LINKS syncline::net syncline_dep::openssl)
-syncline_fuzz(policy SOURCES login_fuzz.cc policy_fuzz.cc LINKS syncline::net syncline_dep::openssl)
+syncline_fuzz(policy SOURCES grants_fuzz.cc login_fuzz.cc policy_fuzz.cc LINKS syncline::net syncline_dep::openssl)
 syncline_fuzz(bridge SOURCES bridge_fuzz.cc LINKS syncline::crdt)
 syncline_fuzz(saved SOURCES saved_fuzz.cc LINKS syncline::net)
 if(TARGET syncline_service)

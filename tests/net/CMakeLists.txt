@@ -31,6 +31,7 @@ syncline_test(net_security_test
     agreed_access_test.cc
     certificate_test.cc
     certificates.h
+    grants_test.cc
     login_test.cc
     roster_test.cc
     saved_files_test.cc

@@ -30,7 +30,7 @@ class Play:
         self._relay = cluster.relay
         self._drivers = {"hub": cluster.hub} | {name: cluster.device(name, cast[name]) for name in cast}
         prefix = "agreed" if scenario.agreed else "team/ada" if scenario.users else "play"
-        self._keyspace = f"{prefix}/{next(self._numbers)}"
+        self._keyspace = f"{'project/ada' if scenario.roles else prefix}/{next(self._numbers)}"
         self._variables = scenario.variables | {"$keyspace": self._keyspace}
 
     def run(self) -> None:
@@ -38,7 +38,7 @@ class Play:
             self._call("hub", "found")
         else:  # A device with a file learns only at its next tick that an empty keyspace is loaded.
             self._call("hub", "counter.add", key="~sync/first", by=1)
-        for device in self._scenario.devices:
+        for device in ["ada"] if self._scenario.roles else self._scenario.devices:
             self._call(device, "open")
             if self._scenario.agreed:  # Even a loaded device may not know the voters yet.
                 self._call(device, "catch_up", becomes=None)

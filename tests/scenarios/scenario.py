@@ -33,6 +33,7 @@ class Scenario:
     all_pairs: bool = False
     agreed: bool = False
     users: bool = False
+    roles: bool = False
 
     @property
     def devices(self) -> list[str]:

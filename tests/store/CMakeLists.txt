@@ -87,6 +87,7 @@ syncline_test(delivery_test
     delivery_test.cc
     first_connection_test.cc
     harness.h
+    eviction_test.cc
     set_aside_test.cc
   LINKS syncline::store)
 syncline_test(expiry_test SOURCES expiry_cluster_test.cc expiry_fixture.h expiry_test.cc LINKS syncline::store)

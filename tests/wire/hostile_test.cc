@@ -197,7 +197,7 @@ void expect_error(const std::string& frame, Errc code) {
 }
 
 TEST(Hostile, AnUnknownTypeIsUnsupported) {
-  for (const std::uint8_t type : std::initializer_list<std::uint8_t>{0, 24, 127}) {
+  for (const std::uint8_t type : std::initializer_list<std::uint8_t>{0, 64, 127}) {
     expect_error(make_frame(type, little_endian_word(0)), Errc::unsupported);
   }
 }

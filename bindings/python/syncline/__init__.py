@@ -32,6 +32,7 @@ from ._errors import (
 from ._events import Batch, Event
 from ._expiry import Expiry, ExpiryReport
 from ._files import File, FileStatus
+from ._grants import Grant, Grantee, Grants, UserDeletion
 from ._keyspace import Keyspace, Other, Transaction
 from ._network import Link, Node
 from ._queries import Row, RowChanges, Rows, Tables
@@ -59,6 +60,9 @@ __all__ = [
     "ExpiryReport",
     "File",
     "FileStatus",
+    "Grant",
+    "Grantee",
+    "Grants",
     "History",
     "IntegerOverflowError",
     "InternalError",
@@ -98,6 +102,7 @@ __all__ = [
     "Transaction",
     "UnknownTypeError",
     "UnsupportedError",
+    "UserDeletion",
     "Value",
     "VersionTooOldError",
     "WrongClusterError",

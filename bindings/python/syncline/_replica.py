@@ -10,6 +10,7 @@ from ._delivery import Delivery, RefusedWork, SetAside, delivery_of, refused_wor
 from ._errors import StorageError
 from ._expiry import Expiry
 from ._files import FileStatus, file_status_of
+from ._grants import Grants
 from ._keyspace import Keyspace
 from ._library import check_usable_after_fork, close_and_wait, in_thread
 from ._network import Link, Node
@@ -168,6 +169,11 @@ class Replica:
     def refused_work(self) -> list[RefusedWork]:
         """Returns the work of devices that this hub doesn't take."""
         return [refused_work_of(each) for each in decode_json(_native.sl_refused_work(self._handle))]
+
+    @property
+    def grants(self) -> Grants:
+        """Roles and invitations; see docs/grants.md."""
+        return Grants(self._handle)
 
     # ---- agreed keyspaces; see docs/agreed.md ----
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from exact import dumps, loads
-from serving import LOGIN, PATIENCE, RULES, Failure, Step, serve
+from serving import LOGIN, PATIENCE, RULES, Failure, Step, roles_by, serve
 
 HEADER = (Path(__file__).resolve().parents[3] / "bindings" / "syncline.h").read_text()
 CODES = {int(number): name for name, number in re.findall(r"^  sl_(\w+) = (\d+)", HEADER, re.MULTILINE)}
@@ -55,7 +55,7 @@ kept: dict[str, Any] = {}  # What a later call of the scenario needs.
 
 
 def open_keyspace(s: Step) -> None:
-    library.sl_keyspace_free(kept.get("keyspace"))
+    library.sl_keyspace_free(kept.pop("keyspace", None))
     kept["keyspace"] = sl("keyspace_open", replica, s.keyspace)
     sl("wait_loaded", shop(), WAIT_MS)
 
@@ -200,6 +200,12 @@ CALLS = dict.fromkeys(WRITES, write_alone) | {
     "file.attach": lambda s: sl("attach", shop(), s.text, s.type),
     "file.read": read_file,
     "file.state": lambda s: read("file_status", shop(), s.file)["state"],
+    "grants.set": lambda s: sl("grant", replica, s.keyspace, s.user, s.role or "", WAIT_MS),
+    "grants.invite": lambda s: read("invite", replica, s.keyspace, s.role, 600_000, WAIT_MS)["code"],
+    "grants.accept": lambda s: read("accept", replica, s.code, WAIT_MS)["role"],
+    "grants.of": lambda s: roles_by("user", read("grants_of", replica, s.keyspace, WAIT_MS)["members"]),
+    "grants.mine": lambda s: roles_by("keyspace", read("my_grants", replica)).get(s.keyspace),
+    "grants.delete": lambda s: sl("delete_keyspace", replica, s.keyspace, WAIT_MS),
     "presence.set": lambda s: sl("presence_set", shop(), dumps(s.value)),
     "presence": lambda s: [loads(other["value"]) for other in read("presence", shop())],
     "hold": lambda s: kept.update(lease=sl("hold", shop(), s.key, dumps(s.value), 60_000, s.timeout_ms)),

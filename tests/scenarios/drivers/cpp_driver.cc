@@ -12,6 +12,7 @@
 #include "net/node.h"
 #include "query/tables.h"
 #include "store/expiry.h"
+#include "store/grants.h"
 #include "store/lease.h"
 #include "tests/scenarios/drivers/cpp_writes.h"
 
@@ -96,6 +97,14 @@ const std::map<std::string, void (*)(Player&, Step)> commands = {
      [](Player& p, Step s) { take(p.shop->update([&](Update& tx) { p.history.undo(tx.text(s.key())); })); }},
     {"rights.request", request},
     {"watch", [](Player& p, Step s) { p.watched.emplace(*p.shop, s.text("prefix")); }},
+    {"grants.set",
+     [](Player& p, Step s) {
+       const Grants grants(p.replica, patience);
+       take(s.json("role") == "null" ? grants.remove(s.text("keyspace"), s.text("user"))
+                                     : grants.set(s.text("keyspace"), s.text("user"), s.text("role")));
+     }},
+    {"grants.delete",
+     [](Player& p, Step s) { take(Grants(p.replica, patience).delete_keyspace(s.text("keyspace"))); }},
     {"presence.set", [](Player& p, Step s) { take(p.shop->set_presence(s.json("value"))); }},
     {"hold",
      [](Player& p, Step s) {
@@ -204,6 +213,25 @@ const std::map<std::string, std::string (*)(Player&, Step)> questions = {
     {"presence",
      [](Player& p, Step) {
        return joined(p.shop->others_present(), [](const PeerPresence& other) { return other.value; });
+     }},
+    {"grants.invite",
+     [](Player& p, Step s) {
+       return json_of(take(Grants(p.replica, patience).invite(s.text("keyspace"), s.text("role"))).code);
+     }},
+    {"grants.accept",
+     [](Player& p, Step s) {
+       return json_of(take(Grants(p.replica, patience).accept(s.text("code"))).role);
+     }},
+    {"grants.of",
+     [](Player& p, Step s) {
+       const auto member = [](const Grantee& each) { return json_of(each.user) + ':' + json_of(each.role); };
+       return joined(take(Grants(p.replica, patience).of(s.text("keyspace"))), member, "{}");
+     }},
+    {"grants.mine",
+     [](Player& p, Step s) {
+       for (const Grant& each : Grants(p.replica).mine())
+         if (each.keyspace == s.text("keyspace")) return json_of(each.role);
+       return json_of(nullptr);
      }},
     {"start_over", [](Player& p, Step s) { return take(p.replica.start_over(s.text("keyspace"))); }},
 };

@@ -7,7 +7,7 @@ import urllib.parse
 from typing import Any
 
 from exact import dumps, loads
-from serving import PATIENCE, Failure, Step, serve
+from serving import PATIENCE, Failure, Step, roles_by, serve
 
 WAIT = f"{PATIENCE}s"
 kept: dict[str, Any] = {}  # What a later call of the scenario needs.
@@ -17,7 +17,7 @@ def send(s: Step, method: str, resource: str, body: str | None = None, **query: 
     connection = http.client.HTTPConnection("localhost")
     connection.sock = socket.socket(socket.AF_UNIX)
     connection.sock.connect(sys.argv[1])
-    given = {name: value for name, value in query.items() if value is not None} | {"keyspace": s.keyspace}
+    given = {name: value for name, value in ({"keyspace": s.keyspace} | query).items() if value is not None}
     headers = {"Content-Type": "application/json-patch+json"} if s.call == "doc.patch" else {}
     connection.request(method, f"/v1/{resource}?{urllib.parse.urlencode(given)}", body, headers)
     return connection.getresponse()
@@ -172,6 +172,12 @@ CALLS = dict.fromkeys(OPERATIONS, update) | {
     "file.state": lambda s: ask(s, "GET", "files", file=s.file, status="")["state"],
     "hold": hold,
     "release": lambda s: ask(s, "DELETE", "hold", key=s.key, lease=kept["lease"]),
+    "grants.set": lambda s: ask(s, "PUT" if s.role else "DELETE", "grants", user=s.user, role=s.role),
+    "grants.invite": lambda s: ask(s, "POST", "grants/invite", role=s.role)["code"],
+    "grants.accept": lambda s: ask(s, "POST", "grants/accept", keyspace=None, code=s.code)["role"],
+    "grants.of": lambda s: roles_by("user", ask(s, "GET", "grants")["members"]),
+    "grants.mine": lambda s: roles_by("keyspace", ask(Step(), "GET", "grants")["grants"]).get(s.keyspace),
+    "grants.delete": lambda s: ask(s, "DELETE", "grants/keyspace"),
     "expiry.put": lambda s: document(s, "PUT", dumps(s.value), ttl=f"{s.ttl_ms}ms"),
     "expiry.renew": renew,
     "may_write": lambda s: ask(s, "GET", "may-write", key=s.key)["may_write"],

@@ -35,6 +35,10 @@ class Step(dict[str, Any]):
 Calls = Mapping[str, Callable[[Step], Any]]
 
 
+def roles_by(member: str, rows: list[dict[str, Any]]) -> dict[str, str]:
+    return {row[member]: row["role"] for row in rows}
+
+
 def answer(calls: Calls, step: Step, failure: Any = Failure) -> dict[str, Any]:
     try:
         return {"result": calls[step.call](step)}

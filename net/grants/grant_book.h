@@ -1,0 +1,133 @@
+// Reads the agreed keyspace with the grants. docs/protocol/grants.md describes its keys.
+//
+// No function reads more than the entries of one user or one keyspace.
+#pragma once
+
+#include <charconv>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "crdt/value.h"
+#include "sync/rules/rules_file.h"
+
+namespace syncline::granting {
+
+// How the keys begin.
+inline constexpr std::string_view by_user = "user/";
+inline constexpr std::string_view by_keyspace = "keyspace/";
+inline constexpr std::string_view by_creator = "created/";
+inline constexpr std::string_view deleted_keyspaces = "deleted/";
+inline constexpr std::string_view deleted_users = "shut/";
+inline constexpr std::string_view invitations = "invitation/";
+inline constexpr std::string_view invitations_to = "invited-to/";
+inline constexpr std::string_view invitations_by = "invited-by/";
+
+inline std::string key_of(std::string_view kind, std::string_view name) {
+  return std::string(kind).append(name);
+}
+inline std::string text_in(const std::optional<Value>& value) {
+  return value && value->text() != nullptr ? *value->text() : std::string();
+}
+inline std::uint64_t number_in(const std::optional<Value>& value) {
+  return value && value->integer() != nullptr ? static_cast<std::uint64_t>(*value->integer()) : 0;
+}
+
+struct RoleEntry {
+  std::uint64_t serial = 0;
+  std::string role{};  // Empty after a removal.
+
+  // Convert from and to a text such as "1767225600000 editor".
+  static RoleEntry from(const Value& value) {
+    const std::string text = text_in(value);
+    RoleEntry entry;
+    std::from_chars(text.data(), text.data() + text.size(), entry.serial);
+    entry.role = text.substr(text.find(' ') + 1);
+    if (entry.role == "none") entry.role.clear();
+    return entry;
+  }
+  Value to_value() const { return std::to_string(serial) + ' ' + (role.empty() ? "none" : role); }
+};
+using RoleEntries = std::map<std::string, RoleEntry, std::less<>>;
+
+// Returns the user in the place of {owner}, or an empty text.
+inline std::string creator_of(const RulesFile& rules, std::string_view keyspace) {
+  return rules.right_of(keyspace, owner_role) ? plain_id(rules.owner_of(keyspace)).value_or("") : "";
+}
+
+// What the deletion of a user does to one keyspace; see UserDeletion.
+enum class Legacy { nothing, deleted, left, needs_owner };
+
+// `Source` is a Reader or an Update.
+template <class Source>
+class GrantBook {
+ public:
+  GrantBook(Source& source, const RulesFile& rules) : source_(source), rules_(rules) {}
+
+  // Returns the stored entries of a user by keyspace, or those of a keyspace by user.
+  RoleEntries entries(std::string_view kind, std::string_view name) const {
+    RoleEntries all;
+    source_.map(key_of(kind, name)).for_each({}, [&](std::string_view field, const Value& value) {
+      all.emplace(field, RoleEntry::from(value));
+      return true;
+    });
+    return all;
+  }
+  // Like entries(), but with the creator.
+  RoleEntries members(std::string_view keyspace) const {
+    RoleEntries all = entries(by_keyspace, keyspace);
+    if (const std::string creator = creator_of(rules_, keyspace); !creator.empty())
+      all.try_emplace(creator, RoleEntry{0, std::string(owner_role)});
+    return all;
+  }
+  RoleEntry entry(std::string_view keyspace, std::string_view user) const {
+    if (const auto stored = source_.map(key_of(by_keyspace, keyspace)).find(user))
+      return RoleEntry::from(*stored);
+    return {0, std::string(!user.empty() && creator_of(rules_, keyspace) == user ? owner_role : "")};
+  }
+
+  // These return the serial of a deletion, or 0.
+  std::uint64_t user_deleted_at(std::string_view user) const {
+    return number_in(source_.reg(key_of(deleted_users, user)).value());
+  }
+  // A keyspace that was never shared goes with its creator, because no hub knows all such names.
+  std::uint64_t deleted_at(std::string_view keyspace) const {
+    if (const std::uint64_t serial = number_in(source_.reg(key_of(deleted_keyspaces, keyspace)).value()))
+      return serial;
+    const std::string creator = creator_of(rules_, keyspace);
+    const std::uint64_t serial = creator.empty() ? 0 : user_deleted_at(creator);
+    return serial != 0 && !source_.map(key_of(by_creator, creator)).find(keyspace) ? serial : 0;
+  }
+
+  bool is_managing(std::string_view keyspace, std::string_view role) const {
+    return rules_.right_of(keyspace, role) == RoleRight::manage;
+  }
+  bool manages(std::string_view keyspace, std::string_view user) const {
+    return is_managing(keyspace, entry(keyspace, user).role) && user_deleted_at(user) == 0;
+  }
+  bool has_manager_besides(std::string_view keyspace, std::string_view user) const {
+    for (const auto& [other, its] : members(keyspace))
+      if (other != user && is_managing(keyspace, its.role) && user_deleted_at(other) == 0) return true;
+    return false;
+  }
+  Legacy legacy_of(std::string_view keyspace, std::string_view user) const {
+    const std::string role = entry(keyspace, user).role;
+    if (role.empty() || deleted_at(keyspace) != 0) return Legacy::nothing;
+    // An operator looks after a keyspace without managers, and its last reader doesn't take it along.
+    if (!is_managing(keyspace, role) && creator_of(rules_, keyspace) != user) return Legacy::left;
+    if (has_manager_besides(keyspace, user)) return Legacy::left;
+    for (const auto& [other, its] : members(keyspace))
+      if (other != user && !its.role.empty())
+        return is_managing(keyspace, role) ? Legacy::needs_owner : Legacy::left;
+    return Legacy::deleted;
+  }
+
+ private:
+  Source& source_;
+  const RulesFile& rules_;
+};
+
+}  // namespace syncline::granting

@@ -1,0 +1,225 @@
+#include "net/grants/grant_clerk.h"
+
+#include <array>
+
+#include "fmt/format.h"
+#include "net/login/users.h"
+#include "net/system.h"
+#include "net/tls/identity.h"
+#include "net/tls/tokens.h"
+
+namespace syncline::granting {
+namespace {
+
+using RequestKind = GrantRequest::Kind;
+
+bool can_be_shared(std::string_view name) {
+  constexpr std::size_t bytes_max = 255;
+  if (name.empty() || name.size() > bytes_max) return false;
+  while (!name.empty() && character_size(name) > 0) name.remove_prefix(character_size(name));
+  return name.empty();
+}
+
+Result<void> check_role(const RulesFile& rules, const std::string& keyspace, const std::string& role) {
+  if (rules.right_of(keyspace, role)) return {};
+  std::string known;
+  for (const RulesSection& section : rules.sections())
+    for (const auto& [name, right] : section.roles)
+      if (section.covers(keyspace)) known.append(known.empty() ? "" : ", ").append(name);
+  return failure(Errc::invalid_argument,
+                 fmt::format("\"{}\" has no role '{:.64}': use one of {}", keyspace, role, known));
+}
+
+tl::unexpected<Error> lack_of_owners(const std::vector<std::string>& keyspaces) {
+  return failure(Errc::aborted, fmt::format("other users share \"{}\", and none of them may manage it: give "
+                                            "it a new owner first. The dry run names all such keyspaces ({})",
+                                            keyspaces.front(), keyspaces.size()));
+}
+
+void add_legacy(UserDeletion& deletion, Legacy legacy, const std::string& keyspace) {
+  if (legacy == Legacy::deleted) deletion.deleted.push_back(keyspace);
+  if (legacy == Legacy::left) deletion.left.push_back(keyspace);
+  if (legacy == Legacy::needs_owner) deletion.needs_owner.push_back(keyspace);
+}
+
+}  // namespace
+
+GrantClerk::GrantClerk(const Office& office, const GrantChange::Asker& asker, const AccessRules& access,
+                       std::chrono::milliseconds timeout)
+    : office_(office),
+      asker_(asker),
+      access_(access),
+      timeout_(timeout),
+      setting_(office.cache.setting()),
+      rules_(*setting_->rules),
+      grants_(office.replica.keyspace(setting_->keyspace)) {}
+
+Result<GrantAnswer> GrantClerk::answer(const GrantRequest& request) {
+  if (const auto checked = check(request); !checked) return tl::unexpected(checked.error());
+  switch (request.kind) {
+    case RequestKind::set:
+      return agree([&](GrantChange& change) { change.set(request.keyspace, request.user, request.role); });
+    case RequestKind::remove:
+      return agree([&](GrantChange& change) { change.set(request.keyspace, request.user, {}); });
+    case RequestKind::invite:
+      return invite(request);
+    case RequestKind::accept:
+      return agree([&](GrantChange& change) { change.accept(hash_of_token(request.code)); });
+    case RequestKind::members:
+      return members(request.keyspace);
+    case RequestKind::delete_keyspace:
+      return agree([&](GrantChange& change) { change.delete_keyspace(request.keyspace); });
+    case RequestKind::delete_user:
+      return delete_user(request.user);
+    case RequestKind::preview_user:
+      return preview(request.user);
+    case RequestKind::roles:
+      break;
+  }
+  return roles(request.user);
+}
+
+// Checks what doesn't depend on the grants.
+Result<void> GrantClerk::check(const GrantRequest& request) const {
+  const RequestKind kind = request.kind;
+  const auto wrong = [](std::string why) { return failure(Errc::invalid_argument, std::move(why)); };
+  const bool is_about_user =
+      kind == RequestKind::delete_user || kind == RequestKind::preview_user || kind == RequestKind::roles;
+  if ((is_about_user || kind == RequestKind::set || kind == RequestKind::remove) && !is_user_id(request.user))
+    return wrong(fmt::format("a user must be {}", user_id_rule));
+  if (is_about_user && !asker_.is_operator && (kind != RequestKind::roles || request.user != asker_.user))
+    return failure(Errc::denied, "only an operator may delete a user, or list the roles of another one");
+  if (kind == RequestKind::accept && asker_.user.empty())
+    return failure(Errc::denied, "only a user can accept an invitation: log in");
+  if (request.only_reads() && office_.footing.state() == Footing::State::behind)
+    return failure(Errc::no_peer, "this hub hasn't caught up with the grants yet: try again");
+  if (is_about_user || kind == RequestKind::accept) return {};
+  if (!can_be_shared(request.keyspace))
+    return wrong("the name of a keyspace with roles must be 1 to 255 bytes of UTF-8");
+  if (!rules_.has_roles(request.keyspace))
+    return wrong(fmt::format("the rules have no roles for \"{}\": check its name", request.keyspace));
+  if (access_.shuts(request.keyspace))
+    return failure(Errc::denied, fmt::format("the policy shuts this caller out of \"{}\"", request.keyspace));
+  if (kind == RequestKind::invite && (request.ttl.count() <= 0 || request.ttl > Grants::ttl_max))
+    return wrong(fmt::format("an invitation lasts from 1 ms to 365 days, not {} ms", request.ttl.count()));
+  const bool has_role = kind == RequestKind::set || kind == RequestKind::invite;
+  return has_role ? check_role(rules_, request.keyspace, request.role) : Result<void>();
+}
+
+Result<GrantAnswer> GrantClerk::agree(absl::FunctionRef<void(GrantChange&)> change) {
+  if (const auto prepared = office_.footing.prepare_change(); !prepared)
+    return tl::unexpected(prepared.error());
+  const std::chrono::milliseconds now = office_.replica.now().wall;
+  GrantAnswer made;
+  const auto write = [&](Update& tx) {
+    GrantChange one(tx, rules_, asker_, now);
+    change(one);
+    made.grants.clear();
+    if (one.own()) made.grants.push_back(*one.own());
+  };
+  if (const auto decided = grants_.agree(write, timeout_); !decided) return tl::unexpected(decided.error());
+  office_.footing.note_decided();
+  return made;
+}
+
+Result<GrantAnswer> GrantClerk::invite(const GrantRequest& request) {
+  std::array<std::uint64_t, 2> bits{};
+  if (os::fill_random(bits.data(), sizeof bits) != 0)
+    return failure(Errc::storage, "the system has no random numbers");
+  const Invitation invitation{fmt::format("{:016x}{:016x}", bits[0], bits[1]),
+                              office_.replica.now().wall + request.ttl};
+  auto made = agree([&](GrantChange& change) {
+    change.invite(request.keyspace, request.role, hash_of_token(invitation.code), invitation.expires);
+  });
+  if (made) made->invitation = invitation;
+  return made;
+}
+
+Result<GrantAnswer> GrantClerk::members(const std::string& keyspace) const {
+  if (!asker_.is_operator && access_.of(keyspace) == Access::none)
+    return failure(Errc::denied,
+                   fmt::format("this caller may not read \"{}\": ask its owner for a role", keyspace));
+  std::optional<RoleEntries> entries;
+  const auto read = grants_.read([&](Reader& reader) {
+    const GrantBook<Reader> book(reader, rules_);
+    if (book.deleted_at(keyspace) == 0) entries = book.members(keyspace);
+  });
+  if (!read) return tl::unexpected(read.error());
+  if (!entries) return failure(Errc::denied, fmt::format("keyspace \"{}\" was deleted", keyspace));
+  GrantAnswer found;
+  for (const auto& [user, entry] : *entries)
+    found.members.push_back({user, entry.role, actors_of(office_.cluster, name_of_user(user))});
+  return found;
+}
+
+Result<std::set<std::string>> GrantClerk::created_by(const std::string& user) const {
+  std::set<std::string> names;
+  const std::string spelled = spelled_id(user);
+  for (std::string& name : office_.replica.keyspaces())
+    if (rules_.owner_of(name) == spelled) names.insert(std::move(name));
+  const auto read =
+      grants_.map(key_of(by_creator, user)).for_each({}, [&](std::string_view name, const Value&) {
+        names.emplace(name);
+        return true;
+      });
+  if (!read) return tl::unexpected(read.error());
+  return names;
+}
+
+Result<GrantAnswer> GrantClerk::roles(const std::string& user) const {
+  auto names = created_by(user);
+  if (!names) return tl::unexpected(names.error());
+  const std::shared_ptr<const HubRoles> known = office_.cache.roles_of(user);
+  for (const Grant& each : known->entries()) names->insert(each.keyspace);
+  GrantAnswer found;
+  for (const std::string& name : *names) {
+    const Grant* const grant = known->grant_in(name);
+    if (grant != nullptr && grant->access > Access::none && !access_.shuts(name))
+      found.grants.emplace_back(*grant).keyspace = name;
+  }
+  return found;
+}
+
+Result<GrantAnswer> GrantClerk::preview(const std::string& user) const {
+  auto names = created_by(user);
+  if (!names) return tl::unexpected(names.error());
+  GrantAnswer found;
+  const auto read = grants_.read([&](Reader& reader) {
+    const GrantBook<Reader> book(reader, rules_);
+    for (const auto& [name, entry] : book.entries(by_user, user)) names->insert(name);
+    for (const std::string& name : *names) add_legacy(found.deletion, book.legacy_of(name, user), name);
+  });
+  if (!read) return tl::unexpected(read.error());
+  for (const std::string& name : *names)
+    if (access_.shuts(name))
+      return failure(Errc::denied, "the policy shuts this caller out of a keyspace of that user");
+  return found;
+}
+
+Result<GrantAnswer> GrantClerk::delete_user(const std::string& user) {
+  const auto preview_after = [&](absl::FunctionRef<void(GrantChange&)> change) {
+    Result<GrantAnswer> agreed = agree(change);
+    return agreed ? preview(user) : agreed;
+  };
+  auto before = preview_after([](GrantChange&) {});
+  if (!before) return before;
+  if (!before->deletion.needs_owner.empty()) return lack_of_owners(before->deletion.needs_owner);
+  // The user may have got further roles meanwhile, but can get none from here on.
+  auto rest = preview_after([&](GrantChange& change) { change.shut_out(user); });
+  if (!rest) return rest;
+  std::map<std::string, Legacy> legacies;
+  for (const std::string& name : before->deletion.deleted) legacies[name] = Legacy::deleted;
+  for (const auto* const names :
+       {&rest->deletion.deleted, &rest->deletion.left, &rest->deletion.needs_owner}) {
+    for (const std::string& name : *names) {
+      auto released = agree([&](GrantChange& change) { legacies[name] = change.release(name, user); });
+      if (!released) return released;
+    }
+  }
+  GrantAnswer done;
+  for (const auto& [name, legacy] : legacies) add_legacy(done.deletion, legacy, name);
+  if (!done.deletion.needs_owner.empty()) return lack_of_owners(done.deletion.needs_owner);
+  return done;
+}
+
+}  // namespace syncline::granting

@@ -1,0 +1,52 @@
+// Checks one request about grants, and answers it from the hub's copy or by agreed changes.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "net/grants/footing.h"
+#include "net/grants/grant_change.h"
+#include "net/grants/role_cache.h"
+
+namespace syncline::granting {
+
+class GrantClerk {
+ public:
+  // What the hub lends to each clerk.
+  struct Office {
+    Replica& replica;
+    const std::string& cluster;
+    Footing& footing;
+    RoleCache& cache;
+  };
+
+  // All arguments must outlive the clerk. `timeout` holds for each agreed change.
+  GrantClerk(const Office& office, const GrantChange::Asker& asker, const AccessRules& access,
+             std::chrono::milliseconds timeout);
+
+  // Fails like the calls of Grants.
+  Result<GrantAnswer> answer(const GrantRequest& request);
+
+ private:
+  Result<void> check(const GrantRequest& request) const;
+  Result<GrantAnswer> agree(absl::FunctionRef<void(GrantChange&)> change);
+  Result<GrantAnswer> invite(const GrantRequest& request);
+  Result<GrantAnswer> members(const std::string& keyspace) const;
+  Result<GrantAnswer> roles(const std::string& user) const;
+  Result<GrantAnswer> preview(const std::string& user) const;
+  Result<GrantAnswer> delete_user(const std::string& user);
+  // Returns the keyspaces of a creator that this hub has, or that were shared.
+  Result<std::set<std::string>> created_by(const std::string& user) const;
+
+  const Office office_;
+  const GrantChange::Asker& asker_;
+  const AccessRules& access_;
+  const std::chrono::milliseconds timeout_;
+  const std::shared_ptr<const RoleSetting> setting_;
+  const RulesFile& rules_;
+  Keyspace grants_;
+};
+
+}  // namespace syncline::granting

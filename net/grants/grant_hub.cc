@@ -1,0 +1,230 @@
+#include "net/grants/grant_hub.h"
+
+#include <algorithm>
+#include <atomic>
+#include <shared_mutex>
+#include <utility>
+
+#include "net/grants/deleted_copies.h"
+#include "net/grants/errand.h"
+#include "net/grants/grant_clerk.h"
+#include "net/grants/link_requests.h"
+#include "net/login/users.h"
+
+namespace syncline {
+namespace granting {
+namespace {
+
+std::string user_named(std::string_view name) {
+  return name.starts_with(user_prefix) ? std::string(name.substr(user_prefix.size())) : std::string();
+}
+
+const HubRoles* roles_in(const AccessRules& access) {
+  return static_cast<const HubRoles*>(access.roles().get());
+}
+
+class StoredGrants final : public GrantSource {
+ public:
+  explicit StoredGrants(std::shared_ptr<const RoleSetting> setting) : setting_(std::move(setting)) {}
+
+  bool is_secret(std::string_view keyspace) const override { return setting_->is_secret(keyspace); }
+  std::uint64_t deleted_at(Engine& engine, std::string_view keyspace) const override {
+    const KeyspaceState* const grants = engine.find_keyspace(setting_->keyspace);
+    if (grants == nullptr || !may_have_rules(keyspace)) return 0;
+    Reader reader(engine, *grants);
+    const std::uint64_t serial = GrantBook<Reader>(reader, *setting_->rules).deleted_at(keyspace);
+    return reader.error() ? 0 : serial;
+  }
+
+ private:
+  const std::shared_ptr<const RoleSetting> setting_;
+};
+
+class RunningGrants final : public GrantHub, public std::enable_shared_from_this<RunningGrants> {
+ public:
+  RunningGrants(Replica& replica, Options options)
+      : replica_(replica),
+        options_(std::move(options)),
+        host_(Grants(replica)),
+        grants_(replica.keyspace(options_.keyspace)),
+        footing_(replica, options_.keyspace, options_.joins),
+        cache_(grants_, nullptr),
+        copies_(replica),
+        requests_(replica, *this) {}
+
+  Result<void> begin() {
+    const WatchOptions only_keys{.leaves_max = 4'096,
+                                 .needs_details = [](std::string_view) { return false; }};
+    watches_.push_back(grants_.watch(
+        {}, [this](const EventBatch& batch) { follow(batch); }, only_keys));
+    watches_.push_back(grants_.watch_drop([this] {
+      footing_.note_dropped();
+      cache_.forget_all();
+      follow_footing();
+      chores_.ring();
+    }));
+    watches_.push_back(Grants(replica_).watch([this] { answering_.ring(); }));
+    footing_.review();
+    follow_footing();
+    copies_.drop();  // Before any peer gets them.
+    if (auto started = chores_.start([this] { return do_chores(); }); !started) return started;
+    return answering_.start([this] { return requests_.answer_next() ? Pause(0) : long_pause; });
+  }
+
+  void stop() override {
+    is_stopped_ = true;
+    chores_.stop();
+    answering_.stop();
+    const std::lock_guard no_requests(running_);
+    watches_.clear();
+  }
+
+  void use(std::shared_ptr<const RulesFile> rules, bool roles_only) override {
+    if (!rules) rules = *RulesFile::parse("{}");
+    const auto setting = std::make_shared<const RoleSetting>(options_.keyspace, std::move(rules), roles_only);
+    cache_.use(setting);
+    host_.serve(std::make_shared<StoredGrants>(setting), weak_from_this());
+    copies_.suspect_all();
+    chores_.ring();
+  }
+
+  void add_roles(Proof& proof) override {
+    if (!proof.rules.is_limited()) return;
+    if (const std::string user = user_named(proof.name); !user.empty())
+      return proof.rules.set_roles(cache_.roles_of(user));
+    // A limited hub needs a line with the very name.
+    const Access to_secrets = proof.is_hub ? proof.rules.by_name(options_.keyspace) : Access::none;
+    proof.rules.set_roles(
+        std::make_shared<HubRoles>(cache_.setting(), HubRoles::Content{.to_secrets = to_secrets}));
+  }
+
+  bool confirms(const Proof& proof) override {
+    const HubRoles* const roles = roles_in(proof.rules);
+    if (roles == nullptr) return !proof.rules.is_limited();
+    return roles->user().empty() || cache_.roles_of(roles->user())->print() == roles->print();
+  }
+
+  Result<GrantAnswer> operate(const GrantRequest& request, std::chrono::milliseconds timeout) override {
+    return answer(request, {}, {}, true, timeout);
+  }
+
+  Result<GrantAnswer> answer(const GrantRequest& request, std::string_view name, const AccessRules& access,
+                             bool is_operator, std::chrono::milliseconds timeout) override {
+    const std::shared_lock lock(running_);
+    if (is_stopped_) return failure(Errc::closed, "the node was stopped");
+    if (roles_in(access) != nullptr && roles_in(access)->kind() == HubRoles::Kind::deleted)
+      return failure(Errc::denied, "this user was deleted");
+    const auto is_stopped = [&](std::string_view user, std::string_view keyspace) {
+      return name_of_user(user) == name ? access.shuts(keyspace)
+                                        : options_.is_stopped(name_of_user(user), keyspace);
+    };
+    const GrantChange::Asker asker{user_named(name), is_operator, is_stopped};
+    auto result =
+        GrantClerk({replica_, options_.cluster, footing_, cache_}, asker, access, timeout).answer(request);
+    if (request.only_reads()) return result;
+    ++(result ? changes_ : refusals_);
+    if (result) apply_at_once(request, asker.user);
+    return result;
+  }
+
+  GrantReport report() const override {
+    using State = GrantReport::State;
+    const Footing::State footing = footing_.state();
+    GrantReport now{options_.keyspace, footing == Footing::State::alone ? State::alone : State::current,
+                    changes_, refusals_};
+    if (footing == Footing::State::behind)
+      now.state = grants_.version().empty() ? State::unfounded : State::behind;
+    copies_.add_to(now);
+    return now;
+  }
+
+ private:
+  using Pause = std::chrono::milliseconds;
+  static constexpr Pause short_pause{250};
+  static constexpr Pause long_pause{60'000};
+
+  // Another thread may still be calling the watchers, but the caller's next request must see the change.
+  void apply_at_once(const GrantRequest& request, const std::string& asker) {
+    follow_footing();
+    cache_.forget(request.user);
+    cache_.forget(asker);
+    const bool deletes_user = request.kind == GrantRequest::Kind::delete_user;
+    if (!deletes_user && request.kind != GrantRequest::Kind::delete_keyspace) return;
+    cache_.forget_all();
+    deletes_user ? copies_.suspect_all() : copies_.suspect(request.keyspace);
+    if (!copies_.drop()) chores_.ring();
+  }
+
+  void follow(const EventBatch& batch) {
+    bool deletes = batch.is_too_large;
+    if (deletes) copies_.suspect_all();
+    for (const Event& event : batch.events) {
+      const std::string name = event.key.substr(event.key.find('/') + 1);
+      if (event.key.starts_with(by_user)) cache_.forget(name);
+      if (event.key.starts_with(deleted_keyspaces)) copies_.suspect(name);
+      if (event.key.starts_with(deleted_users)) copies_.suspect_all();
+      deletes = deletes || event.key.starts_with(deleted_keyspaces) || event.key.starts_with(deleted_users);
+    }
+    if (deletes) cache_.forget_all();
+    if (deletes) chores_.ring();
+    host_.wake_links();  // Each looks whether its roles still hold.
+  }
+
+  void follow_footing() {
+    std::unique_lock lock(following_);
+    const bool is_news = cache_.set_behind(footing_.state() == Footing::State::behind);
+    lock.unlock();
+    if (is_news) host_.wake_links();
+  }
+
+  Pause do_chores() {
+    constexpr std::chrono::seconds catching_up_patience(2);
+    footing_.review();
+    follow_footing();
+    if (footing_.state() == Footing::State::behind && !grants_.version().empty() &&
+        grants_.catch_up(catching_up_patience))
+      footing_.note_decided();
+    follow_footing();
+    return copies_.drop() && footing_.state() == Footing::State::current ? long_pause : short_pause;
+  }
+
+  Replica& replica_;
+  const Options options_;
+  const GrantHost host_;
+  Keyspace grants_;
+  Footing footing_;
+  std::mutex following_;  // Keeps an older state of `footing_` from reaching the cache last.
+  RoleCache cache_;
+  DeletedCopies copies_;
+  LinkRequests requests_;
+  std::atomic<std::uint64_t> changes_{0};
+  std::atomic<std::uint64_t> refusals_{0};
+  std::atomic<bool> is_stopped_{false};
+  std::shared_mutex running_;  // Requests share it.
+  Errand chores_;
+  Errand answering_;
+  std::vector<Subscription> watches_;
+};
+
+}  // namespace
+}  // namespace granting
+
+bool has_any_roles(const RulesFile* rules) {
+  return rules != nullptr &&
+         std::ranges::any_of(rules->sections(), [](const RulesSection& each) { return !each.roles.empty(); });
+}
+
+Result<std::shared_ptr<GrantHub>> GrantHub::start(Replica& replica, Options options,
+                                                  std::shared_ptr<const RulesFile> rules, bool roles_only) {
+  const auto hub = std::make_shared<granting::RunningGrants>(replica, std::move(options));
+  hub->use(std::move(rules), roles_only);
+  if (const auto begun = hub->begin(); !begun) return tl::unexpected(begun.error());
+  return std::shared_ptr<GrantHub>(hub);
+}
+
+bool GrantHub::is_deleted_user(const Proof& proof) {
+  const granting::HubRoles* const roles = granting::roles_in(proof.rules);
+  return roles != nullptr && roles->kind() == granting::HubRoles::Kind::deleted;
+}
+
+}  // namespace syncline

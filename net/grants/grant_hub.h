@@ -1,0 +1,75 @@
+// The grants of one hub: gives peers and callers their roles, answers their requests, and drops what was
+// deleted.
+//
+// Internal to net/ and service/. Any thread may call it, but not inside an update or a read.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "net/peers/proof.h"
+#include "store/grants/grant_host.h"
+#include "sync/rules/rules_file.h"
+
+namespace syncline {
+
+inline constexpr std::string_view default_grants_keyspace = "agreed/grants";
+
+// `rules` may be null.
+SYNCLINE_EXPORT bool has_any_roles(const RulesFile* rules);
+
+struct GrantReport {
+  enum class State {
+    alone,      // The hub knows no other one, and has decided no change yet.
+    unfounded,  // It serves the keyspaces with roles to no user, because it lacks the grants...
+    behind,     // ...or because no majority has answered since it was new or restored.
+    current,
+  };
+  std::string keyspace;
+  State state = State::alone;
+  std::uint64_t changes = 0;   // Requests for a change that succeeded here.
+  std::uint64_t refusals = 0;  // Those that failed.
+  std::uint64_t dropped = 0;   // Deleted keyspaces whose copy this hub has dropped.
+  std::optional<Error> drop_error{};
+
+  bool serves_users() const { return state == State::alone || state == State::current; }
+};
+
+class SYNCLINE_EXPORT GrantHub : public GrantAuthority {
+ public:
+  struct Options {
+    std::string keyspace;
+    std::string cluster;
+    bool joins = false;  // The hub was told of other hubs.
+    // Returns whether the policy shuts a name out of a keyspace. Must not call the replica.
+    std::function<bool(std::string_view name, std::string_view keyspace)> is_stopped{};
+  };
+
+  // `replica` must live until stop(). For the other arguments, see use().
+  static Result<std::shared_ptr<GrantHub>> start(Replica& replica, Options options,
+                                                 std::shared_ptr<const RulesFile> rules, bool roles_only);
+  // Waits for the running requests. Later ones fail with `closed`.
+  virtual void stop() = 0;
+  // Follows these rules from now on, which may be null. With `roles_only`, nothing but a role lets a user
+  // into a keyspace with roles.
+  virtual void use(std::shared_ptr<const RulesFile> rules, bool roles_only) = 0;
+
+  // Adds the roles to what the policy and the token allow, and takes the access to the grants away.
+  virtual void add_roles(Proof& proof) = 0;
+  // Returns whether add_roles() would still give the same. O(1).
+  virtual bool confirms(const Proof& proof) = 0;
+  static bool is_deleted_user(const Proof& proof);
+
+  // Answers the caller with this name and access. Fails like the calls of Grants.
+  virtual Result<GrantAnswer> answer(const GrantRequest& request, std::string_view name,
+                                     const AccessRules& access, bool is_operator,
+                                     std::chrono::milliseconds timeout) = 0;
+  virtual GrantReport report() const = 0;
+};
+
+}  // namespace syncline
