@@ -15,12 +15,14 @@ constexpr std::uint64_t download_part_bytes = std::uint64_t{1} << 20;  // One re
 
 // Reads a range in parts. If that is the whole file, it withholds the last part unless the hash is right,
 // because a browser would keep damaged bytes under the file's tag for good.
+// The replica itself checks a file that is read in one part.
 class PartReader {
  public:
   PartReader(Attachment file, ByteRange range)
       : file_(std::move(file)),
         rest_(range),
-        hash_(range.size == file_.reference()->size ? Sha256::begin() : nullptr) {}
+        hash_(range.size == file_.reference()->size && range.size > download_part_bytes ? Sha256::begin()
+                                                                                        : nullptr) {}
 
   bool is_done() const { return rest_.size == 0; }
   Result<std::string> next() {

@@ -72,10 +72,11 @@ class RealServer(BucketCase):
         self.assertEqual(answer_of(hub, "backup", "1.db", "--files", "saved")["files_added"], 2)
         hub.stop()
 
-        without = syncline("serve", "--data", "a", "--http", "127.0.0.1:0", "--listen", "127.0.0.1:0")
-        self.assertIn("keeps its files in a bucket", without.stderr)
+        hub = Daemon(self, "a")
+        self.assertIn(b"a storage that isn't configured", get(hub, photo).body)
+        hub.stop()
         shutil.copytree("saved", "a/replica.db-files", dirs_exist_ok=True)
-        os.remove("a/bucket-owner")
+        os.remove("a/replica.db-files/in-storage")
         self.assertTrue(get(Daemon(self, "a"), photo).body == PHOTO)
 
     def test_an_unreachable_bucket_is_named_and_loses_nothing(self) -> None:

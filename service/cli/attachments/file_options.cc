@@ -85,10 +85,6 @@ void check_file_options(const CommandLine& line) {
 
 FileOptions prepare_file_options(const CommandLine& line) {
   const std::string owner_file = line.option("data", default_folder) + "/bucket-owner";
-  if (!line.has("s3-url") && std::filesystem::exists(owner_file))
-    throw invalid(
-        "this hub keeps its files in a bucket: pass --s3-url, or copy them back to its folder and delete " +
-        owner_file);
   return {.folder = line.option("files-folder"),
           .storage = line.has("s3-url") ? bucket_of(line, bucket_owner_in(owner_file)) : nullptr,
           .limits = file_limits_of(line)};
