@@ -64,7 +64,8 @@ Result<void> Daemon::check_ready() {
     is_joining = false;
     std::remove(joining_mark(options).c_str());
   }
-  if (const auto hub = grants(); hub && hub->report().state == GrantReport::State::behind)
+  if (const auto hub = grants();
+      hub && gate.takes_logins() && hub->report().state == GrantReport::State::behind)
     return failure(Errc::no_peer, "this hub hasn't caught up with the grants yet");
   return replica.check_writable();
 }

@@ -30,12 +30,13 @@ void diagnose_grants(const Daemon& daemon, std::vector<Finding>& found) {
   const auto hub = daemon.grants();
   if (!hub) return;
   const GrantReport report = hub->report();
-  if (report.state == GrantReport::State::unfounded)
+  const bool has_users = daemon.gate.takes_logins();
+  if (has_users && report.state == GrantReport::State::unfounded)
     found.push_back({LogLevel::error, "This hub lacks the grants, so users get no keyspace with roles",
                      fmt::format("Connect it to the other hubs. A limited hub needs a line of the policy "
                                  "with carry in {0}. In a new cluster, run once: syncline voters {0} --found",
                                  report.keyspace)});
-  if (report.state == GrantReport::State::behind)
+  if (has_users && report.state == GrantReport::State::behind)
     found.push_back(
         {LogLevel::error,
          "This new or restored hub hasn't caught up with the grants, so users get no keyspace with roles",
