@@ -57,6 +57,7 @@ syncline_test(sim_delivery_test
     delivery/narrow_link_test.cc
     delivery/reserve_hub_test.cc
     delivery/small_disk.h
+    delivery/team_days.cc delivery/team_days.h delivery/team_days_test.cc
   LINKS syncline::sim
   TIMEOUT 900
   DEEP)

@@ -77,6 +77,7 @@ void Fleet::start(Host host) {
   options.clock = [this] { return clock_.read(now()); };
   if (is_hub(host)) options.hold = {""};
   machine.replica.emplace(Replica::open(std::move(options)).value());
+  if (options_.on_start) options_.on_start(host, *machine.replica);
   if (is_hub(host)) machine.replica->declare_hub();
   // On a full disk, the name holds all the same.
   if (machine.has_name) static_cast<void>(machine.replica->write_as(prefix_of(host)));
@@ -137,8 +138,9 @@ std::unique_ptr<End> Fleet::connect(Host host, Host peer) {
       {.relay = false, .attached = !is_hub(host), .has_hubs = is_hub(host) && hubs() > 1}, [] {});
   if (!is_hub(peer)) {
     // A device without access still gets a link, as most policies have some keyspace for everyone.
-    const Access shop = options_.strict_hub == host ? Access::none : access(peer);
-    link->limit_peer(AccessRules({{"shop*", shop}, {"menu", Access::read}}, prefix_of(peer)));
+    AccessRules rules({{"shop*", access(peer)}, {"menu", Access::read}}, prefix_of(peer));
+    if (options_.on_login) options_.on_login(host, peer, rules);
+    link->limit_peer(std::move(rules));
     link->name_peer(name_of(peer));
   }
   return std::make_unique<Plug>(std::move(link));
@@ -147,6 +149,7 @@ std::unique_ptr<End> Fleet::connect(Host host, Host peer) {
 void Fleet::settle(Host host) {
   if (replica(host).deadline() <= clock_.read(now()).monotonic) replica(host).run();
   is_hub(host) ? tend_adoptions(host) : choose_hubs(host);
+  if (options_.on_event) options_.on_event(host);
   network_.pump(host);
 }
 

@@ -25,7 +25,11 @@ class Fleet : private Hosts {
     Host hubs = 1;  // They have the first numbers.
     Faults faults;
     EngineOptions engine;
-    std::optional<Host> strict_hub;  // Its policy gives devices only the menu.
+    // Hooks for tests with more parts. They run after a replica was opened, after each event of a host, and
+    // for each link of a device.
+    std::function<void(Host, Replica&)> on_start{};
+    std::function<void(Host)> on_event{};
+    std::function<void(Host hub, Host device, AccessRules&)> on_login{};
   };
 
   explicit Fleet(const Options& options);

@@ -8,7 +8,10 @@ namespace {
 
 void expect_quick_way_to_reserve(const EngineOptions& engine) {
   constexpr Fleet::Host active = 0, reserve = 1;
-  Fleet fleet({.hubs = 2, .engine = engine, .strict_hub = active});
+  const auto limit = [](Fleet::Host hub, Fleet::Host, AccessRules& rules) {
+    if (hub == active) rules = AccessRules({{"menu", Access::read}}, rules.writer());
+  };
+  Fleet fleet({.hubs = 2, .engine = engine, .on_login = limit});
   const Fleet::Host device = fleet.add_device();
   Keyspace shop = fleet.replica(device).keyspace("shop");
   fleet.set_online(reserve, false);
