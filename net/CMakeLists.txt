@@ -114,6 +114,8 @@ syncline_library(net UMBRELLA
     tcp/tcp_link.h
     tls/certified_name.cc
     tls/certified_name.h
+    tls/fast_hash.cc
+    tls/fast_hash.h
     tls/identity.cc
     tls/identity.h
     tls/key_files.cc

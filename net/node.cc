@@ -13,6 +13,7 @@
 #include "net/loop_thread.h"
 #include "net/mesh.h"
 #include "net/system.h"
+#include "net/tls/fast_hash.h"
 #include "net/tls/identity.h"
 #include "net/web/web_address.h"
 #include "store/rules/rules_admin.h"
@@ -20,6 +21,9 @@
 
 namespace syncline {
 namespace {
+
+// Each program that links a node hashes files with OpenSSL, also before its node starts.
+[[maybe_unused]] const bool hashes_fast = (Sha256::prefer(begin_fast_hash), true);
 
 // Binds the replica to the cluster, and to the name in the node's certificate. Peers that limit this node
 // accept only changes under ids of its name.

@@ -50,6 +50,24 @@ syncline_library(store UMBRELLA
     agreed/voter_facts.cc
     agreed/voter_facts.h
     agreed/voting_calls.cc
+    attachments/attachment_json.cc
+    attachments/file_desk.cc
+    attachments/file_desk.h
+    attachments/file_host.h
+    attachments/file_host_calls.cc
+    attachments/native/attach_calls.cc
+    attachments/native/attachment_calls.cc
+    attachments/native/file_folder.cc
+    attachments/native/file_folder.h
+    attachments/native/file_ledger.cc
+    attachments/native/file_ledger.h
+    attachments/native/file_surveys.cc
+    attachments/native/file_watch.h
+    attachments/native/file_workers.cc
+    attachments/native/file_workers.h
+    attachments/native/job_queue.h
+    attachments/reference_search.cc
+    attachments/reference_search.h
     chores/backup_calls.cc
     chores/chore_calls.cc
     chores/chores.cc

@@ -2,7 +2,8 @@
 // see docs/attachments.md.
 //
 // Any thread may call these handles, but not inside an update or a read. They may outlive the replica; calls
-// then fail with `closed`, or return nothing. No call holds the replica's lock while it reads or writes bytes.
+// then fail with `closed`, or return nothing. No call holds the replica's lock while it reads or writes
+// bytes.
 #pragma once
 
 #include <chrono>
@@ -100,7 +101,7 @@ class SYNCLINE_EXPORT Attachments {
   std::vector<AttachmentStatus> list(std::string_view keyspace) const;
   // Returns a report for each keyspace with files, sorted by name. O(files).
   std::vector<AttachmentReport> reports() const;
-  // Returns the last error of the folder or the storage, unless a file was stored since.
+  // Returns the last error of the folder or the storage, unless such a call has succeeded since.
   std::optional<Error> storage_error() const;
   FileLimits limits() const;
   // Calls `notify` when the state or the progress of a file may have changed. A slow watcher gets only the

@@ -52,6 +52,25 @@ syncline_library(sync
     agreed/vote_book.h
     agreed/voting.cc
     arena.h
+    attachments/daily_uploads.h
+    attachments/exchange_impl.h
+    attachments/file_entry.h
+    attachments/file_exchange.h
+    attachments/file_job.h
+    attachments/file_keeping.cc
+    attachments/file_line.h
+    attachments/file_pace.h
+    attachments/file_pull.h
+    attachments/file_settling.cc
+    attachments/file_status.cc
+    attachments/file_supply.h
+    attachments/file_talks.cc
+    attachments/file_transfers.cc
+    attachments/file_words.cc
+    attachments/references.cc
+    attachments/references.h
+    attachments/sha256.cc
+    attachments/sha256.h
     beacons/beacon_table.cc
     beacons/beacon_table.h
     beacons/beacons.cc
@@ -207,6 +226,7 @@ syncline_library(sync
     session/devices.cc
     session/digest_passes.cc
     session/features.cc
+    session/file_messages.cc
     session/hub_choice.h
     session/keyspace_announcer.cc
     session/keyspace_announcer.h

@@ -28,6 +28,8 @@ struct SYNCLINE_EXPORT FileReference {
   static Result<FileReference> parse(std::string_view text);
   // Fails with `invalid_argument` unless the type has at most `type_bytes_max` printable ASCII characters.
   static Result<void> check_type(std::string_view type);
+  // Returns whether a browser may show a file of exactly this type, because it can run no script.
+  static bool is_shown_inline(std::string_view type);
   // Returns the reference. An empty type becomes `default_type`.
   std::string text() const;
   FileId in(std::string_view keyspace) const { return {std::string(keyspace), hash, size}; }

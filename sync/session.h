@@ -25,6 +25,7 @@
 #include "crdt/export.h"
 #include "crdt/version.h"
 #include "sync/access_rules.h"
+#include "sync/attachments/file_peer.h"
 #include "sync/count_talk.h"
 #include "sync/engine.h"
 #include "sync/session_metrics.h"
@@ -72,6 +73,8 @@ struct SessionOptions {
   // Send frames of at most 8 KiB. Set it if the peer's transport shows only whole frames, as a browser's
   // WebSocket does. Otherwise a large frame on a slow link looks like silence.
   bool small_frames = false;
+  // Announce that this end exchanges attached files. Replica::connect() sets it.
+  bool files = false;
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -257,6 +260,18 @@ class SYNCLINE_EXPORT Session {
   bool send_proposal(const EarlyVote& proposal);
   // Returns the peer's last proposal once.
   std::optional<EarlyVote> take_proposal();
+
+  // Returns nothing without SessionOptions::files, and until the peer's first list has arrived.
+  std::optional<FilePeer> file_peer() const;
+  FileRight file_right(std::string_view keyspace) const;
+  // Returns how often a keyspace has become shared on this link.
+  std::uint32_t shared_count() const;
+  // Returns the keyspace for a number below shared_count(), or an empty name if it was withdrawn.
+  std::string_view shared_name(std::uint32_t number) const;
+  // Returns the peer's last message about a file once. Call it after each frame.
+  std::optional<FileMessage> take_file_message();
+  // Queues a message for poll_frame(). The peer must have FilePeer::reads_files.
+  void send_file(const FileMessage& message);
 
   // Returns whether the peer has greeted this replica and the session is still usable.
   bool established() const;

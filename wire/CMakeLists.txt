@@ -16,6 +16,7 @@ syncline_library(wire
     decoder.cc
     digest_body.cc
     encoder.cc
+    file_message.cc
     frame.cc
     frame.h
     header_bytes.cc

@@ -1,6 +1,5 @@
 // The four messages that move attached files. docs/protocol/files.md describes their bytes.
-//
-// Each is one frame, and depends on no earlier frame. So they need no Encoder or Decoder.
+// Each travels as a FeatureMessage.
 #pragma once
 
 #include <array>
@@ -47,7 +46,8 @@ enum class FileObstacle : std::uint8_t {
   older_hub = 10,      // The hub's release knows no files.
 };
 
-struct FileMessage {
+struct SYNCLINE_EXPORT FileMessage {
+  static constexpr std::uint8_t offer_type = 24, want_type = 25, piece_type = 26, state_type = 27;
   static constexpr std::size_t piece_bytes_max = std::size_t{64} * 1024;
   static constexpr std::uint64_t want_bytes_max = std::uint64_t{4} << 20;
 
@@ -63,13 +63,12 @@ struct FileMessage {
   bool is_safe = false;      // With `stored`: two hubs have it, or the only one.
   FileObstacle obstacle = FileObstacle::none;  // With `refused`.
 
+  // Fails with `malformed`. A want or a piece that it returns lies within its file.
+  static Result<FileMessage> decode(std::uint8_t type, std::string_view body);
+  std::uint8_t type() const;
+  std::string body() const;
+
   friend bool operator==(const FileMessage&, const FileMessage&) = default;
 };
-
-// Returns whether the frame's header has the type of one of these messages.
-SYNCLINE_EXPORT bool is_file_frame(std::string_view frame);
-SYNCLINE_EXPORT std::string encode_file_frame(const FileMessage& message);
-// Fails with `malformed`. A want or a piece that it returns lies within its file.
-SYNCLINE_EXPORT Result<FileMessage> decode_file_frame(std::string_view frame);
 
 }  // namespace syncline

@@ -144,6 +144,11 @@ std::optional<Denial> PeerAdmission::Visit::check_open() const {
 
 PeerAdmission::Milliseconds PeerAdmission::Visit::charge(std::size_t bytes) {
   if (!peer_.proof || !peer_.proof->rules.is_limited()) return {};
+  // Files have their own quotas, and would throttle edits here. A 64th more covers framing and encryption.
+  const std::size_t pieces = link_.take_file_bytes();
+  const std::size_t credit = file_credit_ + pieces + pieces / 64;
+  file_credit_ = std::min(credit - std::min(credit, bytes), 2 * FileMessage::piece_bytes_max);
+  bytes -= std::min(credit, bytes);
   const std::uint64_t changes = peer_.is_device() ? link_.take_arrivals().changes : 0;
   const Milliseconds now = admission_.now();
   const std::lock_guard lock(admission_.mutex_);

@@ -114,10 +114,11 @@ class PeerAdmission::Visit {
   PeerAdmission& admission_;
   LinkPeer& peer_;
   Replica::Link& link_;
-  Credentials::Files checked_;        // See Credentials::check().
-  Credentials::Files asking_;         // Null unless the application decides about this peer.
-  std::uint64_t adoption_calls_ = 0;  // How many the link has followed.
+  Credentials::Files checked_;              // See Credentials::check().
+  Credentials::Files asking_;               // Null unless the application decides about this peer.
+  std::uint64_t adoption_calls_ = 0;        // How many the link has followed.
   std::optional<Milliseconds> answer_due_;  // See after_answer().
+  std::size_t file_credit_ = 0;             // Bytes that were charged before they turned out to be of a file.
   bool takes_room_ = false;
 };
 

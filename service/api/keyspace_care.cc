@@ -60,7 +60,9 @@ struct Dropping {
   bool is_only_voter = false;
   std::size_t files = 0;
 
-  bool loses_data() const { return is_only_voter || (!copies.has_heir && (!version.empty() || files > 0)); }
+  bool loses_data() const {
+    return is_only_voter || copies.has_last_files || (!copies.has_heir && (!version.empty() || files > 0));
+  }
 };
 
 Dropping plan_drop(Replica& replica, const Keyspace& keyspace) {
@@ -121,6 +123,13 @@ void give_up(const Call& call, const std::string& name) {
 }
 
 Refusal last_copy_refusal(const Dropping& dropping) {
+  if (dropping.copies.has_last_files && dropping.copies.has_heir) {
+    return {
+        409, "last_copy",
+        fmt::format("no other hub has all files of \"{}\": see syncline doctor on the other hubs, or give "
+                    "up the files with --last-copy",
+                    dropping.keyspace.name())};
+  }
   const bool are_unfit = dropping.copies.hubs > 0 && !dropping.copies.has_heir;
   return {409, "last_copy",
           fmt::format("no connected hub could replace this copy of \"{}\": {}, or give up the data with "

@@ -83,11 +83,18 @@ Result<void> Replica::backup(const std::string& path) {
     log(LogLevel::warning, "the backup may have edits inside erased documents or elements",
         {{"detail", swept.error().detail}});
   bool in_file = false;
+  std::size_t attached = 0;
   {
     const auto lock = state_->gate.lock();
     // After a failed sync, the file's pages have a commit that was undone.
     in_file = state_->file.store() != nullptr && !state_->file.store()->hides_commit();
+    // A caller that pauses the deletion copies the files itself.
+    if (state_->files.exchange() != nullptr && !state_->files.is_deletion_paused())
+      attached = state_->files.exchange()->stored().size();
   }
+  if (attached > 0)
+    log(LogLevel::warning, "the backup omits the attached files: copy them, too",
+        {{"files", std::to_string(attached)}});
   const auto of_file = [&](const WriteAccess& access) {
     return SqliteBackup::begin(state_->file.store(), access.engine(), path);
   };

@@ -13,14 +13,19 @@ namespace syncline {
 void Replica::run() {
   CallTurn turn(state_);
   turn->chores.run(turn.lock());
+  FileDriver* const driver = turn->files.exchange() != nullptr ? turn->files.driver() : nullptr;
+  if (driver == nullptr && turn.is_open()) turn->files.run(turn.open_access());
   const auto companions = turn.finish(turn->notifier.companions().all());
   for (const auto& companion : companions) companion->run();
+  if (driver != nullptr) driver->run();
 }
 
 std::chrono::milliseconds Replica::deadline() const {
   auto lock = state_->gate.lock();
+  const FileDriver* const driver = state_->files.driver();
   return state_->keeper.host_runs()
-             ? std::min(state_->chores.next_due(lock), state_->notifier.companions().due())
+             ? std::min({state_->chores.next_due(lock), state_->notifier.companions().due(),
+                         driver != nullptr ? driver->due() : state_->files.due()})
              : Timekeeper::never;
 }
 
@@ -39,8 +44,14 @@ Result<FileHealth> Replica::scrub() {
     if (!begun) turn->file.store()->scrub_from_start();
     const auto more = turn->chores.scrub(std::move(*access));
     if (!more) return turn.fail(more.error());
-    if (!*more) return turn.finish(Result<FileHealth>(turn->file.health()));
-    turn.finish();
+    if (*more) {
+      turn.finish();
+      continue;
+    }
+    FileHealth health = turn.finish(turn->file.health());
+    if (FileDriver* const driver = turn->files.driver())
+      if (const auto scrubbed = driver->scrub(); !scrubbed) return tl::unexpected(scrubbed.error());
+    return health;
   }
 }
 

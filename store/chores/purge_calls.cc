@@ -21,12 +21,18 @@ Result<Purged> Replica::purge() {
     if (!purged) break;
     if (const auto done = companion->purge(); !done) purged = tl::unexpected(done.error());
   }
+  if (FileDriver* const driver = turn->files.driver(); purged && driver != nullptr)
+    if (const auto done = driver->purge(*purged); !done) purged = tl::unexpected(done.error());
   return purged;
 }
 
 void Replica::declare_hub() {
-  auto lock = state_->gate.lock();
-  if (const auto access = lock.access()) access->engine().declare_hub();
+  CallTurn turn(state_);
+  if (const auto access = turn.access()) {
+    access->engine().declare_hub();
+    turn->files.tend(*access);
+  }
+  turn.finish();
 }
 
 }  // namespace syncline

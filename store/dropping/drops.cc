@@ -12,6 +12,7 @@ Committed Drops::drop(WriteAccess access, std::span<const std::string> names, Wh
   if (auto gone = let_go_of(access, names); !gone) return {std::move(gone), std::move(access)};
   const auto when_written = [&](const WriteAccess& held, const Result<void>& written) {
     if (written) when_gone(held);
+    if (written) files_.handle_drops(held, names);
   };
   return committer_.commit(std::move(access), Need::alone, when_written);
 }

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
+#include "store/attachments/file_desk.h"
 #include "store/dropping/former_data.h"
 #include "store/quorum/quorums.h"
 #include "store/watch/notifier.h"
@@ -17,9 +18,10 @@ class Drops {
  public:
   using WhenGone = absl::FunctionRef<void(const WriteAccess&)>;
 
-  Drops(Committer& committer, SlotTable& keyspaces, Notifier& notifier, Quorums& quorums,
+  Drops(FileDesk& files, Committer& committer, SlotTable& keyspaces, Notifier& notifier, Quorums& quorums,
         Agreements& agreements, Links& links, ReplicaLog& log)
-      : committer_(committer),
+      : files_(files),
+        committer_(committer),
         keyspaces_(keyspaces),
         notifier_(notifier),
         quorums_(quorums),
@@ -27,6 +29,7 @@ class Drops {
         links_(links),
         log_(log) {}
 
+  FileDesk& files() const { return files_; }
   // Begins the notes of a drop.
   Bequest bequest() const { return {committer_, keyspaces_, links_, log_}; }
   // Drops these keyspaces with one commit; see Replica::drop_keyspace(). Before it releases the lock, it
@@ -37,6 +40,7 @@ class Drops {
  private:
   Result<void> let_go_of(const WriteAccess& access, std::span<const std::string> names);
 
+  FileDesk& files_;
   Committer& committer_;
   SlotTable& keyspaces_;
   Notifier& notifier_;

@@ -31,8 +31,9 @@ bool can_be_heir(Engine& engine, const LinkState& link, std::string_view name) {
 // One call of KeyspaceAdmin::drop_copies(). Use it under the replica's lock.
 class GuardedDrop {
  public:
-  GuardedDrop(Links& links, const std::array<std::uint8_t, 16>& node, std::span<const std::string> names)
-      : links_(links), node_(node), names_(names), heirs_(names.size()), questions_(links) {}
+  GuardedDrop(Links& links, FileDesk& files, const std::array<std::uint8_t, 16>& node,
+              std::span<const std::string> names)
+      : links_(links), node_(node), names_(names), heirs_(names.size()), questions_(links), files_(files) {}
 
   // From now on, no other drop counts the copies here.
   void begin(const WriteAccess& access) {
@@ -45,6 +46,7 @@ class GuardedDrop {
       for (const auto& link : links_.all())
         if (link->session) link->session->answer_again(name);
     }
+    files_.end(access);
     links_.wake_later();
   }
 
@@ -80,13 +82,17 @@ class GuardedDrop {
     heirs_[place] = nullptr;
     const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
     const Version version = keyspace != nullptr ? access.engine().version(*keyspace) : Version();
-    if (version.empty()) return std::nullopt;
+    if (version.empty() && !files_.are_needed(name)) return std::nullopt;
+    files_.ask(access, name);
+    bool lacks_files = false;
     bool is_ahead = false;
     bool may_hear_more = false;
     for (const auto& link : links_.all()) {
       if (!can_be_heir(access.engine(), *link, name)) continue;
       const CopyQuestions::Answer answer = questions_.ask(link, name);
       if (answer == CopyQuestions::Answer::keeps && link->session->peer_has(name, version)) {
+        lacks_files = !files_.has_all(access, *link->session, name);
+        if (lacks_files) continue;
         heirs_[place] = &*link->session;
         return std::nullopt;
       }
@@ -95,6 +101,9 @@ class GuardedDrop {
       may_hear_more =
           may_hear_more || answer == CopyQuestions::Answer::none || link->session->peer_node() > node_;
     }
+    if (lacks_files)
+      return Error{Errc::timeout,
+                   fmt::format("no hub has confirmed that it keeps all files of \"{}\"", name)};
     if (is_ahead)
       return Error{Errc::aborted, fmt::format("\"{}\" was just written to: stop its writers first", name)};
     return Error{may_hear_more ? Errc::timeout : Errc::no_peer,
@@ -108,6 +117,7 @@ class GuardedDrop {
   std::span<const std::string> names_;
   std::vector<const Session*> heirs_;  // For each name. Null if there is nothing to lose.
   CopyQuestions questions_;
+  FileHeirs files_;
   std::size_t next_ = 0;  // The keyspaces before this place had an heir.
 };
 
@@ -141,6 +151,7 @@ KeyspaceAdmin::Copies KeyspaceAdmin::copies(std::string_view name, const Version
     found.has_heir = found.has_heir || can_be_heir(lock.open_access().engine(), *link, name);
   }
   found.hubs = stores.size();
+  found.has_last_files = state_->files.has_files(name, true);
   return found;
 }
 
@@ -149,7 +160,7 @@ Result<void> KeyspaceAdmin::drop_copies(std::span<const std::string> names,
   CallTurn turn(state_);
   auto access = turn.access();
   if (!access) return turn.fail(access.error());
-  GuardedDrop call(turn->links, turn->node, names);
+  GuardedDrop call(turn->links, turn->files, turn->node, names);
   call.begin(*access);
   auto idle = wait_for_heirs(turn.lock(), turn->committer, turn->notifier, call, timeout);
   Result<void> done = idle ? call.carry_out(std::move(*idle), turn->drops) : tl::unexpected(idle.error());

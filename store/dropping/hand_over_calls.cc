@@ -28,8 +28,8 @@ std::vector<const Session*> sessions_with_hubs(const Links& links) {
 // One call of Replica::hand_over(). Use it under the replica's lock.
 class HandOver {
  public:
-  HandOver(Links& links, const Members& list, std::string_view prefix)
-      : links_(links), list_(list), prefix_(prefix), questions_(links) {}
+  HandOver(Links& links, FileHeirs& files, const Members& list, std::string_view prefix)
+      : links_(links), list_(list), prefix_(prefix), questions_(links), files_(files) {}
 
   // Returns why the keyspaces can't be dropped now, or nothing. Only `timeout` may pass.
   std::optional<Error> why_not(const WriteAccess& access) {
@@ -39,6 +39,7 @@ class HandOver {
     names_ = access.engine().holding().leavers(prefix_);
     next_ = 0;
     for (const std::string& name : names_) ask_older_heirs(name);
+    for (const std::string& name : names_) files_.ask(access, name);
     return advance(access);
   }
 
@@ -93,6 +94,9 @@ class HandOver {
       if (!heir->peer_has(name, version))
         return fmt::format("the hub with the store {} lacks some of its changes",
                            member_id_of(heir->peer_node()));
+      if (!files_.has_all(access, *heir, name))
+        return fmt::format("the hub with the store {} lacks some of its files",
+                           member_id_of(heir->peer_node()));
     }
     if (!ask_older_heirs(name)) return "a hub of an older release hasn't confirmed its copy";
     for (const Member& member : members_.all()) {
@@ -112,6 +116,7 @@ class HandOver {
   std::string prefix_;
   MemberWatch members_;
   CopyQuestions questions_;
+  FileHeirs& files_;
   std::vector<std::string> names_;
   std::size_t next_ = 0;  // The keyspaces before this place were ready.
 };
@@ -181,11 +186,13 @@ Result<std::size_t> Replica::hand_over(std::string_view prefix, std::chrono::mil
                      prefix)});
   }
   holding.begin_leaving(prefix);
-  HandOver call(turn->links, turn->quorums.members(), prefix);
+  FileHeirs heirs(turn->files);
+  HandOver call(turn->links, heirs, turn->quorums.members(), prefix);
   auto idle = wait_for_holders(turn.lock(), turn->committer, turn->notifier, call, timeout);
   Result<std::size_t> dropped =
       idle ? call.carry_out(std::move(*idle), turn->drops) : tl::unexpected(idle.error());
   if (turn.is_open()) holding.end_leaving(prefix);
+  if (turn.is_open()) heirs.end(turn.open_access());
   return turn.finish(std::move(dropped));
 }
 

@@ -36,8 +36,9 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
   };
   // What linked hubs last reported about one keyspace.
   struct Copies {
-    std::size_t hubs = 0;   // How many have all of a version.
-    bool has_heir = false;  // drop_copies() may rely on one of them.
+    std::size_t hubs = 0;         // How many have all of a version.
+    bool has_heir = false;        // drop_copies() may rely on one of them.
+    bool has_last_files = false;  // No other hub is known to have some of the attached files.
   };
 
   // May outlive the replica.

@@ -36,6 +36,8 @@ struct Replica::Link::Impl {
       if (auto handled = link->session->handle_frame(now, **frame); !handled) return handled;
       if (const auto proposal = link->session->take_proposal())
         state->agreements.council(access).handle_proposal(*proposal);
+      if (const auto message = link->session->take_file_message())
+        state->files.handle_message(access, link, *message);
     }
   }
   // Takes bytes, and commits what they bring. With `may_put_off`, returns true instead if that can wait.
@@ -60,6 +62,7 @@ std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::fun
     if (options.node == SessionOptions{}.node) options.node = turn->node;
     turn->agreements.council(access).attend(options.node);
     if (options.front) turn->links.wake_later();  // The slot's former link ends.
+    options.files = !options.front && (turn->files.driver() != nullptr || turn->files.exchange() != nullptr);
     link->session.emplace(access.engine(), std::move(options), access.now());
   }
   turn->links.add(link);
@@ -75,6 +78,7 @@ Replica::Link::~Link() {
   turn->links.remove(impl_->link);
   if (link.session) link.end_session({Errc::closed, "the link was closed"});
   if (const auto access = turn.access()) turn->quorums.tend_devices(*access, &link);
+  if (const auto access = turn.access()) turn->files.handle_closed(*access, link);
   link.waker.end(turn.lock().to_release());
   turn.finish();
 }
@@ -88,11 +92,13 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   const std::uint64_t news_before = access.engine().news();
   const Received before = received_by(access);
   const std::uint64_t ticks_before = link->session->metrics().ticks_equal;
+  const std::size_t pieces_before = link->files.bytes_in;
   const Result<void> handled = handle(access, bytes);
   turn->evictions.save(access);
   const bool has_tick = handled && link->session && link->session->metrics().ticks_equal != ticks_before;
   const Received after = received_by(access);
-  const Committer::Arrival arrival{.bytes = bytes.size(),
+  const std::size_t pieces = std::min(bytes.size(), link->files.bytes_in - pieces_before);
+  const Committer::Arrival arrival{.bytes = bytes.size() - pieces,
                                    .news_before = news_before,
                                    .has_changes = after.changes != before.changes,
                                    .has_pass = after.passes != before.passes,
@@ -127,6 +133,9 @@ std::optional<std::string> Replica::Link::send() {
   if (!frame && turn->committer.after_sending(turn.lock()) && link.session)
     frame = link.session->poll_frame(turn->keeper.now());
   if (!frame) link.holds_proposal = false;
+  // Files come last, so that no change waits for them here.
+  if (!frame && turn->files.send(turn.lock(), impl_->link))
+    frame = link.session->poll_frame(turn->keeper.now());
   if (!frame) link.waker.rest();
   return turn.finish(std::move(frame));
 }
@@ -229,6 +238,8 @@ Arrivals Replica::Link::take_arrivals() {
   const auto lock = impl_->state->gate.lock();
   return impl_->link->session ? impl_->link->session->take_arrivals() : Arrivals();
 }
+
+std::size_t Replica::Link::take_file_bytes() { return impl_->link->files.bytes_in.exchange(0); }
 
 bool Replica::Link::is_refused() const {
   return impl_->ask(false, [](const Session& s) { return s.is_refused(); });

@@ -13,8 +13,9 @@ void LinkState::end_session(const Error& why) {
 }
 
 bool Links::wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log) {
-  if (!std::exchange(must_wake_, false)) return false;
-  const auto links = all_;  // Other threads may add and remove links meanwhile.
+  if (!must_wake()) return false;
+  auto links = std::exchange(to_wake_, {});  // Other threads may add and remove links meanwhile.
+  if (std::exchange(must_wake_, false)) links = all_;
   for (const auto& link : links)
     if (link.get() != caller) link->waker.call(lock, log);
   return true;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -32,6 +33,14 @@ struct LinkState {
   bool holds_proposal = false;       // The transport hasn't fetched all frames since Links::propose().
   std::uint64_t question_taken = 0;  // The number of the peer's last question that DeviceWaits knows.
 
+  // What the FileDesk has told its exchange about this link.
+  struct Files {
+    FileLinkId id = 0;
+    std::uint32_t shared = 0;
+    bool is_active = false;
+    std::atomic<std::size_t> bytes_in = 0;  // For Link::take_file_bytes(), which takes no lock.
+  } files;
+
   // Ends the session for good.
   void end_session(const Error& why);
 };
@@ -44,11 +53,13 @@ class Links {
 
   // Notes that all links must hear of new work. wake() tells them.
   void wake_later() { must_wake_ = !all_.empty(); }
+  // Like wake_later(), for one link.
+  void wake_later(const std::shared_ptr<LinkState>& link) { to_wake_.push_back(link); }
   // Like wake_later(), if Engine::news() has changed since `before`.
   void wake_for_news(const Engine& engine, std::uint64_t before) {
     if (engine.news() != before) wake_later();
   }
-  bool must_wake() const { return must_wake_; }
+  bool must_wake() const { return must_wake_ || !to_wake_.empty(); }
   // If wake_later() was called, calls `wake` of all links but `caller`, which looks for work itself. Releases
   // the lock meanwhile. Returns whether it did.
   bool wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log);
@@ -76,6 +87,7 @@ class Links {
  private:
   std::vector<std::shared_ptr<LinkState>> all_;
   bool must_wake_ = false;
+  std::vector<std::shared_ptr<LinkState>> to_wake_;
   std::uint64_t generation_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "store/agreed/voter_facts.h"
+#include "store/attachments/native/file_workers.h"
 #include "store/file/sqlite_store.h"
 #include "store/journal/pasted_keyspace.h"
 #include "store/replica.h"
@@ -54,16 +55,25 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   if (!head) return tl::unexpected(head.error());
   if (head->store_id != 0) std::memcpy(node.data(), &head->store_id, sizeof head->store_id);
 
+  [[maybe_unused]] const bool has_store = options.store != nullptr;
   const auto state = std::make_shared<ReplicaState>(options, std::move(file), node);
   if (auto opened = state->open(options, std::move(*head)); !opened) return tl::unexpected(opened.error());
   {
     CallTurn turn(state);  // If this store is a member, announces its current id.
     const auto done = turn->committer.commit(turn.open_access(), Need::exclusive).stored;
-    turn->evictions.tend(turn.lock());
     report_lost_votes(turn.open_access(), turn->agreements, turn->file, turn->log);
     turn.finish();
     // A full disk must not keep users from reading. The replica writes again when there is room.
     if (!done && done.error().code != Errc::disk_full) return tl::unexpected(done.error());
+  }
+#ifndef SYNCLINE_WITHOUT_FILES
+  if (auto started = start_file_workers(state, std::move(options.files), has_store); !started)
+    return tl::unexpected(started.error());
+#endif
+  {
+    CallTurn turn(state);  // An eviction must know the unsent files, to set them aside.
+    turn->evictions.tend(turn.lock());
+    turn.finish();
   }
   state->chores.start(turns_of(state));
   return Replica(state);
@@ -88,6 +98,7 @@ Replica::~Replica() {
     turn.finish();
   }
   state_->keeper.join();
+  if (FileDriver* const driver = state_->files.driver()) driver->join();
 }
 
 // ---- keyspaces ----

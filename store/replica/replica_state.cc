@@ -22,7 +22,8 @@ ReplicaState::ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore>
       rights(std::move(options.give_rights), committer, keyspaces, log),
       quorums(member_id_of(id), gate, committer, notifier, links, log),
       chores(options.collect_leaves, committer, keyspaces, keeper, file, links, log),
-      drops(committer, keyspaces, notifier, quorums, agreements, links, log),
+      files(options.files.limits, member_id_of(id), committer, notifier, quorums, aside, links),
+      drops(files, committer, keyspaces, notifier, quorums, agreements, links, log),
       setting_aside(aside, drops, committer, notifier, links) {}
 
 Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
@@ -70,6 +71,7 @@ void ReplicaState::close(ReplicaLock& lock) {
   links.end_sessions(closed_error());
   quorums.close(lock.open_access());
   committer.close(lock.open_access());
+  files.close();
   keeper.stop();
   keyspaces.close();
   notifier.close();

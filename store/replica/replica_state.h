@@ -13,6 +13,7 @@
 
 #include "store/access/replica_gate.h"
 #include "store/agreed/agreements.h"
+#include "store/attachments/file_desk.h"
 #include "store/chores/chores.h"
 #include "store/commit/committer.h"
 #include "store/delivery/setting_aside.h"
@@ -61,6 +62,7 @@ struct ReplicaState final : private CommitListener {
   RightsGiver rights;
   Quorums quorums;
   Chores chores;
+  FileDesk files;
   Drops drops;
   SettingAside setting_aside;
   Evictions evictions{setting_aside, committer, keyspaces, links, log};

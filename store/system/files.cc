@@ -303,4 +303,22 @@ std::error_code rename_file(const std::string& from, const std::string& to) {
 
 std::error_code remove_file(const std::string& path) { return error_of_call(::unlink(path.c_str())); }
 
+std::error_code make_folder(const std::string& path, bool is_private) {
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  if (!error && is_private) std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
+  return error;
+}
+
+void remove_folder(const std::string& path) {
+  std::error_code error;
+  std::filesystem::remove_all(path, error);
+}
+
+std::string temporary_folder() {
+  std::error_code error;
+  const std::filesystem::path folder = std::filesystem::temp_directory_path(error);
+  return error ? absolute_path(".") : folder.string();
+}
+
 }  // namespace syncline::os

@@ -126,5 +126,10 @@ SYNCLINE_EXPORT std::optional<FileFacts> facts_of(const std::string& path);
 // Replaces `to` if it exists.
 std::error_code rename_file(const std::string& from, const std::string& to);
 SYNCLINE_EXPORT std::error_code remove_file(const std::string& path);
+// Makes a folder, and those above it. Only this user can enter one that `is_private`.
+std::error_code make_folder(const std::string& path, bool is_private);
+// Deletes a folder with all that is in it, as far as it can.
+void remove_folder(const std::string& path);
+std::string temporary_folder();
 
 }  // namespace syncline::os

@@ -314,6 +314,25 @@ std::error_code remove_file(const std::string& path) {
   return retry_while_held([name = wide(path)] { return ::DeleteFileW(name.c_str()); });
 }
 
+std::error_code make_folder(const std::string& path, bool is_private) {
+  std::error_code error;
+  std::filesystem::create_directories(wide(path), error);
+  if (!error && is_private)
+    std::filesystem::permissions(wide(path), std::filesystem::perms::owner_all, error);
+  return error;
+}
+
+void remove_folder(const std::string& path) {
+  std::error_code error;
+  std::filesystem::remove_all(wide(path), error);
+}
+
+std::string temporary_folder() {
+  std::error_code error;
+  const std::filesystem::path folder = std::filesystem::temp_directory_path(error);
+  return error ? absolute_path(".") : narrow(folder);
+}
+
 }  // namespace syncline::os
 
 #endif

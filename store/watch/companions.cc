@@ -39,7 +39,8 @@ class Companions::Routes final : public LeafListener {
  public:
   explicit Routes(const Committer& committer) : committer_(committer) {}
 
-  bool empty() const { return sets_.empty(); }
+  bool empty() const { return sets_.empty() && other_ == nullptr; }
+  void also_tell(LeafListener* other) { other_ = other; }
   void add(StaleSet& set) {
     forget_routes();
     if (!sets_.insert(&set).second) return;
@@ -57,6 +58,8 @@ class Companions::Routes final : public LeafListener {
   }
 
   void note_leaf(const std::string& keyspace, std::string_view leaf, View view) override {
+    if (other_ != nullptr) other_->note_leaf(keyspace, leaf, view);
+    if (sets_.empty()) return;
     const Route& route = route_of(keyspace);
     for (const auto& [set, stale] : route.targets) {
       if (view == route.view) {
@@ -67,6 +70,7 @@ class Companions::Routes final : public LeafListener {
     }
   }
   void note_all(const std::string& keyspace, View view) override {
+    if (other_ != nullptr) other_->note_all(keyspace, view);
     const Route& route = route_of(keyspace);
     for (const auto& [set, stale] : route.targets)
       view == route.view ? set->note_all(*stale) : set->note_moved(*stale);
@@ -107,6 +111,7 @@ class Companions::Routes final : public LeafListener {
   }
 
   const Committer& committer_;
+  LeafListener* other_ = nullptr;
   std::set<StaleSet*> sets_;
   std::set<std::pair<std::string, StaleSet*>> named_;      // By the keyspaces that the sets name.
   std::vector<StaleSet*> wide_;                            // The sets that cover further keyspaces.
@@ -172,6 +177,16 @@ void Companions::remove(ReplicaLock& lock, StaleSet& set) {
   if (!routes_->empty()) return;
   if (lock.is_open()) lock.open_access().engine().listen(nullptr);
   routes_.reset();
+}
+
+void Companions::also_tell(const WriteAccess& access, LeafListener* other) {
+  if (routes_ == nullptr) routes_ = std::make_unique<Routes>(committer_);
+  routes_->also_tell(other);
+  access.engine().listen(routes_.get());
+}
+
+void Companions::tell_no_other() {
+  if (routes_ != nullptr) routes_->also_tell(nullptr);
 }
 
 void Companions::close() {

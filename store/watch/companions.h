@@ -44,6 +44,9 @@ class Companions {
   // Passes the engine's changes to a set, until remove(). Call add() again after StaleSet::start().
   void add(const WriteAccess& access, StaleSet& set);
   void remove(ReplicaLock& lock, StaleSet& set);
+  // Passes changed leaves to this listener, too, until tell_no_other().
+  void also_tell(const WriteAccess& access, LeafListener* other);
+  void tell_no_other();
   // Tells all sets that the replica is being closed.
   void close();
 

@@ -69,6 +69,7 @@ class Notifier {
   // ---- events ----
   void add_changes(const WriteAccess& access, std::vector<LeavesChanged> changes);
   void add_offer(std::vector<std::string> names) { queue_.add_offer(std::move(names)); }
+  void add_signal(const std::shared_ptr<Watcher>& watcher) { queue_.add_signal({&watcher, 1}); }
   void add_drop(KeyspaceSlot& slot);
   // Tells everybody what a call changed: writes the log, wakes links, and calls watchers, all without the
   // lock. Doesn't wake `caller`, which looks for work itself.

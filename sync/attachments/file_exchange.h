@@ -29,8 +29,8 @@ class SYNCLINE_EXPORT FileExchange {
   enum class Garbage : std::uint8_t { dropped, expired, older_than_an_hour };
 
   // `surroundings` must outlive the exchange.
-  FileExchange(const FileLimits& limits, const FileSurroundings& surroundings, std::vector<FileRecord> records,
-               Time now);
+  FileExchange(const FileLimits& limits, const FileSurroundings& surroundings,
+               std::vector<FileRecord> records, Time now);
   ~FileExchange();
   FileExchange(const FileExchange&) = delete;
   FileExchange& operator=(const FileExchange&) = delete;
@@ -60,7 +60,7 @@ class SYNCLINE_EXPORT FileExchange {
   bool has_records() const;
   // Notes that the storage has a file. Without a record, it counts as unsent.
   void handle_found(const FileId& file, Time now);
-  // Hashes a file that is here. If it is damaged or gone, fetches it again.
+  // Hashes a stored file. If it is damaged or gone, fetches it again.
   void check(const FileId& file, Time now);
 
   // ---- the application ----
@@ -84,6 +84,10 @@ class SYNCLINE_EXPORT FileExchange {
   std::vector<AttachmentStatus> list(std::string_view keyspace) const;
   // Returns the files that wait for a hub.
   std::vector<AttachmentStatus> unsent(std::string_view keyspace) const;
+  // Returns one of unsent(), and a refused one if there is any.
+  std::optional<AttachmentStatus> worst_unsent(std::string_view keyspace) const;
+  // Returns all files that take room here, including damaged ones.
+  std::vector<FileId> stored() const;
   AttachmentReport report(std::string_view keyspace) const;
   // Returns the files whose status may have changed.
   std::set<FileId> take_changed();
@@ -112,6 +116,8 @@ class SYNCLINE_EXPORT FileExchange {
   void end_leaving(std::string_view keyspace, Time now);
   // Returns whether this hub has confirmed all files of the keyspace that are here.
   bool has_all(FileLinkId link, std::string_view keyspace) const;
+  // Returns whether a file of the keyspace is here, and no other hub is known to have it.
+  bool has_last_copy(std::string_view keyspace) const;
 
  private:
   class Impl;

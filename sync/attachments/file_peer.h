@@ -19,7 +19,6 @@ struct FilePeer {
   bool reads_files = true;     // It has announced the feature.
   bool takes_uploads = true;   // False for a device's reserve hub.
   bool serves_device = false;  // This replica is a device, and the peer is one of its hubs.
-  std::size_t piece_bytes = FileMessage::piece_bytes_max;
 };
 
 // What the peer of a link may do with the files of a keyspace. `none` unless both ends serve the keyspace.
@@ -31,6 +30,8 @@ class FileSurroundings {
   virtual FileRight right_of(FileLinkId link, std::string_view keyspace) const = 0;
   // Returns whether no other hub, connected or not, may hold the keyspace.
   virtual bool is_only_hub(std::string_view keyspace) const = 0;
+  // Returns whether the hubs give this device no access to the keyspace.
+  virtual bool is_shut_out(std::string_view /*keyspace*/) const { return false; }
 
  protected:
   ~FileSurroundings() = default;

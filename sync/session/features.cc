@@ -7,6 +7,7 @@ FeatureList Session::Impl::served_features() const {
   FeatureList served;
   if (link.core.grants.source() != nullptr) served.add(Feature::grants);
   if (link.peer.rules().write_terms().file()) served.add(Feature::rules);
+  if (link.options.files) served.add(Feature::files);
   return served;
 }
 
@@ -22,6 +23,11 @@ Result<void> Session::Impl::receive_feature(const FeatureMessage& message, Time 
     case FeatureMessage::rules:
       write_rules.handle(message.body);
       return {};
+    case FileMessage::offer_type:
+    case FileMessage::want_type:
+    case FileMessage::piece_type:
+    case FileMessage::state_type:
+      return receive_file(message);
     case FeatureMessage::list:
       link.peer.handle_features(FeatureList(message.body));
       return {};

@@ -75,6 +75,7 @@ struct Session::Impl final : KeyspaceUser {
   // Sends what the peer must know before the first list of keyspaces.
   void begin_features();
   Result<void> receive_feature(const FeatureMessage& message, Time now);
+  Result<void> receive_file(const FeatureMessage& message);  // file_messages.cc
 
   // ---- changes that only the other side can make (requests.cc) ----
   bool ask(std::string_view keyspace, std::string_view leaf, std::string_view request);
@@ -95,6 +96,7 @@ struct Session::Impl final : KeyspaceUser {
   BeaconTalk beacons;
   RefusalTalk refusals;
   rules::RulesTalk write_rules{link};
+  std::unique_ptr<FileMessage> file_message;  // Waits for take_file_message().
   std::list<KeyspaceUser*>::iterator in_engine;  // Its entry in the engine's sessions.
 };
 

@@ -31,7 +31,7 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 # Each folder is compiled as one unit, so that its sources share the work for templates. A browser has no
 # files, so store/file/ and passes on disk are left out, and module/without_files.cc stands in for them.
 rooms   := crdt wire sync store
-folders := $(filter-out store/file% store/expiry,$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
+folders := $(filter-out store/file% store/attachments/native store/expiry,$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
 unused  := $(addprefix store/,chores/backup_calls.cc chores/record_backup.cc leases/elected_job.cc \
            journal/journal.cc json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
            operations/json.cc system/file_lock.cc system/files.cc system/publishing.cc) \

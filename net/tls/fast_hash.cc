@@ -1,0 +1,35 @@
+#include "net/tls/fast_hash.h"
+
+#include <openssl/evp.h>
+
+namespace syncline {
+namespace {
+
+class OpenSslSha256 final : public Sha256 {
+ public:
+  bool start() { return context_ && EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr) == 1; }
+
+  void add(std::string_view bytes) override {
+    const int added = EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size());
+    SYNCLINE_ASSERT(added == 1);
+  }
+  FileHash finish() override {
+    FileHash hash{};
+    const int finished = EVP_DigestFinal_ex(context_.get(), hash.data(), nullptr);
+    SYNCLINE_ASSERT(finished == 1);
+    return hash;
+  }
+
+ private:
+  std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context_{EVP_MD_CTX_new(), EVP_MD_CTX_free};
+};
+
+}  // namespace
+
+std::unique_ptr<Sha256> begin_fast_hash() {
+  auto hash = std::make_unique<OpenSslSha256>();
+  if (!hash->start()) return nullptr;
+  return hash;
+}
+
+}  // namespace syncline

@@ -1,0 +1,106 @@
+#include "store/attachments/native/file_ledger.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "store/file/sqlite.h"
+#include "store/system/files.h"
+#include "sync/attachment.h"
+
+namespace syncline {
+namespace {
+
+constexpr const char* ledger_name = "/files.db";
+constexpr std::int64_t ledger_format = 1;
+
+Result<Connection> open_ledger(const std::string& folder) {
+  Result<Connection> db = Connection::open(folder + ledger_name, {});
+  if (!db) return db;
+  const Result<std::int64_t> format = db->integer("PRAGMA user_version");
+  if (!format) return tl::unexpected(format.error());
+  if (*format > ledger_format)
+    return failure(Errc::unsupported, folder + ledger_name + " is from a newer release: upgrade");
+  Result<void> done = db->execute("PRAGMA secure_delete = ON; PRAGMA synchronous = EXTRA");
+  if (done && *format != ledger_format) {
+    done = db->execute(
+        "BEGIN; CREATE TABLE IF NOT EXISTS files(keyspace BLOB, hash BLOB, size INTEGER, type TEXT, "
+        "bytes INTEGER, copies INTEGER, safe INTEGER, pinned INTEGER, on_hub INTEGER, dropped INTEGER, "
+        "idle_ms INTEGER, touched_ms INTEGER, PRIMARY KEY(keyspace, hash, size)) WITHOUT ROWID; "
+        "PRAGMA user_version = 1; COMMIT");
+  }
+  if (!done) return tl::unexpected(done.error());
+  return db;
+}
+
+// Leaves out a row that no release writes. Its file is then found without a record.
+void add_ledger_row(const Statement& row, std::vector<FileRecord>& records) {
+  const auto count = [&](int column) { return static_cast<std::uint64_t>(row.integer(column)); };
+  if (row.bytes(0).empty() || row.bytes(1).size() != sizeof(FileHash) || count(2) > FileId::size_max ||
+      !FileReference::check_type(row.bytes(3)) ||
+      count(4) > static_cast<std::uint64_t>(FileRecord::Bytes::damaged) || count(5) > UINT8_MAX)
+    return;
+  records.push_back({.file = {std::string(row.bytes(0)), {}, count(2)},
+                     .type = std::string(row.bytes(3)),
+                     .bytes = static_cast<FileRecord::Bytes>(count(4)),
+                     .copies = static_cast<std::uint8_t>(count(5)),
+                     .is_safe = count(6) == 1 && count(5) > 0,
+                     .is_pinned = count(7) == 1,
+                     .is_on_hub = count(8) == 1,
+                     .is_dropped = count(9) == 1,
+                     .idle = std::chrono::milliseconds(row.integer(10)),
+                     .touched = std::chrono::milliseconds(row.integer(11))});
+  std::memcpy(records.back().file.hash.data(), row.bytes(1).data(), sizeof(FileHash));
+}
+
+Result<void> read_ledger(const std::string& folder, std::vector<FileRecord>& records) {
+  Result<Connection> db = open_ledger(folder);
+  if (!db) return tl::unexpected(db.error());
+  Result<Statement> rows = db->prepare("SELECT * FROM files");
+  if (!rows) return tl::unexpected(rows.error());
+  return rows->each([&] {
+    add_ledger_row(*rows, records);
+    return Result<void>();
+  });
+}
+
+}  // namespace
+
+Result<std::vector<FileRecord>> FileLedger::load(const std::string& folder) {
+  std::vector<FileRecord> records;
+  const Result<void> read = os::exists(folder + ledger_name) ? read_ledger(folder, records) : Result<void>();
+  if (read) return records;
+  if (read.error().code == Errc::damaged) static_cast<void>(os::remove_file(folder + ledger_name));
+  return tl::unexpected(read.error());
+}
+
+void FileLedger::add(std::vector<FileRecord> records) {
+  for (FileRecord& record : records) std::swap(unsaved_[record.file], record);
+}
+
+// Closing the connection rolls a failed transaction back.
+Result<void> FileLedger::save(const std::string& folder) {
+  Result<Connection> db = open_ledger(folder);
+  if (!db) return tl::unexpected(db.error());
+  Result<Statement> put = db->prepare("REPLACE INTO files VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
+  Result<Statement> erase = db->prepare("DELETE FROM files WHERE keyspace = ? AND hash = ? AND size = ?");
+  if (!put || !erase) return tl::unexpected(put ? erase.error() : put.error());
+  if (auto begun = db->execute("BEGIN"); !begun) return begun;
+  const auto number = [](auto value) { return static_cast<std::int64_t>(value); };
+  for (const auto& [file, each] : unsaved_) {
+    const std::string_view keyspace = file.keyspace;
+    const std::string_view hash(reinterpret_cast<const char*>(file.hash.data()), file.hash.size());
+    Statement& change =
+        each.is_void() ? erase->bind(keyspace, hash, number(file.size))
+                       : put->bind(keyspace, hash, number(file.size), SqlText{each.type}, number(each.bytes),
+                                   number(each.copies), number(each.is_safe), number(each.is_pinned),
+                                   number(each.is_on_hub), number(each.is_dropped), number(each.idle.count()),
+                                   number(each.touched.count()));
+    if (auto changed = change.run(); !changed) return changed;
+  }
+  Result<void> committed = db->execute("COMMIT");
+  if (committed) unsaved_.clear();
+  return committed;
+}
+
+}  // namespace syncline

@@ -1,0 +1,145 @@
+#include "store/attachments/reference_search.h"
+
+#include <algorithm>
+
+#include "sync/attachments/references.h"
+
+namespace syncline {
+namespace {
+
+constexpr std::chrono::milliseconds reference_search_pause{50};  // Lets a burst of writes share a search.
+constexpr std::chrono::milliseconds reference_walk_period = std::chrono::hours(24);
+constexpr std::chrono::milliseconds reference_walk_retry = std::chrono::minutes(10);
+
+}  // namespace
+
+Result<bool> ReferenceWalk::step(Engine& engine, std::string_view keyspace, std::vector<FileId>& found,
+                                 std::size_t leaves_max) {
+  const KeyspaceState* const state = engine.find_keyspace(keyspace);
+  if (state == nullptr) return false;
+  const auto search = [&](const LiveDotView& dot) {
+    find_references(keyspace, dot.bytes, found);
+    if (!tail_.empty())
+      find_references(keyspace, tail_.append(dot.bytes.substr(0, reference_head_bytes_max)), found);
+    tail_.clear();
+    if (dot.bytes.size() > FileReference::bytes_max)
+      tail_ = dot.bytes.substr(dot.bytes.size() - reference_head_bytes_max);
+  };
+  std::optional<std::string> next;
+  const Result<void> scanned = engine.scan(*state, from_, [&](std::string_view leaf, std::string_view value) {
+    if (leaves_max == 0) {
+      next = leaf;
+      return false;
+    }
+    --leaves_max;
+    find_references(keyspace, leaf, found);  // The element of a set is a part of its leaf's name.
+    engine.for_each_live(*state, value, search);
+    return true;
+  });
+  if (!scanned) return tl::unexpected(scanned.error());
+  if (next) from_ = *next;
+  return next.has_value();
+}
+
+void ReferenceSearch::restart(const std::string& keyspace) {
+  Plan& plan = plans_[keyspace];
+  plan.state = Plan::State::asked;
+  schedule(keyspace, plan, {});
+  wake_();
+}
+
+void ReferenceSearch::forget(const std::string& keyspace) {
+  walks_.erase({plans_[keyspace].due, keyspace});
+  plans_.erase(keyspace);
+  changed_.erase(keyspace);
+}
+
+void ReferenceSearch::schedule(const std::string& keyspace, Plan& plan, Millis due) {
+  walks_.erase({std::exchange(plan.due, due), keyspace});
+  walks_.emplace(due, keyspace);
+}
+
+ReferenceSearch::Millis ReferenceSearch::due() const {
+  return std::min(walks_.empty() ? Millis::max() : walks_.begin()->first,
+                  changed_.empty() ? Millis::max() : changes_due_);
+}
+
+std::optional<std::string> ReferenceSearch::run(Engine& engine, Time now) {
+  if (!changed_.empty() && changes_due_ <= now.monotonic) {
+    search_changed(engine, std::string(changed_.begin()->first), ReferenceWalk::slice_leaves, now);
+    if (changed_.empty()) changes_due_ = now.monotonic + reference_search_pause;
+  }
+  if (walks_.empty() || walks_.begin()->first > now.monotonic) return std::nullopt;
+  std::string keyspace = walks_.begin()->second;
+  if (Plan& plan = plans_[keyspace]; plan.state == Plan::State::resting) plan.state = Plan::State::asked;
+  if (advance(engine, keyspace, now).value_or(true)) return std::nullopt;
+  return keyspace;
+}
+
+Result<bool> ReferenceSearch::advance(Engine& engine, const std::string& keyspace, Time now) {
+  const auto known = plans_.find(keyspace);
+  if (known == plans_.end()) return false;
+  Plan& plan = known->second;
+  if (plan.state == Plan::State::asked) {
+    plan = {Plan::State::walking, ReferenceWalk(), plan.due, false, {}};
+    changed_.erase(keyspace);
+    exchange_.begin_search(keyspace);
+  }
+  if (plan.state == Plan::State::walking) {
+    std::vector<FileId> found;
+    const Result<bool> has_more = plan.walk.step(engine, keyspace, found);
+    for (const FileId& file : found) exchange_.handle_reference(file, now);
+    if (has_more.value_or(false)) return true;
+    if (!has_more) plan.outcome = tl::unexpected(has_more.error());
+    plan.state = Plan::State::resting;
+    const Millis rest = plan.has_gap ? reference_search_pause : reference_walk_period;
+    schedule(keyspace, plan, now.monotonic + (has_more ? rest : reference_walk_retry));
+    if (catch_up(engine, keyspace, now)) exchange_.end_search(keyspace, now);
+  }
+  if (!plan.outcome) return tl::unexpected(plan.outcome.error());
+  return false;
+}
+
+bool ReferenceSearch::catch_up(Engine& engine, const std::string& keyspace, Time now) {
+  search_changed(engine, keyspace, changed_leaves_max, now);
+  const auto known = plans_.find(keyspace);
+  return known != plans_.end() && known->second.state == Plan::State::resting && known->second.outcome &&
+         !known->second.has_gap;
+}
+
+void ReferenceSearch::search_changed(Engine& engine, const std::string& keyspace, std::size_t leaves_max,
+                                     Time now) {
+  const auto changed = changed_.find(keyspace);
+  if (changed == changed_.end()) return;
+  std::set<std::string>& leaves = changed->second;
+  std::vector<FileId> found;
+  bool has_failed = false;
+  for (; leaves_max > 0 && !leaves.empty(); --leaves_max, leaves.erase(leaves.begin()))
+    if (!ReferenceWalk(*leaves.begin()).step(engine, keyspace, found, 2)) has_failed = true;
+  if (leaves.empty()) changed_.erase(changed);
+  for (const FileId& file : found) exchange_.handle_reference(file, now);
+  if (!has_failed) return;
+  Plan& plan = plans_[keyspace];
+  plan.has_gap = true;
+  schedule(keyspace, plan, std::min(plan.due, now.monotonic + reference_walk_retry));
+}
+
+void ReferenceSearch::note_leaf(const std::string& keyspace, std::string_view leaf, View view) {
+  if (view != View::newest || !plans_.contains(keyspace)) return;
+  if (changed_.empty()) wake_();
+  std::set<std::string>& leaves = changed_[keyspace];
+  leaves.emplace(leaf);
+  if (leaves.size() >= changed_leaves_max) note_all(keyspace, view);
+}
+
+// A running walk goes on, so that it reaches its end however much is written.
+void ReferenceSearch::note_all(const std::string& keyspace, View view) {
+  const auto known = plans_.find(keyspace);
+  if (view != View::newest || known == plans_.end()) return;
+  changed_.erase(keyspace);
+  known->second.has_gap = true;
+  schedule(keyspace, known->second, {});
+  wake_();
+}
+
+}  // namespace syncline

@@ -1,0 +1,94 @@
+#include "sync/attachments/references.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+namespace syncline {
+namespace {
+
+constexpr std::string_view file_hash_digits = "0123456789abcdef";
+constexpr std::size_t hash_text_bytes = 2 * sizeof(FileHash);
+constexpr std::size_t file_size_digits_max = 16;
+
+// Reads a reference up to its type, which stays in `text`.
+std::optional<FileReference> take_reference_head(std::string_view& text) {
+  if (!text.starts_with(FileReference::prefix)) return std::nullopt;
+  text.remove_prefix(FileReference::prefix.size());
+  const std::optional<FileHash> hash = hash_from_text(text.substr(0, hash_text_bytes));
+  if (!hash || !text.substr(hash_text_bytes).starts_with(':')) return std::nullopt;
+  text.remove_prefix(hash_text_bytes + 1);
+  const std::size_t digits = text.substr(0, file_size_digits_max + 1).find(':');
+  if (digits == 0 || digits == std::string_view::npos || (digits > 1 && text.front() == '0'))
+    return std::nullopt;
+  std::uint64_t size = 0;
+  for (const char digit : text.substr(0, digits)) {
+    if (digit < '0' || digit > '9') return std::nullopt;
+    size = 10 * size + static_cast<std::uint64_t>(digit - '0');
+  }
+  text.remove_prefix(digits + 1);
+  if (size > FileId::size_max) return std::nullopt;
+  return FileReference{*hash, size, {}};
+}
+
+bool is_printable_type(std::string_view type) {
+  return std::all_of(type.begin(), type.end(), [](char each) { return each >= ' ' && each <= '~'; });
+}
+
+}  // namespace
+
+std::string hash_text(const FileHash& hash) {
+  std::string text;
+  for (const std::size_t byte : hash) text.append({file_hash_digits[byte / 16], file_hash_digits[byte % 16]});
+  return text;
+}
+
+std::optional<FileHash> hash_from_text(std::string_view text) {
+  if (text.size() != hash_text_bytes) return std::nullopt;
+  FileHash hash{};
+  for (std::size_t i = 0; i < hash.size(); ++i) {
+    const std::size_t high = file_hash_digits.find(text[2 * i]), low = file_hash_digits.find(text[2 * i + 1]);
+    if (high == std::string_view::npos || low == std::string_view::npos) return std::nullopt;
+    hash[i] = static_cast<std::uint8_t>(16 * high + low);
+  }
+  return hash;
+}
+
+void find_references(std::string_view keyspace, std::string_view bytes, std::vector<FileId>& found) {
+  for (std::size_t at = 0; (at = bytes.find(FileReference::prefix, at)) != std::string_view::npos; ++at) {
+    std::string_view rest = bytes.substr(at);
+    if (const auto head = take_reference_head(rest)) found.push_back(head->in(keyspace));
+  }
+}
+
+Result<FileReference> FileReference::parse(std::string_view text) {
+  std::optional<FileReference> head = text.size() <= bytes_max ? take_reference_head(text) : std::nullopt;
+  if (!head || text.empty() || !is_printable_type(text)) {
+    return failure(Errc::invalid_argument,
+                   "this isn't a reference to a file: pass the result of attach(), which has the form "
+                   "syncline-file:SHA256:SIZE:TYPE");
+  }
+  head->type = text;
+  return std::move(*head);
+}
+
+Result<void> FileReference::check_type(std::string_view type) {
+  if (type.size() <= type_bytes_max && is_printable_type(type)) return {};
+  return failure(Errc::invalid_argument,
+                 "a file's type must have at most 159 printable ASCII characters, such as image/png");
+}
+
+bool FileReference::is_shown_inline(std::string_view type) {
+  constexpr std::array<std::string_view, 13> harmless{
+      "image/png",  "image/jpeg", "image/gif",  "image/webp", "image/avif", "video/mp4", "audio/mp4",
+      "video/webm", "audio/webm", "audio/mpeg", "audio/ogg",  "video/ogg",  "text/plain"};
+  return std::find(harmless.begin(), harmless.end(), type) != harmless.end();
+}
+
+std::string FileReference::text() const {
+  std::string out(prefix);
+  out.append(hash_text(hash)).append(":").append(std::to_string(size)).append(":");
+  return out.append(type.empty() ? default_type : std::string_view(type));
+}
+
+}  // namespace syncline
