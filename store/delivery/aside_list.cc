@@ -20,6 +20,7 @@ constexpr std::string_view keyspace_field = "keyspace";
 constexpr std::string_view time_field = "time";
 constexpr std::string_view cause_field = "cause";
 constexpr std::string_view rule_field = "rule";
+constexpr std::string_view file_field = "file";  // Followed by 0, 1...
 constexpr std::string_view bytes_field = "bytes";
 
 std::uint64_t count_in(const std::optional<Value>& value) {
@@ -58,6 +59,8 @@ Result<SetAside> read_aside_item(Engine& engine, std::uint64_t id, std::uint64_t
   item.rule = blob_in(fields.find(rule_field));
   for (std::size_t number = 0; const auto piece = fields.find(std::to_string(number)); ++number)
     item.values += blob_in(piece);
+  while (const auto file = fields.find(fmt::format("{}{}", file_field, item.files.size())))
+    item.files.push_back(blob_in(file));
   if (reader.error()) return tl::unexpected(*reader.error());
   if (bytes == 0 || item.values.size() != bytes)
     return failure(Errc::damaged,
@@ -86,6 +89,11 @@ Result<void> write_aside_item(Engine& engine, const SetAside& item) {
   for (std::size_t at = 0; done && at < item.values.size(); at += piece_bytes) {
     done = change_aside_list(engine, [&](Update& tx) {
       tx.map(key).set(std::to_string(at / piece_bytes), Blob{item.values.substr(at, piece_bytes)});
+    });
+  }
+  for (std::size_t i = 0; done && i < item.files.size(); ++i) {
+    done = change_aside_list(engine, [&](Update& tx) {
+      tx.map(key).set(fmt::format("{}{}", file_field, i), Blob{item.files[i]});
     });
   }
   if (!done) return done;

@@ -47,6 +47,7 @@ Json json_about(const SetAside& item) {
   json["reason"] = item.obstacle ? reason_of(*item.obstacle) : "no hub was known to have the changes";
   if (!item.rule.empty()) json["reason"] = item.rule;
   json["values"] = raw_json(item.values);
+  for (const std::string& reference : item.files) json["files"].push_back(reference);
   return json;
 }
 

@@ -16,8 +16,8 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name) {
   const bool has_work = keyspace != nullptr && has_delivery(name) && !is_agreed(name) &&
                         (desk.is_device(*keyspace) || access.engine().options().has_one_hub) &&
                         desk.state_of(*keyspace, access.now()).waiting > 0;
-  if (!has_work) return drops_.drop(std::move(access), std::array{std::string(name)}).stored;
-  auto values = read_waiting_work(access, committer_, links_, name);
+  if (keyspace == nullptr) return drops_.drop(std::move(access), std::array{std::string(name)}).stored;
+  auto values = has_work ? read_waiting_work(access, committer_, links_, name) : std::string("{}");
   if (!values) return tl::unexpected(values.error());
   return drop(std::move(access), name, std::move(*values), [](const WriteAccess&) {});
 }
@@ -25,13 +25,14 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name) {
 Result<void> SettingAside::drop(WriteAccess access, std::string_view name, std::string values,
                                 Drops::WhenGone when_gone, std::optional<Obstacle> cause) {
   const std::array names{std::string(name)};
-  if (values == "{}") return drops_.drop(std::move(access), names, when_gone).stored;
+  std::vector<std::string> files = drops_.files().unsent(name);
+  if (values == "{}" && files.empty()) return drops_.drop(std::move(access), names, when_gone).stored;
   Engine& engine = access.engine();
   const Time now = access.now();
   Delivery delivery = engine.delivery_desk().state_of(*engine.find_keyspace(name), now);
   if (cause) delivery.obstacle = cause;
-  const auto id = aside_.add(
-      engine, {0, names.front(), now.wall, delivery.obstacle, std::move(values), cause ? "" : delivery.rule});
+  const auto id = aside_.add(engine, {0, names.front(), now.wall, delivery.obstacle, std::move(values),
+                                      cause ? "" : delivery.rule, std::move(files)});
   if (!id) return tl::unexpected(id.error());
   const std::uint64_t generation = engine.generation();  // A drop raises it.
   const Committed dropped = drops_.drop(std::move(access), names, when_gone);
@@ -47,6 +48,7 @@ Result<void> SettingAside::dismiss(WriteAccess access, std::uint64_t id) {
   if (auto removed = aside_.remove(access.engine(), id); !removed) return removed;
   const Committed done = committer_.commit(std::move(access), Need::durable);
   if (done.access) notifier_.deliveries().notify_aside();
+  if (done.access && done.stored) drops_.files().handle_dismissal(*done.access);
   return done.stored;
 }
 

@@ -23,6 +23,8 @@ class SettingAside {
   // of delivery gives it.
   Result<void> drop(WriteAccess access, std::string_view name, std::string values, Drops::WhenGone when_gone,
                     std::optional<Obstacle> cause = {});
+  // Returns whether attached files wait for a hub. Each drop sets them aside, too.
+  bool has_unsent_files(std::string_view name) const { return !drops_.files().unsent(name).empty(); }
   // See Replica::dismiss().
   Result<void> dismiss(WriteAccess access, std::uint64_t id);
 

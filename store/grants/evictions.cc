@@ -49,8 +49,9 @@ Result<void> Evictions::carry_out(WriteAccess access, const std::string& name) {
   Engine& engine = access.engine();
   const KeyspaceState* const keyspace = engine.find_keyspace(name);
   const bool evicts = engine.grants().refusal(engine, name).has_value();
-  const bool has_work =
+  const bool has_changes =
       keyspace != nullptr && engine.delivery_desk().state_of(*keyspace, access.now()).waiting > 0;
+  const bool has_work = has_changes || aside_.has_unsent_files(name);
   // Without waiting work, a reader's copy has nothing that the hubs lack.
   if (keyspace == nullptr || !(evicts || (has_work && engine.grants().was_demoted(name)))) {
     engine.grants().end_duty(name);
@@ -58,7 +59,7 @@ Result<void> Evictions::carry_out(WriteAccess access, const std::string& name) {
   }
   // A full disk takes a drop, but neither the work nor the new keyspace.
   if (const auto refused = committer_.refusal(access); refused && has_work) return tl::unexpected(*refused);
-  auto values = has_work ? read_waiting_work(access, committer_, links_, name) : std::string("{}");
+  auto values = has_changes ? read_waiting_work(access, committer_, links_, name) : std::string("{}");
   if (!values) return tl::unexpected(values.error());
   save(access);
   const auto when_gone = [&](const WriteAccess& held) {
