@@ -130,7 +130,8 @@ asan-wide: deps-test deps-clang build/asan-core/build.ninja
 	@$(BUILD) build/asan-core -j $(JOBS) --target syncline_small_tests
 	@$(SANITIZED) GTEST_FILTER='-OwnWorkSearch.*' cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
 	  -LE '^(slow|full)$$' -E $(call named,$(CORE_TESTS) $(CORE_DAEMON_TESTS) drops_search_test) $(ARGS)
-THREAD_TESTS = expiry_test keyspace_test watch_test link_test file_test bundles_test store_parts_test net_node_test \
+THREAD_TESTS = net_attachments_test \
+  expiry_test keyspace_test watch_test link_test file_test bundles_test store_parts_test net_node_test \
   net_security_test query_test bindings_test http_test etcd_test
 THREAD_DAEMON_TESTS = $(patsubst %,service_%_test,commits events expiry providers queries)
 tsan-wide: deps-test deps-clang build/tsan-quick/build.ninja

@@ -1,5 +1,5 @@
 # Tests of net/. They only use loopback and ports that the kernel chooses, and wait for conditions.
-syncline_join_tests(net_tests net_node_test net_security_test)
+syncline_join_tests(net_tests net_attachments_test net_node_test net_security_test)
 
 add_library(syncline_test_peers STATIC fixture.h raw_peer.cc raw_peer.h)
 target_include_directories(syncline_test_peers PUBLIC "${PROJECT_SOURCE_DIR}")
@@ -41,6 +41,15 @@ syncline_test(net_security_test
     tls_stream_test.cc
     token_issuer.h
     token_test.cc
+  LINKS syncline_test_peers syncline_dep::openssl)
+# Attached files: in simulation, in a folder, and between nodes.
+syncline_test(net_attachments_test
+  SOURCES
+    attachments/file_exchange_test.cc
+    attachments/file_faults_test.cc
+    attachments/file_world.h
+    attachments/linked_files_test.cc
+    attachments/stored_files_test.cc
   LINKS syncline_test_peers syncline_dep::openssl)
 # Addresses and the choice of peers, without sockets.
 syncline_test(net_topology_test

@@ -1,0 +1,209 @@
+// Attached files on one replica with a real folder.
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <string>
+
+#include "store/store.h"
+#include "tests/net/attachments/file_world.h"
+#include "tests/support/folder.h"
+
+namespace syncline::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+class StoredFiles : public ::testing::Test {
+ protected:
+  StoredFiles() { reopen(); }
+
+  void reopen() {
+    replica.reset();
+    replica.emplace(Replica::open({.path = folder / "shop.db",
+                                   .durability = Durability::relaxed,
+                                   .scrub_period = 0ms,
+                                   .clock =
+                                       [this] {
+                                         return Time{now, now};
+                                       },
+                                   .host_runs = true,
+                                   .files = {.limits = limits}})
+                        .value());
+  }
+  void run() {
+    while (replica->deadline() <= now) replica->run();
+  }
+  Keyspace shop() { return replica->keyspace("shop"); }
+  std::string attach(std::string_view bytes) { return shop().attach(bytes, "text/plain").value(); }
+  std::string path_of(std::string_view bytes) const {
+    return folder / "shop.db-files/" + storage_name(file_of("shop", bytes));
+  }
+  bool has(std::string_view bytes) const { return std::filesystem::exists(path_of(bytes)); }
+  template <class T>
+  static std::string code_of(const Result<T>& result) {
+    return result ? "ok" : name(result.error().code);
+  }
+
+  Folder folder;
+  std::chrono::milliseconds now = 500'000h;
+  FileLimits limits{.file_bytes_max = 100, .disk_free_bytes_min = 0};
+  std::optional<Replica> replica;
+};
+
+TEST_F(StoredFiles, AnAppWithoutFilesGetsNoFolderAndNoWork) {
+  ASSERT_TRUE(shop().update([](Update& tx) { tx.reg("tea").set(1); }));
+  EXPECT_TRUE(replica->purge() && replica->scrub() && replica->files().collect() && shop().uploaded(0ms));
+  run();
+  EXPECT_EQ(replica->deadline(), std::chrono::milliseconds::max());
+  replica.reset();
+  EXPECT_FALSE(std::filesystem::exists(folder / "shop.db-files"));
+}
+
+TEST_F(StoredFiles, AFileIsReadInPartsAfterARestart) {
+  const std::string reference = attach("green tea"), empty = attach("");
+  ASSERT_TRUE(shop().file(reference).pin());
+  const Attachment former = shop().file(reference);
+  reopen();
+  EXPECT_EQ(code_of(former.read()), "closed");
+  const Attachment file = shop().file(reference);
+  EXPECT_EQ(words_of(file.status()), "unsent no_hub");
+  EXPECT_TRUE(file.status().is_pinned);
+  EXPECT_EQ(file.read(6, 100).value(), "tea");
+  EXPECT_EQ(file.read(UINT64_MAX, 1).value(), "");
+  EXPECT_EQ(shop().file(empty).read().value(), "");
+  EXPECT_EQ(code_of(file.evict()), "no_peer");
+  EXPECT_EQ(code_of(shop().uploaded(0ms)), "timeout");
+}
+
+TEST_F(StoredFiles, AFailedAttachLeavesNothing) {
+  std::ifstream absent(folder / "absent");
+  EXPECT_EQ(code_of(shop().attach(absent, "")), "invalid_argument");
+  EXPECT_EQ(code_of(shop().attach("x", "a\r\nb")), "invalid_argument");
+  EXPECT_EQ(code_of(shop().begin_attach("").value().write(std::string(101, 'x'))), "too_large");
+  EXPECT_EQ(code_of(shop().begin_attach("", {.size = 1}).value().finish()), "invalid_argument");
+  EXPECT_EQ(code_of(shop().file("photo.png").fetch()), "invalid_argument");
+  EXPECT_TRUE(std::filesystem::is_empty(folder / "shop.db-files/partial"));
+  limits.disk_free_bytes_min = UINT64_MAX;
+  reopen();
+  EXPECT_EQ(code_of(shop().attach("x", "")), "disk_full");
+  EXPECT_TRUE(replica->files().reports().empty());
+}
+
+TEST_F(StoredFiles, AnotherKeyspaceNeedsACopy) {
+  replica->declare_hub();
+  const std::string reference = attach("tea");
+  Keyspace other = replica->keyspace("other");
+  EXPECT_EQ(words_of(other.file(reference).status()), "missing");
+  EXPECT_EQ(code_of(other.file(reference).read()), "no_peer");
+  ASSERT_TRUE(other.copy_file(shop().file(reference)));
+  ASSERT_TRUE(replica->drop_keyspace("shop"));
+  reopen();
+  EXPECT_FALSE(has("tea"));
+  EXPECT_EQ(replica->keyspace("other").file(reference).read().value(), "tea");
+}
+
+TEST_F(StoredFiles, TheGoldenFolderOpensWholeAndIsUnsentWithoutItsDatabase) {
+  const std::string reference = FileReference{Sha256::of("abc"), 3, "text/plain"}.text();
+  ASSERT_TRUE(shop().update([&](Update& tx) { tx.reg("note").set(reference); }));
+  std::filesystem::copy(SYNCLINE_SOURCE_DIR "/tests/net/attachments/golden", folder / "shop.db-files",
+                        std::filesystem::copy_options::recursive);
+  reopen();
+  const AttachmentStatus golden{
+      file_of("shop", "abc"), reference, AttachmentState::here, {}, 3, 2, true, true};
+  EXPECT_TRUE(replica->files().list("shop") == std::vector{golden});
+  replica.reset();
+  std::ofstream(folder / "shop.db-files/files.db") << std::string(4'096, 'x');
+  reopen();
+  EXPECT_EQ(words_of(shop().file(reference).status()), "unsent no_hub");
+  EXPECT_EQ(shop().file(reference).read().value(), "abc");
+}
+
+TEST_F(StoredFiles, ADamagedFileIsNotShownUntilItIsAttachedAgain) {
+  const Attachment file = shop().file(attach("tea"));
+  std::ofstream(path_of("tea")) << "sea";
+  EXPECT_EQ(code_of(file.read()), "damaged");
+  EXPECT_EQ(words_of(file.status()), "refused wrong_hash");
+  EXPECT_TRUE(has("tea"));
+  attach("tea");
+  EXPECT_EQ(file.read().value(), "tea");
+}
+
+TEST_F(StoredFiles, ReferencesCountInEachTypeAndAcrossThePiecesOfALongValue) {
+  std::vector<std::string> all(12);
+  for (std::size_t i = 0; i < all.size(); ++i) all[i] = attach(std::to_string(i));
+  run();
+  ASSERT_TRUE(shop().update([&](Update& tx) {
+    const auto quoted = [&](std::size_t i, std::size_t indent = 0) {
+      return std::string("\"").append(indent, ' ').append(all[i]).append("\"");
+    };
+    tx.reg("register").set(all[0]);
+    tx.set("set").insert(all[1]);
+    tx.map("map").set(all[2], all[3]);
+    tx.list("list").insert(0, Value(all[4]));
+    tx.doc("doc").put(
+        std::string("{\"a\":").append(quoted(5)).append(",\"b\":[1,").append(quoted(6)).append("]}"));
+    for (std::size_t i = 7; i < 11; ++i) tx.doc(std::to_string(i)).put(quoted(i, 16'382 - (i - 7) * 26));
+  }));
+  now += 1s;
+  run();
+  EXPECT_EQ(replica->files().reports().at(0).unreferenced, 1U);
+  EXPECT_EQ(replica->files().referenced().value().size(), 11U);
+  now += 30 * 24h;
+  run();
+  EXPECT_EQ(replica->files().list("shop").size(), 11U);
+  EXPECT_FALSE(has("11"));
+}
+
+TEST_F(StoredFiles, TimeCountsOnlyWhileTheReplicaRuns) {
+  attach("tea");
+  now += 20 * 24h;
+  run();
+  replica.reset();
+  now += 100 * 24h;
+  reopen();
+  EXPECT_EQ(replica->files().collect().value(), 0U);
+  now += 10 * 24h;
+  EXPECT_EQ(replica->files().collect().value(), 1U);
+}
+
+TEST_F(StoredFiles, PurgeDeletesWhatIsUnreferencedAndAnHourOldUnlessABackupRuns) {
+  const std::string erased = attach("erased"), named = attach("named");
+  ASSERT_TRUE(shop().update([&](Update& tx) { tx.reg("photo").set(erased); }));
+  now += 1h;
+  run();
+  attach("young");
+  ASSERT_TRUE(shop().update([&](Update& tx) { tx.reg("photo").set(named); }));
+  Subscription backup = replica->files().pause_deletion();
+  EXPECT_EQ(replica->purge().value().files_kept, 2U);
+  backup.reset();
+  EXPECT_EQ(replica->purge().value().files_deleted, 1U);
+  EXPECT_TRUE(!has("erased") && has("named") && has("young"));
+}
+
+TEST_F(StoredFiles, AMemberInDoubtDeletesNothing) {
+  ASSERT_TRUE(replica->add_member(replica->member_id()) && replica->add_member("0123456789abcdef"));
+  ASSERT_TRUE(shop().update([](Update& tx) { tx.reg("tea").set(1); }));
+  ASSERT_TRUE(replica->drop_keyspace("shop"));
+  attach("tea");
+  now += 31 * 24h;
+  EXPECT_EQ(replica->purge().value().files_kept, 1U);
+}
+
+TEST_F(StoredFiles, ADropSetsUnsentFilesAsideUntilTheyAreDismissed) {
+  const std::string reference = attach("tea");
+  ASSERT_TRUE(replica->drop_keyspace("shop"));
+  reopen();
+  now += 40 * 24h;
+  ASSERT_TRUE(replica->purge());
+  const SetAside item = replica->set_aside().value().at(0);
+  EXPECT_EQ(item.files, std::vector{reference});
+  EXPECT_EQ(replica->files().file("shop", reference).read().value(), "tea");
+  ASSERT_TRUE(replica->dismiss(item.id));
+  run();
+  EXPECT_FALSE(has("tea"));
+}
+
+}  // namespace
+}  // namespace syncline::test
