@@ -120,6 +120,7 @@ class FileExchange::Impl {
   void settle(Entry& entry);
   void plan_retry(Entry& entry, bool is_needed);
   void retry(Entry& entry);
+  void forget_obstacle(Entry& entry);
 
   // ---- offers, questions and receipts (file_talks.cc) ----
   Channel* find_channel(FileLinkId link);
@@ -178,6 +179,7 @@ class FileExchange::Impl {
 
   std::map<std::string, Shelf, std::less<>> shelves_;
   std::set<FileId> held_;
+  std::set<FileId> doomed_;  // Files of dropped keyspaces whose deletion isn't done yet.
   attaching::DailyUploads uploads_;
   Line stirred_;
   Line requested_;  // By fetch().

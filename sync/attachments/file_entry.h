@@ -50,8 +50,8 @@ struct Partial {
 struct Entry {
   // `stale` was found by the last search, and not yet by the one that is running.
   enum class Reference : std::uint8_t { none, stale, found };
-  // due -> running -> recent -> due, within an hour.
-  enum class Check : std::uint8_t { due, running, recent };
+  // due -> running -> recent -> due, within an hour. If the storage fails: running -> failed -> running.
+  enum class Check : std::uint8_t { due, running, recent, failed };
   // Whom this replica has asked for a file that it lacks: hubs -> hubs_in_vain -> writers_too.
   enum class Quest : std::uint8_t { hubs, hubs_in_vain, writers_too };
 
@@ -59,6 +59,10 @@ struct Entry {
   bool takes_room() const { return record.bytes != FileRecord::Bytes::none; }
   bool is_damaged() const { return record.bytes == FileRecord::Bytes::damaged; }
   bool is_here() const { return takes_room() && !is_damaged(); }
+  // Returns whether this replica may give a receipt.
+  bool is_proven() const {
+    return record.bytes == FileRecord::Bytes::whole && check != Check::running && check != Check::failed;
+  }
   bool is_unsent() const { return takes_room() && record.copies == 0 && !record.is_dropped; }
   bool is_referenced() const { return reference != Reference::none; }
   // Returns whether the bytes are arriving, or wait for their turn.

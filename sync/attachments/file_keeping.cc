@@ -59,7 +59,7 @@ void FileExchange::Impl::note_stored(Entry& entry) {
   record.bytes = Bytes::whole;
   if (record.is_dropped && !held_.contains(record.file) && entry.landings == 0) return remove(entry);
   record.is_on_hub = role_ == Role::hub;
-  if (std::exchange(entry.obstacle, FileObstacle::none) != FileObstacle::none) to_offer_.renew(entry);
+  forget_obstacle(entry);
   entry.retry_pause = {};
   restart_idle_time(entry);
   add_receipts(entry);
@@ -94,8 +94,12 @@ void FileExchange::Impl::discard_partials(Entry& entry, Millis used_until) {
 
 std::vector<FileRecord> FileExchange::take_records() {
   std::vector<FileRecord> records;
-  for (const FileId& file : std::exchange(impl_->unsaved_, {}))
+  for (const FileId& file : std::exchange(impl_->unsaved_, {})) {
     records.push_back(record(file).value_or(FileRecord{file}));
+    // After a crash, only this record would still know the keyspace's name.
+    if (records.back().is_void() && impl_->doomed_.contains(file))
+      records.back() = {.file = file, .bytes = Impl::Bytes::unchecked, .is_dropped = true};
+  }
   return records;
 }
 
@@ -134,12 +138,15 @@ void FileExchange::Impl::handle_checked(Entry& entry, const FileJobResult& resul
   const bool is_sound = !is_damaged && result.obstacle == FileObstacle::none;
   entry.check = is_sound ? Entry::Check::recent : Entry::Check::due;
   if (!entry.takes_room()) return;
-  if (!is_damaged && !is_sound) return refuse_offers(entry, result.obstacle);
+  if (!is_damaged && !is_sound) {
+    entry.check = Entry::Check::failed;
+    return refuse_offers(entry, result.obstacle);
+  }
   // The system may clear a device's cache. That is like an eviction.
   if (result.is_absent && cache_.has(entry)) return forget_bytes(entry);
   const Bytes found = is_sound ? Bytes::whole : Bytes::damaged;
   if (std::exchange(entry.record.bytes, found) == found) return;
-  entry.obstacle = FileObstacle::none;
+  forget_obstacle(entry);
   entry.bytes_done = 0;
   for (Talk& each : entry.talks) each.told.reset();
   save(entry);
@@ -189,6 +196,7 @@ Result<void> FileExchange::evict(const FileId& file, Time now) {
 }
 
 void FileExchange::Impl::forget_bytes(Entry& entry) {
+  if (entry.check == Entry::Check::failed) entry.check = Entry::Check::due;
   entry.record.bytes = Bytes::none;
   entry.record.copies = 0;
   entry.record.is_safe = entry.record.is_on_hub = false;
@@ -306,6 +314,7 @@ void FileExchange::handle_drop(std::string_view keyspace, bool starts_over, Time
     entry->idle_since = now.monotonic;
     self.stir(*entry);
     if (starts_over && !is_held) continue;
+    if (!is_held && entry->takes_room()) self.doomed_.insert(entry->file());
     is_held ? self.save(*entry) : self.remove(*entry);
     entry->record.is_dropped = is_held || entry->landings > 0;
   }

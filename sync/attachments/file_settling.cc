@@ -153,7 +153,8 @@ void FileExchange::Impl::settle(Entry& entry) {
   if (!wants && !offers) entry.obstacle = FileObstacle::none;
   home.unsent.set(entry, entry.is_unsent());
   home.refused.set(entry, entry.is_unsent() && (entry.is_damaged() || attaching::is_refusal(entry.obstacle)));
-  plan_retry(entry, wants ? !entry.is_coming() : entry.obstacle != FileObstacle::none);
+  plan_retry(entry, wants ? !entry.is_coming()
+                          : entry.obstacle != FileObstacle::none || entry.check == Entry::Check::failed);
 
   if (is_served && !std::exchange(home.is_announced, true)) {
     for (const FileLinkId hub : hubs_)
@@ -181,17 +182,24 @@ void FileExchange::Impl::plan_retry(Entry& entry, bool is_needed) {
     retries_.erase({std::exchange(entry.retry_at, attaching::never), entry.file()});
     return;
   }
-  const Millis longest = entry.obstacle == FileObstacle::none || entry.obstacle == FileObstacle::wrong_hash
-                             ? missing_file_retry_max
-                             : refused_file_retry_max;
+  const bool is_lasting = entry.obstacle == FileObstacle::none || entry.obstacle == FileObstacle::wrong_hash;
+  const Millis longest =
+      is_lasting && entry.check != Entry::Check::failed ? missing_file_retry_max : refused_file_retry_max;
   entry.retry_pause = std::clamp(2 * entry.retry_pause, file_retry_min, longest);
   entry.retry_at = now_.monotonic + entry.retry_pause;
   retries_.emplace(entry.retry_at, entry.file());
 }
 
+// Only an obstacle makes a refused offer come again, so it must come now.
+void FileExchange::Impl::forget_obstacle(Entry& entry) {
+  if (std::exchange(entry.obstacle, FileObstacle::none) != FileObstacle::none) to_offer_.renew(entry);
+  stir(entry);
+}
+
 void FileExchange::Impl::retry(Entry& entry) {
   plan_retry(entry, false);
   stir(entry);
+  if (entry.check == Entry::Check::failed) begin_check(entry);
   to_offer_.renew(entry);
   if (entry.is_here() || is_asking_hubs(entry)) return;
   if (role_ == Role::hub) entry.quest = Entry::Quest::writers_too;

@@ -148,8 +148,7 @@ void FileExchange::Impl::stir_waiting(bool forgets_obstacles) {
   for (Line* const line : {&to_offer_, &to_ask_hubs_})
     for (const auto& [place, entry] : line->all()) stir(*entry);
   if (!forgets_obstacles) return;
-  for (const auto& [place, entry] : stirred_.all())
-    if (std::exchange(entry->obstacle, FileObstacle::none) != FileObstacle::none) to_offer_.renew(*entry);
+  for (const auto& [place, entry] : stirred_.all()) forget_obstacle(*entry);
 }
 
 void FileExchange::Impl::handle_offer(Channel& channel, const FileId& file, FileRight right) {
@@ -168,8 +167,7 @@ void FileExchange::Impl::handle_offer(Channel& channel, const FileId& file, File
   if (!entry.is_here()) return;
   restart_idle_time(entry);
   // The device may evict its copy after the answer, so this one must be sound.
-  if (entry.record.bytes == Bytes::unchecked || (!channel.peer.is_hub && entry.check == Entry::Check::due))
-    begin_check(entry);
+  if (!entry.is_proven() || (!channel.peer.is_hub && entry.check == Entry::Check::due)) begin_check(entry);
 }
 
 void FileExchange::Impl::handle_question(Channel& channel, const FileId& file) {
@@ -177,7 +175,7 @@ void FileExchange::Impl::handle_question(Channel& channel, const FileId& file) {
   const bool has = known != nullptr && known->is_here();
   const bool serves = has && channel.may_pull(*known);
   if (has && channel.peer.is_hub) withdraw_receipt(*known, channel.id);
-  if (has && known->record.bytes == Bytes::unchecked) begin_check(*known);
+  if (has && !known->is_proven()) begin_check(*known);
   serves ? channel.confirm(file, receipt_of(*known)) : channel.send({FileMessage::Kind::lacking, file});
   if (channel.peer.is_hub ? role_ != Role::hub : channel.talks.size() >= Channel::device_talks_max) return;
   Talk& with = talk(enter(file), channel);
@@ -261,16 +259,15 @@ void FileExchange::Impl::withdraw_receipt(Entry& entry, FileLinkId link) {
 
 attaching::Receipt FileExchange::Impl::receipt_of(const Entry& entry) const {
   const FileRecord& record = entry.record;
-  if (record.bytes != Bytes::whole || entry.check == Entry::Check::running || record.copies == 0) return {};
+  if (!entry.is_proven() || record.copies == 0) return {};
   return {record.copies,
           record.is_safe || (record.is_on_hub && surroundings_.is_only_hub(record.file.keyspace))};
 }
 
 void FileExchange::Impl::settle_talks(Entry& entry, bool needs_source) {
-  const bool can_confirm = entry.record.bytes == Bytes::whole && entry.check != Entry::Check::running;
   for (Talk& each : entry.talks) {
     Channel& channel = *find_channel(each.link);
-    if (can_confirm && (each.has_offered || each.awaits_news)) {
+    if (entry.is_proven() && (each.has_offered || each.awaits_news)) {
       const Receipt receipt = receipt_of(entry);
       if (each.told != receipt) channel.confirm(entry.file(), receipt);
       each.told = receipt;

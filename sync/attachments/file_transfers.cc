@@ -56,6 +56,7 @@ void FileExchange::handle_result(FileJobResult result, Time now) {
       self.handle_checked(self.enter(errand.job.file), result);
       break;
     case FileJob::Kind::remove:
+      if (self.doomed_.erase(errand.job.file) > 0) self.unsaved_.insert(errand.job.file);
       if (result.obstacle != FileObstacle::none) self.handle_unremoved(self.enter(errand.job.file));
       break;
     case FileJob::Kind::discard:
@@ -263,8 +264,7 @@ void FileExchange::Impl::handle_want(Channel& channel, const FileMessage& want) 
   stirred_channels_.insert(channel.id);
   if (!channel.peer.is_hub || !entry->is_unsent() || entry->obstacle == FileObstacle::none) return;
   // The hub tries again by itself. Only an open offer makes it report the outcome.
-  entry->obstacle = FileObstacle::none;
-  retry(*entry);
+  forget_obstacle(*entry);
 }
 
 void FileExchange::Impl::handle_read(const Errand& errand, FileJobResult result) {

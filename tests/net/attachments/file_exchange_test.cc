@@ -220,6 +220,41 @@ TEST_F(FileRules, GarbageNeedsThirtyDaysSinceTheLastOfferOrReference) {
   EXPECT_EQ(collect(a), 1U);
 }
 
+TEST_F(FileRules, ACrashDuringADropLeavesNoFileForGood) {
+  Site& a = hub();
+  attach(a, "tea");
+  a->handle_drop("k", false, now());
+  a.disk.save(a->take_records());
+  restart(a);
+  EXPECT_EQ(collect(a), 1U);
+}
+
+TEST_F(FileRules, ACheckThatTheStorageFailsIsRepeated) {
+  Site& a = hub();
+  const FileId file = attach(a, "tea");
+  a.disk.files.clear();
+  a.disk.is_unreachable = true;
+  restart(a);
+  run(1h);
+  a.disk.is_unreachable = false;
+  run(62s);
+  EXPECT_EQ(words_of(a->status(file)), "missing");
+}
+
+TEST_F(FileRules, ARefusedFileIsOfferedAgainAfterItsFirstCheck) {
+  Site& a = hub();
+  const FileId file = attach(ada, "tea");
+  ada.disk.records.clear();
+  restart(ada);
+  a.disk.is_full = true;
+  link(ada, a);
+  run(500ms);
+  ada->check(file, now());
+  a.disk.is_full = false;
+  run(5s);
+  EXPECT_EQ(words_of(ada->status(file)), "here");
+}
+
 TEST_F(FileRules, ATransferFillsASlowLinkButNotItsQueue) {
   bytes_per_second = 125'000;
   link(ada, hub());

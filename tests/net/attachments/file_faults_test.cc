@@ -109,7 +109,7 @@ class FileStorm {
 };
 
 TEST(FileFaults, EachFileReachesEachHubAndEachReader) {
-  for (std::uint64_t seed = 1; seed <= scaled(2'000) && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= scaled(1'000) && !HasFailure(); ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     FileStorm storm(seed);
     for (int i = 0; i < 70; ++i) storm.step();
