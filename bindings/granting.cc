@@ -12,7 +12,7 @@ namespace {
 
 using GrantKind = GrantRequest::Kind;
 
-std::string owned(sl_text text) { return std::string(view(text)); }
+std::string copy_of(sl_text text) { return std::string(view(text)); }
 
 std::string ask_for_grants(sl_replica* replica, std::uint32_t timeout_ms, const GrantRequest& request) {
   const Grants grants(unwrap(replica), std::chrono::milliseconds(timeout_ms));
@@ -41,16 +41,16 @@ sl_code sl_watch_grants(sl_replica* replica, sl_watcher notify, void* context,
 
 sl_code sl_grant(sl_replica* replica, sl_text keyspace, sl_text user, sl_text role, uint32_t timeout_ms) {
   return call_and_wait([&] {
-    ask_for_grants(
-        replica, timeout_ms,
-        {role.size == 0 ? GrantKind::remove : GrantKind::set, owned(keyspace), owned(user), owned(role)});
+    ask_for_grants(replica, timeout_ms,
+                   {role.size == 0 ? GrantKind::remove : GrantKind::set, copy_of(keyspace), copy_of(user),
+                    copy_of(role)});
   });
 }
 
 sl_code sl_grants_of(sl_replica* replica, sl_text keyspace, uint32_t timeout_ms, sl_bytes* json) {
   return call_and_wait([&] {
     sl_bytes& out = required(json, "json");
-    out = copy_out(ask_for_grants(replica, timeout_ms, {GrantKind::members, owned(keyspace)}));
+    out = copy_out(ask_for_grants(replica, timeout_ms, {GrantKind::members, copy_of(keyspace)}));
   });
 }
 
@@ -60,8 +60,8 @@ sl_code sl_invite(sl_replica* replica, sl_text keyspace, sl_text role, uint64_t 
     sl_bytes& out = required(json, "json");
     out = copy_out(ask_for_grants(replica, timeout_ms,
                                   {.kind = GrantKind::invite,
-                                   .keyspace = owned(keyspace),
-                                   .role = owned(role),
+                                   .keyspace = copy_of(keyspace),
+                                   .role = copy_of(role),
                                    .ttl = std::chrono::milliseconds(static_cast<std::int64_t>(
                                        std::min<std::uint64_t>(ttl_ms, INT64_MAX)))}));
   });
@@ -70,28 +70,28 @@ sl_code sl_invite(sl_replica* replica, sl_text keyspace, sl_text role, uint64_t 
 sl_code sl_accept(sl_replica* replica, sl_text code, uint32_t timeout_ms, sl_bytes* json) {
   return call_and_wait([&] {
     sl_bytes& out = required(json, "json");
-    out = copy_out(ask_for_grants(replica, timeout_ms, {.kind = GrantKind::accept, .code = owned(code)}));
+    out = copy_out(ask_for_grants(replica, timeout_ms, {.kind = GrantKind::accept, .code = copy_of(code)}));
   });
 }
 
 sl_code sl_delete_keyspace(sl_replica* replica, sl_text keyspace, uint32_t timeout_ms) {
   return call_and_wait([&] {
-    ask_for_grants(replica, timeout_ms, {GrantKind::delete_keyspace, owned(keyspace)});
+    ask_for_grants(replica, timeout_ms, {GrantKind::delete_keyspace, copy_of(keyspace)});
   });
 }
 
 sl_code sl_delete_user(sl_replica* replica, sl_text user, uint32_t timeout_ms, sl_bytes* json) {
   return call_and_wait([&] {
     sl_bytes& out = required(json, "json");
-    out =
-        copy_out(ask_for_grants(replica, timeout_ms, {.kind = GrantKind::delete_user, .user = owned(user)}));
+    out = copy_out(
+        ask_for_grants(replica, timeout_ms, {.kind = GrantKind::delete_user, .user = copy_of(user)}));
   });
 }
 
 sl_code sl_preview_delete_user(sl_replica* replica, sl_text user, uint32_t timeout_ms, sl_bytes* json) {
   return call_and_wait([&] {
     sl_bytes& out = required(json, "json");
-    out =
-        copy_out(ask_for_grants(replica, timeout_ms, {.kind = GrantKind::preview_user, .user = owned(user)}));
+    out = copy_out(
+        ask_for_grants(replica, timeout_ms, {.kind = GrantKind::preview_user, .user = copy_of(user)}));
   });
 }
