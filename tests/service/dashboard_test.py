@@ -12,6 +12,7 @@ import unittest
 from pathlib import Path
 
 from attached import PHOTO, keep, post
+from grants_test import PLANS, Hub
 from harness import BUILD, PATIENCE, ROOT, Case, Daemon, also_on_websockets, eventually, needs, read_line
 from large_cluster import DEVICES, KEYSPACES, LargeCluster
 
@@ -410,6 +411,17 @@ class Dashboard(Case):
         self.wait_for("#keys", "first")
         daemon.cli("put", "shop", "second", "2")
         self.wait_for("#keys", "second")
+
+    def test_roles_are_looked_up_and_stay_text(self):
+        hub = Hub(self, "hub")
+        hub.grant("ada", "<b>bob", "editor")
+        self.browser.get(hub.url)
+        self.wait_for("#grants-state", "has caught up.*1 change,")
+        self.find("#grants-name").send_keys(PLANS + "\n")
+        self.wait_for("#grants", "<b>bob.*editor.*ada.*owner")
+        self.check_that_all_can_read("grants")
+        self.tab_to_and_enter("Keyspaces of this user")
+        self.wait_for("#grants", "There are no roles")
 
     def test_a_page_can_use_event_source_and_websocket(self):
         daemon = Daemon(self, "a")

@@ -34,10 +34,10 @@ class Hub(Daemon):
     def write(self, user: str, keyspace: str = PLANS) -> Any:
         return self.call(user, "PUT", "data", {"value": user}, keyspace=keyspace, key="by").status
 
-    def device(self, user: str, *keyspaces: str) -> Daemon:
+    def device(self, user: str, *keyspaces: str, more: tuple[str, ...] = ()) -> Daemon:
         Path(user + ".token").write_text(token_of(self, user))
         url = f"ws://127.0.0.1:{self.port}"
-        device = Daemon(self.case, user, "--attach", url, "--token-file", user + ".token")
+        device = Daemon(self.case, user, "--attach", url, "--token-file", user + ".token", *more)
         for keyspace in keyspaces:
             device.cli("load", keyspace, "--timeout", "50s")
         return device
@@ -158,15 +158,23 @@ class OneHub(Case):
         hub = Hub(self, "hub")
         hub.write("ada")
         hub.write("bob", "project/bob/1")
-        bob = hub.device("bob")
+        tables = {"keyspaces": "project/*", "tables": {"notes": {"prefix": "note", "columns": ["text"]}}}
+        Path("all.json").write_text(json.dumps(tables))
+        bob = hub.device("bob", more=("--tables", "all.json"))
+
+        def rows() -> Any:
+            return bob.ask("POST", "/v1/query", {"sql": "SELECT text FROM notes"}, tables="all").body["rows"]
+
         bob.cli("accept", hub.cli("invite", PLANS, "editor").strip(), "--timeout", "50s")
         eventually(lambda: mine(bob) == {PLANS: "editor", "project/bob/1": "owner"})
         bob.cli("status", "--wait-equal", "50s")
         self.assertFalse(has(bob))
         bob.cli("doc", "put", PLANS, "note", '{"text": "mine"}')
         eventually(lambda: hub.value("note", keyspace=PLANS))
+        self.assertEqual(rows(), [["mine"]])
         hub.grant("ada", "bob", "none")
         eventually(lambda: not has(bob))
+        self.assertEqual(rows(), [])
         self.assertRefused(bob.ask("PUT", "/v1/data", {"value": 1}, keyspace=PLANS, key="k"), 403, "denied")
         bob.stop()
         writes = hub.call("ada", "GET", "data", keyspace=PLANS, key="note", writes="").body["writes"]
@@ -259,8 +267,8 @@ class ThreeHubs(Case):
     def setUp(self) -> None:
         super().setUp()
         a = Hub(self, "a")
-        other_group = ["--keyspaces", "other/"]
-        self.hubs = [a, Hub(self, "b", "--join", a.address), Hub(self, "c", "--join", a.address, *other_group)]
+        of_another_group = Hub(self, "c", "--join", a.address, "--keyspaces", "other/")
+        self.hubs = [a, Hub(self, "b", "--join", a.address), of_another_group]
         self.assertEqual(self.hubs[1].write("ada"), 503)
         self.assertIn("lacks the grants", findings(self.hubs[1]))
         a.cli("voters", GRANTS, "--found")
