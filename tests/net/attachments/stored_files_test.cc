@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "sim/disk.h"
 #include "store/store.h"
 #include "tests/net/attachments/file_world.h"
 #include "tests/support/folder.h"
@@ -189,6 +190,51 @@ TEST_F(StoredFiles, AMemberInDoubtDeletesNothing) {
   attach("tea");
   now += 31 * 24h;
   EXPECT_EQ(replica->purge().value().files_kept, 1U);
+}
+
+TEST_F(StoredFiles, AFailedSearchDeletesNothing) {
+  const auto disk = std::make_shared<sim::Disk>();
+  replica = Replica::open({.store = disk,
+                           .clock =
+                               [this] {
+                                 return Time{now, now};
+                               },
+                           .host_runs = true,
+                           .files = {.folder = folder / "shop.db-files", .limits = limits}})
+                .value();
+  ASSERT_TRUE(shop().update([](Update& tx) { tx.reg("price").set(1); }));
+  attach("tea");
+  run();
+  now += 31 * 24h;
+  disk->fail_read(1);
+  run();
+  EXPECT_EQ(disk->reads_failed(), 1U);
+  EXPECT_TRUE(has("tea"));
+  now += 10min;
+  run();
+  EXPECT_FALSE(has("tea"));
+}
+
+TEST_F(StoredFiles, NothingIsDeletedDuringAPass) {
+  const std::string reference = attach("tea");
+  run();
+  now += 31 * 24h;
+  Replica peer = Replica::open({.clock = [this] { return Time{now, now}; }, .host_runs = true}).value();
+  ASSERT_TRUE(peer.keyspace("shop").update([&](Update& tx) {
+    for (int i = 0; i < 100; ++i) tx.reg(std::to_string(i)).set(reference);
+  }));
+  ASSERT_TRUE(peer.purge());  // Without a log, only a pass brings the change.
+  const auto ours = replica->connect({}, {}), theirs = peer.connect({.chunk_bytes = 1'000}, {});
+  for (int i = 0; i < 100 && (replica->passes().empty() || replica->passes().front().bytes == 0); ++i) {
+    now += 50ms;
+    ours->run();
+    theirs->run();
+    while (const auto frame = ours->send()) ASSERT_TRUE(theirs->receive(*frame));
+    ASSERT_TRUE(ours->receive(theirs->send().value_or("")));
+  }
+  ASSERT_EQ(replica->passes().size(), 1U);
+  EXPECT_EQ(replica->files().collect().value(), 0U);
+  EXPECT_EQ(replica->files().reports().at(0).unreferenced, 1U);
 }
 
 TEST_F(StoredFiles, ADropSetsUnsentFilesAsideUntilTheyAreDismissed) {

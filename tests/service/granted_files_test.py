@@ -1,0 +1,54 @@
+"""Attached files of devices that lose their role, or whose hub is too old."""
+
+import os
+import unittest
+from unittest import mock
+
+from attached import PHOTO, await_state, files_in, findings, get, keep, post
+from grants_test import PLANS, Hub, answer_of
+from harness import Case, Daemon, eventually
+
+
+class LostRoles(Case):
+    def test_unsent_files_are_set_aside_and_a_deleted_keyspace_leaves_none(self) -> None:
+        hub = Hub(self, "hub")
+        hub.write("ada")
+        for user, role, cause, left in ("bob", "none", "no_access", 0), ("carl", "viewer", "read_only", 1):
+            self.assertEqual(hub.grant("ada", user, "editor"), 200)
+            device = hub.device(user, PLANS)
+            device.cli("file", "attach", PLANS, "-", "--uploaded", stdin="sent")
+            hub.stop()
+            unsent = post(device, PHOTO, PLANS).body["file"]
+            device.stop()
+            hub.start()
+            self.assertEqual(hub.grant("ada", user, role), 200)
+            device.start()
+            eventually(lambda: answer_of(device, "set-aside")["items"])
+            item = answer_of(device, "set-aside")["items"][0]
+            self.assertEqual((item["cause"], item["files"]), (cause, [unsent]))
+            self.assertTrue(get(device, unsent, keyspace=PLANS).body == PHOTO)
+            device.cli("dismiss", str(item["id"]))
+            eventually(lambda: len(files_in(f"{user}/replica.db-files")) == left)
+        self.assertEqual(len(files_in("hub/replica.db-files")), 1)
+        self.assertEqual(hub.call("ada", "DELETE", "grants/keyspace", keyspace=PLANS).status, 200)
+        eventually(lambda: not files_in("hub/replica.db-files") and not files_in("carl/replica.db-files"))
+
+
+@unittest.skipUnless("SYNCLINE_EARLIER" in os.environ, "SYNCLINE_EARLIER names no folder with an older daemon")
+class EarlierHub(Case):
+    def test_a_file_stays_unsent_until_the_hub_is_upgraded(self) -> None:
+        with mock.patch.dict(os.environ, PATH=f"{os.environ['SYNCLINE_EARLIER']}:{os.environ['PATH']}"):
+            hub = Daemon(self, "hub")
+        hub.keep_ports()
+        ada = Daemon(self, "ada", "--attach", hub.address)
+        file = keep(ada, PHOTO)
+        eventually(lambda: hub.value("photo") == {"file": file})
+        await_state(ada, file, "unsent", "older_hub")
+        self.assertIn("upgrade", findings(ada).lower())
+        hub.stop()
+        hub.start()
+        await_state(ada, file, "here")
+
+
+if __name__ == "__main__":
+    unittest.main()
