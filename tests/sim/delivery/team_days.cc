@@ -24,7 +24,7 @@ std::shared_ptr<const RulesFile> board_rules(int title_max) {
 }  // namespace
 
 TeamDays::TeamDays(std::uint64_t seed) : rng_(seed), fleet_(draw_options()) {
-  board(0).doc("settings").put(R"({"name": "Plans"})").value();
+  board(0).update([](Update& update) { update.reg("name").set("Plans"); }).value();
   for (int i = 0; i < 3; ++i) {
     const auto narrow = rng_.one_in(4) ? std::optional(NarrowLink{.lifetime = 20 * second}) : std::nullopt;
     const Host device = devices_.emplace_back(fleet_.add_device(narrow));
@@ -136,8 +136,8 @@ void TeamDays::write(Host device) {
   const std::string bytes = noise(rng_, static_cast<std::size_t>(rng_.between(100, 20'000)));
   const FileReference photo{Sha256::of(bytes), bytes.size(), "image/png"};
   const std::string title = rng_.one_in(2) ? "Short" : "Rather long";
-  const auto saved =
-      board(device).doc(key).put(R"({"title":")" + title + R"(","photo":")" + photo.text() + "\"}");
+  const std::string json = R"({"title":")" + title + R"(","photo":")" + photo.text() + "\"}";
+  const auto saved = board(device).update([&](Update& update) { update.doc(key).put(json); });
   if (!saved) {
     if (saved.error().code == Errc::denied) outcomes_.insert(Outcome::write_denied);
     return;
