@@ -72,4 +72,5 @@ class Dev(Case):
         self.assertIn("stays on loopback", done.stderr)
 
 
-unittest.main()
+if __name__ == "__main__":
+    unittest.main()
