@@ -152,7 +152,8 @@ class OneHub(Case):
         Path("app.json").write_text(json.dumps(RULES).replace("read", "write"))
         hub.cli("reload")
         self.assertEqual(hub.write("bob"), 200)
-        self.assertIn("agreed keyspace", syncline("config", "check", "--grants", "syncline.grants").stderr)
+        Path("hub.toml").write_text('grants = "syncline.grants"')
+        self.assertIn("agreed keyspace", syncline("config", "check", "hub.toml").stderr)
 
     def test_a_device_accepts_writes_under_its_name_and_evicts(self) -> None:
         hub = Hub(self, "hub")
@@ -251,6 +252,17 @@ class OneHub(Case):
         self.assertEqual([item["values"] for item in answer_of(bob, "set-aside")["items"]], [{"offline": 1}])
         self.assertEqual(mine(bob), {})
 
+    def test_an_apps_server_manages_with_its_token_but_reads_no_grants(self) -> None:
+        Path("app.json").write_text(json.dumps(RULES))
+        policy = "server * carry\ntill * write"
+        hub, tokens = self.secured_daemon(policy, ["server", "till"], "--rules", "app.json")
+        for name, status in (("till", 403), ("server", 200)):
+            query = {"token": tokens[name], "keyspace": PLANS, "user": "bob", "role": "viewer"}
+            self.assertEqual(hub.ask("PUT", "/v1/grants", **query).status, status)
+            self.assertEqual(hub.ask("GET", "/v1/data", token=tokens[name], keyspace=GRANTS).status, 403)
+            rows = hub.ask("POST", "/v1/query", {"sql": "SELECT 1"}, token=tokens[name], keyspace=GRANTS)
+            self.assertEqual(rows.status, 403)
+
     def test_the_golden_entries_still_count(self) -> None:
         hub = Hub(self, "hub")
         hub.cli("voters", GRANTS, "--found")
@@ -294,7 +306,7 @@ class ThreeHubs(Case):
         self.assertEqual(c.call("ada", "DELETE", "grants/keyspace", keyspace=doomed).status, 200)
         eventually(lambda: not has(a, doomed) and not has(b, doomed))
         for hub in self.hubs:
-            hub.stop()
+            hub.kill()
         b.start()
         self.assertEqual([b.write("ada"), b.write("bob")], [403, 200])
         self.assertIn(b.grant("bob", "carl", "viewer", timeout="200ms"), (503, 504))
