@@ -2,11 +2,21 @@
 
 import os
 import unittest
+from typing import Any
 from unittest import mock
 
 from attached import PHOTO, await_state, files_in, findings, get, keep, post
 from grants_test import PLANS, Hub, answer_of
 from harness import Case, Daemon, eventually
+
+
+def await_item(device: Daemon) -> Any:
+    eventually(lambda: answer_of(device, "set-aside")["items"])
+    return answer_of(device, "set-aside")["items"][0]
+
+
+def await_files(daemon: Daemon, count: int) -> None:
+    eventually(lambda: len(files_in(f"{daemon.folder}/replica.db-files")) == count)
 
 
 class LostRoles(Case):
@@ -23,18 +33,18 @@ class LostRoles(Case):
             hub.start()
             self.assertEqual(hub.grant("ada", user, role), 200)
             device.start()
-            eventually(lambda: answer_of(device, "set-aside")["items"])
-            item = answer_of(device, "set-aside")["items"][0]
+            item = await_item(device)
             self.assertEqual((item["cause"], item["files"]), (cause, [unsent]))
             self.assertTrue(get(device, unsent, keyspace=PLANS).body == PHOTO)
             device.cli("dismiss", str(item["id"]))
-            eventually(lambda: len(files_in(f"{user}/replica.db-files")) == left)
-        self.assertEqual(len(files_in("hub/replica.db-files")), 1)
+            await_files(device, left)
+        await_files(hub, 1)
         self.assertEqual(hub.call("ada", "DELETE", "grants/keyspace", keyspace=PLANS).status, 200)
-        eventually(lambda: not files_in("hub/replica.db-files") and not files_in("carl/replica.db-files"))
+        await_files(hub, 0)
+        await_files(device, 0)
 
 
-@unittest.skipUnless("SYNCLINE_EARLIER" in os.environ, "SYNCLINE_EARLIER names no folder with an older daemon")
+@unittest.skipUnless("SYNCLINE_EARLIER" in os.environ, "SYNCLINE_EARLIER names no older daemon")
 class EarlierHub(Case):
     def test_a_file_stays_unsent_until_the_hub_is_upgraded(self) -> None:
         with mock.patch.dict(os.environ, PATH=f"{os.environ['SYNCLINE_EARLIER']}:{os.environ['PATH']}"):
