@@ -317,6 +317,7 @@ syncline_library(store UMBRELLA
     system/machine.h
     system/publishing.cc
     system/publishing.h
+    system/write_back.h
     watch/companion.h
     watch/companion_calls.cc
     watch/companions.cc

@@ -16,6 +16,8 @@
 #include <filesystem>
 #include <type_traits>
 
+#include "store/system/write_back.h"
+
 // Only statx() tells a time of birth that no program can choose. musl has it since 1.2.5. Android's headers
 // always have its constants, but the call needs API level 30.
 #if defined(STATX_BTIME) && (!defined(__ANDROID__) || __ANDROID_API__ >= 30)
@@ -313,6 +315,15 @@ std::error_code make_folder(const std::string& path, bool is_private) {
 void remove_folder(const std::string& path) {
   std::error_code error;
   std::filesystem::remove_all(path, error);
+}
+
+void begin_write_back([[maybe_unused]] const std::string& path) {
+#if defined(__linux__) && !defined(__ANDROID__)
+  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
+  if (descriptor < 0) return;
+  ::sync_file_range(descriptor, 0, 0, SYNC_FILE_RANGE_WRITE);
+  ::close(descriptor);
+#endif
 }
 
 std::string temporary_folder() {

@@ -10,6 +10,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "store/system/write_back.h"
+
 namespace syncline::os {
 namespace {
 
@@ -326,6 +328,8 @@ void remove_folder(const std::string& path) {
   std::error_code error;
   std::filesystem::remove_all(wide(path), error);
 }
+
+void begin_write_back(const std::string& /*path*/) {}
 
 std::string temporary_folder() {
   std::error_code error;

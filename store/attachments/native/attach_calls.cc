@@ -8,6 +8,7 @@
 #include "store/attachments/native/file_workers.h"
 #include "store/replica/replica_state.h"
 #include "store/system/files.h"
+#include "store/system/write_back.h"
 #include "sync/delivery/delivery_desk.h"
 
 namespace syncline {
@@ -97,6 +98,8 @@ class AttachmentWriter::Impl {
       if (auto room = workers_.folder().check_room(bytes.size()); !room) return room;
     if (const std::error_code error = file_.write_at(static_cast<std::int64_t>(reference_.size), bytes))
       return folder_failure("writing", path_, error);
+    if (!workers_.folder().has_storage() && os::is_write_back_due(reference_.size, end))
+      os::begin_write_back(path_);
     hash_->add(bytes);
     reference_.size = end;
     return {};

@@ -8,6 +8,7 @@
 #include "store/access/replica_gate.h"
 #include "store/system/files.h"
 #include "store/system/machine.h"
+#include "store/system/write_back.h"
 #include "sync/attachments/references.h"
 
 namespace syncline {
@@ -221,6 +222,8 @@ Result<void> FileFolder::append(const FileJob& job, const std::string& path) {
   const std::error_code error =
       file ? file->write_at(static_cast<std::int64_t>(job.offset), job.bytes) : file.error();
   if (error) return folder_failure("writing", path, error);
+  if (!storage_ && os::is_write_back_due(job.offset, job.offset + job.bytes.size()))
+    os::begin_write_back(path);
   if (progress.length != job.offset) return {};
   progress.hash->add(job.bytes);
   progress.length += job.bytes.size();
