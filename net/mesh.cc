@@ -46,6 +46,7 @@ Mesh::Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_p
       groups_(replica, options_, topology_, links_),
       visits_(replica, options_, topology_, links_),
       token_file_(identity().is_user() ? options_.security.token : "", identity().name),
+      grants_(replica),
       dial_timer_(make_timer(loop, this)),
       watch_timer_(make_timer(loop, this)),
       roster_timer_(make_timer(loop, this)),
@@ -481,6 +482,11 @@ void Mesh::handle_ended(TcpLink& link, const Error& reason) {
   if (was_visit || state_ == State::draining) return reporter_.handle_closed(link.view(), reason);
   reporter_.handle_failed(link.view(), reason);
   topology_.handle_failure(link.peer(), reason, links_.peers(), now());
+  // Hubs end a link for each change of its user's roles. A series of those must not lengthen the pauses.
+  if (topology_.is_device() && link.peer().admitted) {
+    const std::uint64_t revision = grants_.revision();
+    if (std::exchange(grants_seen_, revision) != revision) topology_.book().retry_all(now());
+  }
   if (const Milliseconds pause = link.retry_after(); pause.count() > 0)
     topology_.postpone(link.peer().dialled, pause, now());
 }

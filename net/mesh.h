@@ -26,6 +26,7 @@
 #include "net/roster_talk.h"
 #include "net/tcp/dial.h"
 #include "net/tcp/listener.h"
+#include "store/grants.h"
 
 namespace syncline {
 
@@ -148,6 +149,8 @@ class Mesh final : private TcpLink::Owner {
   GroupTalk groups_;
   HubVisits visits_;
   TokenFile token_file_;
+  const Grants grants_;
+  std::uint64_t grants_seen_ = 0;                       // Their revision when the last link to a hub ended.
   std::map<std::string, std::unique_ptr<Dial>> dials_;  // The running ones, by address.
   State state_ = State::running;
   bool changed_ = false;  // Since the last event, addresses have changed, or which of them have a link.

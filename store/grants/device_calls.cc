@@ -10,10 +10,12 @@ namespace syncline {
 Grants::Grants(Replica& replica, std::chrono::milliseconds timeout)
     : state_(replica.state_), timeout_(timeout) {}
 
+// A link may still be committing a removal. A caller that sees it must also find the keyspace gone.
 std::vector<Grant> Grants::mine() const {
-  auto lock = state_->gate.lock();
-  const auto access = lock.access();
-  return access ? access->engine().grants().mine(access->engine()) : std::vector<Grant>();
+  CallTurn turn(state_);
+  turn->evictions.tend(turn.lock());
+  const auto access = turn.access();
+  return turn.finish(access ? access->engine().grants().mine(access->engine()) : std::vector<Grant>());
 }
 
 std::vector<Grant> Grants::entries() const {

@@ -45,6 +45,7 @@ class NodeGrants : public ::testing::Test, protected CertificateFiles {
     NodeOptions options = attached({hub.address()});
     options.security.authority = file("authority", authority.certificate);
     options.security.user = user;
+    options.backoff_max = hour;
     EXPECT_TRUE(peers.emplace_back(options).node->log_in(user));
     return peers.back().replica;
   }
@@ -91,6 +92,16 @@ TEST_F(NodeGrants, UsersShareAKeyspaceUntilItIsDeleted) {
   EXPECT_EQ(write(hub.replica), "denied");
   EXPECT_TRUE(grants.mine().empty());
   EXPECT_TRUE(eventually([&] { return !carls.find_keyspace(plans); }));
+}
+
+TEST_F(NodeGrants, ASeriesOfChangesDoesNotLengthenTheDevicesPauses) {
+  start(hub_options(""));
+  const Grants bobs(device("bob"));
+  for (std::size_t count = 1; count <= 16; ++count) {
+    const auto invitation = Grants(hub.replica).invite("project/ada/" + std::to_string(count), "viewer");
+    ASSERT_TRUE(bobs.accept(invitation.value().code));
+    ASSERT_EQ(bobs.mine().size(), count);
+  }
 }
 
 TEST_F(NodeGrants, OnlyAHubWithItsOwnLineGetsTheGrants) {
