@@ -125,5 +125,19 @@ class Devices(Case):
         hub.cli("reload")
         eventually(lambda: till.ask("GET", "/v1/may-write", keyspace="shop", key="a").body["may_write"])
 
+    def test_a_granted_role_decides_on_the_device_and_over_http(self) -> None:
+        save({"settings": {"write": ["admin"]}}, roles={"admin": "manage", "guest": "write"})
+        hub = Daemon(self, "hub", "--dev", "--rules", "app.json")
+        token = hub.ask("GET", "/v1/dev/token", user="bob").body["token"]
+        Path("token").write_text(token)
+        phone = Daemon(self, "phone", "--attach", f"ws://127.0.0.1:{hub.port}", "--token-file", "token")
+        hub.cli("grant", "shop", "ada", "admin")
+        query = {"keyspace": "shop", "key": "settings"}
+        for role, status in (("guest", 403), ("admin", 200), ("guest", 403)):
+            hub.cli("grant", "shop", "bob", role)
+            eventually(lambda: phone.ask("GET", "/v1/may-write", **query).body["may_write"] == (status < 400))
+            answer = hub.ask("POST", "/v1/update", [{"counter": "settings", "add": 1}], token=token)
+            self.assertEqual(answer.status, status)
+
 
 unittest.main()

@@ -1,5 +1,6 @@
 // A device that knows its rules: offline, after a restart, in its fronts, and when the rules change.
 #include "store/journal.h"
+#include "store/rules/rules_admin.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/rules/rules_fixture.h"
 
@@ -110,7 +111,7 @@ TEST_F(RuledDevice, KeepsTermsAndRefusalsInAJournalOfThisReleaseAndOfTheFirstOne
   for (const std::string& saved : {journal->take_entry(true)->bytes, golden_of_rules("device-1.journal")}) {
     journal = must(Journal::open(saved));
     start_device();
-    EXPECT_EQ(must(device->set_aside()).at(0).rule, title_sentence) << testing::PrintToString(saved);
+    EXPECT_EQ(must(device->set_aside()).at(0).rule, title_sentence);
     EXPECT_EQ(shop().delivery().rule, guest_sentence);
     EXPECT_EQ(try_put("issue/4", "1"), guest_sentence);
   }
@@ -200,6 +201,52 @@ TEST_F(RuledDevice, AHubThatLagsTakesNoRoleAway) {
     connect(access);
     EXPECT_TRUE(must(shop().may_write("issue/4")));
   }
+}
+
+TEST_F(RuledDevice, LongValuesStayWholeWhenWorkMovesToAnotherName) {
+  start_device({{9}});
+  const std::string json =
+      R"({"essay":)" + long_json('a', 32'766) + R"(,"tags":[)" + long_json('b') + R"(],"title":""})";
+  EXPECT_EQ(try_put("issue/4", json), "");
+  start_device();
+  connect(as("editor"));
+  EXPECT_EQ(device_says(), "synced 0");
+  EXPECT_TRUE(must(hub->keyspace("shop").doc("issue/4").json()) == json);
+  EXPECT_TRUE(must(hub->keyspace("shop").doc("issue/4").at("/essay").exists()));
+}
+
+TEST_F(RuledDevice, AViewersSeedDoesNothingAlsoWithoutRulesForKeys) {
+  put(*hub, "tea");
+  AccessRules access = nothing();
+  const Grant grant{.keyspace = "shop", .role = "viewer", .access = Access::read, .serial = 1};
+  access.set_roles(std::make_shared<PeerRoles>("ada", std::vector{grant}));
+  connect(access);
+  EXPECT_TRUE(must(shop().seed([](Update& tx) { tx.reg("settings").set(1); })).empty());
+}
+
+TEST_F(RuledDevice, MessagesKeepTheirBytes) {
+  RulesAdmin(*hub).announce(*must(RulesFile::parse(R"({"k": {"keys": {}}})")));
+  put(*device, "x");
+  std::vector<std::string> bodies;
+  for (const bool is_device : {true, false}) {
+    const auto up = device->connect({.attached = is_device}, nullptr);
+    const auto down = hub->connect({}, nullptr);
+    if (is_device) down->limit_peer(as("guest"));
+    Decoder decoder{WireLimits()};
+    decoder.accept_all();
+    for (int turn = 0; turn < 10; ++turn) {
+      while (const auto frame = up->send()) must(down->receive(*frame));
+      while (const auto frame = down->send()) {
+        const auto message = must(decoder.decode(*frame));
+        if (message && message->feature && message->feature->type == 30)
+          bodies.emplace_back(message->feature->body);
+        must(up->receive(*frame));
+      }
+    }
+  }
+  EXPECT_THAT(bodies, testing::ElementsAre(testing::StartsWith("\1{\"roles\":{\"shop\":\"guest\"},"),
+                                           testing::StartsWith("\2\4shopx may not"),
+                                           "\3\xdf\xd6\xa6\x96\x9b\xe3\x85\x95\x9a\x01"));
 }
 
 // Ada's edits lie inside documents that the hub has erased meanwhile. As a guest, she may remove only one.

@@ -97,6 +97,16 @@ TEST_P(ForgedRows, ThatOnlyRemoveAreRefusedWithAllBesideThem) {
   EXPECT_EQ(device_says() + hub_says(), "synced 0");
 }
 
+TEST_P(ForgedRows, AreFoundAmongSoManyLeavesThatAPassUsesDigests) {
+  at_hub([](Update& tx) {
+    for (int i = 0; i < 200; ++i) tx.reg("other/" + std::to_string(i)).set(i);
+  });
+  EXPECT_NE(verdict_on([](Update& tx) { tx.erase("comment/bob/1"); }), "");
+  EXPECT_NE(verdict_on(forged_leaf({"title"}), "17"), "");
+  EXPECT_EQ(verdict_on([](Update& tx) { tx.erase("issue/4"); }), "");
+  EXPECT_EQ(hub->metrics().digest_passes > 0, GetParam() != WayIn::push);
+}
+
 TEST_P(ForgedRows, RemoveNothingAtAnotherLeaf) {
   EXPECT_EQ(verdict_on([](Update& tx) {
               Dot bobs;

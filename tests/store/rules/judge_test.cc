@@ -1,4 +1,6 @@
 // The file of rules, and the verdicts on a writer's own changes.
+#include <random>
+
 #include "tests/store/rules/rules_fixture.h"
 
 namespace syncline {
@@ -152,7 +154,8 @@ TEST_F(OwnVerdict, ChecksEachValueAtItsPlace) {
 TEST_F(OwnVerdict, ChecksElementsPointsAndPieces) {
   for (const char* const tags : {R"(["a",1])", "[{}]", R"([["a"]])"})
     EXPECT_EQ(put("/tags", tags), "at /tags/* must be a string");
-  EXPECT_EQ(put("/route", "[[1,2],[3,181]]"), "at /route/*/1 must be at most 180");
+  EXPECT_EQ(put("/route", "[[1,2],[3,181]]"), "at /route/*/* must be at most 180");
+  EXPECT_EQ(put("/route", "[[1.5,2],[3,180.5]]"), "at /route/*/1 must be at most 180");
   EXPECT_EQ(put("/route", "[[1,2],[]]"), "");
   EXPECT_EQ(put("/essay", long_json('a', 40'000)), "");
   EXPECT_EQ(put("/essay", long_json('b', 40'001)), "at /essay must have a length of at most 40000");
@@ -179,6 +182,49 @@ TEST_F(OwnVerdict, KeepsRequiredMembersWhileTheirObjectIsThere) {
   EXPECT_EQ(at("/tasks", [](auto& tasks) { tasks.move(1, 0); }), "");
   for (const char* const whole : {"/tasks/0", "/tasks", ""}) EXPECT_EQ(erase(whole), "");
   EXPECT_EQ(put("", "{}"), "at /title is required");
+}
+
+TEST_F(OwnVerdict, IsThatOfTheWholeDocumentAfterRandomEdits) {
+  const std::array pointers{"",         "/title", "/tags",    "/tags/0",  "/route",
+                            "/route/0", "/tasks", "/tasks/0", "/tasks/1", "/tasks/0/what"};
+  const std::array values{"1",
+                          "200",
+                          R"("a")",
+                          "{}",
+                          "[]",
+                          R"(["a","b"])",
+                          "[[1],[2]]",
+                          R"({"what":[1]})",
+                          R"([{"what":2},{"what":{}}])",
+                          R"([{"what":2},{"x":1}])",
+                          R"({"title":"b","tags":["c"],"route":[[3]],"tasks":[{"what":1},{"what":2}]})"};
+  const auto judge = rules::Judge::of(terms, "shop");
+  const auto& keys = terms.file()->sections().front().keys;
+  const auto rule =
+      std::ranges::find_if(keys, [](const KeyRule& each) { return each.keys.text() == "issue/*"; });
+  std::mt19937 random(1);
+  std::map<std::string, int> results;
+  for (int round = 0; round < 3'000; ++round) {
+    std::optional<std::string> json;
+    const std::string result = code_of(shop.update([&](Update& tx) {
+      tx.leaves().submit_to(*judge);
+      if (!tx.doc("issue/4").exists()) tx.doc("issue/4").put(values.back());
+      DocumentWriter place = tx.doc("issue/4").at(pointers[random() % pointers.size()]);
+      const char* const value = values[random() % values.size()];
+      const auto kind = random() % 6;
+      if (kind == 0) place.erase();
+      if (kind == 1) place.insert(0, value);
+      if (kind == 2) place.move(1, 0);
+      if (kind >= 3) place.put(value);
+      json = tx.doc("issue/4").json();
+    }));
+    ++results[result];
+    if (result != "denied" && result != "no error") continue;
+    const auto tree = document::JsonTree::parse(json.value_or("null"));
+    const bool fits = !json || !rule->schema->check(tree->root(), true);
+    ASSERT_EQ(result == "no error", fits) << round << json.value_or("");
+  }
+  EXPECT_GT(std::min(results["denied"], results["no error"]), 300);
 }
 
 TEST_F(OwnVerdict, SaysNothingAboutStoredData) {
