@@ -34,6 +34,19 @@ Result<std::shared_ptr<SqliteStore>> open_file(const ReplicaOptions& options) {
 #endif
 }
 
+#ifndef SYNCLINE_WITHOUT_FILES
+// Fails with `unsupported` if the folder of attached files is from a newer release.
+Result<void> start_file_workers(const std::shared_ptr<ReplicaState>& state, FileOptions options,
+                                bool has_store) {
+  const std::string store = store_path_of(state->file);
+  if (options.folder.empty() && !store.empty()) options.folder = store + "-files";
+  state->files.set_driver(std::make_unique<FileWorkers>(std::move(options), !has_store,
+                                                        state->keeper.host_runs(), turns_of(state),
+                                                        state->files, state->notifier, state->log));
+  return FileWorkers::of(state->files).load();
+}
+#endif
+
 }  // namespace
 
 Result<Replica> Replica::open(ReplicaOptions options) {

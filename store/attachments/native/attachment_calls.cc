@@ -42,16 +42,6 @@ Result<void> check_file_keyspace(const WriteAccess& access, const FileId& file) 
 
 }  // namespace
 
-Result<void> start_file_workers(const std::shared_ptr<ReplicaState>& state, FileOptions options,
-                                bool has_store) {
-  const std::string store = store_path_of(state->file);
-  if (options.folder.empty() && !store.empty()) options.folder = store + "-files";
-  state->files.set_driver(std::make_unique<FileWorkers>(std::move(options), !has_store,
-                                                        state->keeper.host_runs(), turns_of(state),
-                                                        state->files, state->notifier, state->log));
-  return FileWorkers::of(state->files).load();
-}
-
 // ---- one file ----
 
 Attachment::Attachment(std::shared_ptr<ReplicaState> state, std::string_view keyspace,

@@ -25,10 +25,6 @@
 
 namespace syncline {
 
-// Gives a new replica its FileWorkers. Fails with `unsupported` if the folder is from a newer release.
-Result<void> start_file_workers(const std::shared_ptr<ReplicaState>& state, FileOptions options,
-                                bool has_store);
-
 class FileWorkers final : public FileDriver {
  public:
   using Millis = std::chrono::milliseconds;
