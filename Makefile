@@ -133,7 +133,7 @@ asan-wide: deps-test deps-clang build/asan-core/build.ninja
 THREAD_TESTS = net_attachments_test \
   expiry_test keyspace_test watch_test link_test file_test bundles_test store_parts_test net_node_test \
   net_security_test query_test bindings_test http_test etcd_test
-THREAD_DAEMON_TESTS = $(patsubst %,service_%_test,commits events expiry providers queries)
+THREAD_DAEMON_TESTS = $(patsubst %,service_%_test,attachments commits events expiry grants providers queries rules)
 tsan-wide: deps-test deps-clang build/tsan-quick/build.ninja
 	@$(FIXED_ADDRESSES) env $(BUILD) build/tsan-quick -j $(JOBS) --target $(THREAD_TESTS) \
 	  $(if $(THREAD_DAEMON_TESTS),syncline_program syncline-keys full_disk)
