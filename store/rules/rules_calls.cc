@@ -9,9 +9,9 @@
 namespace syncline {
 namespace {
 
-Result<bool> rules_allow(ReplicaState& state, KeyspaceSlot& slot, std::string_view key, bool removes) {
-  if (state.gate.is_inside()) return tl::unexpected(inside_error());
-  auto lock = state.gate.lock();
+Result<bool> rules_allow(ReplicaGate& gate, KeyspaceSlot& slot, std::string_view key, bool removes) {
+  if (gate.is_inside()) return tl::unexpected(inside_error());
+  auto lock = gate.lock();
   const auto access = slot.enter(lock);
   if (!access && access.error().code == Errc::denied) return false;  // The keyspace was evicted.
   if (!access) return tl::unexpected(access.error());
@@ -21,11 +21,11 @@ Result<bool> rules_allow(ReplicaState& state, KeyspaceSlot& slot, std::string_vi
 }  // namespace
 
 Result<bool> Keyspace::may_write(std::string_view key) const {
-  return rules_allow(*state_, *slot_, key, false);
+  return rules_allow(state_->gate, *slot_, key, false);
 }
 
 Result<bool> Keyspace::may_remove(std::string_view key) const {
-  return rules_allow(*state_, *slot_, key, true);
+  return rules_allow(state_->gate, *slot_, key, true);
 }
 
 std::uint64_t Keyspace::rules_revision() const {
