@@ -1,10 +1,13 @@
 """Attached files over HTTP, on the command line, and in backups."""
 
+import contextlib
 import http.client
 import json
 import os
 import re
 import shutil
+import socket
+import sqlite3
 import subprocess
 import unittest
 from pathlib import Path
@@ -235,6 +238,23 @@ class Backups(Case):
         self.assertTrue(get(restored, photo).body == PHOTO)
         self.assertEqual(get(restored, empty, keyspace="other")[:2], (200, b""))
         restored.cli("scrub")
+
+    def test_deletion_pauses_until_the_caller_leaves(self) -> None:
+        hub = Daemon(self, "a")
+        post(hub, b"without a reference")
+        hub.stop()
+        with contextlib.closing(sqlite3.connect("a/replica.db-files/files.db")) as records, records:
+            records.execute("UPDATE files SET touched_ms = 1")
+        hub.start()
+        self.assertRefused(hub.ask("POST", "/v1/files/pause-deletion"), 403, "denied")
+        with socket.socket(socket.AF_UNIX) as pause:
+            pause.connect("a/socket")
+            pause.sendall(b"POST /v1/files/pause-deletion HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            self.assertEqual(pause.recv(12), b"HTTP/1.1 200")
+            self.assertEqual(answer_of(hub, "purge")["files_kept"], 1)
+        self.back_up(hub, "1.db")
+        eventually(lambda: answer_of(hub, "purge")["files_deleted"] == 1)
+        self.assertEqual(files_in("a/replica.db-files"), [])
 
     def test_a_folder_that_cannot_be_made_fails_before_the_store_is_copied(self) -> None:
         Path("saved").touch()

@@ -24,6 +24,7 @@ class Metrics(Case):
         named |= set(re.findall(r"`(syncline_\w+)", (ROOT / "docs/file-storage.md").read_text()))
         offered = set(re.findall(r"# TYPE (\w+)", Daemon(self, "a").ask("GET", "/metrics").body))
         named -= {"syncline_bridge_up"}  # Only a daemon with bridges has it: see bridges_test.py.
+        named -= {"syncline_grants_ready"}  # Only a daemon with grants has it.
         self.assertTrue(named and named <= offered, named - offered)
 
 
