@@ -93,10 +93,10 @@ class Hub:
 
 
 def compare(hubs: list[Hub], title: str, call: Callable[[Hub, str], None], users: list[str]) -> None:
-    """The hubs take turns, so that both meet the same noise."""
+    """The hubs take turns in a random order, so that both meet the same noise."""
     times: dict[Hub, list[float]] = {hub: [] for hub in hubs}
     for token in [hubs[0].token(name) for name in users]:
-        for hub in hubs:
+        for hub in random.sample(hubs, len(hubs)):
             began = time.perf_counter()
             call(hub, token)
             times[hub].append(time.perf_counter() - began)
