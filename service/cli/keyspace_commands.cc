@@ -96,7 +96,8 @@ int run_drop(const CommandLine& line) {
   Table table = {{"KEYSPACE", "KEYS", "HUBS WITH A COPY"}};
   for (const Json& row : answer.at("keyspaces"))
     table.push_back(
-        {keyspace_of(row), keys_cell(row),
+        {keyspace_of(row),
+         keys_cell(row) + (row.contains("files") ? ", and " + counted(row["files"], "file") : ""),
          row.at("copies").dump() + (row.at("last_copy") ? ", and none can replace this one" : "")});
   const bool is_done = answer.at("done");
   const bool loses_data = answer.at("last_copies") != 0;

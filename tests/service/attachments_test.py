@@ -201,6 +201,7 @@ class Commands(Case):
         for words in ("attach", "shop", "a"), ("attach", "shop", "none"), ("fetch", "shop", file, "a"):
             self.assertEqual(answer_of(hub, "file", *words)["error"], "invalid_argument")
         self.assertEqual(answer_of(hub, "drop", "archive", "--really", "archive")["error"], "last_copy")
+        self.assertIn("0, and 1 file", syncline("--data", "a", "drop", "archive").stdout)
         self.assertIn("Kept 2 files", hub.cli("purge", status=1))
 
     def test_both_doctors_name_a_quota_and_its_option(self) -> None:
