@@ -65,7 +65,7 @@ Result<FileReference> FileReference::parse(std::string_view text) {
   std::optional<FileReference> head = text.size() <= bytes_max ? take_reference_head(text) : std::nullopt;
   if (!head || text.empty() || !is_printable_type(text)) {
     return failure(Errc::invalid_argument,
-                   "this isn't a reference to a file: pass the result of attach(), which has the form "
+                   "this isn't a reference to a file: pass the result of attaching, which has the form "
                    "syncline-file:SHA256:SIZE:TYPE");
   }
   head->type = text;

@@ -120,8 +120,7 @@ Result<std::string> FileFolder::make() {
   if (is_temporary_ && is_interrupted_) return tl::unexpected(closed_error());
   std::string path = root();
   if (path.empty() && !is_temporary_)
-    return failure(Errc::unsupported,
-                   "this replica has no folder for files: set ReplicaOptions::files.folder");
+    return failure(Errc::unsupported, "this replica has no folder for files: name one in its options");
   if (path.empty()) {
     std::uint64_t number = 0;
     if (auto drawn = os::draw_random(&number, sizeof number); !drawn) return tl::unexpected(drawn.error());
