@@ -31,8 +31,10 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 # Each folder is compiled as one unit, so that its sources share the work for templates. A browser has no
 # files, so store/file/ and passes on disk are left out, and module/without_files.cc stands in for them.
 rooms   := crdt wire sync store
-folders := $(filter-out store/file% store/attachments/native store/expiry,$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
-unused  := $(addprefix store/,chores/backup_calls.cc chores/record_backup.cc leases/elected_job.cc \
+native  := store/file% store/attachments/native store/expiry store/leases
+folders := $(filter-out $(native),$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
+unused  := $(addprefix store/,chores/backup_calls.cc chores/record_backup.cc attachments/attachment_json.cc \
+           grants/grant_request.cc grants/hub_calls.cc grants/request_calls.cc \
            journal/journal.cc json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
            operations/json.cc system/file_lock.cc system/files.cc system/publishing.cc) \
            sync/pass/sliced_merge.cc sync/pass/staging_area.cc
@@ -44,7 +46,7 @@ watching := $(addprefix store/,keyspaces/keyspace_calls.cc keyspaces/leaf_group.
 # So does the way of each leaf at the start of a page.
 copying := store/journal/packed_leaves.cc bindings/js/module/keyspace_copy.cc
 # These leave their folders to be compiled for size, because no keystroke waits for them.
-apart   := sync/pass/staged_pass.cc store/leases/contest.cc \
+apart   := sync/pass/staged_pass.cc \
            $(patsubst %,crdt/%.cc,distribution hidden_leaves moved_totals operation) \
            $(patsubst %,crdt/sequence/%.cc,anchor_line base_copies format_history garbage matching moved_sequences \
              restamping)
@@ -79,17 +81,20 @@ ours   := -std=c++20 $(common) -DSYNCLINE_WITHOUT_FILES -I$(root) -I$(out) -isys
 sort_header := bindings/js/module/compact/sort.h
 no_cleanup := -fignore-exceptions
 options     = -$(call level,$(1)) $(if $(filter wire,$(1)),-include wire/kj_comparisons.h -include $(sort_header), \
-              $(no_cleanup) -Xclang -include-pch -Xclang $(out)/headers-$(call level,$(1)).pch)
+              $(no_cleanup) -Xclang -include-pch -Xclang $(call pch,$(1)))
 headers    := algorithm array chrono deque functional map memory mutex optional set span string thread variant \
               vector absl/container/btree_set.h absl/container/flat_hash_map.h absl/container/flat_hash_set.h \
               absl/functional/function_ref.h fmt/format.h tl/expected.hpp $(sort_header)
+# Reading these takes longer than compiling a small unit. The levels Os and Oz can share the result.
+headers_Os := store/replica.h sync/state/keyspace_state.h
+pch         = $(out)/headers-$(subst Oz,Os,$(call level,$(1))).pch
 
-$(out)/headers.hpp: always
-	@$(call write,$(patsubst %,'#include <%>',$(headers)) '// $(ours)')
-$(out)/headers-%.pch: $(out)/headers.hpp
+$(out)/headers-Os.hpp $(out)/headers-O2.hpp: $(out)/headers-%.hpp: always
+	@$(call write,$(patsubst %,'#include <%>',$(headers) $(headers_$*)) '// $(ours)')
+$(out)/headers-%.pch: $(out)/headers-%.hpp
 	@$(bin)/em++ $(ours) -$* $(no_cleanup) -fpch-instantiate-templates -Xclang -fno-pch-timestamp \
 	  -MD -MF $@.d -MP -x c++-header -c $< -o $@
-$(foreach name,$(units),$(eval $(out)/$(name).o: $(out)/headers-$(call level,$(name)).pch))
+$(foreach name,$(filter-out wire,$(units)),$(eval $(out)/$(name).o: $(call pch,$(name))))
 
 $(units:%=$(out)/%.cc): $(out)/%.cc: always
 	@$(call write,$(patsubst %,'#include "%"',$(sources_$*)) '// $(call level,$*)')
