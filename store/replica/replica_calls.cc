@@ -82,12 +82,14 @@ Result<Replica> Replica::open(ReplicaOptions options) {
 #ifndef SYNCLINE_WITHOUT_FILES
   if (auto started = start_file_workers(state, std::move(options.files), has_store); !started)
     return tl::unexpected(started.error());
-#endif
   {
-    CallTurn turn(state);  // An eviction must know the unsent files, to set them aside.
+    // An eviction must know the unsent files, to set them aside. In the npm package, a FileHost brings them
+    // later, and Grants::mine() then evicts.
+    CallTurn turn(state);
     turn->evictions.tend(turn.lock());
     turn.finish();
   }
+#endif
   state->chores.start(turns_of(state));
   return Replica(state);
 }

@@ -21,11 +21,11 @@ SYNCLINE_CALL(keeper_delivery) void keeper_delivery(Replica* keeper) {
   answer().json(delivery_json(delivery_of_input(*keeper)));
 }
 
-// Returns a number that stays equal while the answer of keeper_delivery() does, or -1 while data arrives.
+// Returns a number that stays equal while the answer of keeper_delivery() does, or -1 if there is none.
 // Each keystroke asks about all keyspaces, and this costs far less than their JSON.
 SYNCLINE_CALL(keeper_delivery_mark) double keeper_delivery_mark(Replica* keeper) {
   const Delivery now = delivery_of_input(*keeper);
-  if (now.progress) return -1;
+  if (now.progress || now.obstacle == Obstacle::forbidden) return -1;
   const std::uint64_t access = now.access ? static_cast<std::uint64_t>(*now.access) + 1 : 0;
   const std::uint64_t obstacle = number_of(now.obstacle);
   return static_cast<double>(now.waiting << 13U | obstacle << 5U | access << 2U | (now.loaded ? 2U : 0U) |

@@ -48,19 +48,6 @@ ActorPrefix prefix_of_name(std::string_view cluster, std::string_view name) {
   return prefix;
 }
 
-// Returns an empty name for a notice that only the log needs.
-std::string_view notice_name(Notice::Kind kind) {
-  using enum Notice::Kind;
-  constexpr std::pair<Notice::Kind, std::string_view> names[] = {
-      {access_changed, "access_changed"}, {amnesia, "amnesia"},
-      {change_refused, "change_refused"}, {clock_drift, "clock_drift"},
-      {commit_failed, "commit_failed"},   {delivery_lost, "delivery_lost"},
-      {dot_reused, "dot_reused"},         {divergence_detected, "divergence_detected"}};
-  for (const auto& [each, text] : names)
-    if (each == kind) return text;
-  return {};
-}
-
 }  // namespace
 
 // ---- the journal ----
@@ -130,13 +117,14 @@ SYNCLINE_CALL(keeper_keyspaces) void keeper_keyspaces(const Replica* keeper) {
   out.end();
 }
 
-SYNCLINE_CALL(keeper_notices) void keeper_notices(Replica* keeper) {
+// Answer: the keyspaces that the replica has given up by itself since the last call, and how.
+SYNCLINE_CALL(keeper_given_up) void keeper_given_up(Replica* keeper) {
   const auto notices = keeper->notices();
   Output& out = answer().begin_array();
   for (const Notice& notice : notices) {
-    if (notice_name(notice.kind).empty()) continue;
-    out.begin_object().text("kind").text(notice_name(notice.kind));
-    out.text("keyspace").text(notice.keyspace).text("detail").text(notice.detail).end();
+    if (notice.kind != Notice::Kind::evicted && notice.kind != Notice::Kind::started_over) continue;
+    out.begin_object().text("kind").text(notice.kind == Notice::Kind::evicted ? "evict" : "start-over");
+    out.text("keyspace").text(notice.keyspace).end();
   }
   out.end();
 }

@@ -6,6 +6,8 @@ import { openTab } from './browser/open-tab.js';
 import { SynclineError } from './core/errors.js';
 import { compile, instantiate } from './core/load.js';
 import { Keeper } from './core/replication.js';
+import { KeeperFiles } from './files/keeper-files.js';
+import { filesInMemory } from './files/memory-store.js';
 import { Database } from './link/database.js';
 import { checkOptions, identityOf, type OpenOptions, storageKey, tokenFetcher } from './link/options.js';
 import { NO_JOURNAL, SingleReplica } from './link/single-replica.js';
@@ -51,7 +53,9 @@ export async function open(name: string, options: OpenOptions = {}): Promise<Dat
     const tab = await openTab({ key, core, module, identity, options, workspace });
     return new Database(name, options.user, workspace, tab, access);
   }
-  const backend = new SingleReplica(Keeper.open(core, []), NO_JOURNAL, access, workspace);
+  const [keeper, store] = [Keeper.open(core, []), filesInMemory()];
+  const files = new KeeperFiles(keeper, store, await store.load());
+  const backend = new SingleReplica(keeper, NO_JOURNAL, files, access, workspace);
   backend.setOnline(options.online ?? true);
   return new Database(name, options.user, workspace, backend, access);
 }

@@ -1,5 +1,6 @@
 // node scenario-driver.mjs HUB_URL: makes the calls of tests/scenarios/ with the package.
 import { EventEmitter, on } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 
 import { open, SynclineError } from 'syncline';
@@ -9,7 +10,10 @@ import { parseJson } from '../dist/core/json.js';
 import { DocumentJson } from '../dist/data/document-json.js';
 
 const patience = { timeout: 30_000 };
-const db = await open('scenarios', { storage: 'memory', hub: process.argv[2] });
+const tokenFile = process.env.SCENARIO_TOKEN_FILE;
+const token = tokenFile && readFileSync(tokenFile, 'utf8');
+const user = token && JSON.parse(Buffer.from(token.split('.')[1], 'base64url')).sub;
+const db = await open('scenarios', { storage: 'memory', hub: process.argv[2], user, token });
 const kept = {}; // What a later call of the scenario needs.
 let shop;
 
@@ -104,6 +108,18 @@ const calls = {
   'presence.set': (s) => shop.presence.set(s.value),
   presence: () => shop.presence.others.map(({ value }) => value),
   start_over: (s) => db.startOver(s.keyspace).then(() => db.setAside.list().at(-1).values),
+  'grants.set': (s) => db.grants.set(s.keyspace, s.user, s.role),
+  'grants.invite': (s) => db.grants.invite(s.keyspace, s.role),
+  'grants.accept': async (s) => (await db.grants.accept(s.code)).role,
+  'grants.of': async (s) =>
+    Object.fromEntries((await db.grants.of(s.keyspace)).map(({ user, role }) => [user, role])),
+  'grants.mine': (s) => db.grants.mine().find(({ keyspace }) => keyspace === s.keyspace)?.role,
+  'grants.delete': (s) => db.grants.deleteKeyspace(s.keyspace),
+  may_write: (s) => shop.mayWrite(s.key),
+  may_remove: (s) => shop.mayRemove(s.key),
+  'file.attach': (s) => shop.attach(Buffer.from(s.text), s.type),
+  'file.read': async (s) => (await shop.file(s.file).blob(patience)).text(),
+  'file.state': (s) => shop.file(s.file).state(),
 };
 for (const [name, write] of Object.entries(writes)) calls[name] = (s) => void write(shop, s);
 

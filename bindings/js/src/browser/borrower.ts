@@ -2,7 +2,7 @@
 import { SynclineError } from '../core/errors.js';
 import type { Front } from '../core/replication.js';
 import { Deferred } from '../link/deferred.js';
-import { errorOf } from '../link/problem.js';
+import { errorOf, evictionOf } from '../link/problem.js';
 import type { Loss, Work } from '../link/status.js';
 import type { Workspace } from '../link/workspace.js';
 import { KeeperLine } from './keeper-line.js';
@@ -119,6 +119,9 @@ export class Borrower {
     const isOtherStore = this.#noteStore(news);
     if (news.setAside !== undefined) this.#workspace.setAside.replace(news.setAside);
     for (const loan of news.loans) this.#borrow(loan, isOtherStore);
+    if (news.grants !== undefined) this.#workspace.grants.replace(news.grants);
+    for (const { keyspace, reference } of this.#workspace.handleFiles(news.files))
+      this.ask({ type: 'file', command: { kind: 'fetch', keyspace, reference } }).catch(() => undefined);
     this.#wasAway = false;
     for (const [name, version] of news.firstSyncs) {
       const borrowed = this.#keyspaces.get(name);
@@ -172,10 +175,14 @@ export class Borrower {
       return;
     }
     if ('wasDropped' in loan) {
-      this.#workspace.handleGivenUp(loan.keyspace, 'drop');
+      this.#workspace.handleGivenUp(loan.keyspace, loan.wasEvicted ? 'evict' : 'drop');
       this.#front.drop(loan.keyspace);
       this.#keyspaces.delete(loan.keyspace);
-      borrowed?.loaded.reject(new SynclineError('closed', `the keyspace "${loan.keyspace}" was dropped`));
+      borrowed?.loaded.reject(
+        loan.wasEvicted
+          ? evictionOf(loan.keyspace)
+          : new SynclineError('closed', `the keyspace "${loan.keyspace}" was dropped`),
+      );
       return;
     }
     if (loan.copy) this.#front.paste(loan.keyspace, loan.bytes, loan.copy);

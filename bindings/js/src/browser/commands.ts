@@ -22,6 +22,13 @@ export class Commands {
     return this.#givenUp.has(keyspace);
   }
 
+  /** Finds the keyspaces that the keeper has given up by itself, because the user's role has changed. */
+  followRoles(): void {
+    const all = this.#keeper.takeGivenUp();
+    for (const { keyspace } of all) this.#givenUp.add(keyspace);
+    if (all.length > 0) this.#endLines();
+  }
+
   /** Runs the command once for each token. Returns why it failed, if it did. */
   run(token: string, command: Command): Problem | undefined {
     if (this.#outcomes.has(token)) return this.#outcomes.get(token);

@@ -1,4 +1,5 @@
 // Removes a user's data from the browser, and ends the database in all tabs.
+import { IndexedFiles } from '../files/indexed-store.js';
 import { deleteJournal, IndexedJournal, storageError } from './indexed-journal.js';
 import { hold, lockNames } from './locks.js';
 import { removeMarkers } from './marker.js';
@@ -28,7 +29,9 @@ export async function eraseStorage(key: string): Promise<void> {
     // Tabs end when they lose this lock, and new ones wait for it.
     const release = await hold(lockNames.session(key), { steal: true });
     removeMarkers(key);
-    await removeJournal(key).finally(release);
+    await removeJournal(key)
+      .finally(() => new IndexedFiles(key).erase())
+      .finally(release);
   } catch (thrown) {
     throw storageError(thrown);
   }

@@ -1,5 +1,6 @@
 // The keeper at work: it serves the fronts of all tabs, saves their changes, and is a device of the hub.
 import type { Keeper } from '../core/replication.js';
+import type { KeeperFiles } from '../files/keeper-files.js';
 import { Gate, type Outbox } from '../link/gate.js';
 import { type Problem, problemOf } from '../link/problem.js';
 import { Uplink } from '../link/uplink.js';
@@ -28,6 +29,7 @@ export interface ServiceParts {
   readonly settings: KeeperSettings;
   readonly keeper: Keeper;
   readonly journal: IndexedJournal;
+  readonly files: KeeperFiles;
   /** Asks the tab to go on with a keeper in a new worker. */
   readonly renew: () => void;
   /** Ends the keeper like a crash: the next one starts from the disk, and fronts send their changes again. */
@@ -48,7 +50,7 @@ export class KeeperService {
   #commandEndsAt = 0;
 
   constructor(parts: ServiceParts) {
-    const { settings, keeper, journal, renew, fail } = parts;
+    const { settings, keeper, journal, files, renew, fail } = parts;
     this.#parts = parts;
     this.#wish = settings.wish;
     this.#lobby = new Channel(settings.key, (message) => {
@@ -58,6 +60,7 @@ export class KeeperService {
     this.#commands = new Commands(keeper, () => {
       // Stored tables may have rows of the keyspace. If they stay, the next start removes those rows.
       journal.removeTables().catch(() => undefined);
+      files.handleDrop();
       for (const front of this.#fronts.values()) this.#drop(front);
     });
     this.#gate = new Gate(keeper, withRenewal(journal, keeper, this.#isBusy.bind(this), renew), {
@@ -72,7 +75,10 @@ export class KeeperService {
       dial: dialFromBrowser,
       fetchToken: this.#fetchToken.bind(this),
     };
-    this.#uplink = new Uplink(keeper, access, this.#gate.wake.bind(this.#gate));
+    this.#uplink = new Uplink(keeper, access, this.#gate.wake.bind(this.#gate), () =>
+      this.#commands.followRoles(),
+    );
+    files.wake = this.#gate.wake.bind(this.#gate);
     this.#lobby.post({ type: 'ready' });
   }
 
@@ -117,6 +123,7 @@ export class KeeperService {
       key: this.#parts.settings.key,
       keeper: this.#parts.id,
       replica: this.#parts.keeper,
+      takeFileUpdate: this.#parts.files.reader(),
       hasGivenUp: (keyspace) => this.#commands.hasGivenUp(keyspace),
       handleMessage: (from, message) => {
         this.#guard(this.#handleFront.bind(this, from, message));
@@ -142,6 +149,18 @@ export class KeeperService {
       case 'command':
         this.#commandEndsAt = performance.now() + COMMAND_MS;
         front.answer(message.id, this.#commands.run(`${front.tab}/${String(message.id)}`, message.command));
+        break;
+      case 'file':
+        void this.#parts.files
+          .run(message.command)
+          .then(
+            () => undefined,
+            (thrown: unknown) => problemOf(thrown, 'storage'),
+          )
+          .then((problem) => {
+            front.answer(message.id, problem);
+            this.#gate.wake();
+          });
         break;
       case 'ask-hub':
         this.#uplink.askHub(front, message.keyspace, (problem) => {
@@ -172,7 +191,8 @@ export class KeeperService {
 
   #collect(outbox: Outbox): number {
     const { storeId: store, wasSalvaged } = this.#parts.keeper;
-    let dueIn = this.#uplink.collect(outbox);
+    let dueIn = Math.min(this.#uplink.collect(outbox), this.#parts.files.collect());
+    this.#commands.followRoles();
     const report = this.#uplink.report();
     const [now, text] = [performance.now(), JSON.stringify(report)];
     const isDue = now >= this.#beatAt || text !== this.#lastReport;

@@ -1,6 +1,7 @@
 // What tabs and the keeper tell each other. docs/internals/tabs.md describes the conversation.
 import type { Command } from '../core/delivery.js';
 import type { KeyspaceCopy } from '../core/replication.js';
+import type { FileCommand, FileUpdate } from '../files/types.js';
 import type { Identity } from '../link/options.js';
 import type { Problem } from '../link/problem.js';
 import type { Report } from '../link/status.js';
@@ -43,7 +44,7 @@ export type LobbyMessage =
 
 export type Loan =
   | { keyspace: string; bytes: Uint8Array; wasGivenUp: boolean; copy?: KeyspaceCopy | undefined }
-  | { keyspace: string; wasDropped: true }
+  | { keyspace: string; wasDropped: true; wasEvicted: boolean }
   | { keyspace: string; problem: Problem };
 
 /** One round of the keeper's gate. It comes at least once a second. */
@@ -58,6 +59,9 @@ export interface News {
   readonly firstSyncs: readonly (readonly [string, Uint8Array])[];
   /** The list as JSON, if it is new on this line. */
   readonly setAside: string | undefined;
+  /** The user's roles as JSON, if they are new on this line. */
+  readonly grants: string | undefined;
+  readonly files: FileUpdate | undefined;
   readonly wish: Wish;
 }
 
@@ -70,7 +74,9 @@ export type ToKeeper =
 
 /** A message that gets an `answer`. */
 export type Question =
-  { type: 'ask-hub'; keyspace: string | undefined } | { type: 'command'; command: Command };
+  | { type: 'ask-hub'; keyspace: string | undefined }
+  | { type: 'command'; command: Command }
+  | { type: 'file'; command: FileCommand };
 
 /** A deposed keeper may still use a line, so each message on it names its keeper. */
 export interface OnLine<Message> {

@@ -1,6 +1,7 @@
 // The keeper's end of the line to one front.
 import { discard } from '../core/buffers.js';
 import type { FrontLink, Keeper } from '../core/replication.js';
+import type { FileUpdate } from '../files/types.js';
 import type { Outbox } from '../link/gate.js';
 import { type Problem, problemOf } from '../link/problem.js';
 import { lockNames } from './locks.js';
@@ -25,6 +26,7 @@ export interface FrontHost {
   readonly key: string;
   readonly keeper: string;
   readonly replica: Keeper;
+  takeFileUpdate(): FileUpdate | undefined;
   hasGivenUp(keyspace: string): boolean;
   handleMessage(front: ServedFront, message: ToKeeper): void;
   /** Reports that the front's page or link has ended. */
@@ -43,6 +45,7 @@ export class ServedFront {
   readonly #loading = new Set<string>();
   readonly #answers: ToFront[] = [];
   #setAside: string | undefined;
+  #grants: string | undefined;
   #newsSent = 0;
   #newsSeen = 0;
 
@@ -57,7 +60,8 @@ export class ServedFront {
     const dropped = new Set(hello.held?.store === host.replica.storeId ? hello.held.keyspaces : []);
     for (const keyspace of host.replica.keyspaces()) dropped.delete(keyspace);
     for (const keyspace of hello.keyspaces) {
-      if (dropped.has(keyspace)) this.#loans.push({ keyspace, wasDropped: true });
+      const wasEvicted = host.replica.isEvicted(keyspace);
+      if (wasEvicted || dropped.has(keyspace)) this.#loans.push({ keyspace, wasDropped: true, wasEvicted });
       else this.lend(keyspace);
     }
     const leave = (): void => void setTimeout(host.handleGone.bind(host, this), FAREWELL_MS);
@@ -98,7 +102,7 @@ export class ServedFront {
    */
   collect(
     outbox: Outbox,
-    common: Omit<News, 'loans' | 'frames' | 'firstSyncs' | 'setAside'>,
+    common: Omit<News, 'loans' | 'frames' | 'firstSyncs' | 'setAside' | 'grants' | 'files'>,
     isDue: boolean,
   ): number {
     if (this.#newsSent - this.#newsSeen >= UNSEEN_NEWS_MAX) return Infinity;
@@ -110,9 +114,16 @@ export class ServedFront {
       .map(({ keyspace }) => [keyspace, replica.version(keyspace)] as const);
     const setAside = replica.setAside() === this.#setAside ? undefined : replica.setAside();
     this.#setAside = replica.setAside();
-    if (isDue || setAside !== undefined || frames.length + loans.length + firstSyncs.length > 0) {
+    const grants = replica.grants() === this.#grants ? undefined : replica.grants();
+    this.#grants = grants ?? this.#grants;
+    const files = this.#host.takeFileUpdate();
+    if (
+      isDue ||
+      (setAside ?? grants ?? files) !== undefined ||
+      frames.length + loans.length + firstSyncs.length > 0
+    ) {
       ++this.#newsSent;
-      outbox.push(this.post.bind(this, { ...common, loans, frames, firstSyncs, setAside }));
+      outbox.push(this.post.bind(this, { ...common, loans, frames, firstSyncs, setAside, grants, files }));
       outbox.push(() => discard([...frames, ...loans.flatMap((loan) => copyOf(loan)?.leaves ?? [])]));
     }
     for (const answer of this.#answers.splice(0)) outbox.push(this.post.bind(this, answer));

@@ -2,6 +2,8 @@
 import type { Command } from '../core/delivery.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { Front } from '../core/replication.js';
+import { IndexedFiles } from '../files/indexed-store.js';
+import type { FileCommand } from '../files/types.js';
 import { Deferred } from '../link/deferred.js';
 import { type Identity, type OpenOptions, tokenFetcher } from '../link/options.js';
 import { errorOf, type Problem, problemOf } from '../link/problem.js';
@@ -40,6 +42,8 @@ interface Visit {
 }
 
 export class Tab implements Backend {
+  readonly fileStore: IndexedFiles;
+  readonly hasHub: boolean;
   readonly #parts: TabParts;
   readonly #workspace: Workspace;
   readonly #borrower: Borrower;
@@ -56,6 +60,8 @@ export class Tab implements Backend {
 
   constructor(parts: TabParts) {
     const { key, id, front, options, workspace } = parts;
+    this.fileStore = new IndexedFiles(key);
+    this.hasHub = parts.identity.hub !== undefined;
     this.#parts = parts;
     this.#workspace = workspace;
     this.#wish = { online: options.online ?? true, at: options.online === undefined ? 0 : Date.now() };
@@ -115,6 +121,10 @@ export class Tab implements Backend {
     if (command.kind !== 'dismiss') await this.countUnsynced();
     if (this.#workspace.ending) throw this.#workspace.ending;
     await this.#borrower.ask({ type: 'command', command });
+  }
+
+  runOnFile(command: FileCommand): Promise<void> {
+    return this.#borrower.ask({ type: 'file', command });
   }
 
   setOnline(online: boolean): void {
@@ -224,8 +234,8 @@ export class Tab implements Backend {
     if (message.type !== 'news') return;
     this.#visit?.watchdog.noteHeard();
     this.#adoptWish(message.wish);
-    // The keeper of an older build knows no deliveries. It may have the same release number.
-    if (!Object.hasOwn(message, 'firstSyncs')) {
+    // The keeper of an older build knows no files. It may have the same release number.
+    if (!Object.hasOwn(message, 'files')) {
       this.#visit?.election.takeOver();
       return;
     }

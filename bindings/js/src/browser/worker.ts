@@ -1,6 +1,8 @@
 // The worker of a tab. It runs a keeper whenever its tab has won the election, and is idle otherwise.
 import { discard } from '../core/buffers.js';
 import { instantiate } from '../core/load.js';
+import { IndexedFiles } from '../files/indexed-store.js';
+import { KeeperFiles } from '../files/keeper-files.js';
 import { openKeeper } from '../link/open-keeper.js';
 import { type Problem, problemOf } from '../link/problem.js';
 import { IndexedJournal } from './indexed-journal.js';
@@ -32,13 +34,17 @@ async function keep(id: string, settings: KeeperSettings, own: AbortController):
     const journal = await IndexedJournal.open(settings.key, (error) => {
       fail(problemOf(error, 'storage'));
     });
-    whenAborted(signal, () => journal.close());
-    const entries = await journal.takeOver();
+    let files: KeeperFiles | undefined = undefined;
+    // A logout waits for the journal, and must also wait for the last write of a file.
+    whenAborted(signal, () => Promise.resolve(files?.stop()).then(() => journal.close()));
+    const store = new IndexedFiles(settings.key);
+    const [entries, stored] = await Promise.all([journal.takeOver(), store.load()]);
     signal.throwIfAborted();
     const keeper = openKeeper(core, entries, { salvage: settings.recover });
     discard(entries);
+    files = new KeeperFiles(keeper, store, stored);
     const renew = (): void => tell({ type: 'grown', keeper: id });
-    const service = new KeeperService({ id, settings, keeper, journal, renew, fail });
+    const service = new KeeperService({ id, settings, keeper, journal, files, renew, fail });
     whenAborted(signal, service.stop.bind(service));
     tell({ type: 'ready', keeper: id });
   } catch (thrown) {

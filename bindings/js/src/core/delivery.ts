@@ -13,7 +13,8 @@ export type Cause =
   | 'quota'
   | 'foreign_actor'
   | 'hub_cannot_write'
-  | 'hub_too_old';
+  | 'hub_too_old'
+  | 'forbidden';
 
 /** How one keyspace stands with the hub. */
 export interface Delivery {
@@ -43,7 +44,7 @@ export interface Delivery {
   /** The changes that no hub is known to have, including those that a hub has lost. */
   readonly waiting: number;
   readonly cause: Cause | null;
-  /** The cause in words. */
+  /** The cause in words. For `forbidden`, it names the key, the place and the rule. */
   readonly reason: string | null;
   /** What the user or the operator can do. */
   readonly remedy: string | null;
@@ -60,9 +61,17 @@ export interface SetAsideItem {
   readonly reason: string;
   /** The keys that the work touched, with their values as JSON. An erased key has null. */
   readonly values: Readonly<Record<string, unknown>>;
+  /** The references of the files that no hub had, if there were any. See `SetAside.file()`. */
+  readonly files?: readonly string[];
 }
 
 /** A call of the application that only the keeper can carry out. */
 export type Command =
   | { readonly kind: 'start-over' | 'drop'; readonly keyspace: string }
   | { readonly kind: 'dismiss'; readonly id: number };
+
+/** A keyspace that the keeper has emptied or removed. It evicts one when the user has lost the role there. */
+export interface GivenUp {
+  readonly kind: 'start-over' | 'drop' | 'evict';
+  readonly keyspace: string;
+}

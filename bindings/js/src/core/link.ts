@@ -42,10 +42,11 @@ export class Link {
   }
 
   /** Takes bytes of the peer, and runs watchers. If the bytes are wrong, the link ends; see `error`. */
-  receive(bytes: Uint8Array): void {
+  receive(bytes: Uint8Array, beforeWatchers?: () => void): void {
     if (this.#handle === 0) return;
     this.core.input().bytes(bytes);
     this.calls.link_receive(this.#handle);
+    beforeWatchers?.();
     this.core.deliver();
   }
 

@@ -2,7 +2,7 @@
 // here has timers or does I/O. docs/internals/hubs.md explains the rules.
 import { discard } from './buffers.js';
 import type { Core } from './core.js';
-import type { Command, Delivery } from './delivery.js';
+import type { Command, Delivery, GivenUp } from './delivery.js';
 import { invalidArgument, SynclineError } from './errors.js';
 import { FrontLink, Link } from './link.js';
 import { closeReplica, type ReplicaRef } from './replica.js';
@@ -18,7 +18,10 @@ interface ReplicationCalls {
   keeper_open(journal: number): number;
   keeper_write_as(keeper: number): number;
   keeper_keyspaces(keeper: number): void;
-  keeper_notices(keeper: number): void;
+  keeper_given_up(keeper: number): void;
+  keeper_evicted(keeper: number): void;
+  keeper_grants(keeper: number): void;
+  keeper_grants_revision(keeper: number): number;
   keeper_delivery(keeper: number): void;
   keeper_delivery_mark(keeper: number): number;
   keeper_check_loading(keeper: number): number;
@@ -26,6 +29,8 @@ interface ReplicationCalls {
   keeper_start_over(keeper: number): number;
   keeper_set_aside(keeper: number): number;
   keeper_dismiss(keeper: number, id: number): number;
+  keyspace_open(keeper: number, id: number): number;
+  keyspace_close(keyspace: number): void;
   copy_head(journal: number): number;
   copy_leaves(journal: number): void;
   paste_head(front: number): number;
@@ -71,13 +76,6 @@ export interface JournalEntry {
 export interface KeyspaceCopy {
   readonly head: Uint8Array;
   readonly leaves: readonly Uint8Array[];
-}
-
-export interface Notice {
-  /** A name of Notice::Kind in sync/engine.h, such as `change_refused`. */
-  kind: string;
-  keyspace: string;
-  detail: string;
 }
 
 /** What keepers and fronts have in common: each is a device of one peer. */
@@ -147,6 +145,10 @@ export class Keeper extends Device {
   readonly #journal: number;
   readonly #deliveries = new Map<string, { mark: number; delivery: Delivery }>();
   #setAside: string | undefined;
+  #grants = { revision: -1, mine: '[]' };
+  #evicted = { revision: -1, names: new Set<string>() };
+  /** Whether earlier entries have the data of an evicted keyspace. */
+  #mustCompact = false;
   #name = '';
 
   private constructor(core: Core, handle: number, journal: number, storeId: string) {
@@ -194,7 +196,8 @@ export class Keeper extends Device {
 
   /** Returns what must be saved now. A new store always has a first entry. */
   takeEntry({ compact = false }: { compact?: boolean } = {}): JournalEntry | undefined {
-    const size = this.calls.journal_take(this.#journal, this.handle, Number(compact));
+    const size = this.calls.journal_take(this.#journal, this.handle, Number(compact || this.#mustCompact));
+    this.#mustCompact = false;
     if (size === 0) return undefined;
     const answer = this.core.answer();
     const at = answer.number();
@@ -233,6 +236,11 @@ export class Keeper extends Device {
     }
     discard(leaves);
     return undefined;
+  }
+
+  /** Syncs the keyspace from now on. */
+  openKeyspace(keyspace: string): void {
+    this.calls.keyspace_close(this.calls.keyspace_open(this.about(keyspace), 0));
   }
 
   keyspaces(): readonly string[] {
@@ -281,10 +289,36 @@ export class Keeper extends Device {
     );
   }
 
-  /** Returns the notices since the last call. */
-  takeNotices(): readonly Notice[] {
-    this.calls.keeper_notices(this.handle);
-    return this.core.answer().read() as readonly Notice[];
+  /** Returns the keyspaces that new roles have made the keeper give up. Call it before each takeEntry(). */
+  takeGivenUp(): readonly GivenUp[] {
+    this.grants();
+    this.calls.keeper_given_up(this.handle);
+    const all = this.core.answer().read() as readonly GivenUp[];
+    for (const { kind, keyspace } of all) {
+      this.#setAside = undefined;
+      this.#deliveries.delete(keyspace);
+      this.#mustCompact ||= kind === 'evict';
+    }
+    return all;
+  }
+
+  /** Returns the user's roles as JSON. Carries out the evictions that wait, so open the files first. */
+  grants(): string {
+    const revision = this.calls.keeper_grants_revision(this.handle);
+    if (revision !== this.#grants.revision) {
+      this.calls.keeper_grants(this.handle);
+      this.#grants = { revision, mine: this.core.answer().text() };
+    }
+    return this.#grants.mine;
+  }
+
+  isEvicted(keyspace: string): boolean {
+    const revision = this.calls.keeper_grants_revision(this.handle);
+    if (revision !== this.#evicted.revision) {
+      this.calls.keeper_evicted(this.handle);
+      this.#evicted = { revision, names: new Set(this.core.answer().read() as string[]) };
+    }
+    return this.#evicted.names.has(keyspace);
   }
 
   override close(): void {

@@ -50,6 +50,11 @@ export class Binding {
     return this.#handle;
   }
 
+  /** The error that all calls throw, once the keyspace has ended. */
+  get ending(): SynclineError | undefined {
+    return this.#ended;
+  }
+
   /** The update whose function is running, if any. */
   get runningUpdate(): RunningUpdate | undefined {
     return this.#update;

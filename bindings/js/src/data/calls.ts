@@ -5,6 +5,8 @@ import { typeNumbers } from './types.js';
 /** The functions of module/data/, which says what each takes and answers. `at` is an Address's kind. */
 export interface DataCalls {
   keyspace_open(replica: number, id: number): number;
+  rules_allow(keyspace: number, onlyRemoves: number): number;
+  rules_revision(keyspace: number): number;
   keyspace_close(keyspace: number): void;
   keyspace_update: (keyspace: number) => number;
   keyspace_seed: (keyspace: number) => number;

@@ -2,8 +2,11 @@
 import type { Core } from '../core/core.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
-import type { LinkedKeyspace } from '../linked/index.js';
-import { type HubLogin, listAtHub } from './hub-keyspaces.js';
+import { Attachment } from '../files/attachment.js';
+import { whenUploaded } from '../files/uploads.js';
+import { Grants } from '../grants/grants.js';
+import type { LinkedKeyspace, WaitOptions } from '../linked/index.js';
+import { type HubLogin, listAtHub } from './hub-api.js';
 import type { SetAside } from './set-aside.js';
 import type { Status } from './status.js';
 import type { Backend, Workspace } from './workspace.js';
@@ -11,9 +14,11 @@ import type { Backend, Workspace } from './workspace.js';
 export interface LogoutOptions {
   /**
    * Is called if logging out would discard work. Return true to go on. If work was set aside, `setAside` counts
-   * those items, and `unsynced` includes them.
+   * those items. If no hub has some files, `files` counts those. `unsynced` includes both.
    */
-  confirm?: ((work: { unsynced: number; setAside?: number }) => boolean | Promise<boolean>) | undefined;
+  confirm?:
+    | ((work: { unsynced: number; setAside?: number; files?: number }) => boolean | Promise<boolean>)
+    | undefined;
 }
 
 function appKeyspaces(names: readonly string[], prefix: string): string[] {
@@ -33,6 +38,8 @@ export class Database {
   readonly user: string | undefined;
   /** The work that startOver() and drop() have set aside. It stays on this device until it is dismissed. */
   readonly setAside: SetAside;
+  /** The roles of users in keyspaces, and invitations. */
+  readonly grants: Grants;
   readonly #workspace: Workspace;
   readonly #backend: Backend;
   readonly #login: HubLogin;
@@ -56,7 +63,9 @@ export class Database {
       list: () => workspace.setAside.list(),
       watch: (notify) => workspace.setAside.watch(notify),
       dismiss: (id) => this.#dismiss(id),
+      file: ({ keyspace }, reference) => new Attachment(workspace.filesOf(backend), keyspace, reference),
     };
+    this.grants = new Grants(workspace, login);
   }
 
   /** @internal */
@@ -71,7 +80,7 @@ export class Database {
 
   /** @internal */
   get hasHub(): boolean {
-    return this.#login.identity.hub !== undefined;
+    return this.#backend.hasHub;
   }
 
   /** The present status. It is frozen, and the same object until it changes. */
@@ -86,7 +95,7 @@ export class Database {
 
   /**
    * Loads a keyspace from disk, or creates it, and syncs it from now on. Doesn't wait for the hub. Returns the
-   * same object for the same name.
+   * same object for the same name. Rejects with `denied` if the user was removed from the keyspace.
    */
   async keyspace<Schema = Record<string, unknown>>(name: string): Promise<LinkedKeyspace<Schema>> {
     if (typeof name !== 'string')
@@ -176,6 +185,11 @@ export class Database {
     await this.#backend.askHub();
   }
 
+  /** Like `uploaded()` of a keyspace, but for all keyspaces on this device. */
+  uploaded(options: WaitOptions = {}): Promise<void> {
+    return whenUploaded(this.#workspace.filesOf(this.#backend), undefined, options);
+  }
+
   /**
    * Saves all changes, and closes the database in this tab. If saving fails, rejects like saved() and stays open.
    * With `discard`, doesn't wait for unsaved changes.
@@ -196,15 +210,18 @@ export class Database {
     this.#checkOpen();
     const waiting = await this.#backend.countUnsynced();
     const setAside = this.setAside.list().length;
-    const unsynced = waiting + setAside;
-    const advice = setAside > 0 ? 'dismiss what was set aside' : 'wait for synced()';
+    const files = this.status.unsentFiles;
+    const unsynced = waiting + setAside + files;
+    const advice =
+      setAside > 0 ? 'dismiss what was set aside' : `wait for synced()${files > 0 ? ' and uploaded()' : ''}`;
     if (unsynced > 0) {
       if (!confirm)
         throw new SynclineError(
           'unsynced',
           `logging out would discard changes that no hub has (${String(unsynced)}): ${advice}, or pass \`confirm\``,
         );
-      if (!(await confirm(setAside > 0 ? { unsynced, setAside } : { unsynced }))) return false;
+      if (!(await confirm({ unsynced, ...(setAside > 0 && { setAside }), ...(files > 0 && { files }) })))
+        return false;
     }
     if (this.#isLoggedOut()) return true;
     this.#checkOpen();

@@ -1,42 +1,29 @@
 // The calls of loaded() that wait for the first sync of one keyspace.
-import { invalidArgument, SynclineError } from '../core/errors.js';
-import { TIMER_MAX, type WaitOptions } from '../linked/waits.js';
-import { Deferred } from './deferred.js';
+import type { SynclineError } from '../core/errors.js';
+import type { WaitOptions } from '../linked/waits.js';
+import { until } from './until.js';
 
 export class FirstSync {
-  readonly #waits = new Set<Deferred>();
+  readonly #checks = new Set<() => void>();
   #outcome: 'awaited' | 'loaded' | SynclineError = 'awaited';
 
   /** Notes how the first sync stands. An error says why it can't come at present. */
   set(outcome: 'awaited' | 'loaded' | SynclineError): void {
     this.#outcome = outcome;
-    if (outcome === 'awaited') return;
-    for (const wait of this.#waits) {
-      if (outcome === 'loaded') wait.resolve();
-      else wait.reject(outcome);
-    }
+    for (const check of this.#checks) check();
   }
 
-  async wait({ timeout = Infinity, signal }: WaitOptions): Promise<void> {
-    if (typeof timeout !== 'number' || !(timeout >= 0))
-      throw invalidArgument('a timeout of 0 or more', timeout);
-    signal?.throwIfAborted();
-    const done = new Deferred();
-    const abort = () => {
-      done.reject(signal?.reason);
+  wait(options: WaitOptions): Promise<void> {
+    const isMet = () => {
+      if (typeof this.#outcome !== 'string') throw this.#outcome;
+      return this.#outcome === 'loaded';
     };
-    const expire = () => {
-      const message = `the first sync didn't come within ${String(timeout)} ms: see the keyspace's \`delivery\``;
-      done.reject(new SynclineError('timeout', message));
+    const watch = (check: () => void) => {
+      this.#checks.add(check);
+      return () => void this.#checks.delete(check);
     };
-    const timer = timeout <= TIMER_MAX ? setTimeout(expire, timeout) : undefined;
-    signal?.addEventListener('abort', abort);
-    this.#waits.add(done);
-    this.set(this.#outcome);
-    await done.promise.finally(() => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', abort);
-      this.#waits.delete(done);
-    });
+    const late = (ms: number) =>
+      `the first sync didn't come within ${ms} ms: see the keyspace's \`delivery\``;
+    return until({ isMet, watch, late }, options);
   }
 }

@@ -16,6 +16,7 @@ export class HubConnection {
   readonly #access: HubAccess;
   readonly #prefix: string;
   readonly #wake: () => void;
+  readonly #followRoles: () => void;
   #state: ConnectionState = 'offline';
   #problem: Problem | null = null;
   #socket: HubSocket | undefined;
@@ -28,10 +29,11 @@ export class HubConnection {
    * Gives the keeper its name, so create this before any link. Starts offline. Calls `wake` whenever the state has
    * changed or the link may have frames.
    */
-  constructor(keeper: Keeper, access: HubAccess, wake: () => void) {
+  constructor(keeper: Keeper, access: HubAccess, wake: () => void, followRoles: () => void) {
     this.#keeper = keeper;
     this.#access = access;
     this.#wake = wake;
+    this.#followRoles = followRoles;
     const prefix = keeper.writeAs(access.identity.cluster, access.identity.name);
     this.#prefix = Array.from(prefix, (byte) => byte.toString(16).padStart(2, '0')).join('');
   }
@@ -91,7 +93,7 @@ export class HubConnection {
       },
       handleBytes: (bytes) => {
         this.#useLink(() => {
-          this.#link?.receive(bytes);
+          this.#link?.receive(bytes, this.#followRoles);
           if (this.#isLetIn()) this.#show('connected', null);
         });
       },
@@ -118,7 +120,7 @@ export class HubConnection {
 
   #handleEnd({ kind, problem }: Ending): void {
     const wasConnected = this.#state === 'connected';
-    if (performance.now() - this.#linkedAt > STABLE_MS) this.#failures = 0;
+    if (kind === 'rights_changed' || performance.now() - this.#linkedAt > STABLE_MS) this.#failures = 0;
     this.#disconnect();
     if (kind === 'forbidden' && problem.code === 'denied') this.#keeper.noteDenied();
     // A token that expires on an open link is no refusal yet, because the next token may be good.

@@ -11,6 +11,11 @@ export const NO_HUB: Problem = {
   message: 'the database has no hub: open it with the option `hub`',
 };
 
+export function evictionOf(keyspace: string): SynclineError {
+  const what = `the keyspace "${keyspace}" was deleted, or this user was removed from it`;
+  return new SynclineError('denied', `${what}: ask its owner for a role`);
+}
+
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message || thrown.name : String(thrown);
 }

@@ -1,11 +1,14 @@
 // A database whose application edits the keeper's replica directly: in Node, and in memory.
-import type { Command } from '../core/delivery.js';
+import type { Command, GivenUp } from '../core/delivery.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { Keeper } from '../core/replication.js';
+import type { KeeperFiles } from '../files/keeper-files.js';
+import type { FileStore } from '../files/store.js';
+import type { FileCommand, FileUpdate } from '../files/types.js';
 import { Deferred } from './deferred.js';
 import { Gate, type Journal, type Outbox } from './gate.js';
 import type { HubAccess } from './hub-socket.js';
-import { errorOf, type Problem } from './problem.js';
+import { errorOf, evictionOf, type Problem } from './problem.js';
 import { Uplink } from './uplink.js';
 import type { Backend, Workspace } from './workspace.js';
 
@@ -18,7 +21,10 @@ export interface OwnJournal extends Journal {
 export const NO_JOURNAL: OwnJournal = { write: () => Promise.resolve(), close: () => Promise.resolve() };
 
 export class SingleReplica implements Backend {
+  readonly hasHub: boolean;
   readonly #keeper: Keeper;
+  readonly #files: KeeperFiles;
+  readonly #takeFileUpdate: () => FileUpdate | undefined;
   readonly #journal: OwnJournal;
   readonly #workspace: Workspace;
   readonly #gate: Gate;
@@ -28,8 +34,18 @@ export class SingleReplica implements Backend {
   readonly #commands: Deferred[] = [];
   #stopped: Promise<void> | undefined;
 
-  constructor(keeper: Keeper, journal: OwnJournal, access: HubAccess, workspace: Workspace) {
+  constructor(
+    keeper: Keeper,
+    journal: OwnJournal,
+    files: KeeperFiles,
+    access: HubAccess,
+    workspace: Workspace,
+  ) {
+    this.hasHub = access.identity.hub !== undefined;
     this.#keeper = keeper;
+    this.#files = files;
+    this.#takeFileUpdate = files.reader();
+    files.wake = this.wake.bind(this);
     this.#journal = journal;
     this.#workspace = workspace;
     this.#gate = new Gate(keeper, journal, {
@@ -39,10 +55,12 @@ export class SingleReplica implements Backend {
       },
       handleFailure: this.#handleFailure.bind(this),
     });
-    this.#uplink = new Uplink(keeper, access, this.wake.bind(this));
+    this.#uplink = new Uplink(keeper, access, this.wake.bind(this), this.#followRoles.bind(this));
     workspace.setStorage(journal === NO_JOURNAL ? 'memory' : 'ok');
     workspace.board.setPersistent(journal !== NO_JOURNAL);
     workspace.setAside.replace(keeper.setAside());
+    workspace.grants.replace(keeper.grants());
+    workspace.handleFiles(this.#takeFileUpdate());
     workspace.handleReport(this.#uplink.report());
     this.wake();
   }
@@ -51,8 +69,12 @@ export class SingleReplica implements Backend {
     return this.#keeper.replica;
   }
 
-  load(): Promise<void> {
-    return Promise.resolve();
+  get fileStore(): FileStore {
+    return this.#files.store;
+  }
+
+  load(keyspace: string): Promise<void> {
+    return this.#keeper.isEvicted(keyspace) ? Promise.reject(evictionOf(keyspace)) : Promise.resolve();
   }
 
   wake(): void {
@@ -71,12 +93,19 @@ export class SingleReplica implements Backend {
 
   async run(command: Command): Promise<void> {
     this.#keeper.run(command);
-    if (command.kind !== 'dismiss') this.#workspace.handleGivenUp(command.keyspace, command.kind);
+    if (command.kind !== 'dismiss') this.#handleGivenUp(command);
     const done = new Deferred();
     this.#questions.add(done);
     this.#commands.push(done);
     this.wake();
     await done.promise.finally(() => this.#questions.delete(done));
+  }
+
+  async runOnFile(command: FileCommand): Promise<void> {
+    await this.#files.run(command).finally(() => {
+      if (this.#workspace.ending) throw this.#workspace.ending;
+      this.#workspace.handleFiles(this.#takeFileUpdate());
+    });
   }
 
   setOnline(online: boolean): void {
@@ -96,20 +125,33 @@ export class SingleReplica implements Backend {
     this.#gate.stop();
     this.#uplink.setOnline(false);
     for (const question of this.#questions) question.reject(this.#workspace.ending);
+    const idle = this.#files.stop();
     if (!this.replica.core.failure) this.#keeper.close();
-    return (this.#stopped = this.#journal.close(erase));
+    return (this.#stopped = idle.then(() => this.#journal.close(erase)));
+  }
+
+  #followRoles(): void {
+    for (const each of this.#keeper.takeGivenUp()) this.#handleGivenUp(each);
+  }
+
+  #handleGivenUp({ keyspace, kind }: GivenUp): void {
+    this.#workspace.handleGivenUp(keyspace, kind);
+    this.#files.handleDrop();
   }
 
   #collect(outbox: Outbox): number {
     const open = [...this.#workspace.keyspaces.values()];
     this.replica.core.deliver();
     for (const { keyspace } of open) keyspace.tend();
-    const dueIn = this.#uplink.collect(outbox);
+    const dueIn = Math.min(this.#uplink.collect(outbox), this.#files.collect());
+    this.#followRoles();
+    this.#workspace.handleFiles(this.#takeFileUpdate());
     for (const { progress } of open) outbox.push(progress.noteSaved.bind(progress, progress.written));
     const report = this.#uplink.report();
     outbox.push(this.#workspace.handleReport.bind(this.#workspace, report));
-    const { setAside } = this.#workspace;
+    const { setAside, grants } = this.#workspace;
     outbox.push(setAside.replace.bind(setAside, this.#keeper.setAside()));
+    outbox.push(grants.replace.bind(grants, this.#keeper.grants()));
     this.#uplink.collectAnswers(outbox, report);
     for (const done of this.#commands.splice(0)) outbox.push(done.resolve);
     return dueIn;

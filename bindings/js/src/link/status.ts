@@ -47,6 +47,8 @@ export interface Status {
   readonly error: SynclineError | null;
   /** The state of each keyspace on this device, sorted by name. */
   readonly deliveries: readonly Delivery[];
+  /** The attached files that no hub has yet. `unsynced` doesn't count them. */
+  readonly unsentFiles: number;
 }
 
 /** The unfinished work in one keyspace of the keeper. Tabs of older releases know only the first four members. */
@@ -73,7 +75,7 @@ function reuse<T>(former: readonly T[] | undefined, items: T[]): readonly T[] {
   return isEqual ? former : Object.freeze(items);
 }
 
-function isAlike<T extends object>(a: T, b: T): boolean {
+export function isAlike<T extends object>(a: T, b: T): boolean {
   return (Object.keys(a) as (keyof T)[]).every((key) => a[key] === b[key]);
 }
 
@@ -101,6 +103,7 @@ export class StatusBoard {
   #storageProblem: Problem | null = null;
   #lost: Loss | null = null;
   #persistent = false;
+  #unsentFiles = 0;
   #status: Status | undefined;
   #announced: Status | undefined;
   #isStale = true;
@@ -175,6 +178,11 @@ export class StatusBoard {
     this.touch();
   }
 
+  setUnsentFiles(count: number): void {
+    this.#unsentFiles = count;
+    this.touch();
+  }
+
   /** Notes that the status may have changed. */
   touch(): void {
     this.#isStale = true;
@@ -221,6 +229,7 @@ export class StatusBoard {
         former?.deliveries,
         shown.map((name) => this.delivery(name)),
       ),
+      unsentFiles: this.#unsentFiles,
     };
   }
 }

@@ -33,10 +33,11 @@ export class Uplink {
   readonly #wake: () => void;
   readonly #waits = new Set<Wait>();
 
-  constructor(keeper: Keeper, access: HubAccess, wake: () => void) {
+  /** `followRoles` runs after the hub's bytes, and before watchers could read a keyspace that these have evicted. */
+  constructor(keeper: Keeper, access: HubAccess, wake: () => void, followRoles: () => void) {
     this.#keeper = keeper;
     this.#hasHub = access.identity.hub !== undefined;
-    this.#connection = new HubConnection(keeper, access, wake);
+    this.#connection = new HubConnection(keeper, access, wake, followRoles);
     this.#wake = wake;
   }
 
@@ -99,7 +100,12 @@ export class Uplink {
     // The verdict is that of an earlier link. If the hub is about to give a new one, that counts.
     const { state: connection, problem } = this.#connection;
     if (!connected) return connection === 'offline' || problem !== null;
-    return cause === 'read_only' || cause === 'no_access' || performance.now() - since >= REMEDY_MS;
+    return (
+      cause === 'read_only' ||
+      cause === 'no_access' ||
+      cause === 'forbidden' ||
+      performance.now() - since >= REMEDY_MS
+    );
   }
 
   #workIn(keyspace: string): Work {

@@ -1,17 +1,24 @@
 // The state that the application sees: its open keyspaces, the progress of its changes, and the status.
-import type { Command } from '../core/delivery.js';
+import type { Command, GivenUp, SetAsideItem } from '../core/delivery.js';
 import { SynclineError } from '../core/errors.js';
 import type { ReplicaRef } from '../core/replica.js';
+import type { FileContext } from '../files/attachment.js';
+import { FileBoard } from '../files/file-board.js';
+import type { FileStore } from '../files/store.js';
+import type { FileCommand, FileNews, FileUpdate } from '../files/types.js';
+import type { Grant } from '../grants/grants.js';
 import { LinkedKeyspace } from '../linked/index.js';
 import { FirstSync } from './first-sync.js';
-import { errorOf, type Problem } from './problem.js';
+import { ListCopy } from './list-copy.js';
+import { errorOf, evictionOf, type Problem } from './problem.js';
 import { Progress } from './progress.js';
-import { SetAsideCopy } from './set-aside.js';
 import { type Report, StatusBoard, type StorageState } from './status.js';
 
 /** The replica behind a database, with the machinery that saves and syncs it. */
 export interface Backend {
   readonly replica: ReplicaRef;
+  readonly fileStore: FileStore;
+  readonly hasHub: boolean;
   /** Resolves when the replica has all of the keyspace that is on disk. */
   load(keyspace: string): Promise<void>;
   /** Frees the tab's copy of a keyspace, if the backend has such copies. */
@@ -22,6 +29,8 @@ export interface Backend {
   askHub(keyspace?: string): Promise<void>;
   /** Lets the keeper run a command. Resolves when its effect is on disk, and shows in this tab. */
   run(command: Command): Promise<void>;
+  /** Like run(), for a file. */
+  runOnFile(command: FileCommand): Promise<void>;
   setOnline(online: boolean): void;
   /** Counts the changes on this device that no hub has, including the unsaved ones of other tabs. */
   countUnsynced(): Promise<number>;
@@ -37,7 +46,9 @@ export interface OpenKeyspace {
 
 export class Workspace {
   readonly board = new StatusBoard((name) => this.#countUnsaved(name));
-  readonly setAside = new SetAsideCopy();
+  readonly setAside = new ListCopy<SetAsideItem>();
+  readonly grants = new ListCopy<Grant>();
+  readonly #files = new FileBoard();
   readonly #open = new Map<string, OpenKeyspace>();
   readonly #watchers = new Set<() => void>();
   readonly #pins = new Set<(name: string) => boolean>();
@@ -80,6 +91,7 @@ export class Workspace {
       delivery: () => this.board.delivery(name),
       watchStatus: (notify) => this.board.watch(notify),
       whenLoaded: (options) => firstSync.wait(options),
+      files: this.filesOf(backend),
       pump: () => {
         backend.wake();
       },
@@ -91,6 +103,27 @@ export class Workspace {
     return keyspace;
   }
 
+  filesOf(backend: Backend): FileContext {
+    return {
+      core: backend.replica.core,
+      store: backend.fileStore,
+      board: this.#files,
+      hasHub: backend.hasHub,
+      run: (command) => backend.runOnFile(command),
+      checkOpen: () => {
+        if (this.#ending) throw this.#ending;
+      },
+    };
+  }
+
+  /** Takes the keeper's news about files. Returns the downloads that it must be asked for again. */
+  handleFiles(update: FileUpdate | undefined): FileNews[] {
+    if (!update) return [];
+    const forgotten = this.#files.apply(update);
+    this.board.setUnsentFiles(this.#files.unsent.size);
+    return forgotten;
+  }
+
   /** Takes the keeper's report. It must cover all changes that were noted as saved. */
   handleReport(report: Report): void {
     if (this.#ending) return;
@@ -99,24 +132,28 @@ export class Workspace {
   }
 
   /** Notes that the keeper has started over in a keyspace, or has dropped it. */
-  handleGivenUp(name: string, kind: 'start-over' | 'drop'): void {
+  handleGivenUp(name: string, kind: GivenUp['kind']): void {
     const open = this.#open.get(name);
     if (!open) return;
     const message = `the waiting changes of the keyspace "${name}" were given up: \`setAside\` has the saved ones`;
     open.progress.noteLost('synced', new SynclineError('denied', message));
     open.firstSync.set('awaited');
     this.board.touch();
-    if (kind === 'drop') this.remove(name, 'dropped');
+    if (kind !== 'start-over') this.remove(name, kind === 'drop' ? 'dropped' : 'evicted');
   }
 
   /** Ends the objects of a keyspace in this tab. */
-  remove(name: string, how: 'closed' | 'dropped'): void {
+  remove(name: string, how: 'closed' | 'dropped' | 'evicted'): void {
     const open = this.#open.get(name);
-    const ending = new SynclineError('closed', `the keyspace "${name}" was ${how}: open it again to use it`);
+    const ending =
+      how === 'evicted'
+        ? evictionOf(name)
+        : new SynclineError('closed', `the keyspace "${name}" was ${how}: open it again to use it`);
     this.#open.delete(name);
     this.#noteKeyspacesChanged();
     open?.firstSync.set(ending);
     open?.keyspace.end(ending);
+    this.#files.listeners.tell();
   }
 
   /** Calls `notify` after `keyspaces` has gained or lost one. Returns a function that stops the calls. */
@@ -160,7 +197,10 @@ export class Workspace {
       progress.setObstacle(ending);
       keyspace.end(ending);
     }
+    this.#files.listeners.tell();
     if (storage === 'logged_out') {
+      this.handleFiles({ isWhole: true, news: [] });
+      this.grants.replace('[]');
       this.#open.clear();
       this.setAside.replace('[]');
       this.board.setReport({ connection: 'offline', problem: null, work: [] });

@@ -5,11 +5,16 @@ import type { KeyspaceHost } from '../data/binding.js';
 import { BoundedCounter } from '../data/bounded-counter.js';
 import { integer } from '../data/document-json.js';
 import { type AnySchema, Keyspace, type Transaction } from '../data/keyspace.js';
+import { Attachment, type FileContext } from '../files/attachment.js';
+import type { FileSource } from '../files/types.js';
+import { attach, contentOf, whenUploaded } from '../files/uploads.js';
+import { Listeners } from '../link/listeners.js';
 import { KeyspacePresence, type Presence } from './presence.js';
 import { type WaitCalls, type WaitOptions, Waits } from './waits.js';
 
 /** What a keyspace with links needs from its database. */
 export interface LinkedHost extends KeyspaceHost {
+  readonly files: FileContext;
   /** Says that links may have frames, or an earlier deadline. The host must send soon, but not inside this call. */
   pump(): void;
   delivery(): Delivery;
@@ -34,6 +39,9 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   readonly #presence: KeyspacePresence;
   readonly #host: LinkedHost;
   readonly #waits: Waits;
+  readonly #files: FileContext;
+  readonly #ruleListeners = new Listeners();
+  #rulesRevision: number | undefined;
   #replica: ReplicaRef | undefined;
 
   /** @internal */
@@ -44,6 +52,7 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
     };
     this.#replica = replica;
     this.#host = host;
+    this.#files = { ...host.files, checkOpen: () => void this.binding.toRead() };
     this.#waits = new Waits(pump);
     this.#presence = new KeyspacePresence(pump);
     this.#presence.attach(replica.core, this.handle);
@@ -70,6 +79,66 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
    */
   loaded(options: WaitOptions = {}): Promise<void> {
     return this.#host.whenLoaded(options);
+  }
+
+  /**
+   * Returns whether the user's access and the write rules allow writing the key, as a hub said last. Works offline,
+   * and returns true before the first connection. A schema may still refuse a value.
+   */
+  mayWrite(key: string): boolean {
+    return this.#allows('mayWrite()', key);
+  }
+
+  /** Like mayWrite(), but asks about erasing the key. */
+  mayRemove(key: string): boolean {
+    return this.#allows('mayRemove()', key);
+  }
+
+  /** Calls `notify` when mayWrite() or mayRemove() may have new answers. Returns a function that stops the calls. */
+  watchRules(notify: () => void): () => void {
+    let { access } = this.delivery;
+    this.#rulesRevision ??= -1;
+    const stops = [
+      this.#ruleListeners.add(notify),
+      this.watchDelivery((now) => {
+        if (access === now.access) return;
+        ({ access } = now);
+        notify();
+      }),
+    ];
+    return () => stops.forEach((stop) => stop());
+  }
+
+  /**
+   * Stores a file on this device, and returns its reference. Write that string into any value of this keyspace. Works
+   * offline; the upload begins as soon as a hub is connected. The default of `type` is that of a Blob.
+   *
+   * Rejects with `too_large` beyond 1 GiB, with `denied`, `disk_full`, `storage` or `invalid_argument`, or with the
+   * error of the stream. Nothing is stored then.
+   */
+  async attach(source: FileSource, type?: string): Promise<string> {
+    return attach({ ...this.#files, checkOpen: () => void this.binding.toWrite() }, this.name, source, type);
+  }
+
+  /** Returns a handle on a file, and downloads nothing. Throws `invalid_argument` for a malformed reference. */
+  file(reference: string): Attachment {
+    return new Attachment(this.#files, this.name, reference);
+  }
+
+  /** Attaches a file of another keyspace here, so that its reference works in both. Fetches it first if needed. */
+  async copyFile(from: Attachment, options: WaitOptions = {}): Promise<void> {
+    if (!(from instanceof Attachment)) throw invalidArgument('the result of file()', from);
+    if (!from.status().readable) await from.fetch(options);
+    if ((await this.attach(contentOf(from), from.type)) !== from.reference)
+      throw new SynclineError('damaged', "the file's bytes don't match its hash: evict it, and try again");
+  }
+
+  /**
+   * Resolves when a hub has stored the files that wait in this keyspace now. Waits without a limit unless `timeout`
+   * is given. Rejects with the obstacle of a refused file, whose bytes stay, and with `no_peer` without a hub.
+   */
+  uploaded(options: WaitOptions = {}): Promise<void> {
+    return whenUploaded(this.#files, this.name, options);
   }
 
   /** Cursors, and who is here. */
@@ -154,6 +223,10 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   tend(): void {
     this.#waits.tend();
     this.#presence.tend();
+    if (this.#rulesRevision === undefined || !this.#replica) return;
+    const revision = this.binding.calls.rules_revision(this.handle);
+    if (revision !== this.#rulesRevision) this.#ruleListeners.tell();
+    this.#rulesRevision = revision;
   }
 
   /** @internal */
@@ -174,6 +247,14 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
     this.#waits.end(error);
     this.#presence.end(error);
     super.end(error);
+  }
+
+  #allows(call: 'mayWrite()' | 'mayRemove()', key: string): boolean {
+    const { core, calls, handle } = this.binding.outsideUpdate(call);
+    core.input().text(key);
+    const isAllowed = core.check(calls.rules_allow(handle, Number(call === 'mayRemove()'))) !== 0;
+    // A tab's replica knows only what its keeper allows.
+    return isAllowed && this.delivery.access !== 'read';
   }
 
   /** Returns the replica and the keyspace's handle. Throws if the keyspace has ended. */

@@ -6,6 +6,7 @@ import { hold, lockNames, type Release } from '../browser/locks.js';
 import { removeMarkers } from '../browser/marker.js';
 import { Channel, type LobbyMessage } from '../browser/messages.js';
 import { SynclineError } from '../core/errors.js';
+import { IndexedFiles } from '../files/indexed-store.js';
 import type { MoveOutcome } from './shared.js';
 
 const TICKET = 'ticket';
@@ -84,6 +85,7 @@ async function move(source: IDBDatabase, target: IDBDatabase, held: Release[]): 
     return 'user_has_data';
   }
   await vacate(source.name, held);
+  if (!parcel) await new IndexedFiles(source.name).copyTo(new IndexedFiles(target.name));
   await commit(target, (store) => store.put(true, TICKET));
   await unpack(parcel ?? (await pack(source, target.name)), target, TICKET);
   await commit(source, (store) => store.delete(target.name));

@@ -1,7 +1,7 @@
 // Reads and writes the journal's file. Each database and user has a folder.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { type FileHandle, mkdir, open, rename, rm, rmdir } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 
 import { SynclineError } from '../core/errors.js';
@@ -14,6 +14,8 @@ import { codeOf, lockFolder, type Unlock } from './file-lock.js';
 
 const JOURNAL = 'journal';
 const DRAFT = 'journal.new';
+/** The folder with attached files. */
+export const FILES = 'files';
 // The module has 32-bit addresses, and needs room for the data beside the journal.
 const BYTES_MAX = 2 ** 30;
 
@@ -23,7 +25,7 @@ export function folderOf(name: string, user: string | undefined, directory = 'sy
   return resolve(directory, `${name.replace(/[^\w-]/g, '_').slice(0, 40)}-${hash}`);
 }
 
-function storageError(thrown: unknown, folder: string): SynclineError {
+export function storageError(thrown: unknown, folder: string): SynclineError {
   if (thrown instanceof SynclineError) return thrown;
   const isFull = ['ENOSPC', 'EDQUOT', 'EFBIG'].includes(codeOf(thrown) ?? '');
   const what = isFull ? `there is no room for the data in ${folder}` : `the data in ${folder} can't be used`;
@@ -32,21 +34,29 @@ function storageError(thrown: unknown, folder: string): SynclineError {
   });
 }
 
-async function syncFolder(folder: string): Promise<void> {
+export async function syncFolder(folder: string): Promise<void> {
   if (process.platform === 'win32') return; // Windows can't sync a folder.
   const handle = await open(folder, 'r');
   await handle.sync().finally(() => handle.close());
 }
 
-async function makeFolder(folder: string): Promise<void> {
+export async function makeFolder(folder: string): Promise<void> {
   const first = await mkdir(folder, { recursive: true, mode: 0o700 });
   if (first === undefined) return;
   for (let made = folder; made.length >= first.length; made = dirname(made)) await syncFolder(dirname(made));
 }
 
-async function writeAt(file: FileHandle, bytes: Uint8Array, position: number): Promise<void> {
+export async function writeAt(file: FileHandle, bytes: Uint8Array, position: number): Promise<void> {
   for (let done = 0; done < bytes.length;)
     done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten;
+}
+
+// After a crash, the next call moves the rest.
+async function moveFiles(from: string, to: string): Promise<void> {
+  if (!existsSync(from)) return;
+  await makeFolder(to);
+  for (const name of await readdir(from)) await rename(join(from, name), join(to, name));
+  await syncFolder(to);
 }
 
 export class FileJournal implements OwnJournal {
@@ -80,6 +90,7 @@ export class FileJournal implements OwnJournal {
   async moveTo(target: FileJournal): Promise<boolean> {
     if (target.exists) return false;
     try {
+      await moveFiles(join(this.#folder, FILES), join(target.#folder, FILES));
       await rename(join(this.#folder, JOURNAL), join(target.#folder, JOURNAL));
       await syncFolder(target.#folder);
       return true;
@@ -117,7 +128,8 @@ export class FileJournal implements OwnJournal {
       await this.#lastWrite;
       await this.#file?.close();
       if (!erase) return;
-      for (const name of [JOURNAL, DRAFT]) await rm(join(this.#folder, name), { force: true });
+      for (const name of [FILES, JOURNAL, DRAFT])
+        await rm(join(this.#folder, name), { force: true, recursive: true });
       await syncFolder(this.#folder);
     } catch (thrown) {
       throw storageError(thrown, this.#folder);

@@ -5,6 +5,9 @@ import WebSocket from 'ws';
 
 import { compile, instantiate, moduleUrl } from '../core/load.js';
 import { Keeper } from '../core/replication.js';
+import { FolderFiles } from '../files/folder-store.js';
+import { KeeperFiles } from '../files/keeper-files.js';
+import { filesInMemory } from '../files/memory-store.js';
 import { Database } from '../link/database.js';
 import type { Socket } from '../link/hub-socket.js';
 import { checkOptions, identityOf, type OpenOptions, tokenFetcher } from '../link/options.js';
@@ -47,7 +50,9 @@ export async function open(name: string, options: OpenOptions = {}): Promise<Dat
       : { keeper: Keeper.open(core, []), hasLoss: false };
     const workspace = new Workspace();
     if (hasLoss) workspace.board.setLost('damaged');
-    const backend = new SingleReplica(keeper, journal ?? NO_JOURNAL, access, workspace);
+    const store = journal ? new FolderFiles(folder) : filesInMemory();
+    const files = new KeeperFiles(keeper, store, await store.load());
+    const backend = new SingleReplica(keeper, journal ?? NO_JOURNAL, files, access, workspace);
     backend.setOnline(options.online ?? true);
     return new Database(name, options.user, workspace, backend, access);
   } catch (thrown) {

@@ -2,6 +2,7 @@ import { useMemo, useSyncExternalStore } from 'react';
 import type { Delivery, SetAsideItem } from '../core/delivery.js';
 import { SynclineError } from '../core/errors.js';
 import type { Frozen, Keyspace } from '../data/index.js';
+import type { Grant } from '../grants/grants.js';
 import type { Database } from '../link/database.js';
 import type { Status } from '../link/status.js';
 import type { LinkedKeyspace, Presence, Visitor } from '../linked/index.js';
@@ -24,8 +25,9 @@ function useSource<T>(create: () => Source<T>, inputs: readonly unknown[]): T {
         try {
           last = { value: source.read() };
         } catch (error) {
-          // After close() or logout(), React may render a component once more before the app removes it.
-          if (!last || !(error instanceof SynclineError) || error.code !== 'closed') throw error;
+          // After a logout or an eviction, React may render a component once more before the app removes it.
+          if (!last || !(error instanceof SynclineError) || !['closed', 'denied'].includes(error.code))
+            throw error;
         }
         return last.value;
       },
@@ -98,5 +100,26 @@ export function usePresence<T>({ presence }: { readonly presence: Presence<T> })
   return useSource(
     () => ({ read: () => presence.others, watch: (notify) => presence.watch(notify) }),
     [presence],
+  );
+}
+
+/** Returns the user's roles like `db.grants.mine()`. */
+export function useGrants({ grants }: Database): readonly Grant[] {
+  return useSource(() => ({ read: () => grants.mine(), watch: (notify) => grants.watch(notify) }), [grants]);
+}
+
+/** Returns whether the user may write the key. */
+export function useMayWrite<Schema>(keyspace: LinkedKeyspace<Schema>, key: string): boolean {
+  return useSource(
+    () => ({ read: () => keyspace.mayWrite(key), watch: (notify) => keyspace.watchRules(notify) }),
+    [keyspace, key],
+  );
+}
+
+/** Returns whether the user may erase the key. */
+export function useMayRemove<Schema>(keyspace: LinkedKeyspace<Schema>, key: string): boolean {
+  return useSource(
+    () => ({ read: () => keyspace.mayRemove(key), watch: (notify) => keyspace.watchRules(notify) }),
+    [keyspace, key],
   );
 }

@@ -12,7 +12,8 @@ import type { LinkedKeyspace } from '../linked/index.js';
  * - `ready`: the first sync has come, or there is no hub. A keyspace without keys is really empty.
  * - `forbidden`: the hub gives this user no access.
  * - `unavailable`: the hub doesn't serve the keyspace for another reason, such as a quota.
- * - `failed`: the keyspace couldn't be opened, or was closed or dropped.
+ * - `failed`: the keyspace couldn't be opened, or was closed or dropped. If the user was removed from it, the error
+ *   is `denied`, and a new role opens it again.
  */
 export type KeyspaceState<Schema = AnySchema> = Readonly<
   | { state: 'opening'; keyspace: undefined; error: null }
@@ -43,8 +44,8 @@ function stateOf(db: Database, keyspace: LinkedKeyspace): KeyspaceState {
 class KeyspaceStore {
   readonly #db: Database;
   readonly #name: string;
-  /** The error to show while the keyspace isn't open. */
-  #absence: SynclineError | undefined;
+  /** The outcome of the last attempt to open it. */
+  #opened: LinkedKeyspace | SynclineError | undefined;
   #last = OPENING;
 
   constructor(db: Database, name: string) {
@@ -53,7 +54,14 @@ class KeyspaceStore {
   }
 
   readonly watch = (notify: () => void): (() => void) => {
-    const stops = [this.#db.watchStatus(notify), this.#db.workspace.watchKeyspaces(notify)];
+    const reopen = () => {
+      if (this.#absence()?.code === 'denied') void this.#open().then(notify);
+    };
+    const stops = [
+      this.#db.grants.watch(reopen),
+      this.#db.watchStatus(notify),
+      this.#db.workspace.watchKeyspaces(notify),
+    ];
     void this.#open().then(notify);
     return () => stops.forEach((stop) => stop());
   };
@@ -69,18 +77,21 @@ class KeyspaceStore {
 
   async #open(): Promise<void> {
     try {
-      await this.#db.keyspace(this.#name);
-      this.#absence = new SynclineError('closed', `the keyspace "${this.#name}" was closed or dropped`);
+      this.#opened = await this.#db.keyspace(this.#name);
     } catch (thrown) {
-      this.#absence = errorOf(problemOf(thrown, 'storage'));
+      this.#opened = errorOf(problemOf(thrown, 'storage'));
     }
+  }
+
+  #absence(): SynclineError | undefined {
+    return this.#opened instanceof SynclineError ? this.#opened : this.#opened?.binding.ending;
   }
 
   #compose(): KeyspaceState {
     const { ending, keyspaces } = this.#db.workspace;
     const open = keyspaces.get(this.#name);
     if (open && !ending) return stateOf(this.#db, open.keyspace);
-    const error = ending ?? this.#absence;
+    const error = ending ?? this.#absence();
     return error ? { state: 'failed', keyspace: undefined, error } : OPENING;
   }
 }

@@ -61,6 +61,7 @@ export class Shelf {
   readonly #key: string;
   readonly #name: Promise<string>;
   readonly #isLoggedOut: () => boolean;
+  #lastWrite: { keyspaces: string[]; done: Promise<void> } | undefined;
 
   /** `key` names the database. */
   constructor(key: string, declaration: string, isLoggedOut: () => boolean) {
@@ -87,7 +88,24 @@ export class Shelf {
   }
 
   /** Replaces the image, and removes old ones of other declarations. If that fails, none may be left. */
-  async write({ pages, ...rest }: Image): Promise<void> {
+  write(image: Image): Promise<void> {
+    this.#lastWrite = { keyspaces: image.origins.map(([keyspace]) => keyspace), done: this.#write(image) };
+    return this.#lastWrite.done;
+  }
+
+  /**
+   * Removes all images if this tab's last one has a keyspace that is gone. The keeper has removed them already, but
+   * this tab may have written before it heard of that.
+   */
+  forget(isGone: (keyspace: string) => boolean): void {
+    if (!this.#lastWrite?.keyspaces.some(isGone)) return;
+    this.#lastWrite.done
+      .then(() => this.#use((database) => commit(database, (store) => store.delete(storedTables()))))
+      .catch(() => undefined);
+    this.#lastWrite = undefined;
+  }
+
+  async #write({ pages, ...rest }: Image): Promise<void> {
     const [name, facts, now] = [await this.#name, JSON.stringify(rest), Date.now()];
     const stored: StoredImage = { pages, facts, checksum: await this.#checksumOf(pages, facts) };
     await this.#use(async (database) => {

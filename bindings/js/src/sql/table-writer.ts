@@ -49,6 +49,7 @@ export class TableWriter {
   readonly #put: Statement;
   readonly #erase: Statement;
   readonly #eraseKeyspace: Statement;
+  readonly #purgeWords: () => void;
   readonly #keys: Statement;
   readonly #prefix: string;
   #writes = 0;
@@ -59,6 +60,10 @@ export class TableWriter {
     this.#put = connection.prepare(putSql(table));
     this.#erase = connection.prepare(`DELETE FROM ${quoted(table.name)} WHERE keyspace = ? AND key = ?`);
     this.#eraseKeyspace = connection.prepare(`DELETE FROM ${quoted(table.name)} WHERE keyspace = ?`);
+    const index = quoted(table.names[1] ?? '');
+    this.#purgeWords = () => {
+      if (table.search.length > 0) connection.execute(`INSERT INTO ${index}(${index}) VALUES('optimize')`);
+    };
     this.#keys = connection.prepare(
       `SELECT key FROM ${quoted(table.name)} WHERE keyspace = ? AND key >= ? AND key < ?`,
     );
@@ -90,6 +95,8 @@ export class TableWriter {
   }
 
   eraseKeyspace(keyspace: Cell): void {
-    if (this.#eraseKeyspace.write([keyspace])) this.#writes++;
+    if (!this.#eraseKeyspace.write([keyspace])) return;
+    this.#writes++;
+    this.#purgeWords(); // The search would only mark them as deleted, and a stored image would still have them.
   }
 }

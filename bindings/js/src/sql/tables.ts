@@ -68,6 +68,7 @@ export class Tables {
   readonly #stopWatching: () => void;
   readonly #unpin: () => void;
   readonly #stopWatchingSqlite: () => void;
+  #stopWatchingDrops: (() => void) | undefined;
   #revision = 0;
   #ending: SynclineError | undefined;
 
@@ -189,6 +190,10 @@ export class Tables {
     const { declared } = this.#context;
     const write = (image: Omit<Image, 'survey'>) =>
       shelf.write({ ...image, survey: declared.survey(this.#db.core) });
+    const { workspace } = this.#db;
+    this.#stopWatchingDrops = workspace.watchKeyspaces(() =>
+      shelf.forget((name) => !workspace.keyspaces.has(name)),
+    );
     this.#saver = new Saver(write, this.#all, declared.prefixes, () => this.#prepare());
     if (this.#all.drift.keys === Infinity) await this.#saver.save();
     else this.#saver.wake();
@@ -267,6 +272,7 @@ export class Tables {
     if (this.#ending) return;
     this.#ending = ending;
     this.#stopWatching();
+    this.#stopWatchingDrops?.();
     this.#unpin();
     this.#stopWatchingSqlite();
     for (const copy of [this.#all, ...this.#narrow.values()]) copy.close();

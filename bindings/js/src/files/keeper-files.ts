@@ -1,0 +1,214 @@
+// The keeper's files. The core decides what to send, fetch and delete, and this class gives it a store.
+import type { Core } from '../core/core.js';
+import { type ErrorCode, SynclineError } from '../core/errors.js';
+import type { Keeper } from '../core/replication.js';
+import { problemOf } from '../link/problem.js';
+import { type Job, Jobs, type Outcome } from './jobs.js';
+import { describe, prefixOf } from './references.js';
+import type { FileStore, StoredFile } from './store.js';
+import type { FileCommand, FileNews, FileUpdate } from './types.js';
+
+interface ExchangeCalls {
+  files_restore(...facts: number[]): void;
+  files_open(keeper: number): number;
+  files_close(host: number): void;
+  files_command(host: number, command: number): number;
+  files_result(host: number, job: number, obstacle: number, isAbsent: number, length: number): void;
+  files_take(host: number, keeper: number, wantsAll: number): number;
+}
+
+// The numbers of the enums in C++.
+const COMMANDS: readonly FileCommand['kind'][] = [
+  'attach',
+  'fetch',
+  'pin',
+  'unpin',
+  'evict',
+  'use',
+  'check',
+  'found',
+];
+const obstacleOf = (code: ErrorCode) => (code === 'damaged' ? 1 : code === 'disk_full' ? 2 : 6);
+
+const RECORD_FORMAT = 1;
+const LEFTOVER_MS = 86_400_000;
+// Later work waits for another event, because its timer would keep an offline process running.
+const DUE_MS_MAX = 2_000;
+
+export class KeeperFiles {
+  readonly store: FileStore;
+  /** Runs when collect() has work. */
+  wake: () => void = () => undefined;
+  readonly #keeper: Keeper;
+  readonly #core: Core;
+  readonly #calls: ExchangeCalls;
+  readonly #jobs: Jobs;
+  /** The last work on each file that has some. */
+  readonly #queues = new Map<string, Promise<unknown>>();
+  readonly #known = new Map<string, { news: FileNews; revision: number }>();
+  #revision = 0;
+  /** It is 0 after stop(). */
+  #host: number;
+
+  /** Call it before the keeper has links. */
+  constructor(keeper: Keeper, store: FileStore, { files, records }: Awaited<ReturnType<FileStore['load']>>) {
+    this.store = store;
+    this.#keeper = keeper;
+    this.#core = keeper.replica.core;
+    this.#calls = this.#core.calls();
+    this.#jobs = new Jobs(this.#core, store);
+    const unrecorded = new Set(files.map(({ name }) => name));
+    const doubts: FileCommand[] = [];
+    for (const [name, text] of records) {
+      const file = this.#restore(name, text);
+      if (file && !unrecorded.delete(name)) doubts.push({ kind: 'check', ...file });
+    }
+    const keyspaces = unrecorded.size > 0 ? this.#keyspacesByPrefix() : undefined;
+    for (const name of unrecorded) {
+      const [, prefix = '', ...parts] = /^(\w+)-([\da-f]{64})-(0|[1-9]\d{0,9})$/.exec(name) ?? [];
+      const keyspace = keyspaces?.get(prefix);
+      const reference = ['syncline-file', ...parts, 'application/octet-stream'].join(':');
+      if (keyspace !== undefined) doubts.push({ kind: 'found', keyspace, reference });
+    }
+    this.#host = this.#calls.files_open(keeper.replica.handle);
+    for (const doubt of doubts) this.#command(doubt);
+    this.#removeLeftovers(files);
+    this.#take(true);
+  }
+
+  /** Resolves when the command's effect is in the store, and in the next update of each reader. */
+  async run(command: FileCommand): Promise<void> {
+    const { kind, keyspace, reference } = command;
+    if (['attach', 'fetch', 'pin'].includes(kind) && !this.#keeper.keyspaces().includes(keyspace))
+      throw new SynclineError('closed', `this device has dropped the keyspace "${keyspace}"`);
+    const { name } = describe(this.#core, keyspace, reference);
+    this.collect();
+    this.#command(command);
+    this.wake();
+    await Promise.all(this.#take().work);
+    if (kind === 'attach') await this.#queues.get(name); // The record follows the job.
+  }
+
+  /** Starts the work that is due. Returns the milliseconds until the next call is due. */
+  collect(): number {
+    const { dueIn } = this.#take();
+    return this.#known.size > 0 && dueIn < DUE_MS_MAX ? dueIn : Infinity;
+  }
+
+  /** Returns a function that tells what has changed since its last call, if anything has. */
+  reader(): () => FileUpdate | undefined {
+    let seen = -1;
+    return () => {
+      if (seen === this.#revision) return undefined;
+      const news = [...this.#known.values()]
+        .filter(({ revision }) => revision > seen)
+        .map((each) => each.news);
+      const isWhole = seen < 0;
+      seen = this.#revision;
+      return { isWhole, news };
+    };
+  }
+
+  /** Removes the unfinished files that earlier runs have left in keyspaces which are gone now. */
+  handleDrop(): void {
+    void this.#enqueue('', async () => this.#removeLeftovers((await this.store.load()).files));
+  }
+
+  /** Resolves when the store is idle. Call it before the keeper is closed. */
+  async stop(): Promise<void> {
+    if (this.#host !== 0 && !this.#core.failure) this.#calls.files_close(this.#host);
+    this.#host = 0;
+    await Promise.all(this.#queues.values());
+  }
+
+  /** Gives a record to the core. Returns its file, if the record is sound and says that there are bytes. */
+  #restore(name: string, text: string): Omit<FileCommand, 'kind'> | undefined {
+    try {
+      const [format, keyspace, reference, ...rest] = JSON.parse(text) as [
+        number,
+        string,
+        string,
+        ...unknown[],
+      ];
+      const facts = rest.map(Number);
+      if (format !== RECORD_FORMAT || facts.length !== 7 || !facts.every(Number.isSafeInteger))
+        return undefined;
+      if (describe(this.#core, keyspace, reference).name !== name) return undefined;
+      const [bytes = 0, copies = 0, isSafe = 0, isPinned = 0, wasDropped = 0, ...times] = facts;
+      // A crash may have come between an eviction and the removal of its files.
+      const isGone = this.#keeper.isEvicted(keyspace) && !this.#keeper.keyspaces().includes(keyspace);
+      const isDropped = wasDropped || Number(isGone);
+      this.#core.input().text(keyspace).text(reference);
+      this.#calls.files_restore(bytes, copies, isSafe, isPinned, isDropped, ...times);
+      // The journal lacks a keyspace that has nothing but files. It must be open for their transfer.
+      if (copies === 0 && !isDropped) this.#keeper.openKeyspace(keyspace);
+      return bytes === 0 ? undefined : { keyspace, reference };
+    } catch {
+      return undefined;
+    }
+  }
+
+  #keyspacesByPrefix(): Map<string, string> {
+    return new Map(this.#keeper.keyspaces().map((keyspace) => [prefixOf(this.#core, keyspace), keyspace]));
+  }
+
+  // Only drafts and partial files have a dot in their name.
+  #removeLeftovers(files: readonly StoredFile[]): void {
+    let keyspaces: Map<string, string> | undefined;
+    for (const { name, time } of files.filter((each) => each.name.includes('.'))) {
+      keyspaces ??= this.#keyspacesByPrefix();
+      if (time < Date.now() - LEFTOVER_MS || !keyspaces.has(name.slice(0, 32)))
+        void this.#enqueue(name.replace(/\..*/, ''), () => this.store.remove(name));
+    }
+  }
+
+  #command({ kind, keyspace, reference, draft = '' }: FileCommand): void {
+    if (this.#host === 0) throw new SynclineError('closed', 'the database is closed');
+    this.#core.input().text(keyspace).text(reference).text(draft);
+    this.#core.check(this.#calls.files_command(this.#host, COMMANDS.indexOf(kind)));
+  }
+
+  #take(wantsAll = false): { dueIn: number; work: Promise<void>[] } {
+    if (this.#host === 0) return { dueIn: Infinity, work: [] };
+    const dueIn = this.#calls.files_take(this.#host, this.#keeper.replica.handle, Number(wantsAll));
+    const answer = this.#core.answer();
+    const work = (answer.read() as Job[]).map((job) => this.#enqueue(job.name, () => this.#do(job)));
+    for (const [name, ...facts] of answer.read() as [string, ...unknown[]][]) {
+      const text = facts.length > 0 ? JSON.stringify([RECORD_FORMAT, ...facts]) : undefined;
+      work.push(this.#enqueue(name, () => this.store.setRecord(name, text)));
+    }
+    for (const news of answer.read() as FileNews[]) {
+      if (news.status.state === 'elsewhere' && !this.#known.has(news.name)) continue;
+      this.#known.set(news.name, { news, revision: ++this.#revision });
+    }
+    return { dueIn, work };
+  }
+
+  /** Runs the work on one file in its order. The caller may ignore a failure. */
+  #enqueue(name: string, work: () => Promise<void>): Promise<void> {
+    const done = Promise.resolve(this.#queues.get(name)).then(work);
+    const forget = (): boolean => this.#queues.get(name) === last && this.#queues.delete(name);
+    const last = done.then(forget, forget);
+    this.#queues.set(name, last);
+    return done;
+  }
+
+  async #do(job: Job): Promise<void> {
+    await this.#jobs.run(job).then(this.#answer.bind(this, job, 0), (thrown: unknown) => {
+      this.#answer(job, obstacleOf(problemOf(thrown, 'storage').code), {});
+      throw thrown;
+    });
+  }
+
+  #answer(
+    job: Job,
+    obstacle: number,
+    { isAbsent = false, length = 0, bytes = new Uint8Array() }: Outcome,
+  ): void {
+    if (this.#host === 0) return;
+    this.wake();
+    this.#core.input().bytes(bytes);
+    this.#calls.files_result(this.#host, job.number, obstacle, Number(isAbsent), length);
+    this.#take();
+  }
+}
