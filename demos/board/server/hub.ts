@@ -5,6 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Login } from './login.js';
+import rules from './rules.json';
 
 export interface Hub {
   /** The port of its HTTP API on 127.0.0.1. */
@@ -18,11 +19,14 @@ export async function startHub(program: string, folder: string, login: Login): P
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'keys.json'), login.keySet());
   writeFileSync(join(folder, 'policy.txt'), 'user:*  board*  write\n');
+  writeFileSync(join(folder, 'rules.json'), JSON.stringify(rules));
   const options = {
     data: join(folder, 'data'),
     listen: '127.0.0.1:0',
     http: '127.0.0.1:0',
     policy: join(folder, 'policy.txt'),
+    rules: join(folder, 'rules.json'),
+    grants: 'agreed/grants',
     'jwt-keys': join(folder, 'keys.json'),
     'jwt-issuer': login.issuer,
     'jwt-audience': login.audience,

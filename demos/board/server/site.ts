@@ -1,6 +1,12 @@
-// Serves the page and its tokens, and passes the WebSocket on to the daemon, as nginx would.
+// Serves the page and its tokens, and passes the WebSocket and grants on to the daemon, as nginx would.
 import { readdirSync, readFileSync } from 'node:fs';
-import { createServer, type IncomingMessage, type Server } from 'node:http';
+import {
+  createServer,
+  request as ask,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import { connect } from 'node:net';
 import { extname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
@@ -41,6 +47,14 @@ function forward(request: IncomingMessage, page: Duplex, early: Buffer, hubPort:
   page.on('error', () => hub.destroy()).pipe(hub);
 }
 
+function forwardRequest(request: IncomingMessage, response: ServerResponse, hubPort: number): void {
+  const { method, url: path, headers } = request;
+  const hub = ask({ host: '127.0.0.1', port: hubPort, method, path, headers }, (answer) => {
+    answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
+  });
+  request.pipe(hub.on('error', () => response.destroy()));
+}
+
 export function createSite(folder: string, login: Login, hubPort: number): Server {
   const files = readSite(folder);
   const answer = (request: IncomingMessage): Answer => {
@@ -52,6 +66,10 @@ export function createSite(folder: string, login: Login, hubPort: number): Serve
     return [200, plain, login.token(user)];
   };
   return createServer((request, response) => {
+    if (request.url?.startsWith('/v1/grants') && namesThisMachine(request)) {
+      forwardRequest(request, response, hubPort);
+      return;
+    }
     const [status, type, body] = answer(request);
     response.writeHead(status, {
       'content-type': type,

@@ -1,35 +1,68 @@
-import { lazy, Suspense } from 'react';
-import { useStatus } from 'syncline/react';
+import { lazy, Suspense, useLayoutEffect } from 'react';
+import { useKeyspace, useStatus } from 'syncline/react';
 import { Bar } from './Bar.js';
+import { BoardList } from './BoardList.js';
+import { isTeamBoard, useAddress } from './boards.js';
+import { seedBoard } from './cards.js';
 import { Columns } from './Columns.js';
 import { Login } from './Login.js';
 import { Note } from './Note.js';
 import { Boundary, Problem } from './Problem.js';
-import { options, type Session } from './session.js';
+import { RefusedWork } from './RefusedWork.js';
+import { hasCode, options, type Account, type Session } from './session.js';
+import { Invitation } from './Share.js';
 
 // SQLite is large, so the rest of the page doesn't wait for it.
 const Search = lazy(() => import('./Search.js'));
 
-export function App({ session }: { session: Session }) {
-  const status = useStatus(session.db);
+function Board({ session }: { session: Session }) {
+  const { db, board } = session;
+  useLayoutEffect(() => {
+    window.board = { db, keyspace: board };
+    try {
+      if (options.get('seed') !== 'no' && !isTeamBoard(board.name)) seedBoard(board);
+    } catch (error) {
+      if (!hasCode(error, 'denied')) throw error; // A user who may only read still sees the board.
+    }
+  }, [db, board]);
+  return (
+    <main className="workspace" data-testid="board">
+      <Boundary>
+        <Columns session={session} />
+        <Note session={session} />
+      </Boundary>
+      {options.get('sql') !== 'no' && (
+        <Boundary>
+          <Suspense fallback={<section className="panel search" aria-busy="true" />}>
+            <Search session={session} />
+          </Suspense>
+        </Boundary>
+      )}
+    </main>
+  );
+}
+
+export function App({ account }: { account: Account }) {
+  const { db } = account;
+  const { name, invitation } = useAddress();
+  const status = useStatus(db);
+  const { state, keyspace, error } = useKeyspace(db, name);
   if (status.storage === 'logged_out') return <Login />;
+  const board =
+    state === 'forbidden' && isTeamBoard(name) && !keyspace.delivery.loaded ? undefined : keyspace;
   return (
     <div className="page">
-      <Bar session={session} status={status} />
+      <Bar account={account} board={board} status={status} />
+      <BoardList account={account} name={name} board={board} />
       <Problem status={status} />
-      <main className="workspace" data-testid="board">
-        <Boundary>
-          <Columns board={session.board} />
-          <Note session={session} />
-        </Boundary>
-        {options.get('sql') !== 'no' && (
-          <Boundary>
-            <Suspense fallback={<section className="panel search" aria-busy="true" />}>
-              <Search session={session} />
-            </Suspense>
-          </Boundary>
-        )}
-      </main>
+      <RefusedWork db={db} />
+      {invitation !== null && <Invitation db={db} code={invitation} />}
+      <Boundary key={name}>{board && <Board session={{ ...account, board }} />}</Boundary>
+      {!board && error && (
+        <p className="notice" role="status" data-testid="no-board">
+          {error.code === 'denied' ? 'You are not a member of this board, or it was deleted.' : error.message}
+        </p>
+      )}
     </div>
   );
 }

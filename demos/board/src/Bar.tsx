@@ -1,9 +1,9 @@
 // The bar at the top: who is here, the state of saving and syncing, and the offline switch.
-import type { Status } from 'syncline';
+import type { LinkedKeyspace, Status } from 'syncline';
 import { usePresence } from 'syncline/react';
 import { Logout } from './Logout.js';
 import { Avatar, labelOf, userOf } from './people.js';
-import type { Session } from './session.js';
+import type { Account, Session } from './session.js';
 
 const peopleShownMax = 5;
 
@@ -30,9 +30,11 @@ function summaryOf({
   connection,
   storage,
   unsaved,
-  unsynced,
+  unsynced: changes,
+  unsentFiles,
   refused,
 }: Status): [tone: string, text: string] {
+  const unsynced = changes + unsentFiles;
   if (storage !== 'ok' && storage !== 'memory') return ['bad', 'Not saving'];
   if (connection === 'unauthorized' || connection === 'forbidden' || refused.length > 0)
     return ['bad', 'Refused'];
@@ -46,7 +48,13 @@ function summaryOf({
   return ['warn', connection === 'offline' ? saved : 'Connecting…'];
 }
 
-export function Bar({ session, status }: { session: Session; status: Status }) {
+interface Props {
+  account: Account;
+  board: LinkedKeyspace | undefined;
+  status: Status;
+}
+
+export function Bar({ account, board, status }: Props) {
   const [tone, summary] = summaryOf(status);
   const isOffline = status.connection === 'offline';
   return (
@@ -57,7 +65,7 @@ export function Bar({ session, status }: { session: Session; status: Status }) {
           Syncline <span>board</span>
         </div>
       </h1>
-      <People session={session} />
+      {board && <People session={{ ...account, board }} />}
       <div className="link">
         <p
           className="status"
@@ -77,13 +85,13 @@ export function Bar({ session, status }: { session: Session; status: Status }) {
           aria-checked={isOffline}
           data-testid="offline"
           onClick={() => {
-            session.db.setOnline(isOffline);
+            account.db.setOnline(isOffline);
           }}
         >
           Work offline <i />
         </button>
       </div>
-      <Logout db={session.db} status={status} />
+      <Logout db={account.db} status={status} />
     </header>
   );
 }

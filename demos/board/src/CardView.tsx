@@ -1,8 +1,9 @@
 import { useState, type KeyboardEventHandler, type PointerEventHandler } from 'react';
-import type { Keyspace } from 'syncline';
+import type { Keyspace, LinkedKeyspace } from 'syncline';
 import { editCard, tags, titleLengthMax, voteFor, type Card } from './cards.js';
 import { Icon } from './Icon.js';
 import { labelOf, styleOf } from './people.js';
+import { Photo } from './Photo.js';
 
 function Title({ board, card }: { board: Keyspace; card: Card }) {
   // While the user edits, this is the title with which the edit began.
@@ -43,8 +44,10 @@ function Title({ board, card }: { board: Keyspace; card: Card }) {
 }
 
 interface Props {
-  board: Keyspace;
+  board: LinkedKeyspace;
   card: Card;
+  comments: number;
+  mayEdit: boolean;
   /** The other user who drags this card. */
   holder: string | undefined;
   isLifted: boolean;
@@ -52,32 +55,44 @@ interface Props {
   isTarget: boolean;
   onPress: PointerEventHandler;
   onGripKey: KeyboardEventHandler;
+  onOpen: () => void;
 }
 
-export function CardView({ board, card, holder, isLifted, isTarget, onPress, onGripKey }: Props) {
-  const classes = ['card', holder !== undefined && 'held', isLifted && 'lifted', isTarget && 'drop-before'];
+export function CardView(props: Props) {
+  const { board, card, comments, mayEdit, holder, isLifted, isTarget, onPress, onGripKey, onOpen } = props;
+  const classes = [
+    'card',
+    holder !== undefined && 'held',
+    isLifted && 'lifted',
+    isTarget && 'drop-before',
+    !mayEdit && 'fixed',
+  ];
   return (
     <li
       className={classes.filter(Boolean).join(' ')}
       style={holder === undefined ? undefined : styleOf(holder)}
       data-key={card.key}
       data-testid="card"
-      onPointerDown={onPress}
+      onPointerDown={mayEdit ? onPress : undefined}
     >
       {holder !== undefined && <span className="holder">{labelOf(holder)}</span>}
-      <Title board={board} card={card} />
-      <button
-        className="icon-button grip"
-        title="Drag, or use the arrow keys"
-        aria-label={`Move with the arrow keys: ${card.title}`}
-        onKeyDown={onGripKey}
-      >
-        <Icon name="grip" />
-      </button>
+      {card.photo !== undefined && <Photo board={board} reference={card.photo} />}
+      {mayEdit ? <Title board={board} card={card} /> : <p className="title">{card.title}</p>}
+      {mayEdit && (
+        <button
+          className="icon-button grip"
+          title="Drag, or use the arrow keys"
+          aria-label={`Move with the arrow keys: ${card.title}`}
+          onKeyDown={onGripKey}
+        >
+          <Icon name="grip" />
+        </button>
+      )}
       <footer>
         <select
           className="tag"
           aria-label="Tag"
+          disabled={!mayEdit}
           value={card.tag}
           data-tag={card.tag}
           onChange={(event) => {
@@ -88,15 +103,27 @@ export function CardView({ board, card, holder, isLifted, isTarget, onPress, onG
             <option key={tag}>{tag}</option>
           ))}
         </select>
+        {mayEdit && (
+          <button
+            className="icon-button erase"
+            aria-label={`Delete: ${card.title}`}
+            onClick={() => board.erase(card.key)}
+          >
+            <Icon name="cross" />
+          </button>
+        )}
         <button
-          className="icon-button erase"
-          aria-label={`Delete: ${card.title}`}
-          onClick={() => board.erase(card.key)}
+          className="icon-button details"
+          title="Comments and photo"
+          aria-label={`Comments and photo: ${card.title}`}
+          onClick={onOpen}
         >
-          <Icon name="cross" />
+          <Icon name="comment" />
+          {comments > 0 && comments}
         </button>
         <button
           className="icon-button votes"
+          disabled={!mayEdit}
           aria-label={`Vote, ${String(card.votes)} so far`}
           onClick={() => {
             voteFor(board, card.key);

@@ -7,8 +7,8 @@ import {
   useState,
   type KeyboardEvent,
 } from 'react';
-import type { Keyspace, LinkedKeyspace } from 'syncline';
-import { useEntries, usePresence } from 'syncline/react';
+import type { Keyspace } from 'syncline';
+import { useEntries, useMayWrite, usePresence } from 'syncline/react';
 import {
   addCard,
   columnNames,
@@ -21,9 +21,12 @@ import {
   type Column,
   type Place,
 } from './cards.js';
+import { CardDetails } from './CardDetails.js';
 import { CardView } from './CardView.js';
+import { readComments } from './comments.js';
 import { Icon } from './Icon.js';
 import { userOf } from './people.js';
+import type { Session } from './session.js';
 import { useDrag } from './useDrag.js';
 import { useGlide } from './useGlide.js';
 
@@ -67,9 +70,15 @@ function NewCard({ board, column, isTarget }: { board: Keyspace; column: Column;
   );
 }
 
-export function Columns({ board }: { board: LinkedKeyspace }) {
+export function Columns({ session }: { session: Session }) {
+  const { board } = session;
+  const mayEdit = useMayWrite(board, 'card/new');
   const entries = useEntries(board, 'card/');
   const cards = useMemo(() => readCards(entries), [entries]);
+  const comments = readComments(useEntries(board, 'comment/'));
+  const commentsOn = ({ key }: Card) => comments.filter(({ card }) => card === key);
+  const [openKey, setOpenKey] = useState<string>();
+  const openCard = cards.find(({ key }) => key === openKey);
   const container = useGlide<HTMLDivElement>(cards);
   const { drag, begin } = useDrag(
     useCallback(
@@ -132,6 +141,9 @@ export function Columns({ board }: { board: LinkedKeyspace }) {
                   key={card.key}
                   board={board}
                   card={card}
+                  comments={commentsOn(card).length}
+                  mayEdit={mayEdit}
+                  onOpen={() => setOpenKey(card.key)}
                   holder={holderOf(card.key)}
                   isLifted={card.key === held}
                   isTarget={card.key === target?.before}
@@ -144,10 +156,20 @@ export function Columns({ board }: { board: LinkedKeyspace }) {
                 />
               ))}
             </ul>
-            <NewCard board={board} column={column} isTarget={!!target && target.before === undefined} />
+            {mayEdit && (
+              <NewCard board={board} column={column} isTarget={!!target && target.before === undefined} />
+            )}
           </section>
         );
       })}
+      {openCard && (
+        <CardDetails
+          session={session}
+          card={openCard}
+          comments={commentsOn(openCard)}
+          onClose={() => setOpenKey(undefined)}
+        />
+      )}
       {drag && (
         <div className="card ghost" style={drag.box} aria-hidden="true">
           {cards.find((card) => card.key === held)?.title}

@@ -1,8 +1,10 @@
+import { useAddress } from './boards.js';
 import { Avatar, labelOf } from './people.js';
 import { messageOf } from './Problem.js';
 import { addressFor, hasCode } from './session.js';
 
 export function Login() {
+  useAddress(); // A pasted invitation changes only the fragment, which the links must keep.
   return (
     <main className="entry">
       <div>

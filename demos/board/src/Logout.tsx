@@ -1,5 +1,6 @@
 import { useRef, useState } from 'react';
 import type { Database, Status } from 'syncline';
+import { useSetAside } from 'syncline/react';
 import { Icon } from './Icon.js';
 import { messageOf } from './Problem.js';
 import { addressFor } from './session.js';
@@ -7,7 +8,8 @@ import { addressFor } from './session.js';
 export function Logout({ db, status }: { db: Database; status: Status }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [failure, setFailure] = useState<string>();
-  const losesWork = status.unsynced > 0;
+  const count = status.unsynced + status.unsentFiles + useSetAside(db).length;
+  const losesWork = count > 0;
 
   const logOut = async () => {
     try {
@@ -18,7 +20,6 @@ export function Logout({ db, status }: { db: Database; status: Status }) {
     }
   };
 
-  const count = status.unsynced;
   return (
     <>
       <button
@@ -32,7 +33,7 @@ export function Logout({ db, status }: { db: Database; status: Status }) {
       </button>
       <dialog ref={dialog} aria-labelledby="logout-title">
         <h2 id="logout-title">Log out?</h2>
-        <p className="muted">This removes your copy of the board from this browser, in all its tabs.</p>
+        <p className="muted">This removes your boards and photos from this browser, in all its tabs.</p>
         {losesWork && (
           <p className="problem" role="alert" data-testid="logout-warning">
             {count === 1 ? '1 change has' : `${String(count)} changes have`} not reached the server, and would

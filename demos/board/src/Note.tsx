@@ -2,6 +2,8 @@ import { standardKeymap } from '@codemirror/commands';
 import { EditorView, keymap, placeholder, type Command } from '@codemirror/view';
 import { useEffect, useRef } from 'react';
 import { redo, sharedText, undo } from 'syncline/codemirror';
+import { useMayWrite } from 'syncline/react';
+import { isTeamBoard } from './boards.js';
 import { Icon } from './Icon.js';
 import { colorOf, labelOf, userOf } from './people.js';
 import { addressFor, type Session } from './session.js';
@@ -9,6 +11,7 @@ import { addressFor, type Session } from './session.js';
 export function Note({ session: { board, user } }: { session: Session }) {
   const parent = useRef<HTMLDivElement>(null);
   const editor = useRef<EditorView>(undefined);
+  const mayEdit = useMayWrite(board, 'note');
   useEffect(() => {
     if (!parent.current) return undefined;
     const note = board.text('note');
@@ -23,7 +26,8 @@ export function Note({ session: { board, user } }: { session: Session }) {
           onError: reportError,
         }),
         keymap.of(standardKeymap),
-        placeholder('Write something together'),
+        placeholder(mayEdit ? 'Write something together' : 'The note is empty'),
+        EditorView.editable.of(mayEdit),
         EditorView.lineWrapping,
         EditorView.contentAttributes.of({ 'aria-label': 'Shared note' }),
       ],
@@ -33,7 +37,7 @@ export function Note({ session: { board, user } }: { session: Session }) {
     return () => {
       view.destroy();
     };
-  }, [board]);
+  }, [board, mayEdit]);
 
   const run = (command: Command) => () => editor.current && command(editor.current);
   const nextGuest = user === 'guest-2' ? 'guest-1' : 'guest-2';
@@ -52,9 +56,11 @@ export function Note({ session: { board, user } }: { session: Session }) {
       <div ref={parent} data-testid="note" />
       <footer>
         You are {labelOf(user)}.{' '}
-        <a href={addressFor(nextGuest)} target="_blank" rel="noreferrer">
-          Open the board as {labelOf(nextGuest)}
-        </a>
+        {!isTeamBoard(board.name) && (
+          <a href={addressFor(nextGuest)} target="_blank" rel="noreferrer">
+            Open the board as {labelOf(nextGuest)}
+          </a>
+        )}
       </footer>
     </section>
   );

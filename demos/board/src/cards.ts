@@ -15,6 +15,8 @@ interface StoredCard {
   rank: number;
   tag: string;
   votes: number;
+  /** The reference to a file. */
+  photo?: string;
 }
 
 export interface Card extends Readonly<StoredCard> {
@@ -36,7 +38,7 @@ export function membersOf(value: unknown): Record<string, unknown> {
 export function readCards(entries: readonly (readonly [string, unknown])[]): Card[] {
   const objects = entries.filter(([, value]) => typeof value === 'object');
   const cards = objects.map(([key, value]): Card => {
-    const { title, column, rank, tag, votes } = membersOf(value);
+    const { title, column, rank, tag, votes, photo } = membersOf(value);
     return {
       key,
       title: typeof title === 'string' ? title : 'Untitled',
@@ -44,6 +46,7 @@ export function readCards(entries: readonly (readonly [string, unknown])[]): Car
       rank: typeof rank === 'number' ? rank : 0,
       tag: tags.find((known) => known === tag) ?? 'feature',
       votes: typeof votes === 'number' ? votes : 0,
+      photo: typeof photo === 'string' ? photo : undefined,
     };
   });
   return cards.sort((a, b) => a.rank - b.rank);

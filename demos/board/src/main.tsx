@@ -4,9 +4,10 @@ import '@fontsource-variable/inter/wght.css';
 import './styles/page.css';
 import './styles/cards.css';
 import './styles/panels.css';
+import './styles/sharing.css';
 import { App } from './App.js';
 import { Failure, Login } from './Login.js';
-import { openSession, options } from './session.js';
+import { openAccount, options } from './session.js';
 
 const root = createRoot(document.getElementById('root') ?? document.body);
 const show = (page: ReactNode) => {
@@ -15,9 +16,9 @@ const show = (page: ReactNode) => {
 
 const user = options.get('user');
 if (user) {
-  openSession(user).then(
-    (session) => {
-      show(<App session={session} />);
+  openAccount(user).then(
+    (account) => {
+      show(<App account={account} />);
     },
     (error: unknown) => {
       show(<Failure error={error} />);

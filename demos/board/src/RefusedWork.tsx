@@ -1,0 +1,43 @@
+// Work that the hub doesn't take, for example after a change of the user's role.
+import type { Database } from 'syncline';
+import { useSetAside, useStatus } from 'syncline/react';
+import { titleOf } from './boards.js';
+import { membersOf } from './cards.js';
+import { useAction } from './useAction.js';
+
+function describe(value: unknown): string {
+  const { title, text } = membersOf(value);
+  return [title, text, value].find((each) => typeof each === 'string') ?? 'A deletion';
+}
+
+export function RefusedWork({ db }: { db: Database }) {
+  const { run, failure } = useAction();
+  const { refused } = useStatus(db);
+  const items = useSetAside(db);
+  return (
+    <>
+      {refused.map((name) => (
+        <div key={name} className="notice row">
+          <p>You can set your changes to {titleOf(name)} aside, and load the board again.</p>
+          <button className="button" onClick={() => run(() => db.startOver(name))}>
+            Start over
+          </button>
+        </div>
+      ))}
+      {items.map(({ id, keyspace, reason, values }) => (
+        <div key={id} className="notice row" role="status" data-testid="set-aside">
+          <p>
+            Your changes to {titleOf(keyspace)} were set aside, because {reason}.
+            {Object.entries(values).map(([key, value]) => (
+              <q key={key}>{describe(value)}</q>
+            ))}
+          </p>
+          <button className="button" onClick={() => run(() => db.setAside.dismiss(id))}>
+            Discard
+          </button>
+        </div>
+      ))}
+      {failure}
+    </>
+  );
+}
