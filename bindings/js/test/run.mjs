@@ -1,12 +1,15 @@
 // node test/run.mjs [FILE...]: runs the given test files, or else lint and every *.test.mjs under test/.
 // Ends with the numbers of passed, failed and skipped tests, and with the status 1 unless all is well.
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { fileURLToPath } from 'node:url';
+
+import { scratchFolder } from './browser/harness/programs.mjs';
 
 const folder = fileURLToPath(new URL('.', import.meta.url));
 const named = process.argv.slice(2).map((file) => resolve(file));
@@ -18,11 +21,12 @@ const all = () =>
 
 const counts = { passed: 0, failed: 0, skipped: 0 };
 const skips = [];
-if (named.length === 0) {
-  const lint = spawnSync('npm', ['run', '--silent', 'lint'], { cwd: join(folder, '..'), stdio: 'inherit' });
-  console.log(lint.status === 0 ? '✔ lint' : '✖ lint');
-  ++counts[lint.status === 0 ? 'passed' : 'failed'];
-}
+// Many tests wait for timers, so lint runs beside them.
+const linting = ['-n', '19', 'npm', 'run', '--silent', 'lint'];
+const lint =
+  named.length === 0 && once(spawn('nice', linting, { cwd: join(folder, '..'), stdio: 'inherit' }), 'exit');
+// The first test that needs the example builds it there, for all others.
+process.env.SYNCLINE_TEST_BOARD = scratchFolder();
 
 // A suite counts only if it fails by itself, as when one of its hooks throws.
 const tests = run({ files: named.length > 0 ? named : all(), concurrency: 1, timeout: 20 * 60_000 });
@@ -34,6 +38,11 @@ tests.on('test:fail', ({ details }) => {
   if (details.type !== 'suite' || details.error.failureType !== 'subtestsFailed') ++counts.failed;
 });
 await pipeline(tests, new spec(), process.stdout, { end: false });
+if (lint) {
+  const [status] = await lint;
+  console.log(status === 0 ? '✔ lint' : '✖ lint');
+  ++counts[status === 0 ? 'passed' : 'failed'];
+}
 
 for (const line of skips) console.log(line);
 console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);

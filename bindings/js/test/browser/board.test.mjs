@@ -171,6 +171,24 @@ test('cards with other JSON, and ranks without room between them, do no harm', a
   await until(() => page.getByTestId('result').count(), 8);
 });
 
+test('a link invites a guest who has yet to log in, and works once', async () => {
+  const owner = await visit('invites', 'guest-1');
+  await owner.getByLabel('New board').fill('Plans & ideas');
+  await owner.keyboard.press('Enter');
+  await owner.getByTestId('share').click();
+  await owner.getByText('Invite a viewer').click();
+  const link = (await owner.getByLabel('This link').inputValue()).replace('#', '?sql=no#');
+  for (const [guest, outcome] of [
+    ['guest-2', '[data-testid=role]'],
+    ['guest-3', '.page > .problem'],
+  ]) {
+    const page = await browser.visit(link);
+    await page.getByTestId(`login-${guest}`).click();
+    await page.getByText('Accept').click();
+    await page.locator(outcome).waitFor();
+  }
+});
+
 test('the server gives tokens only to its own pages, and says if its port is taken', async () => {
   const statusOf = async (path, headers) =>
     (await once(get(url + path, { headers }), 'response'))[0].resume().statusCode;

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import ts from 'typescript';
 import { build } from 'vite';
 
+import { policy, rules } from '../support/sharing.mjs';
 import { launch } from './harness/chromium.mjs';
 import { checkout, scratchFolder } from './harness/programs.mjs';
 import { startSite } from './harness/site.mjs';
@@ -22,6 +23,11 @@ const endings = {
     await db.synced();
     renderToStaticMarkup(<Orders />); // → '<button>Ring twice</button> 0 to sync'
     await logOut(); // → true`,
+  'docs/web-sharing.md': `
+    import { renderToStaticMarkup } from 'react-dom/server';
+    renderToStaticMarkup(<Boards />); // → '<p>' + name + ': owner</p>'
+    renderToStaticMarkup(<Photo reference={reference} />); // → '<progress value="10" max="10"></progress>'
+    renderToStaticMarkup(<EditButton id="comment/bob/1" />); // → ''`,
 };
 
 function programOf(file) {
@@ -74,8 +80,11 @@ test('the examples of the manual have the right types, and do what they say', as
   const browser = await launch();
   t.after(() => browser.close());
   let compared = 0;
-  for (const number of pages.keys()) {
-    const site = await startSite({ root: join(root, 'dist') });
+  for (const [number, file] of Object.keys(endings).entries()) {
+    const site = await startSite({
+      root: join(root, 'dist'),
+      ...(file === 'docs/web-sharing.md' && { policy, rules }),
+    });
     t.after(() => site.stop());
     const page = await browser.context.newPage();
     const failed = new Promise((_, reject) => page.once('pageerror', reject));

@@ -9,6 +9,7 @@ import { crash, launch } from './harness/chromium.mjs';
 import { add, count, openTab, status, tryOpen, withJournal } from './harness/plain.mjs';
 import { scratchFolder } from './harness/programs.mjs';
 import { startSite } from './harness/site.mjs';
+import { placesWith } from './harness/stored.mjs';
 import { until } from './harness/until.mjs';
 
 const NOTES = 600;
@@ -103,6 +104,18 @@ test('damaged tables and those of another declaration are built again, and few a
   assert.equal(await reopen(page, ['tags', 'title', 'more']), NOTES);
   assert.equal(await reopen(page), 0);
   assert.equal((await imagesOf(page, 'damage')).length, 8);
+});
+
+test('the words of a dropped keyspace leave the stored search', async () => {
+  const page = await tabWithTables('words');
+  await page.evaluate(async () =>
+    (await window.db.keyspace('words/more')).doc('note/1').put({ title: 'xylophone' }).saved(),
+  );
+  await reopen(page);
+  await page.evaluate(() => window.db.drop('words/more'));
+  await until(async () => (await imagesOf(page, 'words')).length, 1);
+  assert.ok((await placesWith(page, 'syncline/test/words', 'title 599')).includes('tables'));
+  assert.ok(!(await placesWith(page, 'syncline/test/words', 'xylophone')).includes('tables'));
 });
 
 test('dropping, starting over and logging out remove stored tables, and rows never come back', async () => {

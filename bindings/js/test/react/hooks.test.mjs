@@ -9,8 +9,11 @@ import { renderToString } from 'react-dom/server';
 import {
   useDelivery,
   useEntries,
+  useFile,
+  useGrants,
   useKeys,
   useKeyspace,
+  useMayWrite,
   usePresence,
   useQuery,
   useSetAside,
@@ -21,6 +24,7 @@ import { openTables } from '../../dist/sql/index.js';
 import { startSite } from '../browser/harness/site.mjs';
 import { until } from '../browser/harness/until.mjs';
 import { openShop } from '../support/database.mjs';
+import { policy, rules } from '../support/sharing.mjs';
 
 const { createRoot } = await import('react-dom/client');
 globalThis.IS_REACT_ACT_ENVIRONMENT = true;
@@ -269,4 +273,43 @@ test('an input that useQuery feeds keeps its caret, however often its handler wr
     assert.deepEqual([shop.get('a').n, input.selectionStart], ['Newest, best issue', 12]);
     await write(() => root.unmount());
   }
+});
+
+test('hooks follow a role through a demotion, a removal and a new grant', async (t) => {
+  const [site, keyspace] = [await startSite({ policy, rules }), 'team/ada/1'];
+  t.after(() => site.stop());
+  const { grants } = (await openShop(t, { site, user: 'ada', keyspace })).db;
+  await grants.set(keyspace, 'bob', 'editor');
+  const { db, shop } = await openShop(t, { site, user: 'bob', keyspace });
+  await shop.loaded();
+  const seen = await render(() => {
+    const opened = useKeyspace(db, keyspace);
+    return [
+      useGrants(db)[0]?.role ?? null,
+      opened.error?.code ?? opened.state,
+      useMayWrite(opened.keyspace ?? shop, 'note'),
+    ];
+  });
+  for (const expected of [
+    ['editor', 'ready', true],
+    ['viewer', 'ready', false],
+    [null, 'denied', false],
+    ['owner', 'ready', true],
+  ])
+    await Promise.all([grants.set(keyspace, 'bob', expected[0]), untilRendered(() => seen.value, expected)]);
+  await seen.unmount();
+});
+
+test('useFile gives a URL, frees it, and takes any reference', async (t) => {
+  const { shop } = await openShop(t);
+  const seen = await render((reference) => useFile(shop, reference), await shop.attach(new Blob(['photo'])));
+  await untilRendered(() => seen.value.url);
+  const { url, state } = seen.value;
+  assert.deepEqual([state, await (await fetch(url)).text()], ['unsent', 'photo']);
+  for (const reference of ['no reference', undefined]) {
+    await seen.pass(reference);
+    assert.deepEqual([seen.value.state, seen.value.url], ['missing', undefined]);
+  }
+  await assert.rejects(fetch(url));
+  await seen.unmount();
 });

@@ -1,21 +1,25 @@
 // The real daemon on loopback, with a login that signs JWTs.
 import { execFileSync, spawn } from 'node:child_process';
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { daemonProgram, endProcess, scratchFolder } from './programs.mjs';
 import { until } from './until.mjs';
 
 const ISSUER = 'https://login.example';
+const { publicKey, privateKey } = generateKeyPairSync('ed25519');
 const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
 
-/** The user `observer` can always read. `origins` are the pages that may connect. */
-export async function startHub({ policy = 'user:* * write', origins = [] } = {}) {
+/** The user `observer` can always read. `origins` are the pages that may connect. `more` are further flags. */
+export async function startHub({ policy = 'user:* * write', origins = [], rules, more = [] } = {}) {
   const folder = scratchFolder();
-  const { publicKey, privateKey } = generateKeyPairSync('ed25519');
   writeFileSync(join(folder, 'keys.json'), JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }));
   let child;
+  const replace = (name, content) => {
+    writeFileSync(join(folder, 'new'), content);
+    renameSync(join(folder, 'new'), join(folder, name));
+  };
 
   const hub = {
     /** The address of its HTTP port. It changes with each start. */
@@ -27,10 +31,9 @@ export async function startHub({ policy = 'user:* * write', origins = [] } = {})
       return `${signed}.${sign(null, Buffer.from(signed), privateKey).toString('base64url')}`;
     },
 
-    setPolicy(lines) {
-      writeFileSync(join(folder, 'policy.new'), `${lines}\nuser:observer * read\n`);
-      renameSync(join(folder, 'policy.new'), join(folder, 'policy.txt'));
-    },
+    setPolicy: (lines) => replace('policy.txt', `${lines}\nuser:observer * read\n`),
+    setRules: (content) => replace('rules.json', JSON.stringify(content)),
+    signal: (name) => child.kill(name),
 
     async get(path) {
       const headers = { authorization: `Bearer ${hub.token('observer')}` };
@@ -54,7 +57,8 @@ export async function startHub({ policy = 'user:* * write', origins = [] } = {})
         `serve --data data --listen 127.0.0.1:0 --http 127.0.0.1:0 --behind-proxy --policy policy.txt
         --jwt-keys keys.json --jwt-issuer ${ISSUER} --jwt-audience syncline`.split(/\s+/);
       if (origins.length > 0) flags.push('--allow-origin', origins.join(','));
-      child = spawn(daemonProgram(), flags, { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });
+      if (rules) flags.push('--rules', 'rules.json');
+      child = spawn(daemonProgram(), [...flags, ...more], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });
       let output = '';
       for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
       hub.address = await until(() => {
@@ -63,10 +67,14 @@ export async function startHub({ policy = 'user:* * write', origins = [] } = {})
       });
     },
 
-    /** Starts the daemon again without its data. */
-    async wipe() {
+    /** Starts the daemon again without its data, or with that of a backup. */
+    async wipe({ backup } = {}) {
       await hub.stop();
       rmSync(join(folder, 'data'), { recursive: true });
+      if (backup) {
+        mkdirSync(join(folder, 'data'), { mode: 0o700 });
+        copyFileSync(backup, join(folder, 'data/replica.db'));
+      }
       await hub.start();
     },
 
@@ -77,6 +85,7 @@ export async function startHub({ policy = 'user:* * write', origins = [] } = {})
   };
   process.on('exit', () => child?.kill('SIGKILL'));
   hub.setPolicy(policy);
+  if (rules) hub.setRules(rules);
   await hub.start();
   return hub;
 }

@@ -1,7 +1,8 @@
-// A web server for tests, like that of an app: it has files, a login at /token, and the hub at /v1/peer.
+// A web server for tests, like that of an app: it has files, a login at /token, and the hub at /v1/.
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, request as ask } from 'node:http';
 import { connect } from 'node:net';
 import { extname, join } from 'node:path';
 
@@ -19,8 +20,9 @@ const TYPES = {
 
 /** Builds the example with Vite, and returns the folder of the result. */
 export async function buildBoard() {
+  const outDir = process.env.SYNCLINE_TEST_BOARD ?? scratchFolder();
+  if (existsSync(join(outDir, 'index.html'))) return outDir;
   const { build } = await import('vite');
-  const outDir = scratchFolder();
   await build({ root: join(checkout, 'demos/board'), logLevel: 'error', build: { outDir } });
   return outDir;
 }
@@ -55,13 +57,22 @@ function forward(request, socket, head, address) {
   socket.on('close', () => hub.destroy());
 }
 
+function forwardRequest(request, answer, address) {
+  if (!address) return answer.writeHead(502).end();
+  const options = { method: request.method, headers: { ...request.headers, host: address }, agent: false };
+  const hub = ask(`http://${address}${request.url}`, options, (got) =>
+    got.pipe(answer.writeHead(got.statusCode, got.headers)),
+  );
+  request.pipe(hub.on('error', () => answer.destroy()));
+}
+
 /** Starts the server for the files in `root`, and a hub behind it. The hub may restart under the same address. */
-export async function startSite({ root = scratchFolder(), policy, origins = [] } = {}) {
+export async function startSite({ root = scratchFolder(), origins = [], ...settings } = {}) {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${server.address().port}`;
   const sockets = new Set();
-  const hub = await startHub({ policy, origins: [url, ...origins] }).catch((error) => {
+  const hub = await startHub({ ...settings, origins: [url, ...origins] }).catch((error) => {
     server.close();
     throw error;
   });
@@ -82,6 +93,7 @@ export async function startSite({ root = scratchFolder(), policy, origins = [] }
     const { pathname, searchParams } = new URL(request.url, url);
     try {
       if (pathname === '/token') return answer.end(site.login(searchParams.get('user')));
+      if (pathname.startsWith('/v1/grants')) return forwardRequest(request, answer, hub.address);
       const [extension, content] = await readPath(root, pathname);
       const type = TYPES[extension] ?? 'application/octet-stream';
       answer

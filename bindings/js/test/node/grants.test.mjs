@@ -1,0 +1,194 @@
+// Roles, invitations and write rules in Node, with the real daemon.
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { openTables } from '../../dist/sql/index.js';
+import { scratchFolder } from '../browser/harness/programs.mjs';
+import { startSite } from '../browser/harness/site.mjs';
+import { until } from '../browser/harness/until.mjs';
+import { loaded, openDevice, policy, rules } from '../support/sharing.mjs';
+
+let site;
+before(async () => (site = await startSite({ policy, rules })));
+after(() => site?.stop());
+
+const roleIn = (db, name) => db.grants.mine().find(({ keyspace }) => keyspace === name)?.role;
+const isOnDisk = (directory, text) =>
+  readdirSync(directory, { recursive: true })
+    .map((name) => join(directory, name))
+    .some((path) => statSync(path).isFile() && readFileSync(path).includes(text));
+
+/** Returns a keyspace of Ada, in which Bob is an editor. */
+async function share(t, id) {
+  const [name, directory] = [`team/ada/${id}`, scratchFolder()];
+  const [ada, bob] = [await openDevice(t, site, 'ada'), await openDevice(t, site, 'bob', { directory })];
+  const adas = await ada.keyspace(name);
+  await adas.doc('card/1').put({ title: 'Secret plan' }).synced();
+  await bob.grants.accept(await ada.grants.invite(name, 'editor'));
+  await until(() => roleIn(bob, name), 'editor');
+  return { name, directory, ada, bob, adas, bobs: await loaded(bob, name) };
+}
+
+test('an invitation works once, downloads nothing, and its role is known offline', async (t) => {
+  const [name, directory] = ['team/ada/a b+c&d', scratchFolder()];
+  const [ada, carl] = [await openDevice(t, site, 'ada'), await openDevice(t, site, 'carl', { directory })];
+  await loaded(ada, name);
+  await until(() => carl.status.connection, 'connected');
+  const code = await ada.grants.invite(name, 'viewer', { days: 0.5 });
+  assert.deepEqual(await carl.grants.accept(code), { keyspace: name, role: 'viewer' });
+  assert.equal(roleIn(carl, name), 'viewer');
+  await assert.rejects((await openDevice(t, site, 'dora')).grants.accept(code), { code: 'denied' });
+  assert.deepEqual(
+    (await carl.grants.of(name)).map(({ user, role }) => `${user} ${role}`),
+    ['ada owner', 'carl viewer'],
+  );
+
+  await carl.close();
+  const offline = await openDevice(t, site, 'carl', { directory, online: false });
+  assert.deepEqual(offline.grants.mine(), [
+    { keyspace: name, role: 'viewer', access: 'read', manages: false },
+  ]);
+  assert.deepEqual(offline.status.keyspaces, []);
+});
+
+test('each failure of a call has its code', async (t) => {
+  const { name, ada, bob } = await share(t, 'failures');
+  await assert.rejects(bob.grants.set(name, 'bob', 'owner'), { code: 'denied' });
+  await assert.rejects(ada.grants.set(name, 'ada', null), { code: 'aborted' });
+  for (const role of ['king', '', undefined])
+    await assert.rejects(ada.grants.set(name, 'bob', role), { code: 'invalid_argument' });
+  await assert.rejects(ada.grants.invite(name, 'viewer', { days: NaN }), { code: 'invalid_argument' });
+  await assert.rejects(ada.grants.of(name, { signal: AbortSignal.abort() }), { name: 'AbortError' });
+  const alone = await openDevice(t, site, 'ada', { hub: undefined });
+  await assert.rejects(alone.grants.of(name), { code: 'no_peer' });
+  await ada.close();
+  await assert.rejects(ada.grants.of(name), { code: 'closed' });
+});
+
+test('the writer of a change has a name, also after leaving', async (t) => {
+  const { name, ada, bob, adas, bobs } = await share(t, 'writers');
+  const seen = new Promise((resolve) => adas.watch('card/2', resolve));
+  bobs.doc('card/2').put({ title: 'From Bob' });
+  const { origin } = await seen;
+  assert.ok(origin.startsWith((await ada.grants.of(name))[1].writesAs));
+  await bob.grants.set(name, 'bob', null);
+  assert.equal(await ada.grants.userOf(name, origin), 'bob');
+  assert.equal(await ada.grants.userOf(name, '0'.repeat(32)), undefined);
+});
+
+test('a removal clears the journal, tables and files, and sets waiting work aside', async (t) => {
+  const { name, directory, ada, bob, adas, bobs } = await share(t, 'removal');
+  await bobs.file(await adas.attach(new Blob(['Secret photo']))).fetch();
+  const tables = await openTables(bob, {
+    keyspaces: 'team/*',
+    tables: { cards: { prefix: 'card/', columns: ['title'] } },
+  });
+  bobs.watch('', () => bobs.get('card/1')); // It would throw if it ran after the eviction.
+  bob.setOnline(false);
+  const photo = await bobs.attach(new Blob(['Own photo']));
+  const change = bobs.doc('card/2').put({ title: 'Mine', photo });
+  await change.saved();
+  assert.ok(isOnDisk(directory, 'Secret plan') && isOnDisk(directory, 'Secret photo'));
+
+  await ada.grants.set(name, 'bob', null);
+  bob.setOnline(true);
+  await Promise.all(
+    [change.synced(), bob.uploaded()].map((wait) => assert.rejects(wait, { code: 'denied' })),
+  );
+  await until(
+    () => roleIn(bob, name),
+    (role) => role === undefined,
+  );
+  assert.throws(() => bobs.get('card/1'), { code: 'denied' });
+  assert.deepEqual(tables.query('SELECT title FROM cards').rows, []);
+  await bob.close();
+  assert.equal(isOnDisk(directory, 'Secret'), false);
+
+  const again = await openDevice(t, site, 'bob', { directory });
+  await assert.rejects(again.keyspace(name), { code: 'denied' });
+  const [item] = again.setAside.list();
+  assert.deepEqual([item.values, item.files], [{ 'card/2': { title: 'Mine', photo } }, [photo]]);
+  assert.equal(await (await again.setAside.file(item, photo).blob()).text(), 'Own photo');
+  assert.equal(again.status.unsentFiles, 0);
+  await again.setAside.dismiss(item.id);
+  await until(() => again.setAside.file(item, photo).state(), 'elsewhere');
+
+  await again.grants.accept(await ada.grants.invite(name, 'viewer'));
+  assert.deepEqual((await loaded(again, name)).keys(), ['card/1']);
+});
+
+test('deleting a keyspace evicts it from the devices of all members', async (t) => {
+  const { name, ada, bob } = await share(t, 'deleted');
+  await ada.grants.deleteKeyspace(name);
+  for (const db of [ada, bob]) {
+    await until(() => db.keyspaces(), []);
+    await assert.rejects(db.keyspace(name), { code: 'denied' });
+  }
+});
+
+test('a forbidden write fails at once, also offline after a restart, and names its rule', async (t) => {
+  const { name, directory, bob, adas } = await share(t, 'rules');
+  await bob.close();
+  const bobs = await (await openDevice(t, site, 'bob', { directory, online: false })).keyspace(name);
+  assert.deepEqual([bobs.mayWrite('comment/bob/1'), bobs.mayWrite('comment/ada/1')], [true, false]);
+  assert.deepEqual([adas.mayWrite('comment/bob/1'), adas.mayRemove('comment/bob/1')], [false, true]);
+  assert.throws(() => bobs.doc('card/1').at('/title').set(17), {
+    code: 'denied',
+    message: /card\/1 at \/title must be a string \(rule "card\/\*"\)/,
+  });
+  const forge = (tx) => {
+    tx.doc('card/1').merge({ title: 'Other' });
+    tx.doc('comment/ada/1').put({ text: 'I agree' });
+  };
+  assert.throws(() => bobs.update(forge), { code: 'denied', message: /comment\/ada\/1/ });
+  assert.deepEqual([bobs.get('card/1'), bobs.delivery.waiting], [{ title: 'Secret plan' }, 0]);
+});
+
+test('the pause before a new connection stays short, however often the role changes', async (t) => {
+  const { name, ada, bob } = await share(t, 'often');
+  const timers = t.mock.method(globalThis, 'setTimeout');
+  for (let round = 0; round < 9; ++round) {
+    const role = round % 2 ? 'editor' : 'viewer';
+    await ada.grants.set(name, 'bob', role);
+    await until(() => roleIn(bob, name), role);
+  }
+  const pauses = timers.mock.calls
+    .map((call) => call.arguments)
+    .filter(([run]) => run.name === 'bound #connect');
+  assert.ok(pauses.length >= 9 && pauses.every(([, ms]) => ms <= 250));
+});
+
+test('a demoted member starts over, and can neither write nor attach', async (t) => {
+  const { name, ada, bob, bobs } = await share(t, 'demotion');
+  bob.setOnline(false);
+  await until(() => bob.status.connection, 'offline');
+  const change = bobs.doc('card/1').merge({ title: 'Mine' });
+  await ada.grants.set(name, 'bob', 'viewer');
+  bob.setOnline(true);
+  await assert.rejects(change.synced(), { code: 'denied' });
+  await until(() => bobs.delivery.state, 'synced');
+  assert.deepEqual([bobs.get('card/1').title, bobs.mayWrite('card/1')], ['Secret plan', false]);
+  assert.equal(bob.setAside.list()[0].values['card/1'].title, 'Mine');
+  await assert.rejects(bobs.attach(new Blob(['a'])), { code: 'denied' });
+});
+
+test('work that a new rule forbids is refused with that rule, until the device starts over', async (t) => {
+  const { name, bob, adas, bobs } = await share(t, 'stricter');
+  bob.setOnline(false);
+  await until(() => bob.status.connection, 'offline');
+  const change = bobs.text('note').assign('Hello');
+  const stricter = structuredClone(rules);
+  stricter['team/{owner}/*'].keys.note.write = [];
+  site.hub.setRules(stricter);
+  site.hub.command('reload');
+  await new Promise((resolve) => t.after(adas.watchRules(() => adas.mayWrite('note') || resolve())));
+
+  bob.setOnline(true);
+  await assert.rejects(change.synced(), { code: 'denied', message: /rule "note"/ });
+  assert.deepEqual([bobs.delivery.state, bobs.delivery.cause], ['refused', 'forbidden']);
+  await bob.startOver(name);
+  assert.deepEqual(bob.setAside.list()[0].values, { note: 'Hello' });
+  await bobs.doc('card/2').put({ title: 'Allowed' }).synced();
+});
