@@ -10,7 +10,10 @@ void Compressor::Free::operator()(ZSTD_DCtx_s* context) const { ZSTD_freeDCtx(co
 Compressor::Stored Compressor::compress(std::string_view bytes) {
   constexpr int level = -1;  // It only removes repetitions, which costs less time than writing them.
   constexpr std::size_t kept_bytes_max = std::size_t{1} << 20;
-  if (buffer_.size() > kept_bytes_max && buffer_.size() > 2 * bytes.size()) std::string().swap(buffer_);
+  if (buffer_.size() > kept_bytes_max && buffer_.size() > 2 * bytes.size()) {
+    buffer_.clear();
+    buffer_.shrink_to_fit();
+  }
   if (bytes.size() < bytes_min || bytes.size() > bytes_max) return {bytes};
   if (!compressing_) compressing_.reset(ZSTD_createCCtx());
   if (!compressing_) return {bytes};
