@@ -88,8 +88,20 @@ export class Attachment {
   async fetch(options: WaitOptions = {}): Promise<void> {
     const context = this.#context;
     if (!context.hasHub && !this.status().readable) throw errorOf(NO_HUB);
-    await this.#run('fetch');
+    let request: 'open' | 'taken' | { thrown: unknown } = 'open';
+    // A stalled keeper takes no request, so the timeout and the signal must cover that, too.
+    const watch = (check: () => void) => {
+      void this.#run('fetch')
+        .then(
+          () => (request = 'taken'),
+          (thrown: unknown) => (request = { thrown }),
+        )
+        .then(check);
+      return context.board.listeners.add(check);
+    };
     const isMet = () => {
+      if (request === 'open') return false;
+      if (request !== 'taken') throw request.thrown;
       context.checkOpen();
       const news = context.board.get(this.#file.name);
       if (!news || news.status.state === 'elsewhere')
@@ -98,7 +110,7 @@ export class Attachment {
       return news.status.readable;
     };
     const late = (ms: number) => `the file didn't arrive within ${ms} ms: its state is \`${this.state()}\``;
-    await until({ isMet, late, watch: (check) => context.board.listeners.add(check) }, options);
+    await until({ isMet, late, watch }, options);
   }
 
   /**

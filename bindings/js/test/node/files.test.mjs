@@ -69,6 +69,7 @@ test('a file is attached offline, uploaded after a restart, and downloaded on re
   await first.db.close();
 
   const file = (await device(t, 'trip')).data.file(reference);
+  await assert.rejects(file.fetch({ signal: AbortSignal.abort() }), { name: 'AbortError' });
   assert.equal(file.state(), 'elsewhere');
   await assert.rejects(file.read(), { code: 'no_peer' });
   const fetched = file.fetch();
