@@ -35,23 +35,23 @@ constexpr std::size_t member_count = 6;
 constexpr std::size_t forger = member_count - 1;
 
 // What a hub grants, and what that must mean for the keyspace.
-struct Grant {
+struct GivenAccess {
   Access meaning;
   const char* policy;  // Null if an application answers.
   Access agreed = Access::none, others = Access::none;
 };
 
-const std::vector<Grant> all_grants = {{Access::write, "d agreed/pay write"},
-                                       {Access::write, "d * write"},
-                                       {Access::write, "d agreed/pay read\nd votes/pay write"},
-                                       {Access::write, nullptr, Access::write, Access::none},
-                                       {Access::write, nullptr, Access::read, Access::write},
-                                       {Access::read, "d agreed/pay read"},
-                                       {Access::read, "d * read\nd shop write"},
-                                       {Access::read, nullptr, Access::read, Access::none},
-                                       {Access::none, "d * write\nd agreed/pay none"},
-                                       {Access::none, "d shop read\nd votes/* write"},
-                                       {Access::none, nullptr, Access::none, Access::write}};
+const std::vector<GivenAccess> all_grants = {{Access::write, "d agreed/pay write"},
+                                             {Access::write, "d * write"},
+                                             {Access::write, "d agreed/pay read\nd votes/pay write"},
+                                             {Access::write, nullptr, Access::write, Access::none},
+                                             {Access::write, nullptr, Access::read, Access::write},
+                                             {Access::read, "d agreed/pay read"},
+                                             {Access::read, "d * read\nd shop write"},
+                                             {Access::read, nullptr, Access::read, Access::none},
+                                             {Access::none, "d * write\nd agreed/pay none"},
+                                             {Access::none, "d shop read\nd votes/* write"},
+                                             {Access::none, nullptr, Access::none, Access::write}};
 
 std::string register_leaf(std::string_view key) { return leaf_key(Place(key), Type::lww_register, ""); }
 ActorPrefix prefix_of(std::size_t device) { return {{'d', static_cast<std::uint8_t>(device)}}; }
@@ -97,12 +97,12 @@ struct Member {
 struct Connection {
   std::unique_ptr<Link> link;
   std::uint64_t generation = 0;
-  Grant grant{Access::carry, ""};
+  GivenAccess grant{Access::carry, ""};
 };
 
 class RightsRun {
  public:
-  RightsRun(std::uint64_t seed, std::vector<Grant> grants) : rng_(seed), grants_(std::move(grants)) {
+  RightsRun(std::uint64_t seed, std::vector<GivenAccess> grants) : rng_(seed), grants_(std::move(grants)) {
     for (std::size_t i = 0; i < member_count; ++i)
       members_.push_back(std::make_unique<Member>(seed * 100 + i + 1, i, clock_.now));
   }
@@ -254,7 +254,7 @@ class RightsRun {
     if (!connection.link && phase_ == Phase::chaos && !rng_.one_in(5)) return;
     if (!connection.link) connect(connection, a, b);
     Link& link = *connection.link;
-    const Grant& grant = connection.grant;
+    const GivenAccess& grant = connection.grant;
     std::vector<std::string> questions = link.session(0).take_questions();
     if (rng_.one_in(2)) std::reverse(questions.begin(), questions.end());
     for (const std::string& name : questions)
@@ -299,7 +299,7 @@ class RightsRun {
   }
 
   Rng rng_;
-  std::vector<Grant> grants_;
+  std::vector<GivenAccess> grants_;
   TestClock clock_;
   Phase phase_ = Phase::founding;
   std::vector<std::unique_ptr<Member>> members_;
@@ -324,7 +324,7 @@ TEST(SimulatedRights, HoldInAnAgreedKeyspace_R_SEC_3) {
 
 // These hubs grant more than they mean.
 TEST(SimulatedRights, AreFoundToBeBrokenIfAHubGrantsTooMuch) {
-  const auto finds = [](Grant wrong, const std::string& problem) {
+  const auto finds = [](GivenAccess wrong, const std::string& problem) {
     for (std::uint64_t seed = 1; seed <= 20; ++seed)
       if (RightsRun(seed, {wrong}).run() == problem) return true;
     return false;
