@@ -56,7 +56,8 @@ std::string TeamDays::play() {
 Fleet::Options TeamDays::draw_options() {
   Fleet::Options options{.seed = rng_.next(), .hubs = rng_.one_in(2) ? 2U : 1U};
   if (rng_.one_in(2)) options.faults.set(Fault::cut, 300).set(Fault::partition, 20);
-  if (rng_.one_in(4)) options.engine.log_bytes_max = options.engine.log_unsent_bytes_max = 512;
+  // The second limit is also that of the work that is set aside, which nobody dismisses here.
+  if (rng_.one_in(4)) options.engine.log_bytes_max = options.engine.log_unsent_bytes_max = 1'500;
   options.on_start = [this](Host host, Replica& replica) { open_files(host, replica); };
   options.on_event = [this](Host host) { do_file_jobs(host); };
   options.on_login = [this](Host hub, Host device, AccessRules& rules) { add_terms(hub, device, rules); };
