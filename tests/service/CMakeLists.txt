@@ -30,6 +30,7 @@ foreach(subject IN ITEMS access backups cli commits documents events exact_write
   program_test(service_${subject}_test ${subject}_test.py)
 endforeach()
 program_test(service_delivery_test delivery_test.py)
+program_test(service_openapi_test openapi_test.py)
 foreach(subject IN ITEMS advice config output)
   program_test(service_${subject}_test ${subject}_test.py)
 endforeach()
