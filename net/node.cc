@@ -33,6 +33,8 @@ Result<void> bind_replica(Replica& replica, const std::string& cluster, const Me
     return bound;
   if (is_hub) replica.declare_hub();
   Identity identity = mesh.identity();
+  if (identity.writer)
+    if (auto told = replica.name_writer(identity.name); !told) return told;
   auto named =
       identity.writer ? replica.write_as(*identity.writer, std::move(identity.former)) : Result<void>();
   return named || named.error().code == Errc::disk_full ? Result<void>() : named;

@@ -9,6 +9,7 @@
 #include "crdt/document/layout.h"
 #include "crdt/reading.h"
 #include "query/cells.h"
+#include "store/edits/listed_leaves.h"
 #include "sync/agreed/names.h"
 
 namespace syncline::querying {
@@ -264,6 +265,7 @@ void RowReader::finish(std::optional<CopyCursor> cursor) {
 
 void RowReader::read_key(Reader& reader, std::string_view path) {
   ++slice_.stale_keys;
+  if (is_reserved_for_edits(path) && reader.is_judged()) return;
   walk(reader, path, path);
   if (drafted_ == 0) begin_drafts(path);
   for (std::size_t i = 0; i < drafted_; ++i) add_row(reader, drafts_[i], RowUpdate::Kind::put);
@@ -279,6 +281,7 @@ std::optional<std::string> RowReader::read_from(Reader& reader, const std::strin
   }
   for (const std::string& prefix : prefixes_) {
     if (from > prefix && !from.starts_with(prefix)) continue;
+    if (is_reserved_for_edits(prefix) && reader.is_judged()) continue;
     for (std::optional<std::string> next = std::max(from, prefix); next && !reader.error();) {
       next = walk(reader, prefix, *next);
       for (std::size_t i = 0; i < drafted_; ++i) {
@@ -300,7 +303,7 @@ std::optional<std::string> RowReader::walk(Reader& reader, std::string_view pref
   std::optional<std::string> next;
   std::size_t first = 0;  // The first draft of the present key.
   std::size_t leaves = 0, bytes = 0;
-  reader.scan_from(prefix, from, [&](std::string_view leaf, LiveDots live) {
+  scan_listed(reader, reader.is_judged(), prefix, from, [&](std::string_view leaf, LiveDots live) {
     if (drafted_ == 0 || !leaf.starts_with(drafts_[first].path())) {
       if (drafted_ >= walk_drafts_max || bytes >= slice_bytes_max) {
         next = key_part(leaf);

@@ -10,6 +10,7 @@ syncline_library(store UMBRELLA
     attachments.h
     elected_job.h
     delivery.h
+    edits.h
     event.h
     expiry.h
     grants.h
@@ -342,6 +343,14 @@ syncline_library(store UMBRELLA
     watch/watch_queue.h
     journal/journal_store.cc
     journal/journal_store.h
+    edits/edit_calls.cc
+    edits/edit_reading.cc
+    edits/edit_reading.h
+    edits/edit_record.h
+    edits/edits_json.cc
+    edits/edits_json.h
+    edits/judge_access.h
+    edits/listed_leaves.h
   LINKS
     syncline::sync
   PRIVATE_LINKS

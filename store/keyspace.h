@@ -24,6 +24,7 @@
 #include "crdt/version.h"
 #include "store/attachments.h"
 #include "store/delivery.h"
+#include "store/edits.h"
 #include "store/event.h"
 #include "store/member.h"
 #include "store/polled.h"
@@ -351,6 +352,29 @@ class SYNCLINE_EXPORT Keyspace {
   // file_error() if a file is refused or the hub is too old. The bytes stay, and the replica keeps trying.
   Result<void> uploaded(std::chrono::milliseconds timeout) const;
 
+  // ---- judged edits; see docs/judged-edits.md ----
+  // Returns whether ReplicaOptions::judged covers this keyspace. Takes no lock. If it doesn't, the next four
+  // calls fail with `invalid_argument`.
+  bool is_judged() const;
+  // Returns the updates of all writers that the judge hasn't answered, in the order of judging. Fails like
+  // read(). O(bytes of these edits).
+  Result<std::vector<WaitingEdit>> waiting_edits() const;
+  // Returns the rejections that no writer has dismissed, oldest first. Fails like read().
+  Result<std::vector<Rejection>> rejections() const;
+  // Removes a rejection for all replicas. That is an edit itself, so it works offline. Fails with
+  // `invalid_argument` if there is no such rejection, and otherwise like update().
+  Result<Version> dismiss_rejection(std::string_view id);
+  // Waits until the update that returned `written` is judged. Returns its rejection, or nothing if it was
+  // accepted. Ask before the rejection is dismissed, because the update counts as accepted from then on. An
+  // update that writes nothing returns the version of the previous one, and so gets its verdict.
+  //
+  // Fails with `timeout`; the edit still waits then. Fails with `invalid_argument` if the version has several
+  // writers, as that of a repeated token may. Otherwise like wait_for().
+  Result<std::optional<Rejection>> judged(const Version& written, std::chrono::milliseconds timeout) const;
+  // Calls `notify` when waiting_edits() or rejections() may have changed. It runs like the function of
+  // watch(). Ends with the Subscription, which is empty if the keyspace isn't judged.
+  Subscription watch_edits(std::function<void()> notify);
+
   // ---- access; see docs/security.md ----
   // Returns what the hubs let this replica do here, as the one said that was connected last. `carry` before
   // the first connection. Below `write`, update() fails with `denied`.
@@ -376,6 +400,9 @@ class SYNCLINE_EXPORT Keyspace {
   // Removes every value here that writers with this prefix wrote, by ordinary changes. Node::erase_by() finds
   // the prefix of a name, and says what stays. Returns how many values were removed. Fails like update();
   // then some may be removed already. O(leaves).
+  //
+  // In a judged keyspace, this makes no edit. It removes the waiting edits of these writers, and the judge
+  // restores what its database has. On a device, it fails with `unsupported` there.
   Result<std::size_t> erase_by(const ActorPrefix& writers);
 
   // Returns what this replica has. Use it with wait_for() and changes_since().
@@ -403,6 +430,7 @@ class SYNCLINE_EXPORT Keyspace {
  private:
   const std::string& kept_name() const;
   friend class Agreeing;
+  friend class JudgeAccess;
   friend class KeyspaceAdmin;
   friend class OpenUpdate;
   friend class Replica;

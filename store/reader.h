@@ -38,6 +38,8 @@ class Reader {
     return View<T>(ReadHome<Reader>(*this, Place(key).path()));
   }
   std::string_view keyspace_name() const { return keyspace_name_of(keyspace_); }
+  // Like Keyspace::is_judged().
+  bool is_judged() const { return engine_.records_edits(keyspace_name()); }
   // Returns what the replica has at this moment.
   Version version() const { return engine_.version(keyspace_); }
   // Like Keyspace::changes_since() and Keyspace::repairs(), at this moment. After a restart, the log only
@@ -90,6 +92,8 @@ class Reader {
   const std::optional<Error>& error() const { return error_; }
 
  private:
+  friend class JudgeAccess;
+
   void fail(Error error) {
     if (!error_) error_ = std::move(error);
   }

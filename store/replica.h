@@ -112,6 +112,10 @@ struct ReplicaOptions {
   std::size_t collect_leaves = 1'024;
   std::size_t events_max = 65'536;  // How many events may wait for slow watchers; see Keyspace::watch().
   FileOptions files{};              // Where attached files are kept, and their limits.
+  // The prefixes of the keyspaces whose edits a database judges; see docs/judged-edits.md. These take only
+  // plain documents. Each update there is tentative, and carries a record of what it changed. A hub lets
+  // devices without the same prefix only read. No prefix covers agreed keyspaces or those of Syncline.
+  std::vector<std::string> judged{};
 };
 
 class SYNCLINE_EXPORT Replica {
@@ -121,7 +125,8 @@ class SYNCLINE_EXPORT Replica {
 
   // Opens a replica. Fails with `storage` if the file can't be opened or if another process uses it; the
   // message names that process. Also fails with `damaged`, `disk_full`, `unsupported` for a file of a newer
-  // version, or the error of your own store.
+  // version, or the error of your own store. Fails with `invalid_argument` if ReplicaOptions::judged names
+  // agreed keyspaces, or has more than 1,024 prefixes.
   static Result<Replica> open(ReplicaOptions options = {});
 
   // After a move, the old object may only be assigned to or destroyed.
@@ -141,6 +146,8 @@ class SYNCLINE_EXPORT Replica {
   // here. Returns nothing only if a majority of them doesn't have it. Creates nothing by itself: fails with
   // `invalid_argument` if a member has the keyspace and ReplicaOptions::hold doesn't cover it.
   Result<std::optional<Keyspace>> catch_up(std::string_view name, std::chrono::milliseconds timeout);
+  // Returns whether ReplicaOptions::judged covers a keyspace, which need not exist. Takes no lock.
+  bool is_judged(std::string_view keyspace) const;
   // Returns all names, sorted.
   std::vector<std::string> keyspaces() const;
   // Removes the keyspace here; other replicas keep it. Handles on it fail with `closed` until keyspace()
@@ -351,6 +358,9 @@ class SYNCLINE_EXPORT Replica {
   void declare_hub();
   // Writes under actors with this prefix from now on; see Engine::write_as(). Call it before connect().
   Result<void> write_as(const ActorPrefix& prefix, std::vector<ActorPrefix> former = {});
+  // Sets the name that edit records give as their writer: the name from which the prefix of write_as() comes.
+  // The store keeps it. Has no effect without ReplicaOptions::judged. A Node calls it by itself.
+  Result<void> name_writer(std::string_view name);
   // Makes this replica a front in a keyspace: opens it, and writes under the actor that the keeper has lent
   // (Link::lend()). Call it for each loan, before the link to the keeper gets any later bytes. That link
   // needs SessionOptions::attached and an empty `node`. Updates fail with `no_peer` until the actor's earlier

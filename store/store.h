@@ -3,11 +3,12 @@
 
 #include "crdt/crdt.h"
 #include "store/attachments.h"
+#include "store/edits.h"
 #include "store/elected_job.h"
 #include "store/expiry.h"
+#include "store/grants.h"
 #include "store/journal.h"
 #include "store/key_json.h"
-#include "store/grants.h"
 #include "store/keyspace.h"
 #include "store/lease.h"
 #include "store/member.h"

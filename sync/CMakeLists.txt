@@ -4,6 +4,7 @@ syncline_library(sync
     attachment.h
     attachments/file_peer.h
     changed.h
+    edits/edit_record.h
     engine.h
     events.h
     leaf_source.h
@@ -328,6 +329,12 @@ syncline_library(sync
     transaction.cc
     transaction_scratch.h
     vacant_range.h
+    edits/edit_desk.cc
+    edits/edit_desk.h
+    edits/edit_record.cc
+    edits/edit_recorder.cc
+    edits/edit_recorder.h
+    rules/edit_rows.cc
   LINKS
     syncline::wire
     syncline_dep::absl

@@ -34,6 +34,8 @@ constexpr ObstacleWords obstacle_words[] = {
     {"hub_too_old", "the hub is too old to accept a seed", "upgrade the hub"},
     {"forbidden", "the hub's rules forbid a change",
      "change the rules or the user's role, or start over on the device"},
+    {"needs_judged", "the hub judges the keyspace's edits, and the device lacks the option judged",
+     "start over on the device, and open its replica with the keyspace's prefix in the option judged"},
 };
 
 const ObstacleWords& words_about(Obstacle obstacle) {

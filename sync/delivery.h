@@ -27,6 +27,7 @@ enum class Obstacle : std::uint8_t {
   hub_cannot_write,  // The hub's store takes no writes.
   hub_too_old,       // The hub's release can't read a change.
   forbidden,         // The hub's write rules forbid a change.
+  needs_judged,      // The hub judges the keyspace, and the device lacks it in ReplicaOptions::judged.
 };
 
 // Returns the name of the value, such as "read_only".

@@ -52,6 +52,7 @@ class RulesDesk;
 
 class Beacons;
 class DeliveryDesk;
+class EditDesk;
 class GrantDesk;
 class HeldKeyspaces;
 class KeyspaceState;
@@ -461,6 +462,10 @@ class SYNCLINE_EXPORT Engine {
 
   // Returns the write rules that bind this replica. For store/.
   rules::RulesDesk& rules_desk();
+  // Returns which keyspaces are judged, and the name in their edit records. For store/.
+  EditDesk& edit_desk();
+  // Returns whether commit() adds an edit record to the changes of this keyspace.
+  bool records_edits(std::string_view keyspace) const;
 
   // Returns what replicas show each other while they are connected. For store/.
   Beacons& beacons();

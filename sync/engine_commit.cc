@@ -6,6 +6,8 @@
 #include "crdt/operation.h"
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
+#include "sync/edits/edit_record.h"
+#include "sync/edits/edit_recorder.h"
 #include "sync/engine_impl.h"
 #include "sync/rules/own_change.h"
 #include "sync/seed.h"
@@ -138,6 +140,11 @@ bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const
   }
   if (scratch.edits.size() == scratch.ops.size()) return need_runs(scratch.rows);
   order_by_leaf(scratch);
+  // The edit record gets the last dots, so that the version of an update names its record.
+  const bool has_record = scratch.record_begin != 0;
+  if (has_record)
+    std::stable_partition(scratch.order.begin(), scratch.order.end(),
+                          [&](const OrderedOp& each) { return each.op < scratch.record_begin; });
   for (OrderedOp& each : scratch.order) each.removed = add_removed(scratch, keyspace, scratch.ops[each.op]);
   std::size_t at = 0;
   for (const OrderedOp& each : scratch.order) {
@@ -146,7 +153,7 @@ bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const
     at += each.removed;
     scratch.known.push_back(&op.known);
   }
-  return has_range(scratch.removed) || (!scratch.edits.empty() && need_runs(scratch.rows));
+  return has_range(scratch.removed) || ((has_record || !scratch.edits.empty()) && need_runs(scratch.rows));
 }
 
 // Returns whether a change needs no dependencies, because it has only requests or votes of a limited device.
@@ -158,17 +165,20 @@ bool stands_alone(const KeyspaceState& keyspace, const TransactionScratch& scrat
                      [&](const IndexedRange& range) { return range.actor == keyspace.self(); });
 }
 
-Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& options) {
+Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& options,
+                          const EditDesk& edits) {
   if (is_agreed(keyspace.name))
     return failure(
         Errc::invalid_argument,
         fmt::format("the changes of keyspace \"{}\" are agreed: use Keyspace::agree()", keyspace.name));
-  if (keyspace.deliveries.access() < Access::write)
+  if (keyspace.deliveries.access() < Access::write) {
+    if (auto missing = edits.missing_option(keyspace.name)) return tl::unexpected(*std::move(missing));
     return failure(
         Errc::denied,
         fmt::format("the hubs let this replica only read keyspace \"{}\": change their policy if it "
                     "should write",
                     keyspace.name));
+  }
   if (keyspace.awaits_keeper())
     return failure(Errc::no_peer, fmt::format("keyspace \"{}\" hasn't arrived from the keeper yet: wait for "
                                               "the version of the loan",
@@ -225,9 +235,13 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
 [[gnu::noinline]] bool Engine::Impl::obeys_rules(const KeyspaceState& keyspace, const Transaction& open,
                                                  std::span<const RowView> rows) {
   rules::TransactionOutcome outcome(open);
+  // The check of documents expects the rows of their registers at the end.
+  std::size_t documents = rows.size();
+  while (scratch.record_begin != 0 && rows[documents - 1].leaf.starts_with(edit_prefix)) --documents;
   for (const rules::Judge* const judge : {scratch.judge, write_rules.judge_in(keyspace)}) {
     if (judge == nullptr) continue;
-    auto breach = judge->check(rows, &outcome);
+    auto breach = judge->check(rows.first(documents), &outcome);
+    if (!breach && documents < rows.size()) breach = judge->check(rows.subspan(documents));
     if (scratch.error) return false;  // A document couldn't be read.
     if (!breach) continue;
     ++metrics.updates_forbidden;
@@ -237,10 +251,16 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
   return true;
 }
 
+[[gnu::noinline]] void Engine::Impl::record_if_judged(const KeyspaceState& keyspace, Transaction& open) {
+  if (!scratch.error && !scratch.is_unrecorded && edits.covers(keyspace.name))
+    record_edit(open, keyspace, scratch, edits.writer(), ids.draw());
+}
+
 // `flatten` inlines all that a change of one row needs. Calls took a twentieth of its time. Without `hot`,
 // g++ takes the code behind so many conditions for rare, and makes it small instead of fast.
 [[gnu::flatten, gnu::hot]] Result<Version> Engine::commit(Transaction&& transaction) {
   const KeyspaceState& keyspace = *transaction.keyspace_;
+  if (!impl_->edits.prefixes().empty()) impl_->record_if_judged(keyspace, transaction);
   RowView row;
   const Op* const only = only_write(impl_->scratch.ops);
   const bool is_one_row =
@@ -269,7 +289,7 @@ Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, 
 
 [[gnu::noinline]] Result<Version> Engine::commit_rows(const Transaction& open) {
   const KeyspaceState& keyspace = *open.keyspace_;
-  if (const auto allowed = check_access(keyspace, impl_->options); !allowed)
+  if (const auto allowed = check_access(keyspace, impl_->options, impl_->edits); !allowed)
     return tl::unexpected(allowed.error());
   if (const auto checked = impl_->check_limits(access(keyspace) < Access::carry); !checked)
     return tl::unexpected(checked.error());
@@ -306,6 +326,10 @@ Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
                                                        seed.keyspace(), keyspace.name));
   Version version = seed.version();
   if (version.empty() || keyspace.version()[keyspace.actors.find(seed.actor())] > 0) return version;
+  if (impl_->edits.covers(keyspace.name))
+    return failure(Errc::invalid_argument,
+                   fmt::format("judged keyspace \"{}\" takes no seed: put the defaults into its database",
+                               keyspace.name));
   // Apps seed at every start, whoever their user is.
   if (access(keyspace) == Access::read && impl_->grants.entry(keyspace.name)) return Version();
   if (const rules::Judge* const judge = impl_->write_rules.judge_in(keyspace)) {
@@ -314,7 +338,7 @@ Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
     if (!may_seed) return tl::unexpected(may_seed.error());
     if (!*may_seed) return Version();
   }
-  if (const auto allowed = check_access(keyspace, impl_->options); !allowed)
+  if (const auto allowed = check_access(keyspace, impl_->options, impl_->edits); !allowed)
     return tl::unexpected(allowed.error());
   if (const auto applied = keyspace.apply_seed(seed); !applied) return tl::unexpected(applied.error());
   ++impl_->metrics.changes_local;

@@ -14,6 +14,7 @@
 #include "sync/beacons/beacons.h"
 #include "sync/delivery/delivery_desk.h"
 #include "sync/delivery/turned_away.h"
+#include "sync/edits/edit_desk.h"
 #include "sync/engine.h"
 #include "sync/event_queue.h"
 #include "sync/grants/grant_desk.h"
@@ -84,6 +85,8 @@ struct Engine::Impl {
   }
   // Returns false if these rules forbid a row. The transaction then has the error.
   bool obeys_rules(const KeyspaceState& keyspace, const Transaction& open, std::span<const RowView> rows);
+  // Adds the edit record to the open transaction if its keyspace is judged.
+  void record_if_judged(const KeyspaceState& keyspace, Transaction& open);
 
   // Returns the actor to write under. Draws one if there is none.
   std::uint32_t writer(KeyspaceState& keyspace);
@@ -191,7 +194,8 @@ struct Engine::Impl {
   TurnedAway turned_away;
   ToldFacts told;
   GrantDesk grants{told};
-  rules::RulesDesk write_rules{told, work};
+  EditDesk edits{told};
+  rules::RulesDesk write_rules{told, work, edits};
   EventQueue events;
   EngineMetrics metrics;
   bool read_only = false;

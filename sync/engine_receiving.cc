@@ -4,6 +4,7 @@
 
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
+#include "sync/edits/edit_record.h"
 #include "sync/engine_impl.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/pass/stamps_ahead.h"
@@ -147,6 +148,8 @@ Result<void> Engine::Impl::remove_again(KeyspaceState& keyspace,
     again.push_back({dots[i].first, {gone.data() + i, end - i}, false, 0, {}});
     i = end;
   }
+  if (keyspace.deliveries.access() < Access::carry && edits.covers(keyspace.name))  // Hubs would refuse it.
+    std::erase_if(again, [](const RowView& row) { return row.leaf.starts_with(edit_prefix); });
   rules::skip_forbidden_keys(write_rules.judge_in(keyspace), again);
   if (again.empty()) return {};
   const std::uint32_t self = writer(keyspace);

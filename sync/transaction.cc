@@ -183,6 +183,7 @@ std::string_view Transaction::keep(std::string_view bytes) { return scratch_->ar
 bool Transaction::failed() const { return scratch_->error.has_value(); }
 const std::optional<Error>& Transaction::error() const { return scratch_->error; }
 void Transaction::submit_to(const rules::Judge& judge) { scratch_->judge = &judge; }
+void Transaction::make_no_edit_record() { scratch_->is_unrecorded = true; }
 
 void Transaction::fail(Error error) {
   if (!scratch_->error) scratch_->error = std::move(error);

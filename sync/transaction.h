@@ -117,6 +117,9 @@ class SYNCLINE_EXPORT Transaction {
   // Makes the commit fail with `denied` if a row is forbidden for the caller whom this replica serves.
   // `judge` must outlive the transaction.
   void submit_to(const rules::Judge& judge);
+  // Makes the change take any key and any type in a judged keyspace, and add no edit record. The judge undoes
+  // such a change, unless it is its own or changes nothing that is read.
+  void make_no_edit_record();
   // Makes the transaction fail: it won't commit. Keeps only the first error.
   void fail(Error error);
   bool failed() const;

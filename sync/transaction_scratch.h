@@ -65,6 +65,8 @@ struct TransactionScratch {
   std::chrono::milliseconds drift_max{0};  // The engine sets it once.
   LeafLimits leaf_limits;                  // The engine sets them once.
   std::uint64_t growth = 0;                // The sum of Transaction::note_growth().
+  std::uint32_t record_begin = 0;          // The first of `ops` that writes the edit record, or 0.
+  bool is_unrecorded = false;              // Set by Transaction::make_no_edit_record().
   bool open = false;
   bool has_looked = false;  // It has read or removed something; see Transaction::depends_on_state().
 
@@ -90,7 +92,8 @@ struct TransactionScratch {
     removes_of.reset();
     judge = nullptr;
     growth = 0;
-    open = has_looked = false;
+    record_begin = 0;
+    open = has_looked = is_unrecorded = false;
   }
 };
 

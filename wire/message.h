@@ -537,6 +537,7 @@ struct FeatureMessage {
   static constexpr std::uint8_t list = 28;      // The features that the sender serves.
   static constexpr std::uint8_t grants = 29;
   static constexpr std::uint8_t rules = 30;
+  static constexpr std::uint8_t judged = 31;  // The prefixes under which the sender records edits.
   static constexpr std::uint8_t type_max = 63;
 
   std::uint8_t type = list;

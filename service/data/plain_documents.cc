@@ -7,6 +7,7 @@
 
 #include "crdt/document/rendering.h"
 #include "crdt/document/snapshot.h"
+#include "store/edits/listed_leaves.h"
 #include "store/keyspaces/leaf_group.h"
 
 namespace syncline::service {
@@ -84,10 +85,10 @@ void for_each_plain_document(Reader& reader, std::string_view prefix, std::strin
   append_escaped_prefix(escaped_prefix, prefix);
   PlainDocumentScan scan(take);
   bool goes_on = true;
-  reader.scan_from(escaped_prefix, Place(first_key).path(),
-                   [&](std::string_view leaf, std::span<const LiveDotView> live) {
-                     return goes_on = scan.add(leaf, live);
-                   });
+  scan_listed(reader, reader.is_judged(), escaped_prefix, Place(first_key).path(),
+              [&](std::string_view leaf, std::span<const LiveDotView> live) {
+                return goes_on = scan.add(leaf, live);
+              });
   if (goes_on && !reader.error()) scan.end_document();
 }
 

@@ -91,7 +91,8 @@ std::shared_ptr<const rules::Judge> Call::judge() const {
   const WriteTerms& terms = caller.proof.rules.write_terms();
   if (!terms.file()) return nullptr;
   const std::string name = required("keyspace");
-  return caller.may(Access::carry, name) ? nullptr : rules::Judge::of(terms, name);
+  return caller.may(Access::carry, name) ? nullptr
+                                         : rules::Judge::of(terms, name, daemon.replica.is_judged(name));
 }
 
 Response get_may_write(Call& call) {

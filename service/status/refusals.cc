@@ -23,6 +23,11 @@ std::string advice_for_refusal(Obstacle obstacle) {
     case Obstacle::forbidden:
       return std::string("If the rule is wrong, correct it on each hub, and run there: syncline reload.") +
              start_over;
+    case Obstacle::needs_judged:
+      return std::string(
+                 "Upgrade the device, and open its replica with the keyspace's prefix in the option "
+                 "judged.") +
+             start_over;
     case Obstacle::no_access:
       return grant + drop;
     case Obstacle::not_held:

@@ -27,6 +27,7 @@ Result<Collected> Chores::collect(WriteAccess access, KeyspaceSlot& slot, std::s
   const bool finished = slot.collecting->finished();
   if (due->leaves.empty() && due->sequences.empty()) return Collected{0, finished};
   Transaction transaction = access.engine().begin(keyspace, access.now());
+  transaction.make_no_edit_record();
   for (const std::string& leaf : due->leaves) transaction.remove(transaction.open(leaf));
   std::size_t removed = due->leaves.size();
   for (const auto& [object, garbage] : due->sequences)

@@ -79,6 +79,7 @@ class HiddenSweep {
     if (leaves.empty()) return {};
     if (const auto refused = committer_.admit_removal(access)) return tl::unexpected(*refused);
     Transaction transaction = access.engine().begin(keyspace, access.now());
+    transaction.make_no_edit_record();
     for (const std::string& leaf : leaves) transaction.remove(transaction.open(leaf));
     if (const auto written = access.engine().commit(std::move(transaction)); !written)
       return tl::unexpected(written.error());

@@ -9,6 +9,7 @@
 #include "store/keyspaces/leaf_group.h"
 #include "store/reader.h"
 #include "sync/delivery/delivery_desk.h"
+#include "sync/edits/edit_record.h"
 
 namespace syncline {
 namespace {
@@ -46,7 +47,8 @@ std::set<std::string> keys_only_here(const WriteAccess& access, const Links& lin
   std::optional<Version> hub = version_of_hub(links, name);
   if (!hub) hub = access.engine().delivery_desk().delivered(*keyspace);
   std::set<std::string> keys;
-  const auto add_key_of = [&keys](std::string_view leaf) {
+  const auto add_key_of = [&keys, is_judged = reader.is_judged()](std::string_view leaf) {
+    if (is_judged && is_reserved_for_edits(leaf)) return;
     if (LeafGroup group; parse_group(leaf, group) != 0) keys.emplace(group.key);
   };
   for (const std::string& leaf : touched_beyond(access.engine(), *keyspace, *hub)) add_key_of(leaf);

@@ -5,6 +5,7 @@
 #include "store/keyspace.h"
 #include "store/replica/replica_state.h"
 #include "sync/agreed/names.h"
+#include "sync/delivery/delivery_desk.h"
 #include "sync/own/erasing.h"
 
 namespace syncline {
@@ -22,7 +23,11 @@ Result<std::size_t> Keyspace::erase_by(const ActorPrefix& writers) {
     KeyspaceState* const keyspace = slot_->find(*access);
     if (const auto why = turn->committer.admit_removal(*access)) return turn.fail(*why);
     if (awaits_former_data(*access, turn->links, name())) return turn.fail(former_data_error(name()));
+    if (is_judged() && access->engine().delivery_desk().is_device(*keyspace))
+      return turn.fail({Errc::unsupported, "a device can't erase by name in judged keyspace \"" + name() +
+                                               "\": do that on a hub"});
     Transaction transaction = access->engine().begin(*keyspace, access->now());
+    transaction.make_no_edit_record();  // A record would empty the columns that the writers once set.
     const std::size_t more = erasing.write(transaction);
     if (const auto written = access->engine().commit(std::move(transaction)); !written)
       return turn.fail(written.error());

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "crdt/reading.h"
+#include "store/edits/judge_access.h"
 #include "store/json/keyspace_json.h"
 #include "store/keyspace.h"
 #include "store/keyspaces/leaf_group.h"
@@ -20,6 +21,19 @@ Result<void> need_logs(ReplicaGate& gate, Committer& committer) {
   if (gate.is_inside()) return tl::unexpected(inside_error());
   auto lock = gate.lock();
   return lock.is_open() ? committer.need_logs(lock.open_access()) : Result<void>();
+}
+
+Result<std::vector<std::string>> keys_changed_since(const Engine& engine, const KeyspaceState& keyspace,
+                                                    const Version& version) {
+  auto leaves = engine.touched_since(keyspace, version);
+  if (!leaves) return leaves;
+  std::vector<std::string> keys;
+  LeafGroup group;
+  for (const std::string& leaf : *leaves) {  // The leaves are sorted, and so are their keys.
+    if (parse_group(leaf, group) != 0 && (keys.empty() || keys.back() != group.key))
+      keys.push_back(group.key);
+  }
+  return keys;
 }
 
 }  // namespace
@@ -214,15 +228,20 @@ Result<std::vector<std::string>> Keyspace::changes_since(const Version& version)
 }
 
 Result<std::vector<std::string>> Reader::changes_since(const Version& version) const {
-  auto leaves = engine_.touched_since(keyspace_, version);
-  if (!leaves) return leaves;
-  std::vector<std::string> keys;
-  LeafGroup group;
-  for (const std::string& leaf : *leaves) {  // The leaves are sorted, and so are their keys.
-    if (parse_group(leaf, group) != 0 && (keys.empty() || keys.back() != group.key))
-      keys.push_back(group.key);
-  }
+  auto keys = keys_changed_since(engine_, keyspace_, version);
+  if (keys && is_judged()) std::erase_if(*keys, is_reserved_for_edits);
   return keys;
+}
+
+Result<std::vector<std::string>> JudgeAccess::changes_since(const Keyspace& keyspace,
+                                                            const Version& version) {
+  if (auto logs = need_logs(keyspace.state_->gate, keyspace.state_->committer); !logs)
+    return tl::unexpected(logs.error());
+  auto answer = keyspace.look([&](const ReadAccess&, Reader& reader) {
+    return keys_changed_since(reader.engine_, reader.keyspace_, version);
+  });
+  if (!answer) return tl::unexpected(std::move(answer.error()));
+  return std::move(*answer);
 }
 
 std::uint64_t Keyspace::repairs() const {

@@ -28,9 +28,13 @@ struct LeafGroup {
 std::size_t parse_group(std::string_view leaf, LeafGroup& group);
 
 // Calls visit(group) for each group whose key starts with `prefix`, in order, until it returns false. `visit`
-// may read. Skips the keys before `first_key`. O(groups · log leaves).
+// may read. Skips the keys before `first_key`. Skips the reserved keys of a judged keyspace, unless
+// `prefix` begins like them. O(groups · log leaves).
 void for_each_group(Reader& reader, std::string_view prefix,
                     absl::FunctionRef<bool(const LeafGroup& group)> visit, std::string_view first_key = {});
+// Like for_each_group(), but skips no reserved key.
+void for_each_stored_group(Reader& reader, std::string_view prefix,
+                           absl::FunctionRef<bool(const LeafGroup& group)> visit, std::string_view first_key);
 
 // Returns the types of the objects that readers see at a place. O(types · log leaves).
 template <LeafReader R>

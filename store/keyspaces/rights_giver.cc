@@ -19,6 +19,7 @@ bool RightsGiver::answer(const WriteAccess& access, const Asked& asked) {
   const rules::Judge* const judge = access.engine().rules_desk().judge_in(*keyspace);
   if (judge != nullptr && !judge->may_write_at(asked.leaf)) return false;
   Transaction transaction = access.engine().begin(*keyspace, access.now());
+  transaction.make_no_edit_record();
   const auto rule = [&](std::int64_t lacking, std::int64_t held) {
     if (!rule_) return rights_to_give(lacking, held);
     RightsAsked rights{asked.keyspace, {}, {}, asked.asker, lacking, held};

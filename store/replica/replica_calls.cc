@@ -11,6 +11,7 @@
 #include "store/replica/replica_state.h"
 #include "store/system/machine.h"
 #include "sync/agreed/names.h"
+#include "sync/edits/edit_desk.h"
 
 namespace syncline {
 namespace {
@@ -52,6 +53,7 @@ Result<void> start_file_workers(const std::shared_ptr<ReplicaState>& state, File
 Result<Replica> Replica::open(ReplicaOptions options) {
   if (!options.path.empty() && options.store)
     return failure(Errc::invalid_argument, "set either a path or a store, not both");
+  if (auto checked = check_judged_prefixes(options.judged); !checked) return tl::unexpected(checked.error());
   if (options.engine.entropy == EngineOptions{}.entropy)
     if (auto drawn = draw(options.engine.entropy); !drawn) return tl::unexpected(drawn.error());
   if (options.engine.pass_memory_bytes == 0) options.engine.pass_memory_bytes = options.memory_bytes / 16;

@@ -6,10 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "sync/edits/edit_desk.h"
+
 namespace syncline {
 
 ReplicaState::ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore> store, const NodeId& id)
     : node(id),
+      judged(std::move(options.judged)),
       keeper(std::move(options.clock), options.host_runs),
       log(std::move(options.log)),
       file(std::move(store), options.scrub_period),
@@ -36,6 +39,7 @@ Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
   auto lock = gate.lock();
   const WriteAccess access = lock.open_access();
   access.engine().hold(std::move(options.hold), std::min(options.hold_max, options.engine.keyspaces_max));
+  access.engine().edit_desk().set_prefixes(judged);
   agreements.open(access);
   evictions.restore(access);
   return {};

@@ -26,6 +26,7 @@
 #include "store/replica.h"
 #include "store/replica/turn.h"
 #include "store/watch/notifier.h"
+#include "sync/keyspace_prefixes.h"
 
 namespace syncline {
 
@@ -46,6 +47,7 @@ struct ReplicaState final : private CommitListener {
   void close(ReplicaLock& lock);
 
   const NodeId node;  // Identifies this replica to its peers. The first half is the id of its store.
+  const KeyspacePrefixes judged;  // ReplicaOptions::judged, for calls without the lock.
   // Each part knows only parts above it.
   Timekeeper keeper;
   ReplicaLog log;

@@ -23,6 +23,7 @@ struct EventBasis {
   const void* owner = nullptr;  // Of the keyspace's entries in `indexes`.
   const Version* since = nullptr;
   const Watchers* watchers = nullptr;
+  bool is_judged = false;
 };
 
 // Creates the events of one change, object by object.
@@ -239,7 +240,7 @@ std::vector<Event> events_of(const LeavesChanged& change, Past& before, Past& af
     const std::string_view first = leaves[begin].leaf;
     LeafGroup group;
     if (const std::size_t size = basis.watchers != nullptr ? parse_group(first, group) : 0;
-        size != 0 && !basis.watchers->needs_details(group.key)) {
+        size != 0 && !basis.watchers->needs_details(group.key, basis.is_judged)) {
       std::size_t end = begin + 1;
       while (end < leaves.size() && leaves[end].leaf.starts_with(first.substr(0, size))) ++end;
       teller.tell_key(group, std::span<const ChangedLeaf>(leaves).subspan(begin, end - begin));
@@ -299,7 +300,9 @@ std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState
     if (change.origin) typed.batch.time = Hlc::to_wall(change.hlc);
     typed.batch.local = change.local;
     typed.batch.is_too_large = change.is_too_large;
-    typed.events = events_of(change, before, after, {&indexes, &slot, nullptr, &slot.watchers});
+    typed.is_judged = engine.records_edits(slot.name);
+    typed.events =
+        events_of(change, before, after, {&indexes, &slot, nullptr, &slot.watchers, typed.is_judged});
     typed.lowered = std::move(change.lowered);
     typed.raised = std::move(change.raised);
   }
@@ -319,6 +322,7 @@ Result<TypedChange> typed_replay(const Engine& engine, const KeyspaceState& keys
   Past after(engine, keyspace);
   TypedChange replay;
   replay.batch.replayed = true;
+  replay.is_judged = engine.records_edits(keyspace_name_of(keyspace));
   before.undo(change);
   replay.events = events_of(change, before, after, {.since = &since});
   for (const Past* const past : {&before, &after})

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "store/access/guarded.h"
+#include "sync/edits/edit_record.h"
 
 namespace syncline {
 namespace {
@@ -33,7 +34,7 @@ Version version_of(const std::vector<Dot>& raised) {
 }
 
 // Returns the events whose keys start with `prefix`. They are adjacent, because events are sorted by key.
-std::span<const Event> heard(const std::vector<Event>& events, const std::string& prefix) {
+std::span<const Event> heard(std::span<const Event> events, const std::string& prefix) {
   const auto is_heard = [&](const Event& event) { return event.key.starts_with(prefix); };
   const auto begin = std::find_if(events.begin(), events.end(), is_heard);
   return {begin, std::find_if_not(begin, events.end(), is_heard)};
@@ -70,9 +71,11 @@ void Watchers::remove(const std::shared_ptr<Watcher>& watcher) {
   if (watcher->options.needs_details) --choosy_;
 }
 
-bool Watchers::needs_details(std::string_view key) const {
-  return choosy_ == 0 || std::any_of(all_.begin(), all_.end(), [key](const auto& watcher) {
+bool Watchers::needs_details(std::string_view key, bool is_judged) const {
+  const bool is_hidden = is_judged && is_reserved_for_edits(key);
+  return (choosy_ == 0 && !is_hidden) || std::any_of(all_.begin(), all_.end(), [&](const auto& watcher) {
            return key.starts_with(watcher->prefix) &&
+                  (!is_hidden || is_reserved_for_edits(watcher->prefix)) &&
                   (!watcher->options.needs_details || watcher->options.needs_details(key));
          });
 }
@@ -104,6 +107,12 @@ void WatchQueue::replay(Watchers& watchers, const std::shared_ptr<Watcher>& watc
 
 void WatchQueue::queue(Watchers& watchers, TypedChange change,
                        std::span<const std::shared_ptr<Watcher>> hearers) {
+  std::size_t listed = change.events.size();
+  if (change.is_judged) {
+    const auto is_listed = [](const Event& event) { return !is_reserved_for_edits(event.key); };
+    listed = static_cast<std::size_t>(
+        std::stable_partition(change.events.begin(), change.events.end(), is_listed) - change.events.begin());
+  }
   Delivery next{std::move(change.batch),
                 std::make_shared<const std::vector<Event>>(std::move(change.events)),
                 {},
@@ -112,7 +121,9 @@ void WatchQueue::queue(Watchers& watchers, TypedChange change,
                 {},
                 {}};
   for (const auto& watcher : hearers) {
-    const std::span<const Event> events = heard(*next.events, watcher->prefix);
+    const std::span<const Event> all(*next.events);
+    const std::span<const Event> events =
+        heard(is_reserved_for_edits(watcher->prefix) ? all : all.first(listed), watcher->prefix);
     // Only a watcher that began after the change can have a higher limit than the change had.
     if (events.empty() && !(next.batch.is_too_large && watcher->options.leaves_max != SIZE_MAX)) continue;
     next.hearers.emplace_back(watcher, events);

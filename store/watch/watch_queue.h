@@ -34,6 +34,8 @@ struct Watcher {
 struct TypedChange {
   EventBatch batch;
   std::vector<Event> events;
+  // The keyspace is judged. Only watchers whose prefixes begin like its reserved keys hear of those.
+  bool is_judged = false;
   std::vector<Dot> lowered;  // As in LeavesChanged.
   std::vector<Dot> raised;
 };
@@ -55,8 +57,8 @@ class Watchers {
   void remove_for_drops(const std::shared_ptr<Watcher>& watcher) { std::erase(of_drops_, watcher); }
   // Returns the leaves that the watchers need. It follows as they come and go.
   std::shared_ptr<const WatchedLeaves> leaves() const { return leaves_; }
-  // Returns false if the events of this key may lack their details.
-  bool needs_details(std::string_view key) const;
+  // Returns false if the events of this key may lack their details. `is_judged` is as in TypedChange.
+  bool needs_details(std::string_view key, bool is_judged = false) const;
   // Ends all watches for good.
   void end();
   // Starts again with an empty version, because the keyspace was dropped.

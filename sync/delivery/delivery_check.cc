@@ -39,7 +39,8 @@ void DeliveryCheck::handle_merged_pass() {
 std::optional<Obstacle> DeliveryCheck::obstacle_at_hub() const {
   const KeyspaceState& state = keyspace_.state;
   if (state.delivery.own_beyond(state, peer_.version().known).empty()) return std::nullopt;
-  if (keyspace_.terms.here < Access::write) return Obstacle::read_only;
+  if (keyspace_.terms.here < Access::write)
+    return link_.lacks_judged(state.name) ? Obstacle::needs_judged : Obstacle::read_only;
   if (const auto obstacle = pusher_.obstacle()) return obstacle;
   // A failed commit ends the hub's links, so this one holds until a change has arrived.
   if (state.delivery.obstacle() == Obstacle::hub_cannot_write) return Obstacle::hub_cannot_write;
@@ -91,7 +92,8 @@ std::optional<Obstacle> DeliveryCheck::obstacle_here() const {
   if (is_reader) {
     const Version theirs = peer_.version_with_ids();
     for (const auto& [actor, counter] : theirs.entries())
-      if (link_.peer.rules().covers(actor) && lacks({actor, counter})) return Obstacle::read_only;
+      if (link_.peer.rules().covers(actor) && lacks({actor, counter}))
+        return link_.peer_lacks_judged(state.name) ? Obstacle::needs_judged : Obstacle::read_only;
     return std::nullopt;
   }
   if (is_failing) return Obstacle::hub_cannot_write;

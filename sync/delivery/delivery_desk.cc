@@ -190,7 +190,9 @@ void DeliveryDesk::review(KeyspaceState& keyspace) {
   if (view.obstacle || view.stance == HubView::Stance::serves || is_let_in || is_held_elsewhere)
     is_news = facts.set_obstacle(view.obstacle, view.rule) || is_news;
   // The log must keep what the hubs have lost.
-  if (view.has && view.obstacle && view.obstacle != Obstacle::read_only) keyspace.deliveries.lower(*view.has);
+  if (view.has && view.obstacle && view.obstacle != Obstacle::read_only &&
+      view.obstacle != Obstacle::needs_judged)
+    keyspace.deliveries.lower(*view.has);
   // A hub creates no keyspace for a reader, so this one is empty.
   if (view.stance == HubView::Stance::declines && view.obstacle == Obstacle::read_only)
     note_first_sync(keyspace);

@@ -125,7 +125,7 @@ Result<void> KeyspaceState::merge_leaf(Merging& merging, std::string_view leaf, 
   if (merged == mine) return {};
   const rules::PassCheck* const check = merging.pass.check.get();
   if (check != nullptr)
-    if (auto allowed = check->check_changed(leaf); !allowed) return allowed;
+    if (auto allowed = check->check_changed(leaf, mine.empty()); !allowed) return allowed;
   merging.changed = true;
   if (in_memory() && check == nullptr) {
     write_merged(leaf, *found, merged);

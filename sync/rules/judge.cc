@@ -6,6 +6,7 @@
 #include "crdt/reading.h"
 #include "crdt/sequence/utf8.h"
 #include "fmt/core.h"
+#include "sync/edits/edit_record.h"
 #include "sync/rules/document_rows.h"
 
 namespace syncline::rules {
@@ -29,10 +30,11 @@ bool only_takes_away(const RowView& row) {
 
 }  // namespace
 
-std::shared_ptr<const Judge> Judge::of(const WriteTerms& terms, std::string_view keyspace) {
+std::shared_ptr<const Judge> Judge::of(const WriteTerms& terms, std::string_view keyspace, bool takes_edits) {
   if (!terms.file() || !terms.file()->has_keys(keyspace)) return nullptr;
   auto judge = std::make_shared<Judge>();
   judge->file_ = terms.file();
+  judge->takes_edits_ = takes_edits;
   judge->user_ = terms.spelled_user();
   judge->role_ = terms.role_in(keyspace);
   for (const RulesSection& section : terms.file()->sections()) {
@@ -48,7 +50,20 @@ std::shared_ptr<const Judge> Judge::of(const WriteTerms& terms, std::string_view
   return judge;
 }
 
+std::shared_ptr<const Judge> Judge::of_edits_alone() {
+  auto judge = std::make_shared<Judge>();
+  judge->takes_edits_ = true;
+  return judge;
+}
+
+bool Judge::is_edit_record_at(std::string_view leaf) const {
+  return takes_edits_ && leaf.starts_with(edit_prefix);
+}
+
 Judge::Matches Judge::match(std::string_view key) const {
+  if (takes_edits_ && is_reserved_for_edits(key))
+    return {.right = key.starts_with(rejection_prefix) ? Right::remove : Right::none};
+  if (!file_) return {.right = Right::write};
   Matches found;
   const char first = key.empty() ? '\0' : key.front();
   for (const Entry& entry : entries_) {
@@ -86,6 +101,10 @@ std::optional<Breach> Judge::check(std::span<const RowView> rows, Outcome* outco
     rows = rows.subspan(count);
 
     const std::string_view key = name.plain(buffer);
+    if (takes_edits_ && is_reserved_for_edits(key)) {
+      if (auto breach = check_reserved(key, of_key, path.size())) return breach;
+      continue;
+    }
     const Matches matches = match(key);
     if (matches.right != Right::write) {
       const bool removes = std::ranges::all_of(of_key, only_takes_away);

@@ -20,6 +20,10 @@
 #include "sync/rules/write_terms.h"
 #include "wire/message.h"
 
+namespace syncline {
+struct EditRow;
+}
+
 namespace syncline::rules {
 
 class DocumentRows;
@@ -44,8 +48,12 @@ class Outcome {
 
 class SYNCLINE_EXPORT Judge {
  public:
-  // Returns null if the terms have no "keys" for the keyspace.
-  static std::shared_ptr<const Judge> of(const WriteTerms& terms, std::string_view keyspace);
+  // Returns null if the terms have no "keys" for the keyspace. With `takes_edits`, the keyspace is judged:
+  // then the rules also apply to the rows of edit records (edit_rows.cc).
+  static std::shared_ptr<const Judge> of(const WriteTerms& terms, std::string_view keyspace,
+                                         bool takes_edits = false);
+  // Returns the judge for a judged keyspace without "keys". It guards only edit records and rejections.
+  static std::shared_ptr<const Judge> of_edits_alone();
 
   // Returns why the first forbidden row is so. Checks `required` only with an `outcome`. O(bytes · rules).
   std::optional<Breach> check(std::span<const RowView> rows, Outcome* outcome = nullptr) const;
@@ -55,7 +63,12 @@ class SYNCLINE_EXPORT Judge {
   // Take a leaf instead of its key.
   bool may_write_at(std::string_view leaf) const { return match_at(leaf).right == Right::write; }
   bool may_remove_at(std::string_view leaf) const { return match_at(leaf).right >= Right::remove; }
-  bool has_schema_at(std::string_view leaf) const { return match_at(leaf).schemas > 0; }
+  // Returns whether the leaf belongs to an edit record, which a writer may add but never change.
+  bool is_edit_record_at(std::string_view leaf) const;
+  // Returns whether check() needs all rows of this leaf's key at once.
+  bool checks_whole_key_at(std::string_view leaf) const {
+    return is_edit_record_at(leaf) || match_at(leaf).schemas > 0;
+  }
   // Returns the sentence for a key that the writer may not write, or not remove.
   std::string refusal_of(std::string_view key, bool removes) const;
 
@@ -76,18 +89,24 @@ class SYNCLINE_EXPORT Judge {
   Matches match_at(std::string_view leaf) const;
   std::optional<Breach> check_schemas(std::string_view key, Matches matches, std::span<const RowView> of_key,
                                       std::size_t path_size, DocumentRows& documents) const;
+  std::optional<Breach> check_reserved(std::string_view key, std::span<const RowView> of_key,
+                                       std::size_t path_size) const;
+  std::optional<Breach> check_edited(const EditRow& row) const;
 
-  std::shared_ptr<const RulesFile> file_;
+  std::shared_ptr<const RulesFile> file_;  // Null if each ordinary key is allowed.
   std::vector<Entry> entries_;
   std::string user_;
   std::string role_;
+  bool takes_edits_ = false;
 };
 
+// Returns why a writer may not touch an edit record that exists.
+Breach breach_of_edit_record(std::string_view key);
 // Returns how many bytes of a leaf name its key.
 std::size_t key_path_size(std::string_view leaf);
 // Returns a sentence like: issue/4 at /title must be a string (rule "issue/*")
 SYNCLINE_EXPORT std::string sentence_about(std::string_view key, const Misfit& misfit, const KeyRule* rule);
 // Returns the beginning of a writer's text, as UTF-8 without control characters.
-std::string shown_text(std::string_view text, std::size_t bytes_max = 256);
+SYNCLINE_EXPORT std::string shown_text(std::string_view text, std::size_t bytes_max = 256);
 
 }  // namespace syncline::rules

@@ -3,6 +3,8 @@
 #include <map>
 #include <utility>
 
+#include "crdt/leaf_key.h"
+
 namespace syncline::rules {
 namespace {
 
@@ -19,7 +21,7 @@ Result<std::optional<Breach>> PassCheck::add(std::shared_ptr<const Judge> judge,
   for (const auto& [leaf, value] : chunk.leaves) {
     const std::string_view path = std::string_view(leaf).substr(0, key_path_size(leaf));
     const bool continues = !held_.empty() && held_.back().leaf.starts_with(path) &&
-                           held_.back().leaf < leaf && judge_->has_schema_at(leaf);
+                           held_.back().leaf < leaf && judge_->checks_whole_key_at(leaf);
     if (auto breach = continues ? std::nullopt : judge_held()) return breach;
     const Result<bool> is_sound = hold_new(keyspace, pass, leaf, value);
     if (!is_sound) return tl::unexpected(is_sound.error());
@@ -81,7 +83,10 @@ std::optional<Breach> PassCheck::judge_held() {
   return breach;
 }
 
-Result<void> PassCheck::check_changed(std::string_view leaf) const {
+Result<void> PassCheck::check_changed(std::string_view leaf, bool is_new) const {
+  if (judge_->is_edit_record_at(leaf))
+    return is_new ? Result<void>()
+                  : failure(Errc::denied, breach_of_edit_record(path_names(leaf).key).sentence);
   if (judge_->may_remove_at(leaf)) return {};
   return failure(Errc::denied, judge_->refusal_of(path_names(leaf).key, true));
 }

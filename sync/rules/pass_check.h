@@ -26,8 +26,8 @@ class PassCheck {
   // Judges a chunk before it joins the pass. Fails if the keyspace's leaves can't be read.
   Result<std::optional<Breach>> add(std::shared_ptr<const Judge> judge, const KeyspaceState& keyspace,
                                     const StagedPass& pass, const StagedChunk& chunk, bool is_closing);
-  // Fails with `denied` if the sender may change nothing at this leaf.
-  Result<void> check_changed(std::string_view leaf) const;
+  // Fails with `denied` if the sender may change nothing at this leaf. `is_new` says that it was empty.
+  Result<void> check_changed(std::string_view leaf, bool is_new) const;
 
  private:
   struct NewRun {

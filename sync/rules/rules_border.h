@@ -21,6 +21,7 @@ struct LinkContext;
 namespace rules {
 
 class Judge;
+struct Breach;
 
 class RulesBorder {
  public:
@@ -38,6 +39,8 @@ class RulesBorder {
   bool is_shut() const;
 
  private:
+  std::optional<Breach> check_records_are_new(const ChangeView& change) const;
+
   LinkContext& link_;
   const KeyspaceState& keyspace_;
   // Most keyspaces that wake up only send, so the judge is made on demand.

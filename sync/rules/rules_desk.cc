@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sync/edits/edit_record.h"
 #include "sync/engine_impl.h"
 #include "sync/rules/judge.h"
 
@@ -33,14 +34,18 @@ const WriteTerms& RulesDesk::terms() {
 }
 
 [[gnu::noinline]] void RulesDesk::bind(const KeyspaceState& keyspace) {
-  keyspace.judged = {may_have_rules(keyspace.name) ? Judge::of(terms(), keyspace.name) : nullptr,
+  keyspace.judged = {may_have_rules(keyspace.name)
+                         ? Judge::of(terms(), keyspace.name, edits_.covers(keyspace.name))
+                         : nullptr,
                      told_.revision()};
 }
 
 bool RulesDesk::allows(std::string_view name, const KeyspaceState* keyspace, std::string_view key,
                        bool removes) {
+  const bool is_reserved = is_reserved_for_edits(key) && edits_.covers(name);
+  if (is_reserved && (!removes || key.starts_with(edit_prefix))) return false;
   const auto agrees = [&](const Judge* judge) {
-    return judge == nullptr || (removes ? judge->may_remove(key) : judge->may_write(key));
+    return judge == nullptr || is_reserved || (removes ? judge->may_remove(key) : judge->may_write(key));
   };
   if (keyspace == nullptr) return work_.is_hub || agrees(Judge::of(terms(), name).get());
   return keyspace->deliveries.access() >= Access::write &&

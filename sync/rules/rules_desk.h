@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "crdt/export.h"
+#include "sync/edits/edit_desk.h"
 #include "sync/grants/told_facts.h"
 #include "sync/keyspace_work.h"
 #include "sync/rules/write_terms.h"
@@ -29,7 +30,8 @@ class SYNCLINE_EXPORT RulesDesk {
   };
   using Hubs = std::list<Hub>;
 
-  RulesDesk(ToldFacts& told, const KeyspaceWork& work) : told_(told), work_(work) {}
+  RulesDesk(ToldFacts& told, const KeyspaceWork& work, const EditDesk& edits)
+      : told_(told), work_(work), edits_(edits) {}
 
   // ---- the terms of this replica ----
   // Returns what judges this replica's own changes, or null. It is valid until the terms change.
@@ -67,6 +69,7 @@ class SYNCLINE_EXPORT RulesDesk {
 
   ToldFacts& told_;
   const KeyspaceWork& work_;
+  const EditDesk& edits_;
   WriteTerms terms_;
   std::uint64_t parsed_revision_ = 0;
   std::uint64_t fingerprint_ = 0;

@@ -8,6 +8,7 @@
 // So a change is judged once, where it first reaches a hub. Hubs believe each other, and can't diverge
 // because their policies differ.
 // Write rules then say which keys a writer may change (sync/rules/rules_border.h).
+// In a judged keyspace, a device that records no edits may only read (LinkContext::access_of_peer()).
 //
 // A front may only write, too: under the actor of its slot, and in the keyspaces that were lent on its link.
 //

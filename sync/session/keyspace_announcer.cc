@@ -42,6 +42,7 @@ bool KeyspaceAnnouncer::is_served(const std::string& name) const {
 }
 
 void KeyspaceAnnouncer::announce_news() {
+  if (link_.demands_records() && !link_.peer.has_told_judged()) return;  // The list has the peer's access.
   std::vector<KeyspaceState*> fresh;
   const auto look_at = [&](KeyspaceState& each) {
     if (link_.peer.rules().needs_answer(each.name)) {
@@ -113,7 +114,8 @@ HeldPrefixes KeyspaceAnnouncer::own_prefixes() const {
 void KeyspaceAnnouncer::add_name(const KeyspaceState& keyspace, Keyspaces& message) const {
   message.names.push_back(keyspace.name);
   message.hashes.push_back(tick_part(keyspace));
-  if (link_.peer.rules().is_limited()) message.access.push_back(link_.peer.rules().of(keyspace.name));
+  if (link_.peer.rules().is_limited() || link_.demands_records())
+    message.access.push_back(link_.access_of_peer(keyspace.name));
 }
 
 bool KeyspaceAnnouncer::withdraw(const KeyspaceState& dropped) {

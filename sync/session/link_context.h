@@ -41,6 +41,23 @@ struct LinkContext {
   bool is_inner() const { return options.front.has_value(); }
   bool has_lost_slot() const { return is_inner() && !core.work.fronts.counts(*options.front, front_ticket_); }
 
+  // Returns whether the peer is a device that must announce the judged prefixes of this hub.
+  bool demands_records() const {
+    return !core.edits.prefixes().empty() && !options.attached && !is_inner() && !peer.is_hub();
+  }
+  // Returns whether the peer could write here, but may only read because it would record no edits.
+  bool peer_lacks_judged(std::string_view keyspace) const {
+    return demands_records() && core.edits.covers(keyspace) && !peer.judges(keyspace) &&
+           peer.rules().of(keyspace) > Access::read;
+  }
+  Access access_of_peer(std::string_view keyspace) const {
+    return peer_lacks_judged(keyspace) ? Access::read : peer.rules().of(keyspace);
+  }
+  // Returns whether the peer is a hub that judges the keyspace, while this replica records no edits there.
+  bool lacks_judged(std::string_view keyspace) const {
+    return peer.is_hub() && peer.judges(keyspace) && !core.edits.covers(keyspace);
+  }
+
   // Returns whether the engine has taken back changes that the peer may have heard of. Then the session must
   // do nothing more, also in the middle of a message.
   bool is_outdated() const { return core.generation != generation || core.moves > 0 || has_lost_slot(); }

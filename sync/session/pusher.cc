@@ -132,7 +132,9 @@ void Pusher::tend_deliveries(Time now) {
   const LocalVersion& hub = peer_.version().known;
   const auto lacking = keyspace_.state.note_deliveries(link_.peer.store(), hub);
   if (!lacking) link_.core.queue_events(keyspace_.state);  // The log may drop them now.
-  if (lacking && access < Access::write) report_refusal(*lacking, Obstacle::read_only);
+  if (lacking && access < Access::write)
+    report_refusal(*lacking,
+                   link_.lacks_judged(keyspace_.state.name) ? Obstacle::needs_judged : Obstacle::read_only);
   if (access != Access::write || !gate_.is_open()) return;
   watch_gap(now);
   if (link_.obstacles.of(keyspace_.state.name).is_pass_agreed()) return;

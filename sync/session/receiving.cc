@@ -88,6 +88,10 @@ Result<void> Session::Impl::on(const Hello& hello, Time now) {
 }
 
 Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
+  if (!link.peer.has_told_judged()) {
+    link.peer.handle_judged({});
+    if (link.demands_records()) announcer.announce_news();
+  }
   if (announcer.lists_heard() == 0) refusals.begin();
   if (announcer.lists_heard() == 0) write_rules.handle_first_list(keyspaces);
   refusals.handle(keyspaces.refusals);

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "sync/access_rules.h"
+#include "sync/edits/edit_desk.h"
 #include "sync/keyspace_prefixes.h"
 #include "sync/session/feature_list.h"
 #include "wire/message.h"
@@ -42,6 +43,12 @@ class SessionPeer {
   // ---- what it serves; final once its first list of keyspaces is here ----
   void handle_features(FeatureList served) { served_ = served; }
   bool serves(Feature feature) const { return served_.has(feature); }
+
+  // ---- where it records edits ----
+  void handle_judged(KeyspacePrefixes prefixes) { judged_ = std::move(prefixes); }
+  // Returns whether handle_judged() was called. A peer that judges nothing only sends its first list.
+  bool has_told_judged() const { return judged_.has_value(); }
+  bool judges(std::string_view keyspace) const { return judged_ && is_judged_under(*judged_, keyspace); }
 
   // ---- what it holds ----
   bool is_hub() const { return !is_attached_ && rules_.may_introduce(); }
@@ -96,6 +103,7 @@ class SessionPeer {
   Feed::Kind wants_ = Feed::Kind::below;
   Feed::Kind gives_ = Feed::Kind::below;
   std::optional<KeyspacePrefixes> prefixes_;
+  std::optional<KeyspacePrefixes> judged_;
   std::string name_;
   AccessRules rules_;
   std::set<std::string, std::less<>> adopted_;

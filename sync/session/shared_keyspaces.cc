@@ -50,12 +50,15 @@ void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& ma
   Slot& slot = slots_.emplace_back();
   slot.keyspace = &state;
   slot.theirs = match.theirs;
-  slot.terms = {match.number, match.mine, link_.peer.rules().of(state.name), match.access};
+  slot.terms = {match.number, match.mine, link_.access_of_peer(state.name), match.access};
   if (slot.terms.peer < Access::carry) {
     state.safe.add_device();
     if (link_.options.has_hubs) state.safe.expect_hubs();
   }
   if (!link_.is_inner()) {
+    if (std::min(match.access, state.deliveries.access()) < Access::write)
+      link_.core.edits.note_missing_option(state.name,
+                                           match.access < Access::write && link_.lacks_judged(state.name));
     link_.core.note_access(state, match.access);
     state.deliveries.set_device(link_.options.attached && link_.core.work.writes_as);
   }

@@ -1,0 +1,125 @@
+// The calls about judged keyspaces, for apps and for the judge; see docs/judged-edits.md.
+#include <memory>
+#include <utility>
+
+#include "fmt/core.h"
+#include "store/edits/edit_reading.h"
+#include "store/edits/judge_access.h"
+#include "store/keyspaces/leaf_group.h"
+#include "store/replica/replica_state.h"
+#include "sync/edits/edit_desk.h"
+
+namespace syncline {
+namespace {
+
+tl::unexpected<Error> not_judged(std::string_view keyspace) {
+  return failure(
+      Errc::invalid_argument,
+      fmt::format("keyspace \"{}\" isn't judged: open the replica with its prefix in the option judged",
+                  keyspace));
+}
+
+template <class List>
+Result<List> read_if_judged(const Keyspace& keyspace, List (*read)(Reader&)) {
+  if (!keyspace.is_judged()) return not_judged(keyspace.name());
+  List list;
+  if (const auto done = keyspace.read([&](Reader& reader) { list = read(reader); }); !done)
+    return tl::unexpected(done.error());
+  return list;
+}
+
+}  // namespace
+
+// ---- for apps ----
+
+bool Replica::is_judged(std::string_view keyspace) const { return is_judged_under(state_->judged, keyspace); }
+bool Keyspace::is_judged() const { return is_judged_under(state_->judged, slot_->name); }
+
+Result<std::vector<WaitingEdit>> Keyspace::waiting_edits() const {
+  return read_if_judged(*this, read_waiting_edits);
+}
+
+Result<std::vector<Rejection>> Keyspace::rejections() const { return read_if_judged(*this, read_rejections); }
+
+Result<Version> Keyspace::dismiss_rejection(std::string_view id) {
+  if (!is_judged()) return not_judged(name());
+  return update([&](Update& tx) {
+    if (tx.erase(std::string(rejection_prefix).append(id))) return;
+    tx.fail({Errc::invalid_argument,
+             fmt::format("keyspace \"{}\" has no rejection \"{}\": list the rejections again", name(), id)});
+  });
+}
+
+Result<std::optional<Rejection>> Keyspace::judged(const Version& written,
+                                                  std::chrono::milliseconds timeout) const {
+  if (!is_judged()) return not_judged(name());
+  if (written.empty()) return std::nullopt;
+  if (written.entries().size() > 1)
+    return failure(Errc::invalid_argument,
+                   "this version has several writers: pass the version that one update returned");
+  VerdictSearch search({written.entries().front().first, written.entries().front().second});
+  const auto why_not = [&](const WriteAccess& access) -> std::optional<Error> {
+    Reader reader(access.engine(), slot_->keyspace(access));
+    const VerdictSearch::State state = search.look(reader);
+    if (reader.error()) return reader.error();
+    if (state == VerdictSearch::State::absent)
+      return Error{Errc::timeout, "this replica doesn't have the edit: ask the replica that made it"};
+    if (state == VerdictSearch::State::waiting)
+      return Error{Errc::timeout, "the edit wasn't judged in time, and still waits: ask again later"};
+    return std::nullopt;
+  };
+  if (const auto done = state_->notifier.wait(*slot_, timeout, why_not); !done)
+    return tl::unexpected(done.error());
+  return search.rejection();
+}
+
+Subscription Keyspace::watch_edits(std::function<void()> notify) {
+  if (!is_judged()) return {};
+  const auto shared = std::make_shared<std::function<void()>>(std::move(notify));
+  const auto signal = [shared](const auto&...) { (*shared)(); };
+  const WatchOptions options{.leaves_max = 4'096, .needs_details = [](std::string_view) { return false; }};
+  const auto all = std::make_shared<std::vector<Subscription>>();
+  for (const std::string_view prefix : {edit_prefix, rejection_prefix})
+    all->push_back(watch(prefix, signal, options));
+  all->push_back(watch_drop(signal));
+  return Subscription(all);
+}
+
+Result<void> Replica::name_writer(std::string_view name) {
+  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  CallTurn turn(state_);
+  const auto access = turn.access();
+  if (!access) return turn.fail(access.error());
+  access->engine().edit_desk().name_writer(name);
+  turn->evictions.save(*access);  // The next commit stores the name.
+  return turn.finish(Result<void>());
+}
+
+// ---- for the judge ----
+
+std::vector<StoredEdit> JudgeAccess::edits(Reader& reader, std::size_t max) {
+  document::SourceOf source(reader);
+  return read_stored_edits(source, max);
+}
+
+std::vector<StoredEdit> JudgeAccess::edits(Update& update, std::size_t max) {
+  document::SourceOf source(update.leaves());
+  return read_stored_edits(source, max);
+}
+
+void JudgeAccess::for_each_key(Reader& reader, std::string_view prefix, std::string_view after,
+                               absl::FunctionRef<bool(std::string_view, Type)> visit) {
+  const auto visit_existing = [&](const LeafGroup& group) {
+    return !object_exists(reader, group.key, group.type) || visit(group.key, group.type);
+  };
+  for_each_stored_group(reader, prefix, visit_existing, after.empty() ? "" : std::string(after) + '\0');
+}
+
+Result<Version> JudgeAccess::update(Keyspace& keyspace, absl::FunctionRef<void(Update&)> write) {
+  return keyspace.update([&](Update& tx) {
+    tx.leaves().make_no_edit_record();
+    write(tx);
+  });
+}
+
+}  // namespace syncline
