@@ -38,6 +38,7 @@ help:
 	@echo "make python-test   tests that wheel;  make python-bench: compares it with pycrdt (needs micromamba)"
 	@echo "make python-test-git   installs the package from the Git URL of this folder, which compiles everything"
 	@echo "make scenarios  plays the shared scenarios with the npm package and the wheel"
+	@echo "make docs       generates the reference of all interfaces: build/reference/index.html"
 	@echo "make test       build and test (release), with few repetitions"
 	@echo "make test-searches   what make test leaves out: the searches, the headers, the installed package"
 	@echo "make test-full  these, and the other tests with all repetitions"
@@ -225,6 +226,19 @@ scenarios: wheel web-build
 	@$(BUILD) --preset release -j $(JOBS) --target syncline_program scenario_driver
 	@bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) python3 -B tests/scenarios/run.py javascript python \
 	  --partners cpp c http --wheel build/wheel/*.whl $(ARGS)
+
+# The reference of all interfaces, from their sources.
+.PHONY: docs chart
+docs:
+	@cmake/install-packages docs
+	@docs/reference/build
+	@python3 -B tests/docs/reference_pages_test.py
+	@echo build/reference/index.html
+# Run it after a change to the tables of docs/performance.md.
+chart:
+	@mkdir -p build
+	@docs/make_chart > build/performance.svg
+	@mv build/performance.svg docs/performance.svg
 
 # The trace that comes with the program, so that the picture shows the same data on every machine.
 picture: deps build/release/build.ninja

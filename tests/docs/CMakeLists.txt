@@ -11,3 +11,4 @@ syncline_test(docs_troubleshooting_test
     troubleshooting_test.cc
     "${PROJECT_SOURCE_DIR}/tests/store/faulty_disk.cc"
   LINKS syncline_test_peers syncline_dep::sqlite)
+syncline_python_test(docs_generated_test generated_test.py)

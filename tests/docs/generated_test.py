@@ -1,0 +1,67 @@
+"""Checks the scripts that draw the chart and prepare headers for the reference. Needs no generator."""
+
+import re
+import runpy
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+CHART = runpy.run_path(str(ROOT / "docs/make_chart"))
+FILTER = runpy.run_path(str(ROOT / "docs/reference/comments.py"))
+
+PAGE = """
+## Times
+
+| library | put |
+|---|--:|
+| Syncline | 500 µs |
+| Slow 1.2 | 4,000 µs |
+| Fast 3.4 | 1,000 µs |
+
+## Rates
+
+| a second | Syncline | Absent | Other | ratio |
+|---|--:|--:|--:|--:|
+| writes | 100 | | 400 | 999 |
+"""
+
+
+class Chart(unittest.TestCase):
+    def test_agrees_with_the_tables(self):
+        drawn = CHART["chart"]((ROOT / "docs/performance.md").read_text()) + "\n"
+        self.assertEqual((ROOT / "docs/performance.svg").read_text(), drawn, "run make chart")
+
+    def test_compares_with_the_fastest_other_system(self):
+        times, rates = CHART["Group"]("", "Times", False, {}), CHART["Group"]("", "Rates", True, {})
+        self.assertEqual(CHART["compare"](PAGE, times, "put"), (2, "Fast"))
+        self.assertEqual(CHART["compare"](PAGE, rates, "writes"), (0.25, "Other"))
+
+    def test_refuses_mixed_units(self):
+        with self.assertRaisesRegex(SystemExit, "different units"):
+            CHART["compare"](PAGE.replace("4,000 µs", "4 ms"), CHART["Group"]("", "Times", False, {}), "put")
+
+
+class Reference(unittest.TestCase):
+    def test_each_selected_type_and_hidden_member_exists(self):
+        for path in FILTER["PARTS"] | FILTER["HIDDEN"]:
+            text = FILTER["filtered"](path)
+            code = re.sub(r"//.*", "", text)
+            self.assertEqual(code.count("{"), code.count("}"), path)
+        self.assertIn(" keyspace(", FILTER["filtered"]("store/replica.h"))
+        self.assertNotIn(" borrow(", FILTER["filtered"]("store/replica.h"))
+
+    def test_each_listed_header_exists(self):
+        headers = re.findall(r"[\w/]+/\w+\.h\b", (ROOT / "docs/reference/cpp.doxyfile").read_text())
+        self.assertIn("net/node.h", headers)
+        self.assertEqual([path for path in headers if not (ROOT / path).is_file()], [])
+
+    def test_comments_become_those_of_doxygen(self):
+        header = '// A file.\n\n// Like Result<T>:\n//\n//   a < b\nauto url = "x://y";  // The `<url>`.\n'
+        self.assertEqual(FILTER["converted"](header), [
+            "/// @file", "/// A file.", "",
+            r"/// Like Result\<T\>:", "/// @verbatim", "/// a < b", "/// @endverbatim",
+            'auto url = "x://y";  ///< The `<url>`.',
+        ])
+
+
+unittest.main()
