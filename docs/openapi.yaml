@@ -163,7 +163,10 @@ paths:
             schema: {$ref: '#/components/schemas/JsonPatch'}
             example: [{op: add, path: /lines/-, value: {id: 2, item: jam}}]
           application/json:
-            schema: {type: object, description: An object counts as a merge patch.}
+            schema:
+              type: object
+              additionalProperties: true
+              description: An object counts as a merge patch.
       responses:
         '200': {$ref: '#/components/responses/Written'}
         '412': {$ref: '#/components/responses/Changed'}
@@ -1000,7 +1003,10 @@ paths:
         required: true
         content:
           application/json:
-            schema: {type: object, description: 'A file of rules, as docs/rules.md describes it.'}
+            schema:
+              type: object
+              additionalProperties: true
+              description: 'A file of rules, as docs/rules.md describes it.'
             example: {shop: {keys: {'*': {write: ['*']}}}}
       responses:
         '200':
@@ -1641,7 +1647,7 @@ paths:
                 required: [done, given_up]
                 properties:
                   done: {type: boolean}
-                  given_up: {type: object}
+                  given_up: {$ref: '#/components/schemas/JsonObject'}
         '404': {$ref: '#/components/responses/NotFound'}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
@@ -1659,7 +1665,11 @@ paths:
           description: The data that the copy had.
           content:
             application/json:
-              schema: {type: object, required: [given_up], properties: {given_up: {type: object}}}
+              schema:
+                type: object
+                required: [given_up]
+                properties:
+                  given_up: {$ref: '#/components/schemas/JsonObject'}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
@@ -1976,6 +1986,7 @@ components:
       description: Unless it is `null`, give it as `after` to get the next page.
     Json:
       description: Any JSON. Numbers keep all their digits.
+    JsonObject: {type: object, additionalProperties: true}
     Value:
       description: >-
         A value outside a document. A large integer is `{"$int":"9007199254740993"}`, a whole double
@@ -2325,7 +2336,9 @@ components:
         sql: {type: string}
         name: {type: string, description: Names a query of the declaration.}
         parameters:
-          type: [array, object]
+          anyOf:
+            - {type: array}
+            - {$ref: '#/components/schemas/JsonObject'}
           description: >-
             An array for `?`, or an object for `:name`. An array of single values is bound as JSON
             text.
@@ -2426,7 +2439,10 @@ components:
         time: {$ref: '#/components/schemas/Time'}
         cause: {type: [string, 'null']}
         reason: {type: string}
-        values: {type: object, description: 'The value of each key, or `null` for a removed one.'}
+        values:
+          type: object
+          additionalProperties: true
+          description: 'The value of each key, or `null` for a removed one.'
         files: {$ref: '#/components/schemas/Names'}
 
     Status:
@@ -2492,10 +2508,16 @@ components:
                     id: {type: string}
                     store: {type: string}
                     state: {type: string, enum: [connected, away, silent, unknown]}
-        bridges: {type: array, items: {type: object}, description: The state of each bridge.}
-        files: {type: object, description: The counts and transfers of attached files.}
-        rules: {type: object, description: The write rules in use.}
-        grants: {type: object, description: The state of the grants.}
+        bridges:
+          type: array
+          description: The state of each bridge.
+          items: {$ref: '#/components/schemas/JsonObject'}
+        files:
+          type: object
+          additionalProperties: true
+          description: The counts and transfers of attached files.
+        rules: {type: object, additionalProperties: true, description: The write rules in use.}
+        grants: {type: object, additionalProperties: true, description: The state of the grants.}
         trends:
           type: object
           description: The last 300 ticks.
