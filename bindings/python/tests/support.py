@@ -2,6 +2,7 @@
 
 import faulthandler
 import os
+import re
 import select
 import subprocess
 import sys
@@ -16,6 +17,8 @@ import syncline
 ROOT = Path(__file__).resolve().parents[3]
 BUILD = Path(os.environ.get("SYNCLINE_BUILD", ROOT / "build" / "release"))
 PATIENCE = 60  # Seconds. Only a failing test waits so long.
+# With `-X dev`, asyncio reports each step above 0.1 s. That measures how busy the machine is.
+SLOW_STEP = re.compile(r"^Executing <.*> took [\d.]+ seconds\n", re.MULTILINE)
 
 
 def eventually(condition):
@@ -73,5 +76,5 @@ class Case(unittest.TestCase):
         done = subprocess.run(
             words, capture_output=True, text=True, timeout=PATIENCE, env=os.environ | variables
         )
-        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stderr)
+        self.assertEqual((done.returncode, SLOW_STEP.sub("", done.stderr)), (0, ""), done.stderr)
         return done.stdout
