@@ -28,7 +28,7 @@ function(syncline_http_bridge name)
 endfunction()
 
 set(mirrors ${SYNCLINE_BRIDGES})
-list(REMOVE_ITEM mirrors kafka s3)
+list(REMOVE_ITEM mirrors kafka postgres s3)
 if(mirrors)
   add_subdirectory(mirror)
 endif()

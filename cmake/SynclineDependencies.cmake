@@ -27,6 +27,7 @@ function(syncline_report_missing)
     libfmt-dev:fmt-devel:fmt
     libgmock-dev:gmock-devel:googletest
     libmd-dev:libmd-devel:libmd
+    libpq-dev:libpq-devel:libpq
     librdkafka-dev:librdkafka-devel:librdkafka
     libsqlite3-dev:sqlite-devel:sqlite
     libssl-dev:openssl-devel:openssl@3
@@ -88,6 +89,8 @@ endif()
 macro(syncline_find_for_bridge bridge)
   if("${bridge}" STREQUAL "kafka")
     syncline_find(rdkafka librdkafka-dev rdkafka)
+  elseif("${bridge}" STREQUAL "postgres")
+    syncline_find(pq libpq-dev libpq>=14)
   elseif("${bridge}" MATCHES "^(etcd|consul|s3)$")
     syncline_find(curl libcurl4-openssl-dev libcurl)
   elseif("${bridge}" STREQUAL "zookeeper" AND NOT TARGET syncline_dep::zookeeper)

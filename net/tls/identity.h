@@ -26,6 +26,6 @@ struct Identity {
 
 // Returns how the ids of all actors begin under which a node of this name writes. No two names share it by
 // accident.
-ActorPrefix actors_of(const std::string& cluster, const std::string& name);
+SYNCLINE_EXPORT ActorPrefix actors_of(const std::string& cluster, const std::string& name);
 
 }  // namespace syncline

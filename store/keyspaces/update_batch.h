@@ -1,7 +1,7 @@
 // Lets one thread make the updates of many callers, and wait once for their commit. A server saves a thread
 // for each caller that way, and most hand-overs of the replica's lock.
 //
-// Internal to store/ and service/.
+// Internal to store/, bridges/ and service/.
 #pragma once
 
 #include <functional>
@@ -14,7 +14,7 @@
 
 namespace syncline {
 
-class UpdateBatch {
+class SYNCLINE_EXPORT UpdateBatch {
  public:
   // Adds what Keyspace::update() would do with these arguments. All keyspaces must be of one replica, and
   // `write` must not throw.

@@ -1,7 +1,7 @@
 // Lets a part that stands on a replica, such as the tables of query/, share its clock, its run() and its
 // purges.
 //
-// Internal to store/ and query/.
+// Internal to store/, query/ and bridges/.
 #pragma once
 
 #include <chrono>

@@ -3,7 +3,7 @@
 // A write only adds its key to a set. The owner of the copy later reads those keys in slices, under the
 // replica's lock. It sees what Keyspace::read() would see. docs/internals/queries.md explains the rules.
 //
-// Internal to store/ and query/.
+// Internal to store/, query/ and bridges/.
 #pragma once
 
 #include <atomic>

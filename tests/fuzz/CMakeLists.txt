@@ -54,6 +54,9 @@ syncline_fuzz(policy SOURCES grants_fuzz.cc login_fuzz.cc policy_fuzz.cc LINKS s
 syncline_fuzz(attachments SOURCES attachments_fuzz.cc LINKS syncline::sync)
 syncline_fuzz(edits SOURCES edits_fuzz.cc LINKS syncline::sync)
 syncline_fuzz(bridge SOURCES bridge_fuzz.cc LINKS syncline::crdt)
+# These two sources need no libpq.
+syncline_fuzz(postgres LINKS syncline::crdt SOURCES postgres_fuzz.cc
+  "${PROJECT_SOURCE_DIR}/bridges/postgres/database/row_keys.cc" "${PROJECT_SOURCE_DIR}/bridges/postgres/rows/pgoutput.cc")
 syncline_fuzz(saved SOURCES saved_fuzz.cc LINKS syncline::net)
 if(TARGET syncline_service)
   syncline_fuzz(import SOURCES config_fuzz.cc import_fuzz.cc LINKS syncline_import syncline_service)

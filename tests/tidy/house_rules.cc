@@ -33,7 +33,8 @@ struct Client {
   std::string_view headers;
   std::string_view bridge;
 };
-constexpr std::array<Client, 2> clients = {{{"librdkafka/", "kafka"}, {"zookeeper/", "zookeeper"}}};
+constexpr std::array<Client, 3> clients = {
+    {{"librdkafka/", "kafka"}, {"libpq-fe.h", "postgres"}, {"zookeeper/", "zookeeper"}}};
 
 bool is_one_of(std::string_view word, const Words& words) {
   return std::find(words.begin(), words.end(), word) != words.end();
@@ -232,7 +233,9 @@ class Checker {
     }
     if (name.starts_with("boost/") && !path_.starts_with("service/http/"))
       report("only service/http/ may include Boost: " + std::string(name));
-    if (name == "sqlite3.h" && !belongs_to(path_, "store") && !belongs_to(path_, "query") && !bench) {
+    const bool is_scratch = path_ == "bridges/postgres/rows/scratch.cc";  // It has a database of its own.
+    if (name == "sqlite3.h" && !belongs_to(path_, "store") && !belongs_to(path_, "query") && !bench &&
+        !is_scratch) {
       report("only store/ and query/ may include sqlite3.h");
     }
     for (const auto& [client, bridge] : clients) {

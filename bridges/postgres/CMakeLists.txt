@@ -1,0 +1,40 @@
+# Keeps keyspaces equal to tables of PostgreSQL, and lets it judge their edits. session.h is where to start.
+syncline_library(postgres UMBRELLA
+  FOLDER bridges/postgres
+  HEADERS
+    postgres.h
+  SOURCES
+    failure.h
+    postgres.cc
+    progress.h
+    session.cc session.h
+    database/alarm.cc database/alarm.h
+    database/catalog.cc database/catalog.h
+    database/checks.cc database/checks.h
+    database/connection.cc database/connection.h
+    database/layout.cc database/layout.h
+    database/quoting.h
+    database/row_keys.cc database/row_keys.h
+    database/setup.cc database/setup.h
+    database/table.h
+    edits/backlog.cc edits/backlog.h
+    edits/edit_plan.cc edits/edit_plan.h
+    edits/judge.cc edits/judge.h
+    rows/change_stream.cc rows/change_stream.h
+    rows/document_changes.cc rows/document_changes.h
+    rows/keyspace_update.cc rows/keyspace_update.h
+    rows/marks.cc rows/marks.h
+    rows/pgoutput.cc rows/pgoutput.h
+    rows/row_source.cc rows/row_source.h
+    rows/row_writer.cc rows/row_writer.h
+    rows/scratch.cc rows/scratch.h
+    rows/snapshot.h
+    rows/sweep.cc rows/sweep.h
+  LINKS
+    syncline::net
+  PRIVATE_LINKS
+    syncline_dep::absl
+    syncline_dep::fmt
+    syncline_dep::pq
+    syncline_dep::sqlite
+    syncline_dep::xxhash)

@@ -1,0 +1,121 @@
+// Takes tables of PostgreSQL offline. Rows become documents, and PostgreSQL judges each edit of them.
+// docs/bridges/postgres.md explains the bridge.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "store/replica.h"
+
+namespace syncline {
+
+struct PostgresTable {
+  // The table's name as the catalog has it, perhaps after a schema and a dot. It begins the keys of its rows.
+  std::string name;
+  // Where a row goes, such as "customer/{customer_id}". A row with a NULL in such a column goes nowhere.
+  std::string keyspace{};
+  // Instead of `keyspace`: a column with a foreign key to another table of the bridge. A row goes where the
+  // row goes that it references.
+  std::string via{};
+  std::vector<std::string> columns{};  // The members of a document. {"*"} means all columns.
+  bool allows_insert = false, allows_update = false, allows_delete = false;
+  std::vector<std::string> guarded{};   // An edit is rejected if such a column has changed in between.
+  std::vector<std::string> counters{};  // An edit adds its difference to such a column.
+};
+
+struct PostgresOptions {
+  // Addresses such as "db1:5432", or the folder of a socket. The bridge takes the first that accepts writes.
+  std::vector<std::string> servers;
+  std::string database;
+  std::string user;
+  std::string password{};
+  // PEM files. With an authority, the bridge demands TLS and checks the server's name.
+  std::string authority{}, certificate{}, key{};
+  std::string write_role{};  // The role under which edits run. Empty means `user`.
+  std::vector<PostgresTable> tables{};
+  std::string cluster = "default";  // NodeOptions::cluster, by which the bridge checks the authors of edits.
+  std::chrono::milliseconds timeout = std::chrono::seconds(10);     // For connecting, and for each statement.
+  std::chrono::milliseconds check_period = std::chrono::hours(24);  // How often to compare all rows.
+  std::chrono::milliseconds retry_max = std::chrono::seconds(30);   // The longest rest after a failure.
+};
+
+// A setting, right, key or column that the bridge needs and the database lacks.
+struct PostgresProblem {
+  std::string what;
+  std::string remedy;
+};
+
+// The texts name keys and keyspaces, so show them only to operators. None has a password or a row's values.
+struct PostgresStatus {
+  // How far the comparison of all rows is, which follows each start.
+  struct Copying {
+    std::uint64_t rows = 0;
+    std::uint64_t rows_expected = 0;  // PostgreSQL's estimate, and 0 if it has none.
+  };
+
+  std::optional<Error> error;  // Why the bridge doesn't work, and what it does next.
+  std::string obstacle;        // What the bridge waits for, such as a lock. Empty if it waits for nothing.
+  // How long ago all documents were last known to equal their rows. Empty if they never were.
+  std::optional<std::chrono::milliseconds> age;
+  std::optional<Copying> copying;
+
+  std::uint64_t edits_waiting = 0;
+  std::uint64_t rejections = 0;    // Those that no app has dismissed.
+  std::uint64_t rows_skipped = 0;  // Rows that no document can hold.
+  // Some names for each trouble. The maps also have the reasons.
+  std::map<std::string, std::string> delayed;  // Keyspaces whose edits PostgreSQL can't take at present.
+  std::map<std::string, std::string> skipped;  // Keys of rows.
+  std::vector<std::string> unbridged;          // Keyspaces that have a judged prefix, but fit no table.
+
+  // Counts since the bridge started.
+  std::uint64_t rows_written = 0;  // Documents that it changed or erased.
+  std::uint64_t edits_accepted = 0;
+  std::uint64_t edits_rejected = 0;
+  std::uint64_t writes_undone = 0;  // Changes of documents that came without a record.
+  std::uint64_t sweeps = 0;         // Comparisons of all rows of a table.
+  std::uint64_t failures = 0;
+};
+
+// Keeps keyspaces equal to tables while this object lives, and lets PostgreSQL judge their waiting edits.
+//
+// The bridge owns the keyspaces that fit its tables: it erases each document there that isn't a row. If the
+// replica has ReplicaOptions::hold, it serves only the keyspaces that this covers. Several replicas may run
+// the same bridge at once; each edit still gets one verdict. Any thread may call it.
+class SYNCLINE_EXPORT PostgresBridge {
+ public:
+  // Returns what hubs and apps need as ReplicaOptions::judged. Fails like start().
+  static Result<std::vector<std::string>> judged_prefixes(const PostgresOptions& options);
+  // Returns the SQL that prepares the database. It can be run again. Connects to nothing. Fails like start().
+  static Result<std::string> setup_sql(const PostgresOptions& options);
+  // Connects, and returns all that would keep the bridge from working. Changes nothing. Fails like start(),
+  // with `network` or `timeout` if no server answers, and with `denied` if the login is refused.
+  static Result<std::vector<PostgresProblem>> check(const PostgresOptions& options);
+
+  // Starts the bridge on a thread of its own. `replica` must outlive it and must not move. Doesn't wait for
+  // PostgreSQL: until it can be reached, status() has the reason. Fails with `invalid_argument` for wrong
+  // options.
+  static Result<PostgresBridge> start(Replica& replica, PostgresOptions options);
+  PostgresBridge(PostgresBridge&&) noexcept;
+  PostgresBridge& operator=(PostgresBridge&&) noexcept;
+  // Stops at once. The next bridge continues with the edits that have no verdict yet.
+  ~PostgresBridge();
+
+  // Waits until no edit waits here, and the documents show all that PostgreSQL had committed before the call.
+  // Fails with `timeout`, which has the reason of status().
+  Result<void> catch_up(std::chrono::milliseconds timeout) const;
+  PostgresStatus status() const;
+
+ private:
+  struct Impl;
+  explicit PostgresBridge(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace syncline

@@ -1,0 +1,24 @@
+// What the bridge's thread tells other threads.
+//
+// Internal to bridges/postgres/.
+#pragma once
+
+#include <optional>
+
+#include "bridges/postgres/database/alarm.h"
+#include "bridges/postgres/postgres.h"
+#include "bridges/shared_value.h"
+
+namespace syncline::postgres {
+
+struct Progress {
+  PostgresStatus status;  // Without the error and the age.
+  // The documents show all that PostgreSQL had committed before this moment.
+  std::optional<Clock::time_point> current_at;
+  // Like `current_at`, and no edit from before this moment waits.
+  std::optional<Clock::time_point> settled_at;
+};
+
+using SharedProgress = bridges::SharedValue<Progress>;
+
+}  // namespace syncline::postgres

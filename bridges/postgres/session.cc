@@ -1,0 +1,249 @@
+#include "bridges/postgres/session.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+#include "bridges/postgres/database/checks.h"
+#include "bridges/postgres/database/quoting.h"
+#include "bridges/postgres/edits/judge.h"
+#include "bridges/postgres/failure.h"
+
+namespace syncline::postgres {
+namespace {
+
+using std::chrono::milliseconds;
+
+// A round judges only so much, so that rows keep flowing.
+constexpr std::size_t keyspaces_per_round = 64;
+constexpr std::size_t edits_per_keyspace = 1'024;
+constexpr milliseconds judging_time{500};
+
+constexpr std::size_t shown_names_max = 5;
+constexpr const char* begin_reading_sql = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+constexpr const char* snapshot_sql = "SELECT pg_current_snapshot()";
+
+}  // namespace
+
+BridgeSession::BridgeSession(Replica& replica, const PostgresOptions& options, const Layout& layout,
+                             Alarm& alarm, SharedProgress& progress)
+    : replica_(replica),
+      options_(options),
+      layout_(layout),
+      alarm_(alarm),
+      progress_(progress),
+      reader_(Connection::open(options, alarm)),
+      writer_(reader_.sibling(Connection::Kind::sql)),
+      catalog_(open_catalog()),
+      scratch_(CompanionHost(replica).store_path()),
+      stream_(open_stream()) {
+  stream_.use(catalog_);
+  sweep_all();
+}
+
+Catalog BridgeSession::open_catalog() {
+  Problems problems;
+  if (!check_server(reader_, options_, problems)) demand_no(problems);
+  reader_.ask({begin_reading_sql});
+  std::optional<Catalog> catalog = read_checked_catalog(reader_, options_, problems);
+  demand_no(problems);
+  shapes_ = Catalog::shapes_from(reader_.ask(catalog.value().shapes_statement()));
+  reader_.ask({"COMMIT"});
+  return std::move(catalog.value());
+}
+
+ChangeStream BridgeSession::open_stream() {
+  Connection connection = reader_.sibling(Connection::Kind::stream);
+  show_obstacle("PostgreSQL gives it a slot only when the open transactions have ended");
+  ChangeStream stream(std::move(connection), alarm_, marks_);
+  show_obstacle({});
+  return stream;
+}
+
+void BridgeSession::show_obstacle(std::string obstacle) {
+  progress_.change([&](Progress& progress) { progress.status.obstacle = std::move(obstacle); });
+}
+
+bool BridgeSession::run_round() {
+  const Clock::time_point began = Clock::now();
+  changes_.follow();
+  Judged judged = locked_since_ ? Judged() : judge_waiting_edits();
+  if (!begin_snapshot()) return false;
+  stream_.catch_up(writer_);
+  plan_sweeps();
+  RowSource source(reader_, catalog_, layout_, marks_);
+  source.read_marked(marks_.take(sweep_.page_rows()));
+  // A sweep would confirm places that the first look at the documents then doubts.
+  if (!changes_.is_scanning()) sweep_.read(catalog_, source);
+  reader_.ask({"COMMIT"});
+  sweep_.fit_page_to(source);
+
+  const RowWriter::Tally tally = rows_.write(source.rows(), std::move(judged));
+  for (const std::string& key : source.odd_keys()) rows_.skip(key, "a key can't have its primary key");
+  if (sweep_.is_done() && !changes_.is_scanning() && scratch_.has_doubtful()) scratch_.queue_doubtful();
+  publish(began, tally);
+  return true;
+}
+
+void BridgeSession::rest() {
+  Clock::time_point until = Clock::now() + round_period_max;
+  if (locked_since_) {
+    alarm_.wait(-1, Alarm::Need::input, Clock::now() + milliseconds(200));
+    return;
+  }
+  if (marks_.has_ready() || !sweep_.is_done() || !changes_.is_current()) return;
+  // A held mark is usually seen at once, but a commit may wait long for its standby.
+  if (marks_.has_held()) until = Clock::now() + milliseconds(20);
+  stream_.await_change(std::min({until, backlog_.due(), next_sweep_}));
+}
+
+// ---- judging ----
+
+BridgeSession::Judged BridgeSession::judge_waiting_edits() {
+  const std::vector<std::string> names = backlog_.next(keyspaces_per_round);
+  // An edit must not be rejected for a column or a right that is just being changed.
+  if (names.empty() || Catalog::shapes_from(reader_.ask(catalog_.shapes_statement())) != shapes_) return {};
+  Judged judged;
+  const Clock::time_point until = Clock::now() + judging_time;
+  for (const std::string& name : names) {
+    JudgedRecords& records = judged[name];
+    if (!backlog_.is_delayed(name)) judge_keyspace(name, until, records);
+    if (Clock::now() < until) continue;
+    backlog_.continue_after(name);
+    break;
+  }
+  return judged;
+}
+
+void BridgeSession::judge_keyspace(const std::string& name, Clock::time_point until, JudgedRecords& judged) {
+  std::optional<Keyspace> keyspace = replica_.find_keyspace(name);
+  if (!keyspace) return;
+  std::vector<StoredEdit> edits;
+  or_give_up(keyspace->read([&](Reader& reader) { edits = JudgeAccess::edits(reader, edits_per_keyspace); }));
+  if (edits.empty()) return;
+  or_give_up(keyspace->flush());  // Otherwise a crash could give a judged counter to another edit.
+
+  const auto mark = [&](std::string key) {
+    scratch_.add_place(key, name);
+    marks_.add(std::move(key));
+  };
+  Judge judge(writer_, options_, catalog_, backlog_);
+  for (std::span<const StoredEdit> rest = edits; !rest.empty() && !backlog_.is_delayed(name);) {
+    const Judge::Tally tally = judge.judge(name, rest);
+    progress_.change([&](Progress& progress) {
+      progress.status.edits_accepted += tally.accepted;
+      progress.status.edits_rejected += tally.rejected;
+    });
+    for (const StoredEdit& edit : rest.first(tally.done)) {
+      judged.emplace(edit.key, Dot{edit.actor, edit.counter});
+      marks_.insist(rejection_key(name, edit));
+      for (EditRow& row : parse_edit_record(edit.text).value_or(EditRecord()).rows) mark(std::move(row.key));
+    }
+    rest = rest.subspan(tally.done);
+    if (Clock::now() >= until) break;
+  }
+}
+
+// ---- reading ----
+
+// The locks come before the snapshot. Otherwise a table that ALTER has just rewritten would read as empty.
+bool BridgeSession::begin_snapshot() {
+  std::string tables;
+  for (const Table& table : catalog_.tables()) append_item(tables, table.sql);
+  const std::array<Statement, 4> statements{{{begin_reading_sql},
+                                             {"LOCK " + tables + " IN ACCESS SHARE MODE NOWAIT"},
+                                             {snapshot_sql},
+                                             catalog_.shapes_statement()}};
+  const Answers answers = reader_.attempt(statements);
+  if (!answers.error) {
+    if (std::exchange(locked_since_, std::nullopt)) show_obstacle({});
+    take_snapshot(answers.rows[2]);
+    follow_catalog(answers.rows[3]);
+    return true;
+  }
+  if (answers.error->state != "55P03") reader_.fail(*answers.error);
+  // The stream goes on meanwhile, so that PostgreSQL keeps no WAL for it.
+  reader_.ask({"ROLLBACK"});
+  take_snapshot(reader_.ask({snapshot_sql}));
+  stream_.catch_up(writer_);
+  locked_since_ = locked_since_.value_or(Clock::now());
+  if (Clock::now() > *locked_since_ + std::chrono::seconds(1))
+    show_obstacle("another transaction has locked a table");
+  return false;
+}
+
+void BridgeSession::take_snapshot(const Rows& text) {
+  std::optional<Snapshot> snapshot = Snapshot::parse(text.text(0, 0));
+  if (!snapshot) give_up(Errc::malformed, "PostgreSQL has named a snapshot that the bridge can't read");
+  marks_.see_from(std::move(*snapshot));
+}
+
+void BridgeSession::follow_catalog(const Rows& shapes) {
+  const std::vector<TableShape> former = std::exchange(shapes_, Catalog::shapes_from(shapes));
+  if (former == shapes_) return;
+  Problems problems;
+  std::optional<Catalog> catalog = read_checked_catalog(reader_, options_, problems);
+  demand_no(problems);
+  if (catalog.value().shapes_statement().values != catalog_.shapes_statement().values)
+    give_up(Errc::aborted, "a table's name now means one in another schema");
+  const Catalog older = std::exchange(catalog_, std::move(catalog.value()));
+  stream_.use(catalog_);
+  for (const Table& table : catalog_.tables()) {
+    const std::size_t place = catalog_.place_of(table);
+    if (former[place].rows == shapes_[place].rows &&
+        older.keyspace_sql(older.tables()[place], "t") == catalog_.keyspace_sql(table, "t"))
+      continue;
+    marks_.distrust_held(table.id);
+    sweep(table);
+  }
+}
+
+void BridgeSession::sweep(const Table& table) {
+  rows_.forget_skipped(table);
+  const std::size_t tables = sweep_.add(catalog_, table);
+  progress_.change([&](Progress& progress) { progress.status.sweeps += tables; });
+}
+
+void BridgeSession::sweep_all() {
+  for (const Table& table : catalog_.tables())
+    if (!table.via) sweep(table);
+  next_sweep_ = Clock::now() + options_.check_period;
+}
+
+void BridgeSession::plan_sweeps() {
+  // A sweep of all tables doesn't interrupt another one, so that each table gets its turn.
+  if (sweep_.is_done() && (marks_.take_overflow() || Clock::now() >= next_sweep_)) sweep_all();
+  for (const TableId id : marks_.take_tables())
+    if (const Table* const table = catalog_.find(id)) sweep(*table);
+}
+
+// ---- reporting ----
+
+bool BridgeSession::is_behind() const {
+  return marks_.is_behind() || !sweep_.is_done() || scratch_.has_doubtful() || !changes_.is_current();
+}
+
+void BridgeSession::publish(Clock::time_point began, const RowWriter::Tally& tally) {
+  const std::uint64_t rejections = scratch_.count_places(catalog_.tables().front().prefix);
+  progress_.change([&](Progress& progress) {
+    if (!is_behind()) progress.current_at = began;
+    if (!is_behind() && backlog_.empty()) progress.settled_at = began;
+    PostgresStatus& status = progress.status;
+    status.copying = sweep_.progress();
+    status.edits_waiting = backlog_.edits_waiting();
+    status.delayed = backlog_.delays(shown_names_max);
+    status.rejections = rejections;
+    status.rows_written += tally.written;
+    status.writes_undone += tally.undone;
+    status.rows_skipped = rows_.skipped().size();
+    status.skipped.clear();
+    for (const auto& [key, reason] : rows_.skipped()) {
+      if (status.skipped.size() == shown_names_max) break;
+      status.skipped.emplace(shortened(key), reason);
+    }
+    status.unbridged.assign(changes_.unbridged().begin(), changes_.unbridged().end());
+  });
+}
+
+}  // namespace syncline::postgres
