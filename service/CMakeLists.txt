@@ -102,6 +102,8 @@ add_library(syncline_service STATIC
   queries/turns.cc queries/turns.h
   rules/rules_api.cc
   rules/rules_in_use.cc rules/rules_in_use.h
+  edits/edit_routes.cc
+  edits/edit_routes.h
   status/census.cc status/census.h
   status/groups.cc status/groups.h
   status/marks.cc status/marks.h
@@ -149,6 +151,7 @@ add_executable(syncline_program
   cli/query.cc
   cli/result_text.cc cli/result_text.h
   cli/rules_command.cc
+  edits/edit_commands.cc
   cli/serve.cc
   cli/serve_options.cc cli/serve_options.h
   cli/status.cc

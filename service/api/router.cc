@@ -8,6 +8,7 @@
 #include "service/api/writes.h"
 #include "service/attachments/file_routes.h"
 #include "service/dashboard/files.h"
+#include "service/edits/edit_routes.h"
 #include "service/grants/grant_routes.h"
 #include "service/status/wording.h"
 #include "sync/grants/peer_roles.h"
@@ -84,6 +85,10 @@ constexpr Route routes[] = {
     write_route("POST", "/v1/update", post_update, "keyspace once confirm timeout seed"),
     {"GET", "/v1/may-write", Needs::name, Waits::for_lock, get_may_write, "keyspace key"},
     {"POST", "/v1/rules/check", Needs::operating, Waits::for_disk, post_rules_check, "keyspace after"},
+    {"GET", "/v1/edits", Needs::read, Waits::for_disk, get_edits, "keyspace"},
+    {"GET", "/v1/verdict", Needs::read, Waits::for_key, get_verdict, "keyspace version timeout"},
+    {"GET", "/v1/rejections", Needs::read, Waits::for_disk, get_rejections, "keyspace"},
+    {"DELETE", "/v1/rejections", Needs::write, Waits::for_disk, delete_rejection, "keyspace id"},
     {"GET", "/v1/events", Needs::read, Waits::never, get_events, "keyspace prefix from edits"},
     {"POST", "/v1/query", Needs::name, Waits::for_query, post_query, "tables keyspace live explain lines"},
     {"GET", "/v1/tables", Needs::name, Waits::never, get_tables},

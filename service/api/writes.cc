@@ -9,6 +9,7 @@
 #include "service/data/document_puts.h"
 #include "service/data/exact_json.h"
 #include "service/data/extra_members.h"
+#include "service/edits/edit_routes.h"
 #include "store/keyspaces/keyspace_admin.h"
 
 namespace syncline::service {
@@ -103,6 +104,7 @@ CheckedWrite::CheckedWrite(const Call& call, Operations operations)
 
 void CheckedWrite::apply(Update& update) {
   is_repeated_ = false;
+  first_dot_ = {update.leaves().self(), update.leaves().next_counter()};
   if (judge_) update.leaves().submit_to(*judge_);
   // A seed must be the same on all replicas, so it can't depend on a clock.
   const Expiry* const expiry = is_seed_ ? nullptr : call_.daemon.expiry_of(update.leaves().keyspace_name());
@@ -190,6 +192,10 @@ Response CheckedWrite::answer(const Result<Version>& written) {
   Json answer = {{"repeated", is_repeated_}};
   if (!differing_.empty()) answer["reads_as"] = call_.has("key") ? differing_.front() : differing_;
   if (!operations_.warning().empty()) answer["warning"] = operations_.warning();
+  // Without a change, the version would name the edit of another caller.
+  if (first_dot_ && version.contains(*first_dot_) &&
+      call_.daemon.replica.is_judged(call_.required("keyspace")))
+    answer["version"] = edit_version_text(version);
   if (!quorum_) return json_response(answer);
   if (!keyspace_) throw Refusal(Errc::timeout, "the keyspace was dropped after the write");
   const auto reached = keyspace_->confirm(version, *quorum_, timeout_);

@@ -48,6 +48,7 @@ class CheckedWrite {
   bool may_fetch_;
   Operations::PlainPuts puts_ = Operations::PlainPuts::need_data;
   bool is_repeated_ = true;
+  std::optional<Dot> first_dot_;  // The dot with which the change begins, unless it is empty.
   Json differing_;
   std::exception_ptr thrown_;  // By apply(), within a batch.
 };

@@ -12,7 +12,7 @@ std::span<const Command> all_commands() {
       "key token-file tokens policy http-certificate http-key allow-origin behind-proxy jwt-keys jwt-issuer "
       "jwt-issuer-alias jwt-audience-claim jwt-require jwt-authority jwt-refresh jwt-proxy dev "
       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout sql-for-users log-level "
-      "log-format rules grants behind-remote-proxy peers-max";
+      "log-format rules grants behind-remote-proxy peers-max judged";
   static const std::string keeps_files =
       " files-folder files-size-mib files-keyspace-mib files-daily-mib files-cache-mib files-free-mib "
       "files-keep"
@@ -91,6 +91,12 @@ std::span<const Command> all_commands() {
       {"set-aside", "[KEYSPACE]", "Print the work that start-over and drop have set aside", asks,
        run_set_aside},
       {"dismiss", "ID", "Remove work that was set aside, for good", asks, run_dismiss},
+      {"edits", "KEYSPACE", "List the edits that wait for a database's verdict", asks, run_edits},
+      {"verdict", "KEYSPACE VERSION", "Wait until an edit is accepted or rejected", "timeout" + asks,
+       run_verdict},
+      {"rejections", "KEYSPACE", "List the edits that a database has rejected", asks, run_rejections},
+      {"dismiss-rejection", "KEYSPACE ID", "Remove a rejection for all replicas", asks,
+       run_dismiss_rejection},
       {"grant", "KEYSPACE USER ROLE", "Give a user a role; none takes it away", "timeout" + asks, run_grant},
       {"grants", "[KEYSPACE]", "List the users of a keyspace, or the keyspaces of a user", "of" + asks,
        run_grants},
@@ -125,6 +131,7 @@ std::span<const Option> all_options() {
       {"join", "ADDRESS,...", "Peers to connect to; one leads to all others"},
       {"attach", "ADDRESS,...", "Be a device of these hubs, like wss://hub.example"},
       {"keyspaces", "PREFIX,...", "Fetch only these keyspaces from peers (default all)"},
+      {"judged", "PREFIX,...", "Record the edits of these keyspaces, for a database to judge"},
       {"peers-max", "NUMBER", "Link to so many hubs of own groups, and as many others (default 256)"},
       {"memory-mib", "NUMBER", "Memory for caches and logs (default 256)"},
       {"secret", "FILE", "Encrypt links to peers with a shared secret"},

@@ -82,6 +82,11 @@ int run_delivery(const CommandLine& line);
 int run_load(const CommandLine& line);
 int run_set_aside(const CommandLine& line);
 int run_dismiss(const CommandLine& line);
+// edits/edit_commands.cc
+int run_edits(const CommandLine& line);
+int run_verdict(const CommandLine& line);
+int run_rejections(const CommandLine& line);
+int run_dismiss_rejection(const CommandLine& line);
 // grants/grant_commands.cc
 int run_grant(const CommandLine& line);
 int run_grants(const CommandLine& line);

@@ -14,6 +14,7 @@
 #include "service/cli/login_options.h"
 #include "service/data/duration.h"
 #include "service/http/server.h"
+#include "sync/edits/edit_desk.h"
 
 namespace syncline::service {
 namespace {
@@ -129,10 +130,9 @@ bool has_whole_word(std::string_view text, std::string_view word) {
   return false;
 }
 
-// Policies and tables end a prefix with a star, so this option takes one, too.
-std::vector<std::string> held_prefixes_of(const CommandLine& line) {
-  if (!line.has("keyspaces")) return {""};
-  std::vector<std::string> prefixes = line.list("keyspaces");
+// Policies and tables end a prefix with a star, so these options take one, too.
+std::vector<std::string> prefixes_of_option(const CommandLine& line, std::string_view option) {
+  std::vector<std::string> prefixes = line.list(option);
   for (std::string& prefix : prefixes)
     if (prefix.ends_with('*')) prefix.pop_back();
   return prefixes;
@@ -163,9 +163,14 @@ ReplicaOptions replica_options_of(const CommandLine& line) {
   std::uint32_t mebibytes = 0;
   if (!absl::SimpleAtoi(line.option("memory-mib", "256"), &mebibytes) || mebibytes < 8)
     throw line.wrong("memory-mib", "takes a number from 8 on, not " + line.option("memory-mib"));
-  return {.path = line.option("data", default_folder) + "/replica.db",
-          .memory_bytes = std::size_t{mebibytes} << 20,
-          .hold = held_prefixes_of(line)};
+  std::vector<std::string> judged = prefixes_of_option(line, "judged");
+  if (const auto checked = check_judged_prefixes(judged); !checked)
+    throw line.wrong("judged", "is wrong: " + checked.error().detail);
+  return {
+      .path = line.option("data", default_folder) + "/replica.db",
+      .memory_bytes = std::size_t{mebibytes} << 20,
+      .hold = line.has("keyspaces") ? prefixes_of_option(line, "keyspaces") : std::vector<std::string>{""},
+      .judged = std::move(judged)};
 }
 
 // The library knows no lines, but its errors name the value or the option that is wrong.

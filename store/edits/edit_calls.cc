@@ -115,6 +115,13 @@ void JudgeAccess::for_each_key(Reader& reader, std::string_view prefix, std::str
   for_each_stored_group(reader, prefix, visit_existing, after.empty() ? "" : std::string(after) + '\0');
 }
 
+Result<void> JudgeAccess::check_option(const Keyspace& keyspace) {
+  auto lock = keyspace.state_->gate.lock();
+  const auto access = lock.access();
+  auto missing = access ? access->engine().edit_desk().missing_option(keyspace.name()) : std::nullopt;
+  return missing ? tl::unexpected(*std::move(missing)) : Result<void>();
+}
+
 Result<Version> JudgeAccess::update(Keyspace& keyspace, absl::FunctionRef<void(Update&)> write) {
   return keyspace.update([&](Update& tx) {
     tx.leaves().make_no_edit_record();

@@ -37,6 +37,8 @@ class SYNCLINE_EXPORT JudgeAccess {
   static Result<Version> update(Keyspace& keyspace, absl::FunctionRef<void(Update&)> write);
   // Like Keyspace::changes_since(), but hides no key.
   static Result<std::vector<std::string>> changes_since(const Keyspace& keyspace, const Version& version);
+  // Fails as an update would if a hub lets this replica only read, because it lacks ReplicaOptions::judged.
+  static Result<void> check_option(const Keyspace& keyspace);
 };
 
 }  // namespace syncline
