@@ -148,6 +148,7 @@ add_executable(syncline_program
   cli/operator_commands.cc
   cli/output.h
   cli/pages.h
+  cli/postgres_commands.cc
   cli/query.cc
   cli/result_text.cc cli/result_text.h
   cli/rules_command.cc
@@ -160,7 +161,7 @@ add_executable(syncline_program
   main.cc)
 set_target_properties(syncline_program PROPERTIES OUTPUT_NAME syncline)
 target_compile_definitions(syncline_program PRIVATE SYNCLINE_VERSION="${PROJECT_VERSION}")
-target_link_libraries(syncline_program PRIVATE syncline_import syncline_service syncline_dep::curl syncline_dep::utf8proc)
+target_link_libraries(syncline_program PRIVATE syncline_import syncline_service syncline_service_bridges syncline_dep::curl syncline_dep::utf8proc)
 target_link_libraries(syncline_program PRIVATE $<TARGET_NAME_IF_EXISTS:syncline_s3>)
 target_compile_definitions(syncline_program PRIVATE SYNCLINE_WITH_S3=$<TARGET_EXISTS:syncline_s3>)
 add_dependencies(libraries syncline_program)

@@ -77,6 +77,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
     return tl::unexpected(added.error());
   const auto server_options = server_options_of(options);
   if (!server_options) return tl::unexpected(server_options.error());
+  for (BridgeSettings& bridge : options.bridges.bridges) bridge.postgres.cluster = options.node.cluster;
   if (!options.folder.empty()) remove_backup_file(options.folder);
   auto impl = std::make_unique<Impl>(replica, std::move(options));
   Daemon& daemon = impl->daemon;

@@ -215,9 +215,15 @@ Refusal Call::missing_keyspace(const std::string& name) const {
 
 // The bridge would open the keyspace again, empty. An export would then remove all keys from its topic.
 void check_no_bridge_uses(const Daemon& daemon, const std::function<bool(const std::string&)>& is_dropped) {
+  const std::vector<std::string> held = daemon.replica.held_prefixes();
+  const auto is_served = [&](const BridgeSettings& bridge, const std::string& name) {
+    return bridge.judges(name) &&
+           std::any_of(held.begin(), held.end(), [&](const std::string& each) { return name.starts_with(each); });
+  };
   for (const BridgeSettings& bridge : daemon.options.bridges.bridges) {
-    for (const std::string& name : bridge.keyspaces()) {
-      if (!is_dropped(name)) continue;
+    const bool has_tables = bridge.kind.role == BridgeRole::tables;
+    for (const std::string& name : has_tables ? daemon.replica.keyspaces() : bridge.keyspaces()) {
+      if ((has_tables && !is_served(bridge, name)) || !is_dropped(name)) continue;
       throw Refusal(
           409, "bridge",
           fmt::format("a bridge uses \"{}\": first take it out of the configuration, and restart the daemon",

@@ -101,7 +101,7 @@ void expose_bridges(Exposition& out, const std::vector<BridgeReport>& reports) {
   for (const BridgeReport& each : reports) out.is(each.is_here ? 1 : 0, labels(each));
   out.metric("bridge_standby_hubs", "Connected hubs that could take the bridge over.");
   for (const BridgeReport& each : reports) out.is(each.standby, labels(each));
-  out.metric("bridge_age_seconds", "Time since the mirror's copy was last known to be complete.");
+  out.metric("bridge_age_seconds", "Time since the bridge's copy was last known to be complete.");
   for (const BridgeReport& each : reports)
     if (each.age) out.is(*each.age, labels(each));
   constexpr std::pair<const char*, const char*> counters[] = {
@@ -112,12 +112,25 @@ void expose_bridges(Exposition& out, const std::vector<BridgeReport>& reports) {
       {"too_large", "Keys that the export left out."},
       {"expired", "Messages that Kafka deleted before the import read them."},
       {"skipped", "Messages that the import couldn't store."},
-      {"trimmed", "Old positions that were deleted from the order."}};
+      {"trimmed", "Old positions that were deleted from the order."},
+      {"accepted", "Edits that PostgreSQL has applied."},
+      {"rejected", "Edits that PostgreSQL has rejected."},
+      {"undone", "Writes without an edit record that the bridge has undone."}};
   for (const auto& [name, help] : counters) {
     out.metric(fmt::format("bridge_{}_total", name), help);
     for (const BridgeReport& each : reports)
       if (const auto count = each.counts.find(name); count != each.counts.end())
         out.is(count->second, labels(each));
+  }
+  constexpr std::pair<const char*, const char*> levels[] = {
+      {"waiting_edits", "Edits on this hub that PostgreSQL hasn't judged yet."},
+      {"open_rejections", "Rejections that no app has dismissed."},
+      {"skipped_rows", "Rows that no document can hold."}};
+  for (const auto& [name, help] : levels) {
+    out.metric(fmt::format("bridge_{}", name), help);
+    for (const BridgeReport& each : reports)
+      if (const auto level = each.levels.find(name); level != each.levels.end())
+        out.is(level->second, labels(each));
   }
 }
 

@@ -122,6 +122,7 @@ Json bridges_to_json(const std::vector<BridgeReport>& reports) {
                                        {"error", for_operator(report.error)},
                                        {"counts", report.counts},
                                        {"text", for_operator(report.text())}});
+    if (!report.levels.empty()) json["levels"] = report.levels;
     if (report.age) json["age_ms"] = report.age->count();
   }
   return all;

@@ -6,6 +6,8 @@ add_library(syncline_service_bridges STATIC
   election.cc election.h
   job.cc job.h
   kept_order.cc kept_order.h
+  postgres_health.cc postgres_health.h
+  postgres_settings.cc postgres_settings.h
   report.cc report.h
   roll.cc roll.h
   settings.cc settings.h
@@ -13,7 +15,7 @@ add_library(syncline_service_bridges STATIC
 target_link_libraries(syncline_service_bridges
   PUBLIC syncline::net
   PRIVATE syncline_config syncline_dep::absl syncline_dep::fmt syncline_dep::xxhash)
-foreach(bridge IN ITEMS kafka etcd zookeeper consul)
+foreach(bridge IN ITEMS kafka etcd zookeeper consul postgres)
   string(TOUPPER ${bridge} name)
   set(is_built 0)
   if(bridge IN_LIST SYNCLINE_BRIDGES)

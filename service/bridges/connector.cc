@@ -9,6 +9,7 @@
 #include "bridges/kafka/kafka.h"
 #include "bridges/kafka/property_check.h"
 #include "bridges/zookeeper/zookeeper.h"
+#include "service/bridges/postgres_health.h"
 #include "service/bridges/topic_keys.h"
 
 // The headers need no client library. A discarded `if constexpr` branch needs no definitions either, so all
@@ -20,6 +21,7 @@ constexpr bool with_kafka = SYNCLINE_WITH_KAFKA != 0;
 constexpr bool with_etcd = SYNCLINE_WITH_ETCD != 0;
 constexpr bool with_zookeeper = SYNCLINE_WITH_ZOOKEEPER != 0;
 constexpr bool with_consul = SYNCLINE_WITH_CONSUL != 0;
+constexpr bool with_postgres = SYNCLINE_WITH_POSTGRES != 0;
 
 // Returns the options of any bridge, with the fields that it has.
 template <class Options>
@@ -133,6 +135,25 @@ Result<std::unique_ptr<Flow>> start_import(Replica& replica, const BridgeSetting
                  look);
 }
 
+PostgresOptions with_password(const BridgeSettings& bridge, const Credentials& credentials) {
+  PostgresOptions options = bridge.postgres;
+  options.password = credentials.secret;
+  return options;
+}
+
+template <class Bridge>
+Result<std::unique_ptr<Flow>> start_tables(Replica& replica, const BridgeSettings& bridge,
+                                           const Credentials& credentials) {
+  const auto look = [name = bridge.name](const Bridge& running) {
+    return health_of_postgres(name, running.status());
+  };
+  return flow_of(Bridge::start(replica, with_password(bridge, credentials)), look);
+}
+
+tl::unexpected<Error> no_postgres() {
+  return failure(Errc::unsupported, "this program was built without postgres");
+}
+
 tl::unexpected<Error> not_built(const BridgeSettings& bridge) {
   return failure(Errc::unsupported, "this program was built without " + std::string(bridge.kind.name));
 }
@@ -145,6 +166,7 @@ std::vector<BridgeSystem> built_systems() {
   if (with_etcd) systems.push_back(BridgeSystem::etcd);
   if (with_zookeeper) systems.push_back(BridgeSystem::zookeeper);
   if (with_consul) systems.push_back(BridgeSystem::consul);
+  if (with_postgres) systems.push_back(BridgeSystem::postgres);
   return systems;
 }
 
@@ -168,6 +190,10 @@ Result<std::unique_ptr<Flow>> start_flow([[maybe_unused]] Replica& replica, cons
     if (bridge.kind.system == BridgeSystem::consul)
       return start_mirror<ConsulMirror, ConsulOptions>(replica, bridge, credentials);
   }
+  if constexpr (with_postgres) {
+    if (bridge.kind.system == BridgeSystem::postgres)
+      return start_tables<PostgresBridge>(replica, bridge, credentials);
+  }
   return not_built(bridge);
 }
 
@@ -186,6 +212,23 @@ Result<std::shared_ptr<Order>> open_order(const BridgeSettings& bridge,
       return order_in_consul(options_for<ConsulOrderOptions>(bridge, credentials));
   }
   return not_built(bridge);
+}
+
+Result<std::vector<std::string>> judged_prefixes_of([[maybe_unused]] const PostgresOptions& options) {
+  if constexpr (with_postgres) return PostgresBridge::judged_prefixes(options);
+  return no_postgres();
+}
+
+Result<std::string> postgres_setup_sql([[maybe_unused]] const PostgresOptions& options) {
+  if constexpr (with_postgres) return PostgresBridge::setup_sql(options);
+  return no_postgres();
+}
+
+Result<std::vector<PostgresProblem>> check_postgres(const BridgeSettings& bridge,
+                                                    const Credentials& credentials) {
+  [[maybe_unused]] const PostgresOptions options = with_password(bridge, credentials);
+  if constexpr (with_postgres) return PostgresBridge::check(options);
+  return no_postgres();
 }
 
 Result<void> check_property([[maybe_unused]] const std::string& name,

@@ -6,8 +6,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "service/bridges/credentials.h"
+#include "service/status/findings.h"
 #include "store/order.h"
 #include "store/replica.h"
 
@@ -20,6 +22,9 @@ struct FlowHealth {
   std::optional<Error> error;  // With `closed`, it has ended.
   BridgeCounts counts;
   std::optional<std::chrono::milliseconds> age;  // Of the copy of a mirror.
+  BridgeCounts levels{};                         // Unlike counts, these may fall.
+  std::string activity{};                        // What it does at present, such as its first copy.
+  std::vector<Finding> remarks{};
 };
 
 // A mirror, an export or an import, which works until it is destroyed.
@@ -33,6 +38,12 @@ class Flow {
 Result<std::unique_ptr<Flow>> start_flow(Replica& replica, const BridgeSettings& bridge,
                                          const Credentials& credentials);
 Result<std::shared_ptr<Order>> open_order(const BridgeSettings& bridge, const Credentials& credentials);
+
+// Like the functions of PostgresBridge. They fail with `unsupported` if it wasn't built.
+Result<std::vector<std::string>> judged_prefixes_of(const PostgresOptions& options);
+Result<std::string> postgres_setup_sql(const PostgresOptions& options);
+Result<std::vector<PostgresProblem>> check_postgres(const BridgeSettings& bridge,
+                                                    const Credentials& credentials);
 
 // Fails if librdkafka refuses the property. The error continues a sentence that begins with the name.
 Result<void> check_property(const std::string& name, const std::string& value);

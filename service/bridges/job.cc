@@ -22,11 +22,10 @@ Job::Job(Replica& replica, const Node& node, Election& election, const BridgeSet
       node_(node),
       election_(election),
       bridge_(bridge),
-      key_(bridge.job_key()),
+      key_(bridge.job_key(replica.held_prefixes())),
       tag_(roll_tag(key_)) {
   // A hub that stands by needs the data too, even if it holds only some keyspaces.
-  replica_.keyspace(bridge_.keyspace);
-  if (bridge_.kind.role == BridgeRole::topic_export) replica_.keyspace(bridge_.places);
+  for (const std::string& name : bridge_.keyspaces()) replica_.keyspace(name);
   election_.set_duty(key_, Duty::standby);
   worker_.start([this] { run(); });
 }
@@ -79,7 +78,9 @@ void Job::serve(const Lease* lease) {
   replica_.log(LogLevel::info, "this daemon runs a bridge", {{"bridge", bridge_.name}});
   Instant well_at = std::chrono::steady_clock::now();
   std::optional<Version> wanted_keys, wanted_places;
-  for (bool has_data = false; !worker_.stopping() && may_run(); worker_.wait(job_period)) {
+  // A bridge to PostgreSQL corrects whatever arrives later, so it waits for no data.
+  for (bool has_data = bridge_.kind.role == BridgeRole::tables; !worker_.stopping() && may_run();
+       worker_.wait(job_period)) {
     const Instant now = std::chrono::steady_clock::now();
     has_data = has_data || (has_caught_up(bridge_.keyspace, wanted_keys) &&
                             (!is_export || has_caught_up(bridge_.places, wanted_places)));
@@ -138,12 +139,11 @@ void Job::end_flow() {
 }
 
 void Job::show(Duty duty, std::optional<Error> error, bool lacks_data) {
-  const FlowHealth health = flow_ ? flow_->health() : FlowHealth();
+  FlowHealth health = flow_ ? flow_->health() : FlowHealth();
+  health.counts = sum_of_counts(earlier_counts_, health.counts);
   if (duty == Duty::failing && error && shown_.get().duty != Duty::failing)
     replica_.log(LogLevel::warning, "a bridge fails", {{"bridge", bridge_.name}, {"reason", error->detail}});
-  shown_.change([&](Shown& shown) {
-    shown = {duty, std::move(error), lacks_data, health.age, sum_of_counts(earlier_counts_, health.counts)};
-  });
+  shown_.change([&](Shown& shown) { shown = {duty, std::move(error), lacks_data, std::move(health)}; });
   election_.set_duty(key_, duty);
 }
 
@@ -161,9 +161,15 @@ BridgeReport Job::report() const {
   };
   const Shown shown = shown_.get();
   const Election::View view = election_.view();
-  BridgeReport report{.bridge = &bridge_, .standby = others_standing_by(view), .counts = shown.counts};
-  if (bridge_.kind.role == BridgeRole::mirror)
-    report.age = shown.age ? shown.age : age_of_copy(replica_, bridge_.keyspace);
+  BridgeReport report{.bridge = &bridge_,
+                      .standby = others_standing_by(view),
+                      .age = shown.health.age,
+                      .counts = shown.health.counts,
+                      .remarks = shown.health.remarks,
+                      .levels = shown.health.levels,
+                      .activity = shown.health.activity};
+  if (bridge_.kind.role == BridgeRole::mirror && !report.age)
+    report.age = age_of_copy(replica_, bridge_.keyspace);
   remark_on_takeover(view, report);
   if (shown.duty != Duty::standby) {
     report.is_here = true;

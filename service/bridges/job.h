@@ -31,10 +31,9 @@ class Job {
   using Instant = std::chrono::steady_clock::time_point;
   struct Shown {
     Duty duty = Duty::standby;
-    std::optional<Error> error;  // Of the bridge, or why the lease can't be taken.
-    bool lacks_data = false;     // It has waited long for what other hubs have.
-    std::optional<std::chrono::milliseconds> age;
-    BridgeCounts counts{{"failures", 0}};
+    std::optional<Error> error;                      // Of the bridge, or why the lease can't be taken.
+    bool lacks_data = false;                         // It has waited long for what other hubs have.
+    FlowHealth health{.counts = {{"failures", 0}}};  // With the counts of earlier flows.
   };
 
   void run();

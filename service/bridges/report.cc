@@ -32,6 +32,7 @@ std::string BridgeReport::text() const {
   const char* const verb = state == State::running ? "runs" : state == State::starting ? "starts" : "fails";
   std::string phrase = fmt::format("{} {}", verb, is_here ? "here" : "on " + hub);
   if (!error.empty()) return phrase + ": " + error;
+  if (!activity.empty()) phrase += "; " + activity;
   if (standby == 0) return phrase;
   return phrase + fmt::format("; {} {} by", standby, standby == 1 ? "hub stands" : "hubs stand");
 }
@@ -67,6 +68,8 @@ void BridgeReport::hide_details() {
 std::string advice_about(const BridgeSettings& bridge, const Error& error) {
   if (error.code == Errc::malformed && bridge.kind.role == BridgeRole::topic_import)
     return "Check the bridge's format. To go on without such messages, set skip-bad-messages = true.";
+  if (error.code == Errc::invalid_argument && bridge.kind.role == BridgeRole::tables)
+    return "See each problem with its remedy: syncline postgres check FILE. The daemon keeps trying.";
   switch (error.code) {
     case Errc::denied:
       return "Check the bridge's credentials, and their rights on the server. The daemon notices a new "

@@ -27,7 +27,9 @@ struct BridgeReport {
   std::string advice;       // What to do about the error.
   std::optional<std::chrono::milliseconds> age;
   std::map<std::string, std::uint64_t> counts;
-  std::vector<Finding> remarks;  // Troubles that don't show in the state.
+  std::vector<Finding> remarks;                   // Troubles that don't show in the state.
+  std::map<std::string, std::uint64_t> levels{};  // Unlike counts, these may fall.
+  std::string activity{};                         // What it does here at present.
 
   const char* state_name() const;
   // Returns a phrase such as "runs on hub-2; 2 hubs stand by".

@@ -3,11 +3,13 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <fmt/core.h>
+#include <xxhash.h>
 
 #include <algorithm>
 
 #include "net/saved_text.h"
 #include "service/bridges/connector.h"
+#include "service/bridges/postgres_settings.h"
 #include "service/config/config_table.h"
 #include "sync/agreed/names.h"
 
@@ -24,9 +26,13 @@ constexpr BridgeKind bridge_kinds[] = {{"kafka-export", BridgeSystem::kafka, Bri
                                        {"zookeeper-mirror", BridgeSystem::zookeeper, BridgeRole::mirror},
                                        {"zookeeper-order", BridgeSystem::zookeeper, BridgeRole::order},
                                        {"consul-mirror", BridgeSystem::consul, BridgeRole::mirror},
-                                       {"consul-order", BridgeSystem::consul, BridgeRole::order}};
+                                       {"consul-order", BridgeSystem::consul, BridgeRole::order},
+                                       {"postgres", BridgeSystem::postgres, BridgeRole::tables}};
 
 ConfigTable::Words options_of_kind(const BridgeKind& kind) {
+  if (kind.system == BridgeSystem::postgres)
+    return {"kind",      "name",        "servers", "database", "user",         "password-file", "write-role",
+            "authority", "certificate", "key",     "timeout",  "check-period", "retry-max",     "table"};
   ConfigTable::Words words = {"kind", "name", "keyspace", "servers", "timeout"};
   const auto add = [&](bool applies, const ConfigTable::Words& more) {
     if (applies) words.insert(words.end(), more.begin(), more.end());
@@ -59,6 +65,7 @@ BridgeKind kind_in(const ConfigTable& table, const std::vector<BridgeSystem>& bu
   const std::string system = name.substr(0, name.find('-'));
   const char* const package = kind.system == BridgeSystem::kafka       ? "librdkafka-dev"
                               : kind.system == BridgeSystem::zookeeper ? "libzookeeper-mt-dev"
+                              : kind.system == BridgeSystem::postgres  ? "libpq-dev"
                                                                        : "libcurl4-openssl-dev";
   throw table.wrong("kind", fmt::format("\"{}\" can't run, because this program was built without the bridge "
                                         "to {}: install {}, and build it with -DSYNCLINE_{}=ON",
@@ -125,7 +132,9 @@ std::string pem_file_in(const ConfigTable& table, std::string_view key) {
 
 void read_login(const ConfigTable& table, BridgeSettings& bridge) {
   bridge.user = table.text("user").value_or("");
-  if (!bridge.user.empty() && !table.has("password-file")) throw table.wrong("user", "needs password-file");
+  // PostgreSQL also takes a certificate, or the user of a local socket.
+  if (!bridge.user.empty() && !table.has("password-file") && bridge.kind.system != BridgeSystem::postgres)
+    throw table.wrong("user", "needs password-file");
   if (bridge.user.empty() && table.has("password-file")) throw table.wrong("password-file", "needs user");
   bridge.secret_file =
       credential_file_in(table, table.has("token-file") ? "token-file" : "password-file", Lines::one);
@@ -185,13 +194,14 @@ BridgeSettings bridge_in(const ConfigTable& table, const std::vector<BridgeSyste
   BridgeSettings bridge{.kind = kind_in(table, built)};
   const BridgeRole role = bridge.kind.role;
   table.allow_only(options_of_kind(bridge.kind));
-  table.require({"keyspace", "servers"});
-  bridge.keyspace = keyspace_in(table, "keyspace", "");
+  const bool has_tables = role == BridgeRole::tables;
+  table.require({has_tables ? "database" : "keyspace", "servers"});
+  if (!has_tables) bridge.keyspace = keyspace_in(table, "keyspace", "");
   if (role == BridgeRole::order && !is_agreed(bridge.keyspace))
     throw table.wrong("keyspace", "must begin with agreed/, because only such a keyspace has an order");
   if ((role == BridgeRole::mirror || role == BridgeRole::topic_import) && is_agreed(bridge.keyspace))
     throw table.wrong("keyspace", "must not begin with agreed/, because this bridge writes without voters");
-  bridge.name = name_in(table, "name", bridge.keyspace);
+  bridge.name = name_in(table, "name", has_tables ? name_in(table, "database", "") : bridge.keyspace);
   bridge.servers = servers_in(table, bridge.kind.system);
   bridge.prefix = table.text("prefix");
   if (const auto path = table.text("path")) {
@@ -202,13 +212,15 @@ BridgeSettings bridge_in(const ConfigTable& table, const std::vector<BridgeSyste
   bridge.acl = table.texts("acl").value_or(std::vector<std::string>());
   bridge.skips_forbidden = table.flag("skip-forbidden").value_or(false);
   bridge.timeout = period_in(table, "timeout", std::chrono::minutes(10));
-  bridge.check_period = period_in(table, "check-period", std::chrono::minutes(10));
+  bridge.check_period =
+      period_in(table, "check-period", has_tables ? std::chrono::days(365) : std::chrono::minutes(10));
   bridge.retry_max = period_in(table, "retry-max", std::chrono::hours(1));
   bridge.trim_period = period_in(table, "trim-period", std::chrono::days(30));
   read_login(table, bridge);
   if (bridge.kind.system == BridgeSystem::zookeeper && absl::StrContains(bridge.user, ':'))
     throw table.wrong("user", "must not have a colon");
   if (bridge.kind.system == BridgeSystem::kafka) read_topic(table, bridge);
+  if (has_tables) read_postgres(table, bridge);
   if (role != BridgeRole::order) return bridge;
   const auto order = Credentials::read(bridge).and_then(
       [&](const Credentials& credentials) { return open_order(bridge, credentials); });
@@ -218,7 +230,19 @@ BridgeSettings bridge_in(const ConfigTable& table, const std::vector<BridgeSyste
 
 bool fills_keyspace(const BridgeSettings& bridge) { return bridge.kind.role != BridgeRole::topic_export; }
 
+// Returns whether `other` writes to a keyspace that `judge` makes equal to tables.
+bool disturbs_judge(const BridgeSettings& other, const BridgeSettings& judge) {
+  if (other.kind.role == BridgeRole::topic_export) return judge.judges(other.places);
+  return judge.judges(other.keyspace) ||
+         std::ranges::any_of(other.judged, [&](const std::string& prefix) { return judge.judges(prefix); });
+}
+
 void refuse_conflict(const ConfigTable& table, const BridgeSettings& bridge, const BridgeSettings& earlier) {
+  if (disturbs_judge(bridge, earlier) || disturbs_judge(earlier, bridge))
+    throw table.wrong("kind",
+                      fmt::format("would share keyspaces with the bridge \"{}\": let their names begin "
+                                  "differently",
+                                  earlier.name));
   if (bridge.keyspace == earlier.keyspace) {
     const bool has_mirror = bridge.kind.role == BridgeRole::mirror || earlier.kind.role == BridgeRole::mirror;
     if (bridge.job_key() == earlier.job_key() ||
@@ -247,7 +271,19 @@ ElectionSettings election_in(const ConfigTable& table) {
 
 }  // namespace
 
-std::string BridgeSettings::job_key() const {
+bool BridgeSettings::judges(std::string_view its_name) const {
+  return std::ranges::any_of(judged, [&](const std::string& prefix) { return its_name.starts_with(prefix); });
+}
+
+std::string BridgeSettings::job_key(const std::vector<std::string>& held) const {
+  if (kind.role == BridgeRole::tables) {
+    std::string served;
+    for (const std::string& prefix : judged)
+      for (const std::string& own : held)
+        if (own.starts_with(prefix) || prefix.starts_with(own))
+          served.append(std::max(own, prefix)).push_back('\0');
+    return fmt::format("postgres/{:016x}", XXH3_64bits(served.data(), served.size()));
+  }
   if (topic.empty()) return "mirror/" + keyspace;
   return fmt::format("{}/{}/{}", kind.name, topic, keyspace);
 }

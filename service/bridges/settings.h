@@ -8,12 +8,14 @@
 #include <string_view>
 #include <vector>
 
+#include "bridges/postgres/postgres.h"
+
 namespace syncline::service {
 
 class ConfigTable;
 
-enum class BridgeSystem { kafka, etcd, zookeeper, consul };
-enum class BridgeRole { mirror, order, topic_export, topic_import };
+enum class BridgeSystem { kafka, etcd, zookeeper, consul, postgres };
+enum class BridgeRole { mirror, order, topic_export, topic_import, tables };
 
 struct BridgeKind {
   std::string_view name;  // Such as "etcd-mirror".
@@ -25,7 +27,7 @@ struct BridgeKind {
 struct BridgeSettings {
   BridgeKind kind;
   std::string name;
-  std::string keyspace;
+  std::string keyspace;  // For PostgreSQL, the first of `judged`.
   std::vector<std::string> servers;
   std::optional<std::string> prefix;  // For ZooKeeper, the path.
 
@@ -44,10 +46,17 @@ struct BridgeSettings {
   bool stores_text = false;                           // Otherwise an import stores JSON documents.
   bool skips_bad_messages = false;
 
-  // Returns the key of the job's lease. It names what the job writes, so hubs may use different names.
-  std::string job_key() const;
-  // Returns the keyspaces that the bridge reads or writes.
+  PostgresOptions postgres{};         // Without the password.
+  std::vector<std::string> judged{};  // What the keyspaces of its tables begin with.
+
+  // Returns the key of the job's lease. It names what the job writes, so hubs may use different names. Hubs
+  // that hold different prefixes share a database among them.
+  std::string job_key(const std::vector<std::string>& held = {""}) const;
+  // Returns whether this bridge to PostgreSQL judges the keyspace's edits.
+  bool judges(std::string_view its_name) const;
+  // Returns the keyspaces that the bridge reads or writes, apart from those that it judges.
   std::vector<std::string> keyspaces() const {
+    if (kind.role == BridgeRole::tables) return {};
     if (kind.role == BridgeRole::topic_export) return {keyspace, places};
     return {keyspace};
   }

@@ -51,6 +51,9 @@ int run_file_unpin(const CommandLine& line);
 int run_file_evict(const CommandLine& line);
 // rules_command.cc
 int run_rules_check(const CommandLine& line);
+// postgres_commands.cc
+int run_postgres_setup(const CommandLine& line);
+int run_postgres_check(const CommandLine& line);
 // watch.cc
 int run_watch(const CommandLine& line);
 // query.cc

@@ -164,6 +164,8 @@ ReplicaOptions replica_options_of(const CommandLine& line) {
   if (!absl::SimpleAtoi(line.option("memory-mib", "256"), &mebibytes) || mebibytes < 8)
     throw line.wrong("memory-mib", "takes a number from 8 on, not " + line.option("memory-mib"));
   std::vector<std::string> judged = prefixes_of_option(line, "judged");
+  for (const BridgeSettings& bridge : read_bridges(line.config(), !line.values("attach").empty()).bridges)
+    judged.insert(judged.end(), bridge.judged.begin(), bridge.judged.end());
   if (const auto checked = check_judged_prefixes(judged); !checked)
     throw line.wrong("judged", "is wrong: " + checked.error().detail);
   return {

@@ -134,14 +134,14 @@ function showBridges(bridges = []) {
   const kinds =
       {failing: 'error', waiting: 'warning', unfounded: 'warning', starting: 'quiet', running: 'equal'};
   const rank = ({state}) => Object.keys(kinds).indexOf(state);
-  const rowOf = ({name, kind, keyspace, state, text, error, age_ms: age, counts}) =>
+  const rowOf = ({name, kind, keyspace, state, text, error, age_ms: age, counts, levels}) =>
       [name,
        [badge(state, kinds[state] ?? 'quiet'), hint(text), error && !text.includes(error) ? hint(error) : ''],
        kind,
-       element('a', {href: dataLink({keyspace})}, keyspace),
+       kind === 'postgres' ? `${keyspace}…` : element('a', {href: dataLink({keyspace})}, keyspace),
        [
          age === undefined ? '' : hint(`current ${duration(age)} ago`),
-         hint(Object.entries(counts)
+         hint(Object.entries({...levels, ...counts})
                   .map(([what, number]) => `${what.replaceAll('_', ' ')}: ${number}`)
                   .join(', '))
        ],

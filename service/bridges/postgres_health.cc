@@ -1,0 +1,94 @@
+#include "service/bridges/postgres_health.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+namespace syncline::service {
+namespace {
+
+constexpr std::chrono::minutes postgres_lag_max{1};
+
+std::string counted_things(std::uint64_t count, std::string_view one, std::string_view many) {
+  return fmt::format("{} {}", count, count == 1 ? one : many);
+}
+
+std::string postgres_activity(const PostgresStatus& status) {
+  std::string text;
+  if (status.copying) {
+    text = fmt::format("it has compared {} ", status.copying->rows);
+    if (status.copying->rows < status.copying->rows_expected)
+      text += fmt::format("of about {} ", status.copying->rows_expected);
+    text += "rows";
+  } else if (status.age) {
+    text = fmt::format("it was current {:.1f} s ago", std::chrono::duration<double>(*status.age).count());
+  } else {
+    return {};
+  }
+  if (status.edits_waiting > 0)
+    text += ", " + counted_things(status.edits_waiting, "edit waits", "edits wait");
+  if (status.rejections > 0)
+    text += ", " + counted_things(status.rejections, "rejection is open", "rejections are open");
+  return text;
+}
+
+std::vector<Finding> postgres_remarks(const std::string& name, const PostgresStatus& status) {
+  std::vector<Finding> remarks;
+  const auto remark = [&](LogLevel level, const std::string& what, std::string advice) {
+    remarks.push_back({level, fmt::format("The bridge \"{}\" {}", name, what), std::move(advice)});
+  };
+  const char* const find_blocker =
+      "Look for a long transaction in PostgreSQL's pg_stat_activity. The bridge keeps trying.";
+  if (!status.obstacle.empty()) {
+    remark(LogLevel::warning, "waits: " + status.obstacle, find_blocker);
+  } else if (!status.error && !status.copying && status.age && *status.age > postgres_lag_max) {
+    remark(LogLevel::warning, fmt::format("is {} s behind PostgreSQL", *status.age / std::chrono::seconds(1)),
+           "If that keeps growing, bridge fewer tables, or split the keyspaces among groups of hubs.");
+  }
+  for (const auto& [keyspace, reason] : status.delayed)
+    remark(LogLevel::warning, fmt::format("holds back the edits of \"{}\": {}", keyspace, reason),
+           find_blocker);
+  for (const auto& [key, reason] : status.skipped) {
+    remark(LogLevel::warning,
+           fmt::format("leaves out the row {}, of {} in all: {}", key, status.rows_skipped, reason),
+           "Shorten the row or its keyspace's name, or take the large column out of the bridge.");
+  }
+  for (const std::string& keyspace : status.unbridged) {
+    remark(LogLevel::warning, fmt::format("has no table for \"{}\", so edits there wait for ever", keyspace),
+           "Give that keyspace a name that doesn't begin like those of the bridge's tables.");
+  }
+  if (status.writes_undone > 0) {
+    remark(
+        LogLevel::warning,
+        "has undone " + counted_things(status.writes_undone, "write", "writes") + " without an edit record",
+        "Give each hub this bridge or --judged, and upgrade older hubs. After a takeover, a few are normal.");
+  }
+  if (status.rejections > 0) {
+    remark(
+        LogLevel::info,
+        "has " + counted_things(status.rejections, "rejection", "rejections") + " that no app has dismissed",
+        "See them in the table syncline.rejected, or with: syncline rejections KEYSPACE");
+  }
+  return remarks;
+}
+
+}  // namespace
+
+FlowHealth health_of_postgres(const std::string& name, const PostgresStatus& status) {
+  return {.has_worked = status.age.has_value(),
+          .error = status.error,
+          .counts = {{"failures", status.failures},
+                     {"updates", status.rows_written},
+                     {"full_reads", status.sweeps},
+                     {"accepted", status.edits_accepted},
+                     {"rejected", status.edits_rejected},
+                     {"undone", status.writes_undone}},
+          .age = status.age,
+          .levels = {{"waiting_edits", status.edits_waiting},
+                     {"open_rejections", status.rejections},
+                     {"skipped_rows", status.rows_skipped}},
+          .activity = postgres_activity(status),
+          .remarks = postgres_remarks(name, status)};
+}
+
+}  // namespace syncline::service

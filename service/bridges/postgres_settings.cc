@@ -1,0 +1,63 @@
+#include "service/bridges/postgres_settings.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "service/bridges/connector.h"
+#include "service/config/config_table.h"
+
+namespace syncline::service {
+namespace {
+
+PostgresTable postgres_table_in(const ConfigTable& table) {
+  table.allow_only({"name", "keyspace", "via", "columns", "allow", "guarded", "counters"});
+  table.require({"name", "columns"});
+  const auto list = [&](const char* key) { return table.texts(key).value_or(std::vector<std::string>()); };
+  PostgresTable read{.name = table.text("name").value_or(""),
+                     .keyspace = table.text("keyspace").value_or(""),
+                     .via = table.text("via").value_or(""),
+                     .columns = list("columns"),
+                     .guarded = list("guarded"),
+                     .counters = list("counters")};
+  for (const std::string& verb : list("allow")) {
+    if (verb != "insert" && verb != "update" && verb != "delete")
+      throw table.wrong("allow", "takes insert, update and delete, not \"" + verb + "\"");
+    (verb == "insert"   ? read.allows_insert
+     : verb == "update" ? read.allows_update
+                        : read.allows_delete) = true;
+  }
+  return read;
+}
+
+}  // namespace
+
+void read_postgres(const ConfigTable& table, BridgeSettings& bridge) {
+  table.require({"database", "user", "table"});
+  PostgresOptions& options = bridge.postgres;
+  options = {.servers = bridge.servers,
+             .database = table.text("database").value_or(""),
+             .user = bridge.user,
+             .authority = bridge.authority,
+             .certificate = bridge.certificate,
+             .key = bridge.key,
+             .write_role = table.text("write-role").value_or("")};
+  options.timeout = bridge.timeout.value_or(options.timeout);
+  options.check_period = bridge.check_period.value_or(options.check_period);
+  options.retry_max = bridge.retry_max.value_or(options.retry_max);
+  const std::vector<ConfigTable> tables = table.tables("table");
+  for (const ConfigTable& each : tables) options.tables.push_back(postgres_table_in(each));
+  auto prefixes = judged_prefixes_of(options);
+  if (!prefixes) {
+    // The library knows no lines, but it names the table.
+    const std::string& why = prefixes.error().detail;
+    for (std::size_t i = tables.size(); i-- > 0;)
+      if (why.find("table \"" + options.tables[i].name + "\"") != std::string::npos)
+        throw Refusal(Errc::invalid_argument, tables[i].place() + ": " + why);
+    throw Refusal(Errc::invalid_argument, table.place() + ": " + why);
+  }
+  bridge.judged = std::move(*prefixes);
+  bridge.keyspace = bridge.judged.front();
+}
+
+}  // namespace syncline::service
