@@ -29,6 +29,7 @@ help:
 	@echo "make syncline   builds the daemon and its command line: build/release/service/syncline"
 	@echo "make peer       builds a peer to play with on several machines, and syncline-keys"
 	@echo "make pad        builds an editor for one text on several machines, and syncline-keys"
+	@echo "make postgres-demo   takes the tables of a small shop offline, with a private PostgreSQL"
 	@echo "make web        builds the npm package: build/syncline-VERSION.tgz (needs micromamba; WEB_TOOLS=FOLDER)"
 	@echo "make web-demo   starts a daemon and a React board that works offline (ARGS=--help)"
 	@echo "make web-test   checks and tests the npm package;  make web-bench: compares it with Yjs and Loro"
@@ -166,6 +167,11 @@ demo: deps build/release/build.ninja
 
 syncline: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS) --target syncline_program syncline-keys
+
+.PHONY: postgres-demo
+postgres-demo: syncline
+	@cmake/install-servers build/servers postgres
+	@python3 -B demos/postgres/run.py build/release/service/syncline
 
 peer pad: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS) --target $@ syncline-keys
