@@ -55,6 +55,12 @@ class Reference(unittest.TestCase):
         self.assertIn("net/node.h", headers)
         self.assertEqual([path for path in headers if not (ROOT / path).is_file()], [])
 
+    def test_each_bridge_is_listed(self):
+        listed = (ROOT / "docs/reference/cpp.doxyfile").read_text()
+        bridges = [path.parent.name for path in ROOT.glob("bridges/*/CMakeLists.txt")]
+        self.assertIn("kafka", bridges)
+        self.assertEqual([name for name in bridges if f"bridges/{name}/" not in listed], [])
+
     def test_comments_become_those_of_doxygen(self):
         header = '// A file.\n\n// Like Result<T>:\n//\n//   a < b\nauto url = "x://y";  // The `<url>`.\n'
         self.assertEqual(FILTER["converted"](header), [
