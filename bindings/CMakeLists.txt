@@ -11,6 +11,7 @@ add_library(syncline_c SHARED
   granting.cc
   handles.h
   json.h
+  judging.cc
   log_watchers.h
   object.cc
   object.h

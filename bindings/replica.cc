@@ -18,6 +18,7 @@ ReplicaOptions parse_replica_options(sl_text text) {
   given.read("memory_bytes", options.memory_bytes);
   given.read("commit_window_ms", options.commit_window);
   given.read("hold", options.hold);
+  given.read("judged", options.judged);
   given.read("files_folder", options.files.folder);
   given.read_wide("files_size_bytes", options.files.limits.file_bytes_max);
   given.read_wide("files_keyspace_bytes", options.files.limits.keyspace_bytes_max);

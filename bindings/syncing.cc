@@ -164,6 +164,7 @@ sl_code sl_write_as(sl_replica* replica, sl_text cluster, sl_text name) {
     Replica& device = unwrap(replica);
     if (view(name).empty()) refuse("`name` is empty: pass the name of the device, such as user:ada");
     take(device.bind_cluster(view(cluster)));
+    take(device.name_writer(view(name)));
     take(device.write_as(actors_of(std::string(view(cluster)), std::string(view(name)))));
   });
 }

@@ -456,6 +456,24 @@ sl_code sl_presence(sl_keyspace* keyspace, sl_bytes* json);
 sl_code sl_watch_presence(sl_keyspace* keyspace, sl_watcher notify, void* context,
                           sl_subscription** subscription);
 
+// ---- judged edits; see docs/judged-edits.md ----
+// These fail with sl_invalid_argument unless the replica's option "judged" covers the keyspace.
+
+// Returns a JSON array of the updates that the judge hasn't answered, in the order of judging. Each has
+// "key", "version", "by" and "rows". A row has "key", "old" and "new".
+sl_code sl_waiting_edits(sl_keyspace* keyspace, sl_bytes* json);
+// Returns a JSON array of the rejections, oldest first. Each has "id", "code", "reason" and "at", and the
+// members of the waiting edit.
+sl_code sl_rejections(sl_keyspace* keyspace, sl_bytes* json);
+// Removes a rejection for all replicas. Fails with sl_invalid_argument if there is none with this id.
+sl_code sl_dismiss_rejection(sl_keyspace* keyspace, sl_text id);
+// Waits until the update that returned `version` is judged. Returns its rejection, or the JSON null if it was
+// accepted. Fails with sl_timeout; the edit still waits then.
+sl_code sl_judged(sl_keyspace* keyspace, sl_text version, uint32_t timeout_ms, sl_bytes* json);
+// Calls `notify` with {"edits":true} when sl_waiting_edits() or sl_rejections() may have changed.
+sl_code sl_watch_edits(sl_keyspace* keyspace, sl_watcher notify, void* context,
+                       sl_subscription** subscription);
+
 // ---- queries; see docs/queries.md ----
 // `sql` is one read-only statement. `parameters` is empty, a JSON array with a value for each `?`, or an
 // object with a value for each `:name`. The `options` of a query are empty, or a JSON object. There, "name"

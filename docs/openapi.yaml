@@ -40,6 +40,7 @@ tags:
   - {name: Coordination, description: 'Leases, and the rights of bounded counters.'}
   - {name: Access, description: 'Roles, invitations and write rules.'}
   - {name: Sync, description: 'Devices, and whether their changes have arrived.'}
+  - {name: Edits, description: Tentative writes that a database accepts or rejects.}
   - {name: Monitoring, description: The state of the daemon and its peers.}
   - {name: Operating, description: Requests that change the cluster or look after the store.}
   - {name: Deleting, description: Requests that delete whole keyspaces or the work of a device.}
@@ -1136,6 +1137,95 @@ paths:
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
+  /v1/edits:
+    get:
+      operationId: listWaitingEdits
+      tags: [Edits]
+      x-needs: read
+      summary: List the edits that wait for their verdicts
+      parameters:
+        - $ref: '#/components/parameters/keyspace'
+      responses:
+        '200':
+          description: The edits, in the order of judging.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [edits]
+                properties:
+                  edits: {type: array, items: {$ref: '#/components/schemas/WaitingEdit'}}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
+  /v1/verdict:
+    get:
+      operationId: getVerdict
+      tags: [Edits]
+      x-needs: read
+      summary: Wait until an edit is accepted or rejected
+      description: After a timeout, the edit still waits.
+      parameters:
+        - $ref: '#/components/parameters/keyspace'
+        - name: version
+          in: query
+          required: true
+          description: Names the edit, as the answer to its write did.
+          schema: {type: string}
+        - $ref: '#/components/parameters/timeout'
+      responses:
+        '200':
+          description: The verdict.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [accepted, rejection]
+                properties:
+                  accepted: {type: boolean}
+                  rejection:
+                    oneOf: [{$ref: '#/components/schemas/Rejection'}, {type: 'null'}]
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
+  /v1/rejections:
+    get:
+      operationId: listRejections
+      tags: [Edits]
+      x-needs: read
+      summary: List the edits that were rejected
+      parameters:
+        - $ref: '#/components/parameters/keyspace'
+      responses:
+        '200':
+          description: The rejections, oldest first.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [rejections]
+                properties:
+                  rejections: {type: array, items: {$ref: '#/components/schemas/Rejection'}}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+    delete:
+      operationId: dismissRejection
+      tags: [Edits]
+      x-needs: write
+      summary: Remove a rejection for all replicas
+      parameters:
+        - $ref: '#/components/parameters/keyspace'
+        - name: id
+          in: query
+          required: true
+          description: Names the rejection.
+          schema: {type: string}
+      responses:
+        '200': {$ref: '#/components/responses/Done'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
   /v1/status:
     get:
       operationId: getStatus
@@ -1870,6 +1960,9 @@ components:
                   The value, if it reads differently from what was put without a type. The answer to
                   an update has it by key.
               warning: {type: string, description: Names a member of the body that was ignored.}
+              version:
+                type: string
+                description: Names the edit for `/v1/verdict`, if a judged keyspace has changed.
               held_by: {type: integer, description: How many members have confirmed the write.}
               of: {type: integer, description: How many members there are.}
     Attached:
@@ -2430,6 +2523,38 @@ components:
         cause: {type: string}
         reason: {type: string}
         remedy: {type: string}
+    EditRows:
+      type: array
+      description: The changed members of each document. An erased member is null.
+      items:
+        type: object
+        required: [key, old, new]
+        properties:
+          key: {type: string}
+          old: {type: [object, 'null'], description: Is null for an insert.}
+          new: {type: [object, 'null'], description: Is null for a delete.}
+    WaitingEdit:
+      type: object
+      required: [key, version, by, rows]
+      properties:
+        key: {type: string}
+        version: {type: string}
+        by: {type: string, description: 'The name that the writer claims, or an empty text.'}
+        rows: {$ref: '#/components/schemas/EditRows'}
+    Rejection:
+      type: object
+      required: [id, code, reason, at, key, version, by, rows]
+      properties:
+        id: {type: string}
+        code:
+          type: string
+          description: A SQLSTATE, or `denied`, `gone`, `changed`, `invalid` or `timeout`.
+        reason: {type: string}
+        at: {type: string, description: The time in ISO 8601.}
+        key: {type: string}
+        version: {type: string}
+        by: {type: string}
+        rows: {$ref: '#/components/schemas/EditRows'}
     SetAside:
       type: object
       required: [id, keyspace, time, cause, reason, values]

@@ -75,7 +75,8 @@ class Cluster:
             return self._start("node", features.ROOT / "bindings/js/test/scenario-driver.mjs", hub)
         if interface == "python":
             return self._start_script("python", hub)
-        self._start_daemon(name, "--attach", hub, *(f"--token-file={file}" for file in self._login.values()))
+        tokens = (f"--token-file={file}" for file in self._login.values())
+        self._start_daemon(name, "--attach", hub, "--judged", "judged/", *tokens)
         return self._start_script("http", f"{name}/socket")
 
     def _save_token(self, user: str) -> str:

@@ -30,6 +30,7 @@ class Play:
         self._relay = cluster.relay
         self._drivers = {"hub": cluster.hub} | {name: cluster.device(name, cast[name]) for name in cast}
         prefix = "agreed" if scenario.agreed else "team/ada" if scenario.users else "play"
+        prefix = "judged" if scenario.judged else prefix
         self._keyspace = f"{'project/ada' if scenario.roles else prefix}/{next(self._numbers)}"
         self._variables = scenario.variables | {"$keyspace": self._keyspace}
 

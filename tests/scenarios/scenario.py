@@ -35,6 +35,7 @@ class Scenario:
     agreed: bool = False
     users: bool = False
     roles: bool = False
+    judged: bool = False
 
     @property
     def devices(self) -> list[str]:

@@ -26,7 +26,7 @@ function(program_test name script)
   syncline_python_test(${name} ${script} ${ARGN})
 endfunction()
 
-foreach(subject IN ITEMS access backups cli commits documents events exact_writes expiry fresh http import json keyspaces metrics queries rights rules seeds sequences)
+foreach(subject IN ITEMS access backups cli commits documents edits events exact_writes expiry fresh http import json keyspaces metrics queries rights rules seeds sequences)
   program_test(service_${subject}_test ${subject}_test.py)
 endforeach()
 program_test(service_delivery_test delivery_test.py)

@@ -156,6 +156,7 @@ class Answers(Case):
         self.try_data(hub)
         self.try_queries(hub)
         self.try_coordination(hub)
+        self.try_edits(hub, Daemon(self, "till", "--attach", hub.address, "--judged", "sales"))
         self.try_device(hub, Daemon(self, "device", "--attach", hub.address, "--keyspaces", "shop"))
         self.try_second_hub(hub, Daemon(self, "second", "--keyspaces", "agreed/,other"))
         self.try_operating(hub)
@@ -225,6 +226,18 @@ class Answers(Case):
         self.call(hub, "POST /v1/voters", keyspace="agreed/jobs", found="")
         held = self.call(hub, "POST /v1/hold", keyspace="agreed/jobs", key="leader", ttl="1m", timeout="50s")
         self.call(hub, "DELETE /v1/hold", keyspace="agreed/jobs", lease=held["lease"])
+
+    def try_edits(self, hub, till):
+        """The hub judges no keyspace, so it can write the reserved keys."""
+        sales = {"keyspace": "sales"}
+        version = self.call(till, "PUT /v1/documents", {"total": 1}, key="invoice/1", **sales)["version"]
+        [edit] = self.call(till, "GET /v1/edits", **sales)["edits"]
+        rejection = {"edit": eventually(lambda: hub.value(edit["key"], **sales))}
+        hub.update({"erase": "$" + edit["key"]}, {"document": "$$rejected/1", "put": rejection}, **sales)
+        self.call(till, "GET /v1/verdict", version=version, timeout="50s", **sales)
+        self.assertTrue(self.call(till, "GET /v1/rejections", **sales)["rejections"])
+        self.call(till, "DELETE /v1/rejections", id="1", **sales)
+        till.stop()
 
     def try_device(self, hub, device):
         file = self.call(hub, "POST /v1/files", b"green tea", keyspace="shop", type="text/plain")["file"]

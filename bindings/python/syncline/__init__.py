@@ -5,6 +5,7 @@ from ._agreed import Lease
 from ._conversions import register_type
 from ._delivery import Delivery, Progress, RefusedWork, SetAside
 from ._documents import Doc
+from ._edits import EditRow, Rejection, WaitingEdit
 from ._errors import (
     AbortedError,
     ClosedError,
@@ -55,6 +56,7 @@ __all__ = [
     "DeniedError",
     "DiskFullError",
     "Doc",
+    "EditRow",
     "Event",
     "Expiry",
     "ExpiryReport",
@@ -84,6 +86,7 @@ __all__ = [
     "Progress",
     "RefusedWork",
     "Register",
+    "Rejection",
     "Replica",
     "Rights",
     "Row",
@@ -105,6 +108,7 @@ __all__ = [
     "UserDeletion",
     "Value",
     "VersionTooOldError",
+    "WaitingEdit",
     "WrongClusterError",
     "WrongTypeError",
     "counter",

@@ -10,6 +10,7 @@ from ._agreed import Lease
 from ._block import Block
 from ._delivery import Delivery, delivery_of
 from ._documents import LONG_INTEGER, NOTHING, Doc
+from ._edits import Rejection, WaitingEdit, rejection_of, waiting_edit_of
 from ._errors import InvalidArgumentError, WrongTypeError
 from ._events import Batch, batch_of
 from ._files import Content, File, attach, use_files
@@ -374,6 +375,33 @@ class Keyspace(Scope, MutableMapping[str, Any]):
 
     async def uploaded_async(self, timeout: float | None = None) -> None:
         await in_thread(lambda: self.uploaded(timeout))
+
+    # ---- judged edits; see docs/judged-edits.md ----
+
+    def waiting_edits(self) -> tuple[WaitingEdit, ...]:
+        """Returns the updates of all writers that the judge hasn't answered, in the order of judging."""
+        return tuple(map(waiting_edit_of, decode_json(_native.sl_waiting_edits(self._target))))
+
+    def rejections(self) -> tuple[Rejection, ...]:
+        """Returns the rejections that no writer has dismissed, oldest first."""
+        return tuple(map(rejection_of, decode_json(_native.sl_rejections(self._target))))
+
+    def dismiss_rejection(self, id: str) -> None:
+        """Removes a rejection for all replicas. Works offline."""
+        _native.sl_dismiss_rejection(self._target, id)
+
+    def judged(self, version: str, timeout: float | None = None) -> Rejection | None:
+        """Waits until the update with this version is judged. Returns None if it was accepted."""
+        parsed = decode_json(_native.sl_judged(self._target, version, milliseconds(timeout)))
+        return None if parsed is None else rejection_of(parsed)
+
+    async def judged_async(self, version: str, timeout: float | None = None) -> Rejection | None:
+        return await in_thread(lambda: self.judged(version, timeout))
+
+    def watch_edits(self) -> Stream[None]:
+        """Reports whenever waiting_edits() or rejections() may have changed."""
+        mailbox = Mailbox()
+        return Stream(mailbox, [_native.sl_watch_edits(self._target, mailbox.handle)], lambda _: None)
 
     # ---- presence; see docs/presence.md ----
 

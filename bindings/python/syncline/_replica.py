@@ -24,7 +24,8 @@ def open(
 ) -> "Replica":
     """Opens the replica in a file, or a new one in memory. Its log goes to `log`.
 
-    The options are `durability`, `memory_bytes`, `commit_window`, `hold` and `files_*`; see docs/c.md.
+    The options are `durability`, `memory_bytes`, `commit_window`, `hold`, `judged` and `files_*`; see
+    docs/c.md.
     """
     if path is not None:
         check_usable_after_fork("SQLite")

@@ -48,7 +48,7 @@ def read(name: str, *given: Any) -> Any:
     return loads(sl(name, *given) or "null")
 
 
-replica = sl("open", "")
+replica = sl("open", dumps({"judged": ["judged/"]}))
 node = sl("node_start", replica, dumps({"cluster": "default", "attach": [sys.argv[2]]} | LOGIN))
 expiry = sl("expiry_start", replica, RULES)
 kept: dict[str, Any] = {}  # What a later call of the scenario needs.
@@ -143,6 +143,10 @@ def write_alone(s: Step) -> None:
     sl("write", shop(), "", writer([s]), None)
 
 
+def put_edit(s: Step) -> None:
+    kept["edit"] = sl("write", shop(), "", writer([s | {"call": "doc.put", "pointer": ""}]), None)
+
+
 def type_undoably(s: Step) -> None:
     library.sl_history_free(kept.get("history"))
     kept["history"] = sl("history_open", place(s), "text", "", 10)
@@ -213,6 +217,11 @@ CALLS = dict.fromkeys(WRITES, write_alone) | {
     "expiry.renew": renew,
     "may_write": lambda s: bool(sl("may_write", shop(), s.key)),
     "may_remove": lambda s: bool(sl("may_remove", shop(), s.key)),
+    "edits.put": put_edit,
+    "edits.judged": lambda s: (read("judged", shop(), kept["edit"], s.timeout_ms) or {}).get("code"),
+    "edits.waiting": lambda s: [each["rows"] for each in read("waiting_edits", shop())],
+    "edits.rejections": lambda s: [each["id"] for each in read("rejections", shop())],
+    "edits.dismiss": lambda s: sl("dismiss_rejection", shop(), s.name),
     "expiry.get": lambda s: read("expiry_get", shop(), s.key, expiry),
     "start_over": lambda s: read("start_over", replica, s.keyspace),
 }

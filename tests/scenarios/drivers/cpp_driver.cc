@@ -49,9 +49,10 @@ class WatchedKeys {
 
 // What the calls of a scenario share.
 struct Player {
-  Replica replica = take(Replica::open());
+  Replica replica = take(Replica::open({.judged = {"judged/"}}));
   Expiry expiry = take(Expiry::start(replica, R"({"play/*": {"expire": {"session/*": {"at": "/until"}}}})"));
   std::optional<Keyspace> shop;
+  Version edit;
   Anchor anchor;
   TextHistory history;
   std::optional<WatchedKeys> watched;
@@ -114,6 +115,11 @@ const std::map<std::string, void (*)(Player&, Step)> commands = {
      [](Player& p, Step s) {
        take(p.shop->update([&](Update& tx) { p.expiry.put(tx, s.key(), s.json("value"), s.ttl()); }));
      }},
+    {"edits.put",
+     [](Player& p, Step s) {
+       p.edit = take(p.shop->update([&](Update& tx) { tx.doc(s.key()).put(s.json("value")); }));
+     }},
+    {"edits.dismiss", [](Player& p, Step s) { take(p.shop->dismiss_rejection(s.text("name"))); }},
     {"release", [](Player& p, Step) { p.lease.reset(); }},
 };
 
@@ -205,6 +211,23 @@ const std::map<std::string, std::string (*)(Player&, Step)> questions = {
     {"expiry.get", read_unexpired},
     {"may_write", [](Player& p, Step s) { return json_of(take(p.shop->may_write(s.key()))); }},
     {"may_remove", [](Player& p, Step s) { return json_of(take(p.shop->may_remove(s.key()))); }},
+    {"edits.judged",
+     [](Player& p, Step s) {
+       const auto rejection = take(p.shop->judged(p.edit, s.timeout()));
+       return rejection ? json_of(rejection->code) : json_of(nullptr);
+     }},
+    {"edits.waiting",
+     [](Player& p, Step) {
+       return joined(take(p.shop->waiting_edits()), [](const WaitingEdit& each) {
+         std::string rows;
+         append_edit_rows(rows, each.rows);
+         return rows;
+       });
+     }},
+    {"edits.rejections",
+     [](Player& p, Step) {
+       return joined(take(p.shop->rejections()), [](const Rejection& each) { return json_of(each.id); });
+     }},
     {"query", run_query},
     {"file.attach",
      [](Player& p, Step s) { return json_of(take(p.shop->attach(s.text("text"), s.text("type")))); }},

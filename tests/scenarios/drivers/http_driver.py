@@ -95,6 +95,24 @@ def put_document(s: Step) -> None:
         document(s, "PUT", dumps(s.value))
 
 
+def verdict(s: Step) -> str | None:
+    answer = ask(s, "GET", "verdict", version=kept["edit"], timeout=f"{s.timeout_ms}ms")
+    return None if answer["accepted"] else answer["rejection"]["code"]
+
+
+def judge(s: Step) -> bool:
+    """Answers the first edit, if one has come. The hub judges no keyspace, so it sees the records as keys."""
+    records = ask(s, "GET", "documents", prefix="$edit/", limit=1)["documents"]
+    if not records:
+        return False
+    ((name, text),) = records.items()
+    (write,) = ask(s, "GET", "data", key=name[1:], writes="")["writes"]  # JSON doubles a first $.
+    rejection = {"actor": write["writer"], "counter": str(write["counter"]), "code": s.code, "edit": text}
+    verdict = [{"document": "$$rejected/r1", "put": rejection}] if s.code else []
+    ask(s, "POST", "update", dumps([{"erase": name}, *verdict]))
+    return True
+
+
 def rights(s: Step, method: str, resource: str, **query: Any) -> Any:
     return ask(s, method, resource, key=s.key, path=dumps(s.path), **query)
 
@@ -182,11 +200,17 @@ CALLS = dict.fromkeys(OPERATIONS, update) | {
     "expiry.renew": renew,
     "may_write": lambda s: ask(s, "GET", "may-write", key=s.key)["may_write"],
     "may_remove": lambda s: ask(s, "GET", "may-write", key=s.key)["may_remove"],
+    "edits.put": lambda s: kept.update(edit=document(s, "PUT", dumps(s.value))["version"]),
+    "edits.judged": verdict,
+    "edits.waiting": lambda s: [each["rows"] for each in ask(s, "GET", "edits")["edits"]],
+    "edits.rejections": lambda s: [each["id"] for each in ask(s, "GET", "rejections")["rejections"]],
+    "edits.dismiss": lambda s: ask(s, "DELETE", "rejections", id=s.name),
     "expiry.get": lambda s: document(s, "GET"),
     "start_over": lambda s: ask(s, "POST", "start-over", really=s.keyspace)["given_up"],
 }
 HUB_CALLS = {
     "found": lambda s: ask(s, "POST", "voters", found=""),
+    "judge": judge,
     "type": lambda s: ask(s, "GET", "data", key=s.key)["type"],
 }
 

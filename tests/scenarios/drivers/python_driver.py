@@ -9,7 +9,7 @@ import exact
 import syncline
 from serving import LOGIN, PATIENCE, RULES, Step, serve
 
-replica = syncline.open()
+replica = syncline.open(judged=["judged/"])
 node = replica.start_node(attach=sys.argv[1], **LOGIN)
 expiry = replica.start_expiry(RULES)
 kept: dict[str, Any] = {}  # What a later call of the scenario needs.
@@ -117,6 +117,11 @@ CALLS = {
     "expiry.renew": lambda s: expiry.renew(shop(s), s.key, s.ttl_ms / 1000),
     "may_write": lambda s: shop(s).may_write(s.key),
     "may_remove": lambda s: shop(s).may_remove(s.key),
+    "edits.put": lambda s: kept.update(edit=shop(s).write(lambda tx: tx.doc(s.key).put(s.value))),
+    "edits.judged": lambda s: getattr(shop(s).judged(kept["edit"], s.timeout_ms / 1000), "code", None),
+    "edits.waiting": lambda s: [[row._asdict() for row in each.rows] for each in shop(s).waiting_edits()],
+    "edits.rejections": lambda s: [each.id for each in shop(s).rejections()],
+    "edits.dismiss": lambda s: shop(s).dismiss_rejection(s.name),
     "expiry.get": lambda s: expiry.get(shop(s), s.key),
     "start_over": lambda s: replica.start_over(s.keyspace),
 } | dict.fromkeys(WRITES, lambda s: WRITES[s.call](shop(s), s))
