@@ -4,7 +4,7 @@ import { brotliCompressSync } from 'node:zlib';
 
 import { build } from 'vite';
 
-export const downloadBytesMax = 710_000;
+export const downloadBytesMax = 725_000;
 
 /** Returns the bytes with brotli: of the module, of the scripts for page and worker, and their total. */
 export async function downloadBytes() {

@@ -29,10 +29,15 @@ ReplicaOptions device_options() {
   return options;
 }
 
-// Returns the replica's handle, or fails and returns null.
-Replica* open_device(ReplicaOptions options) {
+// Returns the replica's handle, or fails and returns null. Unless `judged` is 0, the input has the writer's
+// name and so many judged prefixes.
+Replica* open_device(ReplicaOptions options, std::size_t judged) {
+  Input in;
+  const std::string name(judged > 0 ? in.bytes() : "");
+  while (options.judged.size() < judged) options.judged.emplace_back(in.bytes());
   auto opened = Replica::open(std::move(options));
-  return status(opened) == 0 ? new Replica(std::move(*opened)) : nullptr;
+  if (status(opened) != 0 || (judged > 0 && status(opened->name_writer(name)) != 0)) return nullptr;
+  return new Replica(std::move(*opened));
 }
 
 // Returns the prefix that hubs expect of this name; see "Access rules" in docs/security.md.
@@ -92,11 +97,11 @@ std::size_t journal_take(const JournalHandle* journal, Replica* keeper, int comp
 // ---- keepers ----
 
 // Answer: the id of the store.
-SYNCLINE_CALL(keeper_open) Replica* keeper_open(const JournalHandle* journal) {
+SYNCLINE_CALL(keeper_open) Replica* keeper_open(const JournalHandle* journal, std::size_t judged) {
   ReplicaOptions options = device_options();
   options.engine.stores_pending = true;
   options.store = *journal;
-  Replica* const keeper = open_device(std::move(options));
+  Replica* const keeper = open_device(std::move(options), judged);
   if (keeper != nullptr) answer().text(keeper->member_id());
   return keeper;
 }
@@ -131,7 +136,9 @@ SYNCLINE_CALL(keeper_given_up) void keeper_given_up(Replica* keeper) {
 
 // ---- fronts ----
 
-SYNCLINE_CALL(front_open) Replica* front_open() { return open_device(device_options()); }
+SYNCLINE_CALL(front_open) Replica* front_open(std::size_t judged) {
+  return open_device(device_options(), judged);
+}
 
 // Input: a keyspace and a loan. Returns whether the keyspace started over. Answer: the loan's version.
 SYNCLINE_CALL(front_borrow) int front_borrow(Replica* front) {

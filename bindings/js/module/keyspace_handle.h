@@ -37,6 +37,12 @@ class KeyspaceHandle {
   // Reads what the running update shows, or else the keyspace. Returns 0, or fails.
   int read(absl::FunctionRef<void(document::Source&)> look);
 
+  // Returns the version of the last change that write() made in a judged keyspace.
+  const Version& last_change() const { return last_change_; }
+  // Returns a number that grows when the waiting edits or the rejections may have changed. The first call
+  // begins to watch them, so it must not be inside an update.
+  double edits_revision();
+
   // Fails the change if the key has only objects of other types. Checks a series of writes to one object
   // once.
   void expect_type(Transaction& transaction, std::string_view key, Type type);
@@ -48,6 +54,10 @@ class KeyspaceHandle {
 
   Keyspace keyspace_;
   Watch watch_;
+  const bool is_judged_ = keyspace_.is_judged();
+  Version last_change_;
+  double edits_revision_ = 0;  // It is 0 until the watch begins.
+  Subscription edits_;
   Transaction* running_ = nullptr;
   std::string expected_key_;
   Type expected_type_{};

@@ -8,6 +8,8 @@
 #include "bindings/js/module/boundary.h"
 #include "bindings/js/module/data/address.h"
 #include "bindings/js/module/keyspace_handle.h"
+#include "store/edits/edit_reading.h"
+#include "store/edits/edits_json.h"
 #include "store/operations/rights.h"
 
 namespace syncline::web {
@@ -81,6 +83,40 @@ class WaitForRights final : public WaitHandle {
   std::chrono::milliseconds deadline_;
 };
 
+// Waits for the verdict on a change of this replica. Answers its rejection, or null.
+class WaitForVerdict final : public WaitHandle {
+ public:
+  WaitForVerdict(const Replica& replica, Keyspace keyspace, const Dot& last,
+                 std::chrono::milliseconds timeout)
+      : replica_(replica),
+        keyspace_(std::move(keyspace)),
+        search_(last),
+        deadline_(replica.now().monotonic + timeout) {}
+
+  int poll() override {
+    using State = VerdictSearch::State;
+    State state = State::waiting;
+    if (const auto read = keyspace_.read([&](Reader& reader) { state = search_.look(reader); }); !read)
+      return fail(read.error());
+    if (state == State::absent)
+      return fail({Errc::aborted, "this device has given the change up, or lost it: see `setAside`"});
+    if (state == State::waiting)
+      return replica_.now().monotonic < deadline_
+                 ? 0
+                 : fail({Errc::timeout, "the edit wasn't judged in time, and still waits: ask again later"});
+    const EditsJson json([](const Version&) { return std::string(); });
+    answer().json(search_.rejection() ? json.of(*search_.rejection()) : "null");
+    return 1;
+  }
+  [[nodiscard]] std::chrono::milliseconds deadline() const override { return deadline_; }
+
+ private:
+  const Replica& replica_;
+  Keyspace keyspace_;
+  VerdictSearch search_;
+  std::chrono::milliseconds deadline_;
+};
+
 std::chrono::milliseconds as_timeout(double milliseconds) {
   constexpr double longest = 1e12;  // JavaScript may pass Infinity.
   return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(milliseconds, longest)));
@@ -114,6 +150,15 @@ WaitHandle* wait_rights(const Replica* replica, KeyspaceHandle* handle, Address:
   const std::int64_t amount = in.value().integer().value_or(0);
   return new WaitForRights(*replica, operations::request_rights(handle->keyspace(), path, amount), amount,
                            as_timeout(timeout));
+}
+
+// Takes the answer of edits_last(). `replica` must exist at each wait_poll().
+SYNCLINE_CALL(wait_verdict)
+WaitHandle* wait_verdict(const Replica* replica, KeyspaceHandle* handle, double timeout) {
+  const Version version = Version::from_bytes(Input().bytes()).value_or(Version());
+  SYNCLINE_ASSERT(!version.empty());
+  const auto& [actor, counter] = version.entries().front();
+  return new WaitForVerdict(*replica, handle->keyspace(), {actor, counter}, as_timeout(timeout));
 }
 
 SYNCLINE_CALL(wait_poll) int wait_poll(WaitHandle* wait) { return wait->poll(); }

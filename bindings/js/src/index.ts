@@ -53,7 +53,7 @@ export async function open(name: string, options: OpenOptions = {}): Promise<Dat
     const tab = await openTab({ key, core, module, identity, options, workspace });
     return new Database(name, options.user, workspace, tab, access);
   }
-  const [keeper, store] = [Keeper.open(core, []), filesInMemory()];
+  const [keeper, store] = [Keeper.open(core, [], {}, identity), filesInMemory()];
   const files = new KeeperFiles(keeper, store, await store.load());
   const backend = new SingleReplica(keeper, NO_JOURNAL, files, access, workspace);
   backend.setOnline(options.online ?? true);

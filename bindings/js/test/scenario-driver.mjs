@@ -13,7 +13,13 @@ const patience = { timeout: 30_000 };
 const tokenFile = process.env.SCENARIO_TOKEN_FILE;
 const token = tokenFile && readFileSync(tokenFile, 'utf8');
 const user = token && JSON.parse(Buffer.from(token.split('.')[1], 'base64url')).sub;
-const db = await open('scenarios', { storage: 'memory', hub: process.argv[2], user, token });
+const db = await open('scenarios', {
+  storage: 'memory',
+  hub: process.argv[2],
+  user,
+  token,
+  judged: ['judged/'],
+});
 const kept = {}; // What a later call of the scenario needs.
 let shop;
 
@@ -117,6 +123,11 @@ const calls = {
   'grants.delete': (s) => db.grants.deleteKeyspace(s.keyspace),
   may_write: (s) => shop.mayWrite(s.key),
   may_remove: (s) => shop.mayRemove(s.key),
+  'edits.put': (s) => void (kept.edit = shop.doc(s.key).put(s.value)),
+  'edits.judged': async (s) => (await kept.edit.judged({ timeout: s.timeout_ms }))?.code,
+  'edits.waiting': () => shop.waitingEdits().map(({ rows }) => rows),
+  'edits.rejections': () => shop.rejections().map(({ id }) => id),
+  'edits.dismiss': (s) => void shop.dismissRejection(s.name),
   'file.attach': (s) => shop.attach(Buffer.from(s.text), s.type),
   'file.read': async (s) => (await shop.file(s.file).blob(patience)).text(),
   'file.state': (s) => shop.file(s.file).state(),

@@ -19,6 +19,7 @@ int KeyspaceHandle::write(absl::FunctionRef<void(Transaction&)> edit) {
     first = {update.leaves().self(), update.leaves().next_counter()};
     edit(update.leaves());
   });
+  if (written && is_judged_) last_change_ = *written;
   if (written) return written->contains(first) ? 1 : 0;
   forget_type();
   return fail(written.error());
@@ -68,6 +69,12 @@ int KeyspaceHandle::read(absl::FunctionRef<void(document::Source&)> look) {
     document::SourceOf source(reader);
     look(source);
   }));
+}
+
+double KeyspaceHandle::edits_revision() {
+  if (edits_revision_ > 0) return edits_revision_;
+  edits_ = keyspace_.watch_edits([this] { ++edits_revision_; });
+  return ++edits_revision_;
 }
 
 void KeyspaceHandle::expect_type(Transaction& transaction, std::string_view key, Type type) {

@@ -8,6 +8,7 @@
 
 #include "bindings/js/module/data/address.h"
 #include "bindings/js/module/keyspace_handle.h"
+#include "store/edits/listed_leaves.h"
 #include "store/keyspaces/leaf_group.h"
 
 namespace syncline::web {
@@ -135,10 +136,11 @@ SYNCLINE_CALL(read_keys) int read_keys(KeyspaceHandle* handle) {
     for (std::string from = prefix;;) {
       LeafGroup group;
       bool has_group = false;
-      source.scan_from(prefix, from, [&](std::string_view leaf, std::span<const LiveDotView>) {
-        has_group = parse_group(leaf, group) != 0;
-        return !has_group;
-      });
+      scan_listed(source, handle->keyspace().is_judged(), prefix, from,
+                  [&](std::string_view leaf, std::span<const LiveDotView>) {
+                    has_group = parse_group(leaf, group) != 0;
+                    return !has_group;
+                  });
       if (!has_group) break;
       const bool exists = object_exists(source, group.key, group.type);
       if (exists) out.text(group.key);

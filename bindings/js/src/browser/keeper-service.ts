@@ -123,6 +123,7 @@ export class KeeperService {
       key: this.#parts.settings.key,
       keeper: this.#parts.id,
       replica: this.#parts.keeper,
+      judged: this.#parts.settings.identity.judged ?? [],
       takeFileUpdate: this.#parts.files.reader(),
       hasGivenUp: (keyspace) => this.#commands.hasGivenUp(keyspace),
       handleMessage: (from, message) => {

@@ -25,6 +25,8 @@ export interface Hello {
   /** Those of them that a keeper of this store has lent before. Older releases leave it out. */
   readonly held?: { readonly store: string | undefined; readonly keyspaces: readonly string[] };
   readonly wish: Wish;
+  /** The tab's option `judged`. Older releases leave it out. */
+  readonly judged?: readonly string[] | undefined;
 }
 
 /** Messages for all tabs of a database. Every release must keep `ready`, `release` and the census. */

@@ -26,7 +26,7 @@ async function notePersistence({ options, workspace }: TabRequest): Promise<void
 export async function openTab(request: TabRequest): Promise<Tab> {
   let tab: Tab | undefined;
   try {
-    tab = new Tab({ ...request, id: crypto.randomUUID(), front: Front.open(request.core) });
+    tab = new Tab({ ...request, id: crypto.randomUUID(), front: Front.open(request.core, request.identity) });
     await tab.served;
   } catch (thrown) {
     await tab?.stop(false);

@@ -1,5 +1,6 @@
 // The keeper's end of the line to one front.
 import { discard } from '../core/buffers.js';
+import { SynclineError } from '../core/errors.js';
 import type { FrontLink, Keeper } from '../core/replication.js';
 import type { FileUpdate } from '../files/types.js';
 import type { Outbox } from '../link/gate.js';
@@ -21,11 +22,15 @@ const UNSEEN_NEWS_MAX = 64;
 const FAREWELL_MS = 1_000;
 
 const copyOf = (loan: Loan) => ('copy' in loan ? loan.copy : undefined);
+const judges = (prefixes: readonly string[], keyspace: string) =>
+  !/^(agreed\/|votes\/|syncline\.)/.test(keyspace) && prefixes.some((prefix) => keyspace.startsWith(prefix));
 
 export interface FrontHost {
   readonly key: string;
   readonly keeper: string;
   readonly replica: Keeper;
+  /** The keeper's option `judged`. */
+  readonly judged: readonly string[];
   takeFileUpdate(): FileUpdate | undefined;
   hasGivenUp(keyspace: string): boolean;
   handleMessage(front: ServedFront, message: ToKeeper): void;
@@ -38,6 +43,7 @@ export class ServedFront {
   readonly slot: number;
   readonly #link: FrontLink;
   readonly #host: FrontHost;
+  readonly #judged: readonly string[];
   readonly #line: Channel<OnLine<ToFront>, OnLine<ToKeeper>>;
   readonly #closed = new AbortController();
   readonly #loans: Loan[] = [];
@@ -54,6 +60,7 @@ export class ServedFront {
     this.slot = hello.slot;
     this.#link = link;
     this.#host = host;
+    this.#judged = hello.judged ?? [];
     this.#line = new Channel(hello.line, ({ keeper, message }) => {
       if (keeper === host.keeper) host.handleMessage(this, message);
     });
@@ -74,6 +81,12 @@ export class ServedFront {
     // One message has at most one copy, which bounds its size.
     const hasRoom = !this.#loans.some(copyOf);
     try {
+      // The judge would undo the writes of this tab without a word.
+      if (judges(this.#host.judged, keyspace) && !judges(this.#judged, keyspace))
+        throw new SynclineError(
+          'invalid_argument',
+          `another tab has the keyspace "${keyspace}" in the option \`judged\`: give all tabs the same, or reload this one`,
+        );
       this.#loans.push({
         keyspace,
         bytes: this.#link.lend(keyspace),

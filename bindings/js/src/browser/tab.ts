@@ -207,6 +207,7 @@ export class Tab implements Backend {
       tab: this.#parts.id,
       slot: this.#visit.slot,
       wish: this.#wish,
+      judged: this.#parts.identity.judged,
       ...line,
     });
   }

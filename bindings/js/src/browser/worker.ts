@@ -40,7 +40,7 @@ async function keep(id: string, settings: KeeperSettings, own: AbortController):
     const store = new IndexedFiles(settings.key);
     const [entries, stored] = await Promise.all([journal.takeOver(), store.load()]);
     signal.throwIfAborted();
-    const keeper = openKeeper(core, entries, { salvage: settings.recover });
+    const keeper = openKeeper(core, entries, { salvage: settings.recover }, settings.identity);
     discard(entries);
     files = new KeeperFiles(keeper, store, stored);
     const renew = (): void => tell({ type: 'grown', keeper: id });

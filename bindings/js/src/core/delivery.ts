@@ -14,7 +14,8 @@ export type Cause =
   | 'foreign_actor'
   | 'hub_cannot_write'
   | 'hub_too_old'
-  | 'forbidden';
+  | 'forbidden'
+  | 'needs_judged';
 
 /** How one keyspace stands with the hub. */
 export interface Delivery {

@@ -15,7 +15,7 @@ interface ReplicationCalls {
   journal_close(journal: number): void;
   journal_has_dropped(journal: number): number;
   journal_take(journal: number, keeper: number, compacts: number): number;
-  keeper_open(journal: number): number;
+  keeper_open(journal: number, judged: number): number;
   keeper_write_as(keeper: number): number;
   keeper_keyspaces(keeper: number): void;
   keeper_given_up(keeper: number): void;
@@ -25,6 +25,7 @@ interface ReplicationCalls {
   keeper_delivery(keeper: number): void;
   keeper_delivery_mark(keeper: number): number;
   keeper_check_loading(keeper: number): number;
+  keeper_check_judged(keeper: number): number;
   keeper_note_denied(keeper: number): void;
   keeper_start_over(keeper: number): number;
   keeper_set_aside(keeper: number): number;
@@ -35,7 +36,7 @@ interface ReplicationCalls {
   copy_leaves(journal: number): void;
   paste_head(front: number): number;
   paste_leaves(front: number): void;
-  front_open(): number;
+  front_open(judged: number): number;
   front_borrow(front: number): number;
   device_version(device: number): void;
   device_has(device: number): number;
@@ -55,6 +56,12 @@ const copyBytesMax = 96 << 20;
 
 // In the order of the enum in C++.
 const onDamage = { fail: 0, dropUnfinishedEnd: 1, keepBeginning: 2 } as const;
+
+/** Where a replica records its edits, and under which name. */
+export interface Recording {
+  readonly name: string;
+  readonly judged?: readonly string[] | undefined;
+}
 
 /** With each of these options, the keeper may have to write and lend under fresh actors. */
 export interface JournalOptions {
@@ -162,7 +169,12 @@ export class Keeper extends Device {
    * Opens the saved entries, which may be cut anywhere. Without any, makes a new store. Throws `damaged`,
    * `too_large`, or `unsupported` for a newer format.
    */
-  static open(core: Core, entries: readonly Uint8Array[], options: JournalOptions = {}): Keeper {
+  static open(
+    core: Core,
+    entries: readonly Uint8Array[],
+    options: JournalOptions = {},
+    recording?: Recording,
+  ): Keeper {
     const calls = core.calls<ReplicationCalls>();
     const size = entries.reduce((sum, entry) => sum + entry.length, 0);
     if (size > journalBytesMax) throw new SynclineError('too_large', 'the stored data has more than 512 MiB');
@@ -175,7 +187,7 @@ export class Keeper extends Device {
     const choice = options.salvage ? onDamage.keepBeginning : ifTorn;
     const journal = handleOf(core, calls.journal_open(choice, Number(options.mayBeCopy ?? false)));
     try {
-      const handle = handleOf(core, calls.keeper_open(journal));
+      const handle = handleOf(core, calls.keeper_open(journal, passRecording(core, recording)));
       return new Keeper(core, handle, journal, core.answer().text());
     } catch (error) {
       if (!core.failure) calls.journal_close(journal);
@@ -264,6 +276,11 @@ export class Keeper extends Device {
     this.core.check(this.calls.keeper_check_loading(this.about(keyspace)));
   }
 
+  /** Throws if the hub lets this keeper only read the keyspace, because it lacks the option `judged`. */
+  checkJudged(keyspace: string): void {
+    this.core.check(this.calls.keeper_check_judged(this.about(keyspace)));
+  }
+
   /** Notes that the hub doesn't let this user in. Close the link first. */
   noteDenied(): void {
     this.calls.keeper_note_denied(this.handle);
@@ -333,8 +350,9 @@ export class Front extends Device {
   /** For each keyspace with a loan: the version that it waits for, or `loaded`. */
   readonly #awaited = new Map<string, Uint8Array | 'loaded'>();
 
-  static open(core: Core): Front {
-    return new Front(core, handleOf(core, core.calls<ReplicationCalls>().front_open()));
+  static open(core: Core, recording?: Recording): Front {
+    const judged = passRecording(core, recording);
+    return new Front(core, handleOf(core, core.calls<ReplicationCalls>().front_open(judged)));
   }
 
   /**
@@ -390,6 +408,13 @@ export class Front extends Device {
   unsaved(keyspace: string): number {
     return this.calls.device_pending(this.about(keyspace));
   }
+}
+
+/** Makes the name and the prefixes the input of the next call. Returns the number of prefixes. */
+function passRecording(core: Core, { name, judged = [] }: Recording = { name: '' }): number {
+  const input = core.input().text(name);
+  for (const prefix of judged) input.text(prefix);
+  return judged.length;
 }
 
 /** Returns the address that a call has returned. If it is null, throws the error that the call answered. */

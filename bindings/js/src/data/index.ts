@@ -19,6 +19,7 @@ export type {
   At,
   Batch,
   Change,
+  EditRow,
   Frozen,
   KeyEvent,
   KnownType,
@@ -26,8 +27,10 @@ export type {
   MergePatch,
   PatchOperation,
   Read,
+  Rejection,
   TextEdit,
   TypeName,
+  WaitingEdit,
   WatchOptions,
   Written,
 } from './types.js';

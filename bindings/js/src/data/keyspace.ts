@@ -99,7 +99,7 @@ export class Transaction<Schema = AnySchema> extends Handles {
 }
 
 const unsaved = () => Promise.reject(new SynclineError('storage', 'this replica is only in memory'));
-const changeInMemory: Change = { saved: unsaved, synced: unsaved };
+const changeInMemory: Change = { saved: unsaved, synced: unsaved, judged: unsaved };
 const hostInMemory: KeyspaceHost = { checkWritable: () => undefined, wrote: () => changeInMemory };
 
 /** Data that replicas share under one name. All reads and writes are synchronous, and work offline. */

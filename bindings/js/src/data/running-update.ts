@@ -1,6 +1,6 @@
 import { SynclineError } from '../core/errors.js';
 import { hasTag, keepRaw } from '../core/kinds.js';
-import type { Change } from './types.js';
+import type { Change, Rejection } from './types.js';
 
 /**
  * An update, from the start of its function on. Writes inside the function return it as their Change.
@@ -54,6 +54,10 @@ export class RunningUpdate implements Change {
 
   async synced(): Promise<void> {
     await (await this.#committed()).synced();
+  }
+
+  async judged(options?: Parameters<Change['judged']>[0]): Promise<Rejection | null> {
+    return (await this.#committed()).judged(options);
   }
 
   async #committed(): Promise<Change> {

@@ -55,6 +55,41 @@ export interface Change {
   saved(): Promise<void>;
   /** Resolves when a hub has the change. */
   synced(): Promise<void>;
+  /**
+   * In a judged keyspace, resolves with null when the change is accepted, and otherwise with its rejection. Waits
+   * without a limit unless `timeout` is given. Rejects with `aborted` if the device has given the change up, and with
+   * `invalid_argument` in another keyspace.
+   */
+  judged(options?: { timeout?: number; signal?: AbortSignal }): Promise<Rejection | null>;
+}
+
+/** What one update did to one document. Each side has only the members that changed. */
+export interface EditRow {
+  readonly key: string;
+  /** It is null for an insert. */
+  readonly old: Readonly<Record<string, unknown>> | null;
+  /** It is null for a delete. An erased member is null. */
+  readonly new: Readonly<Record<string, unknown>> | null;
+}
+
+/** An update of any writer that the judge hasn't answered yet. */
+export interface WaitingEdit {
+  /** Identifies the edit. */
+  readonly key: string;
+  /** The name that the writer claims, such as `user:ada`. It is empty if the writer has none. */
+  readonly by: string;
+  readonly rows: readonly EditRow[];
+}
+
+/** An update that the judge has refused, and undone. */
+export interface Rejection extends WaitingEdit {
+  /** What dismissRejection() takes. */
+  readonly id: string;
+  /** A SQLSTATE such as `23514`, or one of `denied`, `gone`, `changed`, `invalid` and `timeout`. */
+  readonly code: string;
+  readonly reason: string;
+  /** When it was rejected, in ISO 8601. */
+  readonly at: string;
 }
 
 /** A scalar as reads return it. Only integers beyond 2^53 come back as bigints. */

@@ -13,6 +13,11 @@ export interface OpenOptions {
   token?: string | TokenSource | undefined;
   /** The daemon's `--cluster`. The default is `default`. */
   cluster?: string | undefined;
+  /**
+   * The prefixes of the keyspaces whose edits a database judges, such as `['customer/']`. Give all tabs the same. The
+   * hub lets a device without them only read there.
+   */
+  judged?: readonly string[] | undefined;
   /** Has the effect of setOnline() before the first connection. */
   online?: boolean | undefined;
   /** With `memory`, nothing is stored or shared between tabs. Only synced changes outlive the database. */
@@ -36,6 +41,7 @@ const OPTION_NAMES: readonly string[] = [
   'hub',
   'token',
   'cluster',
+  'judged',
   'online',
   'storage',
   'recover',
@@ -52,6 +58,8 @@ export interface Identity {
   readonly cluster: string;
   /** The name that the hub derives from the token. */
   readonly name: string;
+  /** The option `judged`. */
+  readonly judged?: readonly string[];
 }
 
 const NAME_BYTES_MAX = 255;
@@ -119,12 +127,16 @@ export function identityOf(options: OpenOptions, base?: string): Identity {
     throw invalid('the option `token` must be a string, or a function that returns one');
   if (token !== undefined && user === undefined)
     throw invalid('the option `token` needs the option `user`: set it to the `sub` of the token');
+  const judged: unknown = options.judged ?? [];
+  if (!Array.isArray(judged) || !judged.every((prefix) => typeof prefix === 'string'))
+    throw invalid("the option `judged` must be an array of prefixes, such as ['customer/']");
   // The daemon's own tokens name a caller directly. Users with a JWT have a namespace of their own.
   const isDaemonToken = typeof token === 'string' && token.startsWith('syncline_');
   return {
     hub: hub === undefined ? undefined : peerUrl(hub, base),
     cluster,
     name: user === undefined ? '' : isDaemonToken ? user : `user:${user}`,
+    judged: [...judged],
   };
 }
 

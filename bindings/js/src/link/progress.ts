@@ -1,8 +1,12 @@
 // How far this tab's changes in one keyspace have come. Changes are numbered from 1 in the order of writing.
 import type { SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
-import type { Change } from '../data/index.js';
+import type { Change, Rejection } from '../data/index.js';
+import type { WaitOptions } from '../linked/waits.js';
 import { Deferred } from './deferred.js';
+
+/** Waits for the verdict on one change. */
+export type Verdict = (options: WaitOptions) => Promise<Rejection | null>;
 
 /** One change. Each keystroke makes one, so it has no promise until the application asks for it. */
 class NumberedChange implements Change {
@@ -12,10 +16,12 @@ class NumberedChange implements Change {
 
   readonly #progress: Progress;
   readonly #number: number;
+  readonly #verdict: Verdict;
 
-  constructor(progress: Progress, number: number) {
+  constructor(progress: Progress, number: number, verdict: Verdict) {
     this.#progress = progress;
     this.#number = number;
+    this.#verdict = verdict;
   }
 
   saved(): Promise<void> {
@@ -24,6 +30,10 @@ class NumberedChange implements Change {
 
   synced(): Promise<void> {
     return this.#progress.whenSynced(this.#number);
+  }
+
+  judged(options: WaitOptions = {}): Promise<Rejection | null> {
+    return this.#verdict(options);
   }
 }
 
@@ -50,9 +60,9 @@ export class Progress {
   }
 
   /** Counts a change. An update that wrote nothing stands for the change before it, unless that was lost. */
-  noteWritten(changed: boolean): Change {
-    if (changed) return new NumberedChange(this, ++this.#written);
-    return new NumberedChange(this, this.#lossOf(this.#written) ? 0 : this.#written);
+  noteWritten(changed: boolean, verdict: Verdict): Change {
+    if (changed) return new NumberedChange(this, ++this.#written, verdict);
+    return new NumberedChange(this, this.#lossOf(this.#written) ? 0 : this.#written, verdict);
   }
 
   /** Notes that all changes up to this one are on disk. */

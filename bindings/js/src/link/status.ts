@@ -61,6 +61,8 @@ export interface Work {
   readonly delivery: Delivery;
   /** Why the first sync can't come at present. */
   readonly loadingProblem: Problem | null;
+  /** The error of writes if the access is `read` because the keeper lacks the option `judged`. */
+  readonly missingOption?: Problem | undefined;
 }
 
 /** The keeper's part of the status. It describes only what is on disk. */

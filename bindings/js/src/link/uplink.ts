@@ -102,6 +102,7 @@ export class Uplink {
     if (!connected) return connection === 'offline' || problem !== null;
     return (
       cause === 'read_only' ||
+      cause === 'needs_judged' ||
       cause === 'no_access' ||
       cause === 'forbidden' ||
       performance.now() - since >= REMEDY_MS
@@ -118,7 +119,17 @@ export class Uplink {
       access: access === 'read' ? access : 'carry',
       delivery,
       loadingProblem: this.#loadingProblem(delivery),
+      missingOption: access === 'read' ? this.#missingOption(keyspace) : undefined,
     };
+  }
+
+  #missingOption(keyspace: string): Problem | undefined {
+    try {
+      this.#keeper.checkJudged(keyspace);
+      return undefined;
+    } catch (thrown) {
+      return problemOf(thrown, 'crashed');
+    }
   }
 
   #loadingProblem({ keyspace, loaded, cause, progress }: Delivery): Problem | null {

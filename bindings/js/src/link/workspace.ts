@@ -78,15 +78,17 @@ export class Workspace {
     const progress = new Progress(() => (this.#ending ? Promise.reject(this.#ending) : backend.askHub(name)));
     progress.setObstacle(this.#obstacle);
     const firstSync = new FirstSync();
-    const keyspace = new LinkedKeyspace(backend.replica, name, {
+    const keyspace: LinkedKeyspace = new LinkedKeyspace(backend.replica, name, {
       checkWritable: () => {
-        if (this.board.workIn(name)?.access === 'read')
-          throw new SynclineError('denied', `the hub doesn't let this user write to the keyspace "${name}"`);
+        const work = this.board.workIn(name);
+        if (work?.access !== 'read') return;
+        if (work.missingOption) throw errorOf(work.missingOption);
+        throw new SynclineError('denied', `the hub doesn't let this user write to the keyspace "${name}"`);
       },
       wrote: (changed) => {
         backend.wake();
         this.board.touch();
-        return progress.noteWritten(changed);
+        return progress.noteWritten(changed, keyspace.verdictOnLast(changed));
       },
       delivery: () => this.board.delivery(name),
       watchStatus: (notify) => this.board.watch(notify),

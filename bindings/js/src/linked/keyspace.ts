@@ -5,10 +5,13 @@ import type { KeyspaceHost } from '../data/binding.js';
 import { BoundedCounter } from '../data/bounded-counter.js';
 import { integer } from '../data/document-json.js';
 import { type AnySchema, Keyspace, type Transaction } from '../data/keyspace.js';
+import type { Change, Rejection, WaitingEdit } from '../data/types.js';
 import { Attachment, type FileContext } from '../files/attachment.js';
 import type { FileSource } from '../files/types.js';
 import { attach, contentOf, whenUploaded } from '../files/uploads.js';
 import { Listeners } from '../link/listeners.js';
+import type { Verdict } from '../link/progress.js';
+import { KeyspaceEdits, shownEdit } from './edits.js';
 import { KeyspacePresence, type Presence } from './presence.js';
 import { type WaitCalls, type WaitOptions, Waits } from './waits.js';
 
@@ -34,9 +37,19 @@ export interface Reached {
   readonly of: number;
 }
 
+const unjudged: Verdict = () =>
+  Promise.reject(
+    new SynclineError(
+      'invalid_argument',
+      "this keyspace isn't judged: add its prefix to the option `judged`",
+    ),
+  );
+const nothingToJudge: Verdict = () => Promise.resolve(null);
+
 /** A keyspace of a database that has peers. It adds presence, and calls that wait for the peers. */
 export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   readonly #presence: KeyspacePresence;
+  readonly #edits: KeyspaceEdits;
   readonly #host: LinkedHost;
   readonly #waits: Waits;
   readonly #files: FileContext;
@@ -54,6 +67,7 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
     this.#host = host;
     this.#files = { ...host.files, checkOpen: () => void this.binding.toRead() };
     this.#waits = new Waits(pump);
+    this.#edits = new KeyspaceEdits(this.binding);
     this.#presence = new KeyspacePresence(pump);
     this.#presence.attach(replica.core, this.handle);
     this.#presence.tend();
@@ -141,6 +155,52 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
     return whenUploaded(this.#files, this.name, options);
   }
 
+  /**
+   * Returns the updates of all writers that the judge hasn't answered, in the order of judging. The array is frozen,
+   * and the same until an edit or a verdict comes. Throws `invalid_argument` unless the option `judged` covers the
+   * keyspace.
+   */
+  waitingEdits(): readonly WaitingEdit[] {
+    return this.#edits.waiting();
+  }
+
+  /** Like waitingEdits(), but returns the rejections that no writer has dismissed, oldest first. */
+  rejections(): readonly Rejection[] {
+    return this.#edits.rejections();
+  }
+
+  /** Removes a rejection for all devices. Works offline. Throws `invalid_argument` if there is none with this id. */
+  dismissRejection(id: string): Change {
+    const key = `$rejected/${id}`;
+    if (!this.#edits.isJudged || !this.has(key)) throw invalidArgument('the id of a rejection', id);
+    return this.erase(key);
+  }
+
+  /** Calls `notify` when waitingEdits() or rejections() may have changed. Returns a function that stops the calls. */
+  watchEdits(notify: () => void): () => void {
+    return this.#edits.watch(notify);
+  }
+
+  /** @internal Returns the wait for the verdict on the update that has just ended. */
+  verdictOnLast(changed: boolean): Verdict {
+    if (!this.#edits.isJudged) return unjudged;
+    if (!changed) return nothingToJudge;
+    const version = this.#edits.lastVersion();
+    return async ({ timeout = Infinity, ...options }) => {
+      const [replica, handle] = this.#bound();
+      const begin = (calls: WaitCalls, ms: number) => {
+        replica.core.input().bytes(version);
+        return calls.wait_verdict(replica.handle, handle, ms);
+      };
+      const rejection = (await this.#waits.add(
+        replica,
+        { begin },
+        { timeout, ...options },
+      )) as Rejection | null;
+      return rejection && shownEdit(rejection);
+    };
+  }
+
   /** Cursors, and who is here. */
   get presence(): Presence {
     return this.#presence;
@@ -223,6 +283,7 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   tend(): void {
     this.#waits.tend();
     this.#presence.tend();
+    this.#edits.tend();
     if (this.#rulesRevision === undefined || !this.#replica) return;
     const revision = this.binding.calls.rules_revision(this.handle);
     if (revision !== this.#rulesRevision) this.#ruleListeners.tell();
@@ -238,6 +299,7 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
     this.#presence.detach();
     this.#replica = replica;
     super.rebind(replica);
+    this.#edits.reset();
     this.#presence.attach(replica.core, this.handle);
   }
 

@@ -7,6 +7,7 @@ export interface WaitCalls {
   wait_catch_up(keyspace: number, timeout: number): number;
   wait_agree(keyspace: number, timeout: number): number;
   wait_rights(replica: number, keyspace: number, at: number, timeout: number): number;
+  wait_verdict(replica: number, keyspace: number, timeout: number): number;
   wait_poll(wait: number): number;
   wait_due_in(replica: number, wait: number): number;
   wait_close(wait: number): void;

@@ -4,7 +4,7 @@
 // file are known to be on disk, the complement of that, and the file's inode. All numbers are little-endian.
 import type { Core } from '../core/core.js';
 import { SynclineError } from '../core/errors.js';
-import type { Keeper } from '../core/replication.js';
+import type { Keeper, Recording } from '../core/replication.js';
 import { DAMAGED_ENTRY, openKeeper } from '../link/open-keeper.js';
 
 export const HEADER_BYTES = 32;
@@ -44,19 +44,28 @@ export function loadJournalFile(
   core: Core,
   { bytes, inode }: JournalFile,
   recover: boolean,
+  recording?: Recording,
 ): { keeper: Keeper; hasLoss: boolean } {
   const synced = syncedBytesOf(bytes);
   const entries = bytes.subarray(HEADER_BYTES);
   try {
     const mayBeCopy = synced === undefined || bytes.readBigUInt64LE(24) !== BigInt.asUintN(64, inode);
-    const keeper = openKeeper(core, [synced ? bytes.subarray(HEADER_BYTES, synced) : DAMAGED_ENTRY], {
-      mayBeCopy,
-    });
+    const keeper = openKeeper(
+      core,
+      [synced ? bytes.subarray(HEADER_BYTES, synced) : DAMAGED_ENTRY],
+      {
+        mayBeCopy,
+      },
+      recording,
+    );
     if (synced === bytes.length) return { keeper, hasLoss: false };
     keeper.close();
-    return { keeper: openKeeper(core, [entries], { mayBeCopy, salvage: true }), hasLoss: false };
+    return { keeper: openKeeper(core, [entries], { mayBeCopy, salvage: true }, recording), hasLoss: false };
   } catch (thrown) {
     if (!recover || !(thrown instanceof SynclineError) || thrown.code !== 'damaged') throw thrown;
-    return { keeper: openKeeper(core, [entries, DAMAGED_ENTRY], { salvage: true }), hasLoss: true };
+    return {
+      keeper: openKeeper(core, [entries, DAMAGED_ENTRY], { salvage: true }, recording),
+      hasLoss: true,
+    };
   }
 }

@@ -46,8 +46,8 @@ export async function open(name: string, options: OpenOptions = {}): Promise<Dat
   try {
     const file = await journal?.read();
     const { keeper, hasLoss } = file
-      ? loadJournalFile(core, file, options.recover ?? false)
-      : { keeper: Keeper.open(core, []), hasLoss: false };
+      ? loadJournalFile(core, file, options.recover ?? false, identity)
+      : { keeper: Keeper.open(core, [], {}, identity), hasLoss: false };
     const workspace = new Workspace();
     if (hasLoss) workspace.board.setLost('damaged');
     const store = journal ? new FolderFiles(folder) : filesInMemory();

@@ -1,7 +1,7 @@
 import { useMemo, useSyncExternalStore } from 'react';
 import type { Delivery, SetAsideItem } from '../core/delivery.js';
 import { SynclineError } from '../core/errors.js';
-import type { Frozen, Keyspace } from '../data/index.js';
+import type { Frozen, Keyspace, Rejection, WaitingEdit } from '../data/index.js';
 import type { Grant } from '../grants/grants.js';
 import type { Database } from '../link/database.js';
 import type { Status } from '../link/status.js';
@@ -113,6 +113,22 @@ export function useMayWrite<Schema>(keyspace: LinkedKeyspace<Schema>, key: strin
   return useSource(
     () => ({ read: () => keyspace.mayWrite(key), watch: (notify) => keyspace.watchRules(notify) }),
     [keyspace, key],
+  );
+}
+
+/** Returns the edits of a judged keyspace that wait for their verdicts. */
+export function useWaitingEdits<Schema>(keyspace: LinkedKeyspace<Schema>): readonly WaitingEdit[] {
+  return useSource(
+    () => ({ read: () => keyspace.waitingEdits(), watch: (notify) => keyspace.watchEdits(notify) }),
+    [keyspace],
+  );
+}
+
+/** Returns the rejections of a judged keyspace, oldest first. */
+export function useRejections<Schema>(keyspace: LinkedKeyspace<Schema>): readonly Rejection[] {
+  return useSource(
+    () => ({ read: () => keyspace.rejections(), watch: (notify) => keyspace.watchEdits(notify) }),
+    [keyspace],
   );
 }
 

@@ -7,9 +7,11 @@ export {
   useMayRemove,
   useMayWrite,
   usePresence,
+  useRejections,
   useSetAside,
   useStatus,
   useValue,
+  useWaitingEdits,
 } from './data.js';
 export { type ShownFile, useFile } from './file.js';
 export { type KeyspaceState, useKeyspace } from './keyspace.js';

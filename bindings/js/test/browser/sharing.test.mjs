@@ -25,6 +25,15 @@ const databasesOf = async (page, user) =>
 const textOf = (page, reference) =>
   page.evaluate(async (reference) => (await data.file(reference).blob()).text(), reference);
 
+test('tabs record edits under their user, and a tab without the option judged gets no such keyspace', async () => {
+  const options = { judged: ['judy'], online: false };
+  const tabs = [await openTab(browser, site, 'judy', options), await openTab(browser, site, 'judy', options)];
+  await tabs[0].evaluate(() => data.watchEdits(() => (window.by = data.waitingEdits()[0]?.by)) && true);
+  await tabs[1].evaluate(() => data.doc('invoice/1').put({ total: 1 }).saved());
+  assert.equal(await until(() => tabs[0].evaluate(() => window.by)), 'user:judy');
+  assert.equal(await tryOpen(await blankTab(browser, site), 'judy'), 'invalid_argument');
+});
+
 test('all tabs follow the rules and the role, and lose the keyspace together', async (t) => {
   const [ada, name] = [await openDevice(t, site, 'ada'), 'team/ada/tabs'];
   await (await loaded(ada, name)).doc('card/1').put({ title: 'Plan' }).synced();

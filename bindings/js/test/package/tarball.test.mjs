@@ -78,7 +78,7 @@ for (const [claim, serve] of Object.entries(servers)) {
   });
 }
 
-test('a page downloads at most 710 kB with brotli', async () => {
+test('a page downloads at most 725 kB with brotli', async () => {
   const { total } = await downloadBytes();
   assert.ok(total <= downloadBytesMax, `it takes ${total} bytes`);
 });

@@ -16,9 +16,11 @@ import {
   useMayWrite,
   usePresence,
   useQuery,
+  useRejections,
   useSetAside,
   useStatus,
   useValue,
+  useWaitingEdits,
 } from '../../dist/react/index.js';
 import { openTables } from '../../dist/sql/index.js';
 import { startSite } from '../browser/harness/site.mjs';
@@ -297,6 +299,18 @@ test('hooks follow a role through a demotion, a removal and a new grant', async 
     ['owner', 'ready', true],
   ])
     await Promise.all([grants.set(keyspace, 'bob', expected[0]), untilRendered(() => seen.value, expected)]);
+  await seen.unmount();
+});
+
+test('hooks show the waiting edits of a judged keyspace', async (t) => {
+  const { shop } = await openShop(t, { judged: ['shop'] });
+  const seen = await render(() => [
+    useWaitingEdits(shop).map(({ rows }) => rows[0].key),
+    useRejections(shop),
+  ]);
+  assert.deepEqual(seen.value, [[], []]);
+  await write(() => shop.doc('invoice/1').put({}));
+  await untilRendered(() => seen.value, [['invoice/1'], []]);
   await seen.unmount();
 });
 
