@@ -5,6 +5,7 @@
 #include "store/keyspaces/open_update.h"
 #include "store/keyspaces/update_batch.h"
 #include "tests/store/rules/rules_fixture.h"
+#include "wire/codec.h"
 
 namespace syncline {
 namespace {
@@ -250,6 +251,59 @@ TEST_F(JudgedEdits, NeedTheOptionOnTheDevice) {
   run(1s);
   EXPECT_EQ(device_says() + hub_says(), "synced 0");
   EXPECT_EQ(records_in(hubs()).size(), 1U);
+}
+
+TEST_F(JudgedEdits, StaySoundWhenTheyMoveToANamedWriter) {
+  device.reset();
+  device = open_replica(clock, 99, {.host_runs = true, .judged = judged});
+  edit("issue/4", R"({"title":"Tea","essay":)" + long_json('a') + "}");
+  edit("issue/4", R"({"title":"Rum"})");
+  must(device->write_as(ada));
+  connect(as("editor"));
+  const std::vector<StoredEdit> records = records_in(hubs());
+  ASSERT_EQ(records.size(), 2U);
+  EXPECT_TRUE(records[0].sound && records[1].sound && ada.begins(records[0].actor));
+  EXPECT_LT(records[0].counter, records[1].counter);
+}
+
+// Greets the hub as a device, and sends each body as its judged prefixes.
+class AnnouncedPrefixes : public JudgedEdits {
+ protected:
+  // Returns the error of the link, or else the access that the hub lists for the keyspace.
+  std::string answer_to(std::uint16_t reads, const std::vector<std::string>& bodies) {
+    hubs();
+    const auto link = hub->connect({.relay = false}, nullptr);
+    Encoder encoder;
+    Hello hello;
+    hello.cluster = "default";
+    hello.reads = reads;
+    hello.attached = true;
+    must(link->receive(encoder.encode(hello).at(0)));
+    for (const std::string& body : bodies)
+      for (const std::string& frame : encoder.encode_feature({FeatureMessage::judged, body}))
+        if (const auto taken = link->receive(frame); !taken) return code_of(taken);
+    Decoder decoder;
+    decoder.accept_all();
+    while (const auto frame = link->send()) {
+      const auto decoded = must(decoder.decode(*frame));
+      if (const auto* const list = decoded ? std::get_if<Keyspaces>(&decoded->message) : nullptr)
+        return list->access.at(0) == Access::read ? "read" : "more";
+    }
+    return "no list";
+  }
+};
+
+TEST_F(AnnouncedPrefixes, DecideTheAccessAndAnOlderDeviceHasNone) {
+  EXPECT_EQ(answer_to(0, {}), "read");
+  EXPECT_EQ(answer_to(Hello::reads_features, {}), "no list");
+  EXPECT_EQ(answer_to(Hello::reads_features, {"\5shops"}), "read");
+  EXPECT_EQ(answer_to(Hello::reads_features, {"\1x\4shop"}), "more");
+}
+
+TEST_F(AnnouncedPrefixes, ComeOnceAndWithinTheirLimit) {
+  EXPECT_EQ(answer_to(Hello::reads_features, {"\5shop"}), "malformed");
+  EXPECT_EQ(answer_to(Hello::reads_features, {"", "\4shop"}), "malformed");
+  EXPECT_EQ(answer_to(Hello::reads_features, {std::string(held_prefixes_max + 1, '\0')}), "limit");
 }
 
 TEST_F(JudgedEdits, ObeyRulesThatNameNoReservedKey) {
