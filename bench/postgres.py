@@ -89,7 +89,7 @@ class Hub:
 
 
 def wait_until(condition: Callable[[], object]) -> None:
-    until = time.monotonic() + 900
+    until = time.monotonic() + 300
     while not condition():
         assert time.monotonic() < until, "the condition wasn't met in time"
         select.select([], [], [], 0.02)
@@ -130,9 +130,9 @@ class Run:
 
     def _check_hub(self) -> None:
         """The row that was awaited is the last one, so the count follows within a report's period."""
-        began = time.monotonic()
-        wait_until(lambda: self._hub.bridge()["counts"].get("updates") == self._written)
-        assert time.monotonic() - began < 2 and self._hub.bridge()["counts"]["failures"] == 0
+        select.select([], [], [], 1)
+        counts = self._hub.bridge()["counts"]
+        assert (counts["updates"], counts["failures"]) == (self._written, 0), counts
 
     def backlog(self, work: str, sql: str, changed: int) -> None:
         """Both receivers stand still while the rows change. The last row changes last."""
@@ -155,7 +155,7 @@ class Run:
         """The edits wait behind a lock. The time includes mirroring their rows."""
         os.kill(self._worker, signal.SIGSTOP)
         self._source.sql("BEGIN; LOCK invoice")
-        wait_until(lambda: "has locked a table" in json.dumps(self._hub.ask("GET", "notices")))
+        wait_until(lambda: "has locked a table" in json.dumps(self._hub.ask("GET", "status")))
         versions = {row % CUSTOMERS: self._hub.row("PATCH", row, {"city": "Ulm"}) for row in range(1, EDITS + 1)}
         began = time.monotonic()
         self._source.sql("COMMIT")

@@ -102,7 +102,7 @@ void BridgeSession::rest() {
 
 BridgeSession::Judged BridgeSession::judge_waiting_edits() {
   const std::vector<std::string> names = backlog_.next(keyspaces_per_round);
-  // An edit must not be rejected for a column or a right that is just being changed.
+  // After a change of the catalog, the plans of edits could lack a check.
   if (names.empty() || Catalog::shapes_from(reader_.ask(catalog_.shapes_statement())) != shapes_) return {};
   Judged judged;
   const Clock::time_point until = Clock::now() + judging_time;
@@ -128,7 +128,7 @@ void BridgeSession::judge_keyspace(const std::string& name, Clock::time_point un
     scratch_.add_place(key, name);
     marks_.add(std::move(key));
   };
-  Judge judge(writer_, options_, catalog_, backlog_);
+  Judge judge(writer_, options_, catalog_, shapes_, backlog_);
   for (std::span<const StoredEdit> rest = edits; !rest.empty() && !backlog_.is_delayed(name);) {
     const Judge::Tally tally = judge.judge(name, rest);
     progress_.change([&](Progress& progress) {

@@ -36,14 +36,20 @@ TEST(PostgresSnapshot, SeesIdsOfTheStreamAcrossTheirWrapAround) {
 }
 
 TEST(PostgresKeys, AreOnlyThoseThatTheDatabasePrints) {
-  const auto is_key = [](KeyType type, const char* part) { return parse_key_parts(part, {&type, 1}).has_value(); };
+  const auto is_key = [](KeyType type, const char* part) {
+    return parse_key_parts(part, {&type, 1}).has_value();
+  };
   EXPECT_TRUE(is_key(KeyType::int2, "-32768"));
   EXPECT_TRUE(is_key(KeyType::date, "2028-02-29"));
   EXPECT_TRUE(is_key(KeyType::timestamptz, "2026-01-31T23:59:59.25+00:00"));
-  for (const char* const part : {"32768", "-0", "+1", "1 ", ""}) EXPECT_FALSE(is_key(KeyType::int2, part)) << part;
-  for (const char* const part : {"2026-02-29", "0000-01-01", "today"}) EXPECT_FALSE(is_key(KeyType::date, part)) << part;
-  for (const char* const part : {"10:00:00.50", "10:00:60", "10:00"}) EXPECT_FALSE(is_key(KeyType::time, part)) << part;
-  for (const char* const part : {"a b", "%2f", "%41", "%00", "%", "\xff"}) EXPECT_FALSE(is_key(KeyType::text, part)) << part;
+  for (const char* const part : {"32768", "-0", "+1", "1 ", ""})
+    EXPECT_FALSE(is_key(KeyType::int2, part)) << part;
+  for (const char* const part : {"2026-02-29", "0000-01-01", "today"})
+    EXPECT_FALSE(is_key(KeyType::date, part)) << part;
+  for (const char* const part : {"10:00:00.50", "10:00:60", "10:00"})
+    EXPECT_FALSE(is_key(KeyType::time, part)) << part;
+  for (const char* const part : {"a b", "%2f", "%41", "%00", "%", "\xff"})
+    EXPECT_FALSE(is_key(KeyType::text, part)) << part;
 }
 
 TEST(PostgresMarks, OfAHugeTransactionWaitOnDiskUntilASnapshotSeesIt) {
@@ -103,8 +109,8 @@ TEST(PostgresBridge, RunsFromCpp) {
   std::ofstream(setup) << PostgresBridge::setup_sql(options).value();
   ASSERT_EQ(::mkfifo(port_file.c_str(), 0600), 0);
   const std::string demo = "'" SYNCLINE_SOURCE_DIR "/demos/postgres/";
-  const std::string command =
-      "python3 -B " + demo + "private_postgres.py' " + demo + "shop.sql' '" + setup + "' > '" + port_file + "'";
+  const std::string command = "python3 -B " + demo + "private_postgres.py' " + demo + "shop.sql' '" + setup +
+                              "' > '" + port_file + "'";
   // NOLINTNEXTLINE(bugprone-command-processor, cert-env33-c): The server ends when this pipe does.
   const std::unique_ptr<FILE, int (*)(FILE*)> server(::popen(command.c_str(), "w"), ::pclose);
   std::string port;

@@ -216,6 +216,17 @@ class Dashboard(Case):
         self.wait_for("#bridges tbody", "^flags failing fails here <b>denied</b> .* config running .* 1.2 s ago .* full reads: 1$")
         self.check_that_all_can_read("bridges")
 
+    def test_a_bridge_to_postgres_shows_its_copy_and_its_edits(self):
+        self.browser.get(Daemon(self, "a").url)
+        self.wait_for("#store", "none found")
+        job = {"name": "shop", "kind": "postgres", "keyspace": "customer/", "state": "starting", "error": ""}
+        job |= {"text": "starts here; it has compared 5000 rows", "counts": {"rejected": 1}}
+        add_to_status = '''const [bridges, real] = [arguments[0], window.fetch];
+            window.fetch = async (path, options) => (path.startsWith('v1/status') ?
+              Response.json({ ...await (await real(path, options)).json(), bridges }) : real(path, options));'''
+        self.browser.execute_script(add_to_status, [job | {"levels": {"waiting_edits": 3}}])
+        self.wait_for("#bridges tbody", "compared 5000 rows postgres customer/… waiting edits: 3, rejected: 1$")
+
     def test_a_pass_shows_its_share_from_start_to_end(self):
         self.browser.get(Daemon(self, "a").url)
         self.wait_for("#store", "none found")

@@ -4,7 +4,7 @@ import json
 import unittest
 from pathlib import Path
 
-from harness import also_on_websockets, eventually
+from harness import also_on_websockets, eventually, syncline
 from postgres_rig import ALL, BY_CUSTOMER, MINE, TABLES, THEIRS, PostgresCase, Replica, table
 
 LINE = {"product_id": 1, "quantity": 1}
@@ -46,7 +46,7 @@ class Edits(PostgresCase):
         self.assertEqual((device.documents(), device.document("customer/1")["city"]), (self.rows(MINE), "Kiel"))
 
         eventually(lambda: "1 rejection that no app has dismissed" in hub.doctor())
-        self.assertIn("1 rejection is open", hub.cli("status"))
+        self.assertIn("1 rejection is open", syncline("--data", "hub", "status").stdout)
         metrics = hub.ask("GET", "/metrics").body
         for line in ("open_rejections", "accepted_total", "rejected_total"):
             self.assertIn(f'syncline_bridge_{line}{{bridge="shop",kind="postgres"}} 1\n', metrics)
@@ -117,12 +117,12 @@ class Edits(PostgresCase):
 
         # A hub without the option stands in for a modified client, because it can write any record.
         forger = Replica(self, "forger", "--join", hub.address)
-        self.assertMirrors(forger)
+        eventually(lambda: forger.document("invoice/1"))
         row = {"key": "$rejected/" + rejection["id"], "old": {}, "new": None}
         records = [json.dumps({"rows": [row]}), "no JSON\0", json.dumps({"rows": []}), {"rows": []}]
         for number, record in enumerate(records):
-            forger.update({"document": f"$edit/{number}", "put": record}, keyspace=MINE)
-        forger.update({"bounded_counter": "$edit/4", "add": 1}, keyspace=MINE)
+            forger.update({"document": f"$$edit/{number}", "put": record}, keyspace=MINE)
+        forger.update({"counter": "$$edit/4", "type": "bounded_counter", "add": 1}, keyspace=MINE)
         forged = "SELECT code FROM syncline.rejected WHERE length(edit_key) = 7 ORDER BY edit_key"
         self.assertBecomes(lambda: self.sql(forged), [("gone",), *[("invalid",)] * 4])
         self.assertBecomes(hub.waiting, [])
@@ -167,7 +167,7 @@ class Edits(PostgresCase):
             self.pass_a_round(hub)
             key = hub.waiting()[0]["key"]
             eventually(lambda: other.document(key))
-            other.update({"document": key, "erase": True}, keyspace=MINE)
+            other.update({"document": "$" + key, "erase": True}, keyspace=MINE)
             self.assertMirrors(hub)
 
     def test_the_tenth_timeout_rejects_an_edit_and_frees_the_next(self):
@@ -217,7 +217,7 @@ class Edits(PostgresCase):
         forger = Replica(self, "forger", "--join", hub.address)
         eventually(lambda: forger.document("memo/1"))
         record = {"by": "user:ada", "rows": [{"key": "memo/3", "old": None, "new": {"customer_id": 1}}]}
-        forger.update({"document": "$edit/1", "put": json.dumps(record)}, keyspace=MINE)
+        forger.update({"document": "$$edit/1", "put": json.dumps(record)}, keyspace=MINE)
         self.assertBecomes(lambda: self.sql("SELECT author FROM memo WHERE id = 3"), [("",)])
 
 

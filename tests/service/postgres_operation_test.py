@@ -11,9 +11,10 @@ import sys
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from bridge_servers import own_ports
-from harness import IS_SMALL, ROOT, eventually, needs, syncline
+from harness import BUILD, IS_SMALL, ROOT, eventually, needs, syncline
 from postgres_rig import MINE, PASSWORD, TABLES, THEIRS, PostgresCase, PrivatePostgres, psycopg2, table
 
 
@@ -72,7 +73,9 @@ class Setup(PostgresCase):
             self.assertIn(words, self.problems())
 
         self.sql("""CREATE TABLE keyless (a int); CREATE TABLE real_key (a real PRIMARY KEY);
-            CREATE VIEW seen AS SELECT 1; CREATE TABLE tree (a int PRIMARY KEY, up int REFERENCES tree)""")
+            CREATE VIEW seen AS SELECT 1; CREATE TABLE tree (a int PRIMARY KEY, up int REFERENCES tree);
+            CREATE TABLE parted (a int PRIMARY KEY) PARTITION BY RANGE (a);
+            CREATE TABLE part PARTITION OF parted DEFAULT; ALTER TABLE part REPLICA IDENTITY NOTHING""")
         for more, words in [
             (table("Invoice", "x"), "doesn't exist: Correct its name"),
             (table("public.invoice", "x"), "are one table"),
@@ -82,6 +85,7 @@ class Setup(PostgresCase):
             (table("tree", "x/{team}", ["a", "b"]), 'has no column "b"'),
             (table("tree", via="a"), 'has no foreign key on "a"'),
             (table("tree", via="up"), "leads in a circle"),
+            (table("parted", "x"), 'replica identity of the table "parted"'),
         ]:
             self.configure(TABLES + more)
             self.assertIn(words, self.problems())
@@ -132,6 +136,88 @@ class Setup(PostgresCase):
             self.assertEqual(hub.documents(), rows)
             self.sql(repair)
             self.assertIsNone(hub.verdict(version))
+
+
+class WithOtherFeatures(PostgresCase):
+    def quantity(self):
+        return self.sql("SELECT quantity FROM line WHERE id = 1")[0][0]
+
+    def test_a_restored_hub_repeats_no_edit_and_forgets_deleted_rows(self):
+        hub = self.running_hub()
+        with self.verdicts_held():
+            version = hub.edit({"line/1": {"quantity": 5}})
+            hub.cli("backup", "monday.db")
+        self.assertIsNone(hub.verdict(version))
+        hub.stop()
+        self.sql("DELETE FROM line WHERE id = 2")
+        shutil.rmtree("hub")
+        os.mkdir("hub")
+        shutil.copy("monday.db", "hub/replica.db")
+        hub.start()
+        self.assertBecomes(hub.waiting, [])
+        self.assertMirrors(hub)
+        self.assertEqual(self.quantity(), 5)
+
+    def test_a_purge_keeps_waiting_edits_and_the_bridge_going(self):
+        hub = self.running_hub()
+        with self.verdicts_held():
+            version = hub.edit({"line/1": {"quantity": 5}})
+            hub.cli("purge")
+        self.sql("DELETE FROM line WHERE id = 2")
+        self.assertIsNone(hub.verdict(version))
+        self.assertMirrors(hub)
+        self.assertEqual([name for name in os.listdir("hub") if "postgres" in name], [])
+
+    def test_a_full_disk_is_named_and_repeats_no_edit(self):
+        self.prepare()
+        preload = {"LD_PRELOAD": f"{BUILD}/tests/service/libfull_disk.so", "SYNCLINE_FULL_DISK": "full"}
+        with mock.patch.dict(os.environ, preload):
+            hub = self.hub()
+        hub.reaches("running")
+        with self.verdicts_held():
+            version = hub.edit({"line/1": {"quantity": 5}})
+            Path("full").touch()
+        self.assertIn("can't write to the replica", hub.reaches("failing")["error"])
+        self.assertIn("Check the free room", hub.doctor())
+        self.assertBecomes(self.quantity, 5)
+        os.remove("full")
+        self.assertIsNone(hub.verdict(version))
+        self.assertMirrors(hub)
+        self.assertEqual(self.quantity(), 5)
+
+    def test_an_expired_key_deletes_its_row(self):
+        self.sql("CREATE TABLE session (id int PRIMARY KEY, until int); INSERT INTO session VALUES (1, 7)")
+        self.prepare(table("session", MINE, allow=["update", "delete"]))
+        Path("app.json").write_text(json.dumps({"customer/*": {"expire": {"session/*": {"at": "/until"}}}}))
+        hub = self.hub("--rules", "app.json")
+        hub.reaches("running")
+        self.assertBecomes(lambda: self.sql("SELECT FROM session"), [])
+
+    def test_another_hub_takes_the_bridge_over(self):
+        self.prepare(TABLES + '[election]\nlease = "1s"\n')
+        hubs = [self.hub(folder="a")]
+        hubs += [self.hub("--join", hubs[0].address, folder=name) for name in "bc"]
+        eventually(lambda: all(hub.bridge()["standby"] == 2 and hub.bridge()["state"] == "running" for hub in hubs))
+        voters = lambda hub: hub.ask("GET", "/v1/status").body["agreed"][0]["voters"]  # noqa: E731
+        eventually(lambda: all(len(voters(hub)) == 3 for hub in hubs))
+        first = eventually(lambda: next((hub for hub in hubs if hub.bridge()["here"]), None))
+        hubs.remove(first)
+        self.assertMirrors(hubs[0])
+        first.kill()
+        self.assertIsNone(hubs[0].verdict(hubs[0].edit({"line/1": {"quantity": 5}})))
+        self.assertEqual(self.quantity(), 5)
+
+    @unittest.skipIf(IS_SMALL, "the scale is small")
+    def test_a_frozen_hub_loses_its_slot_even_if_the_database_sets_no_timeout(self):
+        self.sql(f"ALTER DATABASE {self.database} SET wal_sender_timeout = 0")
+        hub = self.running_hub()
+        hub.process.send_signal(signal.SIGSTOP)
+        slots = "SELECT FROM pg_replication_slots WHERE database = current_database()"
+        with mock.patch("harness.PATIENCE", 120):
+            self.assertBecomes(lambda: self.sql(slots), [])
+        self.sql("UPDATE invoice SET total = 1")
+        hub.process.send_signal(signal.SIGCONT)
+        self.assertMirrors(hub)
 
 
 class OwnServer(PostgresCase):

@@ -153,7 +153,7 @@ class PostgresCase(Case):
         def run(text, *values):
             with connection.cursor() as cursor:
                 cursor.execute(text, values or None)
-                return cursor.fetchall() if cursor.description else None
+                return cursor.fetchall() if cursor.description is not None else None
 
         return run
 

@@ -1,11 +1,12 @@
 """Rows of a real PostgreSQL become documents: types, keys, changes of the schema, and the traps of its stream."""
 
 import json
+import random
 import signal
 import threading
 import unittest
 
-from harness import Daemon, eventually
+from harness import Daemon, eventually, syncline
 from postgres_rig import ALL, BY_CUSTOMER, MINE, TABLES, THEIRS, PostgresCase, Replica, table
 
 # A type, a value, and its JSON.
@@ -47,7 +48,8 @@ class Rows(PostgresCase):
         self.assertEqual(sorted(hub.documents()), ["customer/1", "invoice/1", "invoice/2", "line/1", "line/2"])
         for sql in [
             "INSERT INTO customer VALUES (3, 'Hof', NULL, 'c@x'); INSERT INTO invoice VALUES (9, 3)",
-            "UPDATE invoice SET note = (SELECT string_agg(md5(i::text), '') FROM generate_series(1, 80) i) WHERE id = 1",
+            "ALTER TABLE invoice DROP CONSTRAINT invoice_note_key",
+            f"UPDATE invoice SET note = '{random.Random(1).randbytes(50_000).hex()}' WHERE id = 1",
             "UPDATE invoice SET customer_id = 2 WHERE id = 1",  # Its line follows, and the note isn't streamed.
             "UPDATE invoice SET customer_id = NULL WHERE id = 2",
             "UPDATE invoice SET customer_id = 1 WHERE id = 2; UPDATE line SET id = 7 WHERE id = 2",
@@ -149,17 +151,20 @@ class Rows(PostgresCase):
         self.sql("SET synchronous_commit = local")
         await_standby("absent")
         self.addCleanup(await_standby, "")
-        waiting = "SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
-        slow = threading.Thread()
-        while not self.sql(waiting):  # The server's processes take the setting one by one.
-            if not slow.is_alive():
-                slow = threading.Thread(target=self.session(), args=("UPDATE invoice SET total = total + 1",))
-                slow.start()
+        slow = [threading.Thread()]
+
+        def is_waiting():
+            if not slow[0].is_alive():  # The server's processes take the setting one by one.
+                slow[0] = threading.Thread(target=self.session(), args=("UPDATE invoice SET total = total + 1",))
+                slow[0].start()
+            return self.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
+
+        eventually(is_waiting)
         for _ in range(2):
             self.pass_a_round(hub)
         self.assertMirrors(hub)
         await_standby("")
-        slow.join()
+        slow[0].join()
         self.assertMirrors(hub)
 
     def test_a_transaction_shows_whole(self):
@@ -220,7 +225,7 @@ class Rows(PostgresCase):
     def test_rows_that_no_document_can_hold_are_named_and_stop_no_other(self):
         self.sql("""CREATE TABLE page (id date PRIMARY KEY, team text, body jsonb);
             INSERT INTO page VALUES ('2026-01-01', 'a', '1'), ('infinity', 'a', '1'),
-              ('2026-01-02', 'a', to_jsonb(repeat('x', 5000000))), ('2026-01-03', repeat('b', 999), '1'),
+              ('2026-01-02', 'a', to_jsonb(repeat('x', 5000000))), ('2026-01-03', repeat('b', 99999), '1'),
               ('2026-01-04', 'a', (repeat('[', 600) || repeat(']', 600))::jsonb);
             INSERT INTO page SELECT date '2027-01-01' + i, 'big', to_jsonb(repeat('x', 3500000))
               FROM generate_series(1, 11) i""")
@@ -245,7 +250,7 @@ class Rows(PostgresCase):
         unaware.update({"document": "mine", "put": {"a": 1}}, keyspace="customer/1/notes")
         eventually(lambda: 'has no table for "customer/1/notes"' in hub.doctor())
         self.assertEqual(hub.documents("customer/1/notes"), {"mine": {"a": 1}})
-        self.assertRefused(hub.ask("POST", "/v1/drop", keyspace=MINE), 409, "bridge")
+        self.assertIn("a bridge uses", syncline("--data", "hub", "drop", MINE).stderr)
 
     def test_groups_of_hubs_each_mirror_their_own_keyspaces(self):
         self.prepare()
@@ -263,9 +268,9 @@ class Rows(PostgresCase):
         hub = self.running_hub()
         device = Daemon(self, "device", "--attach", hub.address)
         device.cli("load", MINE, "--timeout", "50s")
-        refused = device.ask("PUT", "/v1/documents", {"total": 1}, keyspace=MINE, key="invoice/1")
-        self.assertRefused(refused, 403, "denied")
-        self.assertIn("judged", refused.body["detail"])
+        device.ask("PUT", "/v1/documents", {"total": 1}, keyspace=MINE, key="invoice/1")
+        eventually(lambda: "needs_judged" in syncline("--data", "device", "delivery").stdout)
+        self.assertEqual(hub.documents(), self.rows(MINE))
 
 
 if __name__ == "__main__":

@@ -54,7 +54,7 @@ class Backlog {
   struct Delay {
     std::string reason;
     Clock::time_point until;
-    bridges::RetryDelay pauses{std::chrono::seconds(10)};
+    bridges::RetryDelay pauses{std::chrono::seconds(5)};
     std::string slow_record;
     int timeouts = 0;
   };

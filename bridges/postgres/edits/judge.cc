@@ -215,6 +215,17 @@ Judge::Tally Judge::judge(const std::string& keyspace, std::span<const StoredEdi
     ++tally.done;
   }
 
+  // A column or a right that has just been changed must stop the bridge, and not reject an edit.
+  if (tally.rejected > 0) {
+    const Answers shapes = send({catalog_.shapes_statement()});
+    if (shapes.error) return roll_back(*shapes.error);
+    if (Catalog::shapes_from(shapes.rows.front()) != shapes_) {
+      connection_.ask({"ROLLBACK"});
+      backlog_.delay(keyspace, "a table is being altered");
+      return {};
+    }
+  }
+
   std::vector<Statement> closing;
   for (const auto& [actor, counter] : cursors)
     closing.push_back(

@@ -36,9 +36,10 @@ class Judge {
     std::uint64_t rejected = 0;
   };
 
-  // All arguments must outlive this object.
-  Judge(Connection& connection, const PostgresOptions& options, const Catalog& catalog, Backlog& backlog)
-      : connection_(connection), options_(options), catalog_(catalog), backlog_(backlog) {}
+  // `shapes` are those from which the catalog was read. All arguments must outlive this object.
+  Judge(Connection& connection, const PostgresOptions& options, const Catalog& catalog,
+        const std::vector<TableShape>& shapes, Backlog& backlog)
+      : connection_(connection), options_(options), catalog_(catalog), shapes_(shapes), backlog_(backlog) {}
 
   // Judges up to `edits_per_commit` edits in order, and commits. If one must wait, delays the keyspace.
   Tally judge(const std::string& keyspace, std::span<const StoredEdit> edits);
@@ -65,6 +66,7 @@ class Judge {
   Connection& connection_;
   const PostgresOptions& options_;
   const Catalog& catalog_;
+  const std::vector<TableShape>& shapes_;
   Backlog& backlog_;
   std::vector<Statement> pending_;  // They go with the next statements, which saves a round trip.
 };

@@ -1,8 +1,5 @@
 #include "bridges/postgres/rows/document_changes.h"
 
-#include <xxhash.h>
-
-#include <random>
 #include <utility>
 
 #include "bridges/postgres/failure.h"
@@ -13,18 +10,6 @@ namespace {
 
 constexpr std::size_t unbridged_names_max = 5;
 constexpr std::size_t scanned_keys_max = 1'000;  // Under the lock at a time.
-
-// The seed is random, so no writer can choose a document that passes for another one.
-std::uint64_t seeded_hash(std::string_view text, std::uint64_t seed) {
-  static const std::uint64_t secret = std::random_device()();
-  return XXH3_64bits_withSeed(text.data(), text.size(), seed ^ secret);
-}
-
-std::uint64_t place_hash(std::string_view keyspace, std::string_view key) {
-  return seeded_hash(key, seeded_hash(keyspace, 0));
-}
-
-std::uint64_t json_hash(std::optional<std::string_view> json) { return json ? seeded_hash(*json, 0) : 0; }
 
 // Returns the key that a leaf or a path begins with; see crdt/leaf_key.h.
 std::string key_in(std::string_view leaf) {
@@ -63,7 +48,8 @@ void DocumentChanges::follow() {
     stale_.start();
   } while (!is_current() && !is_full());
   scratch_.doubt_keyspaces(std::exchange(replaced_, {}));
-  if (is_current() || expected_.size() > 2 * Marks::keys_max) expected_.clear();
+  if (!is_current()) return;
+  for (const auto& [keyspace, extent] : std::exchange(reading_, {})) seen_[keyspace] = extent;
 }
 
 void DocumentChanges::hand_over() {
@@ -76,32 +62,39 @@ void DocumentChanges::hand_over() {
   }
 }
 
-void DocumentChanges::expect(std::string_view keyspace, std::string_view key,
-                             std::optional<std::string_view> json) {
-  expected_[place_hash(keyspace, key)] = json_hash(json);
+bool DocumentChanges::has_foreign_changes(Reader& reader) {
+  if (!is_foreign_) {
+    const std::string& keyspace = found_.back().keyspace;
+    reading_[keyspace] = {reader.version().size(), reader.repairs()};
+    is_foreign_ = reading_[keyspace] != seen_[keyspace];
+  }
+  return *is_foreign_;
 }
 
 void DocumentChanges::begin(const std::string& keyspace, bool is_void) {
   found_.push_back({keyspace});
   is_bridged_ = layout_.is_bridged(keyspace);
+  is_foreign_.reset();
   ++keys_read_;
   if (!is_bridged_ && unbridged_.size() < unbridged_names_max) unbridged_.insert(keyspace);
-  if (is_bridged_ && is_void) replaced_.push_back(keyspace);
+  if (!is_bridged_ || !is_void) return;
+  replaced_.push_back(keyspace);
+  seen_.erase(keyspace);
+  reading_.erase(keyspace);
 }
 
 void DocumentChanges::read_key(Reader& reader, std::string_view path) {
-  if (!is_bridged_) return;
+  if (!is_bridged_ || !has_foreign_changes(reader)) return;
   Found& found = found_.back();
   std::string key = key_in(path);
   if (key.starts_with(edit_prefix)) return backlog_.note_change(found.keyspace);
-  const auto expected = expected_.extract(place_hash(found.keyspace, key));
-  if (expected && expected.mapped() == json_hash(reader.doc(key).json())) return;
   ++keys_read_;
   found.changed.push_back(std::move(key));
 }
 
 std::optional<std::string> DocumentChanges::read_from(Reader& reader, const std::string& from) {
   if (!is_bridged_) return std::nullopt;
+  has_foreign_changes(reader);  // A scan reads all keys anyway, but they are seen afterwards.
   Found& found = found_.back();
   std::optional<std::string> next;
   std::string path;

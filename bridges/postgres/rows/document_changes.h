@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -32,12 +33,19 @@ class DocumentChanges final : private StaleKeyReader {
   bool is_current() const { return progress_ == StaleKeys::Progress::current; }
   // Returns whether follow() is in the middle of all documents of a keyspace.
   bool is_scanning() const { return !is_current() && progress_ != StaleKeys::Progress::behind; }
-  // Notes what the bridge has made a document read as. If it still does, its change needs no mark.
-  void expect(std::string_view keyspace, std::string_view key, std::optional<std::string_view> json);
+  // Notes an update of the bridge with so many dots. While nothing else changes there, it needs no marks.
+  void note_own_update(const std::string& keyspace, std::uint64_t dots) { seen_[keyspace].dots += dots; }
   // Returns some keyspaces that have a judged prefix and data, but fit no table.
   const std::set<std::string>& unbridged() const { return unbridged_; }
 
  private:
+  // Versions only grow, so their sizes tell whether a keyspace has changed.
+  struct Extent {
+    std::uint64_t dots = 0;
+    std::uint64_t repairs = 0;
+
+    friend bool operator==(const Extent&, const Extent&) = default;
+  };
   struct Found {
     std::string keyspace;
     std::vector<std::string> changed{};
@@ -50,6 +58,7 @@ class DocumentChanges final : private StaleKeyReader {
   void finish(std::optional<CopyCursor> /*cursor*/) override {}
   void cancel() override {}
   bool is_full() const override { return keys_read_ >= keys_read_max; }
+  bool has_foreign_changes(Reader& reader);
   void hand_over();
 
   static constexpr std::size_t keys_read_max = 20'000;  // In one call of follow().
@@ -60,13 +69,15 @@ class DocumentChanges final : private StaleKeyReader {
   Backlog& backlog_;
   StaleKeys stale_;
   StaleKeys::Progress progress_ = StaleKeys::Progress::scanning;
-  absl::flat_hash_map<std::uint64_t, std::uint64_t> expected_;  // Hashes of JSON, by those of their places.
+  absl::flat_hash_map<std::string, Extent> seen_;     // All changes up to here were marked, or are own ones.
+  absl::flat_hash_map<std::string, Extent> reading_;  // These are seen once all stale keys are read.
   std::set<std::string> unbridged_;
 
   // What the calls under the replica's lock have found.
   std::vector<Found> found_;
   std::vector<std::string> replaced_;  // Keyspaces that may have lost documents without a sign.
   bool is_bridged_ = false;            // Of the last keyspace that has begun.
+  std::optional<bool> is_foreign_;     // Of that keyspace, too.
   std::size_t keys_read_ = 0;
 };
 

@@ -4,16 +4,14 @@
 #include <limits>
 
 #include "bridges/postgres/edits/judge.h"
-#include "crdt/document/json_scalars.h"
 #include "crdt/document/json_tree.h"
+#include "crdt/document/pointer.h"
 
 namespace syncline::postgres {
 namespace {
 
 using document::JsonNode;
 using document::JsonTree;
-
-const std::string& key_of_target(KeyspaceUpdate::Target target) { return target->first; }
 
 // A forged record may have a type that Update::erase() refuses, which would hold up the keyspace for good.
 void erase_record(Update& tx, const std::string& key) {
@@ -26,36 +24,58 @@ void erase_record(Update& tx, const std::string& key) {
   for (const std::string& leaf : leaves) change.remove(change.open(leaf));
 }
 
-// Returns the row, but with these members as the document has them.
-std::string with_members_of(const JsonNode& row, const JsonNode& shown,
-                            const std::set<std::string, std::less<>>& members) {
-  std::string json;
-  const auto add = [&](const JsonNode& member) {
-    json += json.empty() ? '{' : ',';
-    document::append_string(json, member.name());
-    json.append(":").append(member.text());
+// Makes the members that aren't `kept` read as in the row. Returns whether one of them has differed.
+bool write_members(const DocumentWriter& document, const JsonNode& shown, const JsonNode& row,
+                   const std::set<std::string, std::less<>>& kept) {
+  bool has_differed = false;
+  const auto place_of = [&](const JsonNode& member) {
+    has_differed = true;
+    std::string pointer;
+    document::append_step(pointer, member.name());
+    return document.at(pointer);
   };
-  for (const JsonNode& member : row.children())
-    if (!members.contains(member.name())) add(member);
   for (const JsonNode& member : shown.children())
-    if (members.contains(member.name())) add(member);
-  return json.empty() ? "{}" : json + '}';
+    if (row.member(member.name()) == nullptr && !kept.contains(member.name())) place_of(member).erase();
+  for (const JsonNode& member : row.children()) {
+    const JsonNode* const was = shown.member(member.name());
+    if ((was != nullptr && was->text() == member.text()) || kept.contains(member.name())) continue;
+    // With a base, a put takes no small change of a long number for rounding.
+    if (was != nullptr && was->levels() > 0) {
+      place_of(member).put(member.text(), was->text());
+    } else {
+      place_of(member).put(member.text());
+    }
+  }
+  return has_differed;
+}
+
+// Returns whether the document has differed from its row.
+bool write_row(DocumentWriter document, const std::string& json,
+               const std::set<std::string, std::less<>>& kept) {
+  const std::optional<std::string> shown = document.json();
+  if (shown == json) return false;
+  if (shown && shown->starts_with('{')) {
+    const auto before = JsonTree::parse(*shown);
+    const auto row = JsonTree::parse(json);
+    if (before && row) return write_members(document, before->root(), row->root(), kept);
+  }
+  document.put(json);  // This fails if the JSON is beyond the limits of a document.
+  return true;
 }
 
 }  // namespace
 
 void KeyspaceUpdate::write(Update& tx) {
   tx.leaves().make_no_edit_record();
-  outcome_ = {};
+  outcome_ = {.remainder = {}, .first = {tx.leaves().self(), tx.leaves().next_counter()}};
   read_records(tx);
-  std::ranges::sort(targets_, std::less<>(), key_of_target);
   for (const Target target : targets_)
     if (!tx.failed()) write_document(tx, target);
   waiting_.clear();
 }
 
 bool KeyspaceUpdate::has_target(const std::string& key) const {
-  return std::ranges::binary_search(targets_, key, std::less<>(), key_of_target);
+  return std::ranges::binary_search(targets_, key, std::less<>(), key_of);
 }
 
 bool KeyspaceUpdate::was_read(const std::string& key) const {
@@ -90,32 +110,13 @@ void KeyspaceUpdate::write_document(Update& tx, Target target) {
   const bool is_edited = waiting != waiting_.end();
   if (is_edited) outcome_.remainder.left_alone.push_back(key);
   if (is_edited && waiting->second.is_whole) return;
-  const auto note_written = [&] {
-    if (is_edited) return;
-    outcome_.written.push_back(target);
-    if (target->second.cause == Cause::document) ++outcome_.unexplained;
-  };
-  DocumentWriter document = tx.doc(key);
-  if (row.keyspace != *keyspace_) {
-    if (document.erase()) note_written();
-    return;
-  }
-  const std::optional<std::string> shown = document.json();
-  if (shown == row.json) return;
-  if (!shown) {
-    document.put(row.json);
-    return note_written();
-  }
-  const auto wanted = JsonTree::parse(row.json);
-  if (!wanted) return tx.fail(wanted.error());
-  if (wanted->root().text() == *shown) return;
-  // With a base, a put takes no small change of a long number for rounding.
-  const auto base = JsonTree::parse(is_edited ? *shown : "null");
-  const bool keeps_members = is_edited && base && base->root().is_object();
-  document.put(
-      keeps_members ? with_members_of(wanted->root(), base->root(), waiting->second.members) : row.json,
-      *shown);
-  note_written();
+  const Waiting nothing;
+  const bool has_differed =
+      row.keyspace == *keyspace_
+          ? write_row(tx.doc(key), row.json, (is_edited ? waiting->second : nothing).members)
+          : tx.doc(key).erase();
+  if (has_differed) ++outcome_.written;
+  if (has_differed && !is_edited && row.cause == Cause::document) ++outcome_.unexplained;
 }
 
 std::pair<KeyspaceUpdate, KeyspaceUpdate> KeyspaceUpdate::split() const {

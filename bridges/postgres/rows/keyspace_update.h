@@ -25,14 +25,17 @@ class KeyspaceUpdate {
  public:
   // A document of the keyspace, and its row. If that isn't in this keyspace, the document goes.
   using Target = const RowsByKey::value_type*;
+  static const std::string& key_of(Target target) { return target->first; }
 
   struct Outcome {
     Remainder remainder;
-    std::vector<Target> written;    // Documents that differed from their rows, and no longer do.
+    Dot first;                      // The dot that its change begins with, if it has made one.
+    std::uint64_t written = 0;      // Documents that differed from their rows.
     std::uint64_t unexplained = 0;  // Those of them that no record and no change of the row explains.
   };
 
-  // All arguments must outlive this object. `rows` are all that the round has read.
+  // All arguments must outlive this object. `rows` are all that the round has read, and `targets`
+  // are sorted by key.
   KeyspaceUpdate(const std::string& keyspace, std::vector<Target> targets, const JudgedRecords& judged,
                  const RowsByKey& rows)
       : keyspace_(&keyspace), targets_(std::move(targets)), judged_(&judged), rows_(&rows) {}
@@ -48,7 +51,6 @@ class KeyspaceUpdate {
 
   const std::string& keyspace() const { return *keyspace_; }
   const std::vector<Target>& targets() const { return targets_; }
-  // Call it after write().
   bool has_target(const std::string& key) const;
   bool erases_records() const { return erases_records_; }
 

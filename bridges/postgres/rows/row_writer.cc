@@ -51,7 +51,12 @@ RowWriter::Tally RowWriter::write(const RowsByKey& rows, std::map<std::string, J
   tally_ = {};
   Targets targets;
   for (const auto& [keyspace, records] : judged) targets[keyspace];
-  for (const auto& keyed : rows) place(keyed, targets);
+  // The scratch file and the store are sorted by key, so each of their pages is then read once.
+  std::vector<KeyspaceUpdate::Target> sorted;
+  sorted.reserve(rows.size());
+  for (const auto& keyed : rows) sorted.push_back(&keyed);
+  std::ranges::sort(sorted, std::less<>(), KeyspaceUpdate::key_of);
+  for (const KeyspaceUpdate::Target keyed : sorted) place(*keyed, targets);
   std::vector<KeyspaceUpdate> updates;
   for (auto& [keyspace, its_targets] : targets) {
     const auto has_row = [&name = keyspace](KeyspaceUpdate::Target each) {
@@ -80,7 +85,7 @@ std::vector<KeyspaceUpdate> RowWriter::run(std::vector<KeyspaceUpdate> updates,
   for (std::size_t i = 0; i < updates.size(); ++i) {
     KeyspaceUpdate& update = updates[i];
     if (results[i]) {
-      finish(update);
+      finish(update, *results[i]);
       continue;
     }
     const Error& error = results[i].error();
@@ -101,16 +106,13 @@ std::vector<KeyspaceUpdate> RowWriter::run(std::vector<KeyspaceUpdate> updates,
   return smaller;
 }
 
-void RowWriter::finish(KeyspaceUpdate& update) {
+void RowWriter::finish(KeyspaceUpdate& update, const Version& version) {
   KeyspaceUpdate::Outcome outcome = update.take_outcome();
   const std::string& keyspace = update.keyspace();
-  tally_.written += outcome.written.size();
+  tally_.written += outcome.written;
   tally_.undone += outcome.unexplained;
-  for (const KeyspaceUpdate::Target target : outcome.written) {
-    const Row& row = target->second;
-    changes_.expect(keyspace, target->first,
-                    row.keyspace == keyspace ? std::optional<std::string_view>(row.json) : std::nullopt);
-  }
+  if (version.contains(outcome.first))
+    changes_.note_own_update(keyspace, version.counter(outcome.first.actor) - outcome.first.counter + 1);
   for (std::string& key : backlog_.settle(keyspace, std::move(outcome.remainder))) {
     if (update.has_target(key)) continue;
     scratch_.add_place(key, keyspace);

@@ -41,7 +41,7 @@ class RowWriter {
   void place(const RowsByKey::value_type& keyed, Targets& targets);
   // Makes the updates. Returns smaller ones for those that have failed, and adds those that come last.
   std::vector<KeyspaceUpdate> run(std::vector<KeyspaceUpdate> updates, std::vector<KeyspaceUpdate>& last);
-  void finish(KeyspaceUpdate& update);
+  void finish(KeyspaceUpdate& update, const Version& version);
 
   Replica& replica_;
   Scratch& scratch_;
