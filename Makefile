@@ -118,7 +118,7 @@ asan-quick: deps-clang build/asan-clang/build.ninja
 # The main tests of each folder. The daemon's run against a sanitized daemon.
 CORE_TESTS = crdt_types_test document_test wire_test engine_test keyspace_test watch_test large_pass_test \
   bundles_test shared_commits_test disk_faults_test fuzz_test net_node_test net_security_test query_test \
-  service_parts_test bindings_test http_test mirrored_keyspace_test kafka_test etcd_test consul_test zookeeper_test
+  service_parts_test bindings_test http_test mirrored_keyspace_test kafka_test postgres_test etcd_test consul_test zookeeper_test
 CORE_DAEMON_TESTS = $(patsubst %,service_%_test,documents events http json login)
 asan-core-build: build/asan-core/build.ninja
 	@$(BUILD) build/asan-core -j $(JOBS) --target $(CORE_TESTS) syncline_program syncline-keys piped_peer

@@ -20,7 +20,7 @@ from typing import Any
 import psycopg2  # type: ignore[import]
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "demos" / "postgres"))
-from private_postgres import PrivatePostgres  # noqa: E402
+from private_postgres import PrivatePostgres  # type: ignore[import]  # noqa: E402
 
 CUSTOMERS = 59
 EDITS = 4_000
@@ -85,7 +85,9 @@ class Hub:
         return self.ask("GET", "status")["bridges"][0]
 
     def peak_mib(self) -> float:
-        return int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[0]) / 1024
+        return (
+            int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[0]) / 1024
+        )
 
 
 def wait_until(condition: Callable[[], object]) -> None:
@@ -106,7 +108,9 @@ class Run:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         (folder / "hub.toml").write_text(BRIDGE.format(self._source.server.address))
         self._source.sql(ROWS, rows)
-        self._source.sql(subprocess.check_output([program, "postgres", "setup", folder / "hub.toml"], text=True))
+        self._source.sql(
+            subprocess.check_output([program, "postgres", "setup", folder / "hub.toml"], text=True)
+        )
         self._source.sql("CREATE PUBLICATION plain FOR TABLE invoice")
         self._source.sql("VACUUM")
         self._source.sql("CHECKPOINT")
@@ -156,7 +160,9 @@ class Run:
         os.kill(self._worker, signal.SIGSTOP)
         self._source.sql("BEGIN; LOCK invoice")
         wait_until(lambda: "has locked a table" in json.dumps(self._hub.ask("GET", "status")))
-        versions = {row % CUSTOMERS: self._hub.row("PATCH", row, {"city": "Ulm"}) for row in range(1, EDITS + 1)}
+        versions = {
+            row % CUSTOMERS: self._hub.row("PATCH", row, {"city": "Ulm"}) for row in range(1, EDITS + 1)
+        }
         began = time.monotonic()
         self._source.sql("COMMIT")
         for customer, answer in versions.items():
@@ -166,7 +172,9 @@ class Run:
         assert self._source.sql("SELECT count(*) FROM invoice WHERE city = 'Ulm'") == EDITS
         print(f"{'peak memory of the hub':<32} {self._hub.peak_mib():8.0f} MiB")
         self._hub.process.kill()
-        script = "".join(f"UPDATE invoice SET city = 'Hof' WHERE id = {row};\n" for row in range(1, EDITS + 1))
+        script = "".join(
+            f"UPDATE invoice SET city = 'Hof' WHERE id = {row};\n" for row in range(1, EDITS + 1)
+        )
         began = time.monotonic()
         self._source.server.psql(script)
         report(f"{EDITS} edits, or statements", ours, time.monotonic() - began)

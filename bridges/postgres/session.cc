@@ -92,7 +92,7 @@ void BridgeSession::rest() {
     alarm_.wait(-1, Alarm::Need::input, Clock::now() + milliseconds(200));
     return;
   }
-  if (marks_.has_ready() || !sweep_.is_done() || !changes_.is_current()) return;
+  if (marks_.has_ready() || stream_.is_behind() || !sweep_.is_done() || !changes_.is_current()) return;
   // A held mark is usually seen at once, but a commit may wait long for its standby.
   if (marks_.has_held()) until = Clock::now() + milliseconds(20);
   stream_.await_change(std::min({until, backlog_.due(), next_sweep_}));
@@ -221,7 +221,8 @@ void BridgeSession::plan_sweeps() {
 // ---- reporting ----
 
 bool BridgeSession::is_behind() const {
-  return marks_.is_behind() || !sweep_.is_done() || scratch_.has_doubtful() || !changes_.is_current();
+  return marks_.is_behind() || stream_.is_behind() || !sweep_.is_done() || scratch_.has_doubtful() ||
+         !changes_.is_current();
 }
 
 void BridgeSession::publish(Clock::time_point began, const RowWriter::Tally& tally) {

@@ -43,7 +43,9 @@ class Edits(PostgresCase):
         self.assertEqual(rejection["reason"], 'invoice/1 breaks the constraint "not_negative"')
         self.assertEqual((rejection["code"], "Bonn" in json.dumps(rejection["rows"])), ("23514", True))
         self.assertEqual(self.sql("SELECT note, total FROM invoice WHERE id = 1"), [("later", 10)])
-        self.assertEqual((device.documents(), device.document("customer/1")["city"]), (self.rows(MINE), "Kiel"))
+        self.assertEqual(
+            (device.documents(), device.document("customer/1")["city"]), (self.rows(MINE), "Kiel")
+        )
 
         eventually(lambda: "1 rejection that no app has dismissed" in hub.doctor())
         self.assertIn("1 rejection is open", syncline("--data", "hub", "status").stdout)
@@ -60,7 +62,10 @@ class Edits(PostgresCase):
         self.judge(hub, {"line/-1": {"invoice_id": -1, **LINE}, "invoice/-1": {"customer_id": 1}})
         self.judge(hub, {"invoice/-1": None, "line/-1": None})
         self.judge(hub, {"invoice/-1": {"customer_id": 1, "replaces": -2}, "invoice/-2": {"customer_id": 1}})
-        circle = {"invoice/-3": {"customer_id": 1, "follows": -4}, "invoice/-4": {"customer_id": 1, "follows": -3}}
+        circle = {
+            "invoice/-3": {"customer_id": 1, "follows": -4},
+            "invoice/-4": {"customer_id": 1, "follows": -3},
+        }
         self.judge(hub, circle)
         self.judge(hub, {"invoice/-1": {"note": "x"}})
         self.judge(hub, {"invoice/-5": {"customer_id": 1, "note": "x"}, "invoice/-1": None})
@@ -91,7 +96,10 @@ class Edits(PostgresCase):
             ({"line/1": {"quantity": 51}}, "P0001", "too many"),
             ({"line/1": {"quantity": 13}}, "22P02", "doesn't fit"),
             ({"line/1": {"quantity": {"a": 1}}}, "22P02", "doesn't fit"),
-            *(({f"invoice/{id}": {}}, "invalid", "") for id in ("01", "x", "99999999999", "1/2", "", "%31", "\0")),
+            *(
+                ({f"invoice/{id}": {}}, "invalid", "")
+                for id in ("01", "x", "99999999999", "1/2", "", "%31", "\0")
+            ),
             ({"nothing/1": {}}, "invalid", "isn't the key of a row"),
         ]:
             self.judge(hub, {"invoice/2": {"total": "5"}} | rows, code, reason)
@@ -139,15 +147,21 @@ class Edits(PostgresCase):
             ({"invoice/1": {"total": "7"}}, "UPDATE invoice SET customer_id = 2 WHERE id = 1", "gone"),
         ]:
             self.assertEqual(self.race(hub, rows, sql), code, rows)
-        self.assertEqual(hub.document("customer/1"), {"id": 1, "city": "Bonn", "state": "BY", "email": "newer"})
+        self.assertEqual(
+            hub.document("customer/1"), {"id": 1, "city": "Bonn", "state": "BY", "email": "newer"}
+        )
         self.assertEqual(self.sql("SELECT quantity FROM line WHERE id = 1"), [(13,)])
 
     def test_a_locked_row_delays_only_its_keyspace_whose_edit_stays_in_sight(self):
         hub = self.running_hub()
         holder = self.session()
         holder("BEGIN; SELECT FROM invoice WHERE id = 1 FOR UPDATE")
-        version = hub.edit({"invoice/1": {"note": "mine"}, "line/2": None, "line/-1": {"invoice_id": 1, **LINE}})
-        eventually(lambda: f'holds back the edits of "{MINE}": another transaction has locked' in hub.doctor())
+        version = hub.edit(
+            {"invoice/1": {"note": "mine"}, "line/2": None, "line/-1": {"invoice_id": 1, **LINE}}
+        )
+        eventually(
+            lambda: f'holds back the edits of "{MINE}": another transaction has locked' in hub.doctor()
+        )
         self.assertIsNone(hub.verdict(hub.edit({"invoice/3": {"total": "1"}}, THEIRS), THEIRS))
         self.sql("UPDATE line SET quantity = 5")
         self.pass_a_round(hub)

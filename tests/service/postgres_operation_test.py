@@ -1,4 +1,4 @@
-"""Setting a bridge to PostgreSQL up, and its bad days: wrong options, lost rights, a failover, two at once."""
+"""Setting up a bridge to PostgreSQL, and its bad days: lost rights, a failover, two bridges at once."""
 
 import collections
 import json
@@ -48,7 +48,11 @@ class Setup(PostgresCase):
             (head + table("a", "a/{id"), 6, "between { and }"),
             (head + table("a", "agreed/{id}"), 6, "reserved"),
             (head + table("a", "x/{id}", ["id"], guarded=["total"]), 6, 'lacks "total" in its columns'),
-            (head + table("a", "x/") + head + 'name = "n"\n' + table("b", "x/y"), 11, "would share keyspaces"),
+            (
+                head + table("a", "x/") + head + 'name = "n"\n' + table("b", "x/y"),
+                11,
+                "would share keyspaces",
+            ),
         ]:
             Path("wrong.toml").write_text(text)
             done = syncline("config", "check", "wrong.toml")
@@ -63,7 +67,10 @@ class Setup(PostgresCase):
         self.assertIn('lacks the right SELECT on the table "invoice": Run the SQL', self.problems())
         for sql, words in [
             (f"REVOKE DELETE ON line FROM app{self.user}", 'lacks the right DELETE on the table "line"'),
-            (f"REVOKE UPDATE ON invoice FROM {self.user}, app{self.user}", f'"{self.user}" lacks the right UPDATE'),
+            (
+                f"REVOKE UPDATE ON invoice FROM {self.user}, app{self.user}",
+                f'"{self.user}" lacks the right UPDATE',
+            ),
             ("ALTER PUBLICATION syncline DROP TABLE line", 'doesn\'t have all rows of the table "line"'),
             ("ALTER TABLE line ENABLE ROW LEVEL SECURITY", "BYPASSRLS"),
         ]:
@@ -122,11 +129,27 @@ class Setup(PostgresCase):
         hub = self.running_hub()
         rows = self.rows(MINE)
         for sql, words, repair in [
-            ("ALTER TABLE line ENABLE ROW LEVEL SECURITY", "row security", "ALTER TABLE line DISABLE ROW LEVEL SECURITY"),
+            (
+                "ALTER TABLE line ENABLE ROW LEVEL SECURITY",
+                "row security",
+                "ALTER TABLE line DISABLE ROW LEVEL SECURITY",
+            ),
             ("ALTER TABLE line RENAME TO old", "doesn't exist", "ALTER TABLE old RENAME TO line"),
-            ("ALTER TABLE customer RENAME city TO town", "no column", "ALTER TABLE customer RENAME town TO city"),
-            (f"REVOKE UPDATE ON customer FROM {self.user}", "UPDATE", f"GRANT UPDATE ON customer TO {self.user}"),
-            ("ALTER PUBLICATION syncline DROP TABLE line", "publication", "ALTER PUBLICATION syncline ADD TABLE line"),
+            (
+                "ALTER TABLE customer RENAME city TO town",
+                "no column",
+                "ALTER TABLE customer RENAME town TO city",
+            ),
+            (
+                f"REVOKE UPDATE ON customer FROM {self.user}",
+                "UPDATE",
+                f"GRANT UPDATE ON customer TO {self.user}",
+            ),
+            (
+                "ALTER PUBLICATION syncline DROP TABLE line",
+                "publication",
+                "ALTER PUBLICATION syncline ADD TABLE line",
+            ),
         ]:
             self.sql(sql)
             rows["customer/1"]["city"] = words[:8]
@@ -197,7 +220,9 @@ class WithOtherFeatures(PostgresCase):
         self.prepare(TABLES + '[election]\nlease = "1s"\n')
         hubs = [self.hub(folder="a")]
         hubs += [self.hub("--join", hubs[0].address, folder=name) for name in "bc"]
-        eventually(lambda: all(hub.bridge()["standby"] == 2 and hub.bridge()["state"] == "running" for hub in hubs))
+        eventually(
+            lambda: all(hub.bridge()["standby"] == 2 and hub.bridge()["state"] == "running" for hub in hubs)
+        )
         voters = lambda hub: hub.ask("GET", "/v1/status").body["agreed"][0]["voters"]  # noqa: E731
         eventually(lambda: all(len(voters(hub)) == 3 for hub in hubs))
         first = eventually(lambda: next((hub for hub in hubs if hub.bridge()["here"]), None))
@@ -231,8 +256,10 @@ class OwnServer(PostgresCase):
     @needs("openssl")
     def test_an_authority_demands_tls_and_the_right_name(self):
         for name in ("server", "stranger"):
-            request = f"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -out {name}.crt -keyout {name}.key"
-            subprocess.run(["openssl", *request.split(), "-subj", "/CN=localhost"], check=True, capture_output=True)
+            request = f"req -x509 -newkey rsa:2048 -nodes -out {name}.crt -keyout {name}.key"
+            subprocess.run(
+                ["openssl", *request.split(), "-subj", "/CN=localhost"], check=True, capture_output=True
+            )
         address = f"localhost:{self.server.port}"
 
         def refusal(authority, server):
@@ -275,7 +302,8 @@ class OwnServer(PostgresCase):
             GRANT INSERT ON audit TO PUBLIC;
             CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS
               'BEGIN INSERT INTO audit VALUES (NEW.note); RETURN NEW; END';
-            CREATE TRIGGER audit AFTER INSERT OR UPDATE OF note ON invoice FOR EACH ROW EXECUTE FUNCTION audit()""")
+            CREATE TRIGGER audit AFTER INSERT OR UPDATE OF note ON invoice
+              FOR EACH ROW EXECUTE FUNCTION audit()""")
         self.prepare(more='timeout = "2s"')
         # Each hub holds another further prefix of the bridge, so each has a job of its own.
         hubs = [self.hub("--keyspaces", "customer/", folder="first")]
@@ -292,8 +320,8 @@ class OwnServer(PostgresCase):
             self.assertBecomes(lambda: device.waiting(home), [])
         for device, home in zip(devices, homes):
             self.assertMirrors(device, home)
-        applied = [token for token, in self.sql("SELECT token FROM audit")]
-        records = [json.loads(edit) for edit, in self.sql("SELECT edit FROM syncline.rejected")]
+        applied = [token for (token,) in self.sql("SELECT token FROM audit")]
+        records = [json.loads(edit) for (edit,) in self.sql("SELECT edit FROM syncline.rejected")]
         rejected = [record["rows"][0]["new"]["note"] for record in records]
         print(f"\n{len(applied)} applied, {len(rejected)} rejected, {dict(faults)}", file=sys.stderr)
         self.assertEqual(sorted(applied + rejected), sorted(tokens))
@@ -349,7 +377,10 @@ class OwnServer(PostgresCase):
             if device.ask("POST", "/v1/update", operations, keyspace=home).status == 200:
                 return
         invoice["customer_id"] = int(home[-1])
-        device.edit({f"invoice/{-1 - turn}": invoice, f"line/{-1 - turn}": {"invoice_id": -1 - turn, "quantity": 1}}, home)
+        device.edit(
+            {f"invoice/{-1 - turn}": invoice, f"line/{-1 - turn}": {"invoice_id": -1 - turn, "quantity": 1}},
+            home,
+        )
 
 
 def replacements(members, before=None):

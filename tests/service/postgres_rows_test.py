@@ -1,4 +1,4 @@
-"""Rows of a real PostgreSQL become documents: types, keys, changes of the schema, and the traps of its stream."""
+"""Rows of a real PostgreSQL become documents: types, keys, changes of the schema, and its traps."""
 
 import json
 import random
@@ -27,7 +27,11 @@ TYPES = [
     ("timestamp", "infinity", "infinity"),
     ("interval", "1 mon -2 days 3.5 sec", "P1M-2DT3.5S"),
     ("bytea", "\\x00ff", "\\x00ff"),
-    ("jsonb", '{"z":[1,{"b":null}],"aa":12345678901234567891}', {"z": [1, {"b": None}], "aa": 12345678901234567891}),
+    (
+        "jsonb",
+        '{"z":[1,{"b":null}],"aa":12345678901234567891}',
+        {"z": [1, {"b": None}], "aa": 12345678901234567891},
+    ),
     ("jsonb", '"text"', "text"),
     ("json", '{"a":1, "a":"\\u0000"}', '{"a":1, "a":"\\u0000"}'),
     ("json[]", '{"{\\"a\\": 1}"}', ['{"a": 1}']),
@@ -45,12 +49,14 @@ class Rows(PostgresCase):
     def test_documents_follow_inserts_updates_deletes_and_moves(self):
         hub = self.running_hub()
         self.assertEqual(hub.document("customer/1"), {"id": 1, "city": "Kiel", "state": None, "email": "a@x"})
-        self.assertEqual(sorted(hub.documents()), ["customer/1", "invoice/1", "invoice/2", "line/1", "line/2"])
+        self.assertEqual(
+            sorted(hub.documents()), ["customer/1", "invoice/1", "invoice/2", "line/1", "line/2"]
+        )
         for sql in [
             "INSERT INTO customer VALUES (3, 'Hof', NULL, 'c@x'); INSERT INTO invoice VALUES (9, 3)",
             "ALTER TABLE invoice DROP CONSTRAINT invoice_note_key",
             f"UPDATE invoice SET note = '{random.Random(1).randbytes(50_000).hex()}' WHERE id = 1",
-            "UPDATE invoice SET customer_id = 2 WHERE id = 1",  # Its line follows, and the note isn't streamed.
+            "UPDATE invoice SET customer_id = 2 WHERE id = 1",  # The long note isn't streamed.
             "UPDATE invoice SET customer_id = NULL WHERE id = 2",
             "UPDATE invoice SET customer_id = 1 WHERE id = 2; UPDATE line SET id = 7 WHERE id = 2",
             "DELETE FROM line WHERE id = 3",
@@ -82,7 +88,9 @@ class Rows(PostgresCase):
         self.sql("""CREATE SCHEMA "my shop"; CREATE TABLE "my shop"."Odd""'s" (
             "te""am" text, name varchar(20), code char(3), day date, at timestamptz, "r" int,
             PRIMARY KEY (name, code, day, at))""")
-        insert = """INSERT INTO "my shop"."Odd""'s" VALUES (%s, %s, 'a', '2026-02-01', '2026-02-01 11:00+01', 1)"""
+        insert = (
+            """INSERT INTO "my shop"."Odd""'s" VALUES (%s, %s, 'a', '2026-02-01', '2026-02-01 11:00+01', 1)"""
+        )
         self.sql(insert, "a/b %", "x\"y\\ /*'")
         hub = self.running_hub(table("my shop.Odd\"'s", "team's/{te\"am}/all", allow=ALL))
         keyspace, tail = "team's/a%2Fb%20%25/all", "/a/2026-02-01/2026-02-01T10:00:00+00:00"
@@ -155,7 +163,9 @@ class Rows(PostgresCase):
 
         def is_waiting():
             if not slow[0].is_alive():  # The server's processes take the setting one by one.
-                slow[0] = threading.Thread(target=self.session(), args=("UPDATE invoice SET total = total + 1",))
+                slow[0] = threading.Thread(
+                    target=self.session(), args=("UPDATE invoice SET total = total + 1",)
+                )
                 slow[0].start()
             return self.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
 

@@ -43,6 +43,7 @@ void ChangeStream::match(TableId id, Relation& relation) const {
 }
 
 void ChangeStream::catch_up(Connection& writer) {
+  const bool was_behind = is_behind();
   awaited_marker_ = fmt::format("{} {}", slot_, ++markers_);
   // The stream has only what is on the server's disk. A standby needn't have the marker.
   const std::array<Statement, 1> marker{
@@ -52,6 +53,7 @@ void ChangeStream::catch_up(Connection& writer) {
   writer.run(marker);
   while (!awaited_marker_.empty()) {
     if (read_next()) continue;
+    if ((was_behind && marks_.has_ready()) || marks_.is_full()) break;
     // While the server decodes a large transaction of other tables, it sends only a keepalive every 30 s.
     if (!alarm_.wait(connection_.socket(), Alarm::Need::input,
                      connection_.silence_ends() + std::chrono::seconds(40)))

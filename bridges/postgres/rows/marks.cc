@@ -16,7 +16,7 @@ void Marks::see_from(Snapshot snapshot) {
 void Marks::add(std::string key, Cause cause) {
   if (const auto known = ready_.find(key); known != ready_.end()) {
     known->second = std::max(known->second, cause);
-  } else if (ready_.size() < keys_max && ready_bytes_ < bytes_max) {
+  } else if (!is_full()) {
     ready_bytes_ += key.size();
     ready_.emplace(std::move(key), cause);
   } else {

@@ -59,6 +59,7 @@ class Marks {
 
   // Returns whether take() would return a key.
   bool has_ready() const { return !ready_.empty() || (scratch_.queued() > 0 && queue_awaits_.empty()); }
+  bool is_full() const { return ready_.size() >= keys_max || ready_bytes_ >= bytes_max; }
   bool has_held() const { return !held_.empty() || !held_tables_.empty() || !queue_awaits_.empty(); }
   // Returns whether a change that the snapshot sees may still be unread.
   bool is_behind() const { return !ready_.empty() || scratch_.queued() > 0 || has_overflowed_; }
