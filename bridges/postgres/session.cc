@@ -243,7 +243,8 @@ void BridgeSession::publish(Clock::time_point began, const RowWriter::Tally& tal
       if (status.skipped.size() == shown_names_max) break;
       status.skipped.emplace(shortened(key), reason);
     }
-    status.unbridged.assign(changes_.unbridged().begin(), changes_.unbridged().end());
+    status.unbridged.clear();
+    for (const std::string& keyspace : changes_.unbridged()) status.unbridged.push_back(shortened(keyspace));
   });
 }
 

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 
+#include "bridges/postgres/database/layout.h"
 #include "bridges/postgres/database/row_keys.h"
 #include "bridges/postgres/rows/marks.h"
 #include "tests/support/eventually.h"
@@ -50,6 +51,15 @@ TEST(PostgresKeys, AreOnlyThoseThatTheDatabasePrints) {
     EXPECT_FALSE(is_key(KeyType::time, part)) << part;
   for (const char* const part : {"a b", "%2f", "%41", "%00", "%", "\xff"})
     EXPECT_FALSE(is_key(KeyType::text, part)) << part;
+}
+
+TEST(PostgresLayout, BridgesNoKeyspaceWhoseNameTheDatabaseWouldMisread) {
+  PostgresOptions options{.servers = {"db"}, .database = "shop", .user = "admin"};
+  options.tables = {{.name = "customer", .keyspace = "customer/{id}", .columns = {"*"}}};
+  const Layout layout = Layout::of(options).value();
+  EXPECT_TRUE(layout.is_bridged("customer/ä"));
+  EXPECT_FALSE(layout.is_bridged("customer/\xff"));
+  EXPECT_FALSE(layout.is_bridged(std::string("customer/1") + '\0' + "mine"));
 }
 
 TEST(PostgresMarks, OfAHugeTransactionWaitOnDiskUntilASnapshotSeesIt) {

@@ -16,6 +16,7 @@ KNOWN_NAME = re.compile(
     r"\b(\w+_(counter|set|map|register|flag)|all_keys|jwks_uri|wrong_cluster|invalid_argument)\b|SYNCLINE_\w+"
     r"|\b(dry_run|last_copy)\b"  # Parameters of requests.
     r"|\b(all_words|include_docs)\b"  # A function of SQL, and a parameter of CouchDB.
+    r"|\bpg_stat_activity\b"  # A view of PostgreSQL.
 )
 TOKEN = re.compile(
     r"""//[^\n]*|R"(\w*)\(.*?\)\1"|(?<!\w)'(?:\\.|[^'\\\n])'|(?:"(?:\\.|[^"\\\n])*"\s*)+""", re.S

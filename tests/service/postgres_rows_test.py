@@ -248,6 +248,8 @@ class Rows(PostgresCase):
         self.sql("UPDATE page SET body = '2' WHERE id = '2026-01-02'")
         self.assertBecomes(lambda: hub.bridge()["levels"]["skipped_rows"], 3)
         self.assertEqual(hub.document("page/2026-01-02", "team/a")["body"], 2)
+        self.sql("INSERT INTO page VALUES ('-infinity', 'a', '1')")
+        eventually(lambda: "leaves out the row page/-infinity" in hub.doctor())
 
     def test_writes_without_a_record_are_undone_and_reported(self):
         hub = self.running_hub()

@@ -125,8 +125,10 @@ bool Layout::is_judged(std::string_view keyspace) const {
          });
 }
 
+// A device chooses the name. PostgreSQL would refuse one that isn't UTF-8, and cut one at a zero byte.
 bool Layout::is_bridged(std::string_view keyspace) const {
-  return is_held(keyspace) &&
+  return sequence::measure(keyspace).utf8 == keyspace.size() &&
+         keyspace.find('\0') == std::string_view::npos && is_held(keyspace) &&
          std::ranges::any_of(patterns_, [&](const auto& each) { return each.matches(keyspace); });
 }
 

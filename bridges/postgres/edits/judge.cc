@@ -142,6 +142,11 @@ class EditScript {
   std::size_t answered_ = 0;
 };
 
+// Only a forged counter exceeds a bigint.
+std::string counter_value(std::uint64_t counter) {
+  return std::to_string(static_cast<std::int64_t>(counter));
+}
+
 std::string rejection_id(const std::string& keyspace, const StoredEdit& edit) {
   // An actor writes in one keyspace, but a forger could use one id in two.
   const std::uint64_t hash = XXH3_64bits(keyspace.data(), keyspace.size());
@@ -152,7 +157,7 @@ Statement rejection_statement(const std::string& keyspace, const StoredEdit& edi
   std::string text = edit.text;
   std::ranges::replace(text, '\0', ' ');
   return {reject_sql,
-          {rejection_id(keyspace, edit), keyspace, to_string(edit.actor), std::to_string(edit.counter),
+          {rejection_id(keyspace, edit), keyspace, to_string(edit.actor), counter_value(edit.counter),
            shortened(edit.key), refusal.code, refusal.reason, std::move(text)}};
 }
 
@@ -228,8 +233,7 @@ Judge::Tally Judge::judge(const std::string& keyspace, std::span<const StoredEdi
 
   std::vector<Statement> closing;
   for (const auto& [actor, counter] : cursors)
-    closing.push_back(
-        {raise_cursor_sql, {keyspace, actor, std::to_string(static_cast<std::int64_t>(counter))}});
+    closing.push_back({raise_cursor_sql, {keyspace, actor, counter_value(counter)}});
   closing.push_back({"COMMIT"});
   if (const Answers closed = send(std::move(closing)); closed.error) return roll_back(*closed.error);
   if (obstacle) {

@@ -33,7 +33,7 @@ void Marks::defer(std::string_view key) {
 }
 
 void Marks::add_streamed(TransactionId transaction, std::string key) {
-  if (snapshot_.sees(transaction)) return add(std::move(key));
+  if (snapshot_.sees(transaction)) return add(std::move(key), Cause::stream);
   if (held_.size() < keys_max && held_bytes_ < bytes_max) {
     held_bytes_ += key.size();
     held_.emplace_back(transaction, std::move(key));

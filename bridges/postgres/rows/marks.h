@@ -20,6 +20,7 @@ namespace syncline::postgres {
 enum class Cause {
   document,  // Its document has changed, and neither a record nor the stream is known to explain that.
   other,
+  stream,  // The stream has named its row.
 };
 
 using MarkedKeys = absl::flat_hash_map<std::string, Cause>;

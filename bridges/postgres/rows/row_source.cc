@@ -92,8 +92,11 @@ void RowSource::read_marked(const MarkedKeys& keys) {
   rows_.reserve(keys.size());
   for (const auto& [key, cause] : keys) {
     // A key that no row can have is absent. PostgreSQL would refuse the whole query for it.
-    if (const std::optional<RowKey> parsed = catalog_.parse_key(key))
+    if (const std::optional<RowKey> parsed = catalog_.parse_key(key)) {
       lists[catalog_.place_of(*parsed->table)].add(parsed->values);
+    } else if (cause == Cause::stream) {
+      odd_keys_.push_back(key);
+    }
     rows_.emplace(key, Row{.cause = cause});
   }
   for (const Table* const table : catalog_.parents_first()) {
