@@ -136,11 +136,12 @@ class Rows(PostgresCase):
                 if "invoice/99" in event.get("keys", {}):
                     return
 
-        watcher = threading.Thread(target=watch)
+        watcher = threading.Thread(target=watch, daemon=True)
         watcher.start()
         for _ in range(30):
             self.sql("UPDATE invoice SET total = total + 1")
             self.sql("ALTER TABLE invoice ALTER total TYPE numeric(10, 2) USING total + 0")
+        self.assertEqual(removed, [])
         self.sql("UPDATE invoice SET total = 1; COMMIT; BEGIN; LOCK invoice")
         eventually(lambda: "another transaction has locked a table" in hub.doctor())
         self.sql("INSERT INTO invoice VALUES (99, 1); COMMIT")
@@ -157,15 +158,14 @@ class Rows(PostgresCase):
             eventually(lambda: self.sql("SHOW synchronous_standby_names") == [(name,)])
 
         self.sql("SET synchronous_commit = local")
+        writer = self.session()
         await_standby("absent")
-        self.addCleanup(await_standby, "")
+        self.addCleanup(await_standby, "")  # Before the writer is closed, which waits for its commit.
         slow = [threading.Thread()]
 
         def is_waiting():
             if not slow[0].is_alive():  # The server's processes take the setting one by one.
-                slow[0] = threading.Thread(
-                    target=self.session(), args=("UPDATE invoice SET total = total + 1",)
-                )
+                slow[0] = threading.Thread(target=writer, args=("UPDATE invoice SET total = total + 1",))
                 slow[0].start()
             return self.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
 
