@@ -124,9 +124,9 @@ void BridgeSession::judge_keyspace(const std::string& name, Clock::time_point un
   if (edits.empty()) return;
   or_give_up(keyspace->flush());  // Otherwise a crash could give a judged counter to another edit.
 
-  const auto mark = [&](std::string key) {
+  const auto mark = [&](const std::string& key) {
     scratch_.add_place(key, name);
-    marks_.add(std::move(key));
+    marks_.add(key);
   };
   Judge judge(writer_, options_, catalog_, shapes_, backlog_);
   for (std::span<const StoredEdit> rest = edits; !rest.empty() && !backlog_.is_delayed(name);) {
@@ -138,7 +138,7 @@ void BridgeSession::judge_keyspace(const std::string& name, Clock::time_point un
     for (const StoredEdit& edit : rest.first(tally.done)) {
       judged.emplace(edit.key, Dot{edit.actor, edit.counter});
       marks_.insist(rejection_key(name, edit));
-      for (EditRow& row : parse_edit_record(edit.text).value_or(EditRecord()).rows) mark(std::move(row.key));
+      for (const EditRow& row : parse_edit_record(edit.text).value_or(EditRecord()).rows) mark(row.key);
     }
     rest = rest.subspan(tally.done);
     if (Clock::now() >= until) break;

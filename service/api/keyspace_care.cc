@@ -217,8 +217,9 @@ Refusal Call::missing_keyspace(const std::string& name) const {
 void check_no_bridge_uses(const Daemon& daemon, const std::function<bool(const std::string&)>& is_dropped) {
   const std::vector<std::string> held = daemon.replica.held_prefixes();
   const auto is_served = [&](const BridgeSettings& bridge, const std::string& name) {
-    return bridge.judges(name) &&
-           std::any_of(held.begin(), held.end(), [&](const std::string& each) { return name.starts_with(each); });
+    return bridge.judges(name) && std::any_of(held.begin(), held.end(), [&](const std::string& each) {
+             return name.starts_with(each);
+           });
   };
   for (const BridgeSettings& bridge : daemon.options.bridges.bridges) {
     const bool has_tables = bridge.kind.role == BridgeRole::tables;

@@ -232,6 +232,7 @@ Judge::Tally Judge::judge(const std::string& keyspace, std::span<const StoredEdi
   }
 
   std::vector<Statement> closing;
+  closing.reserve(cursors.size() + 1);
   for (const auto& [actor, counter] : cursors)
     closing.push_back({raise_cursor_sql, {keyspace, actor, counter_value(counter)}});
   closing.push_back({"COMMIT"});

@@ -53,11 +53,11 @@ void DocumentChanges::follow() {
 }
 
 void DocumentChanges::hand_over() {
-  for (Found& found : std::exchange(found_, {})) {
+  for (const Found& found : std::exchange(found_, {})) {
     for (const std::string& key : found.scanned) scratch_.doubt_place(key, found.keyspace);
-    for (std::string& key : found.changed) {
+    for (const std::string& key : found.changed) {
       scratch_.add_place(key, found.keyspace);
-      marks_.add(std::move(key), Cause::document);
+      marks_.add(key, Cause::document);
     }
   }
 }

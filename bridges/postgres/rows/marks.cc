@@ -13,12 +13,12 @@ void Marks::see_from(Snapshot snapshot) {
   std::erase_if(queue_awaits_, [this](TransactionId each) { return snapshot_.sees(each); });
 }
 
-void Marks::add(std::string key, Cause cause) {
+void Marks::add(const std::string& key, Cause cause) {
   if (const auto known = ready_.find(key); known != ready_.end()) {
     known->second = std::max(known->second, cause);
   } else if (!is_full()) {
     ready_bytes_ += key.size();
-    ready_.emplace(std::move(key), cause);
+    ready_.emplace(key, cause);
   } else {
     defer(key);
   }
@@ -33,7 +33,7 @@ void Marks::defer(std::string_view key) {
 }
 
 void Marks::add_streamed(TransactionId transaction, std::string key) {
-  if (snapshot_.sees(transaction)) return add(std::move(key), Cause::stream);
+  if (snapshot_.sees(transaction)) return add(key, Cause::stream);
   if (held_.size() < keys_max && held_bytes_ < bytes_max) {
     held_bytes_ += key.size();
     held_.emplace_back(transaction, std::move(key));

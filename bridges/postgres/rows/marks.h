@@ -40,9 +40,9 @@ class Marks {
   // Makes the marks ready that this snapshot sees. All reads from now on must use it, or a later one.
   void see_from(Snapshot snapshot);
 
-  void add(std::string key, Cause cause = Cause::other);
+  void add(const std::string& key, Cause cause = Cause::other);
   // Adds a key that the next round must read, however many it has.
-  void insist(std::string key) { ready_[std::move(key)] = Cause::other; }
+  void insist(const std::string& key) { ready_[key] = Cause::other; }
   // Adds a key that the present round must not read.
   void defer(std::string_view key);
   void add_streamed(TransactionId transaction, std::string key);

@@ -113,10 +113,10 @@ void RowWriter::finish(KeyspaceUpdate& update, const Version& version) {
   tally_.undone += outcome.unexplained;
   if (version.contains(outcome.first))
     changes_.note_own_update(keyspace, version.counter(outcome.first.actor) - outcome.first.counter + 1);
-  for (std::string& key : backlog_.settle(keyspace, std::move(outcome.remainder))) {
+  for (const std::string& key : backlog_.settle(keyspace, std::move(outcome.remainder))) {
     if (update.has_target(key)) continue;
     scratch_.add_place(key, keyspace);
-    marks_.add(std::move(key));
+    marks_.add(key);
   }
 }
 
