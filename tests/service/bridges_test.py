@@ -198,7 +198,7 @@ class Elections(BridgeCase):
         group = 'keyspaces = ["config"]\n'
         other = Hub(self, "b", group)
         hub = Hub(self, "a", group + table("etcd-mirror", "config", self.closed_url()), join=[other.address])
-        eventually(lambda: "[election]" in hub.doctor())
+        eventually(hub.voters)
         self.assertEqual(hub.status()["unheld"], [])
         hub.cli("status", "--wait-equal", "50s")
 
