@@ -155,7 +155,8 @@ class Procedures(SecuredCase):
         lost.kill()
 
         self.hubs[2] = new = self.hub("d", "--join", a.address)
-        a.cli("forget", lost.address)
+        for hub in (a, b):  # It had joined a moment ago, so the hubs may not share its address yet.
+            hub.cli("forget", lost.address)
         a.cli("members", "remove", lost_store)
         a.cli("members", "add", store_of(new))
         name_voters()
