@@ -49,9 +49,9 @@ class Edits(PostgresCase):
 
         eventually(lambda: "1 rejection that no app has dismissed" in hub.doctor())
         self.assertIn("1 rejection is open", syncline("--data", "hub", "status").stdout)
-        metrics = hub.ask("GET", "/metrics").body
-        for line in ("open_rejections", "accepted_total", "rejected_total"):
-            self.assertIn(f'syncline_bridge_{line}{{bridge="shop",kind="postgres"}} 1\n', metrics)
+        for name in ("open_rejections", "accepted_total", "rejected_total"):
+            line = f'syncline_bridge_{name}{{bridge="shop",kind="postgres"}} 1\n'
+            eventually(lambda: line in hub.ask("GET", "/metrics").body)
         device.cli("dismiss-rejection", MINE, rejection["id"])
         self.assertBecomes(lambda: self.sql("SELECT FROM syncline.rejected"), [])
         self.assertBecomes(lambda: (device.waiting(), device.rejections()), ([], []))
