@@ -1,4 +1,4 @@
-// Follows the replica, and marks each document that has changed, whoever wrote it.
+// Follows the replica, and marks each document that a device, a caller or another hub has changed.
 //
 // That undoes writes without a record, and repairs what a second bridge wrote from an older snapshot.
 //
