@@ -14,6 +14,9 @@ ROOT = Path(__file__).resolve().parents[2]
 SECTION = re.compile(r"\s*// -{4} (.*?) -{4}")
 SECTION_ENDS = (" private:", "};", "#pragma GCC visibility pop")
 TRAILING = re.compile(r'((?:[^"/]|"[^"]*"|/(?!/))*\S\s+)// (.*)')
+DETAIL = re.compile(r"^namespace detail \{\n.*?^\}  // namespace detail\n", re.MULTILINE | re.DOTALL)
+# Doxygen would give this comment to the next member.
+INHERITED_CONSTRUCTOR = re.compile(r"^(  using \w+<.*>::\w+;)  // .*", re.MULTILINE)
 # These headers are mostly for the library itself. Apps need only the named types.
 PARTS = {
     "crdt/bounded_logic.h": "Holding",
@@ -84,6 +87,13 @@ def paragraphs(texts: list[str]) -> list[str]:
     return lines + ["@endverbatim"] * is_example
 
 
+def commented(texts: list[str]) -> list[str]:
+    """Doxygen leaves the slashes of line comments in examples, so those stand in a block comment."""
+    if "@verbatim" in texts:
+        return ["/**", *texts, "*/"]
+    return [f"/// {text}" for text in texts]
+
+
 def is_comment(line: str) -> bool:
     return line.lstrip().startswith("//")
 
@@ -109,9 +119,7 @@ def converted(header: str) -> list[str]:
             lines.append(f"/// @name {section[1][0].upper()}{section[1][1:]}")
             lines += [f"/// {text}" for text in paragraphs(about_section)] + ["///@{", ""]
             is_in_section = True
-        elif not lines:
-            lines.append("/// @file")
-        lines += [f"/// {text}" for text in paragraphs(texts)]
+        lines += commented(["@file"] * (not lines) + paragraphs(texts))
     return lines
 
 
@@ -119,6 +127,9 @@ def filtered(path: str) -> str:
     """Returns what Doxygen shall see of the header at this path from the root."""
     # Only macros and specialisations for other libraries follow the namespace.
     header = "".join((ROOT / path).read_text().partition("}  // namespace syncline\n")[:2])
+    header = INHERITED_CONSTRUCTOR.sub(r"\1", DETAIL.sub("", header))
+    # Doxygen takes `local` for a keyword of another language, if a space follows it.
+    header = header.replace("bool local =", "bool local=")
     if path in PARTS:
         header = part_of(header, PARTS[path])
     for name in HIDDEN.get(path, "").split():

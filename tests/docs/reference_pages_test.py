@@ -30,6 +30,14 @@ class Pages(unittest.TestCase):
         self.assertLessEqual({"open", "keyspace"}, doxygen_members("cpp/classsyncline_1_1Replica.html"))
         self.assertIn("ada.merge(back), bob.merge(gone);", text_of("cpp/classsyncline_1_1OrSet.html"))
 
+    def test_no_member_is_lost_to_a_word_that_doxygen_knows(self):
+        self.assertIn("detail", doxygen_members("cpp/structsyncline_1_1Error.html"))
+        self.assertIn("local", doxygen_members("cpp/structsyncline_1_1EventBatch.html"))
+
+    def test_no_page_shows_the_marks_of_comments(self):
+        pages = [page for language in ("c", "cpp") for page in (PAGES / language).glob("*.html")]
+        self.assertEqual([page.name for page in pages if re.search(r"/// |< Takes", text_of(page))], [])
+
     def test_each_name_on_the_first_page_of_cpp_is_a_link(self):
         names = (ROOT / "docs/reference/cpp.dox").read_text().count("syncline::")
         self.assertEqual((PAGES / "cpp/index.html").read_text().count('<a class="el"'), names)
