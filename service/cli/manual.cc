@@ -55,7 +55,7 @@ std::map<std::string_view, std::vector<const Command*>> command_groups() {
 bool is_one_word(const Command& command) { return command.name.find(' ') == std::string_view::npos; }
 
 void print_summary(const Command& command) {
-  fmt::print("  {:33}{}\n", fmt::format("{} {}", command.name, command.arguments), command.help);
+  fmt::print("  {:32} {}\n", fmt::format("{} {}", command.name, command.arguments), command.help);
 }
 
 void print_bash_completion() {
@@ -146,7 +146,7 @@ int run_help(const CommandLine& line) {
   const Command& command = command_named(name);
   fmt::print("usage: syncline {} {}\n\n{}.\n\n", command.name, command.arguments, command.help);
   for (const Option* const each : command.options())
-    fmt::print("  --{:25}{}\n", fmt::format("{} {}", each->name, each->value), each->help);
+    fmt::print("  --{:24} {}\n", fmt::format("{} {}", each->name, each->value), each->help);
   if (!command.json_note.empty()) fmt::print("\n{}.\n", command.json_note);
   return done;
 }

@@ -229,6 +229,11 @@ class Surroundings(Case):
             self.assertIn("--data DIR", syncline(name, "--help").stdout)
         self.assertRegex(syncline("--version").stdout, r"syncline \d+\.\d+")
 
+    def test_help_keeps_a_long_option_apart_from_its_text(self):
+        options = re.findall(r"^  --.*", syncline("help", "serve").stdout, re.M)
+        self.assertGreater(len(options), 50)
+        self.assertEqual([line for line in options if re.match(r"  --\S+ [A-Z]{2,}[a-z]", line)], [])
+
     @needs("groff")
     def test_the_manual_of_syncline_keys_has_all_that_its_help_names(self):
         page = subprocess.run(
