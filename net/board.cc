@@ -33,6 +33,18 @@ void add(const PeerState& peer, std::chrono::milliseconds now, NodeMetrics& metr
   if (peer.lag.since) links.time_behind = std::max(links.time_behind, now - *peer.lag.since);
 }
 
+// Returns why a wait for all peers hasn't ended.
+std::string why_not_synced(const Board::Rows& links, const std::vector<PeerState>& unlinked) {
+  const auto is_connected = [](const auto& one) {
+    return one.second->state.state == PeerState::State::connected;
+  };
+  if (std::any_of(links.begin(), links.end(), is_connected))
+    return "not all connected peers were found equal in time";
+  for (const PeerState& peer : unlinked)
+    if (!peer.last_error.empty()) return "no peer is connected; " + peer.address + ": " + peer.last_error;
+  return "no peer is connected";
+}
+
 }  // namespace
 
 void Board::post(News news) {
@@ -156,7 +168,7 @@ Result<void> Board::wait_until_synced(std::chrono::milliseconds timeout) const {
     }
     waited = true;
     if (!changed_.wait_until(lock, until, [&] { return changes_ != seen || closed_; })) {
-      return failure(Errc::timeout, "not all connected peers were found equal in time");
+      return failure(Errc::timeout, why_not_synced(links_, unlinked_));
     }
   }
 }

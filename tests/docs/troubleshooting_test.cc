@@ -225,6 +225,31 @@ TEST(Troubleshooting, NotSyncedInTime) {
   expect_shown(to_string(synced.error()));
 }
 
+TEST(Troubleshooting, NotSyncedBecauseNoLinkWorks) {
+  const DeadPort nobody;
+  const std::string address = nobody.address();
+  auto options = here();
+  options.join = {address};
+  Peer a(std::move(options));
+  std::string told;
+  EXPECT_TRUE(eventually([&] {
+    told = to_string(a.node->wait_until_synced(milliseconds(1)).error());
+    return told.find(address) != std::string::npos;
+  }));
+  expect_shown(told, {{address, "127.0.0.1:7946"}});
+}
+
+TEST(Troubleshooting, NotSyncedWithASilentPeer) {
+  Peer a(here());
+  auto other = Replica::open();
+  RawPeer silent(a.node->port());
+  ASSERT_TRUE(silent.greet(*other, "corner-shop"));
+  ASSERT_TRUE(eventually([&] { return a.connected() == 1; }));
+  const auto synced = a.node->wait_until_synced(milliseconds(1));
+  ASSERT_FALSE(synced);
+  expect_shown(to_string(synced.error()));
+}
+
 TEST(Troubleshooting, AStoreInUse) {
   const Folder folder;
   const std::string path = folder / "shop.db";
