@@ -316,7 +316,8 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
     core.input().text(key);
     const isAllowed = core.check(calls.rules_allow(handle, Number(call === 'mayRemove()'))) !== 0;
     // A tab's replica knows only what its keeper allows.
-    return isAllowed && this.delivery.access !== 'read';
+    const { access } = this.delivery;
+    return isAllowed && access !== 'read' && access !== 'none';
   }
 
   /** Returns the replica and the keyspace's handle. Throws if the keyspace has ended. */

@@ -70,6 +70,16 @@ test('all tabs follow the rules and the role, and lose the keyspace together', a
   assert.deepEqual(await databasesOf(first, 'bob'), ['syncline/test/bob']);
 });
 
+test('a tab of a user without access says that no key may be written or erased', async () => {
+  const tab = await openTab(browser, site, 'dora');
+  await tab.evaluate(async () => void (window.team = await db.keyspace('ada')));
+  await until(() => tab.evaluate(() => team.delivery.access), 'none');
+  assert.deepEqual(await tab.evaluate(() => [team.mayWrite('card/1'), team.mayRemove('card/1')]), [
+    false,
+    false,
+  ]);
+});
+
 test("tabs share files, and transfers outlive the keeper's tab", async (t) => {
   const remote = await loaded(await openDevice(t, site, 'carl'), 'carl');
   const pages = [
