@@ -60,6 +60,6 @@ add_test(NAME kitchen_story COMMAND kitchen)
 set_tests_properties(kitchen_story PROPERTIES TIMEOUT 120)
 add_test(NAME registry_demo COMMAND registry --kill 200)
 add_test(NAME registry_cut_demo COMMAND registry --cut 200)
-set_tests_properties(registry_demo registry_cut_demo PROPERTIES TIMEOUT 120)
 add_test(NAME analytics_story COMMAND analytics)
-set_tests_properties(analytics_story PROPERTIES TIMEOUT 120)
+# These take seconds, but minutes under sanitizers without optimisation.
+set_tests_properties(registry_demo registry_cut_demo analytics_story PROPERTIES TIMEOUT 600)

@@ -65,7 +65,7 @@ class Reference(unittest.TestCase):
         header = '// A file.\n\n// Like Result<T>:\n//\n//   a < b\nauto url = "x://y";  // The `<url>`.\n'
         self.assertEqual(FILTER["converted"](header), [
             "/// @file", "/// A file.", "",
-            r"/// Like Result\<T\>:", "/// @verbatim", "/// a < b", "/// @endverbatim",
+            "/**", r"Like Result\<T\>:", "@verbatim", "a < b", "@endverbatim", "*/",
             'auto url = "x://y";  ///< The `<url>`.',
         ])
 

@@ -241,13 +241,19 @@ TEST(Troubleshooting, NotSyncedBecauseNoLinkWorks) {
 
 TEST(Troubleshooting, NotSyncedWithASilentPeer) {
   Peer a(here());
+  a.put("tea", "2.50");
   auto other = Replica::open();
+  const Keyspace shop = other->keyspace("shop");
   RawPeer silent(a.node->port());
   ASSERT_TRUE(silent.greet(*other, "corner-shop"));
-  ASSERT_TRUE(eventually([&] { return a.connected() == 1; }));
-  const auto synced = a.node->wait_until_synced(milliseconds(1));
-  ASSERT_FALSE(synced);
-  expect_shown(to_string(synced.error()));
+  silent.flush();
+  std::string told;
+  EXPECT_TRUE(eventually([&] {
+    const auto synced = a.node->wait_until_synced(milliseconds(1));
+    told = synced ? "" : to_string(synced.error());
+    return told.find("connected peers") != std::string::npos;
+  }));
+  expect_shown(told);
 }
 
 TEST(Troubleshooting, AStoreInUse) {
