@@ -1,6 +1,7 @@
 #include "service/rules/rules_in_use.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 #include <string>

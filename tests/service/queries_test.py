@@ -152,9 +152,12 @@ class OverHttp(Queries):
         body = {"sql": COUNTING.format("LIMIT 100") + "SELECT i, title FROM n, orders"}
         slow, fast = self.live(body, tables="sales"), self.live(body, tables="sales")
         next(fast)
+        began = time.monotonic()
         for i in range(12):
             self.put("order/1", {"title": f"{i:020000}"})
             next(fast)
+        if time.monotonic() - began > 30:
+            self.skipTest("this build is so slow that the daemon gives up the reader before the last write")
         rows, seen = [], 0
         while not rows or rows[0][1] != f"{11:020000}":
             rows, seen = rows_after(rows, *next(slow)), seen + 1

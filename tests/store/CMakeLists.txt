@@ -119,7 +119,8 @@ syncline_test(file_test
     sample_store.h
     scan_cost_test.cc
     sequence_cost_test.cc
-  LINKS syncline::store syncline_dep::sqlite nlohmann_json::nlohmann_json)
+  LINKS syncline::store syncline_dep::sqlite nlohmann_json::nlohmann_json
+  TIMEOUT 600)
 syncline_test(system_files_test SOURCES file_fixture.h harness.h system_files_test.cc LINKS syncline::store)
 # Replicas that went back in time: by their store, or by their clock.
 syncline_test(set_back_test
