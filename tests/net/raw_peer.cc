@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
 
 namespace syncline::test {
 namespace {
@@ -38,7 +39,9 @@ RawPeer::RawPeer(std::uint16_t port, int receive_bytes, std::uint8_t host)
   const sockaddr_in here = loopback(0, host);
   EXPECT_EQ(::bind(socket_, reinterpret_cast<const sockaddr*>(&here), sizeof here), 0);
   const sockaddr_in address = loopback(port);
-  EXPECT_EQ(::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+  const int connected = ::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  const int error = connected == 0 ? 0 : errno;
+  EXPECT_TRUE(error == 0) << "connect() failed with errno " << error;
 }
 
 RawPeer::~RawPeer() {

@@ -26,6 +26,7 @@ class Setup(PostgresCase):
         return "\n".join(f"{each['what']}: {each['remedy']}" for each in problems)
 
     def test_the_demo_ends_well(self):
+        self.configure()  # Skips if the daemon was built without the bridge.
         words = [sys.executable, "-B", ROOT / "demos/postgres/run.py", shutil.which("syncline")]
         printed = subprocess.run(words, capture_output=True, text=True, timeout=200)
         self.assertEqual((printed.returncode, printed.stderr), (0, ""), printed.stdout)
