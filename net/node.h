@@ -310,7 +310,8 @@ class SYNCLINE_EXPORT Node {
   bool is_attaching() const;
   // Waits until at least one peer is connected, all connected peers are in sync, and is_attaching() is false.
   // Fails with `timeout`, with `closed` if the node stops, and with `invalid_argument` on the node's own
-  // thread.
+  // thread. A keyspace that a peer lacks or denies doesn't count, even if changes wait in it; see
+  // Keyspace::delivery().
   Result<void> wait_until_synced(std::chrono::milliseconds timeout);
   // Compares with all peers now instead of at the next tick.
   void sync_now();
