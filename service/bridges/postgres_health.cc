@@ -1,5 +1,6 @@
 #include "service/bridges/postgres_health.h"
 
+#include <absl/strings/str_join.h>
 #include <fmt/core.h>
 
 #include <utility>
@@ -14,22 +15,20 @@ std::string counted_things(std::uint64_t count, std::string_view one, std::strin
 }
 
 std::string postgres_activity(const PostgresStatus& status) {
-  std::string text;
+  std::vector<std::string> parts;
   if (status.copying) {
-    text = fmt::format("it has compared {} ", status.copying->rows);
-    if (status.copying->rows < status.copying->rows_expected)
-      text += fmt::format("of about {} ", status.copying->rows_expected);
-    text += "rows";
+    const auto [rows, expected] = *status.copying;
+    parts.push_back(rows < expected ? fmt::format("it has compared {} of about {} rows", rows, expected)
+                                    : fmt::format("it has compared {} rows", rows));
   } else if (status.age) {
-    text = fmt::format("it was current {:.1f} s ago", std::chrono::duration<double>(*status.age).count());
-  } else {
-    return {};
+    parts.push_back(
+        fmt::format("it was current {:.1f} s ago", std::chrono::duration<double>(*status.age).count()));
   }
   if (status.edits_waiting > 0)
-    text += ", " + counted_things(status.edits_waiting, "edit waits", "edits wait");
+    parts.push_back(counted_things(status.edits_waiting, "edit waits", "edits wait"));
   if (status.rejections > 0)
-    text += ", " + counted_things(status.rejections, "rejection is open", "rejections are open");
-  return text;
+    parts.push_back(counted_things(status.rejections, "rejection is open", "rejections are open"));
+  return absl::StrJoin(parts, ", ");
 }
 
 std::vector<Finding> postgres_remarks(const std::string& name, const PostgresStatus& status) {

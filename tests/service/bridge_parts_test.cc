@@ -3,6 +3,7 @@
 #include <fstream>
 
 #include "service/bridges/credentials.h"
+#include "service/bridges/postgres_health.h"
 #include "service/bridges/roll.h"
 #include "service/bridges/topic_keys.h"
 #include "service/config/config_table.h"
@@ -92,6 +93,18 @@ TEST(Roll, VotersGrowToThreeAndAbsentOnesAreReplaced) {
   EXPECT_FALSE(better_voters({self, linked, {c, Voter::State::unlinked}}, {b}));
   EXPECT_THAT(better_voters({self, linked, {c, Voter::State::silent}}, {b, d}).value_or(none),
               ElementsAre(a, b, d));
+}
+
+TEST(PostgresHealth, NamesOpenWorkInEachPhaseOfTheBridge) {
+  EXPECT_EQ(health_of_postgres("shop", {}).activity, "");
+  PostgresStatus status{.edits_waiting = 2, .rejections = 1};
+  EXPECT_EQ(health_of_postgres("shop", status).activity, "2 edits wait, 1 rejection is open");
+  status.age = std::chrono::milliseconds(500);
+  EXPECT_EQ(health_of_postgres("shop", status).activity,
+            "it was current 0.5 s ago, 2 edits wait, 1 rejection is open");
+  status.copying = {.rows = 5, .rows_expected = 9};
+  EXPECT_EQ(health_of_postgres("shop", status).activity,
+            "it has compared 5 of about 9 rows, 2 edits wait, 1 rejection is open");
 }
 
 TEST(TopicKeys, AMessageBeyondTheLimitsIsSkippedOrStopsTheImport) {
