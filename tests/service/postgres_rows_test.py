@@ -268,11 +268,12 @@ class Rows(PostgresCase):
         self.prepare()
         first = self.hub("--keyspaces", MINE, folder="first")
         second = self.hub("--keyspaces", THEIRS, "--join", first.address, folder="second")
+        # The first hub began alone, and pauses its bridge for the first election.
+        eventually(lambda: second.bridge()["here"] and first.bridge()["here"])
         self.sql("UPDATE invoice SET customer_id = 2 WHERE id = 1")
         for hub, keyspace in ((first, MINE), (second, THEIRS)):
             self.assertMirrors(hub, keyspace)
             self.assertIsNone(hub.verdict(hub.edit({keyspace: {"city": "Hof"}}, keyspace), keyspace))
-            self.assertTrue(hub.bridge()["here"])
             names = json.dumps(hub.ask("GET", "/v1/keyspaces").body)
             self.assertEqual([each for each in (MINE, THEIRS, "catalog") if each in names], [keyspace])
 
