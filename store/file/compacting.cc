@@ -12,9 +12,12 @@ Result<std::unique_ptr<Draft>> make_compact_draft(SqliteStore& store, const std:
   auto draft = Draft::beside(path, rights);
   if (!draft) return draft;
   if (auto ended = database.end_reading(); !ended) return tl::unexpected(ended.error());
-  auto vacuum = database.connection().prepare("VACUUM INTO ?");
-  if (!vacuum) return tl::unexpected(vacuum.error());
-  auto done = vacuum->bind(SqlText{(*draft)->name()}).run();
+  // SQLite gives the copy a page cache of its own, as large as the store's is at that moment.
+  auto done = database.read_once([&]() -> Result<void> {
+    auto vacuum = database.connection().prepare("VACUUM INTO ?");
+    if (!vacuum) return tl::unexpected(vacuum.error());
+    return vacuum->bind(SqlText{(*draft)->name()}).run();
+  });
   // The copy's pages have new checksums, so it would hide that rows are missing.
   if (done) done = store.check_pages();
   if (!done) return tl::unexpected(done.error());

@@ -101,6 +101,7 @@ syncline_test(file_test
   SOURCES
     child.h
     commit_window_test.cc
+    copy_memory_test.cc
     damage_test.cc
     deferred_io_test.cc
     file_commits_test.cc
