@@ -183,6 +183,7 @@ class Rows(PostgresCase):
             self.sql("UPDATE invoice SET total = 30 - total WHERE customer_id = 1")
             invoices = hub.documents(prefix="invoice/").values()
             self.assertEqual(sum(float(each["total"]) for each in invoices), 30)
+        self.pass_a_round(hub)  # Each second state equals the last one, so a hub that lags may look current.
         self.assertMirrors(hub)
 
     def test_more_rows_than_a_round_holds_are_copied_changed_and_moved(self):
