@@ -1,4 +1,4 @@
-// A backup and a purge copy the whole file, and take little memory beside the replica's caches.
+// A backup and a purge copy the whole file without a second page cache. Only SQLite's memory is counted.
 #include <sqlite3.h>
 
 #include "tests/store/file_fixture.h"
