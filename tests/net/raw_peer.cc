@@ -28,6 +28,15 @@ std::uint16_t bind_any(int socket) {
   return ntohs(address.sin_port);
 }
 
+// Linux doesn't restart an interrupted call on a socket that has a timeout. Newer versions of libuv use
+// io_uring, whose end interrupts the thread that made the loop.
+template <class Call>
+auto uninterrupted(const Call& call) {
+  auto result = call();
+  while (result < 0 && errno == EINTR) result = call();
+  return result;
+}
+
 }  // namespace
 
 RawPeer::RawPeer(std::uint16_t port, int receive_bytes, std::uint8_t host)
@@ -39,7 +48,8 @@ RawPeer::RawPeer(std::uint16_t port, int receive_bytes, std::uint8_t host)
   const sockaddr_in here = loopback(0, host);
   EXPECT_EQ(::bind(socket_, reinterpret_cast<const sockaddr*>(&here), sizeof here), 0);
   const sockaddr_in address = loopback(port);
-  const int connected = ::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  const int connected = uninterrupted(
+      [&] { return ::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address); });
   const int error = connected == 0 ? 0 : errno;
   EXPECT_TRUE(error == 0) << "connect() failed with errno " << error;
 }
@@ -50,7 +60,8 @@ RawPeer::~RawPeer() {
 
 bool RawPeer::send(std::string_view bytes) {
   while (!bytes.empty()) {
-    const ssize_t sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const ssize_t sent =
+        uninterrupted([&] { return ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL); });
     if (sent <= 0) return false;
     bytes.remove_prefix(static_cast<std::size_t>(sent));
   }
@@ -59,19 +70,16 @@ bool RawPeer::send(std::string_view bytes) {
 
 std::string RawPeer::receive() {
   std::array<char, 4096> buffer{};
-  ssize_t size = 0;
-  do {  // Newer versions of libuv use io_uring, whose end interrupts the thread that made the loop.
-    size = ::recv(socket_, buffer.data(), buffer.size(), 0);
-  } while (size < 0 && errno == EINTR);
+  const ssize_t size = uninterrupted([&] { return ::recv(socket_, buffer.data(), buffer.size(), 0); });
   return size <= 0 ? std::string() : std::string(buffer.data(), static_cast<std::size_t>(size));
 }
 
 bool RawPeer::closed_by_peer() {
   std::array<char, 4096> buffer{};
   while (true) {
-    const ssize_t size = ::recv(socket_, buffer.data(), buffer.size(), 0);
+    const ssize_t size = uninterrupted([&] { return ::recv(socket_, buffer.data(), buffer.size(), 0); });
     if (size == 0) return true;
-    if (size < 0 && errno != EINTR) return errno == ECONNRESET;
+    if (size < 0) return errno == ECONNRESET;
   }
 }
 
