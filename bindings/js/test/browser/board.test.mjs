@@ -135,9 +135,14 @@ test('the note shows cursors, keeps CRLF, and undoes only own edits', async () =
 
 test('logging out warns of unsynced work, and removes it', async () => {
   const page = await browser.visit(`${url}?board=board/logout&sql=no`);
-  await page.getByTestId('login-guest-3').click();
-  await shows(page, 'connection', 'connected');
-  await synced(page);
+  async function logIn() {
+    await page.getByTestId('login-guest-3').click();
+    // The page may be connected before its board is open.
+    await page.getByTestId('card').first().waitFor();
+    await shows(page, 'connection', 'connected');
+    await synced(page);
+  }
+  await logIn();
   await page.getByTestId('logout').click();
   assert.equal(await page.getByTestId('logout-warning').count(), 0);
   await page.getByTestId('logout-cancel').click();
@@ -152,8 +157,7 @@ test('logging out warns of unsynced work, and removes it', async () => {
   );
   await page.getByTestId('logout-confirm').click();
   await page.waitForURL((address) => !address.searchParams.has('user'));
-  await page.getByTestId('login-guest-3').click();
-  await shows(page, 'connection', 'connected');
+  await logIn();
   assert.equal(await page.getByTestId('card').count(), 7);
 });
 
