@@ -314,7 +314,7 @@ port-musl port-macos port-ios port-android: deps
 	@cmake/install-packages zig
 	@JOBS=$(JOBS) cmake/ports/run $(@:port-%=%)
 
-SOURCES = $(shell git ls-files '*.h' '*.c' '*.cc' ':!tests/releases/3e036c1' ':!tests/releases/8abbbd8' ':!tests/releases/f8f9ec6')
+SOURCES = $(shell git ls-files '*.h' '*.c' '*.cc' ':!tests/releases/*/*')
 lint tidy: deps-lint
 	@.ci/lint --jobs $(JOBS) $(FILES)
 format: deps-lint
