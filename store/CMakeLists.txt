@@ -314,10 +314,14 @@ syncline_library(store UMBRELLA
     system/file_lock.h
     system/files${for_system}.cc
     system/files.h
+    system/forks.cc
+    system/forks.h
     system/machine${for_system}.cc
     system/machine.h
     system/publishing.cc
     system/publishing.h
+    system/thread.cc
+    system/thread.h
     system/write_back.h
     watch/companion.h
     watch/companion_calls.cc

@@ -7,10 +7,10 @@
 
 namespace syncline {
 
-void Chores::start(std::shared_ptr<Turns> turns) {
+Result<void> Chores::start(std::shared_ptr<Turns> turns) {
   file_.schedule(keeper_.chore_time());
-  if (keeper_.host_runs() || !committer_.has_store()) return;
-  keeper_.start([this, turns = std::move(turns)] {
+  if (keeper_.host_runs() || !committer_.has_store()) return {};
+  return keeper_.start([this, turns = std::move(turns)] {
     while (wait_until_due(turns->gate())) {
       Turn turn(turns);
       if (turn.is_open()) run(turn.lock());

@@ -28,7 +28,7 @@ class Chores {
         collecting_(collect_leaves) {}
 
   // Starts the replica's own thread, if it needs one. Call it without the lock.
-  void start(std::shared_ptr<Turns> turns);
+  [[nodiscard]] Result<void> start(std::shared_ptr<Turns> turns);
   // Returns when the next chore is due, by Timekeeper::chore_time().
   std::chrono::milliseconds next_due(ReplicaLock& lock) const;
   // Does the chores that are due: commits gathered updates, and checks and tidies a slice of the file.

@@ -25,6 +25,13 @@ milliseconds Timekeeper::wall_time() const { return clock_ ? clock_().wall : os:
 
 milliseconds Timekeeper::chore_time() const { return host_runs_ ? now().monotonic : steady_time(); }
 
+Result<void> Timekeeper::start(std::function<void()> work) {
+  auto thread = os::Thread::start("sl-chores", std::move(work));
+  if (!thread) return tl::unexpected(thread.error());
+  thread_ = std::move(*thread);
+  return {};
+}
+
 bool Timekeeper::wait(ReplicaMutex::Lock& lock, absl::FunctionRef<milliseconds()> next) {
   while (!stopped_) {
     const milliseconds due = wakes_at_ = next();
@@ -42,14 +49,6 @@ bool Timekeeper::wait(ReplicaMutex::Lock& lock, absl::FunctionRef<milliseconds()
 void Timekeeper::stop() {
   stopped_ = true;
   changed_.notify_all();
-}
-
-void Timekeeper::join() {
-  if (thread_.get_id() == std::this_thread::get_id()) {
-    thread_.detach();
-  } else if (thread_.joinable()) {
-    thread_.join();
-  }
 }
 
 }  // namespace syncline

@@ -8,11 +8,11 @@
 
 #include <chrono>
 #include <functional>
-#include <thread>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "store/access/replica_mutex.h"
+#include "store/system/thread.h"
 #include "sync/time.h"
 
 namespace syncline {
@@ -32,7 +32,7 @@ class Timekeeper {
   std::chrono::milliseconds chore_time() const;
 
   // Starts the thread, which runs `work`.
-  void start(std::function<void()> work) { thread_ = std::thread(std::move(work)); }
+  [[nodiscard]] Result<void> start(std::function<void()> work);
   // For the thread: waits until `next()` has come, the time of the next chore or `never`. Calls `next` under
   // the lock, and releases the lock to wait. Returns false after stop().
   bool wait(ReplicaMutex::Lock& lock, absl::FunctionRef<std::chrono::milliseconds()> next);
@@ -45,7 +45,7 @@ class Timekeeper {
   // Makes wait() return false. Call it under the lock.
   void stop();
   // Waits for the thread's end. On the thread itself, lets it end later. Call it without the lock.
-  void join();
+  void join() { thread_.join(); }
 
  private:
   std::function<Time()> clock_;  // Empty for the system's clocks.
@@ -53,7 +53,7 @@ class Timekeeper {
   bool stopped_ = false;
   std::chrono::milliseconds wakes_at_ = never;  // When the waiting thread looks for chores again.
   ReplicaSignal changed_;
-  std::thread thread_;
+  os::Thread thread_;
 };
 
 }  // namespace syncline

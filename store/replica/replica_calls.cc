@@ -92,8 +92,9 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     turn.finish();
   }
 #endif
-  state->chores.start(turns_of(state));
-  return Replica(state);
+  Replica replica(state);
+  if (auto started = state->chores.start(turns_of(state)); !started) return tl::unexpected(started.error());
+  return replica;
 }
 
 Replica::Replica(std::shared_ptr<ReplicaState> state) : state_(std::move(state)) {}

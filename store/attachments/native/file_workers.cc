@@ -70,13 +70,13 @@ void FileWorkers::handle_work(const WriteAccess& access) {
 
 // The thread keeps the replica's parts alive, because one of its watchers may close the replica.
 bool FileWorkers::start_thread(void (FileWorkers::*loop)()) {
-  try {
-    threads_.emplace_back([this, loop, kept = turns_.lock()] { (this->*loop)(); });
-    return true;
-  } catch (const std::system_error& error) {
-    note_error({Errc::limit, std::string("a thread for files can't be started: ") + error.what()});
+  auto thread = os::Thread::start("sl-files", [this, loop, kept = turns_.lock()] { (this->*loop)(); });
+  if (!thread) {
+    note_error(thread.error());
     return false;
   }
+  threads_.push_back(std::move(*thread));
+  return true;
 }
 
 // ---- jobs ----
@@ -234,8 +234,7 @@ void FileWorkers::close() {
 
 void FileWorkers::join() {
   folder_.interrupt();
-  for (std::thread& thread : threads_)
-    thread.get_id() == std::this_thread::get_id() ? thread.detach() : thread.join();
+  for (os::Thread& thread : threads_) thread.join();
   std::list<FileJob> left;
   {
     const auto lock = gate_.lock();

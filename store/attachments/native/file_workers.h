@@ -12,7 +12,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -22,6 +21,7 @@
 #include "store/attachments/native/file_watch.h"
 #include "store/attachments/native/job_queue.h"
 #include "store/replica/turn.h"
+#include "store/system/thread.h"
 
 namespace syncline {
 
@@ -109,7 +109,7 @@ class FileWorkers final : public FileDriver {
   std::vector<FileRecord> last_records_;  // From close().
   std::optional<Error> last_error_;
   bool has_read_failed_ = false;  // `last_error_` is that of a read.
-  std::vector<std::thread> threads_;
+  std::vector<os::Thread> threads_;
   std::size_t workers_ = 0, idle_workers_ = 0;
   bool has_clerk_ = false;
   Millis clerk_wakes_at_ = Timekeeper::never;
