@@ -81,6 +81,10 @@ function(syncline_outer_options out)
 endfunction()
 
 function(syncline_private_flags target)
+  # An app that contains Syncline may hand down include_directories() that have a store/event.h of its own.
+  if(NOT PROJECT_IS_TOP_LEVEL)
+    target_include_directories(${target} BEFORE PRIVATE "${PROJECT_SOURCE_DIR}")
+  endif()
   target_compile_options(${target} PRIVATE ${SYNCLINE_WARNINGS} ${SYNCLINE_CALL_FLAGS} ${SYNCLINE_HARDENING_COMPILE_FLAGS})
   target_compile_options(${target} PRIVATE ${SYNCLINE_PORT_FLAGS})
   # From fmt 12.2 on, fmt/core.h declares fmt::format() only with this.

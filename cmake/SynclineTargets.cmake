@@ -9,7 +9,7 @@
 #   FOLDER <folder>)                where the room is, if not in <room>/
 #
 # Makes syncline_<room>, alias syncline::<room>. File names are relative to the
-# room; the include base is the root, so "crdt/dot.h" reads alike everywhere.
+# room. Apps include a public header as <syncline/crdt/dot.h> or as "crdt/dot.h".
 # Without sources the room is header-only.
 function(syncline_library room)
   cmake_parse_arguments(PARSE_ARGV 1 arg "UMBRELLA" "FOLDER" "HEADERS;SOURCES;LINKS;PRIVATE_LINKS")
@@ -50,10 +50,18 @@ function(syncline_library room)
   target_sources(${target} ${scope}
     FILE_SET HEADERS BASE_DIRS "${PROJECT_SOURCE_DIR}" FILES ${arg_HEADERS})
 
+  # The build tree gets the layout of the installed package.
+  set(forwarders "${PROJECT_BINARY_DIR}/include")
+  foreach(header IN LISTS arg_HEADERS)
+    cmake_path(ABSOLUTE_PATH header NORMALIZE)
+    cmake_path(RELATIVE_PATH header BASE_DIRECTORY "${PROJECT_SOURCE_DIR}" OUTPUT_VARIABLE name)
+    file(CONFIGURE OUTPUT "${forwarders}/syncline/${name}" CONTENT "#include \"@header@\"\n" @ONLY)
+    set_property(GLOBAL APPEND PROPERTY SYNCLINE_PUBLIC_HEADERS "${name}")
+  endforeach()
+
   set(umbrella_set)
   if(arg_UMBRELLA)
     # <syncline/net.h> and not <net/net.h>: glibc owns a folder net/ of headers.
-    set(forwarders "${PROJECT_BINARY_DIR}/include")
     file(CONFIGURE OUTPUT "${forwarders}/syncline/${room}.h"
       CONTENT "// Everything that syncline::@room@ offers.\n#pragma once\n#include \"@folder@/@room@.h\"\n" @ONLY)
     target_sources(${target} ${scope}

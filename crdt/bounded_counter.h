@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/bounded_logic.h"
-#include "crdt/home.h"
-#include "crdt/standalone.h"
+#include "bounded_logic.h"
+#include "home.h"
+#include "standalone.h"
 
 namespace syncline {
 

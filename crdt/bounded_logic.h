@@ -22,10 +22,10 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/bytes.h"
-#include "crdt/leaf_access.h"
-#include "crdt/operation.h"
-#include "crdt/wide.h"
+#include "bytes.h"
+#include "leaf_access.h"
+#include "operation.h"
+#include "wide.h"
 
 namespace syncline {
 

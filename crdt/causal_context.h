@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
+#include "dot.h"
+#include "error.h"
+#include "export.h"
 
 namespace syncline {
 

@@ -5,10 +5,10 @@
 #include <span>
 #include <string_view>
 
-#include "crdt/leaf_key.h"
-#include "crdt/row.h"
-#include "crdt/set_logic.h"
-#include "crdt/version.h"
+#include "leaf_key.h"
+#include "row.h"
+#include "set_logic.h"
+#include "version.h"
 
 namespace syncline {
 

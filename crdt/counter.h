@@ -3,9 +3,9 @@
 
 #include <cstdint>
 
-#include "crdt/counter_logic.h"
-#include "crdt/home.h"
-#include "crdt/standalone.h"
+#include "counter_logic.h"
+#include "home.h"
+#include "standalone.h"
 
 namespace syncline {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/export.h"
+#include "export.h"
 
 namespace syncline {
 

@@ -8,11 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/counter.h"
-#include "crdt/document/calls.h"
-#include "crdt/home.h"
-#include "crdt/standalone.h"
-#include "crdt/text.h"
+#include "counter.h"
+#include "document/calls.h"
+#include "home.h"
+#include "standalone.h"
+#include "text.h"
 
 namespace syncline {
 

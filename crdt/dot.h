@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-#include "crdt/export.h"
+#include "export.h"
 
 namespace syncline {
 

@@ -7,7 +7,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "crdt/export.h"
+#include "export.h"
 
 namespace syncline {
 

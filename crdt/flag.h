@@ -3,9 +3,9 @@
 
 #include <utility>
 
-#include "crdt/flag_logic.h"
-#include "crdt/home.h"
-#include "crdt/standalone.h"
+#include "flag_logic.h"
+#include "home.h"
+#include "standalone.h"
 
 namespace syncline {
 

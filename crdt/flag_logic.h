@@ -13,7 +13,7 @@
 
 #include <span>
 
-#include "crdt/leaf_access.h"
+#include "leaf_access.h"
 
 namespace syncline {
 

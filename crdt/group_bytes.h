@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/bytes.h"
+#include "bytes.h"
 
 namespace syncline {
 

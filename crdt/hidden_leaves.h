@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/document/garbage.h"
+#include "document/garbage.h"
 
 namespace syncline {
 

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "crdt/histogram_logic.h"
-#include "crdt/home.h"
-#include "crdt/standalone.h"
+#include "histogram_logic.h"
+#include "home.h"
+#include "standalone.h"
 
 namespace syncline {
 

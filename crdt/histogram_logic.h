@@ -11,9 +11,9 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/distribution.h"
-#include "crdt/leaf_access.h"
-#include "crdt/operation.h"
+#include "distribution.h"
+#include "leaf_access.h"
+#include "operation.h"
 
 namespace syncline {
 

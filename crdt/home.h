@@ -12,10 +12,10 @@
 #include <string_view>
 #include <utility>
 
-#include "crdt/deprecated.h"
-#include "crdt/leaf_access.h"
-#include "crdt/leaf_map.h"
-#include "crdt/operation.h"
+#include "deprecated.h"
+#include "leaf_access.h"
+#include "leaf_map.h"
+#include "operation.h"
 
 namespace syncline {
 

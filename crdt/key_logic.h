@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/counter_logic.h"
-#include "crdt/leaf_access.h"
-#include "crdt/operation.h"
-#include "crdt/reading.h"
+#include "counter_logic.h"
+#include "leaf_access.h"
+#include "operation.h"
+#include "reading.h"
 
 namespace syncline {
 

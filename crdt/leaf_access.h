@@ -12,12 +12,12 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "crdt/error.h"
-#include "crdt/leaf.h"
-#include "crdt/leaf_key.h"
-#include "crdt/row.h"
-#include "crdt/run.h"
+#include "dot.h"
+#include "error.h"
+#include "leaf.h"
+#include "leaf_key.h"
+#include "row.h"
+#include "run.h"
 
 namespace syncline {
 

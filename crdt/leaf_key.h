@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/bytes.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
+#include "bytes.h"
+#include "error.h"
+#include "export.h"
 
 namespace syncline {
 

@@ -19,10 +19,10 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/causal_context.h"
-#include "crdt/export.h"
-#include "crdt/leaf.h"
-#include "crdt/leaf_access.h"
+#include "causal_context.h"
+#include "export.h"
+#include "leaf.h"
+#include "leaf_access.h"
 
 namespace syncline {
 

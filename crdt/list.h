@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "crdt/home.h"
-#include "crdt/sequence/list_logic.h"
-#include "crdt/standalone.h"
+#include "home.h"
+#include "sequence/list_logic.h"
+#include "standalone.h"
 
 namespace syncline {
 

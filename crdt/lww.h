@@ -9,10 +9,10 @@
 #include <string_view>
 #include <utility>
 
-#include "crdt/home.h"
-#include "crdt/lww_logic.h"
-#include "crdt/standalone.h"
-#include "crdt/value_traits.h"
+#include "home.h"
+#include "lww_logic.h"
+#include "standalone.h"
+#include "value_traits.h"
 
 namespace syncline {
 

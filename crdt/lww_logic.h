@@ -9,11 +9,11 @@
 #include <optional>
 #include <utility>
 
-#include "crdt/hlc.h"
-#include "crdt/leaf_access.h"
-#include "crdt/operation.h"
-#include "crdt/stamp_limit.h"
-#include "crdt/value.h"
+#include "hlc.h"
+#include "leaf_access.h"
+#include "operation.h"
+#include "stamp_limit.h"
+#include "value.h"
 
 namespace syncline {
 

@@ -14,9 +14,9 @@
 #include <optional>
 #include <vector>
 
-#include "crdt/bytes.h"
-#include "crdt/leaf_access.h"
-#include "crdt/value.h"
+#include "bytes.h"
+#include "leaf_access.h"
+#include "value.h"
 
 namespace syncline {
 

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/home.h"
-#include "crdt/mv_logic.h"
-#include "crdt/standalone.h"
-#include "crdt/value_traits.h"
+#include "home.h"
+#include "mv_logic.h"
+#include "standalone.h"
+#include "value_traits.h"
 
 namespace syncline {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/leaf_key.h"
+#include "error.h"
+#include "export.h"
+#include "leaf_key.h"
 
 namespace syncline {
 

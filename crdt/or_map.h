@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/home.h"
-#include "crdt/key_logic.h"
-#include "crdt/reading.h"
-#include "crdt/standalone.h"
+#include "home.h"
+#include "key_logic.h"
+#include "reading.h"
+#include "standalone.h"
 
 namespace syncline {
 

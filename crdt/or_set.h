@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "crdt/set_view.h"
-#include "crdt/standalone.h"
+#include "set_view.h"
+#include "standalone.h"
 
 namespace syncline {
 

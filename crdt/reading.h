@@ -6,18 +6,18 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/bounded_logic.h"
-#include "crdt/counter_logic.h"
-#include "crdt/document/calls.h"
-#include "crdt/flag_logic.h"
-#include "crdt/histogram_logic.h"
-#include "crdt/leaf_access.h"
-#include "crdt/lww_logic.h"
-#include "crdt/mv_logic.h"
-#include "crdt/sequence/index.h"
-#include "crdt/set_logic.h"
-#include "crdt/uniques_logic.h"
-#include "crdt/value.h"
+#include "bounded_logic.h"
+#include "counter_logic.h"
+#include "document/calls.h"
+#include "flag_logic.h"
+#include "histogram_logic.h"
+#include "leaf_access.h"
+#include "lww_logic.h"
+#include "mv_logic.h"
+#include "sequence/index.h"
+#include "set_logic.h"
+#include "uniques_logic.h"
+#include "value.h"
 
 namespace syncline {
 

@@ -14,8 +14,8 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "crdt/leaf.h"
+#include "dot.h"
+#include "leaf.h"
 
 namespace syncline {
 

@@ -11,8 +11,8 @@
 #include <span>
 #include <string_view>
 
-#include "crdt/bytes.h"
-#include "crdt/dot.h"
+#include "bytes.h"
+#include "dot.h"
 
 namespace syncline {
 

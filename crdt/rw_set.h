@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "crdt/set_view.h"
-#include "crdt/standalone.h"
+#include "set_view.h"
+#include "standalone.h"
 
 namespace syncline {
 

@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "crdt/leaf_access.h"
-#include "crdt/version.h"
+#include "leaf_access.h"
+#include "version.h"
 
 namespace syncline {
 

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/home.h"
-#include "crdt/set_logic.h"
-#include "crdt/value_traits.h"
+#include "home.h"
+#include "set_logic.h"
+#include "value_traits.h"
 
 namespace syncline {
 

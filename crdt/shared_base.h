@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "crdt/leaf_key.h"
+#include "leaf_key.h"
 
 namespace syncline {
 

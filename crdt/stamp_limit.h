@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-#include "crdt/hlc.h"
+#include "hlc.h"
 
 namespace syncline {
 

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "crdt/home.h"
-#include "crdt/leaf_map.h"
+#include "home.h"
+#include "leaf_map.h"
 
 namespace syncline {
 

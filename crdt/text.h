@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/home.h"
-#include "crdt/sequence/text_logic.h"
-#include "crdt/standalone.h"
+#include "home.h"
+#include "sequence/text_logic.h"
+#include "standalone.h"
 
 namespace syncline {
 

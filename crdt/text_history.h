@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "crdt/sequence/format_history.h"
-#include "crdt/text.h"
+#include "sequence/format_history.h"
+#include "text.h"
 
 namespace syncline {
 

@@ -3,9 +3,9 @@
 
 #include <cstdint>
 
-#include "crdt/home.h"
-#include "crdt/standalone.h"
-#include "crdt/uniques_logic.h"
+#include "home.h"
+#include "standalone.h"
+#include "uniques_logic.h"
 
 namespace syncline {
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/leaf_access.h"
-#include "crdt/uniques_summary.h"
+#include "leaf_access.h"
+#include "uniques_summary.h"
 
 namespace syncline {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/export.h"
-#include "crdt/value.h"
+#include "export.h"
+#include "value.h"
 
 namespace syncline {
 

@@ -15,10 +15,10 @@
 #include <utility>
 #include <variant>
 
-#include "crdt/deprecated.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/value_content.h"
+#include "deprecated.h"
+#include "error.h"
+#include "export.h"
+#include "value_content.h"
 
 namespace syncline {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "crdt/value.h"
+#include "value.h"
 
 namespace syncline {
 

@@ -13,11 +13,11 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/deprecated.h"
-#include "crdt/dot.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/version_entries.h"
+#include "deprecated.h"
+#include "dot.h"
+#include "error.h"
+#include "export.h"
+#include "version_entries.h"
 
 namespace syncline {
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/dot.h"
+#include "dot.h"
 
 namespace syncline {
 

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "net/security.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "security.h"
 
 namespace syncline {
 

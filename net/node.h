@@ -35,11 +35,11 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/deprecated.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "net/security.h"
-#include "store/replica.h"
+#include "../crdt/deprecated.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../store/replica.h"
+#include "security.h"
 
 struct uv_loop_s;
 

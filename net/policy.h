@@ -20,9 +20,9 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "sync/access_rules.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../sync/access_rules.h"
 
 namespace syncline {
 

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
-#include "sync/access_rules.h"
-#include "wire/message.h"
+#include "../crdt/error.h"
+#include "../sync/access_rules.h"
+#include "../wire/message.h"
 
 namespace syncline {
 

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/leaf_key.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../crdt/leaf_key.h"
 
 namespace syncline {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/value.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../crdt/value.h"
 
 namespace syncline {
 

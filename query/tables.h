@@ -12,13 +12,13 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/value.h"
-#include "query/declaration.h"
-#include "query/row_sink.h"
-#include "query/rows.h"
-#include "store/event.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../crdt/value.h"
+#include "../store/event.h"
+#include "declaration.h"
+#include "row_sink.h"
+#include "rows.h"
 
 namespace syncline {
 

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <cstdint>
 
-#include "sim/schedule.h"
-#include "sync/time.h"
+#include "../sync/time.h"
+#include "schedule.h"
 
 namespace syncline::sim {
 

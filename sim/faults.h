@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/export.h"
-#include "sim/rng.h"
-#include "sim/schedule.h"
+#include "../crdt/export.h"
+#include "rng.h"
+#include "schedule.h"
 
 namespace syncline::sim {
 

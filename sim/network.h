@@ -5,6 +5,8 @@
 // stream without ending it. The receiver's checksums must detect that.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <array>
 #include <chrono>
 #include <cstddef>
@@ -16,13 +18,12 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "crdt/error.h"
-#include "sim/clock.h"
-#include "sim/faults.h"
-#include "sim/obstacles.h"
-#include "sim/rng.h"
-#include "sim/schedule.h"
+#include "../crdt/error.h"
+#include "clock.h"
+#include "faults.h"
+#include "obstacles.h"
+#include "rng.h"
+#include "schedule.h"
 
 namespace syncline::sim {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/schedule.h"
+#include "schedule.h"
 
 namespace syncline::sim {
 

@@ -1,4 +1,4 @@
 // Includes everything that syncline::sim offers: replicas of your app under simulated faults.
 #pragma once
 
-#include "sim/world.h"
+#include "world.h"

@@ -18,12 +18,12 @@
 #include <optional>
 #include <string>
 
-#include "crdt/export.h"
-#include "sim/faults.h"
-#include "sim/network.h"
-#include "sim/rng.h"
-#include "sim/schedule.h"
-#include "store/replica.h"
+#include "../crdt/export.h"
+#include "../store/replica.h"
+#include "faults.h"
+#include "network.h"
+#include "rng.h"
+#include "schedule.h"
 
 namespace syncline::sim {
 

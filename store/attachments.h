@@ -17,11 +17,11 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/event.h"
-#include "store/file_storage.h"
-#include "sync/attachment.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../sync/attachment.h"
+#include "event.h"
+#include "file_storage.h"
 
 namespace syncline {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "crdt/export.h"
-#include "sync/delivery.h"
+#include "../crdt/export.h"
+#include "../sync/delivery.h"
 
 namespace syncline {
 

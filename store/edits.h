@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "sync/edits/edit_record.h"
+#include "../crdt/dot.h"
+#include "../sync/edits/edit_record.h"
 
 namespace syncline {
 

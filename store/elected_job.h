@@ -15,10 +15,10 @@
 #include <type_traits>
 #include <utility>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/value.h"
-#include "store/keyspace.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../crdt/value.h"
+#include "keyspace.h"
 
 namespace syncline {
 

@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "crdt/leaf_key.h"
-#include "crdt/sequence/parts.h"
-#include "crdt/value.h"
-#include "crdt/version.h"
+#include "../crdt/dot.h"
+#include "../crdt/leaf_key.h"
+#include "../crdt/sequence/parts.h"
+#include "../crdt/value.h"
+#include "../crdt/version.h"
 
 namespace syncline {
 

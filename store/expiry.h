@@ -8,6 +8,8 @@
 // members have, so that no renewal is lost. Until then, plain reads, watchers and queries still show it.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -17,10 +19,9 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/replica.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "replica.h"
 
 namespace syncline {
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "sync/attachment.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../sync/attachment.h"
 
 namespace syncline {
 

@@ -10,11 +10,11 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/event.h"
-#include "sync/access_rules.h"
-#include "sync/grant.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../sync/access_rules.h"
+#include "../sync/grant.h"
+#include "event.h"
 
 namespace syncline {
 

@@ -15,9 +15,9 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/record_store.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "record_store.h"
 
 namespace syncline {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/export.h"
-#include "store/keyspace.h"
+#include "../crdt/export.h"
+#include "keyspace.h"
 
 namespace syncline {
 

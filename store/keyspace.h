@@ -3,6 +3,8 @@
 // Start with Keyspace::update() and doc(). docs/guide.md explains them, and the other types, step by step.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -16,20 +18,19 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/leaf_key.h"
-#include "crdt/value.h"
-#include "crdt/version.h"
-#include "store/attachments.h"
-#include "store/delivery.h"
-#include "store/edits.h"
-#include "store/event.h"
-#include "store/member.h"
-#include "store/polled.h"
-#include "store/reader.h"
-#include "store/update.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../crdt/leaf_key.h"
+#include "../crdt/value.h"
+#include "../crdt/version.h"
+#include "attachments.h"
+#include "delivery.h"
+#include "edits.h"
+#include "event.h"
+#include "member.h"
+#include "polled.h"
+#include "reader.h"
+#include "update.h"
 
 namespace syncline {
 

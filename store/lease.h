@@ -16,8 +16,8 @@
 #include <functional>
 #include <memory>
 
-#include "crdt/export.h"
-#include "store/update.h"
+#include "../crdt/export.h"
+#include "update.h"
 
 namespace syncline {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "sync/member_share.h"
+#include "../crdt/dot.h"
+#include "../sync/member_share.h"
 
 namespace syncline {
 

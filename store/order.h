@@ -11,8 +11,8 @@
 #include <optional>
 #include <string>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
 
 namespace syncline {
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <optional>
 
-#include "crdt/error.h"
+#include "../crdt/error.h"
 
 namespace syncline {
 

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/crdt.h"
-#include "crdt/error.h"
-#include "crdt/leaf_access.h"
-#include "sync/engine.h"
+#include "../crdt/crdt.h"
+#include "../crdt/error.h"
+#include "../crdt/leaf_access.h"
+#include "../sync/engine.h"
 
 namespace syncline {
 

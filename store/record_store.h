@@ -3,10 +3,10 @@
 
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "sync/leaf_source.h"
-#include "sync/record.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../sync/leaf_source.h"
+#include "../sync/record.h"
 
 namespace syncline {
 

@@ -17,19 +17,19 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/delivery.h"
-#include "store/event.h"
-#include "store/file_health.h"
-#include "store/keyspace.h"
-#include "store/member.h"
-#include "store/record_store.h"
-#include "store/rights.h"
-#include "store/voting.h"
-#include "sync/engine.h"
-#include "sync/session.h"
-#include "sync/time.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../sync/engine.h"
+#include "../sync/session.h"
+#include "../sync/time.h"
+#include "delivery.h"
+#include "event.h"
+#include "file_health.h"
+#include "keyspace.h"
+#include "member.h"
+#include "record_store.h"
+#include "rights.h"
+#include "voting.h"
 
 namespace syncline {
 

@@ -15,9 +15,9 @@
 #include <string_view>
 #include <utility>
 
-#include "crdt/crdt.h"
-#include "crdt/export.h"
-#include "sync/transaction.h"
+#include "../crdt/crdt.h"
+#include "../crdt/export.h"
+#include "../sync/transaction.h"
 
 namespace syncline {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "crdt/dot.h"
+#include "../crdt/dot.h"
 
 namespace syncline {
 

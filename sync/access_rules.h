@@ -23,10 +23,10 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "crdt/export.h"
-#include "sync/rules/write_terms.h"
-#include "wire/message.h"
+#include "../crdt/dot.h"
+#include "../crdt/export.h"
+#include "../wire/message.h"
+#include "rules/write_terms.h"
 
 namespace syncline {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "wire/file_message.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../wire/file_message.h"
 
 namespace syncline {
 

@@ -1,4 +1,4 @@
 // The former name of sync/events.h. Deprecated: include that header.
 #pragma once
 
-#include "sync/events.h"
+#include "events.h"

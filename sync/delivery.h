@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/export.h"
-#include "sync/pass_progress.h"
-#include "wire/message.h"
+#include "../crdt/export.h"
+#include "../wire/message.h"
+#include "pass_progress.h"
 
 namespace syncline {
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/export.h"
+#include "../crdt/export.h"
 
 namespace syncline {
 

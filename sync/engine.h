@@ -13,6 +13,8 @@
 // Not thread-safe: the engine belongs to one Replica, whose lock guards it.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -24,25 +26,24 @@
 #include <variant>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "crdt/deprecated.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/row.h"
-#include "crdt/version.h"
-#include "sync/access_rules.h"
-#include "sync/daily_quota.h"
-#include "sync/delivery.h"
-#include "sync/doubts.h"
-#include "sync/events.h"
-#include "sync/leaf_source.h"
-#include "sync/loan.h"
-#include "sync/member_list.h"
-#include "sync/member_share.h"
-#include "sync/pass_progress.h"
-#include "sync/record.h"
-#include "sync/time.h"
-#include "sync/transaction.h"
+#include "../crdt/deprecated.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../crdt/row.h"
+#include "../crdt/version.h"
+#include "access_rules.h"
+#include "daily_quota.h"
+#include "delivery.h"
+#include "doubts.h"
+#include "events.h"
+#include "leaf_source.h"
+#include "loan.h"
+#include "member_list.h"
+#include "member_share.h"
+#include "pass_progress.h"
+#include "record.h"
+#include "time.h"
+#include "transaction.h"
 
 namespace syncline {
 

@@ -1,13 +1,14 @@
 // How the engine reads leaves that are on disk.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "absl/functional/function_ref.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
 
 namespace syncline {
 

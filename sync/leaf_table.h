@@ -1,4 +1,4 @@
 // The former name of sync/state/leaf_table.h. Deprecated: include that header.
 #pragma once
 
-#include "sync/state/leaf_table.h"
+#include "state/leaf_table.h"

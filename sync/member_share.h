@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/export.h"
+#include "../crdt/export.h"
 
 namespace syncline {
 

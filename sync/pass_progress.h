@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "crdt/error.h"
+#include "../crdt/error.h"
 
 namespace syncline {
 

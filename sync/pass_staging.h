@@ -1,15 +1,16 @@
 // What a store offers so that passes may be larger than memory.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
 
 namespace syncline {
 

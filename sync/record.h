@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "crdt/export.h"
-#include "wire/message.h"
+#include "../crdt/dot.h"
+#include "../crdt/export.h"
+#include "../wire/message.h"
 
 namespace syncline {
 

@@ -7,17 +7,18 @@
 // Apps use Keyspace::seed(). docs/types/seeds.md has the rules.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "crdt/dot.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/version.h"
-#include "wire/message.h"
+#include "../crdt/dot.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../crdt/version.h"
+#include "../wire/message.h"
 
 namespace syncline {
 

@@ -20,17 +20,17 @@
 #include <variant>
 #include <vector>
 
-#include "crdt/deprecated.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/version.h"
-#include "sync/access_rules.h"
-#include "sync/attachments/file_peer.h"
-#include "sync/count_talk.h"
-#include "sync/engine.h"
-#include "sync/session_metrics.h"
-#include "sync/time.h"
-#include "wire/codec.h"
+#include "../crdt/deprecated.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../crdt/version.h"
+#include "../wire/codec.h"
+#include "access_rules.h"
+#include "attachments/file_peer.h"
+#include "count_talk.h"
+#include "engine.h"
+#include "session_metrics.h"
+#include "time.h"
 
 namespace syncline {
 

@@ -9,6 +9,8 @@
 // Not thread-safe. It lives from Engine::begin() to Engine::commit().
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -19,12 +21,11 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "crdt/dot.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/leaf_access.h"
-#include "crdt/row.h"
+#include "../crdt/dot.h"
+#include "../crdt/error.h"
+#include "../crdt/export.h"
+#include "../crdt/leaf_access.h"
+#include "../crdt/row.h"
 
 namespace syncline {
 

@@ -20,7 +20,7 @@
 #include <variant>
 #include <vector>
 
-#include "crdt/dot.h"
+#include "../crdt/dot.h"
 
 namespace syncline {
 

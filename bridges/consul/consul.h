@@ -7,11 +7,11 @@
 #include <string>
 #include <string_view>
 
-#include "bridges/consul/consul_order.h"
-#include "bridges/mirror/mirror.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/replica.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
+#include "../../store/replica.h"
+#include "../mirror/mirror.h"
+#include "consul_order.h"
 
 namespace syncline {
 

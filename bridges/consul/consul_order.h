@@ -4,9 +4,9 @@
 #include <memory>
 #include <string>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/order.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
+#include "../../store/order.h"
 
 namespace syncline {
 

@@ -9,11 +9,11 @@
 #include <string_view>
 #include <vector>
 
-#include "bridges/etcd/etcd_order.h"
-#include "bridges/mirror/mirror.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/replica.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
+#include "../../store/replica.h"
+#include "../mirror/mirror.h"
+#include "etcd_order.h"
 
 namespace syncline {
 

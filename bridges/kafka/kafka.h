@@ -1,5 +1,5 @@
 // Connects keyspaces with topics of Apache Kafka. docs/bridges/README.md explains both directions.
 #pragma once
 
-#include "bridges/kafka/kafka_export.h"
-#include "bridges/kafka/kafka_import.h"
+#include "kafka_export.h"
+#include "kafka_import.h"

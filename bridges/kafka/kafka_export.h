@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/version.h"
-#include "store/replica.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
+#include "../../crdt/version.h"
+#include "../../store/replica.h"
 
 namespace syncline {
 

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/replica.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
+#include "../../store/replica.h"
 
 namespace syncline {
 

@@ -6,9 +6,9 @@
 #include <optional>
 #include <string_view>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/replica.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
+#include "../../store/replica.h"
 
 namespace syncline {
 

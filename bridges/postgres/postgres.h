@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/replica.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
+#include "../../store/replica.h"
 
 namespace syncline {
 

@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/file_storage.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
+#include "../../store/file_storage.h"
 
 namespace syncline {
 

@@ -6,11 +6,11 @@
 #include <memory>
 #include <string>
 
-#include "bridges/mirror/mirror.h"
-#include "bridges/zookeeper/zookeeper_order.h"
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "store/replica.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
+#include "../../store/replica.h"
+#include "../mirror/mirror.h"
+#include "zookeeper_order.h"
 
 namespace syncline {
 

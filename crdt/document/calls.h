@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/document/leaves.h"
-#include "crdt/document/parts.h"
-#include "crdt/value.h"
+#include "../value.h"
+#include "leaves.h"
+#include "parts.h"
 
 namespace syncline::document {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/document/leaves.h"
+#include "leaves.h"
 
 namespace syncline::document {
 

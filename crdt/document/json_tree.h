@@ -14,8 +14,8 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
+#include "../error.h"
+#include "../export.h"
 
 namespace syncline::document {
 

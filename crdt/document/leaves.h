@@ -9,9 +9,9 @@
 #include <string_view>
 #include <utility>
 
-#include "crdt/hlc.h"
-#include "crdt/leaf_access.h"
-#include "crdt/sequence/index.h"
+#include "../hlc.h"
+#include "../leaf_access.h"
+#include "../sequence/index.h"
 
 namespace syncline::document {
 

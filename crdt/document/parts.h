@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "crdt/leaf_key.h"
+#include "../dot.h"
+#include "../leaf_key.h"
 
 namespace syncline {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/sequence/order.h"
+#include "order.h"
 
 namespace syncline::sequence {
 

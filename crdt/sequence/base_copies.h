@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "crdt/sequence/pages.h"
+#include "pages.h"
 
 namespace syncline::sequence {
 

@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
-#include "crdt/sequence/item_tree.h"
-#include "crdt/sequence/pages.h"
+#include "item_tree.h"
+#include "pages.h"
 
 namespace syncline::sequence {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/sequence/parts.h"
+#include "parts.h"
 
 namespace syncline::sequence {
 

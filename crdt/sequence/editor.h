@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/operation.h"
-#include "crdt/sequence/index.h"
-#include "crdt/sequence/spans.h"
+#include "../operation.h"
+#include "index.h"
+#include "spans.h"
 
 namespace syncline::sequence {
 

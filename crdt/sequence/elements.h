@@ -16,8 +16,8 @@
 #include <string>
 #include <vector>
 
-#include "crdt/run.h"
-#include "crdt/sequence/parts.h"
+#include "../run.h"
+#include "parts.h"
 
 namespace syncline::sequence {
 

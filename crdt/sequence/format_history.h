@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/sequence/parts.h"
+#include "parts.h"
 
 namespace syncline::sequence {
 

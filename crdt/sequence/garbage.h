@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "crdt/sequence/list_logic.h"
+#include "list_logic.h"
 
 namespace syncline::sequence {
 

@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "crdt/export.h"
+#include "../export.h"
 
 namespace syncline::sequence {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "crdt/sequence/elements.h"
-#include "crdt/sequence/mark_index.h"
-#include "crdt/sequence/order.h"
+#include "elements.h"
+#include "mark_index.h"
+#include "order.h"
 
 namespace syncline::sequence {
 

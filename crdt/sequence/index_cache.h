@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "crdt/bytes.h"
-#include "crdt/sequence/index.h"
+#include "../bytes.h"
+#include "index.h"
 
 namespace syncline::sequence {
 

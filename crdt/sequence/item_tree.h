@@ -13,9 +13,9 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
-#include "crdt/sequence/utf8.h"
+#include "../error.h"
+#include "../export.h"
+#include "utf8.h"
 
 namespace syncline::sequence {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "crdt/key_logic.h"
-#include "crdt/lww_logic.h"
-#include "crdt/sequence/editor.h"
+#include "../key_logic.h"
+#include "../lww_logic.h"
+#include "editor.h"
 
 namespace syncline::sequence {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/sequence/spans.h"
+#include "spans.h"
 
 namespace syncline::sequence {
 

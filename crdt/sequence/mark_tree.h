@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "crdt/sequence/anchor_line.h"
-#include "crdt/sequence/spans.h"
+#include "anchor_line.h"
+#include "spans.h"
 
 namespace syncline::sequence {
 

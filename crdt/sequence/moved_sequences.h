@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "crdt/leaf_map.h"
+#include "../leaf_map.h"
 
 namespace syncline::sequence {
 

@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "crdt/sequence/base_copies.h"
-#include "crdt/sequence/bunches.h"
+#include "base_copies.h"
+#include "bunches.h"
 
 namespace syncline::sequence {
 

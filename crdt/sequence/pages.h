@@ -12,10 +12,10 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/leaf_access.h"
-#include "crdt/run.h"
-#include "crdt/sequence/parts.h"
-#include "crdt/sequence/utf8.h"
+#include "../leaf_access.h"
+#include "../run.h"
+#include "parts.h"
+#include "utf8.h"
 
 namespace syncline::sequence {
 

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/dot.h"
-#include "crdt/leaf_key.h"
-#include "crdt/value.h"
+#include "../dot.h"
+#include "../leaf_key.h"
+#include "../value.h"
 
 namespace syncline {
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "crdt/sequence/spans.h"
+#include "spans.h"
 
 namespace syncline::sequence {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "crdt/sequence/order.h"
+#include "order.h"
 
 namespace syncline::sequence {
 

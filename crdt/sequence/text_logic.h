@@ -5,10 +5,10 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/sequence/difference.h"
-#include "crdt/sequence/editor.h"
-#include "crdt/sequence/restamping.h"
-#include "crdt/stamp_limit.h"
+#include "../stamp_limit.h"
+#include "difference.h"
+#include "editor.h"
+#include "restamping.h"
 
 namespace syncline::sequence {
 

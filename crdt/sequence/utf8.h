@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "crdt/run.h"
+#include "../run.h"
 
 namespace syncline::sequence {
 

@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "crdt/export.h"
-#include "store/operations/path.h"
+#include "../../crdt/export.h"
+#include "path.h"
 
 namespace syncline::operations {
 

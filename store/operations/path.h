@@ -9,9 +9,9 @@
 #include <variant>
 #include <vector>
 
-#include "crdt/export.h"
-#include "store/reader.h"
-#include "sync/transaction.h"
+#include "../../crdt/export.h"
+#include "../../sync/transaction.h"
+#include "../reader.h"
 
 namespace syncline::operations {
 

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/export.h"
-#include "sync/grant.h"
+#include "../../crdt/export.h"
+#include "../grant.h"
 
 namespace syncline {
 

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
 
 namespace syncline {
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/error.h"
-#include "crdt/export.h"
+#include "../../crdt/error.h"
+#include "../../crdt/export.h"
 
 namespace syncline {
 

@@ -1,4 +1,4 @@
 // The former name of sim/clock.h. Deprecated: include that header.
 #pragma once
 
-#include "sim/clock.h"
+#include "../../sim/clock.h"

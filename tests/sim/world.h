@@ -1,4 +1,4 @@
 // The former name of sim/world.h. Deprecated: include that header.
 #pragma once
 
-#include "sim/world.h"
+#include "../../sim/world.h"

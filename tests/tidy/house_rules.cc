@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <filesystem>
 #include <optional>
 
 #include "tests/tidy/source_text.h"
@@ -81,6 +82,11 @@ std::optional<Include> include_of(std::string_view line) {
   return Include{line.substr(open + 1, close - open - 1), quoted};
 }
 
+// Returns the path from the root of the file `name`, which is relative to the file `path`.
+std::string beside(std::string_view path, std::string_view name) {
+  return (std::filesystem::path(path).parent_path() / name).lexically_normal().generic_string();
+}
+
 // Headers of the C++ standard library have no dot in their names.
 bool is_standard(std::string_view name) { return name.find_first_of("./") == std::string_view::npos; }
 
@@ -141,12 +147,23 @@ class Checker {
     if (folder_ == "store") check_store_path();
     each_line(code, [this](std::string_view line) {
       if (const auto include = include_of(line)) {
-        check_include(*include);
+        const std::string name =
+            is_relative(*include) ? beside(path_, include->name) : std::string(include->name);
+        check_include({name, include->quoted});
       } else {
         check_tokens(line);
         check_portable_tokens(line);
         if (folder_ == "store") check_store_tokens(line);
       }
+    });
+  }
+
+  void check_public_includes(std::string_view text, const std::set<std::string>& public_headers) {
+    each_line(code_of(text), [&](std::string_view line) {
+      const auto include = include_of(line);
+      if (!include || !(include->quoted || height(first_folder(include->name)))) return;
+      if (!include->quoted || !public_headers.contains(beside(path_, include->name)))
+        report("include only public headers, by their path from this one: " + std::string(include->name));
     });
   }
 
@@ -182,6 +199,14 @@ class Checker {
       check(text.substr(0, end));
       text.remove_prefix(std::min(end + 1, text.size()));
     }
+  }
+
+  // Returns whether the include has the form that public headers use.
+  bool is_relative(const Include& include) const {
+    if (!include.quoted || !path_.ends_with(".h")) return false;
+    const auto target = first_folder(include.name);
+    return target == ".." ||
+           (height(folder_) && !height(target) && !is_one_of(target, {"tests", "demos", "bench"}));
   }
 
   void check_header_name() {
@@ -365,6 +390,13 @@ std::vector<std::string> check_file(std::string_view path, std::string_view text
   // These programs use the installed package, like programs outside the project.
   const bool outside = path.starts_with("tests/consumer/");
   if (!outside && (path.ends_with(".h") || path.ends_with(".cc"))) checker.check_cpp(text);
+  return checker.take();
+}
+
+std::vector<std::string> check_public_header(std::string_view path, std::string_view text,
+                                             const std::set<std::string>& public_headers) {
+  Checker checker(path);
+  checker.check_public_includes(text, public_headers);
   return checker.take();
 }
 

@@ -61,6 +61,19 @@ TEST(HouseRules, HoldInTheSourceTree) {
   EXPECT_GT(sources, 15U) << "found too few files in " << root;
 }
 
+TEST(HouseRules, PublicHeadersFindEachOtherWithoutTheIncludePath) {
+  std::ifstream list(SYNCLINE_PUBLIC_HEADERS);
+  const std::set<std::string> headers(std::istream_iterator<std::string>(list), {});
+  ASSERT_TRUE(headers.contains("store/event.h"));
+  const std::filesystem::path root(SYNCLINE_SOURCE_DIR);
+  for (const std::string& path : headers)
+    EXPECT_THAT(check_public_header(path, read(root / path), headers), IsEmpty());
+
+  for (const std::string wrong : {"\"store/event.h\"", "<store/event.h>", "\"../store/access/guarded.h\""})
+    EXPECT_THAT(check_public_header("net/node.h", "#include " + wrong, headers),
+                ElementsAre(HasSubstr("by their path from this one")));
+}
+
 struct Planted {
   std::string path;
   std::string line;
@@ -82,6 +95,7 @@ INSTANTIATE_TEST_SUITE_P(
     Violations, HouseRulesPlanted,
     ::testing::Values(
         Planted{"crdt/dot.h", "#include \"wire/codec.h\"", "wrong way"},
+        Planted{"crdt/dot.h", "#include \"../wire/codec.h\"", "wrong way"},
         Planted{"wire/codec.cc", "#include \"sync/session.h\"", "wrong way"},
         Planted{"sync/session.cc", "  #  include \"store/replica.h\"", "wrong way"},
         Planted{"store/replica.h", "#include \"net/node.h\"", "wrong way"},
