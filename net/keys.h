@@ -37,8 +37,8 @@ SYNCLINE_EXPORT Result<KeyPair> make_certificate(const KeyPair& authority, std::
 
 // A new token, by which a device proves its name instead of a certificate.
 struct NewToken {
-  std::string device_file;  // For Security::token.
-  std::string hub_line;     // A line for the file of Security::tokens. It doesn't give the token away.
+  std::string device_file{};  // For Security::token.
+  std::string hub_line{};     // A line for the file of Security::tokens. It doesn't give the token away.
 };
 // Makes a token that works until the end of `last_day`, in UTC. `former` is as for a certificate.
 SYNCLINE_EXPORT Result<NewToken> make_token(std::string_view name, std::chrono::sys_days last_day,

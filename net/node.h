@@ -152,15 +152,15 @@ SYNCLINE_DEPRECATED_USE_BEGIN
 struct NodeOptions {
   // The name of the cluster, in 1 to 255 bytes. Required. Peers compare it first in each handshake, and the
   // replica belongs to this cluster from then on.
-  std::string cluster;
+  std::string cluster{};
   // Where to listen: a number or localhost, such as "127.0.0.1:0", "[::1]:7946" or "localhost:0". With port
   // 0, the system chooses a port. If this is empty, the node only dials.
-  std::string listen;
+  std::string listen{};
   // The address that peers should dial. If this is empty, they get the listening address. If that is 0.0.0.0
   // or [::], they use the host from which we connected, and our port.
-  std::string advertise;
+  std::string advertise{};
   // Addresses to dial. The node never gives them up. Names may resolve to many addresses.
-  std::vector<std::string> join;
+  std::vector<std::string> join{};
   // Addresses of hubs, instead of `listen`, `advertise` and `join`. Makes this node a device: it connects to
   // two hubs, chosen at random from these and those that they name. If one is lost, it connects to another.
   // If hubs hold different keyspaces, it does so for each group that it needs.
@@ -168,10 +168,10 @@ struct NodeOptions {
   // If all are URLs of daemons, such as "wss://hub.example", the device connects by WebSocket, and only to
   // these. It checks their certificates against Security::authority, or else against the system's
   // authorities.
-  std::vector<std::string> attach;
-  std::vector<std::string> keyspaces;  // The keyspaces to sync. Empty means all.
+  std::vector<std::string> attach{};
+  std::vector<std::string> keyspaces{};  // The keyspaces to sync. Empty means all.
   // Encrypts all links, also on this machine. Peers without it are refused.
-  Security security;
+  Security security{};
   // Allows unencrypted connections with other machines. The node then logs a warning. `security` needs no
   // such switch.
   bool insecure_plaintext = false;
@@ -209,12 +209,12 @@ struct NodeOptions {
 
   // The node sets the fields cluster, node, address, keyspaces, tick_interval, relay, attached and has_hubs
   // itself.
-  SessionOptions session;
+  SessionOptions session{};
   // Called on the node's thread when a peer has connected, and when a connected peer was lost. It may call
   // whatever this thread may call.
-  std::function<void(const PeerState&)> on_peer;
+  std::function<void(const PeerState&)> on_peer{};
   // Called like on_peer when another node appears, moves or leaves; see Node::nodes().
-  std::function<void(const NodeEvent&)> on_node;
+  std::function<void(const NodeEvent&)> on_node{};
   // A device learns of all nodes, like a hub. That costs some traffic whenever a node comes or goes. Hubs
   // don't tell the device of a user.
   bool watch_nodes = false;
@@ -222,7 +222,7 @@ struct NodeOptions {
   uv_loop_s* loop = nullptr;
   // An HTTP proxy through which the URLs in `attach` are reached, as "http://[USER:PASSWORD@]HOST:PORT". The
   // node reads no proxy from the environment.
-  std::string proxy;
+  std::string proxy{};
   // The slowest link. Buffers hide that a slow peer reads, so `dead_after` spares a peer that still sends
   // until it could have read all at this rate. With 0, only `dead_after` counts.
   std::size_t read_bytes_per_second_min = 500;

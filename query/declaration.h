@@ -29,21 +29,21 @@ struct DeclaredColumn {
     unicode,  // By letters, then by accents, then by case.
   };
 
-  std::string name;
-  std::vector<std::string> path;  // The names and positions that lead from the key to the place.
-  std::optional<Type> type;       // If it is set, objects of other types at that place don't count.
+  std::string name{};
+  std::vector<std::string> path{};  // The names and positions that lead from the key to the place.
+  std::optional<Type> type{};       // If it is set, objects of other types at that place don't count.
   As as = As::value;
   Collation collation = Collation::binary;
 };
 
 struct DeclaredTable {
-  std::string name;
-  std::string prefix;                             // Of the keys that are its rows.
-  std::optional<Type> type;                       // If it is set, other types under a key don't count.
+  std::string name{};
+  std::string prefix{};                           // Of the keys that are its rows.
+  std::optional<Type> type{};                     // If it is set, other types under a key don't count.
   bool all_keys = false;                          // Keys without a document or a map are rows, too.
-  std::vector<DeclaredColumn> columns;            // They follow `keyspace` and `key`.
-  std::vector<std::vector<std::string>> indexes;  // The names of each index's columns.
-  std::vector<std::string> search;                // The columns of the full-text table `<name>_search`.
+  std::vector<DeclaredColumn> columns{};          // They follow `keyspace` and `key`.
+  std::vector<std::vector<std::string>> indexes{};  // The names of each index's columns.
+  std::vector<std::string> search{};                // The columns of the full-text table `<name>_search`.
   std::vector<std::string> elements{};            // The columns that get a table `<name>_<column>`.
 };
 

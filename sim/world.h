@@ -30,11 +30,11 @@ namespace syncline::sim {
 struct WorldOptions {
   std::uint64_t seed = 1;
   std::uint32_t replicas = 3;      // At least 2. Each one is linked with all others.
-  std::optional<Faults> faults;    // Without a value, the seed decides. Faults() for none.
+  std::optional<Faults> faults{};  // Without a value, the seed decides. Faults() for none.
   Micros beat = 20 * millisecond;  // Average time between two acts.
-  LinkOptions link;
-  EngineOptions engine;    // The world sets its entropy.
-  SessionOptions session;  // The world sets cluster, node and address.
+  LinkOptions link{};
+  EngineOptions engine{};    // The world sets its entropy.
+  SessionOptions session{};  // The world sets cluster, node and address.
 };
 
 class SYNCLINE_EXPORT World {

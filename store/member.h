@@ -14,12 +14,12 @@ namespace syncline {
 
 // One entry of the list of members. See Replica::add_member().
 struct Member {
-  std::string id;     // Replica::member_id() of its store.
-  std::string label;  // For people.
+  std::string id{};     // Replica::member_id() of its store.
+  std::string label{};  // For people.
   // The ids under which this store writes, as it says itself. Empty until the store has learned that it is on
   // the list. After a crash or a restore, a new id replaces the old one. If there are several, copies of the
   // store are in use, and all of them must acknowledge.
-  std::vector<ActorId> incarnations;
+  std::vector<ActorId> incarnations{};
   bool self = false;
   // The keyspaces for which it counts, as it says itself: all, unless ReplicaOptions::hold has prefixes
   // there.

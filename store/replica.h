@@ -63,10 +63,10 @@ struct Purged {
 struct ReplicaOptions {
   // The file of the store, created if it doesn't exist. The names of its side files start with this path. If
   // it is empty, the data is in memory and ends with the process.
-  std::string path;
+  std::string path{};
   Durability durability = Durability::durable;
   // Your own store, instead of a file (store/record_store.h).
-  std::shared_ptr<RecordStore> store;
+  std::shared_ptr<RecordStore> store{};
   // The memory for a replica in a file, which may itself be far larger. A quarter is for the recent logs of
   // all keyspaces; EngineOptions::log_bytes_max also limits each. The rest caches what was read. At least a
   // few MiB.
@@ -88,22 +88,22 @@ struct ReplicaOptions {
   // Without this function, it gives half of what it holds, rounded up. A peer that keeps asking then gets all
   // rights. To keep some, or to choose the peers, set a function. It runs under the lock and must not call
   // the replica. If it throws, nothing is given.
-  std::function<std::int64_t(const RightsAsked&)> give_rights;
-  EngineOptions engine;         // If `entropy` is all zero, the system provides it.
-  std::function<Time()> clock;  // Empty means the system's clocks. Called under the lock.
+  std::function<std::int64_t(const RightsAsked&)> give_rights{};
+  EngineOptions engine{};         // If `entropy` is all zero, the system provides it.
+  std::function<Time()> clock{};  // Empty means the system's clocks. Called under the lock.
   // If set, the replica starts no thread. Instead, the application calls Replica::run() when
   // Replica::deadline() has come, and both follow `clock`. This is for programs without threads and for
   // tests. Otherwise, a replica has its own thread if there is a `commit_window`, or a file and a
   // `scrub_period`.
   bool host_runs = false;
-  LogHook log;
+  LogHook log{};
   // Opens each keyspace that a connected peer offers if its name starts with one of these texts. An empty
   // text matches all keyspaces, as a hub or a backup needs. Any other keyspace must be opened with
   // keyspace().
   //
   // A hub announces these prefixes, so that devices find it. A member that has some counts only for the
   // keyspaces under them, and for the others that it has open. See docs/groups.md.
-  std::vector<std::string> hold;
+  std::vector<std::string> hold{};
   // When the replica has so many keyspaces, it opens no more for `hold`, so that a peer can't fill it with
   // invented names. EngineMetrics::offers_declined counts those left out. Links aren't in sync then.
   std::size_t hold_max = 131'072;

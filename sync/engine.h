@@ -104,7 +104,7 @@ struct EngineOptions {
   std::chrono::milliseconds epoch_rest = std::chrono::seconds(1);
   // How many keyspaces all peers of one name may create here, and under how many actors they may write in
   // each keyspace. Only counts peers with AccessRules. Beyond it, the changes of further actors wait.
-  DailyQuota::Limits begun_by_name;
+  DailyQuota::Limits begun_by_name{};
   // If the store can stage passes, as a file can, a pass that is larger than this waits on disk and is merged
   // in slices. With 0, it is a sixteenth of ReplicaOptions::memory_bytes, or 16 MiB without a replica. At
   // most half of `staged_bytes_max` counts.

@@ -40,9 +40,9 @@ struct SessionOptions {
   // Identifies this run of this replica. Copies of a store share the first 8 bytes; the others are random.
   std::array<std::uint8_t, 16> node{};
   // Where the peer can dial this replica. Empty if it can't.
-  std::string address;
+  std::string address{};
   // Names of the keyspaces to sync with this peer. Empty means all, also those that are opened later.
-  std::vector<std::string> keyspaces;
+  std::vector<std::string> keyspaces{};
   std::chrono::milliseconds tick_interval{1'000};  // Time between two ticks.
   std::chrono::milliseconds ack_delay{20};         // Acknowledgements are collected for this long.
   std::chrono::milliseconds pass_grace{200};       // How long to wait for pushes before asking for a pass.
@@ -66,7 +66,7 @@ struct SessionOptions {
   bool has_hubs = false;
   // Compress passes if that saves at least an eighth and the peer can read it.
   bool compress = true;
-  WireLimits limits;
+  WireLimits limits{};
   // Makes this an inner link: the peer is a front of this replica, and has this slot (sync/loan.h). The
   // slot's former link ends. The link serves only the keyspaces of lend(), and takes only their changes.
   std::optional<std::uint32_t> front{};

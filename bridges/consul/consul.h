@@ -16,15 +16,15 @@
 namespace syncline {
 
 struct ConsulOptions {
-  std::string server;    // The address of an agent, such as "http://127.0.0.1:8500".
-  std::string prefix;    // Which keys to copy; empty for all.
-  std::string keyspace;  // Where they go. Nothing else may write there.
-  std::string token;     // For access control, if Consul uses it.
+  std::string server{};    // The address of an agent, such as "http://127.0.0.1:8500".
+  std::string prefix{};    // Which keys to copy; empty for all.
+  std::string keyspace{};  // Where they go. Nothing else may write there.
+  std::string token{};     // For access control, if Consul uses it.
 
   // Files in PEM format, for a server with "https://". Empty names choose the defaults of the system.
-  std::string authority;    // Certificates of the authorities that may have signed the server's.
-  std::string certificate;  // This program's, if the server wants one.
-  std::string key;          // The private key of `certificate`.
+  std::string authority{};    // Certificates of the authorities that may have signed the server's.
+  std::string certificate{};  // This program's, if the server wants one.
+  std::string key{};          // The private key of `certificate`.
 
   // How long Consul waits for a change before it says that there is none. While Consul can be reached, the
   // age of the copy stays about below that. At most 10 minutes.

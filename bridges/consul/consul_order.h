@@ -11,15 +11,15 @@
 namespace syncline {
 
 struct ConsulOrderOptions {
-  std::string server;  // Like ConsulOptions::server.
+  std::string server{};  // Like ConsulOptions::server.
   // The keys of the order begin with this. Nothing else may write there.
   std::string prefix = "syncline/";
-  std::string token;  // For access control, if Consul uses it.
+  std::string token{};  // For access control, if Consul uses it.
 
   // Files in PEM format, like those of ConsulOptions.
-  std::string authority;
-  std::string certificate;
-  std::string key;
+  std::string authority{};
+  std::string certificate{};
+  std::string key{};
 };
 
 // Returns an order for Replica::found() and Replica::use_order(). Doesn't contact Consul. Fails with

@@ -20,14 +20,14 @@ namespace syncline {
 struct EtcdOptions {
   // Addresses of the cluster's members, such as "http://10.0.0.1:2379". If one doesn't answer, the next is
   // asked.
-  std::vector<std::string> servers;
-  std::string prefix;    // Which keys to copy; empty for all.
-  std::string keyspace;  // Where they go. Nothing else may write there.
+  std::vector<std::string> servers{};
+  std::string prefix{};    // Which keys to copy; empty for all.
+  std::string keyspace{};  // Where they go. Nothing else may write there.
 
   // Files in PEM format, for servers with "https://". Empty names choose the defaults of the system.
-  std::string authority;    // Certificates of the authorities that may have signed the servers'.
-  std::string certificate;  // This program's, if the servers want one.
-  std::string key;          // The private key of `certificate`.
+  std::string authority{};    // Certificates of the authorities that may have signed the servers'.
+  std::string certificate{};  // This program's, if the servers want one.
+  std::string key{};          // The private key of `certificate`.
 
   // How often to check that nothing was missed. While etcd can be reached, the age of the copy stays below.
   std::chrono::milliseconds check_period = std::chrono::seconds(30);
@@ -36,8 +36,8 @@ struct EtcdOptions {
   std::chrono::milliseconds retry_max = std::chrono::seconds(30);
 
   // The login, if etcd has authentication. The user must be allowed to read all keys under `prefix`.
-  std::string user;
-  std::string password;
+  std::string user{};
+  std::string password{};
 };
 
 // Keeps a keyspace equal to the keys of etcd under a prefix while this object lives.

@@ -12,18 +12,18 @@
 namespace syncline {
 
 struct EtcdOrderOptions {
-  std::vector<std::string> servers;  // Like EtcdOptions::servers.
+  std::vector<std::string> servers{};  // Like EtcdOptions::servers.
   // The keys of the order begin with this. Nothing else may write there.
   std::string prefix = "syncline/";
 
   // Files in PEM format, like those of EtcdOptions.
-  std::string authority;
-  std::string certificate;
-  std::string key;
+  std::string authority{};
+  std::string certificate{};
+  std::string key{};
 
   // The login, if etcd has authentication. The user must be allowed to read and write under `prefix`.
-  std::string user;
-  std::string password;
+  std::string user{};
+  std::string password{};
 };
 
 // Returns an order for Replica::found() and Replica::use_order(). Doesn't contact etcd. Fails with

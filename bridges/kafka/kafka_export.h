@@ -17,14 +17,14 @@
 namespace syncline {
 
 struct KafkaExportOptions {
-  std::string servers;   // Addresses to connect to first, such as "kafka1:9092,kafka2:9092".
-  std::string topic;     // An existing topic, unless the brokers create topics by themselves.
-  std::string keyspace;  // What to export.
+  std::string servers{};   // Addresses to connect to first, such as "kafka1:9092,kafka2:9092".
+  std::string topic{};     // An existing topic, unless the brokers create topics by themselves.
+  std::string keyspace{};  // What to export.
   // The keyspace that keeps how far each export came. It must be another one than `keyspace`. If a second
   // replica has both, it can continue the export.
   std::string places = "kafka-places";
   // Further settings of librdkafka, such as "security.protocol".
-  std::map<std::string, std::string> settings;
+  std::map<std::string, std::string> settings{};
   // Memory for messages that no broker has yet. If it is full, the export waits for the brokers. It has
   // room for one message at least.
   std::size_t queue_bytes_max = std::size_t{64} << 20;

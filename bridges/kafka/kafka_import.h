@@ -20,24 +20,24 @@ namespace syncline {
 
 // A message. The texts live as long as the call that passes it.
 struct KafkaMessage {
-  std::string_view topic;
+  std::string_view topic{};
   std::int32_t partition = 0;
   std::int64_t offset = 0;
-  std::string_view key;
-  std::optional<std::string_view> value;  // Empty if the message says that its key is gone.
-  std::vector<std::pair<std::string_view, std::string_view>> headers;
+  std::string_view key{};
+  std::optional<std::string_view> value{};  // Empty if the message says that its key is gone.
+  std::vector<std::pair<std::string_view, std::string_view>> headers{};
   std::chrono::milliseconds time{0};  // Since 1970, or 0 if unknown.
 };
 
 struct KafkaImportOptions {
-  std::string servers;   // Addresses to connect to first, such as "kafka1:9092,kafka2:9092".
-  std::string topic;     // What to import.
-  std::string keyspace;  // Where `apply` writes.
+  std::string servers{};   // Addresses to connect to first, such as "kafka1:9092,kafka2:9092".
+  std::string topic{};     // What to import.
+  std::string keyspace{};  // Where `apply` writes.
   // The partitions to read; empty for all, including those that are added later. Only one import may read
   // each partition.
-  std::vector<std::int32_t> partitions;
+  std::vector<std::int32_t> partitions{};
   // Further settings of librdkafka, such as "security.protocol".
-  std::map<std::string, std::string> settings;
+  std::map<std::string, std::string> settings{};
   // How long to wait for an answer of the brokers, and how often to check that they still answer.
   std::chrono::milliseconds timeout = std::chrono::seconds(30);
   // The longest rest between two attempts after failures. The first rest is a tenth of a second, or this.

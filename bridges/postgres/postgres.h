@@ -18,7 +18,7 @@ namespace syncline {
 
 struct PostgresTable {
   // The table's name as the catalog has it, perhaps after a schema and a dot. It begins the keys of its rows.
-  std::string name;
+  std::string name{};
   // Where a row goes, such as "customer/{customer_id}". A row with a NULL in such a column goes nowhere.
   std::string keyspace{};
   // Instead of `keyspace`: a column with a foreign key to another table of the bridge. A row goes where the
@@ -32,9 +32,9 @@ struct PostgresTable {
 
 struct PostgresOptions {
   // Addresses such as "db1:5432", or the folder of a socket. The bridge takes the first that accepts writes.
-  std::vector<std::string> servers;
-  std::string database;
-  std::string user;
+  std::vector<std::string> servers{};
+  std::string database{};
+  std::string user{};
   std::string password{};
   // PEM files. With an authority, the bridge demands TLS and checks the server's name.
   std::string authority{}, certificate{}, key{};

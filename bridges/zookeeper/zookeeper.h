@@ -15,9 +15,9 @@
 namespace syncline {
 
 struct ZooKeeperOptions {
-  std::string servers;     // Such as "10.0.0.1:2181,10.0.0.2:2181".
+  std::string servers{};   // Such as "10.0.0.1:2181,10.0.0.2:2181".
   std::string path = "/";  // The node to copy, with all nodes below it.
-  std::string keyspace;    // Where they go. Nothing else may write there.
+  std::string keyspace{};  // Where they go. Nothing else may write there.
   // After this time without a connection, ZooKeeper ends the session, and the mirror begins a new one.
   std::chrono::milliseconds session_timeout = std::chrono::seconds(10);
   // How often to check that nothing was missed. While ZooKeeper can be reached, the age of the copy stays
@@ -27,8 +27,8 @@ struct ZooKeeperOptions {
   std::chrono::milliseconds retry_max = std::chrono::seconds(30);
 
   // The login in ZooKeeper's scheme "digest", if nodes need one.
-  std::string user;
-  std::string password;
+  std::string user{};
+  std::string password{};
   // Whether to leave nodes that the mirror may not read, and those below them, out of the copy. Otherwise
   // they keep their last value, and status() has the error `denied`. The mirror copies all other nodes in
   // both cases.

@@ -34,7 +34,7 @@ struct SYNCLINE_EXPORT Anchor {
 struct TextEdit {
   std::size_t at = 0;
   std::size_t erased = 0;
-  std::string inserted;  // UTF-8.
+  std::string inserted{};  // UTF-8.
 
   friend bool operator==(const TextEdit&, const TextEdit&) = default;
 };
@@ -62,9 +62,9 @@ struct TextSpan {
 
 // Like TextSpan, but with all that mark() needs to write the format again.
 struct TextFormat {
-  TextRange range;
-  std::string attribute;
-  Value value;
+  TextRange range{};
+  std::string attribute{};
+  Value value{};
   Expand expand = Expand::after;
 
   friend bool operator==(const TextFormat&, const TextFormat&) = default;

@@ -21,88 +21,88 @@ struct Add {
 };
 // Writes a register or a flag, even if it has this value: that matters if a peer writes concurrently.
 struct SetValue {
-  Value value;
+  Value value{};
 };
 // Counts a value in a Uniques, or a number in a Histogram.
 struct CountValue {
-  Value value;
+  Value value{};
 };
 
 // These move the rights of a bounded counter, like BasicBoundedWriter::give() and take_over().
 struct GiveRights {
-  ActorId to;
+  ActorId to{};
   std::int64_t amount = 0;
 };
 struct TakeOverRights {
-  ActorId lost;
+  ActorId lost{};
 };
 
 // These change a set.
 struct InsertElement {
-  Value element;
+  Value element{};
 };
 struct EraseElement {
-  Value element;
+  Value element{};
 };
 
 // Sets fields of an LwwMap.
 struct SetFields {
-  std::vector<std::pair<std::string, Value>> fields;
+  std::vector<std::pair<std::string, Value>> fields{};
 };
 // Erases a field of an LwwMap, or a child of an OrMap.
 struct EraseName {
-  std::string name;
+  std::string name{};
 };
 
 // These change a text. Positions count code points.
 struct SpliceText {
-  std::optional<std::size_t> at;  // Empty for the end.
+  std::optional<std::size_t> at{};  // Empty for the end.
   std::size_t erased = 0;
-  std::string inserted;
+  std::string inserted{};
 };
 struct AssignText {
-  std::string text;
+  std::string text{};
 };
 struct MarkText {
-  TextSpan span;
+  TextSpan span{};
   Expand expand = Expand::after;
 };
 
 // These change a list.
 struct InsertItem {
-  std::optional<std::size_t> at;  // Empty for the end.
-  Value value;
-  std::optional<Type> type;  // If set, inserts an empty object instead of the value.
+  std::optional<std::size_t> at{};  // Empty for the end.
+  Value value{};
+  std::optional<Type> type{};  // If set, inserts an empty object instead of the value.
 };
 struct EraseItem {
-  ElementName element;
+  ElementName element{};
 };
 struct SetItem {
-  ElementName element;
-  Value value;
+  ElementName element{};
+  Value value{};
 };
 struct MoveItem {
-  ElementName element;
+  ElementName element{};
   std::size_t to = 0;
 };
 
 // These change a document. All JSON is text, so that numbers keep their digits. A document also takes Add and
 // the actions of a text, which first make the place a counter or a text.
 struct PutJson {
-  std::string json;
-  std::optional<std::string> base;  // If set, writes only what differs from this JSON.
+  std::string json{};
+  std::optional<std::string> base{};  // If set, writes only what differs from this JSON.
 };
 struct MergeJson {
-  std::string json;             // A JSON Merge Patch (RFC 7396).
+  std::string json{};           // A JSON Merge Patch (RFC 7396).
   bool needs_existing = false;  // Fails with `invalid_argument` if the place is absent.
 };
 struct PatchJson {
-  std::string json;  // A JSON Patch (RFC 6902).
+  std::string json{};  // A JSON Patch (RFC 6902).
 };
 struct EraseJson {};
 struct InsertJson {
-  std::optional<std::size_t> at;  // Empty for the end.
-  std::string json;
+  std::optional<std::size_t> at{};  // Empty for the end.
+  std::string json{};
 };
 struct MoveJson {
   std::size_t from = 0;
@@ -117,9 +117,9 @@ using Action = std::variant<Add, SetValue, CountValue, InsertElement, EraseEleme
                             MakeCounter, GiveRights, TakeOverRights>;
 
 struct Operation {
-  Path path;
-  std::vector<Type> types;  // The types that the object may have. A new object gets the first one.
-  Action action;
+  Path path{};
+  std::vector<Type> types{};  // The types that the object may have. A new object gets the first one.
+  Action action{};
   OtherTypes others = OtherTypes::refuse;
   std::string pointer{};  // A place in a document, as a JSON Pointer (RFC 6901). Other types ignore it.
   // The member by which a put, merge or patch of a document matches elements. Empty for the usual names.

@@ -34,7 +34,7 @@ class SYNCLINE_EXPORT ElementName {
 // Names a child in a map of one type. Unlike a plain name, it can create a GMap.
 struct ChildName {
   Type map = Type::or_map;  // Or Type::g_map.
-  std::string name;
+  std::string name{};
 };
 
 // What a write does if its place has only objects of other types.
