@@ -213,7 +213,7 @@ TEST_F(DeviceAccess, ADeviceCannotPoseAsAHub_R_SEC_3) {
 
 // ---- an application that decides itself ----
 
-// Each user has a keyspace of their own, and all read the menu. docs/security.md shows the function.
+// Each user has a keyspace of their own, and all read the menu. docs/access.md shows the function.
 class DecidedAccess : public DeviceAccess {
  protected:
   NodeOptions deciding_hub() {
