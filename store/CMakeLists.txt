@@ -322,6 +322,8 @@ syncline_library(store UMBRELLA
     system/publishing.h
     system/thread.cc
     system/thread.h
+    system/thread_waits.cc
+    system/thread_waits.h
     system/write_back.h
     watch/companion.h
     watch/companion_calls.cc

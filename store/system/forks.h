@@ -3,6 +3,8 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
+#include <utility>
 
 #include "crdt/export.h"
 
@@ -20,5 +22,21 @@ class SYNCLINE_EXPORT ProcessMark {
   const std::atomic<std::uint32_t>* forks_;  // Counts the forks that led to the running process.
   std::uint32_t forks_at_start_;
 };
+
+// Like std::make_shared(), but a forked child never destroys the object.
+template <class T, class... Arguments>
+std::shared_ptr<T> make_for_this_process(Arguments&&... arguments) {
+  return {new T(std::forward<Arguments>(arguments)...), [process = ProcessMark()](T* object) {
+            if (!process.is_inherited()) delete object;
+          }};
+}
+
+// Returns a pointer whose last copy calls `end`. A forked child neither calls nor destroys `end`.
+template <class End>
+std::shared_ptr<void> call_at_end(End end) {
+  return {new End(std::move(end)), [process = ProcessMark()](End* kept) {
+            if (!process.is_inherited()) (*std::unique_ptr<End>(kept))();
+          }};
+}
 
 }  // namespace syncline::os

@@ -5,12 +5,15 @@
 #ifndef __wasm__
 #include <pthread.h>
 
+#include <condition_variable>
 #include <csignal>
+#include <mutex>
 #include <string>
 #include <system_error>
 
 #include "absl/cleanup/cleanup.h"
 #include "store/system/forks.h"
+#include "store/system/thread_waits.h"
 #endif
 
 namespace syncline::os {
@@ -25,7 +28,7 @@ Result<Thread> Thread::start(const char*, std::function<void()>) {
 
 bool Thread::is_ours() { return false; }
 bool Thread::is_current() const { return false; }
-void Thread::join() {}
+void Thread::wait() const {}
 void Thread::detach() {}
 
 #else
@@ -34,33 +37,50 @@ namespace {
 
 thread_local bool is_library_thread = false;
 
-struct ThreadWork {
-  const char* name;
-  std::function<void()> run;
-};
-
 void* run_thread(void* given) {
-  const std::unique_ptr<ThreadWork> work(static_cast<ThreadWork*>(given));
-  is_library_thread = true;
-#ifdef __APPLE__
-  ::pthread_setname_np(work->name);
-#else
-  ::pthread_setname_np(::pthread_self(), work->name);
-#endif
-  work->run();
+  (*std::unique_ptr<std::function<void()>>(static_cast<std::function<void()>*>(given)))();
   return nullptr;
+}
+
+void name_this_thread(const char* name) {
+#ifdef __APPLE__
+  ::pthread_setname_np(name);
+#else
+  ::pthread_setname_np(::pthread_self(), name);
+#endif
 }
 
 }  // namespace
 
 struct Thread::Handle {
+  // Goes down this list.
+  enum class State { working, returning, joined };
+
+  void run(std::function<void()>& work) {
+    is_library_thread = true;
+    occupant = std::this_thread::get_id();
+    work();
+    work = nullptr;
+    const std::lock_guard lock(mutex);
+    occupant = std::thread::id();
+    state = State::returning;
+    changed.notify_all();
+  }
+
   pthread_t id{};
   ProcessMark process;
+  Occupant occupant{};
+  std::mutex mutex;  // Guards `state`.
+  std::condition_variable changed;
+  State state = State::working;
 };
 
 Result<Thread> Thread::start(const char* name, std::function<void()> work) {
-  auto handle = std::make_unique<Handle>();
-  auto* const given = new ThreadWork{name, std::move(work)};
+  auto handle = std::make_shared<Handle>();
+  auto* const given = new std::function<void()>([handle, name, work = std::move(work)]() mutable {
+    name_this_thread(name);
+    handle->run(work);
+  });
   pthread_attr_t attributes;
   ::pthread_attr_init(&attributes);
   ::pthread_attr_setstacksize(&attributes, stack_bytes);
@@ -81,18 +101,24 @@ Result<Thread> Thread::start(const char* name, std::function<void()> work) {
 bool Thread::is_ours() { return is_library_thread; }
 
 bool Thread::is_current() const {
-  return handle_ && !handle_->process.is_inherited() && ::pthread_equal(handle_->id, ::pthread_self()) != 0;
+  return handle_ && !handle_->process.is_inherited() && handle_->occupant == std::this_thread::get_id();
 }
 
-void Thread::join() {
-  if (is_current()) return detach();
-  if (handle_ && !handle_->process.is_inherited()) ::pthread_join(handle_->id, nullptr);
-  handle_.reset();
+void Thread::wait() const {
+  if (!handle_ || handle_->process.is_inherited()) return;
+  const ThreadWait waiting(handle_->occupant);
+  if (waiting.is_circular()) return;
+  std::unique_lock lock(handle_->mutex);
+  handle_->changed.wait(lock, [this] { return handle_->state != Handle::State::working; });
+  if (std::exchange(handle_->state, Handle::State::joined) == Handle::State::returning)
+    ::pthread_join(handle_->id, nullptr);
 }
 
 void Thread::detach() {
-  if (handle_ && !handle_->process.is_inherited()) ::pthread_detach(handle_->id);
-  handle_.reset();
+  const std::shared_ptr<Handle> handle = std::move(handle_);
+  if (!handle || handle->process.is_inherited()) return;
+  const std::lock_guard lock(handle->mutex);
+  if (handle->state != Handle::State::joined) ::pthread_detach(handle->id);
 }
 
 void with_signals_blocked(const std::function<void()>& function) {
@@ -122,5 +148,10 @@ Thread& Thread::operator=(Thread&& other) noexcept {
 }
 
 Thread::~Thread() { join(); }
+
+void Thread::join() {
+  wait();
+  detach();
+}
 
 }  // namespace syncline::os

@@ -33,14 +33,17 @@ class SYNCLINE_EXPORT Thread {
   bool is_started() const { return handle_ != nullptr; }
   // Returns true on the thread itself, while is_started().
   bool is_current() const;
-  // Waits for the thread's end. On the thread itself, detaches. In a forked child, only forgets the thread.
+  // Waits for the thread's end. Returns at once on the thread itself, if the thread waits for the caller (see
+  // ThreadWait), and in a forked child. Several threads may call it at a time.
+  void wait() const;
+  // Calls wait(), and then detach().
   void join();
-  // Lets the thread end by itself.
+  // Forgets the thread, which ends by itself.
   void detach();
 
  private:
   struct Handle;
-  std::unique_ptr<Handle> handle_;
+  std::shared_ptr<Handle> handle_;
 };
 
 // Calls `function` while this thread blocks all signals but those of faults and profilers. Threads that other
