@@ -75,14 +75,14 @@ struct InsertItem {
   std::optional<Type> type{};  // If set, inserts an empty object instead of the value.
 };
 struct EraseItem {
-  ElementName element{};
+  ElementName element;
 };
 struct SetItem {
-  ElementName element{};
+  ElementName element;
   Value value{};
 };
 struct MoveItem {
-  ElementName element{};
+  ElementName element;
   std::size_t to = 0;
 };
 
@@ -117,9 +117,9 @@ using Action = std::variant<Add, SetValue, CountValue, InsertElement, EraseEleme
                             MakeCounter, GiveRights, TakeOverRights>;
 
 struct Operation {
-  Path path{};
+  Path path;
   std::vector<Type> types{};  // The types that the object may have. A new object gets the first one.
-  Action action{};
+  Action action;
   OtherTypes others = OtherTypes::refuse;
   std::string pointer{};  // A place in a document, as a JSON Pointer (RFC 6901). Other types ignore it.
   // The member by which a put, merge or patch of a document matches elements. Empty for the usual names.
