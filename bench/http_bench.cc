@@ -82,10 +82,11 @@ double measure_floor(std::size_t count) {
 void run(const std::string& folder, std::size_t count) {
   auto replica = Replica::open({.path = folder + "/replica.db"});
   require(replica.has_value(), "the replica opens");
-  replica->keyspace("shop").update([](Update& tx) {
+  const auto filled = replica->keyspace("shop").update([](Update& tx) {
     for (std::size_t key = 0; key < keys; ++key)
       for (const char* const item : {"apples", "bread"}) tx.set(fmt::format("cart/{}", key)).insert(item);
   });
+  require(filled.has_value(), "the data is written");
   const auto daemon = service::Service::start(*replica, {.node = {.cluster = "bench"}});
   require(daemon.has_value(), "the daemon starts");
   const std::string& url = (*daemon)->url();

@@ -61,6 +61,12 @@ std::string to_string(const Error& error) {
   return error.detail.empty() ? name(error.code) : std::string(name(error.code)) + ": " + error.detail;
 }
 
+void detail::unchecked_result(const Error& error) noexcept {
+  std::fprintf(stderr, "syncline: the program needs the value of a call that failed with %s: %s\n",
+               name(error.code), error.detail.c_str());
+  std::abort();
+}
+
 void assertion_failed(const char* what, const char* file, int line) noexcept {
   std::fprintf(stderr, "%s:%d: broken invariant: %s\n", file, line, what);
   std::abort();

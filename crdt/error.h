@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "deprecated.h"
 #include "export.h"
 
 namespace syncline {
@@ -58,15 +59,21 @@ concept Outcome = requires {
 };
 template <class U>
 concept Unexpected = std::same_as<std::remove_cvref_t<U>, tl::unexpected<Error>>;
+
+// Ends the process, because a caller took the value of a Result that has this error.
+[[noreturn]] SYNCLINE_EXPORT void unchecked_result(const Error& error) noexcept;
 }  // namespace detail
 
-// What a call returns that can fail: a T, or an Error.
+// What a call returns that can fail: a T, or an Error. The compiler warns if you ignore it.
+//
+// Check it before you use `*` or `->`. With an error they have nothing to return, so they print the error and
+// end the process. value() throws tl::bad_expected_access<Error> instead, and value_or() returns a default.
 //
 // It is a tl::expected that never returns a reference into a temporary. So this loop is safe:
 //   for (const Value& each : *shop.set("cart").elements())
 // `->` on a temporary is the exception, and is deprecated: give the result a name first.
 template <class T>
-class Result : public tl::expected<T, Error> {
+class SYNCLINE_NODISCARD Result : public tl::expected<T, Error> {
   using Base = tl::expected<T, Error>;
 
  public:
@@ -87,13 +94,13 @@ class Result : public tl::expected<T, Error> {
       Result(tl::expected<U, Error> other)
       : Base(other ? Base(tl::in_place, std::move(*other)) : Base(tl::unexpect, std::move(other.error()))) {}
 
-  T& operator*() & { return Base::operator*(); }
-  const T& operator*() const& { return Base::operator*(); }
-  T operator*() && { return std::move(Base::operator*()); }
-  T* operator->() & { return Base::operator->(); }
-  const T* operator->() const& { return Base::operator->(); }
-  [[deprecated("give the Result a name first")]] T* operator->() && { return Base::operator->(); }
-  [[deprecated("give the Result a name first")]] const T* operator->() const&& { return Base::operator->(); }
+  T& operator*() & { return *checked(); }
+  const T& operator*() const& { return *checked(); }
+  T operator*() && { return std::move(*checked()); }
+  T* operator->() & { return checked(); }
+  const T* operator->() const& { return checked(); }
+  [[deprecated("give the Result a name first")]] T* operator->() && { return checked(); }
+  [[deprecated("give the Result a name first")]] const T* operator->() const&& { return checked(); }
 
   T& value() & { return Base::value(); }
   const T& value() const& { return Base::value(); }
@@ -101,6 +108,16 @@ class Result : public tl::expected<T, Error> {
   Error& error() & { return Base::error(); }
   const Error& error() const& { return Base::error(); }
   Error error() && { return std::move(Base::error()); }
+
+ private:
+  const T* checked() const {
+    if (!Base::has_value()) detail::unchecked_result(Base::error());
+    return Base::operator->();
+  }
+  T* checked() {
+    if (!Base::has_value()) detail::unchecked_result(Base::error());
+    return Base::operator->();
+  }
 };
 
 template <class T>
@@ -109,7 +126,7 @@ bool operator==(const Result<T>& a, const Result<T>& b) {
 }
 
 template <>
-class Result<void> : public tl::expected<void, Error> {
+class SYNCLINE_NODISCARD Result<void> : public tl::expected<void, Error> {
   using Base = tl::expected<void, Error>;
 
  public:

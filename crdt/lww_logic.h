@@ -28,6 +28,7 @@ namespace syncline {
 template <LeafAccess A>
 bool lww_put(A& access, std::string_view leaf, const Value& value,
              std::optional<std::uint64_t> timestamp = std::nullopt) {
+  if (value.is_out_of_range()) return refuse_out_of_range(access, leaf, value.to_bytes());
   if (timestamp && *timestamp >= Hlc::stamp_max) {
     access.fail(
         refused_write(Errc::invalid_argument, leaf, true, {}, "timestamps of callers must be below 2^62"));

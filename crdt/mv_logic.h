@@ -16,6 +16,7 @@
 
 #include "bytes.h"
 #include "leaf_access.h"
+#include "operation.h"
 #include "value.h"
 
 namespace syncline {
@@ -86,6 +87,8 @@ std::vector<Value> mv_get(R& reader, Type type, Place place) {
 // greater, or less. Returns whether a row was made.
 template <LeafAccess A>
 bool mv_set(A& access, Type type, Place place, const Value& value) {
+  if (value.is_out_of_range())
+    return refuse_out_of_range(access, leaf_key(place, type, {}), value.to_bytes());
   const auto slot = access.open(write_leaf_key(access.key_buffer(), place, type, {}));
   std::string& bytes = access.key_buffer();
   bytes.clear();
@@ -107,6 +110,9 @@ bool mv_set(A& access, Type type, Place place, const Value& value) {
 // must be sorted, unique and not empty.
 template <LeafAccess A>
 void mv_set_several(A& access, Place place, const std::vector<Value>& values) {
+  for (const Value& value : values)
+    if (value.is_out_of_range())
+      refuse_out_of_range(access, leaf_key(place, Type::mv_register, {}), value.to_bytes());
   const auto slot = access.open(write_leaf_key(access.key_buffer(), place, Type::mv_register, {}));
   std::string& bytes = access.key_buffer();
   bytes.clear();

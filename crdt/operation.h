@@ -9,6 +9,7 @@
 #include "error.h"
 #include "export.h"
 #include "leaf_key.h"
+#include "value.h"
 
 namespace syncline {
 
@@ -31,5 +32,12 @@ SYNCLINE_EXPORT Error refused(Errc code, std::string_view operation, Type type, 
 // Returns the error of a refused write to a leaf: write_text(), then the reason.
 SYNCLINE_EXPORT Error refused_write(Errc code, std::string_view leaf, bool put, std::string_view payload,
                                     std::string_view why);
+
+// Fails a change with `overflow`, because it writes the bytes of a Value that is out of range. Returns false.
+template <class A>
+[[gnu::cold]] bool refuse_out_of_range(A& access, std::string_view leaf, std::string_view bytes) {
+  access.fail(refused_write(Errc::overflow, leaf, true, {}, detail::out_of_range_text(bytes)));
+  return false;
+}
 
 }  // namespace syncline

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "leaf_access.h"
+#include "operation.h"
 #include "version.h"
 
 namespace syncline {
@@ -45,6 +46,10 @@ bool set_contains(R& reader, Type type, Place place, std::string_view element) {
 // dot lets it survive a concurrent removal.
 template <LeafAccess A>
 void set_insert(A& access, Type type, Place place, std::string_view element) {
+  if (Value::is_out_of_range(element)) {
+    refuse_out_of_range(access, leaf_key(place, type, {}), element);
+    return;
+  }
   const auto slot = access.open(write_leaf_key(access.key_buffer(), place, type, element));
   bool present = false;
   if (type == Type::g_set) access.for_each_live(slot, [&present](const LiveDotView&) { present = true; });
@@ -57,6 +62,7 @@ template <LeafAccess A>
 bool set_erase(A& access, Type type, Place place, std::string_view element) {
   const auto slot = access.open(write_leaf_key(access.key_buffer(), place, type, element));
   if (type != Type::rw_set) return access.remove(slot);
+  if (Value::is_out_of_range(element)) return false;  // No replica can insert it.
   bool found = false;
   bool removed = false;
   access.for_each_live(slot, [&](const LiveDotView& dot) {

@@ -18,6 +18,9 @@ namespace syncline {
 // Each mutator takes the actor that writes. Draw 16 random bytes for each copy, and never let two copies
 // write under one actor. A copy restored from a backup needs a new actor, too.
 //
+// A mutator that returns no Result can't refuse a number above 2^63 - 1, so it prints the reason and ends the
+// process. Check Value::is_out_of_range() first if such numbers can occur.
+//
 // Not thread-safe. `Derived` defines `type`. It also defines `dot_is_valid(element, live dot)`, unless it is
 // a map of objects: those may be of types that are newer than this program. Lists and texts ignore
 // dots that no writer makes.
@@ -82,9 +85,7 @@ class Standalone {
   // Like try_mutate(), for mutations that can't fail.
   template <class Fn>
   Derived mutate(const ActorId& actor, std::uint64_t hlc, Fn&& fn) {
-    auto delta = try_mutate(actor, hlc, fn);
-    SYNCLINE_ASSERT(delta.has_value());
-    return std::move(*delta);
+    return *try_mutate(actor, hlc, fn);
   }
 
   // Returns where views of this object read.

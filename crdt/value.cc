@@ -106,6 +106,9 @@ std::string blob_text(std::string_view bytes) {
 void Value::append_bytes(std::string& out) const {
   switch (kind()) {
     case Kind::null:
+      if (is_out_of_range())  // from_bytes() refuses these bytes.
+        return append_number(out, tag_zero + integer_bytes_max, std::get_if<Empty>(&data_)->number,
+                             integer_bytes_max);
       out.push_back(static_cast<char>(tag_null));
       return;
     case Kind::boolean:
@@ -162,9 +165,20 @@ Result<Value> Value::from_bytes(std::string_view bytes) {
   return value;
 }
 
+bool Value::is_out_of_range(std::string_view bytes) {
+  return bytes.size() == 1 + integer_bytes_max && bytes[0] == tag_zero + integer_bytes_max &&
+         big_endian(bytes.substr(1)) >= sign_bit;
+}
+
+std::string detail::out_of_range_text(std::string_view bytes) {
+  return std::to_string(big_endian(bytes.substr(1))) +
+         " is above 2^63 - 1, where integers end; store it as text, or cast it to std::int64_t";
+}
+
 std::string to_string(const Value& value) {
   switch (value.kind()) {
     case Value::Kind::null:
+      if (value.is_out_of_range()) return std::to_string(big_endian(value.to_bytes().substr(1)));
       break;
     case Value::Kind::boolean:
       return *value.boolean() ? "true" : "false";

@@ -28,6 +28,11 @@ struct Blob {
   friend auto operator<=>(const Blob&, const Blob&) = default;
 };
 
+namespace detail {
+template <class T>
+concept NoText = !std::convertible_to<T*, const char*> && !std::convertible_to<T*, decltype(+u8"")>;
+}  // namespace detail
+
 class SYNCLINE_EXPORT Value {
  public:
   enum class Kind : std::uint8_t { null, boolean, integer, real, text, blob };
@@ -37,20 +42,36 @@ class SYNCLINE_EXPORT Value {
   Value(bool value) : data_(value) {}
   template <std::signed_integral T>
   Value(T value) : data_(std::int64_t{value}) {}
-  // Takes an unsigned number, such as a size. A number above 2^63 - 1 ends the process. Cast it first if that
-  // can occur, as with a hash.
+  // Takes an unsigned number, such as a size. See is_out_of_range() for numbers above 2^63 - 1.
   template <std::unsigned_integral T>
   requires(!std::same_as<T, bool>) Value(T value) : data_(static_cast<std::int64_t>(value)) {
-    SYNCLINE_ASSERT(*std::get_if<std::int64_t>(&data_) >= 0 && "a Value's integers end at 2^63 - 1");
+    if (static_cast<std::int64_t>(value) < 0) data_ = Empty{value};
   }
   Value(double value) : data_(value) {}
   Value(std::string text) : data_(std::move(text)) {}
   Value(std::string_view text) : data_(std::string(text)) {}
-  Value(const char* text) : data_(std::string(text)) {}
+  // Takes a text that ends with a zero byte. A null pointer gives null.
+  Value(const char* text) : data_(text != nullptr ? Data(std::string(text)) : Data()) {}
+#ifdef __cpp_char8_t
+  // Takes u8"text", a std::u8string or a std::u8string_view.
+  Value(const char8_t* text) : Value(reinterpret_cast<const char*>(text)) {}
+  template <class T>
+  requires std::same_as<T, std::u8string> || std::same_as<T, std::u8string_view> Value(const T& text)
+      : data_(std::string(text.begin(), text.end())) {}
+#endif
   Value(Blob blob) : data_(std::move(blob)) {}
+  // Stores only whether the pointer isn't null, which is rarely meant.
+  template <detail::NoText T>
+  SYNCLINE_MISUSE("a pointer is stored as true or false: pass what it points to")
+  Value(T* pointer) : data_(pointer != nullptr) {}
 
   Kind kind() const { return static_cast<Kind>(data_.index()); }
-  bool is_null() const { return kind() == Kind::null; }
+  bool is_null() const { return kind() == Kind::null && !is_out_of_range(); }
+  // Returns whether this was made from an unsigned number above 2^63 - 1. Such a value has the kind `null`,
+  // but prints and compares as its number. An update that stores it fails with `overflow`.
+  bool is_out_of_range() const { return kind() == Kind::null && std::get_if<Empty>(&data_)->number != 0; }
+  // Like is_out_of_range(), for the result of to_bytes().
+  static bool is_out_of_range(std::string_view bytes);
 
   // These return the content, or nothing if it has another kind. On a temporary they return a copy, as
   // a std::optional.
@@ -87,7 +108,12 @@ class SYNCLINE_EXPORT Value {
   }
 
  private:
-  std::variant<std::monostate, bool, std::int64_t, double, std::string, Blob> data_;
+  struct Empty {
+    std::uint64_t number;  // The number that is out of range, or 0 for null.
+  };
+  using Data = std::variant<Empty, bool, std::int64_t, double, std::string, Blob>;
+
+  Data data_;
 };
 
 // Returns a value for people to read: text as it is, a blob as `0x` and hexadecimal digits, else a number,
@@ -95,5 +121,10 @@ class SYNCLINE_EXPORT Value {
 // exponent or letters.
 SYNCLINE_EXPORT std::string to_string(const Value& value);
 SYNCLINE_EXPORT std::ostream& operator<<(std::ostream& out, const Value& value);
+
+namespace detail {
+// Returns why the number with these bytes can't be stored, and what to do; see Value::is_out_of_range().
+SYNCLINE_EXPORT std::string out_of_range_text(std::string_view bytes);
+}  // namespace detail
 
 }  // namespace syncline

@@ -54,7 +54,7 @@ struct ValueTraits<double> {
   }
 };
 
-// Integers above 2^63 - 1 end the process, as in Value.
+// Integers above 2^63 - 1 can't be stored; see Value::is_out_of_range().
 template <std::integral T>
 struct ValueTraits<T> {
   static Value to_value(T value) { return Value(value); }

@@ -12,14 +12,15 @@ int main() {
   auto at_till = till->keyspace("shop");
 
   // Both write with no network.
-  on_phone.update([](auto& tx) {
+  auto ordered = on_phone.update([](auto& tx) {
     tx.doc("order/7").put(R"({"lines":[{"item":"tea"},{"item":"jam"}],"place":[151.2,-33.9]})");
     tx.counter("stock/tea").add(-1);
   });
-  at_till.update([](auto& tx) {
+  auto paid = at_till.update([](auto& tx) {
     tx.doc("order/7").merge(R"({"paid":true})");
     tx.counter("stock/tea").add(10);
   });
+  if (!ordered || !paid) return 1;
 
   // Now they connect, and both hold the same.
   auto a = syncline::Node::start(*till, {.cluster = "corner-shop", .listen = "127.0.0.1:0"});

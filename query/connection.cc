@@ -21,6 +21,8 @@ int bind_value(sqlite3_stmt* statement, int number, const Value& value) {
   if (const bool* const flag = value.boolean()) return sqlite3_bind_int(statement, number, *flag ? 1 : 0);
   if (const Blob* const blob = value.blob())
     return sqlite3_bind_blob64(statement, number, blob->bytes.data(), blob->bytes.size(), SQLITE_STATIC);
+  // SQLite rounds such a literal, too, and so does the cell of a document.
+  if (value.is_out_of_range()) return sqlite3_bind_double(statement, number, std::stod(to_string(value)));
   return sqlite3_bind_null(statement, number);
 }
 

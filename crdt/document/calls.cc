@@ -116,6 +116,8 @@ void Writing::put(std::string_view json, std::string_view base) const {
 
 void Writing::set(const Value& value) const {
   edit("set in", [&value](Editor& editor, Steps steps) {
+    if (value.is_out_of_range())
+      return editor.refuse(Errc::overflow, steps, syncline::detail::out_of_range_text(value.to_bytes()));
     const auto json = json_of(value);
     if (!json)
       return editor.refuse(Errc::invalid_argument, steps,

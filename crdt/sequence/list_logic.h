@@ -41,10 +41,12 @@ template <LeafAccess A>
 std::string list_insert(A& access, Place place, std::size_t at, const Value& value,
                         std::optional<Type> type = {}) {
   Editor editor(access, place, Type::list);
+  if (value.is_out_of_range())
+    editor.refuse(Errc::overflow, syncline::detail::out_of_range_text(value.to_bytes()));
   const ElementDot position =
       ElementDot::make(editor.next(), access.hlc(), type ? ElementDot::Kind::object : ElementDot::Kind::value,
                        type ? std::string(1, static_cast<char>(*type)) : value.to_bytes());
-  if (editor.has(at, 0)) {
+  if (!value.is_out_of_range() && editor.has(at, 0)) {
     if (type) editor.add_presence(position.id);
     editor.place(at, position);
   }

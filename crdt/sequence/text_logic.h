@@ -51,6 +51,10 @@ template <LeafAccess A>
 void text_mark(A& access, Place place, TextRange range, std::string_view attribute, const Value& value,
                Expand expand) {
   Editor editor(access, place, Type::text);
+  if (value.is_out_of_range()) {
+    editor.refuse(Errc::overflow, syncline::detail::out_of_range_text(value.to_bytes()));
+    return;
+  }
   if (range.begin > range.end) editor.refuse(Errc::invalid_argument, "the range ends before it begins");
   if (!editor.has(range.end, 0) || range.begin >= range.end) return;
   const Order& order = editor.index().order;

@@ -173,8 +173,7 @@ class Worker {
       case MessageKind::start:
         return start(std::move(message.body));
       case MessageKind::join:
-        node_->join(std::string(MessageReader(std::move(message.body)).text()));
-        return {};
+        return node_->join(std::string(MessageReader(std::move(message.body)).text()));
       case MessageKind::forget:
         return node_->forget(MessageReader(std::move(message.body)).text());
       case MessageKind::block:

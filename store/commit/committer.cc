@@ -327,7 +327,7 @@ Result<void> Committer::begin_commit(ReplicaLock& lock) {
 // Waits for the disk, and ends the running commit or merge, unless another thread has done so meanwhile.
 Result<void> Committer::complete(ReplicaLock& lock, Hold hold) {
   const std::shared_ptr<DiskFlight> flight = writer_.flight();
-  const auto wait_for_disk = [&flight] { flight->run(); };
+  const auto wait_for_disk = [&flight] { static_cast<void>(flight->run()); };  // The flight keeps it.
   const bool releases = hold == Hold::release && flight->is_slow();
   if (releases) {
     agreements_.notify();

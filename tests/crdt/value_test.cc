@@ -166,7 +166,13 @@ TEST(Value, TakesUnsignedNumbers) {
   const std::vector<int> items{1, 2, 3};
   EXPECT_EQ(Value(items.size()), Value(3));
   EXPECT_EQ(Value(std::uint64_t{1} << 62), Value(std::int64_t{1} << 62));
-  EXPECT_DEATH(Value(std::uint64_t{1} << 63), "integers end at 2\\^63 - 1");
+  const Value large(std::uint64_t{1} << 63);
+  EXPECT_TRUE(large.is_out_of_range());
+  EXPECT_FALSE(large.is_null());
+  EXPECT_EQ(large.integer(), nullptr);
+  EXPECT_EQ(to_string(large), "9223372036854775808");
+  EXPECT_GT(large, Value(INT64_MAX));
+  EXPECT_FALSE(Value::from_bytes(large.to_bytes()));
 }
 
 TEST(Value, PrintsReadableText) {

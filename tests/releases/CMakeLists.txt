@@ -15,6 +15,7 @@ add_custom_target(release_programs)
 # Compiles like an application that knows nothing of our flags, and as fast as possible.
 function(release_flags target)
   target_compile_options(${target} PRIVATE -O0 -g0)
+  target_compile_definitions(${target} PRIVATE SYNCLINE_NO_MISUSE_WARNINGS)
   set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
 endfunction()
 

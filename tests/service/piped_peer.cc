@@ -17,10 +17,11 @@ int main(int argc, char** argv) {
   std::vector<Subscription> watches;
   for (int i = 2; i < argc; ++i) {
     Keyspace keyspace = replica->keyspace(argv[i]);
-    keyspace.update([&](Update& tx) { tx.set("visitors").insert(argv[1]); });
+    if (!keyspace.update([&](Update& tx) { tx.set("visitors").insert(argv[1]); })) return 1;
     watches.push_back(keyspace.watch("question", [keyspace](const EventBatch& batch) mutable {
-      keyspace.update(
+      const auto answered = keyspace.update(
           [&](Update& tx) { tx.reg("answer").set(batch.events.front().after.value_or(Value())); });
+      SYNCLINE_ASSERT(answered.has_value());
     }));
   }
   const auto link = replica->connect({.attached = true}, [] {});
