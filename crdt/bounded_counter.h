@@ -145,8 +145,14 @@ class BoundedCounter : public Standalone<BoundedCounter> {
       bounded_answer(edit, {}, asker, request, std::forward<Rule>(rule));
     });
   }
+  // Like try_take_over(), but returns an empty delta instead of an error.
   BoundedCounter take_over(const ActorId& actor, const ActorId& lost) {
-    return mutate(actor, 0, [&](LeafEdit& edit) { bounded_take_over(edit, {}, lost); });
+    return try_take_over(actor, lost).value_or(BoundedCounter());
+  }
+  // Takes the rights of `lost`. Fails with `overflow` if all that `actor` ever took from it would pass 64
+  // bits.
+  [[nodiscard]] Result<BoundedCounter> try_take_over(const ActorId& actor, const ActorId& lost) {
+    return try_mutate(actor, 0, [&](LeafEdit& edit) { bounded_take_over(edit, {}, lost); });
   }
 
   std::int64_t total() const { return bounded_total(state(), {}); }

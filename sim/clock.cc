@@ -32,7 +32,7 @@ Micros Clock::due(std::chrono::milliseconds monotonic, Micros now) const {
 void Clock::drift(std::int64_t parts_per_million, Micros now) {
   at_since_ = monotonic_micros(now);
   since_ = now;
-  rate_ = exact + parts_per_million;
+  rate_ = std::max<std::int64_t>(exact + parts_per_million, 1);
 }
 
 void Clock::freeze(bool still, Micros now) {

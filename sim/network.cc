@@ -67,6 +67,9 @@ void Network::redial(std::uint32_t link) {
 
 void Network::dial(std::uint32_t link) {
   if (phase_ == Phase::closed || is_served(link)) return;
+  if (const auto& narrow = connections_[link * slots].narrow;
+      narrow && (narrow->bytes_per_second == 0 || narrow->packet_bytes == 0))
+    return hosts_.found("NarrowLink::bytes_per_second and packet_bytes must be above 0");
   const auto [a, b] = connections_[link * slots].hosts;
   const bool reachable = hosts_.is_up(a) && hosts_.is_up(b) && wait(a, b) == 0 && wait(b, a) == 0;
   bool opened = false;
@@ -92,9 +95,7 @@ void Network::open(std::uint32_t c) {
     side.heard = schedule_.now();
     watch({c, s, connection.epoch});
   }
-  if (!connection.narrow) return;
-  SYNCLINE_ASSERT(connection.narrow->bytes_per_second > 0 && connection.narrow->packet_bytes > 0);
-  if (connection.narrow->lifetime == 0) return;
+  if (!connection.narrow || connection.narrow->lifetime == 0) return;
   schedule_.after(connection.narrow->lifetime, [this, place = Place{c, 0, connection.epoch}] {
     if (find(place) != nullptr) cut(place.connection);
   });
@@ -333,10 +334,12 @@ void Network::flap() {
 }
 
 void Network::disturb() {
+  if (connections_.empty()) return;
   if (dice_.strikes(Fault::partition)) {
     const std::uint64_t half = dice_.rng(Fault::partition).next();
-    block_all(Fault::partition,
-              [half](std::uint32_t a, std::uint32_t b) { return ((half >> a ^ half >> b) & 1) != 0; });
+    block_all(Fault::partition, [half](std::uint32_t a, std::uint32_t b) {
+      return ((half >> a % 64 ^ half >> b % 64) & 1) != 0;
+    });
   }
   if (dice_.strikes(Fault::isolate)) {
     const auto alone = static_cast<std::uint32_t>(dice_.rng(Fault::isolate).below(obstacles_.hosts()));

@@ -59,12 +59,13 @@ class Hosts {
 
 // A slow link, as over a poor radio. It is no fault, so it stays as it is after heal(). Frames arrive packet
 // by packet, behind all that the sender has written into the link's buffers.
+// A rate or a packet size of 0 is reported to Hosts::found(), and the link never connects.
 struct NarrowLink {
-  std::uint64_t bytes_per_second = 2'000;  // In each direction. Must be above 0.
+  std::uint64_t bytes_per_second = 2'000;  // In each direction.
   Micros delay = 0;                        // In each direction.
   Micros lifetime = 0;                     // Each connection breaks after this time; 0 for never.
   std::size_t buffer_bytes = 256 * 1024;
-  std::size_t packet_bytes = 1'400;  // Must be above 0.
+  std::size_t packet_bytes = 1'400;
 };
 
 struct LinkOptions {

@@ -12,10 +12,12 @@ void Obstacles::resize(std::uint32_t count) {
 }
 
 void Obstacles::hold(std::uint32_t host, Micros until) {
+  resize(host + 1);
   held_until_[host] = std::max(held_until_[host], until);
 }
 
 void Obstacles::block(std::uint32_t from, std::uint32_t to, Micros until) {
+  resize(std::max(from, to) + 1);
   blocked_until_[from][to] = std::max(blocked_until_[from][to], until);
 }
 
@@ -25,6 +27,7 @@ void Obstacles::clear() {
 }
 
 Micros Obstacles::blocked_until(std::uint32_t from, std::uint32_t to) const {
+  if (std::max(from, to) >= hosts()) return held_until(to);
   return std::max(held_until_[to], blocked_until_[from][to]);
 }
 

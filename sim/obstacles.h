@@ -23,7 +23,7 @@ class Obstacles {
   void clear();
 
   // Returns until when the host is stopped, or 0.
-  Micros held_until(std::uint32_t host) const { return held_until_[host]; }
+  Micros held_until(std::uint32_t host) const { return host < hosts() ? held_until_[host] : 0; }
   // Returns until when `to` receives nothing from `from`, or 0. A stopped host receives nothing either.
   Micros blocked_until(std::uint32_t from, std::uint32_t to) const;
 

@@ -88,7 +88,7 @@ World::Impl::Impl(WorldOptions given)
       dice(faults_of(options), mix(options.seed, 2)),
       network(schedule, dice, *this, mix(options.seed, 3), options.link),
       nodes(options.replicas) {
-  SYNCLINE_ASSERT(options.replicas >= 2);
+  if (options.replicas == 0) violation = "WorldOptions::replicas must be above 0";
   for (std::uint32_t r = 0; r < options.replicas; ++r) start(r, false);
   for (std::uint32_t a = 0; a < options.replicas; ++a)
     for (std::uint32_t b = a + 1; b < options.replicas; ++b) network.add_link(a, b);
@@ -220,7 +220,7 @@ void World::Impl::beat(const Act& act) {
   Node& node = nodes[r];
   if (!node.replica || network.held_until(r) > schedule.now()) return;
   Rng own(rng.next());  // So the app's random numbers don't change anything else.
-  act(r, *node.replica, own);
+  if (act) act(r, *node.replica, own);
   settle(r);
 }
 
@@ -276,8 +276,8 @@ bool World::heal(Micros within) {
   }
   impl.network.dial_all();
   for (std::uint32_t r = 0; r < impl.options.replicas; ++r) impl.settle(r);
-  const Micros end = impl.schedule.now() + within;
-  while (!impl.violation && !impl.agree() && impl.schedule.now() < end)
+  const Micros began = impl.schedule.now();
+  while (!impl.violation && !impl.agree() && impl.schedule.now() - began < within)
     impl.run_until(impl.schedule.now() + 50 * millisecond);
   if (!impl.agree()) impl.found("the replicas weren't in sync in time");
   for (std::uint32_t r = 0; r < impl.options.replicas; ++r) impl.look(r);
@@ -287,6 +287,7 @@ bool World::heal(Micros within) {
 std::uint32_t World::size() const { return impl_->options.replicas; }
 
 Replica* World::replica(std::uint32_t index) {
+  if (index >= size()) return nullptr;
   auto& replica = impl_->nodes[index].replica;
   return replica ? &*replica : nullptr;
 }

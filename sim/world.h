@@ -29,7 +29,7 @@ namespace syncline::sim {
 
 struct WorldOptions {
   std::uint64_t seed = 1;
-  std::uint32_t replicas = 3;      // At least 2. Each one is linked with all others.
+  std::uint32_t replicas = 3;      // Each one is linked with all others. 0 is a violation.
   std::optional<Faults> faults{};  // Without a value, the seed decides. Faults() for none.
   Micros beat = 20 * millisecond;  // Average time between two acts.
   LinkOptions link{};
@@ -62,7 +62,7 @@ class SYNCLINE_EXPORT World {
   bool heal(Micros within = 10 * second);
 
   std::uint32_t size() const;
-  // Returns the replica, or null while it is down. The pointer is valid until the next event.
+  // Returns the replica, or null if it is down or doesn't exist. The pointer is valid until the next event.
   Replica* replica(std::uint32_t index);
   Micros now() const;
 

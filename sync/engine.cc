@@ -135,7 +135,10 @@ bool Engine::awaits_drop(std::string_view name) const {
 }
 
 Result<KeyspaceState*> Engine::begin_trial(std::string_view name) {
-  SYNCLINE_ASSERT(impl_->trial.keyspace == nullptr && find_keyspace(name) == nullptr);
+  if (impl_->trial.keyspace != nullptr)
+    return failure(Errc::invalid_argument, "another keyspace is on trial: call end_trial() first");
+  if (find_keyspace(name) != nullptr)
+    return failure(Errc::invalid_argument, "only a new keyspace can be on trial: call open_keyspace()");
   auto added = add_keyspace(name);
   if (added) impl_->trial = {*added};
   return added;
@@ -147,6 +150,7 @@ bool Engine::is_on_trial(const KeyspaceState& keyspace) const {
 
 bool Engine::end_trial(bool keeps) {
   const auto [keyspace, is_stored] = std::exchange(impl_->trial, {});
+  if (keyspace == nullptr) return false;
   if (keeps || is_stored) {
     impl_->admission.holding.note_opened(keyspace->name);
     return true;

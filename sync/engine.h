@@ -220,7 +220,7 @@ class SYNCLINE_EXPORT Engine {
   // Returns whether the next record drops this keyspace. Until then, it can't be opened again.
   bool awaits_drop(std::string_view name) const;
   // Like open_keyspace() for a new name, but the keyspace stays only if its first change succeeds. Let no
-  // session work until end_trial().
+  // session work until end_trial(). Fails as `invalid_argument` for a known name, and during another trial.
   Result<KeyspaceState*> begin_trial(std::string_view name);
   // Returns whether end_trial() could still discard this keyspace.
   bool is_on_trial(const KeyspaceState& keyspace) const;
@@ -229,7 +229,7 @@ class SYNCLINE_EXPORT Engine {
   bool end_trial(bool keeps);
 
   // Begins a change, and takes its timestamp from `now.wall`. Until it is committed or destroyed, call
-  // nothing else on the engine.
+  // nothing else on the engine. A second begin() makes both changes fail as `invalid_argument`.
   Transaction begin(KeyspaceState& keyspace, Time now);
   // Applies the change, and returns a version that includes it. An empty change has no effect. On error
   // nothing was written.
@@ -339,7 +339,7 @@ class SYNCLINE_EXPORT Engine {
   void cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unsent = false);
   // Drops all logs and unfinished passes, because they may have erased values. Keeps the own changes that a
   // device may still have to push, and returns their number. Sessions may become invalid, see generation().
-  // Call it only when all changes are persisted, and the logs are restored.
+  // Call it only when all changes are persisted. A log that isn't restored yet stays, and counts as kept.
   std::uint64_t purge();
 
   // ---- members and stability (sync/stability/stability.h) ----

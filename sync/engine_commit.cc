@@ -33,6 +33,13 @@ tl::unexpected<Error> too_large(const Op& op, std::string_view why) {
       refused_write(Errc::too_large, op.leaf, op.write == TransactionScratch::Write::put, op.payload, why));
 }
 
+// Returns the error for a transaction that isn't the engine's open one.
+[[gnu::noinline, gnu::cold]] Result<Version> refuse_stray(const TransactionScratch* scratch) {
+  if (scratch != nullptr && scratch->error) return tl::unexpected(*scratch->error);
+  return failure(Errc::invalid_argument,
+                 "the transaction has ended, or belongs to another engine: begin a new one");
+}
+
 Result<void> check_leaf(const Op& op, std::size_t payload_bytes, const EngineOptions& options) {
   if (op.leaf.size() > options.key_bytes_max)
     return too_large(op, fmt::format("a key of {} bytes; at most {}", op.leaf.size(), options.key_bytes_max));
@@ -259,6 +266,7 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
 // `flatten` inlines all that a change of one row needs. Calls took a twentieth of its time. Without `hot`,
 // g++ takes the code behind so many conditions for rare, and makes it small instead of fast.
 [[gnu::flatten, gnu::hot]] Result<Version> Engine::commit(Transaction&& transaction) {
+  if (transaction.scratch_ != &impl_->scratch) return refuse_stray(transaction.scratch_);
   const KeyspaceState& keyspace = *transaction.keyspace_;
   if (!impl_->edits.prefixes().empty()) impl_->record_if_judged(keyspace, transaction);
   RowView row;

@@ -32,8 +32,9 @@ void take_back(const KeyspaceRecord& keyspace, KeyspaceHead& stored) {
     std::erase_if(stored.version, [&](const IndexedDot& known) { return known.actor == entry.actor; });
     if (entry.counter > 0) stored.version.push_back(entry);
   }
-  SYNCLINE_ASSERT(keyspace.log_taken_back <= stored.log.size());
-  stored.log.resize(stored.log.size() - static_cast<std::size_t>(keyspace.log_taken_back));
+  // A store may keep less of the log than the engine has.
+  const auto taken = std::min<std::uint64_t>(keyspace.log_taken_back, stored.log.size());
+  stored.log.resize(stored.log.size() - static_cast<std::size_t>(taken));
 }
 
 void replace(std::vector<std::pair<std::uint32_t, std::string>>& prints,

@@ -15,6 +15,7 @@ Session& Session::operator=(Session&&) noexcept = default;
 
 Result<void> Session::handle_frame(Time now, std::string_view frame) {
   Impl& impl = *impl_;
+  if (auto usable = impl.close_after_mistake(); !usable) return usable;
   if (impl.is_void()) return failure(Errc::closed, "the session is over");
   handle_arrival(now, 0);
   ++impl.link.metrics.frames_in;
@@ -46,8 +47,10 @@ void Session::handle_timeout(Time now) {
 std::optional<std::string> Session::poll_frame(Time now) {
   Impl& impl = *impl_;
   if (impl.link.is_outdated()) return std::nullopt;
-  if (impl.link.outbox.frames() == 0 && (!impl.is_open() || !impl.send_next(now))) return std::nullopt;
+  const bool has_frame = impl.link.outbox.frames() > 0 || (impl.is_open() && impl.send_next(now));
+  if (impl.close_after_mistake() && !has_frame) return std::nullopt;
   std::optional<std::string> frame = impl.link.outbox.poll_frame();
+  if (!frame) return frame;
   ++impl.link.metrics.frames_out;
   impl.link.metrics.bytes_out += frame->size();
   return frame;
@@ -59,13 +62,15 @@ std::chrono::milliseconds Session::poll_deadline() const {
 
 std::optional<SessionEvent> Session::poll_event() { return impl_->link.outbox.poll_event(); }
 
+std::optional<Error> Session::mistake() const { return impl_->link.outbox.mistake(); }
+
 void Session::limit_peer(AccessRules rules) {
-  SYNCLINE_ASSERT(!established());
+  if (established()) return impl_->refuse_late("limit_peer()");
   if (!impl_->link.is_inner()) impl_->link.peer.limit(std::move(rules));
 }
 
 void Session::name_peer(std::string name) {
-  SYNCLINE_ASSERT(!established());
+  if (established()) return impl_->refuse_late("name_peer()");
   impl_->link.peer.set_name(std::move(name));
 }
 

@@ -131,6 +131,7 @@ class SYNCLINE_EXPORT Session {
   // Starts a conversation for `engine`, which must outlive the session.
   Session(Engine& engine, SessionOptions options, Time now);
   ~Session();
+  // After a move, only assign to the old session or destroy it.
   Session(Session&&) noexcept;
   Session& operator=(Session&&) noexcept;
 
@@ -156,6 +157,10 @@ class SYNCLINE_EXPORT Session {
 
   // Returns the next event, or nothing.
   [[nodiscard]] std::optional<SessionEvent> poll_event();
+
+  // Returns the caller's mistake that has ended the session: a message didn't fit SessionOptions::limits, or
+  // limit_peer() or name_peer() came too late. handle_frame() fails with it, too.
+  [[nodiscard]] std::optional<Error> mistake() const;
 
   // Limits what the peer may do. Call it before the peer's greeting arrives. Without it, the peer may do
   // everything. If the rules change later, end the session; the next one begins with the new rules. Has no

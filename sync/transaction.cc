@@ -153,18 +153,27 @@ class MergedScan {
   std::size_t empty_count_ = 0;
 };
 
+// Fails the open transaction, and returns the memory for a second one, which has failed too.
+[[gnu::noinline, gnu::cold]] TransactionScratch& nested_in(TransactionScratch& outer) {
+  TransactionScratch* inner = &outer;
+  for (; inner->open; inner = inner->nested.get())
+    if (!inner->nested) inner->nested = std::make_unique<TransactionScratch>();
+  inner->error = outer.error =
+      Error{Errc::invalid_argument, "two transactions were open at once: end one before the next begins"};
+  return *inner;
+}
+
 }  // namespace
 
 Transaction::Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, const ActorId& self,
                          std::uint64_t hlc)
     : keyspace_(&keyspace),
-      scratch_(&scratch),
-      key_buffer_(&scratch.key_buffer),
+      scratch_(scratch.open ? &nested_in(scratch) : &scratch),
+      key_buffer_(&scratch_->key_buffer),
       self_(self),
       hlc_(hlc),
       next_counter_(keyspace.version()[keyspace.self()] + 1) {
-  SYNCLINE_ASSERT(!scratch.open);
-  scratch.open = true;
+  scratch_->open = true;
 }
 
 std::string_view keyspace_name_of(const KeyspaceState& keyspace) { return keyspace.name; }
@@ -428,7 +437,7 @@ void Transaction::scan_from(
     return with_views(value, keyspace_->actors,
                       [&](std::span<const LiveDotView> views) { return visit(leaf, views); });
   };
-  scan_values(prefix, from, stored, [&](std::string_view leaf, const LiveDotView& live) {
+  scan_values(prefix, std::max(from, prefix), stored, [&](std::string_view leaf, const LiveDotView& live) {
     return visit(leaf, {&live, 1});
   });
 }

@@ -100,7 +100,7 @@ class SYNCLINE_EXPORT Transaction {
             absl::FunctionRef<bool(std::string_view leaf, std::span<const LiveDotView> live)> visit) const {
     scan_from(prefix, prefix, visit);
   }
-  // Like scan(), but starts at the first key that isn't below `from`. `from` must not be below `prefix`.
+  // Like scan(), but starts at the first key that isn't below `from`.
   void scan_from(
       std::string_view prefix, std::string_view from,
       absl::FunctionRef<bool(std::string_view leaf, std::span<const LiveDotView> live)> visit) const;

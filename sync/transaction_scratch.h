@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -69,6 +70,8 @@ struct TransactionScratch {
   bool is_unrecorded = false;              // Set by Transaction::make_no_edit_record().
   bool open = false;
   bool has_looked = false;  // It has read or removed something; see Transaction::depends_on_state().
+
+  std::unique_ptr<TransactionScratch> nested;  // For a transaction that was begun by mistake during this one.
 
   // Buffers for Engine::commit().
   std::vector<OrderedOp> order;

@@ -380,9 +380,11 @@ Result<void> take_want(std::string_view body, Want& want, KeyspaceStreams& strea
   return {};
 }
 
+bool LeafWriter::takes(std::string_view leaf) {
+  return leaf.size() > leaf_end_bytes && leaf.ends_with(std::string_view("\x00\x01", leaf_end_bytes));
+}
+
 void LeafWriter::add(std::string_view leaf) {
-  SYNCLINE_ASSERT(leaf.size() > leaf_end_bytes &&
-                  leaf.ends_with(std::string_view("\x00\x01", leaf_end_bytes)));
   const std::string_view sent = leaf.substr(0, leaf.size() - leaf_end_bytes);
   std::size_t shared = 0;
   if (form_ == ColumnForm::compact) {

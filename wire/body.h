@@ -247,6 +247,8 @@ class LeafWriter {
  public:
   LeafWriter(std::string_view previous, ColumnForm form) : previous_(previous), form_(form) {}
 
+  // Returns whether add() can write this key.
+  static bool takes(std::string_view leaf);
   // `leaf` and the previous key must outlive the writer.
   void add(std::string_view leaf);
   void put(std::string& out) const;

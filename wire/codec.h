@@ -75,18 +75,24 @@ class SYNCLINE_EXPORT Encoder {
   //
   // The message must be well-formed and within the limits:
   // - Lists, texts and leaf keys are within WireLimits.
-  // - The whole message has at most message_bytes_max bytes, or the process ends. Callers limit pushes and
-  //   chunks with encoded_bytes_estimate().
+  // - The whole message has at most message_bytes_max bytes. Callers limit pushes and chunks
+  //   with encoded_bytes_estimate().
   // - Leaf keys come from leaf_key().
   // - A change has at least one row, and `has_runs` if it needs to. The leaves of a chunk are in strict
   // order.
   // - Counters are from 1 to 2^64 - 2, also those of a change's last row. A row without payload has no
   // stamp.
   //
+  // Returns no frames for a message that it can't write; see error(). The decoder refuses other mistakes.
+  //
   // Takes O(bytes), and O(dots log dots) for chunks.
   std::vector<std::string> encode(const Message& message);
   // Like encode(). Call it only if the peer's Hello has `reads_features`.
   std::vector<std::string> encode_feature(const FeatureMessage& message);
+
+  // Returns why a message gave no frames: `too_large`, or `invalid_argument` for a malformed message, for
+  // unusable limits and after a move. From then on, only a Bye is encoded. Send it, and close the connection.
+  std::optional<Error> error() const;
 
   // Compresses chunks from now on if that saves at least an eighth. Call it only if the peer's Hello has
   // `reads_zstd`.

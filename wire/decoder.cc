@@ -339,8 +339,13 @@ Decoder::~Decoder() = default;
 Decoder::Decoder(Decoder&&) noexcept = default;
 Decoder& Decoder::operator=(Decoder&&) noexcept = default;
 
-Result<std::optional<Decoded>> Decoder::decode(std::string_view frame) { return state_->decode(frame); }
+Result<std::optional<Decoded>> Decoder::decode(std::string_view frame) {
+  if (!state_) return failure(Errc::invalid_argument, "this decoder was moved: use the new one");
+  return state_->decode(frame);
+}
 
-void Decoder::accept_all() { state_->everything_allowed = true; }
+void Decoder::accept_all() {
+  if (state_) state_->everything_allowed = true;
+}
 
 }  // namespace syncline

@@ -1,6 +1,7 @@
 #include <capnp/message.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "wire/body.h"
@@ -52,10 +53,67 @@ void fill(List list, const std::vector<std::string>& texts) {
   }
 }
 
+// Each of these returns why no frame can be written, or null.
+const char* mistake_in(const WireLimits& limits) {
+  if (limits.frame_bytes_max <= FrameHeader::size_bytes) return "WireLimits::frame_bytes_max must be above 8";
+  if (limits.elements_per_byte_max == 0 || limits.key_bytes_per_byte_max == 0)
+    return "WireLimits::elements_per_byte_max and key_bytes_per_byte_max must be above 0";
+  return nullptr;
+}
+
+template <class Parts, class KeyOf>
+const char* mistake_in_keys(const Parts& parts, KeyOf key_of) {
+  for (const auto& part : parts)
+    if (!LeafWriter::takes(std::invoke(key_of, part))) return "each leaf key must come from leaf_key()";
+  return nullptr;
+}
+
+const char* mistake_in(const Push& push) {
+  for (const ChangeView& change : push.changes) {
+    if (change.rows.empty()) return "each change of a push needs a row";
+    if (const char* const mistake = mistake_in_keys(change.rows, &RowView::leaf)) return mistake;
+  }
+  return nullptr;
+}
+
+const char* mistake_in(const Chunk& chunk) {
+  const char* const mistake = mistake_in_keys(chunk.leaves, &LeafView::leaf);
+  return mistake != nullptr ? mistake : mistake_in_keys(chunk.dead, &RowName::leaf);
+}
+
+const char* mistake_in(const Want& want) { return mistake_in_keys(want.lost, std::identity()); }
+
+const char* mistake_in(const Keyspaces& list) {
+  const auto fits = [&](std::size_t size) { return size == 0 || size == list.names.size(); };
+  return fits(list.access.size()) && fits(list.hashes.size())
+             ? nullptr
+             : "`access` and `hashes` need one entry for each name, or none";
+}
+
+const char* mistake_in(const FeatureMessage& message) {
+  const bool is_known = message.type >= FeatureMessage::type_min && message.type <= FeatureMessage::type_max;
+  return is_known ? nullptr : "the type of a FeatureMessage must be from type_min to type_max";
+}
+
+template <class Other>
+const char* mistake_in(const Other& /*message*/) {
+  return nullptr;
+}
+
 }  // namespace
 
 struct Encoder::State {
   explicit State(WireLimits wire_limits) : limits(wire_limits) {}
+
+  // Returns whether the message may be encoded. A failed one may have changed `streams`, which a Bye doesn't
+  // use.
+  template <class Kind>
+  bool admits(const Kind& message) {
+    const char* mistake = mistake_in(limits);
+    if (mistake == nullptr) mistake = mistake_in(message);
+    if (mistake != nullptr && !error) error = Error{Errc::invalid_argument, mistake};
+    return mistake == nullptr && (!error || std::is_same_v<Kind, Bye>);
+  }
 
   // Builds a message with a root of type `Root` and returns its frames. `content_words` is the size of
   // everything that the root points to.
@@ -79,8 +137,13 @@ struct Encoder::State {
     return build<Root>(type, words_for(body.size()), [](auto root) { root.setBody(as_data(body)); });
   }
 
-  std::vector<std::string> cut(MessageType type, std::string_view message) const {
-    SYNCLINE_ASSERT(message.size() <= limits.message_bytes_max);
+  std::vector<std::string> cut(MessageType type, std::string_view message) {
+    if (message.size() > limits.message_bytes_max) {
+      if (!error)
+        error = Error{Errc::too_large, "a message has " + std::to_string(message.size()) +
+                                           " bytes: raise WireLimits::message_bytes_max at both ends"};
+      return {};
+    }
     // Leaves out zeros at the end of the last word. The receiver adds them again.
     std::size_t padding = 0;
     while (padding + 1 < word_bytes && message[message.size() - 1 - padding] == '\0') ++padding;
@@ -175,7 +238,6 @@ struct Encoder::State {
   }
 
   std::vector<std::string> encode_with_access(const Keyspaces& keyspaces) {
-    SYNCLINE_ASSERT(keyspaces.access.size() == keyspaces.names.size());
     for (const Digest& hash : keyspaces.hashes) put_digest(body, hash);
     std::string access;
     for (const Access each : keyspaces.access) access.push_back(static_cast<char>(each));
@@ -190,7 +252,6 @@ struct Encoder::State {
   }
 
   std::vector<std::string> encode_with_hashes(const Keyspaces& keyspaces) {
-    SYNCLINE_ASSERT(keyspaces.hashes.size() == keyspaces.names.size());
     for (const Digest& hash : keyspaces.hashes) put_digest(body, hash);
     return build<schema::KeyspacesWithHashes>(
         MessageType::keyspaces, list_words(keyspaces.names) + words_for(body.size()),
@@ -398,6 +459,7 @@ struct Encoder::State {
   }
 
   WireLimits limits;
+  std::optional<Error> error;
   bool compresses = false;
   bool splits_headers = false;
   bool pads = false;
@@ -410,21 +472,32 @@ Encoder::Encoder(Encoder&&) noexcept = default;
 Encoder& Encoder::operator=(Encoder&&) noexcept = default;
 
 std::vector<std::string> Encoder::encode(const Message& message) {
+  if (!state_ || !std::visit([this](const auto& kind) { return state_->admits(kind); }, message)) return {};
   body.clear();
   return finished(std::visit([this](const auto& kind) { return state_->encode(kind); }, message));
 }
 
 std::vector<std::string> Encoder::encode_feature(const FeatureMessage& message) {
-  SYNCLINE_ASSERT(message.type >= FeatureMessage::type_min && message.type <= FeatureMessage::type_max);
+  if (!state_ || !state_->admits(message)) return {};
   return finished(state_->build<schema::Feature>(
       static_cast<MessageType>(message.type), words_for(message.body.size()),
       [&](schema::Feature::Builder root) { root.setBody(as_data(message.body)); }));
 }
 
-void Encoder::compress_chunks() { state_->compresses = true; }
+std::optional<Error> Encoder::error() const {
+  return state_ ? state_->error : Error{Errc::invalid_argument, "this encoder was moved: use the new one"};
+}
 
-void Encoder::put_headers_apart() { state_->splits_headers = true; }
+void Encoder::compress_chunks() {
+  if (state_) state_->compresses = true;
+}
 
-void Encoder::pad_pushes() { state_->pads = true; }
+void Encoder::put_headers_apart() {
+  if (state_) state_->splits_headers = true;
+}
+
+void Encoder::pad_pushes() {
+  if (state_) state_->pads = true;
+}
 
 }  // namespace syncline

@@ -70,7 +70,6 @@ void gather_row(const RowView& row, const ChangeView& change, std::uint64_t coun
 }
 
 void gather_change(const ChangeView& change, PushStream& stream, PushColumns& columns) {
-  SYNCLINE_ASSERT(!change.rows.empty());
   const std::uint64_t expected = stream.last_of(change.actor) + 1;
   const bool jumps = change.first != expected;
   columns.actors.push_back((std::uint64_t{change.actor} << 1) | (jumps ? 1 : 0));

@@ -10,6 +10,22 @@
 #include "store/system/machine.h"
 
 namespace syncline {
+namespace {
+
+// RecordSum::add() would notice this only after it has added a part of the record.
+bool takes_back_too_much(const Record& record, const journal::RecordSum& sum) {
+  for (auto part = record.keyspaces.begin(); part != record.keyspaces.end(); ++part) {
+    if (part->log_taken_back == 0 || part->dropped) continue;
+    const KeyspaceHead* const head = sum.head_of(part->name);
+    const auto has_its_name = [&](const KeyspaceRecord& other) { return other.name == part->name; };
+    if (head == nullptr || part->log_taken_back > head->log.size() ||
+        std::any_of(record.keyspaces.begin(), part, has_its_name))
+      return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 Result<journal::Frame> JournalStore::next_frame(std::string_view rest) const {
   auto frame = journal::read_frame(rest);
@@ -120,6 +136,9 @@ Result<void> JournalStore::commit(const Record& record) {
   }
   const std::size_t body_bytes = frame->size() - Frame::header_bytes;
   const std::lock_guard lock(mutex_);
+  if (takes_back_too_much(record, sum_))
+    return failure(Errc::invalid_argument,
+                   "the record takes back more than the log has: give a journal to one replica at a time");
   const bool grows =
       std::any_of(record.keyspaces.begin(), record.keyspaces.end(),
                   [](const KeyspaceRecord& part) { return !part.log.empty() || !part.leaves.empty(); });
@@ -132,7 +151,8 @@ Result<void> JournalStore::commit(const Record& record) {
   const bool is_mostly_leaves = most_leaf_bytes > body_bytes / 8 * 7;
   const Result<void> added = sum_.add(std::string_view(*frame).substr(Frame::header_bytes, body_bytes),
                                       is_mostly_leaves ? frame : nullptr);
-  SYNCLINE_ASSERT(added.has_value());
+  if (!added)
+    return failure(Errc::invalid_argument, "no replica has made this record: " + added.error().detail);
   // If the application takes no entries for long, one snapshot replaces them.
   if (unsaved_bytes_ > sum_.size_bytes() + waste_bytes_min) {
     checksum_.reset();

@@ -118,6 +118,10 @@ std::optional<std::string> Path::to_read(Transaction& transaction) const {
 }
 
 Path::Target Path::to_write(Transaction& transaction, std::span<const Type> types, OtherTypes others) const {
+  if (types.empty()) {
+    transaction.fail({Errc::invalid_argument, "a write to a path names no type: pass at least one"});
+    return {Place(key_).path(), Type::lww_register};
+  }
   const auto type_at = [&](Place place, std::span<const Type> wanted) {
     const bool is_last = wanted.data() == types.data();
     const bool accepts_others = others == OtherTypes::ignore || (others == OtherTypes::replace && is_last);

@@ -64,7 +64,7 @@ class SYNCLINE_EXPORT Path {
   std::optional<std::string> to_read(Reader& reader) const;
   std::optional<std::string> to_read(Transaction& transaction) const;
   // Returns the object to write. Its type is the first of `types` that exists there, or else the first of
-  // all, so `types` must not be empty. Fails the change if a list lacks an element, if an element has another
+  // all. Fails the change if `types` is empty, if a list lacks an element, if an element has another
   // type, or if the path is deeper than maps may nest.
   Target to_write(Transaction& transaction, std::span<const Type> types, OtherTypes others) const;
 

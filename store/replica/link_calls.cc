@@ -171,7 +171,7 @@ std::optional<Error> Replica::Link::error() const {
   const LinkState& link = *impl_->link;
   if (!link.error && link.session && link.session->has_lost_slot())
     return Error{Errc::closed, "the slot has a newer link, or its actor was retired: connect again"};
-  return link.error;
+  return !link.error && link.session ? link.session->mistake() : link.error;
 }
 
 std::optional<SessionEvent> Replica::Link::poll_event() {

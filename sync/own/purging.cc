@@ -58,7 +58,10 @@ std::uint64_t Engine::purge() {
   std::uint64_t kept = 0;
   bool ends_sessions = false;
   for (const auto& keyspace : impl.keyspaces.all()) {
-    SYNCLINE_ASSERT(!keyspace->log.expects_older());
+    if (keyspace->log.expects_older()) {
+      kept += keyspace->log.end();
+      continue;
+    }
     const bool is_renumbered = keyspace->purge_log();
     if (is_renumbered && !keyspace->in_memory()) ++impl.moves;
     ends_sessions = ends_sessions || is_renumbered || !keyspace->passes.slot.is_free();

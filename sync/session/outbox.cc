@@ -11,12 +11,15 @@ void Outbox::encode_for(const Hello& hello, bool may_compress) {
   if (reads(Hello::reads_runs)) encoder_.pad_pushes();
 }
 
-void Outbox::send(const Message& message) {
-  for (std::string& frame : encoder_.encode(message)) frames_.push_back(std::move(frame));
-}
+void Outbox::send(const Message& message) { queue(encoder_.encode(message)); }
 
 void Outbox::send_feature(std::uint8_t type, std::string_view body) {
-  for (std::string& frame : encoder_.encode_feature({type, body})) frames_.push_back(std::move(frame));
+  queue(encoder_.encode_feature({type, body}));
+}
+
+void Outbox::queue(std::vector<std::string> frames) {
+  if (frames.empty() && !mistake_) mistake_ = encoder_.error();
+  for (std::string& frame : frames) frames_.push_back(std::move(frame));
 }
 
 std::optional<std::string> Outbox::poll_frame() {

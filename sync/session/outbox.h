@@ -27,6 +27,11 @@ class Outbox {
   void send(const Message& message);
   // Sends a FeatureMessage. The peer must have Hello::reads_features.
   void send_feature(std::uint8_t type, std::string_view body);
+  // Returns the caller's mistake that ends the session, such as limits that a message doesn't fit.
+  const std::optional<Error>& mistake() const { return mistake_; }
+  void note_mistake(Error mistake) {
+    if (!mistake_) mistake_ = std::move(mistake);
+  }
   std::size_t frames() const { return frames_.size(); }
   std::optional<std::string> poll_frame();
   // Takes back all frames after the first `count`. send_withheld() queues them again.
@@ -47,7 +52,10 @@ class Outbox {
   std::optional<EarlyVote> take_proposal() { return std::exchange(proposal_, std::nullopt); }
 
  private:
+  void queue(std::vector<std::string> frames);
+
   Encoder encoder_;
+  std::optional<Error> mistake_;
   std::deque<std::string> frames_;
   std::deque<SessionEvent> events_;
   Arrivals arrivals_;

@@ -42,6 +42,17 @@ struct Session::Impl final : KeyspaceUser {
   bool is_closed() const { return state == State::closed; }
   bool is_open() const { return state == State::open; }
   bool is_void() const { return is_closed() || link.is_outdated(); }
+  // Closes the session if its caller has made a mistake, and returns that.
+  Result<void> close_after_mistake() {
+    const std::optional<Error>& mistake = link.outbox.mistake();
+    return mistake ? close(mistake->code, mistake->detail) : Result<void>();
+  }
+  // Closes the session, because `call` came after the peer's greeting.
+  void refuse_late(const std::string& call) {
+    link.outbox.note_mistake(
+        {Errc::invalid_argument, call + " came after the peer's greeting: connect again, and call it first"});
+    static_cast<void>(close_after_mistake());
+  }
 
   // ---- messages to the peer (sending.cc) ----
   // Creates the next frames. Returns false if there is nothing to send.
@@ -96,7 +107,7 @@ struct Session::Impl final : KeyspaceUser {
   BeaconTalk beacons;
   RefusalTalk refusals;
   rules::RulesTalk write_rules{link};
-  std::unique_ptr<FileMessage> file_message;  // Waits for take_file_message().
+  std::unique_ptr<FileMessage> file_message;     // Waits for take_file_message().
   std::list<KeyspaceUser*>::iterator in_engine;  // Its entry in the engine's sessions.
 };
 
