@@ -4,19 +4,38 @@
 
 #include <fcntl.h>
 #include <pthread.h>
+#include <sqlite3.h>
 #include <sys/file.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
+#include <chrono>
+#include <map>
 #include <mutex>
-#include <set>
+#include <thread>
 
 namespace syncline::os {
 namespace {
 
+constexpr std::chrono::seconds parent_patience{2};
+constexpr std::chrono::milliseconds parent_pause{2};
+
+// A child could never use SQLite if another thread held one of these at fork(). SQLite nests them in this
+// order.
+constexpr std::array sqlite_mutexes = {SQLITE_MUTEX_STATIC_VFS1, SQLITE_MUTEX_STATIC_PRNG,
+                                       SQLITE_MUTEX_STATIC_MAIN, SQLITE_MUTEX_STATIC_LRU,
+                                       SQLITE_MUTEX_STATIC_PMEM, SQLITE_MUTEX_STATIC_MEM};
+
 // The locked files of this process. A forked child closes them, or their locks would outlive the parent.
 struct LockedFiles {
+  struct Entry {
+    FileIdentity identity;
+    bool is_inherited = false;
+  };
+
   std::mutex mutex;
-  std::set<File*> files;
+  std::map<File*, Entry> files;
 };
 
 // The object is never destroyed, because a static replica may close after it.
@@ -25,9 +44,30 @@ LockedFiles& locked_files() {
   return *all;
 }
 
-void close_locked_files_in_child() {
-  for (File* const file : locked_files().files) *file = File();
+void lock_for_fork() {
+  locked_files().mutex.lock();
+  for (const int which : sqlite_mutexes) sqlite3_mutex_enter(sqlite3_mutex_alloc(which));
+}
+
+void unlock_after_fork() {
+  for (const int which : sqlite_mutexes) sqlite3_mutex_leave(sqlite3_mutex_alloc(which));
   locked_files().mutex.unlock();
+}
+
+void close_locked_files_in_child() {
+  for (auto& [file, entry] : locked_files().files) {
+    *file = File();
+    entry.is_inherited = true;
+  }
+  unlock_after_fork();
+}
+
+bool was_locked_by_parent(const std::string& path) {
+  const auto identity = Folder().identity_of(path);
+  const std::lock_guard guard(locked_files().mutex);
+  return std::any_of(locked_files().files.begin(), locked_files().files.end(), [&](const auto& each) {
+    return each.second.is_inherited && identity && each.second.identity == *identity;
+  });
 }
 
 bool set_file_lock(int descriptor, bool is_held) {
@@ -48,16 +88,23 @@ bool set_file_lock(int descriptor, bool is_held) {
 }  // namespace
 
 OrError<std::unique_ptr<FileLock>> FileLock::take(const std::string& path) {
+  const auto deadline = std::chrono::steady_clock::now() + parent_patience;
+  for (;; std::this_thread::sleep_for(parent_pause)) {
+    auto lock = try_take(path);
+    if (lock || !was_locked_by_parent(path) || std::chrono::steady_clock::now() > deadline) return lock;
+  }
+}
+
+OrError<std::unique_ptr<FileLock>> FileLock::try_take(const std::string& path) {
   static const int registered =
-      ::pthread_atfork([] { locked_files().mutex.lock(); }, [] { locked_files().mutex.unlock(); },
-                       close_locked_files_in_child);
+      ::pthread_atfork(lock_for_fork, unlock_after_fork, close_locked_files_in_child);
   std::unique_ptr<FileLock> lock;
   const std::lock_guard guard(locked_files().mutex);
   auto file = File::open(path, File::Use::write);
   if (!file || registered != 0) return lock;
   if (set_file_lock(file->descriptor_, true)) {
     lock.reset(new FileLock(std::move(*file)));
-    locked_files().files.insert(&lock->file_);
+    locked_files().files[&lock->file_] = {Folder().identity_of(path).value_or(FileIdentity())};
   } else if (errno == EAGAIN || errno == EACCES) {
     return tl::unexpected(std::make_error_code(std::errc::device_or_resource_busy));
   }

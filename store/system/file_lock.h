@@ -16,6 +16,9 @@ class FileLock {
  public:
   // Fails if the file is locked. Returns null where SQLite's own lock must serve: on file systems without
   // such locks, for a file that can't be written, and on Windows, where each lock belongs to a handle.
+  //
+  // If the parent had the lock at fork(), waits up to two seconds: daemon() returns before the parent has
+  // ended.
   static OrError<std::unique_ptr<FileLock>> take(const std::string& path);
   ~FileLock();
   FileLock(const FileLock&) = delete;
@@ -26,6 +29,7 @@ class FileLock {
 
  private:
   explicit FileLock(File file) : file_(std::move(file)) {}
+  static OrError<std::unique_ptr<FileLock>> try_take(const std::string& path);
 
   File file_;
 };

@@ -258,6 +258,18 @@ std::optional<FileFacts> Folder::facts_of(const std::string& name, Links links) 
   return facts_at(folder_.descriptor_, name, links == Links::keep ? AT_SYMLINK_NOFOLLOW : 0);
 }
 
+OrError<FileIdentity> Folder::identity_of(const std::string& name) const {
+#ifdef SYNCLINE_HAS_STATX
+  // Asks for no times, because Linux would then store an exact one with the file's next write.
+  struct statx extended {};
+  if (::statx(folder_.descriptor_, name.c_str(), 0, STATX_INO, &extended) == 0)
+    return FileIdentity{makedev(extended.stx_dev_major, extended.stx_dev_minor), extended.stx_ino};
+#endif
+  struct stat file {};
+  if (::fstatat(folder_.descriptor_, name.c_str(), &file, 0) != 0) return tl::unexpected(last_error());
+  return FileIdentity{facts_from(file).device, file.st_ino};
+}
+
 std::error_code Folder::create(const std::string& name) const {
   const int flags = flags_for(File::Use::create_new) | O_CLOEXEC;
   const File file(::openat(folder_.descriptor_, name.c_str(), flags, 0644));

@@ -42,6 +42,14 @@ struct FileFacts {
   std::optional<std::chrono::nanoseconds> born;
 };
 
+// Tells a file from all others, as long as it is open.
+struct FileIdentity {
+  std::uint64_t device = 0;
+  std::uint64_t inode = 0;
+
+  friend bool operator==(const FileIdentity&, const FileIdentity&) = default;
+};
+
 // An open file. Child processes don't inherit it.
 class SYNCLINE_EXPORT File {
  public:
@@ -99,6 +107,9 @@ class Folder {
 
   OrError<std::vector<std::string>> names() const;
   std::optional<FileFacts> facts_of(const std::string& name, Links links) const;
+  // Returns which file has this name. An absolute name needs no open folder. Always fails on Windows, where
+  // an open database can't lose its name.
+  OrError<FileIdentity> identity_of(const std::string& name) const;
   // Makes an empty file. Fails if the name exists.
   std::error_code create(const std::string& name) const;
   std::error_code rename(const std::string& from, const std::string& to) const;
