@@ -2662,6 +2662,7 @@ components:
         repaired_pages: {type: integer}
         damaged_pages: {type: integer}
         quarantined: {type: integer}
+        removed: {type: boolean, description: A file of the open store was removed or replaced.}
         migrated_percent: {type: integer}
         files: {type: integer}
         files_damaged: {type: integer}

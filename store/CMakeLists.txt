@@ -36,6 +36,8 @@ syncline_library(store UMBRELLA
     access/fair_lock.cc
     access/fair_lock.h
     access/guarded.h
+    access/guarded_parts.cc
+    access/guarded_parts.h
     access/interruption.h
     access/read_access.h
     access/replica_gate.cc
@@ -318,6 +320,7 @@ syncline_library(store UMBRELLA
     system/forks.h
     system/machine${for_system}.cc
     system/machine.h
+    system/owned_name.h
     system/publishing.cc
     system/publishing.h
     system/thread.cc

@@ -26,6 +26,9 @@ struct FileHealth {
   std::uint64_t mended_leaves = 0;           // Written again after they were quarantined.
   std::vector<QuarantinedLeaf> quarantined;  // The current ones, sorted. At most 4,096.
   int migrated_percent = 100;                // Below 100 while the data of an older format is converted.
+  // The database, its log or the folder of attached files was removed or replaced while it was open.
+  // Replica::check_writable() says which one, and what to do.
+  bool is_removed = false;
 };
 
 }  // namespace syncline

@@ -17,8 +17,8 @@ namespace syncline {
 
 // Keeps whole, verified files under the names of storage_name(), for example in a bucket.
 //
-// The replica calls it without its lock, on several threads at once. Calls may block, but must not throw or
-// call the replica. The error `disk_full` shows as that obstacle, and each other error as `storage`.
+// The replica calls it without its lock, on several threads at once. Calls may block, but must not call the
+// replica. The error `disk_full` shows as that obstacle, and each other error or exception as `storage`.
 class FileStorage {
  public:
   using Visit = std::function<void(std::string_view name, std::uint64_t size)>;

@@ -24,7 +24,7 @@ namespace syncline {
 //
 // Calls return soon after `timeout`. They fail with `no_peer` if the system can't be reached, so that it
 // never gets the request, with `too_large` if it refuses a value for its size, and with `denied` if it
-// refuses the caller. After any other error, a value may be stored, now or later.
+// refuses the caller. After any other error or an exception, a value may be stored, now or later.
 class SYNCLINE_EXPORT Order {
  public:
   virtual ~Order() = default;

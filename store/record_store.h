@@ -14,6 +14,8 @@ namespace syncline {
 // transaction: all of it is on disk when commit() returns without an error, or none of it.
 //
 // The replica calls a store under its lock, so never concurrently. A store must not call the replica.
+//
+// An exception counts as the error `storage`. After one in commit(), the replica writes nothing more.
 class SYNCLINE_EXPORT RecordStore : public LeafSource {
  public:
   // Returns the sum of all committed records. Called once, when the replica is opened.

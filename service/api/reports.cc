@@ -351,6 +351,7 @@ Json health_to_json(const FileHealth& health) {
           {"repaired_pages", health.mended_pages},
           {"damaged_pages", health.damaged_pages},
           {"quarantined", health.quarantined.size()},
+          {"removed", health.is_removed},
           {"migrated_percent", health.migrated_percent}};
 }
 

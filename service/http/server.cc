@@ -61,6 +61,14 @@ struct HttpServer::Impl {
   Entrance tcp{loop.get_executor(), tcp_room, false};
   Entrance local{loop.get_executor(), local_room, true};
   std::thread thread;
+  std::pair<dev_t, ino_t> own_socket;
+
+  // Returns which file has the socket's path now. After the folder was removed, it may be another daemon's.
+  std::pair<dev_t, ino_t> socket_at_path() const {
+    struct stat file {};
+    if (::stat(state.options.socket.c_str(), &file) != 0) return {};
+    return {file.st_dev, file.st_ino};
+  }
 
   void listen_on_port() {
     asio::ip::tcp::endpoint address(asio::ip::make_address(state.options.host), state.options.port);
@@ -77,6 +85,7 @@ struct HttpServer::Impl {
     ::unlink(path.c_str());
     local.bind(asio::local::stream_protocol::endpoint(path));
     ::chmod(path.c_str(), 0660);  // Before listen(), so that no other user gets in meanwhile.
+    own_socket = socket_at_path();
     local.acceptor.listen();
     accept(local);
   }
@@ -130,7 +139,8 @@ HttpServer::HttpServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 HttpServer::~HttpServer() {
   stop();
-  if (impl_->local.acceptor.is_open()) ::unlink(impl_->state.options.socket.c_str());
+  if (impl_->local.acceptor.is_open() && impl_->socket_at_path() == impl_->own_socket)
+    ::unlink(impl_->state.options.socket.c_str());
 }
 
 void HttpServer::start(HeaderHandler handler) {

@@ -210,6 +210,7 @@ Result<void> Replica::set_voters(std::string_view name, const std::vector<ActorI
 // ---- orders outside ----
 
 Result<void> Replica::found(std::string_view name, std::shared_ptr<Order> order, milliseconds timeout) {
+  if (!order) return failure(Errc::invalid_argument, "the order is null: pass one, such as a MemoryOrder");
   if (const auto checked = check_agreed(name); !checked) return checked;
   Keyspace agreed = keyspace(name);
   const auto outside = std::make_shared<OutsideOrder>(order);
@@ -218,6 +219,7 @@ Result<void> Replica::found(std::string_view name, std::shared_ptr<Order> order,
 }
 
 Result<void> Replica::use_order(std::string_view name, std::shared_ptr<Order> order) {
+  if (!order) return failure(Errc::invalid_argument, "the order is null: pass one, such as a MemoryOrder");
   if (const auto checked = check_agreed(name); !checked) return checked;
   if (state_->gate.is_inside()) return tl::unexpected(inside_error());
   auto lock = state_->gate.lock();

@@ -14,6 +14,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "crdt/error.h"
+#include "store/access/guarded_parts.h"
 #include "store/access/replica_mutex.h"
 #include "store/agreed/agreements.h"
 #include "store/order.h"
@@ -29,7 +30,7 @@ namespace syncline {
 // Each thread adds its request to `waiting`. One thread at a time asks, and proposes all that fit together.
 // Requests that took effect leave `waiting`.
 struct OutsideOrder {
-  explicit OutsideOrder(std::shared_ptr<Order> its_order) : order(std::move(its_order)) {}
+  explicit OutsideOrder(std::shared_ptr<Order> its_order) : order(guard_order(std::move(its_order))) {}
 
   const std::shared_ptr<Order> order;
 

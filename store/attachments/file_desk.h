@@ -42,6 +42,8 @@ class FileDriver {
   virtual void run() = 0;
   virtual Result<void> purge(Purged& purged) = 0;
   virtual Result<ScrubbedAttachments> scrub() = 0;
+  // Fails with `storage` if the folder of the files was removed or replaced.
+  virtual Result<void> check_folder() const = 0;
   // Waits for all threads, after close().
   virtual void join() = 0;
 };

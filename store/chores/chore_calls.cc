@@ -31,7 +31,10 @@ std::chrono::milliseconds Replica::deadline() const {
 
 FileHealth Replica::health() const {
   const auto lock = state_->gate.lock();
-  return state_->file.health();
+  FileHealth health = state_->file.health();
+  const FileDriver* const driver = state_->files.driver();
+  if (driver != nullptr && !driver->check_folder()) health.is_removed = true;
+  return health;
 }
 
 Result<FileHealth> Replica::scrub() {

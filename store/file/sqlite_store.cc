@@ -43,6 +43,12 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions option
   if (!database) return tl::unexpected(database.error());
   std::unique_ptr<SqliteStore> store(new SqliteStore(std::move(*database)));
   if (!options.side_files) return store;
+  if (options.vfs.empty()) {
+    const std::string path = store->database_->path();
+    const auto folder = std::make_shared<os::Folder>(os::Folder::around(path));
+    store->database_name_ = {folder, os::name_in_folder(path)};
+    store->log_name_ = {folder, os::name_in_folder(path) + "-wal"};
+  }
   for (const char* const end :
        {"-compact", "-compact-journal"})  // Purges of earlier versions may leave these.
     os::remove_file(store->database_->path() + end);
@@ -55,7 +61,7 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions option
 }
 
 Result<void> SqliteStore::close() {
-  if (state_ == State::stopped) return tl::unexpected(failure_);
+  if (state_ == State::stopped || !check_files()) return tl::unexpected(failure_);
   if (auto idle = await_disk(); !idle) return idle;
   if (auto ended = database_->end_reading(); !ended) return ended;
   if (database_->options().relaxed)
@@ -264,7 +270,8 @@ Result<void> SqliteStore::await_disk() {
 }
 
 Result<void> SqliteStore::transact(absl::FunctionRef<Result<void>()> write) {
-  Result<void> done = await_disk();
+  Result<void> done = check_files();
+  if (done) done = await_disk();
   if (done) done = write_transaction(write);
   return done ? proven_.confirm() : done;
 }
@@ -340,7 +347,7 @@ Result<void> SqliteStore::finish(const Record& record, Result<void> synced) {
 }
 
 Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
-  if (state_ == State::stopped) return tl::unexpected(failure_);
+  if (state_ == State::stopped || !check_files()) return tl::unexpected(failure_);
   const auto write = [&] { return write_within_room(record); };
   const bool votes =
       std::any_of(record.keyspaces.begin(), record.keyspaces.end(),
@@ -430,11 +437,30 @@ bool SqliteStore::ready() {
 // After a failure, it is unknown how much of the write-ahead log is on disk. It has everything that was
 // acknowledged. The next opening finds out about the rest.
 void SqliteStore::stop(const Error& error) {
+  if (has_lost_files_) return;
   state_ = State::stopped;
   failure_ = {error.code, "the store has stopped, open it again: " + error.detail};
   database_->keep_log();
   // If this fails, the notes are still correct, because nothing leaves this store any more.
   static_cast<void>(proven_.give_up());
+}
+
+Result<void> SqliteStore::check_files() {
+  if (has_lost_files_) return tl::unexpected(failure_);
+  const bool has_database = !database_name_.is_lost();
+  const os::OwnedName::State log = log_name_.state();
+  if (has_database && log == os::OwnedName::State::kept) return {};
+  // The log is still open, so a merge saves its commits. Another log in its place would damage the result.
+  const bool is_saved =
+      has_database && log == os::OwnedName::State::removed && state_ != State::stopped && make_room();
+  has_lost_files_ = true;
+  state_ = State::stopped;
+  failure_ = {Errc::storage, database_->path() + (has_database ? "-wal" : "") +
+                                 " was removed or replaced while it was open: " +
+                                 (is_saved ? "no data is lost, open the store again"
+                                           : "make a backup before you close the store, and restore that")};
+  database_->keep_log();
+  return tl::unexpected(failure_);
 }
 
 // ---- reading ----
@@ -490,7 +516,7 @@ std::vector<QuarantinedLeaf> SqliteStore::describe(const std::vector<StoredPlace
 }
 
 Result<bool> SqliteStore::scrub(std::size_t pages) {
-  if (state_ == State::stopped) return tl::unexpected(failure_);
+  if (state_ == State::stopped || !check_files()) return tl::unexpected(failure_);
   const auto count = database_->page_count();
   if (!count) return tl::unexpected(count.error());
   for (; pages > 0 && scrub_.last() < *count; --pages)
@@ -511,6 +537,7 @@ FileHealth SqliteStore::health() const {
   FileHealth health = counts();
   if (const auto count = database_->page_count()) health.pages = static_cast<std::uint64_t>(*count);
   health.quarantined = quarantined();
+  health.is_removed = has_lost_files_ || database_name_.is_lost() || log_name_.is_lost();
   return health;
 }
 

@@ -30,6 +30,7 @@
 #include "store/file/vote_seal.h"
 #include "store/file_health.h"
 #include "store/record_store.h"
+#include "store/system/owned_name.h"
 
 namespace syncline {
 
@@ -53,6 +54,10 @@ class SqliteStore final : public RecordStore {
   Result<void> scan(std::string_view keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
   PassStaging* staging() override { return &staging_; }
+
+  // Fails with `storage` and stops the store if its database or its log was removed or replaced. Each
+  // transaction begins with this check.
+  Result<void> check_files();
 
   // ---- commit() in three steps, so that the caller can release its lock for the slow one ----
   // Writes a record, and fails like commit(). Until finish(), find() and scan() don't show it, and no other
@@ -114,7 +119,7 @@ class SqliteStore final : public RecordStore {
 
  private:
   // writing <-> full: the disk has no room. ready() finds out whether it has room again.
-  // stopped: the disk failed. Nothing is written until the store is opened again.
+  // stopped: the disk failed, or a file is gone. Nothing is written until the store is opened again.
   enum class State { writing, full, stopped };
 
   explicit SqliteStore(std::unique_ptr<SqliteDatabase> database);
@@ -169,6 +174,9 @@ class SqliteStore final : public RecordStore {
   Upkeep upkeep_{*database_, leaves_.damage()};
   VoteSealer seal_;
   DiskReserve reserve_{*database_};
+  os::OwnedName database_name_;
+  os::OwnedName log_name_;
+  bool has_lost_files_ = false;  // The names beside the database may belong to another store now.
   Shortage shortage_ = Shortage::none;
   bool expects_removal_ = false;
   std::optional<std::uint64_t> unsaved_id_;  // The id of a new store, until the disk has room for it.

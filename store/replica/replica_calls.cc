@@ -3,6 +3,7 @@
 #include <cstring>
 #include <utility>
 
+#include "store/access/guarded_parts.h"
 #include "store/agreed/voter_facts.h"
 #include "store/attachments/native/file_workers.h"
 #include "store/file/sqlite_store.h"
@@ -44,6 +45,7 @@ Result<void> start_file_workers(const std::shared_ptr<ReplicaState>& state, File
   state->files.set_driver(std::make_unique<FileWorkers>(std::move(options), !has_store,
                                                         state->keeper.host_runs(), turns_of(state),
                                                         state->files, state->notifier, state->log));
+  FileWorkers::of(state->files).folder().claim(store);
   return FileWorkers::of(state->files).load();
 }
 #endif
@@ -60,6 +62,10 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   ReplicaState::NodeId node{};
   if (auto drawn = draw(node); !drawn) return tl::unexpected(drawn.error());
 
+#ifndef SYNCLINE_WITHOUT_FILES
+  if (dynamic_cast<SqliteStore*>(options.store.get()) == nullptr)
+    options.store = guard_store(std::move(options.store));
+#endif
   std::shared_ptr<SqliteStore> file;
   if (!options.path.empty()) {
     auto opened = open_file(options);
@@ -180,6 +186,11 @@ Result<void> Replica::check_writable() {
   CallTurn turn(state_);
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());
+#ifndef SYNCLINE_WITHOUT_FILES
+  Result<void> owned = turn->file.store() ? turn->file.store()->check_files() : Result<void>();
+  if (owned && turn->files.driver() != nullptr) owned = turn->files.driver()->check_folder();
+  if (!owned) return turn.fail(owned.error());
+#endif
   if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
   return turn.finish(Result<void>());
 }

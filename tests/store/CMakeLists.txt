@@ -2,7 +2,7 @@
 syncline_join_tests(store_data_tests keyspace_test journal_test stored_document_test)
 syncline_join_tests(store_link_tests rules_test link_test delivery_test set_back_test)
 syncline_join_tests(store_file_tests file_test system_files_test shared_commits_test store_parts_test)
-syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test bundles_test)
+syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test bundles_test mishaps_test)
 add_compile_definitions(SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 
 syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
@@ -163,6 +163,9 @@ syncline_test(store_parts_test
   LINKS syncline::store syncline_dep::absl)
 syncline_test(kill_test SOURCES child.h file_fixture.h harness.h kill_test.cc neighbours_test.cc
   LINKS syncline::store syncline_dep::sqlite DEEP SOAK)
+# Removed files, forks, and mistakes of callers.
+syncline_test(mishaps_test SOURCES child.h file_fixture.h harness.h lost_files_test.cc mistakes_test.cc
+  LINKS syncline::sim syncline_dep::sqlite)
 
 # Makes the sample store and checks it: see tests/earlier_commit.
 add_executable(sample_store sample_store.cc sample_store.h)

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "fmt/core.h"
+#include "store/access/guarded_parts.h"
 #include "store/access/replica_gate.h"
 #include "store/system/files.h"
 #include "store/system/machine.h"
@@ -100,10 +101,44 @@ std::string storage_name(const FileId& file) {
 }
 
 FileFolder::FileFolder(FileOptions options, bool may_be_temporary)
-    : storage_(std::move(options.storage)),
+    : storage_(guard_storage(std::move(options.storage))),
       free_bytes_min_(options.limits.disk_free_bytes_min),
       is_temporary_(may_be_temporary && options.folder.empty()),
       root_(options.folder.empty() ? std::string() : os::absolute_path(options.folder)) {}
+
+void FileFolder::claim(const std::string& store) {
+  if (exists()) watch_root();
+  if (store.empty()) return;
+  const std::lock_guard lock(mutex_);
+  // The files of a store that has moved with its folder must not stay behind at the old path.
+  store_name_ =
+      root_.starts_with(store)
+          ? os::OwnedName(std::make_shared<os::Folder>(), store)
+          : os::OwnedName(std::make_shared<os::Folder>(os::Folder::around(store)), os::name_in_folder(store));
+}
+
+// A folder that keeps no files for good is simply made again.
+void FileFolder::watch_root() {
+  const std::lock_guard lock(mutex_);
+  if (!is_temporary_ && !storage_ && !root_name_.is_watched())
+    root_name_ = {std::make_shared<os::Folder>(folder_at(root_)), root_};
+}
+
+Result<void> FileFolder::check_root() const {
+  const std::lock_guard lock(mutex_);
+  if (!root_name_.is_lost()) return {};
+  return failure(Errc::storage, root_ +
+                                    " was removed or replaced while it was open: put the attached files back "
+                                    "if you have them, and open the store again");
+}
+
+Result<void> FileFolder::check_claim() const {
+  if (const std::lock_guard lock(mutex_); store_name_.is_lost())
+    return failure(Errc::storage, fmt::format("the store of {} was moved, removed or replaced while it was "
+                                              "open: make a backup, and open the store again",
+                                              root_));
+  return check_root();
+}
 
 std::string FileFolder::root() const {
   const std::lock_guard lock(mutex_);
@@ -118,6 +153,7 @@ bool FileFolder::exists() const {
 Result<std::string> FileFolder::make() {
   const std::lock_guard making(making_);
   if (is_temporary_ && is_interrupted_) return tl::unexpected(closed_error());
+  if (const Result<void> claimed = check_claim(); !claimed) return tl::unexpected(claimed.error());
   std::string path = root();
   if (path.empty() && !is_temporary_)
     return failure(Errc::unsupported, "this replica has no folder for files: name one in its options");
@@ -132,6 +168,7 @@ Result<std::string> FileFolder::make() {
   }
   for (const std::string& each : {path, path + "/partial"})
     if (auto made = make_durable_folder(each); !made) return tl::unexpected(made.error());
+  watch_root();
   return path;
 }
 
@@ -240,7 +277,7 @@ Result<void> FileFolder::finish(const FileJob& job, const std::string& path, Fil
 }
 
 void FileFolder::sweep(std::chrono::milliseconds idle, bool all_drafts) {
-  if (!exists()) return;
+  if (!exists() || !check_claim()) return;
   const os::Folder folder = folder_at(root() + "/partial");
   for (const std::string& name : folder.names().value_or(std::vector<std::string>())) {
     const auto facts = folder.facts_of(name, os::Folder::Links::keep);
@@ -322,6 +359,7 @@ Result<void> FileFolder::check(const FileId& file, FileJobResult& result) const 
 }
 
 Result<void> FileFolder::remove(const FileId& file) const {
+  if (auto claimed = check_claim(); !claimed) return claimed;
   const std::string name = storage_name(file);
   if (exists())
     if (auto removed = remove_if_present(fmt::format("{}/{}", root(), name)); !removed) return removed;
@@ -344,6 +382,7 @@ Result<FileFolder::Listing> FileFolder::list_storage() const {
 }
 
 Result<void> FileFolder::move_to_storage() {
+  if (auto claimed = check_claim(); !claimed) return claimed;
   const Result<Listing> listing = list_folder();
   if (!listing) return tl::unexpected(listing.error());
   for (const FileId& listed : *listing) {
@@ -362,8 +401,10 @@ void FileFolder::interrupt() {
   if (storage_) storage_->interrupt();
 }
 
-void FileFolder::close() const {
+void FileFolder::close() {
   if (is_temporary_ && exists()) os::remove_folder(root());
+  const std::lock_guard lock(mutex_);
+  root_name_ = store_name_ = {};
 }
 
 }  // namespace syncline

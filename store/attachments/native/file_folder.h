@@ -16,6 +16,7 @@
 #include <system_error>
 
 #include "store/file_storage.h"
+#include "store/system/owned_name.h"
 #include "sync/attachments/file_job.h"
 #include "sync/attachments/sha256.h"
 
@@ -33,6 +34,12 @@ class FileFolder {
 
   // Creates nothing yet. Without `options.folder`, it takes a temporary one if it `may_be_temporary`.
   FileFolder(FileOptions options, bool may_be_temporary);
+
+  // Takes the folder for the store whose database is at `store`, which is empty if there is none. Once either
+  // is removed or replaced, nothing changes here any more, because another store may have their paths.
+  void claim(const std::string& store);
+  // Fails with `storage` if the folder with the whole files was removed or replaced.
+  Result<void> check_root() const;
 
   bool is_temporary() const { return is_temporary_; }
   bool has_storage() const { return storage_ != nullptr; }
@@ -61,7 +68,7 @@ class FileFolder {
   // Makes long calls fail soon.
   void interrupt();
   // Deletes a temporary folder.
-  void close() const;
+  void close();
 
   static constexpr std::string_view draft_prefix = "draft-";
 
@@ -72,6 +79,9 @@ class FileFolder {
     std::uint64_t length = 0;
   };
 
+  void watch_root();
+  // Like check_root(), and also fails if the database is gone.
+  Result<void> check_claim() const;
   Progress take_progress(const std::string& partial);
   void keep_progress(const std::string& partial, Progress progress);
   Result<void> hash_until(const std::string& path, std::uint64_t length, Progress& progress) const;
@@ -94,6 +104,8 @@ class FileFolder {
 
   mutable std::mutex mutex_;  // Guards everything below.
   std::string root_;
+  os::OwnedName root_name_;
+  os::OwnedName store_name_;
   std::map<std::string, Progress> progress_;
 };
 

@@ -44,6 +44,7 @@ class FileWorkers final : public FileDriver {
   // Opens the desk if there is a folder or a storage already.
   Result<void> load();
   FileFolder& folder() { return folder_; }
+  Result<void> check_folder() const override { return folder_.check_root(); }
   // Opens the desk, and calls `change` under the lock. Also fails with `closed`, and inside an update.
   Result<void> with(Change change);
   // Like with(), and waits for all jobs so far of `file`, or of all files. Fails if one of this kind does,
