@@ -234,7 +234,7 @@ scenarios: wheel web-build
 	  --partners cpp c http --wheel build/wheel/*.whl $(ARGS)
 
 # The reference of all interfaces, from their sources.
-.PHONY: docs chart
+.PHONY: docs chart commands
 docs:
 	@cmake/install-packages docs
 	@docs/reference/build
@@ -245,6 +245,10 @@ chart:
 	@mkdir -p build
 	@docs/make_chart > build/performance.svg
 	@mv build/performance.svg docs/performance.svg
+# Run it after a change to a command or an option.
+commands: syncline
+	@PATH="$(CURDIR)/build/release/service:$(CURDIR)/build/release/tools:$$PATH" docs/make_commands > build/commands.md
+	@mv build/commands.md docs/commands.md
 
 # The trace that comes with the program, so that the picture shows the same data on every machine.
 picture: deps build/release/build.ninja
