@@ -55,6 +55,12 @@ if(SYNCLINE_HARDENING AND SYNCLINE_TOOLS AND SYNCLINE_READELF AND CMAKE_SYSTEM_N
   set_tests_properties(hardening PROPERTIES LABELS slow TIMEOUT 300 RUN_SERIAL ON)
 endif()
 
+syncline_python_test(diagnostics_test diagnostics_test.py slow)
+if(TEST diagnostics_test)
+  set_property(TEST diagnostics_test APPEND PROPERTY ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}"
+    "SYNCLINE_INCLUDES=$<JOIN:$<TARGET_PROPERTY:syncline_net,INTERFACE_INCLUDE_DIRECTORIES>,:>")
+endif()
+
 # What an app builds if it contains Syncline's sources.
 if(PROJECT_IS_TOP_LEVEL)
   syncline_python_test(embedding_test embedding_test.py slow)

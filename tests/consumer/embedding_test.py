@@ -11,6 +11,7 @@ ROOT = Path(__file__).resolve().parents[2]
 APP = f"""
 cmake_minimum_required(VERSION 3.25)
 project(app LANGUAGES CXX)
+include_directories(own)
 if(FETCH)
   include(FetchContent)
   FetchContent_Declare(syncline SOURCE_DIR "{ROOT}")
@@ -58,6 +59,11 @@ class Embedding(unittest.TestCase):
         self.configure("store")
         units = output_of("ninja", "-C", self.app / "build", "-n").count("CMakeFiles/syncline_store.dir/")
         self.assertIn(units, range(1, len(list((ROOT / "store").rglob("*.cc"))) // 3))
+
+    def test_our_sources_find_our_headers_before_those_of_the_app(self):
+        self.configure("store")
+        commands = output_of("ninja", "-C", self.app / "build", "-t", "commands", "syncline_store")
+        self.assertEqual(set(re.findall(r"^.*? -I(\S+).* -c ", commands, re.MULTILINE)), {str(ROOT)})
 
     def test_one_message_names_all_missing_libraries(self):
         nothing = os.environ | {"PKG_CONFIG_LIBDIR": str(self.app), "PKG_CONFIG_PATH": ""}

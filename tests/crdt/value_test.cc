@@ -162,6 +162,18 @@ TEST(Value, WhateverDecodesIsCanonical_R_CRDT_8) {
   EXPECT_GT(decoded, 10'000U);
 }
 
+TEST(Value, TakesAllKindsOfText) {
+  std::string tea = "tea";
+  EXPECT_EQ(Value(tea.data()), Value(tea));
+  EXPECT_EQ(Value(u8"tea"), Value(tea));
+  EXPECT_EQ(Value(std::u8string(u8"tea")), Value(tea));
+  EXPECT_TRUE(Value(static_cast<const char*>(nullptr)).is_null());
+}
+
+TEST(Value, OfAFailedResultNamesTheError) {
+  EXPECT_DEATH(*Value::from_bytes(""), "failed with malformed: value: no tag");
+}
+
 TEST(Value, TakesUnsignedNumbers) {
   const std::vector<int> items{1, 2, 3};
   EXPECT_EQ(Value(items.size()), Value(3));
