@@ -1,12 +1,16 @@
 # The data. Pure: the standard library, tl::expected, and utf8proc for the tables of Unicode.
 syncline_library(crdt UMBRELLA
   HEADERS
+    adapters/boost_json.h
+    adapters/fmt.h
+    adapters/nlohmann_json.h
     asking.h
     assigning.h
     bounded_counter.h
     bounded_logic.h
     bytes.h
     causal_context.h
+    codec.h
     collecting.h
     counter.h
     counter_logic.h
@@ -123,6 +127,8 @@ syncline_library(crdt UMBRELLA
     document/snapshot.h
     document/spelling.cc
     document/spelling.h
+    document/struct_edit.cc
+    document/struct_edit.h
     document/text_update.cc
     document/updating.cc
     document/updating.h

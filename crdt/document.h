@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "codec.h"
 #include "counter.h"
 #include "document/calls.h"
 #include "home.h"
@@ -65,6 +66,22 @@ class BasicDocumentView {
   // Returns a string, a number, a boolean or null. Returns nothing if the place is absent, an array or an
   // object. A number that doesn't fit a Value is rounded; json() has all its digits.
   Answer<std::optional<Value>> value() const { return read(&document::Reading::value); }
+  // Returns the JSON as a T, through its Codec (crdt/codec.h), or nothing if the place is absent. Fails with
+  // `wrong_type` if the JSON doesn't fit. That fails no update or read around this call.
+  template <class T>
+  Result<std::optional<T>> get() const {
+    std::string path;
+    const Result<std::optional<std::string>> stored = home_.look([&](auto& reader, Place place) {
+      path = place.path();
+      document::SourceOf source(reader);
+      return document::Reading(source, place, pointer_).json();
+    });
+    if (!stored) return tl::unexpected(stored.error());
+    if (!*stored) return {};
+    Result<T> object = detail::decode_struct<T>(**stored);
+    if (!object) return tl::unexpected(document::error_at("read", Place::at(path), pointer_, object.error()));
+    return Result<std::optional<T>>(tl::in_place, std::in_place, std::move(*object));
+  }
   Answer<bool> exists() const { return read(&document::Reading::exists); }
   // Returns the number of elements of an array, and 0 for anything else.
   Answer<std::size_t> size() const { return read(&document::Reading::size); }
@@ -141,6 +158,29 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   // Writes only what differs from `base`, which the caller read earlier. What peers have changed since then
   // stays, as if both had written at the same time.
   void put(std::string_view json, std::string_view base) { Call(*this)->put(json, base); }
+  // Like put(), for a struct with a Codec (crdt/codec.h). It erases the members that the struct doesn't know,
+  // so use edit() to change a record. A string always counts as JSON text.
+  template <detail::NoJsonText T>
+  void put(const T& object) {
+    const Result<std::string> json = detail::encode_struct(object);
+    json ? put(*json) : fail("put", json.error());
+  }
+  // Reads the place as a T, calls change(T&), and writes what that has changed. Members that T doesn't know
+  // stay, at any depth. In an array they follow their element, which is recognised as in put(). Fails the
+  // change like get(), and with `invalid_argument` if the place is absent. O(size of the JSON).
+  template <class T, std::invocable<T&> Change>
+  void edit(Change&& change) {
+    static_assert(!detail::TakesCopy<Change, T>, "the function would change a copy: let it take a reference");
+    const std::optional<std::string> stored = this->json();
+    if (!stored) return fail("edit", {Errc::invalid_argument, "there is nothing; put a record there first"});
+    Result<T> object = detail::decode_struct<T>(*stored);
+    if (!object) return fail("edit", object.error());
+    const Result<std::string> before = detail::encode_struct(*object);
+    if (!before) return fail("edit", before.error());
+    change(*object);
+    const Result<std::string> after = detail::encode_struct(*object);
+    after ? Call(*this)->edit_struct(*stored, *before, *after) : fail("edit", after.error());
+  }
   // Like put(), for a string, a number, a boolean or null. It writes even if the place has this value
   // already, which ends a conflict there.
   void set(const Value& value) { Call(*this)->set(value); }
@@ -179,6 +219,10 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
     document::SinkOf<A> sink_;
     document::Writing writing_;
   };
+
+  void fail(std::string_view operation, const Error& error) const {
+    this->home().access().fail(document::error_at(operation, this->home().place(), this->pointer(), error));
+  }
 
   template <class Writer>
   Writer writer(const std::string& path) const {

@@ -3,6 +3,7 @@
 #include "crdt/document/editor.h"
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/rendering.h"
+#include "crdt/document/struct_edit.h"
 #include "crdt/operation.h"
 
 namespace syncline::document {
@@ -114,6 +115,15 @@ void Writing::put(std::string_view json, std::string_view base) const {
   });
 }
 
+void Writing::edit_struct(std::string_view stored, std::string_view before, std::string_view after) const {
+  edit("edit", [&](Editor& editor, Steps steps) {
+    const auto base = editor.parse(stored), was = editor.parse(before), is = editor.parse(after);
+    if (!base || !was || !is) return;
+    if (const auto edited = editor.parse(with_struct_edit(sink_, base->root(), was->root(), is->root())))
+      editor.put(steps, edited->root(), base->root());
+  });
+}
+
 void Writing::set(const Value& value) const {
   edit("set in", [&value](Editor& editor, Steps steps) {
     if (value.is_out_of_range())
@@ -185,6 +195,11 @@ std::string Writing::make_counter() const {
   std::string path = Place().path();
   edit("count in", [&path](Editor& editor, Steps steps) { path = editor.convert(steps, Form::counter); });
   return path;
+}
+
+Error error_at(std::string_view operation, Place document, std::string_view pointer, const Error& error) {
+  const std::string where = pointer.empty() ? "" : "at " + place_text(pointer) + ", ";
+  return refused(error.code, operation, Type::document, document, where + error.detail);
 }
 
 }  // namespace syncline::document

@@ -46,6 +46,8 @@ class SYNCLINE_EXPORT Writing {
 
   void put(std::string_view json) const;
   void put(std::string_view json, std::string_view base) const;
+  // Writes what differs between two states of a struct, which was read from `stored`.
+  void edit_struct(std::string_view stored, std::string_view before, std::string_view after) const;
   void set(const Value& value) const;
   // Like set() for the JSON of a scalar, whose digits it keeps, and like put() for other JSON.
   void set_json(std::string_view json) const;
@@ -69,5 +71,9 @@ class SYNCLINE_EXPORT Writing {
   std::string_view pointer_;
   std::string_view id_member_;
 };
+
+// Returns the error with the operation and the place in front of its detail.
+SYNCLINE_EXPORT Error error_at(std::string_view operation, Place document, std::string_view pointer,
+                               const Error& error);
 
 }  // namespace syncline::document

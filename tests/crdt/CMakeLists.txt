@@ -4,6 +4,9 @@ syncline_join_tests(crdt_tests crdt_foundation_test crdt_types_test document_tes
 syncline_test(crdt_foundation_test
   SOURCES causal_context_test.cc foundation_test.cc value_test.cc
   LINKS syncline::crdt)
+syncline_test(adapters_test
+  SOURCES adapters/adapters_test.cc
+  LINKS syncline::crdt syncline_dep::fmt nlohmann_json::nlohmann_json)
 syncline_test(crdt_exhaustive_test
   SOURCES
     counter_subjects.h

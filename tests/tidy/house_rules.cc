@@ -204,9 +204,7 @@ class Checker {
   // Returns whether the include has the form that public headers use.
   bool is_relative(const Include& include) const {
     if (!include.quoted || !path_.ends_with(".h")) return false;
-    const auto target = first_folder(include.name);
-    return target == ".." ||
-           (height(folder_) && !height(target) && !is_one_of(target, {"tests", "demos", "bench"}));
+    return std::filesystem::exists(std::filesystem::path(SYNCLINE_SOURCE_DIR) / beside(path_, include.name));
   }
 
   void check_header_name() {
@@ -230,12 +228,15 @@ class Checker {
       }
       if (target.empty()) report("write the path from the root: " + std::string(name));
     }
+    if (mine && name.starts_with("crdt/adapters/"))
+      report("only apps may include an adapter: " + std::string(name));
     check_owner(name);
     if (name == "store/replica/replica_state.h" && !knows_all_parts(path_))
       report("only the *_calls.cc of store/ may include this: " + std::string(name));
     const bool own = include.quoted && (its || aside || target.empty());
     const bool has_unicode = path_ == "crdt/sequence/graphemes.cc" && name == "utf8proc.h";
-    if (folder_ == "crdt" && !own && !is_standard(name) && name != "tl/expected.hpp" && !has_unicode) {
+    if (folder_ == "crdt" && !own && !is_standard(name) && name != "tl/expected.hpp" && !has_unicode &&
+        !belongs_to(path_, "crdt/adapters")) {
       report("crdt/ may include only the standard library and tl/expected: " + std::string(name));
     }
     if (path_ == "bindings/syncline.h" && !is_one_of(name, {"stddef.h", "stdint.h", "string.h"}))
@@ -256,7 +257,8 @@ class Checker {
         report("headers may not include OpenSSL: " + std::string(name));
       }
     }
-    if (name.starts_with("boost/") && !path_.starts_with("service/http/"))
+    if (name.starts_with("boost/") && !path_.starts_with("service/http/") &&
+        !belongs_to(path_, "crdt/adapters"))
       report("only service/http/ may include Boost: " + std::string(name));
     const bool is_scratch = path_ == "bridges/postgres/rows/scratch.cc";  // It has a database of its own.
     if (name == "sqlite3.h" && !belongs_to(path_, "store") && !belongs_to(path_, "query") && !bench &&

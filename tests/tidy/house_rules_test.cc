@@ -96,6 +96,7 @@ INSTANTIATE_TEST_SUITE_P(
     ::testing::Values(
         Planted{"crdt/dot.h", "#include \"wire/codec.h\"", "wrong way"},
         Planted{"crdt/dot.h", "#include \"../wire/codec.h\"", "wrong way"},
+        Planted{"crdt/crdt.h", "#include \"adapters/fmt.h\"", "only apps"},
         Planted{"wire/codec.cc", "#include \"sync/session.h\"", "wrong way"},
         Planted{"sync/session.cc", "  #  include \"store/replica.h\"", "wrong way"},
         Planted{"store/replica.h", "#include \"net/node.h\"", "wrong way"},

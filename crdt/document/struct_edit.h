@@ -1,0 +1,18 @@
+// Applies the edit of a struct to the JSON from which the struct was read.
+//
+// A put with the struct as its base isn't enough. It would take each unknown member for the work of a peer,
+// and each default for a member that a peer has erased.
+#pragma once
+
+#include <string>
+
+#include "crdt/document/json_tree.h"
+#include "crdt/document/leaves.h"
+
+namespace syncline::document {
+
+// Returns `stored` with the differences between `before` and `after`, which are the JSON of the struct.
+std::string with_struct_edit(const Sink& sink, const JsonNode& stored, const JsonNode& before,
+                             const JsonNode& after);
+
+}  // namespace syncline::document
