@@ -18,6 +18,7 @@ syncline_library(store UMBRELLA
     file_storage.h
     journal.h
     key_json.h
+    key_range.h
     keyspace.h
     lease.h
     member.h
@@ -242,6 +243,7 @@ syncline_library(store UMBRELLA
     keyspaces/erasing_calls.cc
     keyspaces/first_change.cc
     keyspaces/first_change.h
+    keyspaces/key_cursor.cc
     keyspaces/keyspace_admin.h
     keyspaces/keyspace_calls.cc
     keyspaces/keyspace_slot.cc

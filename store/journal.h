@@ -67,6 +67,7 @@ class SYNCLINE_EXPORT Journal final : public RecordStore {
   Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override;
   Result<void> scan(std::string_view keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
+  std::string step_back(std::string_view keyspace, std::string_view end, std::size_t count) override;
 
  private:
   struct Impl;

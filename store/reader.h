@@ -11,6 +11,7 @@
 #include "../crdt/error.h"
 #include "../crdt/leaf_access.h"
 #include "../sync/engine.h"
+#include "key_range.h"
 
 namespace syncline {
 
@@ -37,6 +38,13 @@ class Reader {
   View<T> at(std::string_view key) {
     return View<T>(ReadHome<Reader>(*this, Place(key).path()));
   }
+
+  // Returns a loop over the keys that have an object of any type. Each key comes once. A judged keyspace
+  // shows its reserved keys only for a prefix that begins like them.
+  KeyLoop<Reader, std::string> keys(const KeyRange& range = {}) { return {*this, range}; }
+  // Like keys(), but yields each document with its key. Other keys don't count for the limit.
+  KeyLoop<Reader, KeyedDocument<View<Document>>> docs(const KeyRange& range = {}) { return {*this, range}; }
+
   std::string_view keyspace_name() const { return keyspace_name_of(keyspace_); }
   // Like Keyspace::is_judged().
   bool is_judged() const { return engine_.records_edits(keyspace_name()); }
@@ -75,6 +83,10 @@ class Reader {
           return visit(leaf, std::span<const LiveDotView>(live_));
         });
     if (!scanned) fail(std::move(scanned.error()));
+  }
+  // Like LeafSource::step_back().
+  std::string step_back(std::string_view end, std::size_t count) const {
+    return engine_.step_back(keyspace_, end, count);
   }
 
   // Returns the index of the text or list with this leaf_prefix(). It is valid until the next call.

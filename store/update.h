@@ -18,6 +18,7 @@
 #include "../crdt/crdt.h"
 #include "../crdt/export.h"
 #include "../sync/transaction.h"
+#include "key_range.h"
 
 namespace syncline {
 
@@ -56,6 +57,10 @@ class SYNCLINE_EXPORT Update {
   typename T::template Writer<Transaction> at(std::string_view key) {
     return make_writer<typename T::template Writer<Transaction>>(WriteHome<Transaction>(transaction_, key));
   }
+
+  // Like Reader::keys() and Reader::docs(), with the writes of this update. The loop may write and erase.
+  KeyLoop<Update, std::string> keys(const KeyRange& range = {}) { return {*this, range}; }
+  KeyLoop<Update, KeyedDocument<DocumentWriter>> docs(const KeyRange& range = {}) { return {*this, range}; }
 
   // Removes everything that is visible under the key, of every type and at every depth. Concurrent writes by
   // others survive. Returns whether there was anything. O(leaves under the key).

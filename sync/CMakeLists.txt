@@ -326,6 +326,8 @@ syncline_library(sync
     state/safe_changes.cc
     state/safe_changes.h
     state/short_queue.h
+    step_back.cc
+    step_back.h
     transaction.cc
     transaction_scratch.h
     vacant_range.h

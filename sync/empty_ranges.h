@@ -22,6 +22,12 @@ class EmptyRanges {
     const auto range = begins_.upper_bound(leaf);
     return range != begins_.end() && range->second <= leaf ? std::optional(range->first) : std::nullopt;
   }
+  // Like end_of(), but returns the first key of the range.
+  std::optional<std::string_view> begin_of(std::string_view leaf) const {
+    const auto range = begins_.upper_bound(leaf);
+    if (range == begins_.end() || range->second > leaf) return std::nullopt;
+    return range->second;
+  }
   // Notes that the leaves from `first` to `last` are empty. Joins the ranges that this one meets.
   void add(std::string_view first, std::string_view last) {
     std::string begin(first);

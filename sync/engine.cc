@@ -30,6 +30,7 @@ Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
       ids(options.entropy),
       events(options.events_max) {
   scratch.drift_max = options.drift_max;
+  scratch.edit_desk = &edits;
   work.stores_pending = options.stores_pending;
   const std::size_t wanted =
       options.pass_memory_bytes > 0 ? options.pass_memory_bytes : std::size_t{16} << 20;
@@ -210,6 +211,10 @@ Result<void> Engine::scan_prefix(const KeyspaceState& keyspace, std::string_view
                                         : keyspace.leaves.scan(from, visit, prefix);
   if (!scanned) impl_->report_lost(keyspace);
   return scanned;
+}
+
+std::string Engine::step_back(const KeyspaceState& keyspace, std::string_view end, std::size_t count) const {
+  return keyspace.leaves.step_back(end, count);
 }
 
 void Engine::for_each_live(const KeyspaceState& keyspace, std::string_view value,

@@ -248,6 +248,8 @@ class SYNCLINE_EXPORT Engine {
   Result<void> scan_prefix(
       const KeyspaceState& keyspace, std::string_view prefix, std::string_view from,
       absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) const;
+  // Like LeafSource::step_back().
+  std::string step_back(const KeyspaceState& keyspace, std::string_view end, std::size_t count) const;
   // Calls fn(LiveDotView) for each live dot in `value`, which is a stored leaf of this keyspace.
   void for_each_live(const KeyspaceState& keyspace, std::string_view value,
                      absl::FunctionRef<void(const LiveDotView&)> fn) const;

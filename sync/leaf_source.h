@@ -32,6 +32,11 @@ class SYNCLINE_EXPORT LeafSource {
   virtual Result<void> scan(std::string_view keyspace, std::string_view from,
                             absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) = 0;
 
+  // Returns the key of a leaf that lies about `count` leaves below `end`, or an empty key if there are fewer
+  // or reading fails. `count` is at least 1. Loops in reverse scan from there, so the answer affects only
+  // their speed. The default bisects with scan(); override it if your database can step back.
+  virtual std::string step_back(std::string_view keyspace, std::string_view end, std::size_t count);
+
   // Returns the part that reads staged passes back, which lives as long as this object. Without one, each
   // pass must fit into memory (EngineOptions::staged_bytes_max).
   virtual PassStaging* staging() { return nullptr; }

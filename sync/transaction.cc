@@ -8,12 +8,14 @@
 #include "crdt/leaf_key.h"
 #include "crdt/operation.h"
 #include "crdt/set_logic.h"
+#include "sync/edits/edit_desk.h"
 #include "sync/engine.h"
 #include "sync/removals.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/live_views.h"
 #include "sync/state/open_indexes.h"
+#include "sync/step_back.h"
 #include "sync/transaction_scratch.h"
 
 namespace syncline {
@@ -79,6 +81,12 @@ Result<void> scan_unopened(TransactionScratch& scratch, const LeafStore& leaves,
   return scanned;
 }
 
+// Brings `scratch.by_leaf` up to date.
+void sort_open_leaves(TransactionScratch& scratch) {
+  for (auto i = static_cast<std::uint32_t>(scratch.by_leaf.size()); i < scratch.ops.size(); ++i)
+    scratch.by_leaf.emplace(scratch.ops[i].leaf, i);
+}
+
 // One scan of the stored leaves with a transaction's writes on top.
 class MergedScan {
  public:
@@ -89,9 +97,7 @@ class MergedScan {
       : scratch_(scratch), prefix_(prefix), stored_(stored), pending_(pending) {}
 
   Result<void> run(const LeafStore& leaves, std::string_view from) {
-    auto& by_leaf = scratch_.by_leaf;
-    for (auto i = static_cast<std::uint32_t>(by_leaf.size()); i < scratch_.ops.size(); ++i)
-      by_leaf.emplace(scratch_.ops[i].leaf, i);
+    sort_open_leaves(scratch_);
     Result<void> scanned = run_to_jump(leaves, from);
     while (scanned && jump_) scanned = run_to_jump(leaves, *std::exchange(jump_, std::nullopt));
     end_empty_stretch();
@@ -457,6 +463,15 @@ void Transaction::scan_values(std::string_view prefix, std::string_view from,
                            : scan_unopened(*scratch_, keyspace_->leaves, prefix, from, stored);
   if (!scanned && !scratch_->error) scratch_->error = scanned.error();
 }
+
+std::string Transaction::step_back(std::string_view end, std::size_t count) const {
+  sort_open_leaves(*scratch_);
+  const std::string stored = keyspace_->leaves.step_back(end, count);
+  const auto leaf = std::max<std::string_view>(stored, step_back_in(scratch_->by_leaf, end, count));
+  return std::string(scratch_->empty_ranges.begin_of(leaf).value_or(leaf));
+}
+
+bool Transaction::is_judged() const { return scratch_->edit_desk->covers(keyspace_name()); }
 
 bool only_removes(const Transaction& transaction) {
   using Write = TransactionScratch::Write;

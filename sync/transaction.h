@@ -65,6 +65,8 @@ class SYNCLINE_EXPORT Transaction {
   ActorId self() const { return self_; }
   std::uint64_t hlc() const { return hlc_; }
   std::string_view keyspace_name() const { return keyspace_name_of(*keyspace_); }
+  // Like Engine::records_edits(), for this keyspace.
+  bool is_judged() const;
   // Returns EngineOptions::drift_max; see stamp_limit().
   std::chrono::milliseconds drift_max() const;
   const LeafLimits& leaf_limits() const;
@@ -104,6 +106,8 @@ class SYNCLINE_EXPORT Transaction {
   void scan_from(
       std::string_view prefix, std::string_view from,
       absl::FunctionRef<bool(std::string_view leaf, std::span<const LiveDotView> live)> visit) const;
+  // Like LeafSource::step_back(), with this transaction's writes.
+  std::string step_back(std::string_view end, std::size_t count) const;
   // Calls `see` for each payload that these writers wrote, as far as the recent log has their changes.
   void for_each_logged(const ActorPrefix& writers,
                        absl::FunctionRef<void(std::string_view leaf, std::string_view payload)> see) const;

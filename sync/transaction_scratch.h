@@ -24,6 +24,8 @@
 
 namespace syncline {
 
+class EditDesk;
+
 // An operation of a transaction that writes. Operations are sorted by their leaves.
 struct OrderedOp {
   std::uint64_t head;     // Eight bytes of its leaf, which make sorting fast: see head_of().
@@ -65,6 +67,7 @@ struct TransactionScratch {
   std::string key_buffer;
   std::chrono::milliseconds drift_max{0};  // The engine sets it once.
   LeafLimits leaf_limits;                  // The engine sets them once.
+  const EditDesk* edit_desk = nullptr;     // The engine sets it once.
   std::uint64_t growth = 0;                // The sum of Transaction::note_growth().
   std::uint32_t record_begin = 0;          // The first of `ops` that writes the edit record, or 0.
   bool is_unrecorded = false;              // Set by Transaction::make_no_edit_record().

@@ -34,7 +34,7 @@ HIDDEN = {
     "crdt/distribution.h": "bucket_of groups",
     "crdt/standalone.h": "state",
     "store/keyspace.h": "ask",
-    "store/reader.h": "Reader for_each_live scan scan_from index",
+    "store/reader.h": "Reader for_each_live scan scan_from step_back index",
     "store/replica.h": """addresses_max addresses keep_addresses note_denied borrow hand_in poll_event
         lend choose_feed take_arrivals is_refused take_file_bytes owes_grant_answer refuses send_addresses
         send_group lists_revision peer_prefixes peer_lists send_presence peer_copy""",

@@ -478,6 +478,11 @@ Result<void> SqliteStore::scan(std::string_view keyspace, std::string_view from,
   return known == nullptr ? Result<void>() : leaves_.scan({known->id, keyspace}, from, visit);
 }
 
+std::string SqliteStore::step_back(std::string_view keyspace, std::string_view end, std::size_t count) {
+  const auto* const known = numbers_.find(keyspace);
+  return known == nullptr ? std::string() : leaves_.step_back(known->id, end, count);
+}
+
 // ---- damage ----
 
 std::vector<QuarantinedLeaf> SqliteStore::quarantined() const { return describe(leaves_.quarantine().all()); }

@@ -53,6 +53,7 @@ class SqliteStore final : public RecordStore {
   Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override;
   Result<void> scan(std::string_view keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
+  std::string step_back(std::string_view keyspace, std::string_view end, std::size_t count) override;
   PassStaging* staging() override { return &staging_; }
 
   // Fails with `storage` and stops the store if its database or its log was removed or replaced. Each

@@ -34,4 +34,8 @@ Result<void> Journal::scan(std::string_view keyspace, std::string_view from,
   return impl_->store.scan(keyspace, from, visit);
 }
 
+std::string Journal::step_back(std::string_view keyspace, std::string_view end, std::size_t count) {
+  return impl_->store.step_back(keyspace, end, count);
+}
+
 }  // namespace syncline

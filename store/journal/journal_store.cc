@@ -176,4 +176,9 @@ Result<void> JournalStore::scan(std::string_view keyspace, std::string_view from
   return {};
 }
 
+std::string JournalStore::step_back(std::string_view keyspace, std::string_view end, std::size_t count) {
+  const PackedLeaves* const leaves = sum_.leaves_of(keyspace);
+  return leaves == nullptr ? std::string() : std::string(leaves->step_back(end, count));
+}
+
 }  // namespace syncline

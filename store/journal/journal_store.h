@@ -29,6 +29,7 @@ class JournalStore final : public RecordStore {
   Result<void> commit(const Record& record) override;
   Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override;
   Result<void> scan(std::string_view keyspace, std::string_view from, PackedLeaves::Visit visit) override;
+  std::string step_back(std::string_view keyspace, std::string_view end, std::size_t count) override;
 
  private:
   using Frame = journal::Frame;

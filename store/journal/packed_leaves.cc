@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "crdt/bytes.h"
+#include "sync/step_back.h"
 
 namespace syncline {
 namespace {
@@ -158,6 +159,12 @@ void PackedLeaves::scan(std::string_view from, Visit visit) const {
     if (packed != starts_.end() && listed_text_at(*packed) == newer->first) ++packed;
     if (!newer->second.empty() && !visit(newer->first, newer->second)) return;
   }
+}
+
+std::string_view PackedLeaves::step_back(std::string_view end, std::size_t count) const {
+  const auto below = static_cast<std::size_t>(first_from(starts_.begin(), end) - starts_.begin());
+  const std::string_view packed = below < count ? std::string_view() : listed_text_at(starts_[below - count]);
+  return std::max(packed, step_back_in(newer_, end, count));
 }
 
 void PackedLeaves::append_to(std::string& out) const {

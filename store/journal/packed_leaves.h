@@ -46,6 +46,8 @@ class PackedLeaves {
   std::optional<std::string_view> find(std::string_view key) const;
   // Visits the leaves from this key on, in order, until `visit` returns false.
   void scan(std::string_view from, Visit visit) const;
+  // Like LeafSource::step_back().
+  std::string_view step_back(std::string_view end, std::size_t count) const;
   // Appends all leaves as the bytes of a LeafList.
   void append_to(std::string& out) const;
   // Returns how many bytes append_to() appends.

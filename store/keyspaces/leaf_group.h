@@ -12,6 +12,7 @@
 #include "absl/functional/function_ref.h"
 #include "crdt/leaf_key.h"
 #include "crdt/reading.h"
+#include "store/edits/listed_leaves.h"
 #include "store/reader.h"
 #include "sync/agreed/names.h"
 
@@ -26,6 +27,40 @@ struct LeafGroup {
 // start with these bytes. Returns 0 if `leaf` is malformed, or if it belongs to the voters of an agreed
 // keyspace and not to its users.
 std::size_t parse_group(std::string_view leaf, LeafGroup& group);
+
+struct GroupBatch {
+  std::vector<LeafGroup> groups;
+  std::string rest;  // Where the next scan starts. Empty if no group is left.
+};
+
+// Collects at most `groups_max` groups with one scan_listed(). Stops at the leaf `end`, unless that is empty.
+template <LeafReader R>
+GroupBatch scan_groups(R& reader, bool is_judged, std::string_view prefix, std::string_view from,
+                       std::string_view end, std::size_t groups_max) {
+  constexpr std::size_t same_group_max = 16;  // After so many leaves of one group, jump to the next group.
+  GroupBatch batch;
+  std::string current;  // The part with which all leaves of the last group start.
+  std::size_t walked = 0;
+  bool more = false;
+  scan_listed(reader, is_judged, prefix, from, [&](std::string_view leaf, std::span<const LiveDotView>) {
+    if (!end.empty() && leaf >= end) return false;
+    if (!current.empty() && leaf.starts_with(current)) {
+      more = ++walked == same_group_max;
+      return !more;
+    }
+    more = batch.groups.size() == groups_max;
+    if (more) return false;
+    LeafGroup group;
+    const std::size_t size = parse_group(leaf, group);
+    if (size == 0) return true;
+    current = leaf.substr(0, size);
+    walked = 0;
+    batch.groups.push_back(std::move(group));
+    return true;
+  });
+  if (more) batch.rest = prefix_end(current);
+  return batch;
+}
 
 // Calls visit(group) for each group whose key starts with `prefix`, in order, until it returns false. `visit`
 // may read. Skips the keys before `first_key`. Skips the reserved keys of a judged keyspace, unless

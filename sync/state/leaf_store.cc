@@ -1,11 +1,13 @@
 #include "sync/state/leaf_store.h"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 
 #include "crdt/bytes.h"
 #include "crdt/leaf_key.h"
 #include "sync/state/leaf_value.h"
+#include "sync/step_back.h"
 
 namespace syncline {
 namespace {
@@ -134,6 +136,18 @@ Result<void> LeafStore::scan_all(std::string_view from, std::string_view prefix,
   if (!scanned) return scanned;
   while (going && overlay.valid()) visit_overlay();
   return {};
+}
+
+std::string LeafStore::step_back(std::string_view end, std::size_t count) const {
+  std::string leaf(table_.step_back(end, count));
+  if (in_memory()) return leaf;
+  if (shows_merged(For::users)) {
+    const auto scan_merged = [this](std::string_view from, Visit visit) {
+      return source_->staging()->scan_merged(keyspace_, from, visit);
+    };
+    leaf = std::max(leaf, step_back_by_bisection(scan_merged, end, count));
+  }
+  return std::max(leaf, source_->step_back(keyspace_, end, count));
 }
 
 bool LeafStore::is_vacant(std::string_view prefix) const {

@@ -82,6 +82,8 @@ class LeafStore {
   Result<void> scan_sound(std::string_view from, Visit visit) const {
     return scan_all(from, {}, Lost::left_out, visit);
   }
+  // Like LeafSource::step_back().
+  std::string step_back(std::string_view end, std::size_t count) const;
   // Returns true only if no leaf starts with `prefix`. Returns false if the disk can't tell.
   bool is_vacant(std::string_view prefix) const;
   // Like find() and scan(), but read what is on disk, which peers may see.

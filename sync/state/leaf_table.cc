@@ -378,6 +378,29 @@ LeafTable::Cursor LeafTable::lower_bound(std::string_view key) const {
   return Cursor(leaf, locate(*leaf, key).index);
 }
 
+std::string_view LeafTable::step_back(std::string_view end, std::size_t count) const {
+  if (size_ == 0) return {};
+  Path path;
+  const Node* node = descend(end, path);
+  std::size_t index = locate(*node, end).index;
+  while (index < count) {
+    count -= index;
+    // Nodes have no link to the previous one, so this goes up the path, one child to the left, and down.
+    std::size_t level = height_;
+    while (level > 0 && path.indexes[level - 1] == 0) --level;
+    if (level == 0) return {};
+    Node* child = path.nodes[level - 1]->children[--path.indexes[level - 1]];
+    for (; level < height_; ++level) {
+      path.nodes[level] = static_cast<Inner*>(child);
+      path.indexes[level] = child->count;
+      child = path.nodes[level]->children[child->count];
+    }
+    node = child;
+    index = node->count;
+  }
+  return node->blocks[index - count]->key();
+}
+
 LeafTable::Cursor LeafTable::begin() const { return lower_bound({}); }
 
 void LeafTable::find_position(std::string_view key, Position& position) const {

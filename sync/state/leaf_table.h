@@ -113,6 +113,9 @@ class LeafTable {
   // Return a cursor at the first entry whose key isn't below `key`, or at the first entry of all. O(log n).
   Cursor lower_bound(std::string_view key) const;
   Cursor begin() const;
+  // Returns the key that lies `count` entries below `end`, or an empty key. `count` is at least 1. O(log n)
+  // for each node on the way.
+  std::string_view step_back(std::string_view end, std::size_t count) const;
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }

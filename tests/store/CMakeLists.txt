@@ -1,5 +1,5 @@
 # Tests of store/.
-syncline_join_tests(store_data_tests keyspace_test journal_test stored_document_test)
+syncline_join_tests(store_data_tests keyspace_test journal_test stored_document_test records_test)
 syncline_join_tests(store_link_tests rules_test link_test delivery_test set_back_test)
 syncline_join_tests(store_file_tests file_test system_files_test shared_commits_test store_parts_test)
 syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test bundles_test mishaps_test)
@@ -174,3 +174,5 @@ syncline_private_flags(sample_store)
 syncline_compile_quickly(sample_store)
 syncline_test(stored_document_test SOURCES document_page_test.cc document_size_test.cc document_test.cc harness.h
   LINKS syncline::store)
+syncline_test(records_test SOURCES file_fixture.h harness.h key_loops_test.cc records_page_test.cc
+  LINKS syncline::store syncline_dep::fmt nlohmann_json::nlohmann_json)

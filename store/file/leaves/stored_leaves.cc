@@ -6,6 +6,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "fmt/core.h"
 #include "store/keyspaces/leaf_group.h"
+#include "sync/step_back.h"
 
 namespace syncline {
 namespace {
@@ -108,6 +109,17 @@ Result<void> StoredLeaves::scan(const Keyspace& keyspace, std::string_view from,
   });
   if (scanned && is_first) gaps_.add(keyspace.id, from, {}, {});
   return scanned;
+}
+
+// Counts a bundle as one leaf. Checks no row, because the scan that follows does.
+std::string StoredLeaves::step_back(std::int64_t keyspace, std::string_view end, std::size_t count) {
+  if (!database_.begin_reading()) return {};
+  std::string leaf(step_back_in(former_.of(keyspace), end, count));
+  Statement& back = database_[Sql::walk_back].bind(keyspace, std::string_view(""), end);
+  while (count > 0 && back.step() == true) --count;
+  if (count == 0 && back.bytes(0) > leaf) leaf = back.bytes(0);
+  back.reset();
+  return leaf;
 }
 
 // Scans the rows with the former leaves on top.

@@ -36,9 +36,10 @@ class StoredLeaves {
     std::int64_t id = 0;
     std::string_view name;
   };
-  // Like LeafSource::find() and scan().
+  // Like LeafSource::find(), scan() and step_back().
   Result<std::optional<std::string_view>> find(const Keyspace& keyspace, std::string_view leaf);
   Result<void> scan(const Keyspace& keyspace, std::string_view from, Visit visit);
+  std::string step_back(std::int64_t keyspace, std::string_view end, std::size_t count);
 
   // ---- writing ----
   // Writes the leaves of a record in the running transaction. Call note() once it is committed.
