@@ -2,7 +2,7 @@
 #include <syncline/net.h>
 
 #include <chrono>
-#include <cstdio>
+#include <iostream>
 
 int main() {
   auto phone = syncline::Replica::open();  // In memory, or in a file: open({.path = "phone.db"})
@@ -27,7 +27,13 @@ int main() {
   if (!a) return 1;
   auto b = syncline::Node::start(*phone, {.cluster = "corner-shop", .join = {a->address()}});
   if (!b || !b->wait_until_synced(std::chrono::seconds(5))) return 1;
-  std::puts(on_phone.to_json().value_or("?").c_str());
-  // {"order/7":{"lines":[{"item":"tea"},{"item":"jam"}],"paid":true,"place":[151.2,-33.9]},"stock/tea":9}
+  auto shown = on_phone.read([](auto& shop) {
+    for (auto [key, order] : shop.docs({.prefix = "order/"}))
+      std::cout << key << ' ' << *order.json() << '\n';
+    std::cout << shop.counter("stock/tea").total() << " in stock\n";
+  });
+  if (!shown) return 1;
+  // order/7 {"lines":[{"item":"tea"},{"item":"jam"}],"paid":true,"place":[151.2,-33.9]}
+  // 9 in stock
   return *on_phone.to_json() == *at_till.to_json() ? 0 : 1;
 }

@@ -45,6 +45,7 @@ class Manual(unittest.TestCase):
         libraries = Path(prefix, os.environ["SYNCLINE_LIBDIR"])
         cls.variables = os.environ | {
             "PATH": f"{prefix}/bin:{os.environ['PATH']}",
+            "CXXFLAGS": os.environ.get("CXXFLAGS", "") + " -Wall -Wextra -Werror",
             "CMAKE_PREFIX_PATH": prefix,
             "PKG_CONFIG_PATH": str(libraries / "pkgconfig"),
             "LD_LIBRARY_PATH": str(libraries),

@@ -40,7 +40,8 @@ TEST(Guide, DoesWhatItSays) {
     tx.doc("order/7").put(R"({"status":"open","lines":[{"id":1,"item":"tea"}]})");
   });
   if (!saved_order) return report(saved_order.error());
-  shop.update([](auto& tx) { tx.doc("order/7").at("/lines/0/item").set("jam"); });
+  auto edited = shop.update([](auto& tx) { tx.doc("order/7").at("/lines/0/item").set("jam"); });
+  if (!edited) return report(edited.error());
 
   auto record = shop.doc("order/7").json();  // Result<std::optional<std::string>>
   if (record && *record) std::cout << **record << '\n';
@@ -65,23 +66,26 @@ TEST(Guide, DoesWhatItSays) {
   for (const syncline::Value& item : *shop.set("cart/42").elements()) std::cout << item << '\n';
   EXPECT_EQ(printed(), "apples\n");
 
-  shop.update([](auto& tx) { tx.map("price").set_at(1'700'000'000, "apples", 1.20); });
+  auto priced = shop.update([](auto& tx) { tx.map("price").set_at(1'700'000'000, "apples", 1.20); });
+  if (!priced) return report(priced.error());
   EXPECT_EQ(*shop.map("price").find("apples"), syncline::Value(1.20));
 
-  shop.for_each_key("stock/", [](std::string_view key, syncline::Type) {
-    std::cout << key << '\n';
-    return true;  // Go on.
+  auto listed = shop.read([](syncline::Reader& reader) {
+    for (const std::string& key : reader.keys({.prefix = "stock/"})) std::cout << key << '\n';
   });
-  shop.map("customer/42").for_each("a", [](std::string_view field, const syncline::Value&) {
+  if (!listed) return report(listed.error());
+  auto visited = shop.map("customer/42").for_each("a", [](std::string_view field, const syncline::Value&) {
     std::cout << field << '\n';  // Fields from "a" on, in byte order.
     return true;
   });
+  if (!visited) return report(visited.error());
   EXPECT_EQ(printed(), "stock/apples\nname\n");
 
-  shop.read([](syncline::Reader& reader) {
+  auto looked = shop.read([](syncline::Reader& reader) {
     const bool sells = reader.counter("stock/apples").total() > 0 && reader.set("cart/42").contains("apples");
     std::cout << (sells ? "sells" : "waits") << " at " << reader.version().size() << '\n';
   });
+  if (!looked) return report(looked.error());
   EXPECT_EQ(printed(), "sells at 14\n");
 
   auto json = shop.to_json("c");  // Keys that begin with "c"; all without.
@@ -112,10 +116,11 @@ TEST(Guide, DoesWhatItSays) {
     }
     std::cout << '\n';
   });
-  shop.update([](auto& tx) {
+  auto sold = shop.update([](auto& tx) {
     tx.counter("stock/apples").add(-2);
     tx.counter("stock/pears").add(6);
   });
+  if (!sold) return report(sold.error());
   EXPECT_EQ(printed(), "here: stock/apples 12 -> 10 stock/pears  -> 6\n");
 
   std::int64_t mirrored = 0;
@@ -129,7 +134,8 @@ TEST(Guide, DoesWhatItSays) {
   printed();
 
   syncline::Version seen = shop.version();
-  shop.update([](auto& tx) { tx.counter("stock/plums").add(3); });  // While nobody watches.
+  auto stocked = shop.update([](auto& tx) { tx.counter("stock/plums").add(3); });  // While nobody watches.
+  if (!stocked) return report(stocked.error());
 
   auto resumed = shop.watch("stock/", seen, [&](const syncline::EventBatch& batch) {
     for (const syncline::Event& event : batch.events) {
@@ -143,7 +149,8 @@ TEST(Guide, DoesWhatItSays) {
   EXPECT_THAT(printed(), testing::HasSubstr("\nstock/plums is 3\n"));
 
   auto then = shop.version();
-  shop.update([](auto& tx) { tx.set("cart/42").insert("pears"); });
+  auto added = shop.update([](auto& tx) { tx.set("cart/42").insert("pears"); });
+  if (!added) return report(added.error());
 
   auto touched = shop.changes_since(then);  // Result: {"cart/42"}
   if (!touched && touched.error().code == syncline::Errc::version_too_old) {
@@ -156,7 +163,8 @@ TEST(Guide, DoesWhatItSays) {
   EXPECT_TRUE(arrived);
 
   for (int attempt = 0; attempt < 2; ++attempt) {
-    shop.update("order-4711", [](auto& tx) { tx.counter("orders").add(1); });
+    auto counted = shop.update("order-4711", [](auto& tx) { tx.counter("orders").add(1); });
+    if (!counted) return report(counted.error());
   }
   EXPECT_EQ(*shop.counter("orders").total(), 1);
 
@@ -188,7 +196,8 @@ TEST(Guide, DoesWhatItSays) {
   if (driven->deadline() <= driven->now().monotonic)
     driven->run();  // In a loop that sleeps until deadline().
 
-  replica->found("agreed/registry");  // Once, on one replica.
+  auto founded = replica->found("agreed/registry");  // Once, on one replica.
+  if (!founded) return report(founded.error());
   syncline::Keyspace registry = replica->keyspace("agreed/registry");
   const std::chrono::seconds patience(5);
 
@@ -240,8 +249,9 @@ TEST(Guide, DoesWhatItSays) {
   auto newest = registry.catch_up(patience);  // Reads are as new as this.
   EXPECT_TRUE(newest);
 
-  replica->add_member(replica->member_id(), "the office");
-  replica->add_member(other->member_id(), "Ada's till");  // Ids come by config, by phone...
+  auto enrolled = replica->add_member(replica->member_id(), "the office");
+  if (enrolled) enrolled = replica->add_member(other->member_id(), "Ada's till");  // Ids come by config, by phone...
+  if (!enrolled) return report(enrolled.error());
 
   auto safe = shop.confirm(*written, syncline::Quorum::majority(), std::chrono::seconds(0));
   if (!safe) std::cout << safe.error().detail << '\n';  // Names the members that lack it.
