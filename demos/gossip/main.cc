@@ -71,16 +71,23 @@ Result<Plan> make_plan(const Options& options, std::uint64_t seed) {
     if (!text) return tl::unexpected(text.error());
     return parse_trace(*text, options.trace == "-" ? "standard input" : options.trace, options.peers);
   }
-  const auto history = read_history(options.git, options.commits);
-  if (!history) return bundled_plan(options, fmt::format("{}: {}", options.git, history.error().detail));
+  const bool is_chosen = !options.git.empty();
+  const std::string git = is_chosen ? options.git : ".";
+  const auto history = read_history(git, options.commits);
+  if (!history && is_chosen) {
+    return failure(Errc::invalid_argument,
+                   fmt::format("--git {}: {}\nName a git repository with commits, or leave --git out.", git,
+                               history.error().detail));
+  }
+  if (!history) return bundled_plan(options, fmt::format("{}: {}", git, history.error().detail));
   const auto commits = history->commits.size();
-  if (commits < commits_min && !options.commits) {
-    return bundled_plan(options, fmt::format("{}: only {} commits here", options.git, commits));
+  if (commits < commits_min && !options.commits && !is_chosen) {
+    return bundled_plan(options, fmt::format("{}: only {} commits here", git, commits));
   }
   Plan plan = plan_of(*history, options.peers.value_or(peers_default), seed, options.assign);
   std::error_code ignored;  // The name is only displayed.
-  const auto path = std::filesystem::canonical(options.git, ignored);
-  plan.source = path.empty() ? options.git : path.filename().string();
+  const auto path = std::filesystem::canonical(git, ignored);
+  plan.source = path.empty() ? git : path.filename().string();
   return plan;
 }
 

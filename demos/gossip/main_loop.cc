@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "demos/gossip/attachments.h"
 
@@ -25,7 +26,7 @@ MainLoop::MainLoop(const Plan& plan, const Options& options, Screen& screen,
 
 MainLoop::Status MainLoop::turn() {
   const auto now = Clock::now();
-  if (now - last_asked_ >= report_interval) ask_all();
+  if (!checked_ && now - last_asked_ >= report_interval) ask_all();
   send_due();
   auto ok =
       fleet_.poll(turn_timeout, [this](Peer& peer, Message message) { handle(peer, std::move(message)); });
@@ -136,12 +137,22 @@ MainLoop::Status MainLoop::reach_all(const syncline::Version& version, const std
       what, [this] { return fleet_.all_of([&](const Peer& peer) { return peer.reached == reach_id_; }); });
 }
 
-syncline::Result<Contents> MainLoop::contents_of(Peer& peer) {
-  peer.contents.reset();
-  peer.channel.send(MessageWriter(MessageKind::dump).take());
-  const auto ok = wait_until("a peer to report its contents", [&] { return peer.contents.has_value(); });
-  if (!ok) return tl::unexpected(ok.error());
-  return std::move(*peer.contents);
+MainLoop::Status MainLoop::read_contents(const std::function<void(const Peer&, const Contents&)>& take) {
+  const auto all = fleet_.running();
+  for (auto* peer : all) peer->channel.send(MessageWriter(MessageKind::dump).take());
+  checked_ = 0;
+  show();
+  auto ok = wait_until("the peers to report their contents", [&] {
+    for (auto* peer : all) {
+      if (!peer->contents) continue;
+      take(*peer, *std::exchange(peer->contents, std::nullopt));
+      ++*checked_;
+    }
+    return checked_ == all.size();
+  });
+  if (ok) show();
+  checked_.reset();
+  return ok;
 }
 
 std::optional<syncline::ActorId> MainLoop::kill(Peer& peer) {
@@ -177,6 +188,7 @@ View MainLoop::view() {
   view.total = schedule.total();
   view.seconds = seconds();
   view.state = state_;
+  view.checked = checked_;
   const auto peers = fleet_.running();
   for (const auto* peer : peers) {
     const auto known = schedule.known(peer->status.version);

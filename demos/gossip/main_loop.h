@@ -41,7 +41,8 @@ class MainLoop {
   Status fresh_statuses();
   // Waits until each peer has all changes in this version.
   Status reach_all(const syncline::Version& version, const std::string& what);
-  syncline::Result<Contents> contents_of(Peer& peer);
+  // Asks all peers at once for their contents, and calls `take` for each answer when it comes.
+  Status read_contents(const std::function<void(const Peer&, const Contents&)>& take);
   // Kills a peer, after handling all messages that it had sent. Returns the actor under which it wrote.
   std::optional<syncline::ActorId> kill(Peer& peer);
 
@@ -69,6 +70,7 @@ class MainLoop {
   Fleet fleet_;
   Replay replay_;
   std::string state_;
+  std::optional<std::size_t> checked_;  // How many peers have answered, during read_contents().
   std::vector<std::string> events_;
   std::string failure_;         // Why a peer or a message failed.
   std::uint64_t reach_id_ = 0;  // Of the last reach_all().

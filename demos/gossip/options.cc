@@ -203,7 +203,7 @@ exit status: 0 proven, 1 differences or a peer that failed, 2 wrong usage, 130 i
 std::string rerun_line(const std::string& program, const Options& options, std::uint64_t seed) {
   std::string line = quoted(program);
   if (!options.trace.empty()) line += " --trace " + quoted(options.trace);
-  if (options.git != ".") line += " --git " + quoted(options.git);
+  if (!options.git.empty()) line += " --git " + quoted(options.git);
   if (options.hubs) {
     line += fmt::format(" --hubs {} --devices {}", *options.hubs, *options.devices);
   } else if (options.peers) {

@@ -18,7 +18,7 @@ struct Options {
   // Either both are set or none. If they are, `peers` is their sum.
   std::optional<std::size_t> hubs, devices;
   std::optional<std::size_t> commits;
-  std::string git = ".";
+  std::string git{};  // Empty for the working folder, or for the bundled trace if that has too few commits.
   Assign assign = Assign::by_commit;
   std::string trace;  // A file, or "-" for standard input. Empty if there is no trace.
   enum class Partition { none, halves, isolate } partition = Partition::halves;

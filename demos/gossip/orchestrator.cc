@@ -24,6 +24,7 @@ constexpr auto cut_patience = 1s;
 // How long to wait for a repair if digests differ although versions are equal.
 constexpr auto repair_patience = 10s;
 constexpr std::size_t differences_max = 20;
+constexpr std::size_t named_peers_max = 10;  // More names don't fit the line with the state.
 
 }  // namespace
 
@@ -67,7 +68,7 @@ Orchestrator::Status Orchestrator::make_credentials() {
   auto made = Credentials::make(cluster(), hubs_, plan_.peers);
   if (!made) return tl::unexpected(made.error());
   credentials_ = std::move(*made);
-  loop_.event("Each peer gets a certificate. Devices may write, but only under their own names");
+  loop_.event("Each peer gets a certificate. Devices write only under their names");
   return {};
 }
 
@@ -106,8 +107,8 @@ Orchestrator::Status Orchestrator::start_devices() {
     return loop_.fleet().all_of([](const Peer& peer) { return peer.status.connected.size() >= 2; });
   });
   if (ok) {
-    loop_.event(fmt::format("All {} devices are connected to two hubs each. At the start, each knew one",
-                            plan_.peers - hubs_));
+    loop_.event(
+        fmt::format("All {} devices have two hubs each. At the start, each knew one", plan_.peers - hubs_));
   }
   return ok;
 }
@@ -163,7 +164,9 @@ Orchestrator::Status Orchestrator::cut() {
   for (const auto* peer : loop_.fleet().running()) {
     sides.at(network_.side(peer->number)).push_back(peer->name());
   }
-  loop_.set_state(fmt::format("cut {} | {}", fmt::join(sides[0], " "), fmt::join(sides[1], " ")));
+  loop_.set_state(plan_.peers > named_peers_max
+                      ? fmt::format("cut into {} and {}", sides[0].size(), sides[1].size())
+                      : fmt::format("cut {} | {}", fmt::join(sides[0], " "), fmt::join(sides[1], " ")));
   loop_.event(fmt::format("CUT: no network between peers {} and peers {}", fmt::join(sides[0], " "),
                           fmt::join(sides[1], " ")));
   return {};
@@ -270,11 +273,10 @@ Orchestrator::Status Orchestrator::replace(std::size_t number) {
   if (!near.empty()) others = near;
   const Peer& other = *others[pick(others.size(), "join again")];
   join(peer, other);
-  loop_.event(report_.own_store
-                  ? fmt::format("Peer {} is back with its own store. It knows the address of peer {}",
-                                peer.name(), other.name())
-                  : fmt::format("Peer {} replaces it and knows the address of peer {}. Changes to repeat: {}",
-                                peer.name(), other.name(), report_.redone));
+  loop_.event(report_.own_store ? fmt::format("Peer {} is back with its own store, and dials peer {}",
+                                              peer.name(), other.name())
+                                : fmt::format("Peer {} replaces it and dials peer {}. Changes to repeat: {}",
+                                              peer.name(), other.name(), report_.redone));
   return {};
 }
 
@@ -316,11 +318,12 @@ Orchestrator::Status Orchestrator::prove() {
   const auto all = loop_.fleet().running();
   // Differences, and the peers that have them.
   std::map<std::vector<std::string>, std::vector<std::string>> found;
-  for (auto* peer : all) {
-    const auto contents = loop_.contents_of(*peer);
-    if (!contents) return tl::unexpected(contents.error());
-    found[differences(plan_.expected, *contents, differences_max)].push_back(peer->name());
-  }
+  std::map<std::size_t, std::vector<std::string>> by_peer;
+  auto ok = loop_.read_contents([&](const Peer& peer, const Contents& contents) {
+    by_peer[peer.number] = differences(plan_.expected, contents, differences_max);
+  });
+  if (!ok) return ok;
+  for (const auto* peer : all) found[by_peer[peer->number]].push_back(peer->name());
   for (const auto& [lines, names] : found) {
     const std::string where = names.size() == all.size() ? std::string("every peer")
                                                          : fmt::format("peer {}", fmt::join(names, " "));

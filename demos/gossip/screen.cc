@@ -17,6 +17,9 @@ namespace {
 constexpr double live_interval = 0.1;   // Seconds between pictures.
 constexpr double plain_interval = 1.0;  // Seconds between lines, without a terminal.
 
+constexpr std::size_t plain_width = 80;  // Columns, without a terminal.
+constexpr std::size_t time_width = 11;   // Columns before the text of an event.
+
 constexpr int rank_of_role = 5;
 
 struct Column {
@@ -68,6 +71,20 @@ std::string cut_to(const std::string& line, std::size_t width) {
   return line.substr(0, end);
 }
 
+// Breaks an event at spaces. Further lines begin below its text.
+std::vector<std::string> wrapped(std::string event, std::size_t width) {
+  if (width < 2 * time_width) return {cut_to(event, width)};
+  std::vector<std::string> lines;
+  while (event.size() > width) {
+    const auto space = event.rfind(' ', width);
+    const bool has_space = space != std::string::npos && space > time_width;
+    lines.push_back(event.substr(0, has_space ? space : width));
+    event.replace(0, has_space ? space + 1 : width, time_width, ' ');
+  }
+  lines.push_back(event);
+  return lines;
+}
+
 // Colours the text. All these colours are readable on dark and on light backgrounds.
 std::string coloured(const std::string& text, std::string_view digest) {
   static constexpr std::array<int, 14> inks = {196, 34, 33, 201, 172, 37, 99, 161, 70, 27, 208, 135, 64, 167};
@@ -115,10 +132,23 @@ std::string state_of_data(std::size_t digests) {
                       : fmt::format("the peers hold {} different states", digests);
 }
 
+std::string state_of_proof(std::size_t checked, const View& view) {
+  return fmt::format("proof: checked the contents of {} of {} peers", checked, view.peers.size());
+}
+
 std::size_t most_behind(const View& view) {
   std::size_t most = 0;
   for (const auto& peer : view.peers) most = std::max(most, peer.behind);
   return most;
+}
+
+std::string plain_state(const View& view) {
+  if (view.checked) return state_of_proof(*view.checked, view);
+  const auto digests = distinct_digests(view);
+  return fmt::format("{} of {} changes; {}", grouped(view.done), grouped(view.total),
+                     digests == 1 ? state_of_data(digests)
+                                  : fmt::format("{} states; the slowest peer lacks {}", digests,
+                                                grouped(most_behind(view))));
 }
 
 void write_out(const std::string& text) {
@@ -157,9 +187,13 @@ std::vector<std::string> render(const View& view, std::size_t width, std::size_t
   constexpr std::size_t fixed = 6;
   const std::size_t room = height == 0 ? SIZE_MAX : height > fixed + 1 ? height - fixed : 1;
   std::size_t peers = view.peers.size();
-  if (peers > room) peers = room - 1;  // The last line says how many more there are.
+  std::vector<std::string> history;
+  for (const auto& event : view.events)
+    for (const auto& line : wrapped(event, width)) history.push_back(line);
+  const std::size_t rows = room - std::min(history.size(), room / 3);
+  if (peers > rows) peers = rows - 1;  // The last line says how many more there are.
   const std::size_t left = room - std::min(room, peers + (peers < view.peers.size() ? 1 : 0));
-  const std::size_t events = std::min(view.events.size(), left);
+  const std::size_t events = std::min(history.size(), left);
 
   std::vector<std::string> lines{cut_to(view.title, width), ""};
   const auto chosen = fitting_columns(width, view);
@@ -170,11 +204,10 @@ std::vector<std::string> render(const View& view, std::size_t width, std::size_t
   }
   lines.emplace_back();
   lines.push_back(progress(view, width));
-  const auto digests = distinct_digests(view);
-  lines.push_back(cut_to(view.state + (view.state.empty() ? "" : "; ") + state_of_data(digests), width));
-  for (auto i = view.events.size() - events; i < view.events.size(); ++i) {
-    lines.push_back(cut_to(view.events[i], width));
-  }
+  const auto data =
+      view.checked ? state_of_proof(*view.checked, view) : state_of_data(distinct_digests(view));
+  lines.push_back(cut_to(view.state + (view.state.empty() ? "" : "; ") + data, width));
+  lines.insert(lines.end(), history.end() - static_cast<std::ptrdiff_t>(events), history.end());
   return lines;
 }
 
@@ -187,13 +220,14 @@ Screen::Screen() {
 
 std::size_t Screen::width() const {
   winsize size{};
-  if (!live_ || ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) return 100;
+  if (!live_ || ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) return plain_width;
   return size.ws_col;
 }
 
 void Screen::event(double seconds, const std::string& text) {
   last_.events.push_back(fmt::format("{:7.2f} s  {}", seconds, text));
-  if (!live_) write_out(last_.events.back() + "\n");
+  if (live_) return;
+  for (const auto& line : wrapped(last_.events.back(), width())) write_out(line + "\n");
 }
 
 bool Screen::due(double seconds) const {
@@ -206,9 +240,7 @@ void Screen::show(const View& view) {
   last_.events = std::move(events);
   shown_at_ = view.seconds;
   if (!live_) {
-    write_out(fmt::format("{:7.2f} s  {} of {} changes; {}; the slowest peer lacks {}\n", view.seconds,
-                          grouped(view.done), grouped(view.total), state_of_data(distinct_digests(view)),
-                          grouped(most_behind(view))));
+    write_out(fmt::format("{:7.2f} s  {}\n", view.seconds, plain_state(view)));
     return;
   }
   winsize size{};

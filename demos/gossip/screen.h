@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,8 +25,9 @@ struct View {
   std::vector<PeerView> peers;
   std::size_t done = 0, total = 0;  // Numbers of changes.
   double seconds = 0;
-  std::string state;                // "two halves", "healed"...
-  std::vector<std::string> events;  // The oldest first.
+  std::string state;                     // "two halves", "healed"...
+  std::vector<std::string> events;       // The oldest first.
+  std::optional<std::size_t> checked{};  // During the proof, how many peers have been checked.
 };
 
 // Return texts such as "12,345" and "1.2 MB".
@@ -34,8 +36,9 @@ std::string human_bytes(std::uint64_t bytes);
 // Returns the first eight digits of a digest.
 std::string short_digest(std::string_view digest);
 
-// Returns the view as lines of at most `width` columns. If there isn't enough room, the table loses columns.
-// With more than `height` lines, it also loses peers and events. A `height` of 0 means no limit.
+// Returns the view as lines of at most `width` columns. If there isn't enough room, the table loses columns,
+// and events wrap. With more than `height` lines, it also loses peers and events. A `height` of 0 means no
+// limit.
 std::vector<std::string> render(const View& view, std::size_t width, std::size_t height, bool colour);
 
 // Displays the view. On a terminal, it redraws a separate screen until close(). Otherwise, it prints lines of

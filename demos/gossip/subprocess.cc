@@ -83,7 +83,10 @@ bool read_some(const Fd& fd, Take take) {
   return got > 0;
 }
 
-std::string last_line(std::string text) {
+// Returns the line of git's output that has the cause. Advice may follow it.
+std::string cause_in(std::string text) {
+  if (const auto at = text.rfind("fatal: "); at != std::string::npos)
+    return text.substr(at, text.find('\n', at) - at);
   while (!text.empty() && text.back() == '\n') text.pop_back();
   return text.substr(text.rfind('\n') + 1);  // npos + 1 is 0.
 }
@@ -121,7 +124,7 @@ syncline::Result<void> read_output(const std::vector<std::string>& arguments,
   }
   if (wanted && status != 0) {
     return failure(Errc::invalid_argument,
-                   complaint.empty() ? arguments.front() + " failed" : last_line(complaint));
+                   complaint.empty() ? arguments.front() + " failed" : cause_in(complaint));
   }
   return {};
 }

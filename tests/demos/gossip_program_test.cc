@@ -32,6 +32,13 @@ std::vector<std::string> gossip(std::vector<std::string> arguments) {
   return arguments;
 }
 
+// Runs the demo where git finds this repository. Without a long history there, it replays its bundled trace.
+std::vector<std::string> gossip_on_trace(std::vector<std::string> arguments,
+                                         const std::string& git = "/dev/null") {
+  arguments.insert(arguments.begin(), {"env", "GIT_DIR=" + git, gossip_program});
+  return arguments;
+}
+
 // Creates a repository with its own history in this folder.
 void make_repository(const std::string& path, std::size_t commits) {
   ASSERT_EQ(run({"git", "init", "-q", "-b", "main", path}).status, 0);
@@ -55,9 +62,8 @@ nlohmann::json report(const Folder& folder) {
 
 TEST(GossipProgram, ReplaysTheBundledTraceWhereThereIsNoRepository) {
   const Folder folder;
-  const auto outcome =
-      run(gossip({"--git", folder.path("none"), "--peers", "4", "--speed", "0", "--seed", "1", "--json",
-                  folder.path("report.json"), "--keep", folder.path("logs")}));
+  const auto outcome = run(gossip_on_trace({"--peers", "4", "--speed", "0", "--seed", "1", "--json",
+                                            folder.path("report.json"), "--keep", folder.path("logs")}));
   EXPECT_EQ(outcome.status, 0) << outcome.output;
   EXPECT_THAT(outcome.output, HasSubstr("replaying the trace that comes with this program"));
   EXPECT_THAT(outcome.output, HasSubstr("peers agree"));
@@ -101,17 +107,31 @@ TEST(GossipProgram, ReplaysAGitHistoryWithOddNamesAndMerges) {
 TEST(GossipProgram, AShortHistoryIsReplacedByTheTrace) {
   const Folder folder;
   make_repository(folder.path(), 199);
-  const auto outcome = run(gossip(
-      {"--git", folder.path(), "--peers", "2", "--kill", "none", "--partition", "none", "--speed", "0"}));
+  const auto outcome = run(gossip_on_trace(
+      {"--peers", "2", "--kill", "none", "--partition", "none", "--speed", "0"}, folder.path(".git")));
   EXPECT_EQ(outcome.status, 0) << outcome.output;
-  syncline::docs::expect_shown(line_with("commits here", outcome.output),
-                               {{folder.path(), "."}, {"199", "42"}});
+  syncline::docs::expect_shown(line_with("commits here", outcome.output), {{"199", "42"}});
+}
+
+TEST(GossipProgram, AChosenRepositoryIsNeverReplacedByTheTrace) {
+  const Folder folder;
+  ASSERT_EQ(run({"git", "init", "-q", folder.path("empty")}).status, 0);
+  for (const std::string& wrong : {folder.path("missing"), folder.path("empty")}) {
+    const auto outcome = run(gossip({"--git", wrong}));
+    EXPECT_EQ(outcome.status, 2);
+    EXPECT_THAT(outcome.output, AllOf(HasSubstr("--git " + wrong + ": "), HasSubstr("leave --git out")));
+  }
+  make_repository(folder.path("short"), 3);
+  const auto outcome = run(gossip({"--git", folder.path("short"), "--peers", "3", "--speed", "0"}));
+  EXPECT_EQ(outcome.status, 0) << outcome.output;
+  EXPECT_THAT(outcome.output, AllOf(HasSubstr("git ls-tree"), HasSubstr("contents of 0 of 3 peers"),
+                                    HasSubstr("contents of 3 of 3 peers")));
 }
 
 TEST(GossipProgram, TwoPeersOneIsolatedAndOneKilledStillAgree) {
   for (const std::string seed : {"1", "2", "3"}) {
-    const auto outcome = run(gossip(
-        {"--git", "/dev/null", "--peers", "2", "--partition", "isolate", "--speed", "0", "--seed", seed}));
+    const auto outcome =
+        run(gossip_on_trace({"--peers", "2", "--partition", "isolate", "--speed", "0", "--seed", seed}));
     EXPECT_EQ(outcome.status, 0) << outcome.output;
   }
 }
@@ -120,12 +140,12 @@ TEST(GossipProgram, DevicesMoveToAnotherHubWhenTheirsIsKilled) {
   const Folder folder;
   bool moved = false;
   for (const std::string seed : {"1", "2"}) {
-    const auto outcome = run(gossip({"--git", "/dev/null", "--hubs", "3", "--devices", "9", "--speed", "0",
-                                     "--seed", seed, "--json", folder.path("report.json")}));
+    const auto outcome = run(gossip_on_trace({"--hubs", "3", "--devices", "9", "--speed", "0", "--seed", seed,
+                                              "--json", folder.path("report.json")}));
     EXPECT_EQ(outcome.status, 0) << outcome.output;
     EXPECT_THAT(outcome.output, HasSubstr("changes that arrived: 2,000 at each of 3 hubs and 9 devices"));
     moved = moved ||
-            outcome.output.find("Its devices get their changes from other hubs now: ") != std::string::npos;
+            outcome.output.find("Its devices get their changes from other hubs now:") != std::string::npos;
     const auto json = report(folder);
     ASSERT_THAT(json["peers"], SizeIs(12));
     for (std::size_t i = 0; i < 12; ++i) {
@@ -141,8 +161,8 @@ TEST(GossipProgram, DevicesMoveToAnotherHubWhenTheirsIsKilled) {
 
 TEST(GossipProgram, WithStoresAKilledPeerComesBackWithItsData) {
   const Folder folder;
-  const auto outcome = run(gossip({"--git", "/dev/null", "--peers", "3", "--speed", "0", "--seed", "1",
-                                   "--data", folder.path("data"), "--json", folder.path("report.json")}));
+  const auto outcome = run(gossip_on_trace({"--peers", "3", "--speed", "0", "--seed", "1", "--data",
+                                            folder.path("data"), "--json", folder.path("report.json")}));
   EXPECT_EQ(outcome.status, 0) << outcome.output;
   EXPECT_THAT(outcome.output, HasSubstr("is back with its own store"));
   const auto json = report(folder);
@@ -151,20 +171,20 @@ TEST(GossipProgram, WithStoresAKilledPeerComesBackWithItsData) {
   EXPECT_LT(json["made_before"], 200);
 
   // The stores have everything. So another run makes no changes, and proves the result again.
-  const auto again = run(gossip({"--git", "/dev/null", "--peers", "3", "--speed", "0", "--data",
-                                 folder.path("data"), "--json", folder.path("report.json")}));
+  const auto again = run(gossip_on_trace(
+      {"--peers", "3", "--speed", "0", "--data", folder.path("data"), "--json", folder.path("report.json")}));
   EXPECT_EQ(again.status, 0) << again.output;
   EXPECT_EQ(report(folder)["made_before"], 2000);
 
-  const auto other = run(gossip({"--git", "/dev/null", "--peers", "4", "--data", folder.path("data")}));
+  const auto other = run(gossip_on_trace({"--peers", "4", "--data", folder.path("data")}));
   EXPECT_EQ(other.status, 2);
   EXPECT_THAT(other.output, HasSubstr("holds the stores of another run"));
 }
 
 TEST(GossipProgram, WithStoresAnInterruptedRunGoesOn) {
   const Folder folder;
-  const auto arguments = gossip({"--git", "/dev/null", "--peers", "3", "--speed", "500", "--seed", "2",
-                                 "--data", folder.path("data"), "--json", folder.path("report.json")});
+  const auto arguments = gossip_on_trace({"--peers", "3", "--speed", "500", "--seed", "2", "--data",
+                                          folder.path("data"), "--json", folder.path("report.json")});
   Program program(arguments);
   ASSERT_NE(program.read_until("HEAL: "), "");
   ASSERT_EQ(::kill(program.pid(), SIGINT), 0);
@@ -182,8 +202,8 @@ TEST(GossipProgram, WithStoresAnInterruptedRunGoesOn) {
 
 TEST(GossipProgram, AMissingChangeIsFound) {
   const Folder folder;
-  const auto outcome = run(gossip({"--git", "/dev/null", "--peers", "3", "--speed", "0", "--seed", "1",
-                                   "--skip", "1", "--json", folder.path("report.json")}));
+  const auto outcome = run(gossip_on_trace(
+      {"--peers", "3", "--speed", "0", "--seed", "1", "--skip", "1", "--json", folder.path("report.json")}));
   EXPECT_EQ(outcome.status, 1) << outcome.output;
   EXPECT_THAT(outcome.output, HasSubstr("FAILED: "));
   EXPECT_THAT(outcome.output, HasSubstr("DIFFERENT"));
@@ -217,14 +237,14 @@ TEST(GossipProgram, ABadTraceIsRefusedAsTheDocsShow) {
 TEST(GossipProgram, WrongUsageIsStatusTwo) {
   EXPECT_EQ(run(gossip({"--peers", "1"})).status, 2);
   EXPECT_EQ(run(gossip({"--trace", "/nonexistent"})).status, 2);
-  EXPECT_EQ(run(gossip({"--git", "/dev/null", "--skip", "2001"})).status, 2);
+  EXPECT_EQ(run(gossip_on_trace({"--skip", "2001"})).status, 2);
   const auto help = run(gossip({"--help"}));
   EXPECT_EQ(help.status, 0);
   EXPECT_THAT(help.output, HasSubstr("usage: gossip"));
 }
 
 TEST(GossipProgram, CtrlCEndsEveryPeer) {
-  Program program(gossip({"--git", "/dev/null", "--speed", "20"}), TerminalSize{});
+  Program program(gossip_on_trace({"--speed", "20"}), TerminalSize{});
   ASSERT_NE(program.read_until("All 8 peers are connected"), "");
   program.write("\x03");
   const auto output = program.read_all();  // Returns when the last process has closed the terminal.
@@ -236,7 +256,7 @@ TEST(GossipProgram, CtrlCEndsEveryPeer) {
 }
 
 TEST(GossipProgram, WhenItIsKilledItsPeersEnd) {
-  Program program(gossip({"--git", "/dev/null", "--speed", "20"}));
+  Program program(gossip_on_trace({"--speed", "20"}));
   ASSERT_NE(program.read_until("All 8 peers are connected"), "");
   ::kill(program.pid(), SIGKILL);
   program.read_all();  // Returns when no peer has the output open. If that never happens, the test times out.
@@ -258,7 +278,7 @@ std::string without_escapes(const std::string& text) {
 
 TEST(GossipProgram, ANarrowTerminalGetsNarrowLines) {
   constexpr TerminalSize size{.rows = 14, .columns = 30};
-  Program program(gossip({"--git", "/dev/null", "--peers", "12", "--speed", "0"}), size);
+  Program program(gossip_on_trace({"--peers", "12", "--speed", "0"}), size);
   const auto output = program.read_all();
   EXPECT_EQ(program.wait(), 0) << output;
   const auto first = output.find("\x1b[?1049h");

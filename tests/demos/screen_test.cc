@@ -90,6 +90,17 @@ TEST(Render, NeverHasMoreLinesThanTheTerminal) {
   EXPECT_THAT(lines, ::testing::Contains(HasSubstr("more peers")));
 }
 
+TEST(Render, ManyPeersLeaveRoomForTheProofAndForAWholeEvent) {
+  View view = some_view(64);
+  view.checked = 12;
+  view.events = {"   1.00 s  CUT: no network between peers 1 3 5 7 9 11 13 15 17 19 21 and peers 2 4 6 8"};
+  const auto lines = render(view, 80, 24, false);
+  ASSERT_EQ(lines.size(), 24U);
+  EXPECT_THAT(lines[21], HasSubstr("12 of 64 peers"));
+  EXPECT_EQ(lines[22], "   1.00 s  CUT: no network between peers 1 3 5 7 9 11 13 15 17 19 21 and peers 2");
+  EXPECT_EQ(lines[23], "           4 6 8");
+}
+
 TEST(Render, EqualDigestsHaveEqualColours) {
   const auto lines = render(some_view(3), 100, 0, true);
   const auto ink = [](const std::string& line) { return line.substr(line.find('\x1b'), 16); };
