@@ -1,7 +1,7 @@
 # Checks that what was written for earlier releases keeps working.
 #
-# The folders 3e036c1/, 8abbbd8/ and f8f9ec6/ hold programs, examples and files of the releases 0.1 to 0.3. The
-# last has only the programs that differ from those before. Never edit them: if one fails, repair the library.
+# The folders 3e036c1/, 8abbbd8/, f8f9ec6/ and dd37bd61/ hold programs, examples and files of the releases 0.1 to
+# 0.4. The last two have only what differs from those before. Never edit them: if one fails, repair the library.
 syncline_test(deprecated_test SOURCES deprecated_test.cc LINKS syncline::net syncline::sim)
 target_compile_options(deprecated_test PRIVATE -Wno-deprecated-declarations)
 
@@ -72,6 +72,10 @@ release_program(f8f9ec6 kitchen syncline::query demos/stories/meeting.cc demos/s
 release_program(f8f9ec6 open_orders syncline::query tests/consumer/package/open_orders.cc)
 release_program(f8f9ec6 order syncline::c bindings/examples/order.c)
 release_program(f8f9ec6 query syncline::c bindings/examples/query.c)
+release_program(dd37bd61 todo syncline::net docs/todo.cc)
+release_program(dd37bd61 types syncline::store docs/types.cc)
+release_program(dd37bd61 features syncline::store docs/features.cc)
+release_program(dd37bd61 c_features syncline::c bindings/features.c)
 release_program(8abbbd8 lines syncline::store ../lines_of_0_2.cc)
 release_program(8abbbd8 exact_lines syncline::store ../lines_of_0_2.cc)
 target_compile_definitions(release_8abbbd8_exact_lines PRIVATE SYNCLINE_API_0_2)
@@ -81,7 +85,7 @@ if(kafka IN_LIST SYNCLINE_BRIDGES)
 endif()
 
 if(SYNCLINE_SYSTEM_PYTHON)
-  foreach(subject IN ITEMS programs notes commands daemons)
+  foreach(subject IN ITEMS programs notes commands daemons folders)
     syncline_python_test(release_${subject}_test ${subject}_test.py slow)
     set_property(TEST release_${subject}_test APPEND PROPERTY
       ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/service")

@@ -140,8 +140,8 @@ class Commands(Case):
         Daemon(self, "alone").cli("doctor")
 
     def test_no_command_and_no_option_is_missing(self):
-        sections = re.split(r"^\$ syncline help (\w+)\n", (RELEASE / "syncline_help.txt").read_text(),
-                            flags=re.MULTILINE)[1:]
+        helps = "".join(path.read_text() for path in RELEASE.parent.glob("*/syncline_help.txt"))
+        sections = re.split(r"^\$ syncline help ([\w-]+)\n", helps, flags=re.MULTILINE)[1:]
         self.assertGreater(len(sections), 40)
         for command, before in zip(sections[::2], sections[1::2], strict=True):
             with self.subTest(command):

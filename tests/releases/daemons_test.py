@@ -119,7 +119,11 @@ class RealDaemons(Case):
             hub.start()
         merged = {"stock": 6, "title": "*figs*", "votes": [1, 1]}
         eventually(lambda: a.value("both") == b.value("both") == merged)
-        if has_documents:  # docs/types/document.md says what release 0.3 shows.
+        with earlier():
+            merges_first_edits = "0.4.0" in syncline("--version").stdout.split()
+        if merges_first_edits:
+            eventually(lambda: hub.value("both") == merged)
+        elif has_documents:  # docs/types/document.md says what release 0.3 shows.
             eventually(lambda: hub.value("one") == {"stock": 8, "title": "*figs", "votes": [1]})
             shown = hub.value("both")
             self.assertEqual((shown["stock"], shown["title"].count("figs"), shown["votes"]), (8, 2, [1, 1]))

@@ -1,11 +1,12 @@
 """Runs the programs of earlier releases, which were compiled against this tree."""
 
+import re
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 
-from harness import BUILD, PATIENCE, Case
+from harness import BUILD, PATIENCE, Case, Daemon
 
 FIXTURES = Path(__file__).resolve().parent
 PROGRAMS = BUILD / "tests/releases/programs"
@@ -41,6 +42,20 @@ class Programs(Case):
         self.assertIn("order/7", self.output_of(PROGRAMS / "f8f9ec6/query"))
         for name in ("lines", "exact_lines"):
             self.assertEqual(self.output_of(PROGRAMS / "8abbbd8" / name), "")
+
+    def test_the_examples_of_0_4_print_what_they_did(self) -> None:
+        promised = " ".join(re.findall(r"// Prints: (.*)", (FIXTURES / "dd37bd61/docs/types.cc").read_text()))
+        self.assertEqual(self.output_of(PROGRAMS / "dd37bd61/types").split(), promised.split())
+        for name in ("features", "c_features"):
+            self.assertRegex(self.output_of(PROGRAMS / "dd37bd61" / name), r'^picture {.*"user":"ada"')
+
+    def test_the_tutorial_of_0_4_syncs_two_devices(self) -> None:
+        todo, hub = PROGRAMS / "dd37bd61/todo", Daemon(self, "hub")
+        for command in ("add", "vote", "done"):
+            self.output_of(todo, "laptop.db", command, "milk")
+        for device in ("laptop.db", "tablet.db"):
+            self.output_of(todo, device, "sync", hub.address)
+        self.assertEqual(self.output_of(todo, "tablet.db", "list"), 'milk {"done":true,"votes":1}\n')
 
     def test_the_first_notebook_passes_its_tour(self):
         self.assertIn("at once", self.output_of(PROGRAMS / "3e036c1/notes", "--tour"))

@@ -36,6 +36,15 @@ class Package(Case):
         example = (ROOT / "tests/releases/f8f9ec6/docs/python.py").read_text()
         self.assertEqual(self.program(example, HUB=self.daemon().split()[-1]), "order/7 paid\n")
 
+    def test_the_examples_of_release_0_4_still_work(self) -> None:
+        docs = ROOT / "tests/releases/dd37bd61/docs"
+        example, models = ((docs / name).read_text() for name in ("python.py", "modelling.py"))
+        self.assertEqual(self.program(example, HUB=self.daemon().split()[-1]), "order/7 paid\n")
+        self.assertEqual(self.program(models).splitlines(), re.findall(r"# Prints: (.*)", models))
+        follow = runpy.run_path(str(ROOT / "tests/docs/tutorial.py"))["follow"]
+        path = f"{sys.prefix}/bin:{BUILD}/service:{os.environ['PATH']}"
+        follow(self, docs / "python_tutorial.txt", os.environ | {"PATH": path})
+
     def test_the_tutorial_works_as_written(self):
         follow = runpy.run_path(str(ROOT / "tests/docs/tutorial.py"))["follow"]
         path = f"{sys.prefix}/bin:{BUILD}/service:{os.environ['PATH']}"

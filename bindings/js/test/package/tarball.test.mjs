@@ -45,7 +45,7 @@ test('the types accept a typed app, and refuse its mistakes', () => {
   }
 });
 
-test('the script and the typed app of release 0.3 still work', () => {
+test('the script and the typed apps of releases 0.3 and 0.4 still work', () => {
   const older = join(app, 'older');
   cpSync(join(packageFolder, '../../tests/releases/f8f9ec6/bindings/js/test/package/app'), older, {
     recursive: true,
@@ -53,7 +53,9 @@ test('the script and the typed app of release 0.3 still work', () => {
   assert.equal(run(process.execPath, ['script.mjs'], older), '{"runs":1}\n');
   const tsc = join(packageFolder, 'node_modules/typescript/bin/tsc');
   const options = '--noEmit --strict --skipLibCheck --target es2022 --module nodenext'.split(' ');
-  assert.equal(run(process.execPath, [tsc, ...options, 'typed.ts'], older), '');
+  const typed = join(packageFolder, '../../tests/releases/dd37bd61/bindings/js/test/package/app/typed.ts');
+  cpSync(typed, join(older, 'later.ts'));
+  assert.equal(run(process.execPath, [tsc, ...options, 'typed.ts', 'later.ts'], older), '');
 });
 
 const servers = {
