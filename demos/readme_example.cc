@@ -28,7 +28,7 @@ int main() {
   auto b = syncline::Node::start(*phone, {.cluster = "corner-shop", .join = {a->address()}});
   if (!b || !b->wait_until_synced(std::chrono::seconds(5))) return 1;
   auto shown = on_phone.read([](auto& shop) {
-    for (auto [key, order] : shop.docs({.prefix = "order/"}))
+    for (auto& [key, order] : shop.docs({.prefix = "order/"}))
       std::cout << key << ' ' << *order.json() << '\n';
     std::cout << shop.counter("stock/tea").total() << " in stock\n";
   });

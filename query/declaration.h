@@ -38,13 +38,13 @@ struct DeclaredColumn {
 
 struct DeclaredTable {
   std::string name{};
-  std::string prefix{};                           // Of the keys that are its rows.
-  std::optional<Type> type{};                     // If it is set, other types under a key don't count.
-  bool all_keys = false;                          // Keys without a document or a map are rows, too.
-  std::vector<DeclaredColumn> columns{};          // They follow `keyspace` and `key`.
+  std::string prefix{};                             // Of the keys that are its rows.
+  std::optional<Type> type{};                       // If it is set, other types under a key don't count.
+  bool all_keys = false;                            // Keys without a document or a map are rows, too.
+  std::vector<DeclaredColumn> columns{};            // They follow `keyspace` and `key`.
   std::vector<std::vector<std::string>> indexes{};  // The names of each index's columns.
   std::vector<std::string> search{};                // The columns of the full-text table `<name>_search`.
-  std::vector<std::string> elements{};            // The columns that get a table `<name>_<column>`.
+  std::vector<std::string> elements{};              // The columns that get a table `<name>_<column>`.
 };
 
 // A valid declaration. It is a plain value, which any thread may read.

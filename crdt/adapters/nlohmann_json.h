@@ -80,7 +80,7 @@ template <class T>
 requires NlohmannWrites<T> || NlohmannReads<T>
 struct CodecOfNlohmann<T> {
   static Result<std::string> to_json(const T& object) {
-    const nlohmann::json json = object;
+    const nlohmann::json& json = object;
     if (!NlohmannNumbers::are_finite(json))
       return failure(Errc::invalid_argument, "JSON has no NaN or infinity");
     return json.dump();

@@ -32,8 +32,8 @@ class Diagnostics(unittest.TestCase):
             (own / name).parent.mkdir(exist_ok=True)
             (own / name).write_text("#error This header belongs to the app.\n")
         folders = [own, *os.environ["SYNCLINE_INCLUDES"].split(":")]
-        command = [*shlex.split(os.environ["CXX"]), "-std=c++20", "-fsyntax-only", "-Wall", "-Wextra", *options]
-        command += [f"-I{folder}" for folder in folders if folder] + ["-xc++", "-"]
+        command = [*shlex.split(os.environ["CXX"]), "-std=c++20", "-fsyntax-only", "-Wall", "-Wextra"]
+        command += [f"-I{folder}" for folder in folders if folder] + [*options, "-xc++", "-"]
         done = subprocess.run(command, input=APP, cwd=own, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         return sorted({int(line) for line in re.findall(r":(\d+):\d+: warning", done.stderr)})

@@ -98,7 +98,7 @@ TEST_P(KeyLoops, CountOnlyDocumentsAndSkipThoseThatTheBodyErases) {
   must(shop.update([](Update& tx) {
     for (const char* key : {"a", "b", "d", "e"}) tx.doc(key).put("{}");
     tx.counter("c").add(1);
-    for (auto [key, doc] : tx.docs({.limit = 2})) {
+    for (auto& [key, doc] : tx.docs({.limit = 2})) {
       doc.at("/seen").set(key);
       tx.erase("b");
     }

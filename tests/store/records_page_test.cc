@@ -30,7 +30,7 @@ void follow(syncline::Keyspace& shop) {
 
   std::optional<std::string> last;  // Keep it for the next page.
   auto listed = shop.read([&](syncline::Reader& reader) {
-    for (auto [key, doc] : reader.docs({.prefix = "order/", .after = last, .reverse = true, .limit = 50})) {
+    for (auto& [key, doc] : reader.docs({.prefix = "order/", .after = last, .reverse = true, .limit = 50})) {
       fmt::print("{} {}\n", key, doc.json().value_or("null"));
       last = key;
     }
@@ -40,7 +40,7 @@ void follow(syncline::Keyspace& shop) {
   std::optional<std::string> job;
   auto taken = shop.update([&](syncline::Update& tx) {
     job.reset();  // agree() may run its function again.
-    for (auto [key, doc] : tx.docs({.prefix = "job/", .limit = 1})) {
+    for (auto& [key, doc] : tx.docs({.prefix = "job/", .limit = 1})) {
       job = doc.json();
       tx.erase(key);
     }
