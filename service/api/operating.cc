@@ -1,10 +1,8 @@
 // Handles the requests by which operators look after a cluster.
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_split.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <fstream>
 
 #include "net/admission/entrance.h"
@@ -33,15 +31,6 @@ class FileStream final : public Stream {
 };
 
 std::mutex backup_mutex;  // Guards the file of backup_file_in().
-
-// Makes a private folder for the backup of a daemon that has lost its own.
-std::string make_rescue_folder() {
-  std::error_code ignored;
-  std::string path = std::filesystem::temp_directory_path(ignored) / "syncline-XXXXXX";
-  if (::mkdtemp(path.data()) == nullptr)
-    throw Refusal(Errc::storage, "the data folder is gone, and " + path + " can't be made for the backup");
-  return path;
-}
 
 std::vector<ActorId> voters_in(const std::string& list) {
   std::vector<ActorId> voters;
@@ -162,16 +151,12 @@ Response post_scrub(Call& call) {
 // The caller gets the bytes and names no path, because a daemon often may write only to its own folder.
 Response post_backup(Call& call) {
   const std::lock_guard lock(backup_mutex);
-  const std::string& own = call.daemon.options.folder;
-  std::error_code ignored;
-  const bool is_gone = !own.empty() && !std::filesystem::exists(own, ignored);
-  const std::string folder = is_gone ? make_rescue_folder() : own;
+  const std::string& folder = call.daemon.options.folder;
   remove_backup_file(folder);
   const Result<void> made = call.daemon.replica.backup(backup_file_in(folder));
   Response response{.type = "application/vnd.sqlite3",
                     .stream = std::make_shared<FileStream>(backup_file_in(folder))};
   remove_backup_file(folder);
-  if (is_gone) std::filesystem::remove(folder, ignored);
   or_refuse(made);
   return response;
 }

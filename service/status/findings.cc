@@ -31,8 +31,8 @@ void diagnose_store(const Symptoms& symptoms, std::vector<Finding>& findings) {
   if (symptoms.refusal) {
     findings.push_back(
         {LogLevel::error, "The store takes no writes: " + symptoms.refusal->detail,
-         symptoms.health.is_removed
-             ? "Save the data with syncline backup before you restart the daemon. Reads still work."
+         symptoms.health.is_removed ? "Save the data with syncline backup before you restart the daemon. If "
+                                      "its socket is gone too, use syncline export --url for each keyspace."
          : symptoms.refusal->code == Errc::disk_full
              ? "Make room on the disk, or erase keys or drop a keyspace at this daemon. Reads still work."
              : "Check the disk, and then restart the daemon. Reads still work."});

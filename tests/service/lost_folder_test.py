@@ -8,7 +8,7 @@ from harness import Case, Daemon, syncline
 
 
 class LostFolder(Case):
-    def test_it_is_noticed_and_a_new_daemon_goes_on_from_a_backup(self) -> None:
+    def test_it_is_noticed_and_a_new_daemon_goes_on_from_an_export(self) -> None:
         old = Daemon(self, "a")
         old.update({"counter": "n", "add": 1})
         shutil.rmtree("a")
@@ -19,16 +19,23 @@ class LostFolder(Case):
         self.assertEqual(doctor.returncode, 1)
         self.assertRegex(" ".join(doctor.stdout.split()), "replica.db was removed.* syncline backup")
 
-        saved = syncline("backup", "saved.db", "--url", old.url)
+        saved = syncline("export", "shop", "--url", old.url)
         self.assertEqual(saved.returncode, 0, saved)
-        os.mkdir("a", 0o700)
-        os.rename("saved.db", "a/replica.db")
         new = Daemon(self, "a")
         old.stop()
-        new.cli("add", "shop", "n", "1")
+        new.cli("import", "shop", stdin=saved.stdout)
         new.kill()
         new.start()
-        self.assertEqual(new.value("n"), 2)
+        self.assertEqual(new.value("n"), 1)
+
+    def test_a_backup_saves_a_removed_database(self) -> None:
+        daemon = Daemon(self, "a")
+        daemon.update({"counter": "n", "add": 1})
+        os.remove("a/replica.db")
+        self.assertIn("removed", daemon.cli("doctor", status=1))
+        os.mkdir("b", 0o700)
+        daemon.cli("backup", "b/replica.db")
+        self.assertEqual(Daemon(self, "b").value("n"), 1)
 
 
 if __name__ == "__main__":
