@@ -103,9 +103,10 @@ tsan: deps build/tsan/build.ninja
 	$(call preset-test,tsan)
 tsan-quick: deps-clang
 	@cmake --preset tsan-quick
-	@$(BUILD) build/tsan-quick -j $(JOBS) --target shared_commits_test
-	@SYNCLINE_TEST_SCALE=small $(FIXED_ADDRESSES) \
-	  ctest --test-dir build/tsan-quick -R '^shared_commits_test$$' --output-on-failure --no-tests=error
+	@$(BUILD) build/tsan-quick -j $(JOBS) --target shared_commits_test lifetime_test
+	@SYNCLINE_TEST_SCALE=small TSAN_OPTIONS='suppressions=$(CURDIR)/tests/support/tsan_suppressions.txt' \
+	  $(FIXED_ADDRESSES) ctest --test-dir build/tsan-quick -R '^(shared_commits|lifetime)_test$$' \
+	  --output-on-failure --no-tests=error
 shared: deps build/shared/build.ninja
 	$(call preset-test,shared)
 clang: deps-clang build/release-clang/build.ninja
@@ -117,6 +118,7 @@ asan-quick: deps-clang build/asan-clang/build.ninja
 	@cmake/run-tests --preset asan-quick -j $(JOBS)
 # The main tests of each folder. The daemon's run against a sanitized daemon.
 CORE_TESTS = crdt_types_test document_test wire_test engine_test keyspace_test watch_test large_pass_test \
+  lifetime_test \
   bundles_test shared_commits_test disk_faults_test fuzz_test net_node_test net_security_test query_test \
   service_parts_test bindings_test http_test mirrored_keyspace_test kafka_test postgres_test etcd_test consul_test zookeeper_test
 CORE_DAEMON_TESTS = $(patsubst %,service_%_test,documents events http json login)

@@ -2,11 +2,11 @@
 #include <absl/strings/escaping.h>
 
 #include <future>
-#include <thread>
 
 #include "bindings/call.h"
 #include "bindings/handles.h"
 #include "bindings/json.h"
+#include "store/system/thread.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -76,9 +76,10 @@ void sl_release(sl_lease* lease) {
   if (!owned || !can_be_interrupted()) return;
   // The release first waits for a renewal on the lease's own thread, which this thread can't interrupt.
   catch_errors([&] {
-    std::packaged_task<void()> release([moved = std::move(owned)]() mutable { moved.reset(); });
-    const std::future<void> released = release.get_future();
-    std::thread(std::move(release)).detach();
+    const auto release =
+        std::make_shared<std::packaged_task<void()>>([moved = std::move(owned)]() mutable { moved.reset(); });
+    const std::future<void> released = release->get_future();
+    take(os::Thread::start("sl-release", [release] { (*release)(); })).detach();
     interruptibly([&] {
       static_cast<void>(wait_in_slices(UINT32_MAX, [&](std::chrono::milliseconds slice) -> Result<void> {
         if (released.wait_for(slice) == std::future_status::ready) return {};

@@ -15,6 +15,7 @@ function(syncline_http_bridge name)
       ${name}_client.h
       ${name}_order.cc
       ${ARGN}
+      ../first_user.h
       ../http.h
       ../http_address.h
       ../order_client.h
@@ -26,6 +27,8 @@ function(syncline_http_bridge name)
       # Header-only and used only inside, so users of the installed library don't need it.
       $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 endfunction()
+
+link_libraries($<$<BOOL:${CMAKE_DL_LIBS}>:${CMAKE_DL_LIBS}>)  # For openssl_at_exit.h.
 
 set(mirrors ${SYNCLINE_BRIDGES})
 list(REMOVE_ITEM mirrors kafka postgres s3)

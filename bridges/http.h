@@ -17,17 +17,19 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "bridges/openssl_at_exit.h"
 #include "bridges/secrets.h"
 #include "crdt/error.h"
+#include "store/system/thread.h"
 
 namespace syncline::bridges {
 
 // Files for a connection. Those for `https` are in PEM format. Empty names choose the defaults of the system.
 struct HttpFiles {
-  std::string authority;    // Certificates of the authorities that may have signed the server's.
-  std::string certificate;  // The client's, if the server wants one.
-  std::string key;          // The private key of `certificate`.
-  std::string socket;       // A Unix socket to connect to, instead of the host in the address.
+  std::string authority;      // Certificates of the authorities that may have signed the server's.
+  std::string certificate;    // The client's, if the server wants one.
+  std::string key;            // The private key of `certificate`.
+  std::string socket;         // A Unix socket to connect to, instead of the host in the address.
   std::string authority_pem;  // The text of the authorities' certificates, instead of a file.
 };
 
@@ -236,7 +238,8 @@ class Http {
   // Waits for the end of the request. Looks ten times a second whether it must stop.
   CURLcode perform() {
     for (int running = 1; running > 0 && !stopping_();) {
-      curl_multi_perform(multi_.get(), &running);
+      // curl starts a thread for each name that it resolves.
+      os::with_signals_blocked([&] { curl_multi_perform(multi_.get(), &running); });
       if (running > 0) curl_multi_poll(multi_.get(), nullptr, 0, 100, nullptr);
     }
     int left = 0;

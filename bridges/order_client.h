@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "bridges/first_user.h"
 #include "crdt/error.h"
 #include "store/order.h"
 
@@ -24,6 +25,7 @@ class OrderClient : public Order {
 
   Result<std::optional<std::string>> read(const std::string& key,
                                           std::chrono::milliseconds timeout) override {
+    if (auto ours = user_.check(); !ours) return tl::unexpected(ours.error());
     const std::lock_guard lock(mutex_);
     client_.limit_time(timeout);
     return client_.read(prefix_ + key);
@@ -31,11 +33,13 @@ class OrderClient : public Order {
   Result<std::optional<std::string>> create(const std::string& key, const std::string& after,
                                             const std::string& value,
                                             std::chrono::milliseconds timeout) override {
+    if (auto ours = user_.check(); !ours) return tl::unexpected(ours.error());
     const std::lock_guard lock(mutex_);
     client_.limit_time(timeout);
     return client_.create(prefix_ + key, after.empty() ? after : prefix_ + after, value);
   }
   Result<void> remove(const std::string& key, std::chrono::milliseconds timeout) override {
+    if (auto ours = user_.check(); !ours) return tl::unexpected(ours.error());
     const std::lock_guard lock(mutex_);
     client_.limit_time(timeout);
     return client_.remove(prefix_ + key);
@@ -43,6 +47,7 @@ class OrderClient : public Order {
 
  private:
   const std::string prefix_;
+  FirstUser user_;
   std::mutex mutex_;  // Guards `client_`.
   Client client_;
 };

@@ -9,8 +9,10 @@
 #include <condition_variable>
 #include <functional>
 #include <mutex>
-#include <thread>
+#include <stdexcept>
 #include <utility>
+
+#include "store/system/thread.h"
 
 namespace syncline::bridges {
 
@@ -22,15 +24,25 @@ class Worker {
   Worker(const Worker&) = delete;
 
   // Runs `work` on the thread. It must return soon after stopping() is true. Call this once.
-  void start(std::function<void()> work) { thread_ = std::thread(std::move(work)); }
-  // Waits until the thread has ended.
+  [[nodiscard]] Result<void> try_start(std::function<void()> work) {
+    auto thread = os::Thread::start("sl-bridge", std::move(work));
+    if (!thread) return tl::unexpected(thread.error());
+    thread_ = std::move(*thread);
+    return {};
+  }
+  // Like try_start(), for the daemon's constructors. Throws if the system has no further thread.
+  void start(std::function<void()> work) {
+    if (const auto started = try_start(std::move(work)); !started)
+      throw std::runtime_error(started.error().detail);
+  }
+  // Waits until the thread has ended, like os::Thread::wait().
   void stop() {
     {
       const std::lock_guard lock(mutex_);
       stopping_ = true;
     }
     changed_.notify_all();
-    if (thread_.joinable()) thread_.join();
+    thread_.wait();
   }
   bool stopping() const { return stopping_; }
 
@@ -59,7 +71,7 @@ class Worker {
   std::condition_variable changed_;
   std::atomic<bool> stopping_{false};
   bool woken_ = false;
-  std::thread thread_;
+  os::Thread thread_;
 };
 
 // How long to wait after each failure in a row: `shortest`, then twice as long each time, up to `longest`.

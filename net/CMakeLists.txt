@@ -59,11 +59,12 @@ syncline_library(net UMBRELLA
     login/own_token.cc
     login/own_token.h
     login/users.h
-    loop_thread.cc
-    loop_thread.h
     mesh.cc
     mesh.h
+    mesh_host.cc
+    mesh_host.h
     node.cc
+    node_callbacks.h
     policy.cc
     policy_warnings.cc
     printable.h
@@ -108,6 +109,8 @@ syncline_library(net UMBRELLA
     tcp/listener.h
     tcp/mailbox.cc
     tcp/mailbox.h
+    tcp/name_lookup.cc
+    tcp/name_lookup.h
     tcp/socket.cc
     tcp/socket.h
     tcp/tcp_link.cc

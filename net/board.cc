@@ -33,12 +33,13 @@ void add(const PeerState& peer, std::chrono::milliseconds now, NodeMetrics& metr
   if (peer.lag.since) links.time_behind = std::max(links.time_behind, now - *peer.lag.since);
 }
 
+bool is_connected_row(const Board::Rows::value_type& one) {
+  return one.second->state.state == PeerState::State::connected;
+}
+
 // Returns why a wait for all peers hasn't ended.
 std::string why_not_synced(const Board::Rows& links, const std::vector<PeerState>& unlinked) {
-  const auto is_connected = [](const auto& one) {
-    return one.second->state.state == PeerState::State::connected;
-  };
-  if (std::any_of(links.begin(), links.end(), is_connected))
+  if (std::any_of(links.begin(), links.end(), is_connected_row))
     return "not all connected peers were found equal in time";
   for (const PeerState& peer : unlinked)
     if (!peer.last_error.empty()) return "no peer is connected; " + peer.address + ": " + peer.last_error;
@@ -67,6 +68,7 @@ void Board::post(News news) {
     ++changes_;
   }
   changed_.notify_all();
+  finish_waits();
   // Destroys the old rows after unlocking, because they may hold the last reference to closed links.
 }
 
@@ -76,6 +78,7 @@ void Board::notify() {
     ++changes_;
   }
   changed_.notify_all();
+  finish_waits();
 }
 
 void Board::close() {
@@ -84,6 +87,7 @@ void Board::close() {
     closed_ = true;
   }
   changed_.notify_all();
+  waits_.close({Errc::closed, "the node was stopped"});
 }
 
 std::vector<PeerState> Board::peers(const std::vector<std::string>& keyspaces, std::size_t devices) const {
@@ -131,42 +135,65 @@ Surroundings Board::surroundings() const {
   return surroundings_;
 }
 
-// Looks at one link after the other, and waits at each that isn't in sync. So a change costs one look,
-// however many links there are. All are in sync when a whole round found a link and never waited.
-Result<void> Board::wait_until_synced(std::chrono::milliseconds timeout) const {
-  const auto until = std::chrono::steady_clock::now() +
-                     std::min<std::chrono::milliseconds>(timeout, std::chrono::hours(24 * 365));
-  std::uint64_t synced = 0;  // The last link that was found in sync. 0 at the start of a round.
-  bool waited = false;       // In this round.
+// Begins with the link that lagged last time, and stops at the first one that lags. So a change mostly costs
+// one look, however many links there are.
+bool Board::is_synced() const {
+  const std::uint64_t first = lagging_;
+  bool has_link = false;
   std::unique_lock lock(mutex_);
-  while (true) {
-    if (closed_) return failure(Errc::closed, "the node was stopped");
-    const std::uint64_t seen = changes_;
-    const auto next = std::find_if(links_.upper_bound(synced), links_.end(), [](const auto& one) {
-      return one.second->state.state == PeerState::State::connected;
-    });
-    if (next != links_.end()) {
-      const std::uint64_t number = next->first;
+  for (auto [from, end] : {std::pair(first, ~std::uint64_t{0}), std::pair(std::uint64_t{0}, first)}) {
+    for (;; ++from) {
+      const auto next = std::find_if(links_.lower_bound(from), links_.end(), is_connected_row);
+      if (next == links_.end() || next->first >= end) break;
+      from = next->first;
       std::shared_ptr<const PeerRow> row = next->second;
       // in_sync() takes the replica's lock, and so may the end of the row. Don't wait for that lock while
       // holding this one.
       lock.unlock();
-      const bool in_sync = row->link->in_sync();
+      if (!row->link->in_sync()) {
+        lagging_ = from;
+        return false;
+      }
       row.reset();
       lock.lock();
-      if (in_sync) {
-        synced = number;
-        continue;
-      }
-    } else if (synced != 0 && !is_attaching_) {
-      if (!waited) return {};
-      synced = 0;
-      waited = false;
-      continue;
-    } else if (surroundings_.has_parted && links_.empty() && unlinked_.empty()) {
-      return {};  // No hub has anything for this one.
+      has_link = true;
     }
-    waited = true;
+  }
+  const bool needs_no_hub = surroundings_.has_parted && links_.empty() && unlinked_.empty();
+  return !closed_ && ((has_link && !is_attaching_) || needs_no_hub);
+}
+
+void Board::add_wait(const Promise<void>& promise) {
+  std::unique_lock lock(mutex_);
+  const std::uint64_t now = changes_;
+  lock.unlock();
+  waits_.add(promise, now);
+}
+
+// A wait that begins during the look may follow a write that the look has missed.
+void Board::finish_waits() {
+  if (!waits_.has_open()) return;
+  std::unique_lock lock(mutex_);
+  const std::uint64_t now = changes_;
+  lock.unlock();
+  if (is_synced()) waits_.finish_if([now](std::uint64_t begun) { return begun < now; });
+}
+
+Error Board::why_late() const {
+  const std::lock_guard lock(mutex_);
+  return {Errc::timeout, why_not_synced(links_, unlinked_)};
+}
+
+Result<void> Board::wait_until_synced(std::chrono::milliseconds timeout) const {
+  const auto until = std::chrono::steady_clock::now() +
+                     std::min<std::chrono::milliseconds>(timeout, std::chrono::hours(24 * 365));
+  std::unique_lock lock(mutex_);
+  while (true) {
+    if (closed_) return failure(Errc::closed, "the node was stopped");
+    const std::uint64_t seen = changes_;
+    lock.unlock();
+    if (is_synced()) return {};
+    lock.lock();
     if (!changed_.wait_until(lock, until, [&] { return changes_ != seen || closed_; })) {
       return failure(Errc::timeout, why_not_synced(links_, unlinked_));
     }

@@ -1,6 +1,7 @@
 // Shows the state of a node to other threads, and lets them wait for a change.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include "net/node.h"
 #include "net/peers/link_peer.h"
 #include "net/peers/surroundings.h"
+#include "store/dependents/wait_list.h"
 
 namespace syncline {
 
@@ -57,8 +59,18 @@ class Board {
   bool is_attaching() const;
   Surroundings surroundings() const;
   Result<void> wait_until_synced(std::chrono::milliseconds timeout) const;
+  // Like wait_until_synced(), but returns at once. The next post() or notify() looks at the links.
+  void add_wait(const Promise<void>& promise);
+  // Returns the error of a wait whose time is over.
+  Error why_late() const;
 
  private:
+  bool is_synced() const;
+  void finish_waits();
+
+  WaitList<std::uint64_t> waits_;                   // Each has `changes_` of its start.
+  mutable std::atomic<std::uint64_t> lagging_ = 0;  // The link that was last found out of sync.
+
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;
   std::uint64_t changes_ = 0;

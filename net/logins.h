@@ -82,11 +82,15 @@ class LoginCheck;
 // object from a function of your own.
 //
 // Copies share their state, and any thread may call them. Each URL has a thread until the last copy is gone.
+// A forked child lacks these threads, so open the logins after daemon().
 class SYNCLINE_EXPORT JwtLogins {
  public:
   // Reads the files, and starts to fetch. Waits up to 3 s for URLs of which no keys were kept. Fails with
   // `invalid_argument` for wrong options and files. A failed download is no error; see status().
   static Result<JwtLogins> open(const LoginOptions& options);
+  // A move copies, so the old object stays usable.
+  JwtLogins(const JwtLogins&) = default;
+  JwtLogins& operator=(const JwtLogins&) = default;
 
   // Returns what a token proves now. Never waits for the network. Fails with `denied`.
   Result<Login> operator()(std::string_view token) const;

@@ -225,7 +225,7 @@ void Mesh::drain(std::chrono::milliseconds limit) {
   keep_addresses();
   state_ = State::draining;
   links_.admission()->set_open(false);
-  if (listener_) listener_->stop();
+  stop_listening();
   cancel_dials();
   const Milliseconds until = now() + limit;
   for (TcpLink* link : links_.open()) {

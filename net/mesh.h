@@ -66,6 +66,10 @@ class Mesh final : private TcpLink::Owner {
   void resume();
   void block(std::set<std::string> addresses);
 
+  // Frees the port. A callback may call it.
+  void stop_listening() {
+    if (listener_) listener_->stop();
+  }
   // The links say goodbye for good when drain() ends them.
   void leave();
   // Stops listening and dialling. Ends each link when it has sent all its frames, or after `limit`.

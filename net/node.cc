@@ -3,19 +3,18 @@
 #include <algorithm>
 #include <mutex>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "net/board.h"
 #include "net/check_options.h"
 #include "net/login/own_token.h"
 #include "net/login/users.h"
-#include "net/loop_thread.h"
-#include "net/mesh.h"
-#include "net/system.h"
+#include "net/mesh_host.h"
+#include "net/node_callbacks.h"
 #include "net/tls/fast_hash.h"
 #include "net/tls/identity.h"
 #include "net/web/web_address.h"
+#include "store/dependents/dependent.h"
 #include "store/rules/rules_admin.h"
 #include "sync/agreed/names.h"
 
@@ -48,10 +47,12 @@ Result<void> check_is_here(const Replica& replica, std::string_view keyspace) {
 
 }  // namespace
 
-struct Node::Impl {
-  explicit Impl(Replica& its_replica) : replica(&its_replica) {}
+struct Node::Impl final : Dependent {
+  Impl(const SharedReplica& its_replica, NodeOptions its_options)
+      : Dependent(its_replica, "the node"), options(std::move(its_options)), callbacks(its_replica) {}
 
-  Replica* replica;
+  NodeOptions options;  // Until start().
+  const NodeCallbacks callbacks;
   std::shared_ptr<Board> board = std::make_shared<Board>();
   std::shared_ptr<const Roster> roster;
   Entrance entrance;
@@ -62,21 +63,18 @@ struct Node::Impl {
   bool is_device = false;
   bool dials_urls = false;
   bool allows_plain_urls = false;
-  std::thread::id loop_thread;
+  MeshHost host;
   Mesh* mesh = nullptr;  // Only posted work may use it, because that runs only while the mesh exists.
   std::shared_ptr<Mailbox> mailbox;
   std::uint16_t port = 0;
   std::string address;
 
-  std::mutex reloading;  // Held while the node reads its files. Guards `file_warnings`.
+  os::CallMutex reloading;  // Held while the node reads its files.
+  std::mutex warning;       // Guards `file_warnings`.
   std::vector<std::string> file_warnings;
 
-  std::mutex stopping;  // Held while the node stops.
-  // Until the node stops, it has one of these two.
-  std::unique_ptr<LoopThread> own;
-  std::unique_ptr<Mesh> attached;
-
-  ~Impl() { stop(); }
+  Result<void> start() override;
+  Result<void> reload();
 
   void know(Mesh& opened) {
     mesh = &opened;
@@ -92,7 +90,7 @@ struct Node::Impl {
 
   void announce_rules() const {
     const Credentials::Files files = entrance.admission->credentials()->files();
-    if (files && files->rules()) RulesAdmin(*replica).announce(*files->rules());
+    if (files && files->rules()) RulesAdmin(*replica()).announce(*files->rules());
   }
 
   Result<void> start_grants() const {
@@ -104,26 +102,28 @@ struct Node::Impl {
     return read ? entrance.admission->use_roles(*std::move(read)) : tl::unexpected(read.error());
   }
 
-  void stop(bool for_good = false) {
-    const std::lock_guard lock(stopping);
-    if (entrance.admission) entrance.admission->stop_grants();
-    if (own) {
-      SYNCLINE_ASSERT(std::this_thread::get_id() != loop_thread);
-      if (for_good) mailbox->post([this] { mesh->leave(); });
-      own.reset();
-    }
-    if (attached) {
-      SYNCLINE_ASSERT(std::this_thread::get_id() == loop_thread);
-      if (for_good) attached->leave();
-      attached->drain_now(TcpLink::linger_max);
-      attached.reset();
-    }
+  // Runs `work` on the loop's thread.
+  Result<void> post(std::function<void(Mesh&)> work) const {
+    if (!ended(this) && mailbox->post([this, work = std::move(work)] { work(*mesh); })) return {};
+    return tl::unexpected(stopped_error());
   }
+  // Like post(), but does nothing if the node has ended.
+  static void tell(const std::shared_ptr<Impl>& owner, std::function<void(Mesh&)> work) {
+    if (const auto node = find(owner)) static_cast<void>(node->post(std::move(work)));
+  }
+
+  void shut_down() override {
+    if (entrance.admission) entrance.admission->stop_grants();
+    host.stop(shared_from_this());
+    board->close();
+    callbacks.end();
+  }
+  void mute() override { callbacks.mute(); }
 };
 
 const Entrance& Entrance::of(const Node& node) { return node.impl_->entrance; }
 
-Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Node::Node(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Node::Node(Node&&) noexcept = default;
 Node& Node::operator=(Node&&) noexcept = default;
 Node::~Node() = default;
@@ -131,116 +131,119 @@ Node::~Node() = default;
 Result<Node> Node::start(Replica& replica, NodeOptions options) {
   auto good = checked(std::move(options));
   if (!good) return tl::unexpected(std::move(good.error()));
-  const auto fetch = good->loop != nullptr ? LoginCheck::Fetch::in_background : LoginCheck::Fetch::and_wait;
-  if (auto logins = LoginCheck::install(good->security, {}, fetch); !logins)
-    return tl::unexpected(std::move(logins.error()));
-  const std::string cluster = good->cluster;
-  auto impl = std::make_unique<Impl>(replica);
-  impl->cluster = cluster;
-  impl->security = good->security;
-  impl->may_leave_machine = may_leave_machine(*good);
-  impl->is_device = !good->attach.empty();
-  impl->dials_urls = dials_urls(*good);
-  impl->allows_plain_urls = good->insecure_plaintext;
-
-  // A node that can't start must not bind the replica to its cluster. So the node first opens its address...
-  if (uv_loop_t* loop = good->loop) {
-    auto mesh = Mesh::open(replica, std::move(*good), loop, impl->board);
-    if (!mesh) return tl::unexpected(std::move(mesh.error()));
-    if (auto bound = bind_replica(replica, cluster, **mesh, !impl->is_device); !bound)
-      return tl::unexpected(std::move(bound.error()));
-    os::block_sigpipe_here();
-    impl->loop_thread = std::this_thread::get_id();
-    impl->attached = std::move(*mesh);
-    impl->know(*impl->attached);
-    if (auto started = impl->start_grants(); !started) return tl::unexpected(std::move(started.error()));
-    impl->attached->start();
-    return Node(std::move(impl));
-  }
-  auto own = LoopThread::open(replica, std::move(*good), impl->board);
-  if (!own) return tl::unexpected(std::move(own.error()));
-  // ...and binds the replica before it talks to any peer.
-  if (auto bound = bind_replica(replica, cluster, (*own)->mesh(), !impl->is_device); !bound)
-    return tl::unexpected(std::move(bound.error()));
-  impl->own = std::move(*own);
-  impl->know(impl->own->mesh());
-  if (auto started = impl->start_grants(); !started) return tl::unexpected(std::move(started.error()));
-  if (auto running = impl->own->start(); !running) return tl::unexpected(std::move(running.error()));
-  impl->loop_thread = impl->own->id();
-  return Node(std::move(impl));
+  auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(*good));
+  if (!impl) return tl::unexpected(std::move(impl.error()));
+  return Node(std::move(*impl));
 }
 
-void Node::stop() { impl_->stop(); }
-void Node::leave() { impl_->stop(true); }
+Result<void> Node::Impl::start() {
+  if (auto outside = check_outside(); !outside) return outside;
+  callbacks.guard(options);
+  const auto fetch = options.loop != nullptr ? LoginCheck::Fetch::in_background : LoginCheck::Fetch::and_wait;
+  if (auto logins = LoginCheck::install(options.security, {}, fetch); !logins) return logins;
+  cluster = options.cluster;
+  security = options.security;
+  may_leave_machine = syncline::may_leave_machine(options);
+  is_device = !options.attach.empty();
+  dials_urls = syncline::dials_urls(options);
+  allows_plain_urls = options.insecure_plaintext;
 
-std::uint16_t Node::port() const { return impl_->port; }
-std::string Node::address() const { return impl_->address; }
+  // A node that can't start must not bind the replica to its cluster. So the node first opens its address...
+  const Result<Mesh*> opened = host.open(*replica(), std::move(options), board);
+  if (!opened) return tl::unexpected(opened.error());
+  // ...and binds the replica before it talks to any peer.
+  if (auto bound = bind_replica(*replica(), cluster, **opened, !is_device); !bound) return bound;
+  know(**opened);
+  if (auto started = start_grants(); !started) return started;
+  return host.start(shared_from_this());
+}
+
+void Node::stop() {
+  if (impl_) impl_->stop();
+}
+
+void Node::leave() {
+  if (impl_) impl_->host.leave();
+  stop();
+}
+
+std::uint16_t Node::port() const { return impl_ ? impl_->port : std::uint16_t{0}; }
+std::string Node::address() const { return impl_ ? impl_->address : std::string(); }
 
 Result<void> Node::join(std::string address) {
-  auto text = impl_->dials_urls ? check_hub_url(address, impl_->allows_plain_urls)
-                                : check_join(address, impl_->may_leave_machine).and_then([&](const Address&) {
+  return Dependent::with(impl_, [&](const Impl& node) -> Result<void> {
+    auto text = node.dials_urls ? check_hub_url(address, node.allows_plain_urls)
+                                : check_join(address, node.may_leave_machine).and_then([&](const Address&) {
                                     return shortest_form(address);
                                   });
-  if (!text) return tl::unexpected(std::move(text.error()));
-  const bool posted = impl_->mailbox->post([mesh = impl_->mesh, text = *text] { mesh->join(text); });
-  if (!posted) return failure(Errc::closed, "the node was stopped");
-  return {};
+    if (!text) return tl::unexpected(std::move(text.error()));
+    return node.post([text = *text](Mesh& mesh) { mesh.join(text); });
+  });
 }
 
 Result<void> Node::forget(std::string_view address) {
   const auto text = shortest_form(address);
   if (!text) return tl::unexpected(text.error());
-  const bool posted = impl_->mailbox->post([mesh = impl_->mesh, text = *text] { mesh->forget(text); });
-  if (!posted) return failure(Errc::closed, "the node was stopped");
-  return {};
+  return Dependent::with(
+      impl_, [&](const Impl& node) { return node.post([text = *text](Mesh& mesh) { mesh.forget(text); }); });
 }
 
-Result<void> Node::reload() {
-  if (!impl_->security.enabled())
-    return failure(Errc::invalid_argument, "this node was started without security");
-  const std::lock_guard lock(impl_->reloading);
-  auto tls = impl_->dials_urls ? TlsContext::read_for_urls(impl_->security, impl_->cluster)
-                               : TlsContext::read(impl_->security, impl_->cluster);
+Result<void> Node::reload() { return Dependent::with(impl_, std::mem_fn(&Impl::reload)); }
+
+Result<void> Node::Impl::reload() {
+  if (!security.enabled()) return failure(Errc::invalid_argument, "this node was started without security");
+  if (auto outside = check_outside(); !outside) return outside;
+  const auto lock = reloading.take();
+  if (!lock) return failure(Errc::invalid_argument, "a callback of a reload can't begin another");
+  auto tls = dials_urls ? TlsContext::read_for_urls(security, cluster) : TlsContext::read(security, cluster);
   if (!tls) return tl::unexpected(std::move(tls.error()));
-  if ((*tls)->identity().name != impl_->name) {
+  if ((*tls)->identity().name != name) {
     return failure(Errc::invalid_argument, "this node is now named '" + (*tls)->identity().name + "', not '" +
-                                               impl_->name + "': stop it, and start it again");
+                                               name + "': stop it, and start it again");
   }
   if (LoginCheck* const logins = (*tls)->logins()) logins->fetch_soon();
-  if ((*tls)->knows_names()) impl_->entrance.admission->credentials()->use(*tls);
-  const bool posted = impl_->mailbox->post([mesh = impl_->mesh, tls = *tls] { mesh->set_tls(tls); });
-  if (!posted) return failure(Errc::closed, "the node was stopped");
-  impl_->announce_rules();
-  impl_->file_warnings = (*tls)->warnings();
-  return (*tls)->rules() ? impl_->entrance.admission->use_roles((*tls)->rules()) : Result<void>();
+  if ((*tls)->knows_names()) entrance.admission->credentials()->use(*tls);
+  if (auto posted = post([tls = *tls](Mesh& running) { running.set_tls(tls); }); !posted) return posted;
+  announce_rules();
+  {
+    const std::lock_guard guard(warning);
+    file_warnings = (*tls)->warnings();
+  }
+  return (*tls)->rules() ? entrance.admission->use_roles((*tls)->rules()) : Result<void>();
 }
 
 Result<void> Node::log_in(std::string token) {
+  if (auto why = Dependent::ended(impl_.get())) return tl::unexpected(*std::move(why));
   if (!impl_->name.starts_with(user_prefix))
     return failure(Errc::invalid_argument, "this node isn't a user's device: start it with security.user");
   if (auto good = check_own_token(token, impl_->name); !good) return good;
-  const bool posted =
-      impl_->mailbox->post([mesh = impl_->mesh, token = std::move(token)] { mesh->log_in(token); });
-  if (!posted) return failure(Errc::closed, "the node was stopped");
-  return {};
+  return impl_->post([token = std::move(token)](Mesh& mesh) { mesh.log_in(token); });
 }
 
 std::vector<std::string> Node::file_warnings() const {
-  const std::lock_guard lock(impl_->reloading);
+  if (!Dependent::find(impl_)) return {};
+  const std::lock_guard lock(impl_->warning);
   return impl_->file_warnings;
 }
 
 void Node::check_access() {
-  if (impl_->security.enabled()) impl_->mailbox->post([mesh = impl_->mesh] { mesh->check_access(); });
+  if (impl_ && impl_->security.enabled()) Impl::tell(impl_, &Mesh::check_access);
 }
 
 Result<std::size_t> Node::erase_by(std::string_view name, std::string_view keyspace) {
-  if (const auto here = check_is_here(*impl_->replica, keyspace); !here) return tl::unexpected(here.error());
+  // It also works after stop().
+  if (auto why = impl_ ? impl_->replica().ended() : Dependent::ended(nullptr))
+    return tl::unexpected(*std::move(why));
+  if (auto outside = impl_->check_outside(); !outside) return tl::unexpected(outside.error());
+  const SharedReplica replica = impl_->replica();
+  if (const auto here = check_is_here(*replica, keyspace); !here) return tl::unexpected(here.error());
   const ActorPrefix writers = actors_of(impl_->cluster, std::string(name));
-  return impl_->replica->keyspace(keyspace).erase_by(writers);
+  return replica->keyspace(keyspace).erase_by(writers);
 }
 
 Result<void> Node::adopt(std::string names, std::string keyspace, std::chrono::milliseconds duration) {
+  if (auto ended = Dependent::ended(impl_.get())) return tl::unexpected(*std::move(ended));
+  if (auto outside = impl_->check_outside(); !outside) return outside;
   const auto wrong = [](std::string why) { return failure(Errc::invalid_argument, std::move(why)); };
   if (impl_->is_device) return wrong("this node is a device: adopt on one of its hubs");
   if (!impl_->security.enabled() && !impl_->entrance.admission->credentials()->files())
@@ -249,55 +252,66 @@ Result<void> Node::adopt(std::string names, std::string keyspace, std::chrono::m
     return wrong("'" + names + "' isn't a name: a star may only stand at the end");
   if (is_agreed(keyspace) || has_votes(keyspace))
     return wrong("only voters can decide what is in \"" + keyspace + "\": see docs/agreed.md");
-  if (const auto here = check_is_here(*impl_->replica, keyspace); !here) return here;
-  const bool posted =
-      impl_->mailbox->post([=, mesh = impl_->mesh] { mesh->adopt(names, keyspace, duration); });
-  if (!posted) return failure(Errc::closed, "the node was stopped");
-  return {};
+  if (const auto here = check_is_here(*impl_->replica(), keyspace); !here) return here;
+  return impl_->post([=](Mesh& mesh) { mesh.adopt(names, keyspace, duration); });
 }
 
 std::vector<PeerState> Node::peers(const std::vector<std::string>& keyspaces, std::size_t devices) const {
-  return impl_->board->peers(keyspaces, devices);
+  const auto node = Dependent::find(impl_);
+  return node ? node->board->peers(keyspaces, devices) : std::vector<PeerState>();
 }
-std::vector<NodeInfo> Node::nodes() const { return impl_->roster->nodes(); }
 
-bool Node::is_attaching() const { return impl_->board->is_attaching(); }
+std::vector<NodeInfo> Node::nodes() const {
+  return Dependent::find(impl_) ? impl_->roster->nodes() : std::vector<NodeInfo>();
+}
+
+bool Node::is_attaching() const { return Dependent::find(impl_) && impl_->board->is_attaching(); }
 
 Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout) {
-  if (std::this_thread::get_id() == impl_->loop_thread) {
-    return failure(Errc::invalid_argument, "wait_until_synced() must not run on the node's own thread");
-  }
-  return impl_->board->wait_until_synced(timeout);
+  return Dependent::with(impl_, [timeout](const Impl& node) -> Result<void> {
+    if (node.host.is_loop_thread())
+      return failure(
+          Errc::invalid_argument,
+          "wait_until_synced() must not run on the node's own thread: use wait_until_synced_async()");
+    if (auto outside = node.check_outside(); !outside) return outside;
+    return node.board->wait_until_synced(timeout);
+  });
 }
 
-void Node::sync_now() {
-  impl_->mailbox->post([mesh = impl_->mesh] { mesh->sync_now(); });
+PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done) {
+  return Dependent::with(impl_, std::move(done), [timeout](const Impl& node, Completion<void> taken) {
+    const auto why_late = [board = node.board] { return board->why_late(); };
+    const Promise<void> promise = node.replica().begin_wait<void>(timeout, std::move(taken), why_late);
+    node.board->add_wait(promise);
+    node.mailbox->post([board = node.board] { board->notify(); });
+    return promise.pending();
+  });
 }
 
-void Node::pause() {
-  impl_->mailbox->post([mesh = impl_->mesh] { mesh->pause(); });
-}
-
-void Node::resume() {
-  impl_->mailbox->post([mesh = impl_->mesh] { mesh->resume(); });
-}
+void Node::sync_now() { Impl::tell(impl_, &Mesh::sync_now); }
+void Node::pause() { Impl::tell(impl_, &Mesh::pause); }
+void Node::resume() { Impl::tell(impl_, &Mesh::resume); }
 
 void Node::block(std::vector<std::string> addresses) {
   std::set<std::string> blocked;
   for (const std::string& address : addresses) {
     if (const auto text = shortest_form(address)) blocked.insert(*text);
   }
-  impl_->mailbox->post(
-      [mesh = impl_->mesh, blocked = std::move(blocked)]() mutable { mesh->block(std::move(blocked)); });
+  Impl::tell(impl_, [blocked = std::move(blocked)](Mesh& mesh) { mesh.block(blocked); });
 }
 
-void Node::post(std::function<void()> work) { impl_->mailbox->post(std::move(work)); }
+void Node::post(std::function<void()> work) {
+  Impl::tell(impl_,
+             [node = impl_.get(), work = std::move(work)](Mesh&) { node->callbacks.run_posted(work); });
+}
 
 NodeMetrics Node::metrics() const {
-  NodeMetrics metrics = impl_->board->metrics(impl_->replica->now().wall);
-  metrics.roster = impl_->roster->metrics();
-  metrics.engine = impl_->replica->metrics();
-  metrics.store = impl_->replica->health();
+  const auto node = Dependent::find(impl_);
+  if (!node) return {};
+  NodeMetrics metrics = node->board->metrics(node->replica()->now().wall);
+  metrics.roster = node->roster->metrics();
+  metrics.engine = node->replica()->metrics();
+  metrics.store = node->replica()->health();
   return metrics;
 }
 

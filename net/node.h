@@ -10,19 +10,23 @@
 // Links are encrypted if `NodeOptions::security` is set; docs/security.md explains it. On loopback, nothing
 // needs to be set. Any other address needs `security` or `insecure_plaintext`.
 //
-// Threads: A node runs on its own thread, or on the caller's libuv loop. With its own thread, any thread may
-// call every function; but stop(), the destructor and wait_until_synced() must not run on the node's thread.
-// With the caller's loop, call start(), stop() and the destructor on the loop's thread, and the others on any
-// thread. The node holds no lock while it calls your functions.
+// Threads: A node runs on its own thread, or on the caller's libuv loop. Any thread may call every function,
+// and so may the node's callbacks. If a callback throws, the node logs the exception and goes on.
+//
+// Lifetime: The node and its replica may move, and end in any order. If the replica ends first, it stops the
+// node. Calls on a node that was moved from fail with `closed`, or return nothing.
 //
 // Time: Only the monotonic clock counts. If the process was stopped or the machine slept, that time doesn't
 // count as silence of a peer.
 //
-// Fork: A node doesn't survive fork(), so start it afterwards. exec closes its sockets.
+// Fork: A node doesn't survive fork(), so start it afterwards. In the child, calls fail with `closed`, and
+// the destructor touches nothing. The child keeps the sockets open until it calls exec or exits.
 //
 // Signals: A write by libuv can raise SIGPIPE in its thread. The node's own thread blocks signals, so
 // handlers run on the application's threads. On the caller's loop, start() blocks SIGPIPE in that thread for
-// good. The node installs no handler and changes nothing for the whole process.
+// good. The node installs no handler.
+//
+// Exit: A node may be a global, or still run in exit(). For that, OpenSSL's cleanup at exit is turned off.
 #pragma once
 
 #include <chrono>
@@ -38,6 +42,7 @@
 #include "../crdt/deprecated.h"
 #include "../crdt/error.h"
 #include "../crdt/export.h"
+#include "../store/pending.h"
 #include "../store/replica.h"
 #include "security.h"
 
@@ -210,15 +215,16 @@ struct NodeOptions {
   // The node sets the fields cluster, node, address, keyspaces, tick_interval, relay, attached and has_hubs
   // itself.
   SessionOptions session{};
-  // Called on the node's thread when a peer has connected, and when a connected peer was lost. It may call
-  // whatever this thread may call.
+  // Called when a peer has connected, and when a connected peer was lost. Runs on ReplicaOptions::executor,
+  // or else on the node's thread, where all links wait for it.
   std::function<void(const PeerState&)> on_peer{};
   // Called like on_peer when another node appears, moves or leaves; see Node::nodes().
   std::function<void(const NodeEvent&)> on_node{};
   // A device learns of all nodes, like a hub. That costs some traffic whenever a node comes or goes. Hubs
   // don't tell the device of a user.
   bool watch_nodes = false;
-  // Runs the node on this loop, whose thread must call start(). Null gives the node its own thread.
+  // Runs the node on this loop, whose thread must call start(). Null gives the node its own thread. Keep
+  // the loop until uv_loop_close() succeeds, as with any handle of libuv.
   uv_loop_s* loop = nullptr;
   // An HTTP proxy through which the URLs in `attach` are reached, as "http://[USER:PASSWORD@]HOST:PORT". The
   // node reads no proxy from the environment.
@@ -231,21 +237,25 @@ SYNCLINE_DEPRECATED_USE_END
 
 class SYNCLINE_EXPORT Node {
  public:
-  // Starts a node for `replica`, which must outlive the node and must not move. Doesn't wait for any peer.
+  // Starts a node for `replica`. Doesn't wait for any peer.
   //
   // Fails with `invalid_argument` for wrong options and files of `security`, `network` if it can't listen on
-  // the address, and `wrong_cluster` if the replica belongs to another cluster.
+  // the address, and `wrong_cluster` if the replica belongs to another cluster. Also fails with `closed`.
   static Result<Node> start(Replica& replica, NodeOptions options);
   Node(Node&&) noexcept;
   // Stops the node that this object held before.
   Node& operator=(Node&&) noexcept;
   // Calls stop().
   ~Node();
-  // Stops the node. Does nothing the second time.
+  // Stops the node, and waits for a callback on another thread. No callback begins afterwards. So don't hold
+  // a lock that a callback takes, such as that of another replica.
   //
   // First delivers the frames that are ready, for up to a second. On its own thread, the node waits for that
   // and closes all links. On the caller's loop, stop() returns at once and no longer uses the replica. The
   // loop then delivers the queued frames and closes the sockets.
+  //
+  // In a callback on the node's thread, and inside an update, the node does this after that function has
+  // returned. If another thread stops a node on the caller's loop, the loop does it in its next round.
   void stop();
   // Like stop(), but says goodbye for good. So the others take this node off their lists at once and forget
   // its address, unless it is in their NodeOptions::join. Otherwise, they expect it back, and dial it for
@@ -313,6 +323,8 @@ class SYNCLINE_EXPORT Node {
   // thread. A keyspace that a peer lacks or denies doesn't count, even if changes wait in it; see
   // Keyspace::delivery().
   Result<void> wait_until_synced(std::chrono::milliseconds timeout);
+  // Like wait_until_synced(), but returns at once and gives the result to `done`. Works on every thread.
+  PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done);
   // Compares with all peers now instead of at the next tick.
   void sync_now();
   // Closes all links. Until resume(), the node dials nobody and refuses incoming links. Writing goes on.
@@ -321,8 +333,8 @@ class SYNCLINE_EXPORT Node {
   // Simulates a cut cable, for demonstrations and tests. Closes the links to peers with these addresses, and
   // refuses new ones. Replaces the previous list; an empty list lifts the block. Ignores malformed addresses.
   void block(std::vector<std::string> addresses);
-  // Runs `work` on the node's thread. If the node stops first, it drops the work; this also applies to the
-  // calls above.
+  // Runs `work` on the node's thread, also with an executor. If the node stops first, it drops the work; this
+  // also applies to the calls above.
   void post(std::function<void()> work);
 
   // Returns the metrics of the node and its replica. O(links), and O(changes) for what peers lack.
@@ -336,8 +348,8 @@ class SYNCLINE_EXPORT Node {
  private:
   friend struct Entrance;
   struct Impl;
-  explicit Node(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit Node(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace syncline

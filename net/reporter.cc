@@ -51,9 +51,8 @@ void Reporter::handle_failed(const LinkView& link, const Error& reason) {
     log(LogLevel::warning, "stranger refused", peer.origin(), to_string(reason));
   }
   if (!peer.outbound() && !peer.node) {
-    refusals_.note({.address = peer.origin(),
-                    .state = PeerState::State::refused,
-                    .last_error = to_string(reason)});
+    refusals_.note(
+        {.address = peer.origin(), .state = PeerState::State::refused, .last_error = to_string(reason)});
   }
   handle_ended(link, reason);
 }
@@ -132,8 +131,8 @@ void Reporter::sum_up_refusals() {
 void Reporter::close() {
   news_.unlinked.emplace();
   news_.addresses = topology_.book().metrics();
-  board_->post(std::move(news_));
   board_->close();
+  board_->post(std::move(news_));
 }
 
 }  // namespace syncline

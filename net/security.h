@@ -72,7 +72,8 @@ struct Security {
   // nothing. It needs certificates, because a secret names nobody.
   std::string policy{};
   // Decides what a device may do in a keyspace, instead of `policy`. Hubs may do everything. The node calls
-  // it on its own thread, or on that of NodeOptions::loop, and holds no lock. So be quick: all links wait.
+  // it on its own thread, or on that of NodeOptions::loop, also with an executor. So be quick: all links
+  // wait. If it throws, the log says so, and the device gets no access to that keyspace.
   //
   // The node asks when a device connects, when a new keyspace appears, after Node::reload(), and when you
   // call Node::check_access().
@@ -82,15 +83,15 @@ struct Security {
   // changes.
   std::function<Access(std::string_view name, std::string_view keyspace)> access{};
 
-  // Called like `access` 30, 7 and 1 days before this node's certificate or token expires. The log says it,
-  // too.
+  // Called like NodeOptions::on_peer 30, 7 and 1 days before this node's certificate or token expires. The
+  // log says it, too.
   std::function<void(const ExpiresSoon&)> on_expiry{};
 
   // Lets devices log in with JWTs, on a hub with a certificate.
   JwtOptions jwt{};
   // Checks the tokens of users, instead of `jwt`. Returns an error to refuse one; the log gets its detail.
   // Called like `access` at each login and renewal, with up to 16 KiB of ASCII that any stranger may have
-  // sent. It may be a JwtLogins.
+  // sent. An exception refuses the token. It may be a JwtLogins.
   std::function<Result<Login>(std::string_view token)> check_token{};
   // Makes this device that of a user, with this Login::user. It gets its tokens from Node::log_in() or from
   // `token`, and dials only once it has one. A JWT in `token` names its user anyway.

@@ -19,6 +19,7 @@
 
 #include <array>
 #include <cerrno>
+#include <csignal>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
@@ -208,8 +209,6 @@ bool trusts_server(const std::vector<std::string>& /*chain*/, const std::string&
 #ifdef _WIN32  // It has no such signals.
 
 void block_sigpipe_here() {}
-SignalsBlocked::SignalsBlocked() = default;
-SignalsBlocked::~SignalsBlocked() = default;
 
 #else
 
@@ -221,16 +220,6 @@ void block_sigpipe_here() {
   sigaddset(&pipe, SIGPIPE);
   pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
 }
-
-SignalsBlocked::SignalsBlocked() {
-  sigset_t all;
-  sigfillset(&all);
-  for (const int own : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGSYS, SIGPROF})
-    sigdelset(&all, own);
-  pthread_sigmask(SIG_SETMASK, &all, &before_);
-}
-
-SignalsBlocked::~SignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
 
 #endif
 

@@ -12,7 +12,6 @@
 #endif
 
 #include <chrono>
-#include <csignal>
 #include <cstddef>
 #include <string>
 #include <system_error>
@@ -44,22 +43,5 @@ bool trusts_server(const std::vector<std::string>& chain, const std::string& hos
 
 // Keeps a write to a closed socket from ending the process, if this thread makes that write.
 void block_sigpipe_here();
-
-// Blocks signals in threads that are created during its lifetime. Signals for the thread's own faults and for
-// profilers stay unblocked.
-class SignalsBlocked {
- public:
-  SignalsBlocked();
-  ~SignalsBlocked();
-  SignalsBlocked(const SignalsBlocked&) = delete;
-  SignalsBlocked& operator=(const SignalsBlocked&) = delete;
-  SignalsBlocked(SignalsBlocked&&) = delete;
-  SignalsBlocked& operator=(SignalsBlocked&&) = delete;
-
-#ifndef _WIN32
- private:
-  sigset_t before_{};
-#endif
-};
 
 }  // namespace syncline::os

@@ -9,6 +9,7 @@
 #include "query/tables.h"
 #include "query/warnings.h"
 #include "query/worker.h"
+#include "store/replica/shared_replica.h"
 #include "store/watch/companion.h"
 
 namespace syncline::querying {
@@ -20,12 +21,15 @@ struct Context {
                                databases_built = 0;
   };
 
-  Context(Replica& replica, const TablesOptions& limits) : host(replica), options(limits), worker(host) {}
+  Context(const SharedReplica& shared, const TablesOptions& limits)
+      : replica(shared), host(*shared), options(limits), worker(host) {}
 
+  const SharedReplica replica;
   const CompanionHost host;
   const TablesOptions options;
   Worker worker;
-  std::atomic<bool> stops = false;  // Ends the running statements, because the tables are being closed.
+  std::atomic<bool> stops = false;     // Ends the running statements, because the tables are being closed.
+  std::atomic<bool> is_muted = false;  // The tables have ended, so live queries make no further call.
   Counts counts;
   DeclarationWarnings warnings;
 };

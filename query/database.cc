@@ -22,7 +22,13 @@ tl::unexpected<Error> still_building() {
   return failure(Errc::limit, "the tables are still being built: try again");
 }
 
-tl::unexpected<Error> tables_closed() { return failure(Errc::closed, "the replica was closed"); }
+tl::unexpected<Error> tables_closed() {
+  return failure(Errc::closed, "the tables or the replica were closed");
+}
+
+Error not_built_within(std::chrono::milliseconds timeout) {
+  return {Errc::timeout, "the tables weren't built within " + std::to_string(timeout.count()) + " ms"};
+}
 
 }  // namespace
 
@@ -41,15 +47,17 @@ Database::~Database() {
 // ---- callers ----
 
 Result<void> Database::open() {
-  const std::lock_guard turn(turns_);
+  const auto turn = turns_.take();
+  if (!turn) return tl::unexpected(turn.error());
   return copy_ && copy_->state() == CopyState::absent ? copy_->open() : Result<void>();
 }
 
 // Calls `run` in a turn, on tables that have all earlier writes.
 template <class Run>
 Result<Rows> Database::when_current(std::chrono::milliseconds patience, const Run& run) {
-  if (!turns_.lock_unless(is_building_, patience)) return still_building();
-  const std::lock_guard turn(turns_, std::adopt_lock);
+  const auto turn = turns_.take_unless(is_building_, patience);
+  if (!turn) return tl::unexpected(turn.error());
+  if (!turn->owns_lock()) return still_building();
   for (bool is_retry = false;; is_retry = true) {
     if (auto current = catch_up(patience); !current) return tl::unexpected(std::move(current.error()));
     Result<Rows> rows = run();
@@ -81,19 +89,35 @@ Result<void> Database::wait_built(std::chrono::milliseconds timeout) {
   const Result<Rows> built = when_current(timeout, [] { return Rows(); });
   if (built) return {};
   if (built.error().code != Errc::limit) return tl::unexpected(built.error());
-  return failure(Errc::timeout, "the tables weren't built within " + std::to_string(timeout.count()) + " ms");
+  return tl::unexpected(not_built_within(timeout));
+}
+
+PendingCall Database::wait_built_async(std::chrono::milliseconds timeout, Completion<void> done) {
+  const Promise<void> promise = context_->replica.begin_wait<void>(
+      timeout, std::move(done), [timeout] { return not_built_within(timeout); });
+  waits_.add(promise, ++waits_begun_);
+  context_->worker.schedule(*this);
+  return promise.pending();
 }
 
 Result<void> Database::purge() {
-  const std::lock_guard turn(turns_);
+  const auto turn = turns_.take();
+  if (!turn) return tl::unexpected(turn.error());
   context_->worker.schedule(*this);
   return copy_ ? copy_->discard() : Result<void>();
 }
 
+void Database::announce_close() {
+  std::vector<std::shared_ptr<Watched>> watched;
+  if (const auto turn = turns_.take()) watched = watched_;
+  for (const auto& each : watched)
+    if (each->live->has_begun()) each->live->deliver(tables_closed());
+}
+
 void Database::close() {
   std::vector<std::shared_ptr<Watched>> watched;
-  {
-    const std::lock_guard turn(turns_);
+  // If a RowSink ends the tables, the destructor closes the database after that query.
+  if (const auto turn = turns_.take()) {
     watched.swap(watched_);
     for (int steps = 0; is_file_ && copy_ && steps < updating_steps_max; ++steps) {
       const CopyState state = copy_->state();
@@ -103,6 +127,7 @@ void Database::close() {
     copy_.reset();
   }
   for (const auto& each : watched) each->live->end();
+  waits_.close(tables_closed().value());
 }
 
 // ---- in a turn ----
@@ -169,14 +194,15 @@ Moment Database::first_awake(bool only_stale) const {
 }
 
 // Returns when the next step is due.
-Result<Moment> Database::step_if_due(Moment now) {
+Result<Moment> Database::step_if_due(Moment now, bool is_awaited) {
   if (!copy_) return tables_closed();
   const StaleSigns& signs = copy_->signs();
   if (copy_->is_current() && !signs.has_moved) {
     pace_.reset();
     return never;
   }
-  const Moment needed = is_outpaced_                           ? never
+  const Moment needed = is_awaited                             ? now
+                        : is_outpaced_                         ? never
                         : copy_->state() != CopyState::settled ? now
                         : signs.has_keys                       ? first_awake(false)
                                                                : never;
@@ -194,16 +220,21 @@ Result<Moment> Database::step_if_due(Moment now) {
 
 // After a failure, the next query tries again.
 Moment Database::work() {
-  std::unique_lock turn(turns_);
-  std::erase_if(watched_, [](const auto& watched) { return watched->live->has_ended(); });
+  auto turn = turns_.take();
+  if (!turn) return context_->worker.now() + round_max;
+  std::erase_if(watched_, [](const auto& watched) { return watched->live->is_over(); });
   const Moment now = context_->worker.now();
-  const Result<Moment> next = step_if_due(now);
+  const std::uint64_t last_wait = waits_.has_open() ? waits_begun_.load() : 0;
+  const Result<Moment> next = step_if_due(now, last_wait > 0);
+  const bool ends_waits = !next || copy_->state() == CopyState::settled;
   std::vector<std::shared_ptr<Watched>> due;
   for (const auto& watched : watched_)
     if (watched->live->has_begun() && (!next || (watched->is_stale && watched->rests_until <= now)))
       due.push_back(watched);
   order_for_fairness(due);
-  turn.unlock();
+  turn->unlock();
+  if (ends_waits)
+    waits_.finish_if([last_wait](std::uint64_t wait) { return wait <= last_wait; }, next.map([](Moment) {}));
   if (!next) {
     if (next.error().code != Errc::closed)
       context_->host.log(LogLevel::warning, "tables can't be updated", to_string(next.error()));
@@ -211,7 +242,14 @@ Moment Database::work() {
       if (!context_->stops) watched->live->deliver(tl::unexpected(next.error()));
     return never;
   }
-  Moment began = now;
+  refresh_some(due);
+  const auto again = turns_.take();
+  if (!again) return now + round_max;
+  return copy_ && copy_->state() == CopyState::settled ? std::min(*next, first_awake(true)) : *next;
+}
+
+void Database::refresh_some(const std::vector<std::shared_ptr<Watched>>& due) {
+  Moment began{0};
   for (const auto& watched : due) {
     refresh(watched);
     if (watched == due.front()) {
@@ -220,8 +258,6 @@ Moment Database::work() {
       break;
     }
   }
-  turn.lock();
-  return copy_ && copy_->state() == CopyState::settled ? std::min(*next, first_awake(true)) : *next;
 }
 
 // The one that has waited longest goes first, so that none starves. The quick ones follow, so that many slow
@@ -237,12 +273,12 @@ void Database::order_for_fairness(std::vector<std::shared_ptr<Watched>>& due) {
 
 // Other callers get their turns between two live queries.
 void Database::refresh(const std::shared_ptr<Watched>& watched) {
-  std::unique_lock turn(turns_);
-  if (!copy_ || copy_->state() != CopyState::settled || watched->live->has_ended()) return;
+  auto turn = turns_.take();
+  if (!turn || !copy_ || copy_->state() != CopyState::settled || watched->live->has_ended()) return;
   ++context_->counts.live_runs;
   Result<Rows> rows = run_live(*watched);
   if (discard_if_damaged(rows) || context_->stops) return;
-  turn.unlock();
+  turn->unlock();
   watched->live->deliver(std::move(rows));
 }
 

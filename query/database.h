@@ -14,6 +14,7 @@
 #include "query/pace.h"
 #include "query/table_copy.h"
 #include "query/turns.h"
+#include "store/dependents/wait_list.h"
 
 namespace syncline::querying {
 
@@ -32,8 +33,11 @@ class Database final : public Job {
   Result<Rows> query(const QueryView& query);
   Result<void> watch(const std::shared_ptr<LiveQuery>& live);
   Result<void> wait_built(std::chrono::milliseconds timeout);
+  PendingCall wait_built_async(std::chrono::milliseconds timeout, Completion<void> done);
   // Deletes the database, and lets the worker build it again.
   Result<void> purge();
+  // Gives each live query its last call, with `closed`.
+  void announce_close();
   // Ends the live queries, and stores how far a file has come. Later calls fail with `closed`.
   void close();
 
@@ -59,15 +63,18 @@ class Database final : public Job {
   bool discard_if_damaged(const Result<Rows>& rows);
   Result<Rows> run_live(Watched& watched);
   Moment first_awake(bool only_stale) const;
-  Result<Moment> step_if_due(Moment now);
+  Result<Moment> step_if_due(Moment now, bool is_awaited);
   static void order_for_fairness(std::vector<std::shared_ptr<Watched>>& due);
 
+  void refresh_some(const std::vector<std::shared_ptr<Watched>>& due);
   void refresh(const std::shared_ptr<Watched>& watched);
 
   const std::shared_ptr<Context> context_;
   const Declaration declaration_;
   const bool is_file_;
   std::atomic<bool> is_building_ = false;
+  std::atomic<std::uint64_t> waits_begun_ = 0;
+  WaitList<std::uint64_t> waits_;  // Each has its number.
 
   Turns turns_;                    // Guards everything below.
   std::optional<TableCopy> copy_;  // Empty after the tables or the replica were closed.

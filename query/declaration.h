@@ -81,6 +81,7 @@ class SYNCLINE_EXPORT Declaration {
 
  private:
   friend class DeclarationParser;
+  friend class Tables;
   Declaration() = default;
 
   std::vector<std::string> keyspaces_;

@@ -7,6 +7,7 @@
 #include "query/failing_row.h"
 #include "query/placed_json.h"
 #include "query/schema.h"
+#include "store/access/guarded.h"
 
 namespace syncline::querying {
 namespace {
@@ -310,16 +311,28 @@ Result<Rows> Guard::collect(const Prepared& prepared) {
   return result;
 }
 
+namespace {
+
+template <class Call>
+auto ask_sink(const Call& call) {
+  decltype(call()) answer;
+  if (const auto thrown = guarded([&] { answer = call(); }))
+    answer = failure(Errc::aborted, "the RowSink threw: " + *thrown);
+  return answer;
+}
+
+}  // namespace
+
 // Returns no rows, because the sink has them.
 Result<Rows> Guard::pour(const Prepared& prepared, RowSink& sink) {
   sqlite3_stmt* const statement = prepared.statement.get();
   std::vector<Value> row(prepared.shape.columns.size());
-  Result<void> taken = sink.begin(prepared.shape.columns);
+  Result<void> taken = ask_sink([&] { return sink.begin(prepared.shape.columns); });
   for (int code = 0; taken && (code = sqlite3_step(statement)) != SQLITE_DONE;) {
     if (code != SQLITE_ROW) return error(code);
     for (std::size_t column = 0; column < row.size(); ++column)
       row[column] = column_value(statement, static_cast<int>(column));
-    taken = sink.add(row);
+    taken = ask_sink([&] { return sink.add(row); });
   }
   if (!taken) return tl::unexpected(std::move(taken.error()));
   return Rows();
@@ -344,9 +357,10 @@ Result<Rows> Guard::run(const QueryView& query, bool is_live) {
 Result<Rows> Guard::run(const QueryView& query) {
   if (query.sink == nullptr) return run(query, false);
   const TablesOptions usual = options_;
-  const RowSink::Limits limits = query.sink->limits();
-  options_.time_max = std::max(usual.time_max, limits.time_max);
-  options_.temporary_bytes_max = std::max(usual.temporary_bytes_max, limits.temporary_bytes_max);
+  const auto limits = ask_sink([&] { return Result<RowSink::Limits>(query.sink->limits()); });
+  if (!limits) return tl::unexpected(limits.error());
+  options_.time_max = std::max(usual.time_max, limits->time_max);
+  options_.temporary_bytes_max = std::max(usual.temporary_bytes_max, limits->temporary_bytes_max);
   Result<Rows> rows = run(query, false);
   options_ = usual;
   return rows;

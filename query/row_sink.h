@@ -12,8 +12,9 @@
 
 namespace syncline {
 
-// Other queries wait during these calls, so they must be quick, and must neither throw nor use the tables.
-// An error ends the query, which returns it.
+// Other queries wait during these calls, so be quick. They run on the thread of the query, also with an
+// executor. An error ends the query, which returns it. An exception ends it with `aborted`. A further query
+// of the same tables fails here with `invalid_argument`.
 class SYNCLINE_EXPORT RowSink {
  public:
   // These replace the limits in TablesOptions where they are higher.

@@ -7,6 +7,8 @@
 #include "query/database.h"
 #include "query/narrow_databases.h"
 #include "query/schema.h"
+#include "store/dependents/dependent.h"
+#include "store/system/forks.h"
 
 namespace syncline {
 
@@ -93,10 +95,14 @@ class LiveCounts {
 
 }  // namespace
 
-class Tables::Impl final : public Companion {
+class Tables::Impl final : public Dependent, public Companion {
  public:
-  Impl(std::shared_ptr<querying::Context> context, const Declaration& declaration, const std::string& path)
-      : context_(std::move(context)),
+  Impl(const SharedReplica& its_replica, std::string_view name, const Declaration& declaration,
+       const TablesOptions& options, const std::string& path)
+      : Dependent(its_replica, "the work of the tables"),
+        name_(name),
+        path_(path),
+        context_(std::make_shared<querying::Context>(its_replica, options)),
         main_(std::make_shared<Database>(context_, declaration,
                                          querying::Location{path.empty() ? Storage::memory : Storage::file,
                                                             path, context_->options.cache_bytes, true})),
@@ -156,14 +162,16 @@ class Tables::Impl final : public Companion {
     }
     const std::shared_ptr<Database> database = database_for(query);
     const std::string caller = query.caller;
-    const auto live =
-        std::make_shared<querying::LiveQuery>(context_->host, std::move(query), std::move(notify));
-    const auto end = [context = context_, counts = live_counts_, database, live, caller](void*) {
+    const auto live = std::make_shared<querying::LiveQuery>(context_, std::move(query), std::move(notify));
+    const auto end = [context = context_, counts = live_counts_, database, live, caller] {
       live->end();
       counts->remove(caller);
       context->worker.schedule(*database);  // It then frees the last result.
     };
-    Subscription subscription(std::shared_ptr<void>(live.get(), end));
+    Subscription subscription(os::call_at_end([context = context_, live, end] {
+      live->mute();
+      context->replica.after_lock(end);
+    }));
     if (auto watched = database->watch(live); !watched) return tl::unexpected(std::move(watched.error()));
     return subscription;
   }
@@ -172,15 +180,6 @@ class Tables::Impl final : public Companion {
     const querying::Context::Counts& counts = context_->counts;
     return {counts.queries,         counts.live_runs,      counts.keys_read,   counts.keyspaces_read,
             counts.databases_built, live_counts_->total(), 1 + narrow_->size()};
-  }
-
-  void close() {
-    context_->stops = true;
-    context_->worker.stop();
-    for (const auto& database : narrow_->all()) database->close();
-    context_->stops = false;
-    main_->close();
-    context_->host.detach(*this);
   }
 
   // ---- for the replica ----
@@ -199,6 +198,32 @@ class Tables::Impl final : public Companion {
   }
 
  private:
+  Result<void> start() override {
+    if (auto checked = check_named_queries(); !checked) return checked;
+    if (!context_->host.attach({shared_from_this(), this}, path_))
+      return failure(Errc::invalid_argument, "the tables \"" + name_ + "\" are open already");
+    return main_->open().and_then([this] { return context_->worker.start(context_); });
+  }
+  void shut_down() override {
+    mute();
+    context_->stops = true;
+    context_->worker.stop();
+    for (const auto& database : narrow_->all()) database->close();
+    context_->stops = false;
+    main_->close();
+    context_->host.detach(*this);
+  }
+  void mute() override { context_->is_muted = true; }
+  // The worker goes on, and tells the live queries of the replica's end. For an executor, that would be too
+  // late.
+  void handle_close() override {
+    if (!replica().has_executor()) return;
+    main_->announce_close();
+    for (const auto& database : narrow_->all()) database->announce_close();
+  }
+
+  const std::string name_;
+  const std::string path_;
   const std::shared_ptr<querying::Context> context_;
   const std::shared_ptr<Database> main_;
   const std::shared_ptr<querying::NarrowDatabases> narrow_;
@@ -214,17 +239,14 @@ Result<Tables> Tables::open(Replica& replica, std::string_view name, const Decla
         Errc::invalid_argument,
         "the name of tables must have 1 to 64 letters, digits or _, not \"" + std::string(name) + "\"");
   }
-  const auto context = std::make_shared<querying::Context>(replica, options);
-  if (auto outside = context->host.check_outside(); !outside) return tl::unexpected(outside.error());
-  const std::string path = options.in_memory ? std::string() : context->host.tables_path(name);
-  const auto impl = std::make_shared<Impl>(context, declaration, path);
-  if (auto checked = impl->check_named_queries(); !checked) return tl::unexpected(checked.error());
-  if (!context->host.attach(impl, path))
-    return failure(Errc::invalid_argument, "the tables \"" + std::string(name) + "\" are open already");
-  Tables tables(impl);
-  const Result<void> opened = impl->main().open().and_then([&] { return context->worker.start(context); });
-  if (!opened) return tl::unexpected(opened.error());
-  return tables;
+  const SharedReplica shared(replica);
+  if (auto why = shared.ended()) return tl::unexpected(*std::move(why));
+  const CompanionHost host(*shared);
+  if (auto outside = host.check_outside(); !outside) return tl::unexpected(outside.error());
+  const std::string path = options.in_memory ? std::string() : host.tables_path(name);
+  auto impl = Dependent::launch<Impl>(shared, name, declaration, options, path);
+  if (!impl) return tl::unexpected(impl.error());
+  return Tables(std::move(*impl));
 }
 
 Result<Tables> Tables::open(Replica& replica, std::string_view name, std::string_view declaration,
@@ -236,40 +258,36 @@ Result<Tables> Tables::open(Replica& replica, std::string_view name, std::string
 
 Tables::Tables(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Tables::Tables(Tables&& other) noexcept = default;
-
-Tables& Tables::operator=(Tables&& other) noexcept {
-  if (this != &other) {
-    const Tables closes(std::move(*this));
-    impl_ = std::move(other.impl_);
-  }
-  return *this;
-}
-
-Tables::~Tables() {
-  if (impl_ != nullptr) impl_->close();
-}
+Tables& Tables::operator=(Tables&& other) noexcept = default;
+Tables::~Tables() = default;
 
 Result<Rows> Tables::query(std::string_view sql, const std::vector<Value>& parameters) {
-  if (auto outside = impl_->context().host.check_outside(); !outside) return tl::unexpected(outside.error());
-  ++impl_->context().counts.queries;
-  return impl_->main().query({sql, &parameters});
+  return Dependent::with(impl_, [&](Impl& tables) -> Result<Rows> {
+    if (auto outside = tables.check_outside(); !outside) return tl::unexpected(outside.error());
+    ++tables.context().counts.queries;
+    return tables.main().query({sql, &parameters});
+  });
 }
 
 Result<Rows> Tables::query(const Query& query) {
-  const Result<QueryView> view = impl_->view_of(query);
-  if (!view) return tl::unexpected(view.error());
-  ++impl_->context().counts.queries;
-  return impl_->database_for(query)->query(*view);
+  return Dependent::with(impl_, [&](Impl& tables) -> Result<Rows> {
+    const Result<QueryView> view = tables.view_of(query);
+    if (!view) return tl::unexpected(view.error());
+    ++tables.context().counts.queries;
+    return tables.database_for(query)->query(*view);
+  });
 }
 
 Result<void> Tables::query_into(const Query& query, RowSink& sink) {
-  Result<QueryView> view = impl_->view_of(query);
-  if (!view) return tl::unexpected(view.error());
-  view->sink = &sink;
-  ++impl_->context().counts.queries;
-  const Result<Rows> done = impl_->database_for(query)->query(*view);
-  if (!done) return tl::unexpected(done.error());
-  return {};
+  return Dependent::with(impl_, [&](Impl& tables) -> Result<void> {
+    Result<QueryView> view = tables.view_of(query);
+    if (!view) return tl::unexpected(view.error());
+    view->sink = &sink;
+    ++tables.context().counts.queries;
+    const Result<Rows> done = tables.database_for(query)->query(*view);
+    if (!done) return tl::unexpected(done.error());
+    return {};
+  });
 }
 
 Result<Subscription> Tables::watch(std::string_view sql, const std::vector<Value>& parameters,
@@ -278,36 +296,56 @@ Result<Subscription> Tables::watch(std::string_view sql, const std::vector<Value
 }
 
 Result<Subscription> Tables::watch(const Query& query, std::function<void(const RowChanges&)> notify) {
-  const Result<QueryView> view = impl_->view_of(query);
-  if (!view) return tl::unexpected(view.error());
-  if (!notify) return failure(Errc::invalid_argument, "a live query needs a function to call");
-  Query resolved = query;
-  resolved.sql = view->sql;
-  return impl_->watch(std::move(resolved), std::move(notify));
+  return Dependent::with(impl_, [&](Impl& tables) -> Result<Subscription> {
+    const Result<QueryView> view = tables.view_of(query);
+    if (!view) return tl::unexpected(view.error());
+    if (!notify) return failure(Errc::invalid_argument, "a live query needs a function to call");
+    Query resolved = query;
+    resolved.sql = view->sql;
+    return tables.watch(std::move(resolved), std::move(notify));
+  });
 }
 
 Result<std::string> Tables::explain(const Query& query) {
-  const Result<QueryView> view = impl_->view_of(query);
-  if (!view) return tl::unexpected(view.error());
-  return impl_->blank_for(query).with_guard([&](querying::Guard& guard) { return guard.explain(*view); });
+  return Dependent::with(impl_, [&](Impl& tables) -> Result<std::string> {
+    const Result<QueryView> view = tables.view_of(query);
+    if (!view) return tl::unexpected(view.error());
+    return tables.blank_for(query).with_guard([&](querying::Guard& guard) { return guard.explain(*view); });
+  });
 }
 
 Result<QueryShape> Tables::describe(const Query& query) {
-  const Result<QueryView> view = impl_->view_of(query);
-  if (!view) return tl::unexpected(view.error());
-  return impl_->blank_for(query).with_guard(
-      [&](querying::Guard& guard) { return guard.describe(view->sql); });
+  return Dependent::with(impl_, [&](Impl& tables) -> Result<QueryShape> {
+    const Result<QueryView> view = tables.view_of(query);
+    if (!view) return tl::unexpected(view.error());
+    return tables.blank_for(query).with_guard(
+        [&](querying::Guard& guard) { return guard.describe(view->sql); });
+  });
 }
 
 Result<void> Tables::wait_built(std::chrono::milliseconds timeout) {
-  if (auto outside = impl_->context().host.check_outside(); !outside) return outside;
-  return impl_->main().wait_built(timeout);
+  return Dependent::with(impl_, [&](Impl& tables) -> Result<void> {
+    if (auto outside = tables.check_outside(); !outside) return outside;
+    return tables.main().wait_built(timeout);
+  });
 }
 
-const Declaration& Tables::declaration() const { return impl_->declaration(); }
+PendingCall Tables::wait_built_async(std::chrono::milliseconds timeout, Completion<void> done) {
+  return Dependent::with(impl_, std::move(done), [timeout](const Impl& tables, Completion<void> taken) {
+    return tables.main().wait_built_async(timeout, std::move(taken));
+  });
+}
 
-std::vector<std::string> Tables::warnings() const { return impl_->context().warnings.texts(); }
+const Declaration& Tables::declaration() const {
+  if (impl_) return impl_->declaration();
+  static const auto* const empty = new Declaration();
+  return *empty;
+}
 
-TablesMetrics Tables::metrics() const { return impl_->metrics(); }
+std::vector<std::string> Tables::warnings() const {
+  return Dependent::find(impl_) ? impl_->context().warnings.texts() : std::vector<std::string>();
+}
+
+TablesMetrics Tables::metrics() const { return Dependent::find(impl_) ? impl_->metrics() : TablesMetrics(); }
 
 }  // namespace syncline

@@ -16,6 +16,7 @@
 #include "../crdt/export.h"
 #include "../crdt/value.h"
 #include "../store/event.h"
+#include "../store/pending.h"
 #include "declaration.h"
 #include "row_sink.h"
 #include "rows.h"
@@ -77,8 +78,8 @@ struct TablesMetrics {
 // their file while they are closed.
 //
 // A query sees every write that a read of the replica would see, and each change whole. Queries never hold
-// the replica's lock while SQL runs. Any thread may call this, but not inside an update or a read. Queries
-// take turns, in the order of their arrival.
+// the replica's lock while SQL runs. Any thread may call this. Inside an update or a read, calls fail with
+// `invalid_argument`. Queries take turns, in the order of their arrival.
 //
 // A thread of its own builds the tables and runs live queries. With ReplicaOptions::host_runs there is none;
 // then Replica::run() does that work, and Replica::deadline() includes it.
@@ -95,12 +96,12 @@ class SYNCLINE_EXPORT Tables {
   [[nodiscard]] static Result<Tables> open(Replica& replica, std::string_view name,
                                            std::string_view declaration, const TablesOptions& options = {});
 
-  // After a move, the old object may only be assigned to or destroyed.
+  // After a move, and in a forked child, calls fail with `closed` or return nothing.
   Tables(Tables&& other) noexcept;
   Tables& operator=(Tables&& other) noexcept;
   Tables(const Tables&) = delete;
   Tables& operator=(const Tables&) = delete;
-  // Ends the live queries without a call. No other call may be running. May come after the replica's end.
+  // Ends the live queries without a call. May run in any callback or update, and after the replica's end.
   ~Tables();
 
   // Runs a query. No failure changes anything:
@@ -120,7 +121,8 @@ class SYNCLINE_EXPORT Tables {
 
   // Runs a query, and calls `notify` with its result before it returns. Calls it again whenever the result
   // has changed, on the tables' thread or in Replica::run(). Results may skip states in between. If a later
-  // run fails, the last call has RowChanges::error.
+  // run fails, the last call has RowChanges::error. With ReplicaOptions::executor, all calls run there, so
+  // the first one may come after watch() has returned.
   //
   // `notify` runs without a lock and may call anything, but other live queries wait for it. If it throws, the
   // exception is logged and dropped. The end of the Subscription waits for `notify`, but not for a query.
@@ -140,6 +142,9 @@ class SYNCLINE_EXPORT Tables {
 
   // Waits until the tables are built. Fails with `timeout`, and like query(). With `host_runs`, builds them.
   [[nodiscard]] Result<void> wait_built(std::chrono::milliseconds timeout);
+  // Like wait_built(), but returns at once and gives the result to `done`. With `host_runs`, Replica::run()
+  // builds the tables.
+  PendingCall wait_built_async(std::chrono::milliseconds timeout, Completion<void> done);
 
   // Returns a sentence for each table that has had no row, and each column that has had no value, since the
   // tables were built. Doesn't wait, so call wait_built() first to include the latest writes.

@@ -1,7 +1,6 @@
 #include "query/worker.h"
 
 #include <algorithm>
-#include <system_error>
 #include <utility>
 
 namespace syncline::querying {
@@ -21,11 +20,9 @@ Result<void> Worker::start(std::shared_ptr<void> owner) {
       }
     }
   };
-  try {
-    thread_ = std::thread(keep_working);
-  } catch (const std::system_error& error) {
-    return failure(Errc::limit, std::string("the thread of the tables can't be started: ") + error.what());
-  }
+  auto thread = os::Thread::start("sl-tables", keep_working);
+  if (!thread) return tl::unexpected(thread.error());
+  thread_ = std::move(*thread);
   return {};
 }
 
@@ -35,11 +32,7 @@ void Worker::stop() {
     is_stopped_ = true;
   }
   changed_.notify_all();
-  if (thread_.get_id() == std::this_thread::get_id()) {
-    thread_.detach();
-  } else if (thread_.joinable()) {
-    thread_.join();
-  }
+  thread_.wait();
 }
 
 Moment Worker::now() const {

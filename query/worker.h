@@ -9,8 +9,8 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <thread>
 
+#include "store/system/thread.h"
 #include "store/watch/companion.h"
 
 namespace syncline::querying {
@@ -59,7 +59,7 @@ class Worker {
 
   const CompanionHost& host_;
   const bool host_runs_;
-  std::thread thread_;
+  os::Thread thread_;
 
   mutable std::mutex mutex_;  // Guards everything below. Never take the replica's lock under it.
   std::condition_variable changed_;

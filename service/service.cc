@@ -96,7 +96,8 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   if (const auto started = daemon.start_expiry(); !started) return tl::unexpected(started.error());
   daemon.gate.share(Entrance::of(*daemon.node).admission->credentials());
   if (const auto used = daemon.use_roles(); !used) return tl::unexpected(used.error());
-  daemon.bridges.start(replica, *daemon.node, daemon.options.bridges, !daemon.options.node.join.empty());
+  daemon.bridges.start(daemon.replica, *daemon.node, daemon.options.bridges,
+                       !daemon.options.node.join.empty());
 
   impl->url = (server_options->certificate.empty() ? "http://" : "https://") +
               to_string(Address{server_options->host, daemon.server->port()});

@@ -25,15 +25,19 @@ syncline_library(store UMBRELLA
     operations/operation.h
     operations/path.h
     order.h
+    pending.h
     polled.h
     reader.h
     record_store.h
     replica.h
+    replica_handle.h
     rights.h
     store.h
     update.h
     voting.h
   SOURCES
+    access/after_lock.cc
+    access/after_lock.h
     access/fair_lock.cc
     access/fair_lock.h
     access/guarded.h
@@ -44,6 +48,7 @@ syncline_library(store UMBRELLA
     access/replica_gate.cc
     access/replica_gate.h
     access/replica_mutex.h
+    access/write_inside.h
     agreed/agree_calls.cc
     agreed/agreeing.cc
     agreed/agreeing.h
@@ -54,6 +59,16 @@ syncline_library(store UMBRELLA
     agreed/voter_facts.cc
     agreed/voter_facts.h
     agreed/voting_calls.cc
+    async/async_work.cc
+    async/async_work.h
+    async/blocking_calls.cc
+    async/open_waits.cc
+    async/open_waits.h
+    async/promise.h
+    async/promise_calls.cc
+    async/shared_replica_calls.cc
+    async/update_calls.cc
+    async/voter_calls.cc
     attachments/attachment_json.cc
     attachments/file_desk.cc
     attachments/file_desk.h
@@ -119,6 +134,12 @@ syncline_library(store UMBRELLA
     delivery/only_here.h
     delivery/setting_aside.cc
     delivery/setting_aside.h
+    dependents/callback_gate.h
+    dependents/dependent.cc
+    dependents/dependent.h
+    dependents/network_event.cc
+    dependents/network_event.h
+    dependents/wait_list.h
     dropping/copy_questions.h
     dropping/drop_calls.cc
     dropping/drops.cc
@@ -264,6 +285,9 @@ syncline_library(store UMBRELLA
     keyspaces/update_tokens.h
     keyspaces/updater.cc
     keyspaces/updater.h
+    keyspaces/wait_calls.cc
+    leases/async_contest.cc
+    leases/async_contest.h
     leases/boot_clock.h
     leases/contest.cc
     leases/contest.h
@@ -308,6 +332,7 @@ syncline_library(store UMBRELLA
     replica/replica_log.h
     replica/replica_state.cc
     replica/replica_state.h
+    replica/shared_replica.h
     replica/turn.cc
     replica/turn.h
     replica/waker.cc
@@ -330,6 +355,9 @@ syncline_library(store UMBRELLA
     system/thread_waits.cc
     system/thread_waits.h
     system/write_back.h
+    watch/callback_queue.cc
+    watch/callback_queue.h
+    watch/close_watch.h
     watch/companion.h
     watch/companion_calls.cc
     watch/companions.cc
@@ -349,6 +377,8 @@ syncline_library(store UMBRELLA
     watch/stale_set.h
     watch/typed_changes.cc
     watch/typed_changes.h
+    watch/wait.cc
+    watch/wait.h
     watch/watch_calls.cc
     watch/watch_queue.cc
     watch/watch_queue.h

@@ -22,10 +22,10 @@
 #include "../sync/attachment.h"
 #include "event.h"
 #include "file_storage.h"
+#include "pending.h"
+#include "replica_handle.h"
 
 namespace syncline {
-
-struct ReplicaState;
 
 // A handle on one file of a keyspace. It is cheap to copy. If its reference is malformed, its state is
 // `missing`, and calls fail with `invalid_argument`.
@@ -42,6 +42,7 @@ class SYNCLINE_EXPORT Attachment {
   // Like fetch(), and waits until the bytes are here. Fails with file_error() if the download is refused.
   // Fails with `timeout` otherwise, also for a missing file. The download goes on in both cases.
   Result<void> fetch(std::chrono::milliseconds timeout) const;
+  PendingCall fetch_async(std::chrono::milliseconds timeout, Completion<void> done) const;
   // Returns `size` bytes from `offset` on, or fewer where the file ends. Fails with `no_peer` if the bytes
   // aren't here, and with `damaged` or `storage`.
   Result<std::string> read(std::uint64_t offset = 0, std::size_t size = SIZE_MAX) const;
@@ -54,9 +55,9 @@ class SYNCLINE_EXPORT Attachment {
 
  private:
   friend class Attachments;
-  Attachment(std::shared_ptr<ReplicaState> state, std::string_view keyspace, std::string_view reference);
+  Attachment(const detail::ReplicaHandle& state, std::string_view keyspace, std::string_view reference);
 
-  std::shared_ptr<ReplicaState> state_;
+  detail::ReplicaHandle state_;
   Result<FileReference> reference_;
   FileId file_;
 };
@@ -122,9 +123,9 @@ class SYNCLINE_EXPORT Attachments {
  private:
   friend class Keyspace;
   friend class Replica;
-  explicit Attachments(std::shared_ptr<ReplicaState> state);
+  explicit Attachments(const detail::ReplicaHandle& state);
 
-  std::shared_ptr<ReplicaState> state_;
+  detail::ReplicaHandle state_;
 };
 
 // Return a JSON object, or an array of them, as all interfaces show it.

@@ -26,8 +26,11 @@ class SYNCLINE_EXPORT ElectedJob {
  public:
   // Holds `key` with a lease whenever it is free (Keyspace::hold()). Then calls `begin`, on a thread of its
   // own, and keeps the object that this returns. Destroys that object when the lease is lost, and waits for
-  // its next turn. If the destructor takes long, the next replica may already have begun. `begin` must not
-  // throw.
+  // its next turn. If the destructor takes long, the next replica may already have begun. If `begin` throws,
+  // logs that, releases the key, and competes again after half a second.
+  //
+  // `begin` never runs on ReplicaOptions::executor. Its thread blocks signals, and so do the threads and
+  // processes that it starts, unless they unblock them.
   //
   // `registry` is an agreed keyspace, and its voters needn't be in reach yet. Others read `value` from the
   // register at `key`. Fails with `invalid_argument` for a wrong keyspace or `ttl`.
@@ -40,7 +43,8 @@ class SYNCLINE_EXPORT ElectedJob {
   }
   ElectedJob(ElectedJob&&) noexcept;
   ElectedJob& operator=(ElectedJob&&) noexcept;
-  // Ends the job, and then releases the key. If voters don't answer, waits for at most twice the `ttl`.
+  // Ends the job, and then releases the key. If voters don't answer, waits for at most twice the `ttl`. May
+  // run in any callback, also in `begin`. The end of the replica ends the job, too.
   ~ElectedJob();
 
   // Returns whether this replica does the job now. Any thread may call it.
@@ -51,8 +55,8 @@ class SYNCLINE_EXPORT ElectedJob {
   static Result<ElectedJob> start_any(Keyspace registry, std::string key, Value value,
                                       std::chrono::milliseconds ttl,
                                       std::function<std::shared_ptr<void>()> begin);
-  explicit ElectedJob(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit ElectedJob(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace syncline

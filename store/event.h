@@ -135,15 +135,17 @@ struct WatchOptions {
   // set, a field, or a page of a text or list. Use 0 if the watcher only needs to wake up.
   std::size_t leaves_max = std::numeric_limits<std::size_t>::max();
   // If it is set and returns false for a key, that key's events have `lacks_details`. It runs under the
-  // replica's lock, so it must not call the replica or throw.
+  // replica's lock. If it throws or calls the replica, the events keep their details.
   std::function<bool(std::string_view key)> needs_details{};
 };
 
 // Keeps a watch alive. Destroying or resetting it ends the watch: then the watcher isn't running and won't be
 // called. If the watcher runs on another thread, this waits for it, so don't hold a lock that the watcher
-// takes. On the watcher's own thread, it doesn't wait.
+// takes. On the watcher's own thread, it doesn't wait. An update or a read of another replica holds such a
+// lock if the watcher uses that replica.
 //
-// May outlive the replica. Must not end inside a function that runs under the replica's lock; see Keyspace.
+// May outlive the replica. Inside a function that runs under the replica's lock, the wait for a running
+// watcher comes at the end of the enclosing call, such as update().
 class [[nodiscard]] Subscription {
  public:
   Subscription() = default;

@@ -37,21 +37,22 @@ struct ExpiryReport {
   std::optional<Error> error{};            // Why the sweep failed. The next one tries again.
 };
 
-// Any thread may call it. A Reader or an Update must belong to its replica.
+// Any thread may call it. It compares deadlines with its replica's clock.
+//
+// It may move, and end anywhere. After a move, after the replica's end and in a forked child, sweeps and
+// writes fail with `closed`.
 class SYNCLINE_EXPORT Expiry {
  public:
   static constexpr std::chrono::hours ttl_max{100 * 365 * 24};
 
   // Sweeps the keyspaces that the rules name, about once a second. Start it with the same rules on every hub.
-  // Uses a thread of its own, or Replica::run() with ReplicaOptions::host_runs. `replica` must stay in its
-  // place while this lives. Fails with `invalid_argument`, which names the wrong rule, and with `limit` if
-  // the system has no further thread.
+  // Uses a thread of its own, or Replica::run() with ReplicaOptions::host_runs. Fails with
+  // `invalid_argument`, which names the wrong rule, and with `limit` if the system has no further thread.
   static Result<Expiry> start(Replica& replica, std::string_view rules);
 
-  // After a move, the old object may only be assigned to or destroyed.
   Expiry(Expiry&&) noexcept;
   Expiry& operator=(Expiry&&) noexcept;
-  // Stops the sweeps. Don't destroy it inside an update or a read.
+  // Stops the sweeps.
   ~Expiry();
 
   // Returns whether a rule names this keyspace.
@@ -77,15 +78,16 @@ class SYNCLINE_EXPORT Expiry {
              std::optional<std::chrono::milliseconds> ttl = std::nullopt) const;
 
   // Sweeps all keyspaces now, and returns how many keys it erased. Fails with the first error of a keyspace,
-  // like Keyspace::update(). Don't call it from a watcher. O(documents with a rule).
+  // like Keyspace::update(). Fails with `invalid_argument` in a watcher that a sweep runs. O(documents with a
+  // rule).
   Result<std::uint64_t> sweep();
   // Returns a report on each keyspace with a rule, sorted by name.
   std::vector<ExpiryReport> reports() const;
 
  private:
   struct Impl;
-  explicit Expiry(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit Expiry(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace syncline

@@ -15,11 +15,12 @@
 #include "../sync/access_rules.h"
 #include "../sync/grant.h"
 #include "event.h"
+#include "pending.h"
+#include "replica_handle.h"
 
 namespace syncline {
 
 class Replica;
-struct ReplicaState;
 
 // A user who has or had a role in a keyspace.
 struct Grantee {
@@ -63,7 +64,7 @@ class SYNCLINE_EXPORT Grants {
 
   // ---- calls that need a hub ----
   // A device asks its hub, as its user. A hub acts as an operator, who may manage all keyspaces. These calls
-  // wait for the network, so don't make them in a watcher.
+  // wait for the network.
   //
   // They fail with `denied` if the caller lacks the right, with `invalid_argument` for a keyspace or role
   // that the rules don't have, with `aborted` if no user who may manage would remain, with `limit`, and with
@@ -91,10 +92,23 @@ class SYNCLINE_EXPORT Grants {
   // Returns what delete_user() would do. That fails with `aborted` while `needs_owner` has a keyspace.
   Result<UserDeletion> preview_delete_user(std::string_view user) const;
 
+  // ---- like the calls above, with a completion; see store/pending.h. They take turns on one thread. ----
+  PendingCall set_async(std::string_view keyspace, std::string_view user, std::string_view role,
+                        Completion<void> done) const;
+  PendingCall remove_async(std::string_view keyspace, std::string_view user, Completion<void> done) const;
+  PendingCall invite_async(std::string_view keyspace, std::string_view role, std::chrono::milliseconds ttl,
+                           Completion<Invitation> done) const;
+  PendingCall accept_async(std::string_view code, Completion<Grant> done) const;
+  PendingCall of_async(std::string_view keyspace, Completion<std::vector<Grantee>> done) const;
+  PendingCall writers_async(std::string_view keyspace, Completion<std::vector<Grantee>> done) const;
+  PendingCall delete_keyspace_async(std::string_view keyspace, Completion<void> done) const;
+  PendingCall delete_user_async(std::string_view user, Completion<UserDeletion> done) const;
+  PendingCall preview_delete_user_async(std::string_view user, Completion<UserDeletion> done) const;
+
  private:
   friend class GrantHost;
 
-  std::shared_ptr<ReplicaState> state_;
+  detail::ReplicaHandle state_;
   std::chrono::milliseconds timeout_;
 };
 

@@ -28,8 +28,10 @@
 #include "edits.h"
 #include "event.h"
 #include "member.h"
+#include "pending.h"
 #include "polled.h"
 #include "reader.h"
+#include "replica_handle.h"
 #include "update.h"
 
 namespace syncline {
@@ -37,7 +39,6 @@ namespace syncline {
 class Lease;
 struct ActorPrefix;
 struct PeerLag;
-struct ReplicaState;
 struct KeyspaceSlot;
 
 // Whether JSON names the type of each object, or only where it would be ambiguous.
@@ -80,11 +81,13 @@ using ListView = List::View<KeyspaceHome>;
 // lock. Reads are local, see every update that has returned, and don't wait for a commit.
 //
 // Calls fail with `storage` or `damaged` if the disk does, and with `closed` after the Replica was destroyed
-// or the keyspace dropped. Calls that return no Result then behave as if the keyspace were empty.
+// or the keyspace dropped, and in a forked child. Calls that return no Result then behave as if the keyspace
+// were empty.
 //
 // Some functions that you pass in run under the lock: those of update(), read(), for_each(), for_each_key()
-// and wait_until(), and the first one of read_and_watch(). They must not call the replica. If they do, a call
-// that returns a Result fails with `invalid_argument`, and any other call ends the process.
+// and wait_until(), and the first one of read_and_watch(). Inside them, a call on the replica that returns a
+// Result fails with `invalid_argument`. Any other call returns nothing, and makes the enclosing one fail so.
+// These functions may begin *_async() calls, and destroy any object.
 class SYNCLINE_EXPORT Keyspace {
  public:
   // How many tokens of updates each replica remembers; see update().
@@ -141,7 +144,7 @@ class SYNCLINE_EXPORT Keyspace {
   //
   // Fails like update(). Also fails with `no_peer`, without an effect, if no voter can be asked, or if an
   // earlier request found no majority and there still is none. After a `timeout`, the change may still take
-  // effect. Waits for the network, so don't call it from a watcher.
+  // effect.
   Result<Version> agree(absl::FunctionRef<void(Update&)> write, std::chrono::milliseconds timeout);
 
   // Waits until nobody holds `key` in this agreed keyspace, and then holds it: for a lock, an election, or a
@@ -151,7 +154,7 @@ class SYNCLINE_EXPORT Keyspace {
   //
   // Fails with `timeout` if the key isn't free in time or no majority of the voters answers, and with
   // `invalid_argument` unless `ttl` is between Lease::ttl_min and Lease::ttl_max. Otherwise like agree(), but
-  // keeps trying while there is `no_peer`. Waits for the network, so don't call it from a watcher.
+  // keeps trying while there is `no_peer`.
   Result<Lease> hold(std::string_view key, const Value& value, std::chrono::milliseconds ttl,
                      std::chrono::milliseconds timeout);
 
@@ -190,11 +193,13 @@ class SYNCLINE_EXPORT Keyspace {
   // Calls `notify` for each change, made here or by a peer, that changes what is read under keys that start
   // with `prefix`. Ends with the Subscription, which is empty if the replica is closed.
   //
-  // `notify` runs after the commit, on a thread that commits, and without the lock. It may call anything,
-  // even update(), and may read a newer state than that of its batch. In the whole replica, only one watcher
-  // runs at a time, in the order of commits. While one thread calls watchers, other threads leave their
-  // batches to it and return; so does an update inside a watcher. If more than ReplicaOptions::events_max
-  // events wait, commits of other threads wait, too. If `notify` throws, the exception is logged and dropped.
+  // `notify` runs after the commit and without the lock. It may call anything, even update(), and may read a
+  // newer state than that of its batch. In the whole replica, only one watcher runs at a time, in the order
+  // of commits. If `notify` throws, the exception is logged and dropped.
+  //
+  // It runs on ReplicaOptions::executor, if there is one. Otherwise a thread of yours that commits calls the
+  // watchers of that commit, unless another thread is calling watchers. The replica's callback thread calls
+  // the rest, so no watcher holds up a node's own thread. docs/embedding.md has the details.
   Subscription watch(std::string_view prefix, std::function<void(const EventBatch&)> notify);
   // Like watch(), for a watcher that can do without some events.
   Subscription watch(std::string_view prefix, std::function<void(const EventBatch&)> notify,
@@ -303,6 +308,34 @@ class SYNCLINE_EXPORT Keyspace {
   // In an agreed keyspace, asks the voters or the outside order instead of members, and fails like agree().
   // Then reads see every change that was decided before the call, and they are linearizable.
   Result<void> catch_up(std::chrono::milliseconds timeout) const;
+
+  // ---- calls with a completion, for event loops; see store/pending.h ----
+  // Like update(). `write` runs later, on the replica's thread and under its lock, so let it capture by
+  // value. If it throws, the update fails with `aborted`. These updates take effect in the order of their
+  // calls, and share commits. A replica that closes first makes those that are queued.
+  PendingCall update_async(std::function<void(Update&)> write, Completion<Version> done);
+  PendingCall update_async(std::string_view token, std::function<void(Update&)> write,
+                           Completion<Version> done);
+  // Each of the following calls begins after all earlier calls of update_async(). Their functions run under
+  // the lock, on any thread.
+  PendingCall flush_async(Completion<void> done);
+  PendingCall agree_async(std::function<void(Update&)> write, std::chrono::milliseconds timeout,
+                          Completion<Version> done);
+  PendingCall hold_async(std::string_view key, const Value& value, std::chrono::milliseconds ttl,
+                         std::chrono::milliseconds timeout, Completion<Lease> done);
+  PendingCall wait_for_async(const Version& version, std::chrono::milliseconds timeout,
+                             Completion<void> done) const;
+  PendingCall wait_until_async(std::function<bool(Reader&)> enough, std::chrono::milliseconds timeout,
+                               Completion<void> done) const;
+  PendingCall wait_stable_async(const Version& version, std::chrono::milliseconds timeout,
+                                Completion<void> done) const;
+  PendingCall wait_loaded_async(std::chrono::milliseconds timeout, Completion<void> done) const;
+  PendingCall confirm_async(const Version& version, Quorum quorum, std::chrono::milliseconds timeout,
+                            Completion<Reached> done) const;
+  PendingCall catch_up_async(std::chrono::milliseconds timeout, Completion<void> done) const;
+  PendingCall uploaded_async(std::chrono::milliseconds timeout, Completion<void> done) const;
+  PendingCall judged_async(const Version& written, std::chrono::milliseconds timeout,
+                           Completion<std::optional<Rejection>> done) const;
 
   // ---- waits that don't block, for programs without threads; see store/polled.h ----
   // Begin a confirm(), a catch_up() or an agree(), which the caller then polls. They have the same results,
@@ -435,13 +468,14 @@ class SYNCLINE_EXPORT Keyspace {
   friend class KeyspaceAdmin;
   friend class OpenUpdate;
   friend class Replica;
+  friend class SharedReplica;
   friend class UpdateBatch;
-  Keyspace(std::shared_ptr<ReplicaState> state, KeyspaceSlot& slot);
+  Keyspace(const detail::ReplicaHandle& state, KeyspaceSlot& slot);
   template <class Fn>
   auto look(Fn&& fn) const;
   Result<Version> write(const std::string_view* token, absl::FunctionRef<void(Update&)> write);
 
-  std::shared_ptr<ReplicaState> state_;
+  detail::ReplicaHandle state_;
   KeyspaceSlot* slot_;  // Lives as long as the state.
 };
 

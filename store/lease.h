@@ -25,7 +25,8 @@ class LeaseHolder;
 
 // Holds a key until it is destroyed. Keyspace::hold() returns it.
 //
-// Any thread may call it. It has a thread of its own. It may outlive the replica, and is lost then.
+// Any thread may call it. It has a thread of its own. It may outlive the replica, and is lost then. After a
+// move, and in a forked child, it isn't valid, and its end releases nothing.
 class SYNCLINE_EXPORT [[nodiscard]] Lease {
  public:
   static constexpr std::chrono::milliseconds ttl_min = std::chrono::milliseconds(100);
@@ -34,7 +35,8 @@ class SYNCLINE_EXPORT [[nodiscard]] Lease {
   Lease(Lease&&) noexcept;
   Lease& operator=(Lease&&) noexcept;
   // Releases the key. This takes one agreed change. If the voters don't answer, waits for at most `ttl`; then
-  // the key is free a little later. Don't destroy it in a watcher.
+  // the key is free a little later. Inside an update, this follows the update. In a callback on a node's
+  // thread, it doesn't wait.
   ~Lease();
 
   // Returns whether this replica surely still holds the key. After false, it never returns true again.
@@ -51,15 +53,17 @@ class SYNCLINE_EXPORT [[nodiscard]] Lease {
   // `aborted`, without an effect, unless the lease still holds its key when the change is decided.
   void require(Update& tx) const;
   // Calls `notify` once when the lease is lost, not when it is released. If it is already lost, calls it at
-  // once. Otherwise calls it on the lease's thread, soon after valid() became false. `notify` may destroy the
-  // lease, and must not throw. Replaces the function of an earlier call.
+  // once. Otherwise calls it on the lease's thread, soon after valid() became false. With
+  // ReplicaOptions::executor, it runs there in both cases. `notify` may destroy the lease. The log gets what
+  // it throws. Replaces the function of an earlier call.
   void on_lost(std::function<void()> notify);
   // Stops renewing the lease, but never releases the key: it is free again soon after `ttl`. Call it if
-  // another process still relies on valid_for(). Afterwards, the lease may only be assigned to or destroyed.
+  // another process still relies on valid_for(). Afterwards, the lease isn't valid.
   void abandon();
 
  private:
   friend class LeaseContest;
+  friend class LeaseHolder;
   explicit Lease(std::shared_ptr<LeaseHolder> holder);
   std::shared_ptr<LeaseHolder> holder_;
 };

@@ -12,8 +12,8 @@ namespace syncline {
 // run, after Replica::run(), and when deadline() has come. Afterwards, send what the links have.
 //
 // Destroying it gives the call up; an agreed change may then still take effect. It may outlive the replica.
-// Use it on one thread at a time, and never inside a function that runs under the replica's lock.
-// Don't destroy it in a watcher that its own poll() calls.
+// Use it on one thread at a time. Inside a function that runs under the replica's lock, poll() fails with
+// `invalid_argument`. In an event loop, prefer the calls with a completion (store/pending.h).
 template <class T>
 class Polled {
  public:

@@ -4,6 +4,9 @@
 //
 // Any thread may call it; one lock guards each call. Updates release it while the file is synced. Watchers,
 // the log hook and the `wake` functions of links run without the lock, so they may call the replica.
+//
+// In a forked child, all inherited objects fail with `closed`, and their destructors touch nothing. So open
+// the replica after fork() or daemon(). docs/embedding.md explains threads, callbacks and lifetimes.
 #pragma once
 
 #include <chrono>
@@ -27,7 +30,9 @@
 #include "file_health.h"
 #include "keyspace.h"
 #include "member.h"
+#include "pending.h"
 #include "record_store.h"
+#include "replica_handle.h"
 #include "rights.h"
 #include "voting.h"
 
@@ -38,7 +43,8 @@ class Order;
 enum class LogLevel { debug, info, warning, error };
 
 // Receives a line of the log, a text and fields, for the application's own logger. Runs on any thread,
-// perhaps on several at once.
+// perhaps on several at once. With ReplicaOptions::executor, it runs there, but for the lines of opening and
+// closing.
 using LogHook = std::function<void(LogLevel level, std::string_view text,
                                    const std::vector<std::pair<std::string, std::string>>& fields)>;
 
@@ -86,15 +92,14 @@ struct ReplicaOptions {
   // The replica gives at least 0, and at most what the peer lacks and what it holds itself.
   //
   // Without this function, it gives half of what it holds, rounded up. A peer that keeps asking then gets all
-  // rights. To keep some, or to choose the peers, set a function. It runs under the lock and must not call
-  // the replica. If it throws, nothing is given.
+  // rights. To keep some, or to choose the peers, set a function. It runs under the lock.
+  // If it throws or calls the replica, nothing is given.
   std::function<std::int64_t(const RightsAsked&)> give_rights{};
   EngineOptions engine{};         // If `entropy` is all zero, the system provides it.
   std::function<Time()> clock{};  // Empty means the system's clocks. Called under the lock.
   // If set, the replica starts no thread. Instead, the application calls Replica::run() when
   // Replica::deadline() has come, and both follow `clock`. This is for programs without threads and for
-  // tests. Otherwise, a replica has its own thread if there is a `commit_window`, or a file and a
-  // `scrub_period`.
+  // tests. Only if several threads commit does it start one, for watchers that are left over.
   bool host_runs = false;
   LogHook log{};
   // Opens each keyspace that a connected peer offers if its name starts with one of these texts. An empty
@@ -110,12 +115,20 @@ struct ReplicaOptions {
   // How many leaves per second to check for data that can be garbage-collected (Keyspace::collect()). This
   // happens while there are members and a link. With zero, only your own calls collect.
   std::size_t collect_leaves = 1'024;
-  std::size_t events_max = 65'536;  // How many events may wait for slow watchers; see Keyspace::watch().
-  FileOptions files{};              // Where attached files are kept, and their limits.
+  // How many events may wait for slow watchers. Beyond that, an update() that adds more waits for room, and a
+  // keyspace with so many takes no changes from peers until its watchers have caught up.
+  std::size_t events_max = 65'536;
+  FileOptions files{};  // Where attached files are kept, and their limits.
   // The prefixes of the keyspaces whose edits a database judges; see docs/judged-edits.md. These take only
   // plain documents. Each update there is tentative, and carries a record of what it changed. A hub lets
   // devices without the same prefix only read. No prefix covers agreed keyspaces or those of Syncline.
   std::vector<std::string> judged{};
+  // Runs all watchers, completions and notices of this replica and of what stands on it, one at a time:
+  //   .executor = [&io](auto work) { asio::post(io, std::move(work)); }
+  // Any thread calls it. It should only queue `work`, and must stay valid until the replica is closed and no
+  // more *_async() calls begin. Work that it never runs does no harm, but its completions are lost.
+  std::function<void(std::function<void()> work)> executor{};
+  std::size_t async_calls_max = std::size_t{1} << 20;  // How many *_async() calls may be open.
 };
 
 class SYNCLINE_EXPORT Replica {
@@ -129,12 +142,13 @@ class SYNCLINE_EXPORT Replica {
   // agreed keyspaces, or has more than 1,024 prefixes.
   static Result<Replica> open(ReplicaOptions options = {});
 
-  // After a move, the old object may only be assigned to or destroyed.
+  // Handles, nodes and tables follow the move. The old object then behaves like a closed replica.
   Replica(Replica&&) noexcept;
   Replica& operator=(Replica&&) noexcept;
   // Closes the replica. Later calls on its handles and links fail with `closed`, and waiting calls end.
   // Afterwards no watcher runs, unless a watcher itself destroys the replica. Links may live on. The log hook
-  // must stay valid until the links and all other calls have ended.
+  // must stay valid until the links and all other calls have ended. Inside an update or a read, the replica
+  // closes when that call ends.
   ~Replica();
 
   // Returns the keyspace with this name, and creates it if it is new. If that fails, because of the name or
@@ -294,6 +308,19 @@ class SYNCLINE_EXPORT Replica {
   // Keyspace::catch_up().
   Result<std::uint64_t> trim_order(std::string_view keyspace, std::chrono::milliseconds timeout);
 
+  // ---- calls with a completion, for event loops; see store/pending.h ----
+  PendingCall catch_up_async(std::string_view name, std::chrono::milliseconds timeout,
+                             Completion<std::optional<Keyspace>> done);
+  // These take turns on one thread.
+  PendingCall hand_over_async(std::string_view prefix, std::chrono::milliseconds timeout,
+                              Completion<std::size_t> done);
+  PendingCall set_voters_async(std::string_view keyspace, const std::vector<ActorId>& voters,
+                               std::chrono::milliseconds timeout, Completion<void> done);
+  PendingCall found_async(std::string_view keyspace, const std::shared_ptr<Order>& order,
+                          std::chrono::milliseconds timeout, Completion<void> done);
+  PendingCall trim_order_async(std::string_view keyspace, std::chrono::milliseconds timeout,
+                               Completion<std::uint64_t> done);
+
   // ---- for an application that drives the replica; see ReplicaOptions::host_runs ----
   // Does the work that is due: commits gathered updates, checks the next pages of the file, and calls
   // watchers. If the commit fails, flush() returns the error.
@@ -395,8 +422,10 @@ class SYNCLINE_EXPORT Replica {
   friend class KeyspaceAdmin;
   friend class RulesAdmin;
   friend class PastedKeyspace;
-  explicit Replica(std::shared_ptr<ReplicaState> state);
-  std::shared_ptr<ReplicaState> state_;
+  friend class SharedReplica;
+  explicit Replica(const detail::ReplicaHandle& state);
+  void close() noexcept;
+  detail::ReplicaHandle state_;
 };
 
 // One conversation with one peer. The transport has these duties:

@@ -379,6 +379,19 @@ HeldKeyspaces& Engine::holding() { return impl_->admission.holding; }
 bool Engine::is_hub() const { return impl_->work.is_hub; }
 std::uint64_t Engine::news() const { return impl_->news; }
 
+std::uint64_t Engine::for_each_changed(std::uint64_t since, absl::FunctionRef<void(std::string_view)> visit) {
+  ChangeOrder& changes = impl_->work.changes;
+  changes.for_each_since(since,
+                         [&](ChangeOrder::Item& item) { visit(static_cast<KeyspaceState&>(item).name); });
+  return changes.end();
+}
+
+bool Engine::pause_intake(const std::string& keyspace, bool is_paused) {
+  if (!impl_->admission.holding.set_paused(keyspace, is_paused)) return false;
+  if (KeyspaceState* const found = find_keyspace(keyspace)) found->note_change();
+  return true;
+}
+
 bool Engine::has_events() const { return !impl_->events.empty() || !impl_->work.losing.empty(); }
 
 std::optional<EngineEvent> Engine::poll_event() {

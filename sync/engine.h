@@ -484,6 +484,11 @@ class SYNCLINE_EXPORT Engine {
   // Returns a number that grows when peers brought something that other peers may lack: a change, a pass, or
   // an acknowledgement. If it grew during a call, wake the other sessions.
   std::uint64_t news() const;
+  // Calls `visit` with the names of the keyspaces that have changed since the call that returned `since`.
+  std::uint64_t for_each_changed(std::uint64_t since, absl::FunctionRef<void(std::string_view)> visit);
+  // Begins or ends a pause in which the keyspace takes no changes from peers. They keep their changes, and
+  // send them again. Returns false if it was so already.
+  bool pause_intake(const std::string& keyspace, bool is_paused);
 
   // Returns false if poll_event() would return nothing. Costs much less.
   bool has_events() const;

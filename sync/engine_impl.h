@@ -156,7 +156,8 @@ struct Engine::Impl {
   bool takes_offer(std::string_view name, const AccessRules& peer, Time now, bool& lacks_room);
   // Returns whether to drop the changes that peers send, and to ask them for none.
   bool takes_nothing(const KeyspaceState& keyspace) const {
-    return read_only || admission.holding.is_leaving(keyspace.name);
+    return read_only || admission.holding.is_leaving(keyspace.name) ||
+           admission.holding.is_paused(keyspace.name);
   }
   // Returns whether this actor may begin to write. There is a limit for all actors of one name.
   bool may_begin(const KeyspaceState& keyspace, const ActorId& actor, Time now);

@@ -56,6 +56,12 @@ class SYNCLINE_EXPORT HeldKeyspaces {
   // Returns whether a running hand-over concerns this keyspace.
   bool is_leaving(std::string_view name) const { return !leaving_.empty() && find_leaving(name); }
 
+  // ---- see Engine::pause_intake() ----
+  bool set_paused(const std::string& name, bool is_paused) {
+    return is_paused ? paused_.insert(name).second : paused_.erase(name) > 0;
+  }
+  bool is_paused(std::string_view name) const { return paused_.contains(name); }
+
   // ---- dropping; see KeyspaceAdmin::drop_copies() ----
   // Begins and ends the wait for another hub's copy. Meanwhile, answers about the keyspace are in doubt.
   void begin_dropping(std::string_view name) { dropping_.emplace(name); }
@@ -71,6 +77,7 @@ class SYNCLINE_EXPORT HeldKeyspaces {
   KeyspacePrefixes prefixes_;
   std::size_t keyspaces_max_ = 0;
   Names dropped_;
+  Names paused_;
   Names others_;                      // Open, and outside the prefixes. Empty unless these are narrow.
   std::optional<MemberShare> share_;  // Nothing if it is outdated.
   std::multiset<std::string, std::less<>> leaving_;

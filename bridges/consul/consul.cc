@@ -106,44 +106,47 @@ class ConsulFollower {
 
 }  // namespace
 
-struct ConsulMirror::Impl {
-  Impl(Replica& replica, ConsulOptions its_options)
-      : options(std::move(its_options)),
-        writer(options, [] { return false; }),
-        runner(replica, options.keyspace, options.retry_max) {}
+struct ConsulMirror::Impl final : bridges::MirrorRunner {
+  Impl(const SharedReplica& its_replica, ConsulOptions its_options)
+      : MirrorRunner(its_replica, its_options.keyspace, its_options.retry_max),
+        options(std::move(its_options)),
+        writer(options, [] { return false; }) {}
+
+  Error follow() override { return ConsulFollower(options, *this).follow(); }
 
   const ConsulOptions options;
   std::mutex writing;  // Guards `writer`.
   consul::ConsulClient writer;
-  bridges::MirrorRunner runner;
 };
 
 Result<ConsulMirror> ConsulMirror::start(Replica& replica, ConsulOptions options) {
   if (options.server.empty()) return failure(Errc::invalid_argument, "a mirror of Consul needs a `server`");
   if (const auto cleaned = consul::clean_token(options.token); !cleaned)
     return tl::unexpected(cleaned.error());
-  auto impl = std::make_unique<Impl>(replica, std::move(options));
-  impl->runner.start([&options = impl->options](bridges::MirrorRunner& runner) {
-    return ConsulFollower(options, runner).follow();
-  });
-  return ConsulMirror(std::move(impl));
+  auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options));
+  if (!impl) return tl::unexpected(impl.error());
+  return ConsulMirror(std::move(*impl));
 }
 
-ConsulMirror::ConsulMirror(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+ConsulMirror::ConsulMirror(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 ConsulMirror::ConsulMirror(ConsulMirror&&) noexcept = default;
 ConsulMirror& ConsulMirror::operator=(ConsulMirror&&) noexcept = default;
 ConsulMirror::~ConsulMirror() = default;
 
-MirrorStatus ConsulMirror::status() const { return impl_->runner.status(); }
+MirrorStatus ConsulMirror::status() const { return Impl::status_of(impl_.get()); }
 
 Result<void> ConsulMirror::put(std::string_view key, std::string_view value) {
-  const std::lock_guard lock(impl_->writing);
-  return impl_->writer.put(key, value);
+  return Dependent::with(impl_, [&](Impl& mirror) {
+    const std::lock_guard lock(mirror.writing);
+    return mirror.writer.put(key, value);
+  });
 }
 
 Result<void> ConsulMirror::erase(std::string_view key) {
-  const std::lock_guard lock(impl_->writing);
-  return impl_->writer.erase(key);
+  return Dependent::with(impl_, [&](Impl& mirror) {
+    const std::lock_guard lock(mirror.writing);
+    return mirror.writer.erase(key);
+  });
 }
 
 }  // namespace syncline

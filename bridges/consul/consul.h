@@ -42,10 +42,13 @@ struct ConsulOptions {
 //
 // Each key is a register with the value as text. Without Consul, the keyspace can still be read, and status()
 // tells its age. Quick changes of a key may arrive as one.
+//
+// It may move, and end anywhere. The end of its replica stops it. Then, after a move, and in a forked child,
+// it reports `closed`.
 class SYNCLINE_EXPORT ConsulMirror {
  public:
-  // Starts a mirror on a thread of its own. `replica` must outlive it and must not move. Doesn't wait for
-  // Consul. Fails with `invalid_argument` for wrong options.
+  // Starts a mirror on a thread of its own. Doesn't wait for Consul. Fails with `invalid_argument` for wrong
+  // options.
   static Result<ConsulMirror> start(Replica& replica, ConsulOptions options);
   ConsulMirror(ConsulMirror&&) noexcept;
   ConsulMirror& operator=(ConsulMirror&&) noexcept;
@@ -63,8 +66,8 @@ class SYNCLINE_EXPORT ConsulMirror {
 
  private:
   struct Impl;
-  explicit ConsulMirror(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit ConsulMirror(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace syncline

@@ -16,8 +16,8 @@ Result<std::shared_ptr<Order>> order_in_consul(ConsulOrderOptions options) {
                                  .authority = std::move(options.authority),
                                  .certificate = std::move(options.certificate),
                                  .key = std::move(options.key)};
-  return std::make_shared<bridges::OrderClient<consul::ConsulClient>>(std::move(options.prefix), connection,
-                                                                      [] { return false; });
+  return os::make_for_this_process<bridges::OrderClient<consul::ConsulClient>>(
+      std::move(options.prefix), connection, [] { return false; });
 }
 
 }  // namespace syncline

@@ -114,52 +114,63 @@ class Follower {
 
 }  // namespace
 
-struct EtcdMirror::Impl {
-  Impl(Replica& replica, EtcdOptions its_options)
-      : options(std::move(its_options)),
-        writer(options, [] { return false; }),
-        runner(replica, options.keyspace, options.retry_max) {}
+struct EtcdMirror::Impl final : bridges::MirrorRunner {
+  Impl(const SharedReplica& its_replica, EtcdOptions its_options)
+      : MirrorRunner(its_replica, its_options.keyspace, its_options.retry_max),
+        options(std::move(its_options)),
+        writer(options, [] { return false; }) {}
+
+  Error follow() override { return Follower(options, *this).follow(); }
 
   const EtcdOptions options;
   std::mutex writing;  // Guards `writer`.
   etcd::EtcdClient writer;
-  MirrorRunner runner;
 };
 
 Result<EtcdMirror> EtcdMirror::start(Replica& replica, EtcdOptions options) {
   if (options.servers.empty()) return failure(Errc::invalid_argument, "a mirror of etcd needs `servers`");
   if (const auto checked = etcd::check_login(options); !checked) return tl::unexpected(checked.error());
-  auto impl = std::make_unique<Impl>(replica, std::move(options));
-  impl->runner.start(
-      [&options = impl->options](MirrorRunner& runner) { return Follower(options, runner).follow(); });
-  return EtcdMirror(std::move(impl));
+  auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options));
+  if (!impl) return tl::unexpected(impl.error());
+  return EtcdMirror(std::move(*impl));
 }
 
-EtcdMirror::EtcdMirror(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+EtcdMirror::EtcdMirror(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 EtcdMirror::EtcdMirror(EtcdMirror&&) noexcept = default;
 EtcdMirror& EtcdMirror::operator=(EtcdMirror&&) noexcept = default;
 EtcdMirror::~EtcdMirror() = default;
 
-MirrorStatus EtcdMirror::status() const { return impl_->runner.status(); }
+MirrorStatus EtcdMirror::status() const { return Impl::status_of(impl_.get()); }
 
 Result<void> EtcdMirror::wait_for(std::int64_t revision, std::chrono::milliseconds timeout) const {
-  return impl_->runner.wait_for(revision, timeout);
+  return Dependent::with(impl_, [&](Impl& mirror) { return mirror.wait_for(revision, timeout); });
+}
+
+PendingCall EtcdMirror::wait_for_async(std::int64_t revision, std::chrono::milliseconds timeout,
+                                       Completion<void> done) const {
+  return Dependent::with(impl_, std::move(done), [&](Impl& mirror, Completion<void> taken) {
+    return mirror.wait_for_async(revision, timeout, std::move(taken));
+  });
 }
 
 Result<std::int64_t> EtcdMirror::put(std::string_view key, std::string_view value) {
-  const std::lock_guard lock(impl_->writing);
-  const std::int64_t copied = impl_->runner.status().revision;
-  auto revision = impl_->writer.put(key, value);
-  if (revision && *revision <= copied) impl_->runner.doubt(copied);
-  return revision;
+  return Dependent::with(impl_, [&](Impl& mirror) {
+    const std::lock_guard lock(mirror.writing);
+    const std::int64_t copied = Impl::status_of(&mirror).revision;
+    auto revision = mirror.writer.put(key, value);
+    if (revision && *revision <= copied) mirror.doubt(copied);
+    return revision;
+  });
 }
 
 Result<std::int64_t> EtcdMirror::erase(std::string_view key) {
-  const std::lock_guard lock(impl_->writing);
-  const std::int64_t copied = impl_->runner.status().revision;
-  auto revision = impl_->writer.erase(key);
-  if (revision && *revision < copied) impl_->runner.doubt(copied);  // Without such a key, it stays the same.
-  return revision;
+  return Dependent::with(impl_, [&](Impl& mirror) {
+    const std::lock_guard lock(mirror.writing);
+    const std::int64_t copied = Impl::status_of(&mirror).revision;
+    auto revision = mirror.writer.erase(key);
+    if (revision && *revision < copied) mirror.doubt(copied);  // Without such a key, it stays the same.
+    return revision;
+  });
 }
 
 }  // namespace syncline

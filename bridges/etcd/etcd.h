@@ -11,6 +11,7 @@
 
 #include "../../crdt/error.h"
 #include "../../crdt/export.h"
+#include "../../store/pending.h"
 #include "../../store/replica.h"
 #include "../mirror/mirror.h"
 #include "etcd_order.h"
@@ -45,10 +46,13 @@ struct EtcdOptions {
 // Each key is a register with the value as text: `keyspace.reg("app/limit").value()`. Keys that etcd changes
 // in one transaction change here in one update. Without etcd, the keyspace can still be read, and status()
 // tells its age.
+//
+// It may move, and end anywhere. The end of its replica stops it. Then, after a move, and in a forked child,
+// it reports `closed`.
 class SYNCLINE_EXPORT EtcdMirror {
  public:
-  // Starts a mirror on a thread of its own. `replica` must outlive it and must not move. Doesn't wait for
-  // etcd. Fails with `invalid_argument` for wrong options.
+  // Starts a mirror on a thread of its own. Doesn't wait for etcd. Fails with `invalid_argument` for wrong
+  // options.
   static Result<EtcdMirror> start(Replica& replica, EtcdOptions options);
   EtcdMirror(EtcdMirror&&) noexcept;
   EtcdMirror& operator=(EtcdMirror&&) noexcept;
@@ -58,6 +62,9 @@ class SYNCLINE_EXPORT EtcdMirror {
   // Waits until the keyspace has everything that etcd had at this revision. Fails with `timeout`, which has
   // the reason.
   Result<void> wait_for(std::int64_t revision, std::chrono::milliseconds timeout) const;
+  // Like wait_for(), but returns at once and gives the result to `done`.
+  PendingCall wait_for_async(std::int64_t revision, std::chrono::milliseconds timeout,
+                             Completion<void> done) const;
 
   // Writes a key of etcd, and returns the revision of the change. The keyspace has it a moment later; see
   // wait_for(). Fails with `network` if no server confirms the write. Nothing is queued, but the write may
@@ -68,8 +75,8 @@ class SYNCLINE_EXPORT EtcdMirror {
 
  private:
   struct Impl;
-  explicit EtcdMirror(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit EtcdMirror(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace syncline

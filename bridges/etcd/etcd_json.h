@@ -46,13 +46,13 @@ inline bool is_true(const Json& object, const char* field) {
 }
 
 inline const Json& object_in(const Json& object, const char* field) {
-  static const Json none = Json::object();
+  static const Json& none = *new Json(Json::object());  // A mirror may run while the program exits.
   const auto found = object.find(field);
   return found != object.end() && found->is_object() ? *found : none;
 }
 
 inline const Json& array_in(const Json& object, const char* field) {
-  static const Json none = Json::array();
+  static const Json& none = *new Json(Json::array());
   const auto found = object.find(field);
   return found != object.end() && found->is_array() ? *found : none;
 }

@@ -16,8 +16,8 @@ Result<std::shared_ptr<Order>> order_in_etcd(EtcdOrderOptions options) {
                                .user = std::move(options.user),
                                .password = std::move(options.password)};
   if (const auto checked = etcd::check_login(connection); !checked) return tl::unexpected(checked.error());
-  return std::make_shared<bridges::OrderClient<etcd::EtcdClient>>(std::move(options.prefix), connection,
-                                                                  [] { return false; });
+  return os::make_for_this_process<bridges::OrderClient<etcd::EtcdClient>>(std::move(options.prefix),
+                                                                           connection, [] { return false; });
 }
 
 }  // namespace syncline

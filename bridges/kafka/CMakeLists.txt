@@ -25,7 +25,10 @@ syncline_library(kafka UMBRELLA
     topic_table.h
     property_check.cc
     property_check.h
+    ../awaited_progress.h
+    ../openssl_at_exit.h
     ../retries.h
+    ../running_bridge.h
     ../shared_value.h
     ../trouble.h
     ../worker.h

@@ -3,52 +3,57 @@
 #include <algorithm>
 #include <utility>
 
+#include "bridges/awaited_progress.h"
 #include "bridges/kafka/topic_table.h"
 #include "bridges/retries.h"
+#include "bridges/running_bridge.h"
 #include "bridges/shared_value.h"
 
 namespace syncline {
 
-struct KafkaExport::Impl {
-  struct Progress {
-    Version written;  // What the topic has.
-    bool ended = false;
-  };
+struct KafkaExport::Impl final : bridges::RunningBridge {
+  Impl(const SharedReplica& its_replica, KafkaExportOptions its_options)
+      : RunningBridge(its_replica), options(std::move(its_options)) {}
 
-  Impl(Replica& its_replica, KafkaExportOptions its_options)
-      : replica(its_replica), options(std::move(its_options)), trouble(replica) {}
-
-  void run();
+  Result<void> start() override;
+  void run() override;
+  bridges::AwaitedProgress<Version>::Goal goal(const Version& version,
+                                               std::chrono::milliseconds timeout) const;
   Error write_until_failure(std::unique_ptr<kafka::TopicTable>& table, absl::FunctionRef<void()> succeeded);
 
-  Replica& replica;
   const KafkaExportOptions options;
-  bridges::Trouble trouble;
   bridges::SharedValue<KafkaExportMetrics> metrics;
-  bridges::SharedValue<Progress> progress;
-  bridges::Worker worker;
-  Subscription changes;  // Wakes the worker, so it must end first.
+  bridges::AwaitedProgress<Version> progress{*this};  // What the topic has.
+  Subscription changes;
 };
+
+Result<void> KafkaExport::Impl::start() {
+  if (auto outside = check_outside(); !outside) return outside;
+  changes = replica()
+                ->keyspace(options.keyspace)
+                .watch({}, [this](const EventBatch&) { worker().wake(); }, {.leaves_max = 0});
+  return RunningBridge::start();
+}
 
 void KafkaExport::Impl::run() {
   std::unique_ptr<kafka::TopicTable> table;
-  bridges::work_with_retries(worker, trouble, options.retry_max,
+  bridges::work_with_retries(worker(), trouble(), options.retry_max,
                              [&](auto succeeded) { return write_until_failure(table, succeeded); });
-  progress.change([](Progress& now) { now.ended = true; });
+  progress.close({Errc::closed, "the export has ended: " + error_of(this).value_or(stopped_error()).detail});
 }
 
 // Keeps the table if only a check fails, because a new one would end an export that has taken over meanwhile.
 Error KafkaExport::Impl::write_until_failure(std::unique_ptr<kafka::TopicTable>& table,
                                              absl::FunctionRef<void()> succeeded) {
-  const auto stopping = [this] { return worker.stopping(); };
-  const auto go_on = [this](kafka::TopicTable::Step) { return !worker.stopping(); };
+  const auto stopping = [this] { return worker().stopping(); };
+  const auto go_on = [this](kafka::TopicTable::Step) { return !worker().stopping(); };
   const auto count = [this](std::uint64_t KafkaExportMetrics::*metric) {
     metrics.change([metric](KafkaExportMetrics& all) { ++(all.*metric); });
   };
   const auto period = std::max(options.timeout, kafka::pause_min);
   auto next_check = std::chrono::steady_clock::now();
   if (!table) {
-    auto opened = kafka::TopicTable::open(replica, options, {stopping, go_on, count});
+    auto opened = kafka::TopicTable::open(*replica(), options, {stopping, go_on, count});
     if (!opened) return opened.error();
     table = std::move(*opened);
     next_check += period;
@@ -64,9 +69,10 @@ Error KafkaExport::Impl::write_until_failure(std::unique_ptr<kafka::TopicTable>&
       return std::move(written.error());
     }
     succeeded();
-    progress.change([&written](Progress& now) { now.written = std::move(*written); });
-    worker.wait(std::chrono::ceil<std::chrono::milliseconds>(next_check - std::chrono::steady_clock::now()));
-    if (worker.stopping()) return {Errc::closed, "the export stops"};
+    progress.change([&written](Version& now) { now = std::move(*written); });
+    worker().wait(
+        std::chrono::ceil<std::chrono::milliseconds>(next_check - std::chrono::steady_clock::now()));
+    if (worker().stopping()) return {Errc::closed, "the export stops"};
   }
 }
 
@@ -76,39 +82,45 @@ Result<KafkaExport> KafkaExport::start(Replica& replica, KafkaExportOptions opti
   if (options.keyspace == options.places)
     return failure(Errc::invalid_argument, "a Kafka export can't keep its place in the keyspace " +
                                                options.keyspace + " that it exports: set another `places`");
-  auto impl = std::make_unique<Impl>(replica, std::move(options));
-  Impl& export_ = *impl;
-  export_.changes =
-      replica.keyspace(export_.options.keyspace)
-          .watch({}, [&export_](const EventBatch&) { export_.worker.wake(); }, {.leaves_max = 0});
-  export_.worker.start([&export_] { export_.run(); });
-  return KafkaExport(std::move(impl));
+  auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options));
+  if (!impl) return tl::unexpected(impl.error());
+  return KafkaExport(std::move(*impl));
 }
 
-KafkaExport::KafkaExport(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+KafkaExport::KafkaExport(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 KafkaExport::KafkaExport(KafkaExport&&) noexcept = default;
 KafkaExport& KafkaExport::operator=(KafkaExport&&) noexcept = default;
 KafkaExport::~KafkaExport() = default;
 
-Result<void> KafkaExport::wait_for(const Version& version, std::chrono::milliseconds timeout) const {
-  bool arrived = false;
-  impl_->progress.wait(timeout, [&](const Impl::Progress& now) {
-    arrived = now.written.includes(version);
-    return arrived || now.ended;
-  });
-  if (arrived) return {};
-  const auto why = error();
-  const std::string reason = why ? ": " + why->detail : std::string();
-  if (impl_->progress.get().ended) return failure(Errc::closed, "the export has ended" + reason);
-  return failure(Errc::timeout, "topic " + impl_->options.topic + " doesn't have the changes after " +
-                                    std::to_string(timeout.count()) + " ms" + reason);
+bridges::AwaitedProgress<Version>::Goal KafkaExport::Impl::goal(const Version& version,
+                                                                std::chrono::milliseconds timeout) const {
+  const auto why_late = [this, timeout] {
+    const auto why = error_of(this);
+    return Error{Errc::timeout, "topic " + options.topic + " doesn't have the changes after " +
+                                    std::to_string(timeout.count()) + " ms" +
+                                    (why ? ": " + why->detail : std::string())};
+  };
+  return {timeout, [version](const Version& written) { return written.includes(version); }, why_late};
 }
 
-std::optional<Error> KafkaExport::error() const { return impl_->trouble.error(); }
+Result<void> KafkaExport::wait_for(const Version& version, std::chrono::milliseconds timeout) const {
+  return Dependent::with(impl_,
+                         [&](Impl& bridge) { return bridge.progress.wait(bridge.goal(version, timeout)); });
+}
+
+PendingCall KafkaExport::wait_for_async(const Version& version, std::chrono::milliseconds timeout,
+                                        Completion<void> done) const {
+  return Dependent::with(impl_, std::move(done), [&](Impl& bridge, Completion<void> taken) {
+    return bridge.progress.wait_async(bridge.goal(version, timeout), std::move(taken));
+  });
+}
+
+std::optional<Error> KafkaExport::error() const { return Impl::error_of(impl_.get()); }
 
 KafkaExportMetrics KafkaExport::metrics() const {
+  if (!Dependent::find(impl_)) return {};
   KafkaExportMetrics metrics = impl_->metrics.get();
-  metrics.failures = impl_->trouble.count();
+  metrics.failures = impl_->failures();
   return metrics;
 }
 

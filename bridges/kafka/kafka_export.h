@@ -12,6 +12,7 @@
 #include "../../crdt/error.h"
 #include "../../crdt/export.h"
 #include "../../crdt/version.h"
+#include "../../store/pending.h"
 #include "../../store/replica.h"
 
 namespace syncline {
@@ -53,10 +54,13 @@ struct KafkaExportMetrics {
 //
 // After a crash at any point, the next export continues. It may send some states again, but leaves none out.
 // If a second export of the keyspace to the topic starts, Kafka ends the first one.
+//
+// It may move, and end anywhere. The end of its replica stops it. Then, after a move, and in a forked child,
+// it reports `closed`.
 class SYNCLINE_EXPORT KafkaExport {
  public:
-  // Starts an export on a thread of its own. `replica` must outlive it and must not move. Doesn't wait for
-  // Kafka: until it can be reached, error() has the reason. Fails with `invalid_argument` for wrong options.
+  // Starts an export on a thread of its own. Doesn't wait for Kafka: until it can be reached, error() has the
+  // reason. Fails with `invalid_argument` for wrong options.
   static Result<KafkaExport> start(Replica& replica, KafkaExportOptions options);
   KafkaExport(KafkaExport&&) noexcept;
   KafkaExport& operator=(KafkaExport&&) noexcept;
@@ -66,6 +70,9 @@ class SYNCLINE_EXPORT KafkaExport {
   // Waits until the topic has all of `version`, which Keyspace::update() or Keyspace::version() returned.
   // Fails with `timeout`, which has the reason of error(), or with `closed` after the export has ended.
   Result<void> wait_for(const Version& version, std::chrono::milliseconds timeout) const;
+  // Like wait_for(), but returns at once and gives the result to `done`.
+  PendingCall wait_for_async(const Version& version, std::chrono::milliseconds timeout,
+                             Completion<void> done) const;
 
   // Returns why the export doesn't work at present and what it does next, or nothing if it works. With
   // `closed`, it has ended, because another export took over.
@@ -74,8 +81,8 @@ class SYNCLINE_EXPORT KafkaExport {
 
  private:
   struct Impl;
-  explicit KafkaExport(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit KafkaExport(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace syncline

@@ -55,14 +55,18 @@ struct KafkaImportMetrics {
 //
 // What the function writes and the message's place in the topic are one change. So after a crash at any
 // point, no message counts twice and none is left out, however long ago that was.
+//
+// It may move, and end anywhere. The end of its replica stops it. Then, after a move, and in a forked child,
+// it reports `closed`.
 class SYNCLINE_EXPORT KafkaImport {
  public:
-  // Writes what a message means. Runs inside Keyspace::update(), so it must not call the replica. If the
-  // update fails, the import stays at this message and tries again: ignore messages that can't be understood.
+  // Writes what a message means. Runs inside Keyspace::update() on the import's thread, also with an
+  // executor. If it throws or the update fails, the import stays at this message and tries again. So ignore
+  // messages that can't be understood.
   using Apply = std::function<void(Update&, const KafkaMessage&)>;
 
-  // Starts an import on a thread of its own. `replica` must outlive it and must not move. Doesn't wait for
-  // Kafka: until it can be reached, error() has the reason. Fails with `invalid_argument` for wrong options.
+  // Starts an import on a thread of its own. Doesn't wait for Kafka: until it can be reached, error() has the
+  // reason. Fails with `invalid_argument` for wrong options.
   static Result<KafkaImport> start(Replica& replica, KafkaImportOptions options, Apply apply);
   KafkaImport(KafkaImport&&) noexcept;
   KafkaImport& operator=(KafkaImport&&) noexcept;
@@ -78,8 +82,8 @@ class SYNCLINE_EXPORT KafkaImport {
 
  private:
   struct Impl;
-  explicit KafkaImport(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit KafkaImport(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace syncline

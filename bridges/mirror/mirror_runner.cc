@@ -11,23 +11,27 @@ constexpr std::chrono::minutes store_period{1};
 
 }  // namespace
 
-MirrorRunner::MirrorRunner(Replica& replica, const std::string& keyspace, std::chrono::milliseconds retry_max)
-    : replica_(replica), copy_(replica.keyspace(keyspace)), retry_max_(retry_max), trouble_(replica) {
+MirrorRunner::MirrorRunner(const SharedReplica& its_replica, const std::string& keyspace,
+                           std::chrono::milliseconds retry_max)
+    : RunningBridge(its_replica), copy_(its_replica->keyspace(keyspace)), retry_max_(retry_max) {}
+
+Result<void> MirrorRunner::start() {
+  if (auto outside = check_outside(); !outside) return outside;
   if (const auto place = copy_.place()) progress_.change([&place](Progress& now) { now.place = *place; });
+  return RunningBridge::start();
 }
 
-void MirrorRunner::start(Follow follow) {
-  worker_.start([this, follow = std::move(follow)] {
-    work_with_retries(worker_, trouble_, retry_max_, [&](absl::FunctionRef<void()> succeeded) {
-      succeeded_ = succeeded;
-      return follow(*this);
-    });
+void MirrorRunner::run() {
+  work_with_retries(worker(), trouble(), retry_max_, [this](absl::FunctionRef<void()> succeeded) {
+    succeeded_ = succeeded;
+    return follow();
   });
+  progress_.close(error_of(this).value_or(stopped_error()));
 }
 
 void MirrorRunner::rest_until(std::chrono::steady_clock::time_point time) {
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(time - std::chrono::steady_clock::now());
-  if (left.count() > 0) worker_.rest(left);
+  if (left.count() > 0) worker().rest(left);
 }
 
 Result<void> MirrorRunner::apply(const std::string& source, std::int64_t revision,
@@ -53,7 +57,7 @@ Result<void> MirrorRunner::apply_backlog(const std::string& source, std::int64_t
 Result<void> MirrorRunner::update_part(std::span<const MirroredKey> keys, std::span<const std::string> gone,
                                        Error why, std::chrono::milliseconds retry_after) {
   auto replaced = copy_.replace_part(keys, gone);
-  if (replaced) trouble_.report(std::move(why), retry_after);
+  if (replaced) trouble().report(std::move(why), retry_after);
   return replaced;
 }
 
@@ -85,12 +89,12 @@ Result<void> MirrorRunner::keep(const std::string& source, std::int64_t revision
 }
 
 MirrorPlace MirrorRunner::place_now(const std::string& source, std::int64_t revision) const {
-  return {source, revision, replica_.now().wall};
+  return {source, revision, replica()->now().wall};
 }
 
 void MirrorRunner::report(const MirrorPlace& place, std::uint64_t Progress::*counts) {
   succeeded_();  // First, so that a caller of wait_for() doesn't see the old error.
-  const auto now = replica_.now().monotonic;
+  const auto now = replica()->now().monotonic;
   progress_.change([&](Progress& progress) {
     progress.place = place;
     progress.checked = now;
@@ -100,32 +104,45 @@ void MirrorRunner::report(const MirrorPlace& place, std::uint64_t Progress::*cou
   if (counts != nullptr) stored_at_ = place.complete_at;
 }
 
-MirrorStatus MirrorRunner::status() const {
-  const Progress progress = progress_.get();
+MirrorStatus MirrorRunner::status_of(const MirrorRunner* mirror) {
   MirrorStatus status;
+  if (mirror == nullptr || mirror->replica().is_inherited()) return {.error = ended(mirror)};
+  const Progress progress = mirror->progress_.get();
   status.revision = progress.place.revision;
-  const Time now = replica_.now();
+  const Time now = mirror->replica()->now();
   if (progress.checked) {
     status.age = now.monotonic - *progress.checked;
   } else if (progress.place.revision != 0) {
     status.age = std::max(now.wall - progress.place.complete_at, std::chrono::milliseconds(0));
   }
-  status.error = trouble_.error();
+  status.error = error_of(mirror);
   status.updates = progress.updates;
   status.full_reads = progress.full_reads;
-  status.failures = trouble_.count();
+  status.failures = mirror->failures();
   return status;
 }
 
-Result<void> MirrorRunner::wait_for(std::int64_t revision, std::chrono::milliseconds timeout) const {
-  const bool arrived = progress_.wait(timeout, [revision](const Progress& progress) {
+AwaitedProgress<MirrorRunner::Progress>::Goal MirrorRunner::goal(std::int64_t revision,
+                                                                 std::chrono::milliseconds timeout) const {
+  const auto has_arrived = [revision](const Progress& progress) {
     return progress.place.revision >= revision && !progress.is_doubted;
-  });
-  if (arrived) return {};
-  const auto why = trouble_.error();
-  return failure(Errc::timeout, "the mirror is at revision " +
+  };
+  const auto why_late = [this, revision] {
+    const auto why = error_of(this);
+    return Error{Errc::timeout, "the mirror is at revision " +
                                     std::to_string(progress_.get().place.revision) + " and not at " +
-                                    std::to_string(revision) + (why ? ": " + why->detail : std::string()));
+                                    std::to_string(revision) + (why ? ": " + why->detail : std::string())};
+  };
+  return {timeout, has_arrived, why_late};
+}
+
+Result<void> MirrorRunner::wait_for(std::int64_t revision, std::chrono::milliseconds timeout) const {
+  return progress_.wait(goal(revision, timeout));
+}
+
+PendingCall MirrorRunner::wait_for_async(std::int64_t revision, std::chrono::milliseconds timeout,
+                                         Completion<void> done) {
+  return progress_.wait_async(goal(revision, timeout), std::move(done));
 }
 
 void MirrorRunner::doubt(std::int64_t revision) {

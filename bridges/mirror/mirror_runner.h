@@ -11,10 +11,11 @@
 #include <span>
 #include <string>
 
+#include "bridges/awaited_progress.h"
 #include "bridges/mirror/mirror.h"
 #include "bridges/mirror/mirrored_keyspace.h"
 #include "bridges/retries.h"
-#include "bridges/shared_value.h"
+#include "bridges/running_bridge.h"
 #include "crdt/export.h"
 
 namespace syncline::bridges {
@@ -24,19 +25,13 @@ inline std::chrono::milliseconds usable_check_period(std::chrono::milliseconds w
   return std::max(wanted, std::chrono::milliseconds(100));
 }
 
-class SYNCLINE_EXPORT MirrorRunner {
+class SYNCLINE_EXPORT MirrorRunner : public RunningBridge {
  public:
-  // Copies changes until something fails, and returns the reason. Runs on the mirror's thread.
-  using Follow = std::function<Error(MirrorRunner&)>;
+  MirrorRunner(const SharedReplica& its_replica, const std::string& keyspace,
+               std::chrono::milliseconds retry_max);
 
-  // `replica` must outlive the mirror.
-  MirrorRunner(Replica& replica, const std::string& keyspace, std::chrono::milliseconds retry_max);
-  void start(Follow follow);
-  // Waits until the thread has ended.
-  void stop() { worker_.stop(); }
-
-  // ---- for Follow ----
-  bool stopping() const { return worker_.stopping(); }
+  // ---- for follow() ----
+  bool stopping() const { return worker().stopping(); }
   // Waits until this time, or until the mirror stops.
   void rest_until(std::chrono::steady_clock::time_point time);
   // Returns what was copied, by this mirror or an earlier one.
@@ -56,9 +51,11 @@ class SYNCLINE_EXPORT MirrorRunner {
                            std::chrono::milliseconds retry_after);
 
   // ---- for any thread ----
-  MirrorStatus status() const;
+  // `mirror` may be null.
+  static MirrorStatus status_of(const MirrorRunner* mirror);
   // Waits until the keyspace has everything up to the revision. Fails with `timeout`, which has the reason.
   Result<void> wait_for(std::int64_t revision, std::chrono::milliseconds timeout) const;
+  PendingCall wait_for_async(std::int64_t revision, std::chrono::milliseconds timeout, Completion<void> done);
   // Makes wait_for() wait for the next comparison if the copy is still at `revision`. Call it when the system
   // turns out to be behind that revision, as after a restore.
   void doubt(std::int64_t revision);
@@ -72,19 +69,22 @@ class SYNCLINE_EXPORT MirrorRunner {
     std::uint64_t full_reads = 0;
   };
 
+  // Copies changes until something fails, and returns the reason. Runs on the mirror's thread.
+  virtual Error follow() = 0;
+  Result<void> start() override;
+  void run() override;
+
+  AwaitedProgress<Progress>::Goal goal(std::int64_t revision, std::chrono::milliseconds timeout) const;
   Result<void> write_all(const MirrorPlace& place, std::span<const MirroredKey> all,
                          std::uint64_t Progress::*counts);
   MirrorPlace place_now(const std::string& source, std::int64_t revision) const;
   void report(const MirrorPlace& place, std::uint64_t Progress::*counts);
 
-  Replica& replica_;
   MirroredKeyspace copy_;
   std::chrono::milliseconds retry_max_;
   std::chrono::milliseconds stored_at_{0};  // When the place was stored last, on the wall clock.
   std::function<void()> succeeded_;         // Set while `follow` runs.
-  Trouble trouble_;
-  SharedValue<Progress> progress_;
-  Worker worker_;
+  AwaitedProgress<Progress> progress_{*this};
 };
 
 }  // namespace syncline::bridges

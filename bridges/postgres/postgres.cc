@@ -7,38 +7,38 @@
 #include "bridges/postgres/failure.h"
 #include "bridges/postgres/session.h"
 #include "bridges/retries.h"
+#include "bridges/running_bridge.h"
 
 namespace syncline {
 
 using postgres::Clock;
 using postgres::Layout;
 
-struct PostgresBridge::Impl {
-  Impl(Replica& its_replica, PostgresOptions its_options, Layout its_layout)
-      : replica(its_replica),
-        options(std::move(its_options)),
-        layout(std::move(its_layout)),
-        trouble(replica) {
-    worker.start([this] {
-      bridges::work_with_retries(
-          worker, trouble, options.retry_max,
-          [this](absl::FunctionRef<void()> succeeded) { return run_session(succeeded); });
-    });
+struct PostgresBridge::Impl final : bridges::RunningBridge {
+  Impl(const SharedReplica& its_replica, PostgresOptions its_options, Layout its_layout)
+      : RunningBridge(its_replica), options(std::move(its_options)), layout(std::move(its_layout)) {}
+
+  void run() override {
+    bridges::work_with_retries(
+        worker(), trouble(), options.retry_max,
+        [this](absl::FunctionRef<void()> succeeded) { return run_session(succeeded); });
+    progress.close(stopped_error());
   }
-  ~Impl() {
+  void shut_down() override {
     alarm.stop();
-    worker.stop();
+    RunningBridge::shut_down();
   }
-  Impl(const Impl&) = delete;
-  Impl& operator=(const Impl&) = delete;
+  postgres::SharedProgress::Goal caught_up(std::chrono::milliseconds timeout);
+  PostgresStatus status() const;
 
   Error run_session(absl::FunctionRef<void()> succeeded) {
     try {
-      postgres::BridgeSession session(replica, options, layout, alarm, progress);
+      postgres::BridgeSession session(*replica(), options, layout, alarm, progress);
       for (;; session.rest())
         if (session.run_round()) succeeded();
     } catch (postgres::Failure& failure) {
-      while (alarm.is_stopped() && !worker.stopping()) worker.rest(options.timeout);  // A stop is no trouble.
+      while (alarm.is_stopped() && !worker().stopping())
+        worker().rest(options.timeout);  // A stop is no trouble.
       progress.change([](postgres::Progress& each) {
         each.status.obstacle.clear();
         each.status.copying.reset();
@@ -49,13 +49,10 @@ struct PostgresBridge::Impl {
     }
   }
 
-  Replica& replica;
   const PostgresOptions options;
   const Layout layout;
   postgres::Alarm alarm;
-  postgres::SharedProgress progress;
-  bridges::Trouble trouble;
-  bridges::Worker worker;
+  postgres::SharedProgress progress{*this};
 };
 
 Result<std::vector<std::string>> PostgresBridge::judged_prefixes(const PostgresOptions& options) {
@@ -85,41 +82,60 @@ Result<std::vector<PostgresProblem>> PostgresBridge::check(const PostgresOptions
 Result<PostgresBridge> PostgresBridge::start(Replica& replica, PostgresOptions options) {
   try {
     Layout layout = postgres::or_give_up(Layout::of(options, replica.held_prefixes()));
-    return PostgresBridge(std::make_unique<Impl>(replica, std::move(options), std::move(layout)));
+    auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options), std::move(layout));
+    if (!impl) return tl::unexpected(impl.error());
+    return PostgresBridge(std::move(*impl));
   } catch (postgres::Failure& failure) {
     return tl::unexpected(std::move(failure.error));
   }
 }
 
-PostgresBridge::PostgresBridge(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+PostgresBridge::PostgresBridge(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 PostgresBridge::PostgresBridge(PostgresBridge&&) noexcept = default;
 PostgresBridge& PostgresBridge::operator=(PostgresBridge&&) noexcept = default;
 PostgresBridge::~PostgresBridge() = default;
 
-Result<void> PostgresBridge::catch_up(std::chrono::milliseconds timeout) const {
-  const Clock::time_point now = Clock::now();
-  const auto has_settled = [&](const postgres::Progress& progress) {
-    if (progress.settled_at >= now) return true;
-    impl_->alarm.ring();  // Asks for another round.
+postgres::SharedProgress::Goal PostgresBridge::Impl::caught_up(std::chrono::milliseconds timeout) {
+  const auto has_settled = [this, now = Clock::now()](const postgres::Progress& reached) {
+    if (reached.settled_at >= now) return true;
+    alarm.ring();  // Asks for another round.
     return false;
   };
-  if (impl_->progress.wait(timeout, has_settled)) return {};
-  const PostgresStatus its = status();
-  const std::string reason = its.error               ? its.error->detail
-                             : !its.obstacle.empty() ? its.obstacle
-                             : !its.delayed.empty()  ? "an edit waits, because " + its.delayed.begin()->second
-                                                     : "it is still at work";
-  return failure(Errc::timeout, "the bridge hasn't caught up in time: " + reason);
+  const auto why_late = [this] {
+    const PostgresStatus its = status();
+    const std::string reason = its.error               ? its.error->detail
+                               : !its.obstacle.empty() ? its.obstacle
+                               : !its.delayed.empty()
+                                   ? "an edit waits, because " + its.delayed.begin()->second
+                                   : "it is still at work";
+    return Error{Errc::timeout, "the bridge hasn't caught up in time: " + reason};
+  };
+  return {timeout, has_settled, why_late};
+}
+
+Result<void> PostgresBridge::catch_up(std::chrono::milliseconds timeout) const {
+  return Dependent::with(impl_,
+                         [&](Impl& bridge) { return bridge.progress.wait(bridge.caught_up(timeout)); });
+}
+
+PendingCall PostgresBridge::catch_up_async(std::chrono::milliseconds timeout, Completion<void> done) const {
+  return Dependent::with(impl_, std::move(done), [&](Impl& bridge, Completion<void> taken) {
+    return bridge.progress.wait_async(bridge.caught_up(timeout), std::move(taken));
+  });
+}
+
+PostgresStatus PostgresBridge::Impl::status() const {
+  postgres::Progress reached = progress.get();
+  reached.status.error = error_of(this);
+  reached.status.failures = failures();
+  if (reached.current_at)
+    reached.status.age =
+        std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - *reached.current_at);
+  return std::move(reached.status);
 }
 
 PostgresStatus PostgresBridge::status() const {
-  postgres::Progress progress = impl_->progress.get();
-  progress.status.error = impl_->trouble.error();
-  progress.status.failures = impl_->trouble.count();
-  if (progress.current_at)
-    progress.status.age =
-        std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - *progress.current_at);
-  return std::move(progress.status);
+  return Dependent::find(impl_) ? impl_->status() : PostgresStatus{.error = Dependent::ended(impl_.get())};
 }
 
 }  // namespace syncline

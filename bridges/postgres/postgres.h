@@ -12,6 +12,7 @@
 
 #include "../../crdt/error.h"
 #include "../../crdt/export.h"
+#include "../../store/pending.h"
 #include "../../store/replica.h"
 
 namespace syncline {
@@ -88,6 +89,9 @@ struct PostgresStatus {
 // The bridge owns the keyspaces that fit its tables: it erases each document there that isn't a row. If the
 // replica has ReplicaOptions::hold, it serves only the keyspaces that this covers. Several replicas may run
 // the same bridge at once; each edit still gets one verdict. Any thread may call it.
+//
+// It may move, and end anywhere. The end of its replica stops it. Then, after a move, and in a forked child,
+// it reports `closed`.
 class SYNCLINE_EXPORT PostgresBridge {
  public:
   // Returns what hubs and apps need as ReplicaOptions::judged. Fails like start().
@@ -98,9 +102,8 @@ class SYNCLINE_EXPORT PostgresBridge {
   // with `network` or `timeout` if no server answers, and with `denied` if the login is refused.
   static Result<std::vector<PostgresProblem>> check(const PostgresOptions& options);
 
-  // Starts the bridge on a thread of its own. `replica` must outlive it and must not move. Doesn't wait for
-  // PostgreSQL: until it can be reached, status() has the reason. Fails with `invalid_argument` for wrong
-  // options.
+  // Starts the bridge on a thread of its own. Doesn't wait for PostgreSQL: until it can be reached, status()
+  // has the reason. Fails with `invalid_argument` for wrong options.
   static Result<PostgresBridge> start(Replica& replica, PostgresOptions options);
   PostgresBridge(PostgresBridge&&) noexcept;
   PostgresBridge& operator=(PostgresBridge&&) noexcept;
@@ -110,12 +113,14 @@ class SYNCLINE_EXPORT PostgresBridge {
   // Waits until no edit waits here, and the documents show all that PostgreSQL had committed before the call.
   // Fails with `timeout`, which has the reason of status().
   Result<void> catch_up(std::chrono::milliseconds timeout) const;
+  // Like catch_up(), but returns at once and gives the result to `done`.
+  PendingCall catch_up_async(std::chrono::milliseconds timeout, Completion<void> done) const;
   PostgresStatus status() const;
 
  private:
   struct Impl;
-  explicit PostgresBridge(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit PostgresBridge(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace syncline

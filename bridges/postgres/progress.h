@@ -5,9 +5,9 @@
 
 #include <optional>
 
+#include "bridges/awaited_progress.h"
 #include "bridges/postgres/database/alarm.h"
 #include "bridges/postgres/postgres.h"
-#include "bridges/shared_value.h"
 
 namespace syncline::postgres {
 
@@ -19,6 +19,6 @@ struct Progress {
   std::optional<Clock::time_point> settled_at;
 };
 
-using SharedProgress = bridges::SharedValue<Progress>;
+using SharedProgress = bridges::AwaitedProgress<Progress>;
 
 }  // namespace syncline::postgres

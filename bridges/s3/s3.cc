@@ -196,7 +196,7 @@ Result<std::shared_ptr<FileStorage>> open_s3_storage(S3Options options) {
   Result<std::string> authority;
   if (!options.authority_file.empty()) authority = read_pem("authority", options.authority_file);
   if (!authority) return tl::unexpected(authority.error());
-  return std::make_shared<S3Storage>(options, *std::move(authority));
+  return os::make_for_this_process<S3Storage>(options, *std::move(authority));
 }
 
 }  // namespace syncline

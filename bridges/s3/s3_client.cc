@@ -71,6 +71,7 @@ S3Client::S3Client(S3Options options, std::string authority_pem)
 S3Client::~S3Client() = default;
 
 Result<S3Client::Reply> S3Client::send(const Ask& ask) {
+  if (auto ours = user_.check(); !ours) return tl::unexpected(ours.error());
   std::unique_lock lock(mutex_);
   if (idle_.empty()) idle_.push_back(std::make_unique<Line>(*this));
   std::unique_ptr<Line> line = std::move(idle_.back());

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "bridges/first_user.h"
 #include "bridges/http.h"
 #include "bridges/s3/s3.h"
 
@@ -58,6 +59,7 @@ class S3Client {
   const S3Options options_;
   const std::string authority_pem_;
   std::atomic<bool> is_interrupted_{false};
+  FirstUser user_;
   std::mutex mutex_;
   std::vector<std::unique_ptr<Line>> idle_;
 };

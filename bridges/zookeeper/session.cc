@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "bridges/secrets.h"
+#include "store/system/thread.h"
 
 namespace syncline::zookeeper {
 namespace {
@@ -44,9 +45,11 @@ Result<std::unique_ptr<Session>> Session::open(const ZooKeeperOptions& options,
     return syncline::failure(Errc::network,
                              "ZooKeeper at " + session->servers_ +
                                  ": `servers` takes only hosts and ports: set `user` and `password`");
-  session->handle_ =
-      zookeeper_init2(options.servers.c_str(), on_session, static_cast<int>(options.session_timeout.count()),
-                      nullptr, session.get(), 0, [](const char*) {});
+  os::with_signals_blocked([&] {  // The client starts two threads.
+    session->handle_ = zookeeper_init2(options.servers.c_str(), on_session,
+                                       static_cast<int>(options.session_timeout.count()), nullptr,
+                                       session.get(), 0, [](const char*) {});
+  });
   if (session->handle_ == nullptr)
     return syncline::failure(Errc::network,
                              "ZooKeeper at " + session->servers_ + ": " + std::strerror(errno));

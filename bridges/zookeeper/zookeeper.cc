@@ -196,12 +196,14 @@ Error follow_zookeeper(const ZooKeeperOptions& options, MirrorRunner& runner) {
 
 }  // namespace
 
-struct ZooKeeperMirror::Impl {
-  Impl(Replica& replica, ZooKeeperOptions its_options)
-      : options(std::move(its_options)), runner(replica, options.keyspace, options.retry_max) {}
+struct ZooKeeperMirror::Impl final : bridges::MirrorRunner {
+  Impl(const SharedReplica& its_replica, ZooKeeperOptions its_options)
+      : MirrorRunner(its_replica, its_options.keyspace, its_options.retry_max),
+        options(std::move(its_options)) {}
+
+  Error follow() override { return follow_zookeeper(options, *this); }
 
   const ZooKeeperOptions options;
-  MirrorRunner runner;
 };
 
 Result<ZooKeeperMirror> ZooKeeperMirror::start(Replica& replica, ZooKeeperOptions options) {
@@ -211,17 +213,16 @@ Result<ZooKeeperMirror> ZooKeeperMirror::start(Replica& replica, ZooKeeperOption
     return failure(Errc::invalid_argument,
                    "a path of ZooKeeper starts with / and doesn't end with it, unlike " + options.path);
   if (const auto checked = zookeeper::check_login(options); !checked) return tl::unexpected(checked.error());
-  auto impl = std::make_unique<Impl>(replica, std::move(options));
-  impl->runner.start(
-      [&options = impl->options](MirrorRunner& runner) { return follow_zookeeper(options, runner); });
-  return ZooKeeperMirror(std::move(impl));
+  auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options));
+  if (!impl) return tl::unexpected(impl.error());
+  return ZooKeeperMirror(std::move(*impl));
 }
 
-ZooKeeperMirror::ZooKeeperMirror(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+ZooKeeperMirror::ZooKeeperMirror(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 ZooKeeperMirror::ZooKeeperMirror(ZooKeeperMirror&&) noexcept = default;
 ZooKeeperMirror& ZooKeeperMirror::operator=(ZooKeeperMirror&&) noexcept = default;
 ZooKeeperMirror::~ZooKeeperMirror() = default;
 
-MirrorStatus ZooKeeperMirror::status() const { return impl_->runner.status(); }
+MirrorStatus ZooKeeperMirror::status() const { return Impl::status_of(impl_.get()); }
 
 }  // namespace syncline

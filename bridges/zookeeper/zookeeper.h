@@ -40,10 +40,13 @@ struct ZooKeeperOptions {
 // Each node is a register with its data as text, under its path: `keyspace.reg("/shop/limit").value()`.
 // Without ZooKeeper, the keyspace can still be read, and status() tells its age. Quick changes of a node may
 // arrive as one.
+//
+// It may move, and end anywhere. The end of its replica stops it. Then, after a move, and in a forked child,
+// it reports `closed`.
 class SYNCLINE_EXPORT ZooKeeperMirror {
  public:
-  // Starts a mirror on a thread of its own. `replica` must outlive it and must not move. Doesn't wait for
-  // ZooKeeper. Fails with `invalid_argument` for wrong options.
+  // Starts a mirror on a thread of its own. Doesn't wait for ZooKeeper. Fails with `invalid_argument` for
+  // wrong options.
   static Result<ZooKeeperMirror> start(Replica& replica, ZooKeeperOptions options);
   ZooKeeperMirror(ZooKeeperMirror&&) noexcept;
   ZooKeeperMirror& operator=(ZooKeeperMirror&&) noexcept;
@@ -54,8 +57,8 @@ class SYNCLINE_EXPORT ZooKeeperMirror {
 
  private:
   struct Impl;
-  explicit ZooKeeperMirror(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit ZooKeeperMirror(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace syncline

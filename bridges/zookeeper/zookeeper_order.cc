@@ -77,8 +77,8 @@ Result<std::shared_ptr<Order>> order_in_zookeeper(ZooKeeperOrderOptions options)
     return tl::unexpected(checked.error());
   auto acl = zookeeper::parse_acl(options.acl, connection.user);
   if (!acl) return tl::unexpected(acl.error());
-  return std::make_shared<bridges::OrderClient<Sessions>>(options.path + "/", std::move(connection),
-                                                          std::move(*acl));
+  return os::make_for_this_process<bridges::OrderClient<Sessions>>(options.path + "/", std::move(connection),
+                                                                   std::move(*acl));
 }
 
 }  // namespace syncline

@@ -25,22 +25,22 @@ PeerAdmission::PeerAdmission(Replica& replica, const NodeOptions& options)
 
 Result<void> PeerAdmission::use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only) {
   const std::lock_guard lock(starting_grants_);
-  if (!grant_options_) return {};
+  if (!grant_options_ || are_grants_stopped_) return {};
   if (const auto running = credentials_->grants()) {
     running->use(std::move(rules), roles_only);
     return {};
   }
   if (grant_options_->keyspace.empty() && !has_any_roles(rules.get())) return {};
   if (grant_options_->keyspace.empty()) grant_options_->keyspace = default_grants_keyspace;
-  auto started = GrantHub::start(replica_, *grant_options_, std::move(rules), roles_only);
+  auto started = GrantHub::start(*replica_, *grant_options_, std::move(rules), roles_only);
   if (!started) return tl::unexpected(started.error());
   credentials_->use_grants(std::move(*started));
+  if (are_grants_stopped_) stop_grants();
   return {};
 }
 
 void PeerAdmission::stop_grants() {
-  const std::lock_guard lock(starting_grants_);
-  grant_options_.reset();
+  are_grants_stopped_ = true;
   if (const auto running = credentials_->grants()) running->stop();
 }
 
@@ -63,7 +63,7 @@ void PeerAdmission::Visit::prove(Proof proof) {
   admission_.credentials_->add_roles(proof);
   if (Credentials::Files files = admission_.credentials_->files(); files && files->asks_about(proof)) {
     asking_ = std::move(files);
-    for (const std::string& keyspace : admission_.replica_.keyspaces()) asking_->answer(proof, keyspace);
+    for (const std::string& keyspace : admission_.replica_->keyspaces()) asking_->answer(proof, keyspace);
     if (const auto& roles = proof.rules.roles())
       for (const Grant& each : roles->entries()) asking_->answer(proof, each.keyspace);
     checked_ = asking_;
@@ -71,7 +71,7 @@ void PeerAdmission::Visit::prove(Proof proof) {
   // A limited hub learns its access only to keyspaces that exist, and must know that it can't change this
   // one.
   if (proof.rules.of(members_keyspace) == Access::write)
-    static_cast<void>(admission_.replica_.keyspace(members_keyspace));
+    static_cast<void>(admission_.replica_->keyspace(members_keyspace));
   link_.limit_peer(proof.rules);
   link_.name_peer(proof.name);
   peer_.proof = std::move(proof);

@@ -19,6 +19,7 @@
 #include "net/grants/grant_hub.h"
 #include "net/peers/adoptions.h"
 #include "net/peers/quota.h"
+#include "store/replica/shared_replica.h"
 
 namespace syncline {
 
@@ -32,7 +33,6 @@ class PeerAdmission {
   class Visit;
   using Milliseconds = std::chrono::milliseconds;
 
-  // `replica` must outlive all calls.
   PeerAdmission(Replica& replica, const NodeOptions& options);
 
   const std::shared_ptr<Credentials>& credentials() const { return credentials_; }
@@ -50,10 +50,10 @@ class PeerAdmission {
   void stop_grants();
 
  private:
-  Milliseconds now() const { return replica_.now().monotonic; }
-  Credentials::Moment wall() const { return Credentials::Moment(replica_.now().wall); }
+  Milliseconds now() const { return replica_->now().monotonic; }
+  Credentials::Moment wall() const { return Credentials::Moment(replica_->now().wall); }
 
-  Replica& replica_;
+  const SharedReplica replica_;
   const std::size_t devices_max_;
   const std::size_t bytes_per_second_;
   const std::size_t changes_per_second_;
@@ -62,8 +62,9 @@ class PeerAdmission {
   std::atomic<std::uint64_t> links_{0};
   std::atomic<std::uint64_t> adoption_calls_{0};
 
+  std::atomic<bool> are_grants_stopped_{false};
   std::mutex starting_grants_;                      // Guards `grant_options_`.
-  std::optional<GrantHub::Options> grant_options_;  // Empty on a device, and after stop_grants().
+  std::optional<GrantHub::Options> grant_options_;  // Empty on a device.
 
   std::mutex mutex_;  // Guards the fields below. No call of the replica happens under it.
   std::size_t devices_ = 0;

@@ -5,11 +5,10 @@
 #include <condition_variable>
 #include <functional>
 #include <mutex>
-#include <system_error>
-#include <thread>
 #include <utility>
 
 #include "crdt/error.h"
+#include "store/system/thread.h"
 
 namespace syncline::granting {
 
@@ -20,21 +19,20 @@ class Errand {
   Errand(const Errand&) = delete;
   Errand& operator=(const Errand&) = delete;
 
+  // `job` must keep this object alive.
   Result<void> start(const std::function<std::chrono::milliseconds()>& job) {
-    try {
-      thread_ = std::thread([this, job] {
-        for (std::chrono::milliseconds pause{0}; waits_for_turn(pause);) pause = job();
-      });
-    } catch (const std::system_error& error) {
-      return failure(Errc::limit, std::string("a thread for grants can't be started: ") + error.what());
-    }
+    auto thread = os::Thread::start("sl-grants", [this, job] {
+      for (std::chrono::milliseconds pause{0}; waits_for_turn(pause);) pause = job();
+    });
+    if (!thread) return tl::unexpected(thread.error());
+    thread_ = std::move(*thread);
     return {};
   }
   void ring() { raise(is_rung_); }
   // Waits for a running job.
   void stop() {
     raise(stops_);
-    if (thread_.joinable()) thread_.join();
+    thread_.wait();
   }
 
  private:
@@ -54,7 +52,7 @@ class Errand {
   std::condition_variable changed_;
   bool is_rung_ = false;
   bool stops_ = false;
-  std::thread thread_;
+  os::Thread thread_;
 };
 
 }  // namespace syncline::granting

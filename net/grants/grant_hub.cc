@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
-#include <shared_mutex>
+#include <mutex>
 #include <utility>
 
 #include "net/grants/deleted_copies.h"
@@ -10,6 +10,7 @@
 #include "net/grants/grant_clerk.h"
 #include "net/grants/link_requests.h"
 #include "net/login/users.h"
+#include "store/replica/shared_replica.h"
 
 namespace syncline {
 namespace granting {
@@ -45,12 +46,12 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
   RunningGrants(Replica& replica, Options options)
       : replica_(replica),
         options_(std::move(options)),
-        host_(Grants(replica)),
-        grants_(replica.keyspace(options_.keyspace)),
-        footing_(replica, options_.keyspace, options_.joins),
+        host_(Grants(*replica_)),
+        grants_(replica_->keyspace(options_.keyspace)),
+        footing_(*replica_, options_.keyspace, options_.joins),
         cache_(grants_, nullptr),
-        copies_(replica),
-        requests_(replica, *this) {}
+        copies_(*replica_),
+        requests_(*replica_, *this) {}
 
   Result<void> begin() {
     const WatchOptions only_keys{.leaves_max = 4'096,
@@ -63,20 +64,20 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
       follow_footing();
       chores_.ring();
     }));
-    watches_.push_back(Grants(replica_).watch([this] { answering_.ring(); }));
+    watches_.push_back(Grants(*replica_).watch([this] { answering_.ring(); }));
     footing_.review();
     follow_footing();
     copies_.drop();  // Before any peer gets them.
-    if (auto started = chores_.start([this] { return do_chores(); }); !started) return started;
-    return answering_.start([this] { return requests_.answer_next() ? Pause(0) : long_pause; });
+    const auto kept = shared_from_this();
+    if (auto started = chores_.start([this, kept] { return do_chores(); }); !started) return started;
+    return answering_.start([this, kept] { return requests_.answer_next() ? Pause(0) : long_pause; });
   }
 
   void stop() override {
-    is_stopped_ = true;
+    const bool was_stopped = is_stopped_.exchange(true);
     chores_.stop();
     answering_.stop();
-    const std::lock_guard no_requests(running_);
-    watches_.clear();
+    if (!was_stopped) watches_.clear();
   }
 
   void use(std::shared_ptr<const RulesFile> rules, bool roles_only) override {
@@ -110,7 +111,6 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
 
   Result<GrantAnswer> answer(const GrantRequest& request, std::string_view name, const AccessRules& access,
                              bool is_operator, std::chrono::milliseconds timeout) override {
-    const std::shared_lock lock(running_);
     if (is_stopped_) return failure(Errc::closed, "the node was stopped");
     if (roles_in(access) != nullptr && roles_in(access)->kind() == HubRoles::Kind::deleted)
       return failure(Errc::denied, "this user was deleted");
@@ -120,7 +120,7 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
     };
     const GrantChange::Asker asker{user_named(name), is_operator, is_stopped};
     auto result =
-        GrantClerk({replica_, options_.cluster, footing_, cache_}, asker, access, timeout).answer(request);
+        GrantClerk({*replica_, options_.cluster, footing_, cache_}, asker, access, timeout).answer(request);
     if (request.only_reads()) return result;
     ++(result ? changes_ : refusals_);
     if (result) apply_at_once(request, asker.user);
@@ -188,7 +188,7 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
     return copies_.drop() && footing_.state() == Footing::State::current ? long_pause : short_pause;
   }
 
-  Replica& replica_;
+  const SharedReplica replica_;
   const Options options_;
   const GrantHost host_;
   Keyspace grants_;
@@ -200,7 +200,6 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
   std::atomic<std::uint64_t> changes_{0};
   std::atomic<std::uint64_t> refusals_{0};
   std::atomic<bool> is_stopped_{false};
-  std::shared_mutex running_;  // Requests share it.
   Errand chores_;
   Errand answering_;
   std::vector<Subscription> watches_;
@@ -218,7 +217,10 @@ Result<std::shared_ptr<GrantHub>> GrantHub::start(Replica& replica, Options opti
                                                   std::shared_ptr<const RulesFile> rules, bool roles_only) {
   const auto hub = std::make_shared<granting::RunningGrants>(replica, std::move(options));
   hub->use(std::move(rules), roles_only);
-  if (const auto begun = hub->begin(); !begun) return tl::unexpected(begun.error());
+  if (const auto begun = hub->begin(); !begun) {
+    hub->stop();
+    return tl::unexpected(begun.error());
+  }
   return std::shared_ptr<GrantHub>(hub);
 }
 

@@ -50,10 +50,10 @@ class SYNCLINE_EXPORT GrantHub : public GrantAuthority {
     std::function<bool(std::string_view name, std::string_view keyspace)> is_stopped{};
   };
 
-  // `replica` must live until stop(). For the other arguments, see use().
+  // The hub runs until stop(). For the last arguments, see use().
   static Result<std::shared_ptr<GrantHub>> start(Replica& replica, Options options,
                                                  std::shared_ptr<const RulesFile> rules, bool roles_only);
-  // Waits for the running requests. Later ones fail with `closed`.
+  // Waits for the hub's threads. Later requests fail with `closed`.
   virtual void stop() = 0;
   // Follows these rules from now on, which may be null. With `roles_only`, nothing but a role lets a user
   // into a keyspace with roles.

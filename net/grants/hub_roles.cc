@@ -13,9 +13,10 @@ namespace syncline::granting {
 namespace {
 
 const Grant& creators_grant(RoleRight right) {
-  static const std::array<Grant, 3> by_right = {Grant{"", std::string(owner_role), Access::read},
-                                                Grant{"", std::string(owner_role), Access::write},
-                                                Grant{"", std::string(owner_role), Access::write, 0, true}};
+  // Is never destroyed, because a node may run while the program exits.
+  static const auto& by_right = *new std::array<Grant, 3>{
+      Grant{"", std::string(owner_role), Access::read}, Grant{"", std::string(owner_role), Access::write},
+      Grant{"", std::string(owner_role), Access::write, 0, true}};
   return by_right[static_cast<std::size_t>(right)];
 }
 

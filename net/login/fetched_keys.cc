@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <system_error>
 #include <utility>
 
 #include "net/printable.h"
@@ -54,16 +53,13 @@ FetchedKeys::~FetchedKeys() {
     stops_ = true;
   }
   changed_.notify_all();
-  if (thread_.joinable()) thread_.join();
+  thread_.join();
 }
 
 Result<void> FetchedKeys::start() {
-  try {
-    const os::SignalsBlocked blocked;
-    thread_ = std::thread([this] { run(); });
-  } catch (const std::system_error& error) {
-    return failure(Errc::network, std::string("starting a thread: ") + error.what());
-  }
+  auto thread = os::Thread::start("sl-keys", [this] { run(); });
+  if (!thread) return failure(Errc::network, thread.error().detail);
+  thread_ = std::move(*thread);
   return {};
 }
 

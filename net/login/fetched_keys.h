@@ -6,11 +6,11 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 
 #include "net/login/fetch_schedule.h"
 #include "net/login/key_source.h"
 #include "net/web/download.h"
+#include "store/system/thread.h"
 
 namespace syncline {
 
@@ -42,7 +42,7 @@ class FetchedKeys final : public KeySource {
   std::condition_variable changed_;
   FetchSchedule schedule_;
   bool has_tried_ = false;
-  std::thread thread_;
+  os::Thread thread_;
 };
 
 }  // namespace syncline

@@ -8,6 +8,7 @@
 
 #include "net/login/providers.h"
 #include "net/login/users.h"
+#include "store/system/forks.h"
 
 namespace syncline {
 namespace {
@@ -18,7 +19,7 @@ constexpr std::chrono::seconds first_keys_wait{3};
 
 Result<std::shared_ptr<LoginCheck>> LoginCheck::open(const LoginOptions& options, Fetch fetch) {
   if (auto good = check_login_options(options); !good) return tl::unexpected(std::move(good.error()));
-  auto opened = std::make_shared<LoginCheck>();
+  auto opened = os::make_for_this_process<LoginCheck>();
   opened->providers_ = options.providers;
   for (const JwtProvider& provider : options.providers) {
     if (opened->sources_.contains(provider.keys)) continue;  // Tenants often share their keys.

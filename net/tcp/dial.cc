@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cstring>
 #include <memory>
 #include <string>
 #include <utility>
@@ -30,11 +29,6 @@ bool met_itself(const uv_tcp_t* handle) {
 
 }  // namespace
 
-struct Dial::Resolve {
-  uv_getaddrinfo_t request;
-  Dial* dial;  // Null once the Dial is destroyed.
-};
-
 Dial::Dial(uv_loop_t* loop, const Address& address, std::chrono::milliseconds timeout, bool may_leave_machine,
            std::function<void(Result<Connected>)> done, std::set<std::string> last)
     : loop_(loop),
@@ -53,47 +47,23 @@ Dial::Dial(uv_loop_t* loop, const Address& address, std::chrono::milliseconds ti
   }
 }
 
-Dial::~Dial() { abandon_resolve(); }
-
-void Dial::abandon_resolve() {
-  if (resolve_ == nullptr) return;
-  resolve_->dial = nullptr;
-  // Fails if the resolver already works on it. The request then ends by itself.
-  uv_cancel(reinterpret_cast<uv_req_t*>(&resolve_->request));
-  resolve_ = nullptr;
-}
-
 void Dial::resolve(const Address& address) {
-  auto resolve = std::make_unique<Resolve>();
-  resolve->dial = this;
-  resolve->request.data = resolve.get();
-  addrinfo hints{};
-  hints.ai_family = AF_UNSPEC;
-  hints.ai_socktype = SOCK_STREAM;
-  const int status = uv_getaddrinfo(
-      loop_, &resolve->request,
-      [](uv_getaddrinfo_t* request, int result, addrinfo* found) noexcept {
-        const std::unique_ptr<Resolve> done(static_cast<Resolve*>(request->data));
-        const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(found, uv_freeaddrinfo);
-        if (done->dial != nullptr) done->dial->handle_resolved(result, found);
-      },
-      address.host.c_str(), std::to_string(address.port).c_str(), &hints);
-  if (status == 0) {
-    resolve_ = resolve.release();
+  auto started = NameLookup::start(loop_, address,
+                                   [this](NameLookup::Found found) { handle_resolved(std::move(found)); });
+  if (started) {
+    lookup_ = std::move(*started);
   } else {
-    error_ = uv_failure(status, "resolving");
+    error_ = std::move(started.error());
   }
-  // If the request couldn't start, the timer fires at once and reports that error.
-  start_timer<&Dial::handle_timeout>(timer_, status == 0 ? timeout_ : std::chrono::milliseconds(0));
+  // If the lookup couldn't start, the timer fires at once and reports that error.
+  start_timer<&Dial::handle_timeout>(timer_, lookup_ ? timeout_ : std::chrono::milliseconds(0));
 }
 
-void Dial::handle_resolved(int status, const addrinfo* found) {
-  resolve_ = nullptr;
-  if (status != 0) return fail(uv_failure(status, "resolving"));
-  for (; found != nullptr && candidates_.size() < candidates_max; found = found->ai_next) {
-    if (found->ai_family != AF_INET && found->ai_family != AF_INET6) continue;
-    std::memcpy(&candidates_.emplace_back(), found->ai_addr, found->ai_addrlen);
-  }
+void Dial::handle_resolved(NameLookup::Found found) {
+  lookup_.reset();
+  if (!found) return fail(std::move(found.error()));
+  candidates_ = std::move(*found);
+  candidates_.resize(std::min(candidates_.size(), candidates_max));
   std::stable_partition(candidates_.begin(), candidates_.end(),
                         [this](const sockaddr_storage& each) { return !last_.contains(to_string(each)); });
   connect_next();
@@ -116,6 +86,7 @@ Result<void> Dial::connect(const sockaddr_storage& remote) {
   auto request = std::make_unique<uv_connect_t>();
   const int status = uv_tcp_connect(request.get(), handle_.get(), reinterpret_cast<const sockaddr*>(&remote),
                                     [](uv_connect_t* done, int result) noexcept {
+                                      const NetworkEvent event;
                                       const std::unique_ptr<uv_connect_t> mine(done);
                                       // Null if the handle was closed meanwhile.
                                       if (done->handle->data != nullptr)
@@ -140,8 +111,8 @@ void Dial::handle_connected(int status) {
 }
 
 void Dial::handle_timeout() {
-  if (resolve_ != nullptr) {
-    abandon_resolve();
+  if (lookup_ != nullptr) {
+    lookup_.reset();
     return fail(Error{Errc::timeout, fmt::format("the name wasn't resolved within {} ms", timeout_.count())});
   }
   if (handle_) {

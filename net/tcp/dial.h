@@ -1,6 +1,6 @@
 // Makes one attempt to reach an address. Resolves the name and tries each address that it finds, in turn.
 //
-// libuv resolves names on its worker threads. Use this class on the loop's thread only.
+// Use this class on the loop's thread only.
 #pragma once
 
 #include <chrono>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "net/peers/address.h"
+#include "net/tcp/name_lookup.h"
 #include "net/tcp/socket.h"
 
 namespace syncline {
@@ -22,22 +23,18 @@ class Dial {
   // last.
   Dial(uv_loop_t* loop, const Address& address, std::chrono::milliseconds timeout, bool may_leave_machine,
        std::function<void(Result<Connected>)> done, std::set<std::string> last = {});
-  ~Dial();
   Dial(const Dial&) = delete;
   Dial& operator=(const Dial&) = delete;
 
  private:
-  struct Resolve;
-
   void resolve(const Address& address);
-  void handle_resolved(int status, const addrinfo* found);
+  void handle_resolved(NameLookup::Found found);
   // Connects to the next candidate. Fails with the last error if there is none.
   void connect_next();
   Result<void> connect(const sockaddr_storage& remote);
   void handle_connected(int status);
   void handle_timeout();
   void fail(Error error);
-  void abandon_resolve();
 
   uv_loop_t* loop_;
   const std::chrono::milliseconds timeout_;
@@ -45,7 +42,7 @@ class Dial {
   std::function<void(Result<Connected>)> done_;
   const std::set<std::string> last_;
   Handle<uv_timer_t> timer_;
-  Resolve* resolve_ = nullptr;  // The running request. It owns itself, because the resolver can't be stopped.
+  std::unique_ptr<NameLookup> lookup_;  // Null unless it runs.
   std::vector<sockaddr_storage> candidates_;
   std::size_t next_ = 0;
   Handle<uv_tcp_t> handle_;  // Connects to candidates_[next_ - 1].

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "crdt/error.h"
+#include "store/dependents/network_event.h"
 
 namespace syncline {
 
@@ -46,7 +47,11 @@ template <auto function>
 void start_timer(const Handle<uv_timer_t>& timer, std::chrono::milliseconds wait,
                  std::chrono::milliseconds repeat = {}) {
   uv_timer_start(
-      timer.get(), [](uv_timer_t* fired) noexcept { (object_in(fired, function)->*function)(); },
+      timer.get(),
+      [](uv_timer_t* fired) noexcept {
+        const NetworkEvent event;
+        (object_in(fired, function)->*function)();
+      },
       static_cast<std::uint64_t>(wait.count()), static_cast<std::uint64_t>(repeat.count()));
 }
 
@@ -60,6 +65,13 @@ inline Handle<uv_tcp_t> make_tcp(uv_loop_t* loop) {
 template <class H>
 uv_stream_t* as_stream(H* handle) {
   return reinterpret_cast<uv_stream_t*>(handle);
+}
+
+// Runs a loop until it has freed all closed handles, and closes it.
+inline void close_loop(uv_loop_t* loop) {
+  uv_run(loop, UV_RUN_DEFAULT);
+  const int status = uv_loop_close(loop);
+  SYNCLINE_ASSERT(status == 0);
 }
 
 // Returns an error with `what`, the operation that failed, and libuv's reason.

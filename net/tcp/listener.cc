@@ -26,6 +26,7 @@ int Listener::listen(const Address& wanted) {
   int status = uv_tcp_bind(handle_.get(), reinterpret_cast<const sockaddr*>(&here), 0);
   if (status == 0) {
     status = uv_listen(as_stream(handle_.get()), backlog, [](uv_stream_t* server, int accepted) noexcept {
+      const NetworkEvent event;
       // Null if the listener was stopped meanwhile.
       if (accepted == 0 && server->data != nullptr) static_cast<Listener*>(server->data)->handle_connection();
     });

@@ -9,7 +9,7 @@ namespace syncline {
 Result<std::shared_ptr<Mailbox>> Mailbox::open(uv_loop_t* loop) {
   auto async = std::make_unique<uv_async_t>();
   const int status = uv_async_init(loop, async.get(), [](uv_async_t* handle) noexcept {
-    if (handle->data != nullptr) static_cast<Mailbox*>(handle->data)->answer_();
+    if (handle->data != nullptr) static_cast<Mailbox*>(handle->data)->handle_ring();
   });
   if (status != 0) return tl::unexpected(uv_failure(status, "waking a loop"));
   std::shared_ptr<Mailbox> mailbox(new Mailbox());
@@ -28,6 +28,22 @@ bool Mailbox::post(std::function<void()> work) {
   return true;
 }
 
+void Mailbox::post_last(std::function<void()> work) {
+  const std::lock_guard lock(mutex_);
+  if (async_ == nullptr) return;
+  last_.swap(work);
+  uv_async_send(async_);
+}
+
+void Mailbox::handle_ring() {
+  const NetworkEvent event;
+  answer_();
+  std::unique_lock lock(mutex_);
+  const std::function<void()> last = std::exchange(last_, nullptr);
+  lock.unlock();
+  if (last) last();
+}
+
 void Mailbox::ring() {
   // Keeps the lock during the call, because close() must not free the handle meanwhile.
   const std::lock_guard lock(mutex_);
@@ -40,7 +56,10 @@ std::vector<std::function<void()>> Mailbox::take() {
 }
 
 void Mailbox::close() {
+  std::vector<std::function<void()>> dropped;  // Destructors may post, so they run without the lock.
   const std::lock_guard lock(mutex_);
+  dropped.swap(work_);
+  dropped.push_back(std::exchange(last_, nullptr));
   if (async_ != nullptr) CloseHandle()(std::exchange(async_, nullptr));
 }
 

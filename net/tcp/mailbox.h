@@ -13,8 +13,8 @@
 
 namespace syncline {
 
-// Any thread may call post() and ring(). They do nothing once the mailbox is closed. Only the loop's thread
-// may call the other functions.
+// Any thread may call post(), post_last() and ring(). They do nothing once the mailbox is closed. Only the
+// loop's thread may call the other functions.
 class Mailbox {
  public:
   static Result<std::shared_ptr<Mailbox>> open(uv_loop_t* loop);
@@ -28,20 +28,24 @@ class Mailbox {
 
   // Leaves work for take(). Returns false and drops the work if the mailbox is closed.
   bool post(std::function<void()> work);
+  // Runs `work` after the next `answer` has returned, so it may destroy the receiver and the mailbox.
+  void post_last(std::function<void()> work);
   void ring();
 
   // Returns what was posted since the last call, in order.
   std::vector<std::function<void()>> take();
-  // Makes sure that `answer` isn't called any more.
+  // Makes sure that `answer` isn't called any more, and drops the work.
   void close();
 
  private:
   Mailbox() = default;
+  void handle_ring();
 
   std::function<void()> answer_;
   std::mutex mutex_;
   uv_async_t* async_ = nullptr;  // Null once closed.
   std::vector<std::function<void()>> work_;
+  std::function<void()> last_;
 };
 
 }  // namespace syncline

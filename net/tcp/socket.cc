@@ -22,6 +22,7 @@ void on_alloc(uv_handle_t* handle, std::size_t, uv_buf_t* buffer) noexcept {
 
 void on_read(uv_stream_t* stream, ssize_t size, const uv_buf_t* buffer) noexcept {
   if (size == 0) return;  // A spurious wake-up: there was nothing to read.
+  const NetworkEvent event;
   auto* user = user_of(stream->data);
   if (size > 0) {
     user->handle_bytes({buffer->base, static_cast<std::size_t>(size)});
@@ -33,6 +34,7 @@ void on_read(uv_stream_t* stream, ssize_t size, const uv_buf_t* buffer) noexcept
 }
 
 void on_write(uv_write_t* request, int status) noexcept {
+  const NetworkEvent event;
   const std::unique_ptr<Write> done(static_cast<Write*>(request->data));
   // Null while the handle closes. All its writes then end with UV_ECANCELED.
   if (request->handle->data == nullptr) return;

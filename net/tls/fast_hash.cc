@@ -1,9 +1,16 @@
 #include "net/tls/fast_hash.h"
 
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 
 namespace syncline {
 namespace {
+
+// OpenSSL would free its state in exit(), before a global node ends and while threads still use it. Only the
+// first call of OpenSSL can prevent that. Each program with a node links this file.
+[[gnu::constructor(101)]] void keep_openssl_at_exit() {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
 
 class OpenSslSha256 final : public Sha256 {
  public:

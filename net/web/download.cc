@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <system_error>
-#include <thread>
 #include <utility>
 
 #include "net/tcp/dial.h"
@@ -113,31 +111,17 @@ class RunningDownload final : private Socket::User {
   Dial dial_;
 };
 
-// The resolver can't be stopped. If it still uses the loop, another thread waits for it.
-void close_download_loop(const std::shared_ptr<uv_loop_t>& loop) {
-  const auto finish = [loop] {
-    uv_run(loop.get(), UV_RUN_DEFAULT);
-    uv_loop_close(loop.get());
-  };
-  if (uv_run(loop.get(), UV_RUN_NOWAIT) == 0) return finish();
-  try {
-    std::thread(finish).detach();
-  } catch (const std::system_error&) {
-    finish();
-  }
-}
-
 }  // namespace
 
 Result<std::string> download(const DownloadRequest& request, const std::atomic<bool>& is_cancelled) {
-  const auto loop = std::make_shared<uv_loop_t>();
+  const auto loop = std::make_unique<uv_loop_t>();
   if (const int status = uv_loop_init(loop.get()); status != 0)
     return tl::unexpected(uv_failure(status, "making a loop"));
   auto running = std::make_unique<RunningDownload>(loop.get(), request, is_cancelled);
   while (!running->result()) uv_run(loop.get(), UV_RUN_ONCE);
   Result<std::string> result = *running->result();
   running.reset();
-  close_download_loop(loop);
+  close_loop(loop.get());
   return result;
 }
 

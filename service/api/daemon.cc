@@ -30,7 +30,7 @@ bool only_gate_takes_tokens(const ServiceOptions& options) {
 }  // namespace
 
 Daemon::Daemon(Replica& its_replica, ServiceOptions its_options)
-    : replica(its_replica),
+    : shared(its_replica),
       options(std::move(its_options)),
       gate(replica, options.node.cluster, options.node.security, options.origins, options.behind_proxy,
            options.dev),

@@ -18,6 +18,7 @@
 #include "service/status/marks.h"
 #include "service/status/trends.h"
 #include "store/expiry.h"
+#include "store/replica/shared_replica.h"
 
 namespace syncline::service {
 
@@ -50,7 +51,8 @@ struct Daemon {
   std::shared_ptr<GrantHub> grants() const;
   void stop();
 
-  Replica& replica;
+  const SharedReplica shared;  // Makes the daemon's watchers and completions run at once.
+  Replica& replica = *shared;
   const ServiceOptions options;
   Gate gate;
   WriteQuotas quotas;

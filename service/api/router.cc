@@ -317,30 +317,30 @@ Response answer(const Route& route, Call& call) {
   });
 }
 
-SmallWrites::Job small_write(const Route& route, const std::shared_ptr<std::pair<Call, Reply>>& job) {
-  const auto write = std::make_shared<std::optional<CheckedWrite>>();
-  const auto join = [&route, job, write](UpdateBatch& batch) {
-    try {
-      CheckedWrite& checked = write->emplace(job->first, route.plan(job->first));
-      const auto alone = [job, write] {
-        job->second(guarded(job->first, [&] { return (*write)->answer((*write)->run()); }));
-      };
-      if (!checked.may_fetch()) {
-        if (checked.join(batch)) return true;
-        alone();
-      } else if (!job->first.daemon.waiting_workers.run(alone)) {
-        throw Refusal(Errc::limit, "too many requests are waiting: try again");
-      }
-      return false;
-    } catch (const std::exception&) {
-      job->second(guarded(job->first, []() -> Response { throw; }));
-      return false;
+void write_small(const Route& route, const std::shared_ptr<std::pair<Call, Reply>>& job) {
+  Daemon& daemon = job->first.daemon;
+  try {
+    const auto write = std::make_shared<CheckedWrite>(job->first, route.plan(job->first));
+    const auto alone = [job, write] {
+      job->second(guarded(job->first, [&] { return write->answer(write->run()); }));
+    };
+    // A daemon that stops waits only for note_answered(), so the request must be gone by then.
+    auto finish = [&daemon, job = job, write = write](const Result<Version>& written) mutable {
+      job->second(guarded(job->first, [&] { return write->answer(written); }));
+      write.reset();
+      job.reset();
+      daemon.small_writes.note_answered();
+    };
+    if (!write->may_fetch()) {
+      if (write->run_async(std::move(finish))) return;
+      alone();
+    } else if (!daemon.waiting_workers.run(alone)) {
+      throw Refusal(Errc::limit, "too many requests are waiting: try again");
     }
-  };
-  const auto finish = [job, write](const Result<Version>& written) {
-    job->second(guarded(job->first, [&] { return (*write)->answer(written); }));
-  };
-  return {join, finish};
+  } catch (const std::exception&) {
+    job->second(guarded(job->first, []() -> Response { throw; }));
+  }
+  daemon.small_writes.note_answered();
 }
 
 PartHandler upload_handler(Call call) {
@@ -368,7 +368,7 @@ void dispatch(const Route& route, Call call, Reply reply) {
   Daemon& daemon = call.daemon;
   const auto job = std::make_shared<std::pair<Call, Reply>>(std::move(call), std::move(reply));
   const auto alone = [&route, job] { job->second(answer(route, job->first)); };
-  if (waits == Waits::for_commit  ? daemon.small_writes.run(small_write(route, job))
+  if (waits == Waits::for_commit  ? daemon.small_writes.run([&route, job] { write_small(route, job); })
       : waits == Waits::for_query ? run_in_turn(job->first, alone)
                                   : workers_for(daemon, waits).run(alone))
     return;

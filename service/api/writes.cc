@@ -171,16 +171,18 @@ Result<Version> CheckedWrite::attempt() {
                                         : keyspace_->update(write);
 }
 
-bool CheckedWrite::join(UpdateBatch& batch) {
+bool CheckedWrite::run_async(Completion<Version> done) {
   if (!keyspace_) return false;
-  batch.add(*keyspace_, token_, [this](Update& update) {
+  const auto write = [this](Update& update) {
     try {
       apply(update);
     } catch (const std::exception& error) {
       thrown_ = std::current_exception();
       update.fail({Errc::invalid_argument, error.what()});
     }
-  });
+  };
+  token_ ? keyspace_->update_async(*token_, write, std::move(done))
+         : keyspace_->update_async(write, std::move(done));
   return true;
 }
 

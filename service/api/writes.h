@@ -21,13 +21,13 @@ class CheckedWrite {
   // `call` must outlive it.
   CheckedWrite(const Call& call, Operations operations);
 
-  // Returns whether run() may wait for data that this hub has left to others. Don't join() then.
+  // Returns whether run() may wait for data that this hub has left to others. Don't run_async() then.
   bool may_fetch() const { return may_fetch_; }
   // Makes the change, and waits for its commit.
   Result<Version> run();
-  // Leaves that to a batch. Returns false if the keyspace is new, so that run() must create it. Not for seeds
-  // and agreed keyspaces.
-  bool join(UpdateBatch& batch);
+  // Like run(), with a completion. Returns false if the keyspace is new, so that run() must create it. Not
+  // for seeds and agreed keyspaces.
+  bool run_async(Completion<Version> done);
   // Returns the answer for the result of either. Waits for peers if the request has `confirm`.
   Response answer(const Result<Version>& written);
 
@@ -50,7 +50,7 @@ class CheckedWrite {
   bool is_repeated_ = true;
   std::optional<Dot> first_dot_;  // The dot with which the change begins, unless it is empty.
   Json differing_;
-  std::exception_ptr thrown_;  // By apply(), within a batch.
+  std::exception_ptr thrown_;  // By apply(), within run_async().
 };
 
 }  // namespace syncline::service

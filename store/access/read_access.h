@@ -16,29 +16,39 @@ class ReadAccess {
   enum class View { newest, persisted };
 
   // Takes the lock. A reader of what is on disk also gets in while the holder waits for the disk, or pauses
-  // in a long write. The replica may be closed.
-  ReadAccess(ReplicaGate& gate, View view)
-      : gate_(gate), view_(view), reading_(std::in_place, lock_of(gate), view == View::persisted) {
+  // in a long write. The replica may be closed, and seems so if the gate is barred.
+  ReadAccess(ReplicaGate& gate, View view) : gate_(gate), view_(view) {
+    if (gate.is_barred()) {
+      gate.turn_away();
+      return;
+    }
+    reading_.emplace(gate.mutex_.base(), view == View::persisted);
+    engine_ = gate.engine_.get();
     show_persisted(true);
   }
   // Reads under the lock of `access`, which has the same view meanwhile.
-  ReadAccess(const WriteAccess& access, View view) : gate_(access.lock_->gate_), view_(view) {
-    SYNCLINE_ASSERT(access.is_current());
+  ReadAccess(const WriteAccess& access, View view)
+      : gate_(access.lock_->gate_), view_(view), engine_(&access.engine()) {
     show_persisted(true);
   }
-  ~ReadAccess() { show_persisted(false); }
+  ~ReadAccess() {
+    show_persisted(false);
+    if (!reading_) return;
+    reading_.reset();
+    gate_.after_lock_.run();
+  }
   ReadAccess(const ReadAccess&) = delete;
   ReadAccess& operator=(const ReadAccess&) = delete;
 
-  bool is_open() const { return gate_.engine_ != nullptr; }
+  bool is_open() const { return engine_ != nullptr; }
   // The replica must be open.
   const Engine& engine() const {
     SYNCLINE_ASSERT(is_open());
-    return *gate_.engine_;
+    return *engine_;
   }
   // Returns null if there is no such keyspace, or if the replica is closed.
   const KeyspaceState* find_keyspace(std::string_view name) const {
-    return is_open() ? gate_.engine_->find_keyspace(name) : nullptr;
+    return is_open() ? engine_->find_keyspace(name) : nullptr;
   }
   // Keep the result while a function of the application runs.
   [[nodiscard]] Inside inside() const { return Inside(gate_.mutex_); }
@@ -46,17 +56,14 @@ class ReadAccess {
  private:
   friend struct KeyspaceSlot;  // When a slot finds its keyspace, it turns on the events for its watchers.
 
-  static FairLock& lock_of(ReplicaGate& gate) {
-    SYNCLINE_ASSERT(!gate.is_inside() && "no call on the replica inside an update, a read or a visit");
-    return gate.mutex_.base();
-  }
-  Engine* engine_if_open() const { return gate_.engine_.get(); }
+  Engine* engine_if_open() const { return engine_; }
   void show_persisted(bool is_on) {
-    if (view_ == View::persisted && is_open()) gate_.engine_->show_persisted(is_on);
+    if (view_ == View::persisted && is_open()) engine_->show_persisted(is_on);
   }
 
   ReplicaGate& gate_;
   View view_;
+  Engine* engine_ = nullptr;
   std::optional<FairLock::Reading> reading_;  // Empty under a WriteAccess.
 };
 

@@ -7,14 +7,18 @@
 // Internal to store/.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "crdt/error.h"
+#include "store/access/after_lock.h"
 #include "store/access/replica_mutex.h"
 #include "store/chores/timekeeper.h"
+#include "store/system/forks.h"
 #include "sync/engine.h"
 
 namespace syncline {
@@ -26,20 +30,36 @@ Error inside_error();
 class ReplicaLock;
 class WriteAccess;
 
-// closed -> open, by open() -> closed for good, by close().
 class ReplicaGate {
  public:
   explicit ReplicaGate(const Timekeeper& keeper) : keeper_(keeper) {}
 
   // Call it before a second thread knows the replica.
-  void open(std::unique_ptr<Engine> engine) { engine_ = std::move(engine); }
+  void open(std::unique_ptr<Engine> engine) {
+    engine_ = std::move(engine);
+    state_ = State::open;
+  }
   // Destroys the engine, and wakes the threads that wait for a change.
   void close(WriteAccess access);
 
-  // Takes the lock. Ends the process if is_inside(), because that would be a deadlock.
+  // Takes the lock. If is_barred(), the result shows a closed replica instead.
   ReplicaLock lock();
   // Returns whether this thread is running a function that the replica called under the lock.
   bool is_inside() const { return mutex_.is_inside(); }
+  // Returns whether this is a forked child. There, any lock may be held for ever, and the files are the
+  // parent's.
+  bool is_inherited() const { return process_.is_inherited(); }
+  // Returns whether this thread can't take the lock.
+  bool is_barred() const { return is_inside() || is_inherited(); }
+  bool is_closed() const { return state_ != State::open; }
+  // Returns the error for a call that finds the gate barred or closed.
+  Error refusal() const;
+  // Runs `work` now. If is_inside(), runs it when this thread's call on the replica ends.
+  void after_lock(std::function<void()> work);
+  // Like after_lock(), for an object whose destructor takes the lock. A forked child never destroys it.
+  void destroy_after_lock(std::shared_ptr<void> object);
+  // Like WriteAccess::inside(), for a caller that has the lock but no access.
+  [[nodiscard]] Inside inside() { return Inside(mutex_); }
   // Reads the replica's clock. Takes the lock, but doesn't wait for a long write.
   Time now();
 
@@ -49,21 +69,34 @@ class ReplicaGate {
   friend class ReplicaLock;
   friend class WriteAccess;
 
+  // unopened -> open -> closed. A Replica that was moved from has an unopened gate.
+  enum class State { unopened, open, closed };
+
+  // Notes a call that is barred, and returns a lock for it that guards nothing.
+  [[gnu::cold]] std::unique_ptr<FairLock> turn_away();
+
   const Timekeeper& keeper_;
+  const os::ProcessMark process_;
+  std::atomic<State> state_ = State::unopened;
+  AfterLock after_lock_;
   ReplicaMutex mutex_;
   std::unique_ptr<Engine> engine_;  // Null while the gate is closed.
 };
 
-// Holds the lock of a replica that may be closed.
+// Holds the lock of a replica that may be closed. If it is_barred(), touch none of the replica's parts.
 class ReplicaLock {
  public:
-  explicit ReplicaLock(ReplicaGate& gate) : gate_(gate), lock_(gate.mutex_.lock()) {}
+  explicit ReplicaLock(ReplicaGate& gate);
+  ~ReplicaLock();
   ReplicaLock(const ReplicaLock&) = delete;
   ReplicaLock& operator=(const ReplicaLock&) = delete;
 
   bool is_held() const { return lock_.owns_lock(); }
-  bool is_open() const { return gate_.engine_ != nullptr; }
-  // Fails with `closed`.
+  bool is_open() const { return !is_barred() && gate_.engine_ != nullptr; }
+  bool is_barred() const { return stand_in_ != nullptr; }
+  // Returns why is_open() is false.
+  Error refusal() const { return gate_.refusal(); }
+  // Fails with refusal().
   Result<WriteAccess> access();
   // Like access(), for a caller that knows that the replica is open.
   WriteAccess open_access();
@@ -88,6 +121,7 @@ class ReplicaLock {
   friend class WriteAccess;
 
   ReplicaGate& gate_;
+  const std::unique_ptr<FairLock> stand_in_;
   ReplicaMutex::Lock lock_;
   std::size_t period_ = 0;  // Changes whenever the lock may be released.
 };
@@ -143,7 +177,7 @@ class LongWrite {
 inline ReplicaLock ReplicaGate::lock() { return ReplicaLock(*this); }
 
 inline Result<WriteAccess> ReplicaLock::access() {
-  if (!is_open()) return tl::unexpected(closed_error());
+  if (!is_open()) return tl::unexpected(refusal());
   return open_access();
 }
 

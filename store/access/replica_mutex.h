@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 #include "crdt/error.h"
 #include "store/access/fair_lock.h"
@@ -72,21 +73,12 @@ class ReplicaMutex {
  public:
   using Lock = ReplicaSignal::Lock;
 
-  // Takes the lock. Inside a function that the replica called under the lock, this would be a deadlock, so it
-  // ends the process.
-  Lock lock() {
-    SYNCLINE_ASSERT(!is_inside() && "no call on the replica inside an update, a read or a visit");
-    return Lock(mutex_);
-  }
-  // Like lock(). With `may_borrow`, it also gets in while the holder waits for the disk or pauses in a long
-  // write. The caller may then only read what is on disk, and look up keyspaces.
-  FairLock::Reading lock_to_read(bool may_borrow = true) {
-    SYNCLINE_ASSERT(!is_inside() && "no call on the replica inside an update, a read or a visit");
-    return FairLock::Reading(mutex_, may_borrow);
-  }
+  Lock lock() { return Lock(mutex_); }
   FairLock& base() { return mutex_; }
   // Returns whether this thread is running a function that the replica called under the lock.
   bool is_inside() const { return inside_.load(std::memory_order_relaxed) == std::this_thread::get_id(); }
+  // Notes that this function has made a call which needs the lock, and can't return an error.
+  void note_nested_call() { has_nested_call_ = true; }
 
   // Releases the lock until notify_change() is called. Returns false if `deadline` came first.
   bool wait_for_change(Lock& lock, std::chrono::steady_clock::time_point deadline) {
@@ -101,22 +93,32 @@ class ReplicaMutex {
   FairLock mutex_;
   ReplicaSignal changed_;
   std::atomic<std::thread::id> inside_{};  // The thread that runs the application's function, if any.
+  bool has_nested_call_ = false;
 };
 
 // Exists while a function of the application runs under the lock.
 class Inside {
  public:
   explicit Inside(ReplicaMutex& mutex)
-      : mutex_(mutex), lender_(mutex.inside_.load(std::memory_order_relaxed)) {
+      : mutex_(mutex),
+        lender_(mutex.inside_.load(std::memory_order_relaxed)),
+        had_nested_call_(std::exchange(mutex.has_nested_call_, false)) {
     mutex_.inside_.store(std::this_thread::get_id(), std::memory_order_relaxed);
   }
-  ~Inside() { mutex_.inside_.store(lender_, std::memory_order_relaxed); }
+  ~Inside() {
+    mutex_.has_nested_call_ = had_nested_call_;
+    mutex_.inside_.store(lender_, std::memory_order_relaxed);
+  }
   Inside(const Inside&) = delete;
   Inside& operator=(const Inside&) = delete;
+
+  // Returns whether the function got an empty answer from the replica. Its caller must then fail.
+  bool has_nested_call() const { return mutex_.has_nested_call_; }
 
  private:
   ReplicaMutex& mutex_;
   std::thread::id lender_;  // The thread whose function has paused for this one, if any.
+  bool had_nested_call_;
 };
 
 }  // namespace syncline

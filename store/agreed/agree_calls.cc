@@ -51,29 +51,31 @@ Result<ActorId> own_voter(const WriteAccess& access, const Agreements& agreement
                  fmt::format("this store wasn't a voter of \"{}\": call set_voters() on one", name));
 }
 
-class PolledAgree final : public PolledCall<Version> {
+class PolledAgree final : public PolledCall {
  public:
   PolledAgree(std::shared_ptr<Turns> replica, const Agreements& agreements, Keyspace keyspace,
-              Agreeing agreeing, std::function<void(Update&)> write, Millis timeout)
+              Agreeing agreeing, std::function<void(Update&)> write, std::shared_ptr<Version> version,
+              Millis timeout)
       : PolledCall(std::move(replica), timeout),
         agreements_(agreements),
         keyspace_(std::move(keyspace)),
         agreeing_(std::move(agreeing)),
-        write_(std::move(write)) {}
+        write_(std::move(write)),
+        version_(std::move(version)) {}
   ~PolledAgree() override { agreeing_.give_up(); }
 
  private:
-  std::optional<Result<Version>> step(Millis now) override {
+  std::optional<Result<void>> step(Millis now) override {
     if (find_outside(turns()->gate(), agreements_, keyspace_.name()))
-      return Result<Version>(failure(
+      return Result<void>(failure(
           Errc::unsupported,
           fmt::format("a system outside keeps the order of keyspace \"{}\": call agree() or catch_up()",
                       keyspace_.name())));
     const auto clock = [now] { return Agreeing::Instant(now); };
     const auto make = [this](const WriteAccess& access) { return agreeing_.run(access, write_); };
-    const auto decided = agreeing_.advance(make, {clock, end(), false});
-    if (!decided) return std::nullopt;
-    return *decided ? Result<Version>(keyspace_.version()) : tl::unexpected(decided->error());
+    auto decided = agreeing_.advance(make, {clock, end(), false});
+    if (decided && *decided) *version_ = keyspace_.version();
+    return decided;
   }
   Millis next_step() const override { return std::chrono::ceil<Millis>(agreeing_.next_look()); }
 
@@ -81,6 +83,7 @@ class PolledAgree final : public PolledCall<Version> {
   Keyspace keyspace_;
   Agreeing agreeing_;
   std::function<void(Update&)> write_;
+  std::shared_ptr<Version> version_;
 };
 
 // Catches up in an agreed keyspace, by a change that writes nothing.
@@ -110,35 +113,40 @@ Result<void> Keyspace::catch_up(std::chrono::milliseconds timeout) const {
     const auto agreed = Keyspace(*this).agree([](Update&) {}, timeout);
     return agreed ? Result<void>() : tl::unexpected(agreed.error());
   }
-  return state_->quorums.catch_up(*slot_, timeout);
+  return state_->notifier.wait(state_->quorums.fresh_read(*slot_), timeout);
 }
 
 std::unique_ptr<Polled<void>> Keyspace::begin_catch_up(std::chrono::milliseconds timeout) const {
   if (is_agreed(slot_->name)) return std::make_unique<PolledEmptyChange>(*this, timeout);
-  return state_->quorums.begin_catch_up(turns_of(state_), *slot_, timeout);
+  return begin_polled<void>(turns_of(state_), {state_->quorums.fresh_read(*slot_)}, timeout);
 }
 
 Result<Version> Keyspace::agree(absl::FunctionRef<void(Update&)> write, milliseconds timeout) {
+  const Keyspace self = *this;  // A watcher may destroy this handle.
   Agreeing agreeing = ask_voters(state_, *slot_, Agreeing::Copy::stale);
   const auto make = [&](const WriteAccess& held) { return agreeing.run(held, write); };
   const auto outside = find_outside(state_->gate, state_->agreements, slot_->name);
   const Result<void> decided =
       outside ? ask_outside(state_, *slot_, outside, timeout).agree(write) : agreeing.decide(make, timeout);
-  return decided ? Result<Version>(version()) : tl::unexpected(decided.error());
+  return decided ? Result<Version>(self.version()) : tl::unexpected(decided.error());
 }
 
 std::unique_ptr<Polled<Version>> Keyspace::begin_agree(std::function<void(Update&)> write,
                                                        milliseconds timeout) {
-  return std::make_unique<PolledAgree>(turns_of(state_), state_->agreements, *this,
-                                       ask_voters(state_, *slot_, Agreeing::Copy::stale), std::move(write),
-                                       timeout);
+  const AwaitedValue<Version> agreed;
+  return std::make_unique<PolledHandle<Version>>(
+      std::make_shared<PolledAgree>(turns_of(state_), state_->agreements, *this,
+                                    ask_voters(state_, *slot_, Agreeing::Copy::stale), std::move(write),
+                                    agreed.value, timeout),
+      agreed);
 }
 
 // ---- voters ----
 
 Result<void> Replica::found(std::string_view keyspace) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
+  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   WriteAccess access = turn.open_access();
   if (const auto refused = turn->committer.refusal(access)) return turn.fail(*refused);
   const Result<void> founded = turn->agreements.council(access).found(keyspace, access.now());
@@ -147,8 +155,9 @@ Result<void> Replica::found(std::string_view keyspace) {
 }
 
 Result<ActorId> Replica::voter_id(std::string_view keyspace) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
+  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   WriteAccess access = turn.open_access();
   if (const auto refused = turn->committer.refusal(access)) return turn.fail(*refused);
   auto id = turn->agreements.council(access).voter(keyspace, access.now());
@@ -158,8 +167,9 @@ Result<ActorId> Replica::voter_id(std::string_view keyspace) {
 
 Result<void> Replica::vouch(std::string_view keyspace) {
   if (const auto checked = check_agreed(keyspace); !checked) return checked;
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
+  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   WriteAccess access = turn.open_access();
   if (const auto refused = turn->committer.refusal(access)) return turn.fail(*refused);
   const auto voter = own_voter(access, turn->agreements, turn->file, keyspace);
@@ -179,9 +189,9 @@ Result<void> Replica::set_voters(std::string_view name, const std::vector<ActorI
   if (const auto checked = check_agreed(name); !checked) return checked;
   {
     auto lock = state_->gate.lock();
-    if (const auto access = lock.access())
-      if (auto checked = check_has_voters(state_->agreements.council(*access), name); !checked)
-        return checked;
+    const auto access = lock.access();
+    if (!access) return tl::unexpected(access.error());
+    if (auto checked = check_has_voters(state_->agreements.council(*access), name); !checked) return checked;
     // The votes of a replica with another order must never count here.
     if (state_->links.has_rival_order(name))
       return failure(Errc::invalid_argument,
@@ -195,7 +205,10 @@ Result<void> Replica::set_voters(std::string_view name, const std::vector<ActorI
     return known ? std::nullopt : std::optional(known.error());
   };
   const Keyspace votes = keyspace(votes_about(name));
-  if (auto known = state_->notifier.wait(*votes.slot_, timeout, why_not); !known) return known;
+  if (auto known =
+          state_->notifier.wait({votes.slot_, AwaitedState::Trigger::peers, why_not, Errc::no_peer}, timeout);
+      !known)
+    return known;
   Keyspace agreed = keyspace(name);
   const auto make = [&](const WriteAccess& held) {
     return state_->agreements.council(held).ask_for_voters(name, voters, held.now());
@@ -212,6 +225,7 @@ Result<void> Replica::set_voters(std::string_view name, const std::vector<ActorI
 Result<void> Replica::found(std::string_view name, std::shared_ptr<Order> order, milliseconds timeout) {
   if (!order) return failure(Errc::invalid_argument, "the order is null: pass one, such as a MemoryOrder");
   if (const auto checked = check_agreed(name); !checked) return checked;
+  if (state_->gate.is_barred() || state_->gate.is_closed()) return tl::unexpected(state_->gate.refusal());
   Keyspace agreed = keyspace(name);
   const auto outside = std::make_shared<OutsideOrder>(order);
   const auto founded = ask_outside(state_, *agreed.slot_, outside, timeout).found();
@@ -221,7 +235,7 @@ Result<void> Replica::found(std::string_view name, std::shared_ptr<Order> order,
 Result<void> Replica::use_order(std::string_view name, std::shared_ptr<Order> order) {
   if (!order) return failure(Errc::invalid_argument, "the order is null: pass one, such as a MemoryOrder");
   if (const auto checked = check_agreed(name); !checked) return checked;
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   auto lock = state_->gate.lock();
   const auto access = lock.access();
   if (!access) return tl::unexpected(closed_error());
@@ -233,6 +247,7 @@ Result<void> Replica::use_order(std::string_view name, std::shared_ptr<Order> or
 }
 
 Result<std::uint64_t> Replica::trim_order(std::string_view name, milliseconds timeout) {
+  if (state_->gate.is_barred() || state_->gate.is_closed()) return tl::unexpected(state_->gate.refusal());
   Keyspace agreed = keyspace(name);
   const auto outside = find_outside(state_->gate, state_->agreements, name);
   if (!outside)

@@ -8,6 +8,7 @@
 
 #include "fmt/core.h"
 #include "store/access/interruption.h"
+#include "store/access/write_inside.h"
 #include "store/agreed/ordering.h"
 #include "store/agreed/voter_facts.h"
 #include "store/keyspace.h"
@@ -210,8 +211,16 @@ std::optional<Result<void>> Agreeing::advance(Make make, const Pace& pace) {
   }
 }
 
+AwaitedState Agreeing::decision() const {
+  const auto why_not = [this](const WriteAccess& access) -> std::optional<Error> {
+    if (agreements_.council(access).fate(name_, round_->request) != Council::Fate::open) return std::nullopt;
+    return Error{Errc::timeout, {}};
+  };
+  return {slot_, AwaitedState::Trigger::peers, why_not};
+}
+
 Result<void> Agreeing::decide(Make make, milliseconds timeout) {
-  if (turns_->gate().is_inside()) return tl::unexpected(inside_error());
+  if (turns_->gate().is_barred()) return tl::unexpected(turns_->gate().refusal());
   const auto now = [] { return steady_clock::now().time_since_epoch(); };
   const Pace pace{now, now() + std::min(timeout, milliseconds(std::chrono::hours(24 * 365))), true};
   for (;;)
@@ -221,11 +230,7 @@ Result<void> Agreeing::decide(Make make, milliseconds timeout) {
 Result<Request> Agreeing::run(const WriteAccess& access, absl::FunctionRef<void(Update&)> write) {
   auto transaction = agreements_.council(access).begin(name_, access.now());
   if (!transaction) return tl::unexpected(transaction.error());
-  {
-    const Inside inside = access.inside();
-    Update update(*transaction);
-    write(update);
-  }
+  write_inside(access, *transaction, write);
   return agreements_.council(access).ask(std::move(*transaction), access.now());
 }
 

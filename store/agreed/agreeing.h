@@ -58,6 +58,8 @@ class Agreeing {
   // event and at next_look(), or call give_up().
   std::optional<Result<void>> advance(Make make, const Pace& pace);
   Instant next_look() const { return round_ ? round_->next_look : Instant::zero(); }
+  // Returns what to wait for after advance() has returned nothing.
+  AwaitedState decision() const;
   void give_up() {
     if (round_) end_round(false);
   }

@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "fmt/core.h"
+#include "store/access/write_inside.h"
 #include "store/replica.h"
 
 namespace syncline {
@@ -29,7 +30,7 @@ bool had_no_effect(const Error& why) {
 
 std::shared_ptr<OutsideOrder> find_outside(ReplicaGate& gate, const Agreements& agreements,
                                            std::string_view keyspace) {
-  if (gate.is_inside()) return nullptr;  // The caller refuses that.
+  if (gate.is_barred()) return nullptr;  // The caller refuses that.
   const auto lock = gate.lock();
   return agreements.find_outside(keyspace);
 }
@@ -104,7 +105,7 @@ Ordering::Answer Ordering::insist(Ask ask) {
 }
 
 Result<void> Ordering::begin() {
-  if (turns_->gate().is_inside()) return tl::unexpected(inside_error());
+  if (turns_->gate().is_barred()) return tl::unexpected(turns_->gate().refusal());
   {
     auto lock = turns_->gate().lock();
     const auto access = slot_.enter(lock);
@@ -117,7 +118,7 @@ Result<void> Ordering::begin() {
 // ---- the beginning ----
 
 Result<void> Ordering::found() {
-  if (turns_->gate().is_inside()) return tl::unexpected(inside_error());
+  if (turns_->gate().is_barred()) return tl::unexpected(turns_->gate().refusal());
   std::string founding;
   {
     auto lock = turns_->gate().lock();
@@ -194,11 +195,7 @@ Result<std::uint64_t> Ordering::run(absl::FunctionRef<void(Update&)> write) {
   if (const auto refused = committer_.refusal(*access)) return turn.fail(*refused);
   auto transaction = agreements_.council(*access).begin(slot_.name, access->now());
   if (!transaction) return turn.fail(transaction.error());
-  {
-    const Inside inside = access->inside();
-    Update update(*transaction);
-    write(update);
-  }
+  write_inside(*access, *transaction, write);
   auto request = agreements_.council(*access).prepare(std::move(*transaction));
   if (!request) return turn.fail(request.error());
   const std::uint64_t number = request->id.number;

@@ -76,7 +76,7 @@ Result<void> back_up(const std::shared_ptr<Turns>& turns, Committer& committer, 
 }  // namespace
 
 Result<void> Replica::backup(const std::string& path) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   // A backup must rescue the data even if this fails.
   if (const auto swept = sweep_hidden_leaves(turns_of(state_), state_->committer, state_->links, state_->log);
       !swept)

@@ -12,25 +12,31 @@ namespace syncline {
 
 void Replica::run() {
   CallTurn turn(state_);
+  if (!turn.is_open()) return turn.finish();
+  const std::shared_ptr<Turns> turns = turns_of(state_);  // A watcher may destroy this object.
   turn->chores.run(turn.lock());
   FileDriver* const driver = turn->files.exchange() != nullptr ? turn->files.driver() : nullptr;
   if (driver == nullptr && turn.is_open()) turn->files.run(turn.open_access());
   const auto companions = turn.finish(turn->notifier.companions().all());
   for (const auto& companion : companions) companion->run();
   if (driver != nullptr) driver->run();
+  if (!os::has_threads || !turn->keeper.host_runs()) return;
+  turn->async.run(turns);
+  turn->notifier.of_app().deliver();
 }
 
 std::chrono::milliseconds Replica::deadline() const {
   auto lock = state_->gate.lock();
+  if (!lock.is_open() || !state_->keeper.host_runs()) return Timekeeper::never;
+  if (state_->notifier.of_app().is_due()) return state_->keeper.chore_time();
   const FileDriver* const driver = state_->files.driver();
-  return state_->keeper.host_runs()
-             ? std::min({state_->chores.next_due(lock), state_->notifier.companions().due(),
-                         driver != nullptr ? driver->due() : state_->files.due()})
-             : Timekeeper::never;
+  return std::min({state_->chores.next_due(lock), state_->notifier.companions().due(),
+                   driver != nullptr ? driver->due() : state_->files.due()});
 }
 
 FileHealth Replica::health() const {
   const auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
   FileHealth health = state_->file.health();
   const FileDriver* const driver = state_->files.driver();
   if (driver != nullptr && !driver->check_folder()) health.is_removed = true;
@@ -38,7 +44,7 @@ FileHealth Replica::health() const {
 }
 
 Result<FileHealth> Replica::scrub() {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   for (bool begun = false;; begun = true) {
     CallTurn turn(state_);
     auto access = turn.access();
@@ -59,7 +65,7 @@ Result<FileHealth> Replica::scrub() {
 }
 
 Result<Collected> Keyspace::collect(std::size_t leaves_max) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   auto access = slot_->enter(turn.lock());
   if (!access) return turn.fail(access.error());

@@ -7,16 +7,20 @@
 
 namespace syncline {
 
-Result<void> Chores::start(std::shared_ptr<Turns> turns) {
+Result<void> Chores::start(const std::shared_ptr<Turns>& turns) {
   file_.schedule(keeper_.chore_time());
-  if (keeper_.host_runs() || !committer_.has_store()) return {};
-  return keeper_.start([this, turns = std::move(turns)] {
-    while (wait_until_due(turns->gate())) {
-      Turn turn(turns);
+  if (!os::has_threads || keeper_.host_runs()) return {};
+  keeper_.prepare([this, weak = std::weak_ptr(turns)] {
+    const std::shared_ptr<Turns> kept = weak.lock();  // Closing waits for this thread, so it isn't null.
+    while (wait_until_due(kept->gate())) {
+      async_.run(kept);
+      Turn turn(kept);
       if (turn.is_open()) run(turn.lock());
       turn.finish();
     }
   });
+  // A replica in memory has no chores until its first asynchronous call.
+  return committer_.has_store() ? keeper_.start() : Result<void>();
 }
 
 // Returns false once the replica is closed.
@@ -28,7 +32,8 @@ bool Chores::wait_until_due(ReplicaGate& gate) {
 std::chrono::milliseconds Chores::next_due(ReplicaLock& lock) const {
   const bool is_untidy = lock.is_open() && (lock.open_access().engine().is_untidy() || file_.needs_upkeep());
   return std::min({committer_.due().value_or(Timekeeper::never), file_.due().value_or(Timekeeper::never),
-                   is_untidy ? tidying_.due() : Timekeeper::never});
+                   is_untidy ? tidying_.due() : Timekeeper::never,
+                   os::has_threads ? async_.due() : Timekeeper::never});
 }
 
 void Chores::run(ReplicaLock& lock) {

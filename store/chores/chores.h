@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <memory>
 
+#include "store/async/async_work.h"
 #include "store/chores/collecting_schedule.h"
 #include "store/chores/tidying.h"
 #include "store/commit/committer.h"
@@ -18,17 +19,18 @@ namespace syncline {
 class Chores {
  public:
   Chores(std::size_t collect_leaves, Committer& committer, SlotTable& keyspaces, Timekeeper& keeper,
-         ScrubbedFile& file, Links& links, ReplicaLog& log)
+         ScrubbedFile& file, Links& links, ReplicaLog& log, AsyncWork& async)
       : committer_(committer),
         keyspaces_(keyspaces),
         keeper_(keeper),
         file_(file),
         links_(links),
         log_(log),
+        async_(async),
         collecting_(collect_leaves) {}
 
   // Starts the replica's own thread, if it needs one. Call it without the lock.
-  [[nodiscard]] Result<void> start(std::shared_ptr<Turns> turns);
+  [[nodiscard]] Result<void> start(const std::shared_ptr<Turns>& turns);
   // Returns when the next chore is due, by Timekeeper::chore_time().
   std::chrono::milliseconds next_due(ReplicaLock& lock) const;
   // Does the chores that are due: commits gathered updates, and checks and tidies a slice of the file.
@@ -58,6 +60,7 @@ class Chores {
   ScrubbedFile& file_;
   Links& links_;
   ReplicaLog& log_;
+  AsyncWork& async_;
 
   Tidying tidying_;
   CollectingSchedule collecting_;

@@ -6,11 +6,12 @@
 namespace syncline {
 
 Result<Purged> Replica::purge() {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   const Result<std::uint64_t> hidden =
       sweep_hidden_leaves(turns_of(state_), state_->committer, state_->links, state_->log);
   if (!hidden) return tl::unexpected(hidden.error());
   CallTurn turn(state_);
+  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   Result<Purged> purged = turn->chores.purge(turn.lock());
   if (purged)
     if (const auto removed = turn->notifier.companions().remove_closed_files(turn->file); !removed)

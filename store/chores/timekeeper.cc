@@ -25,30 +25,42 @@ milliseconds Timekeeper::wall_time() const { return clock_ ? clock_().wall : os:
 
 milliseconds Timekeeper::chore_time() const { return host_runs_ ? now().monotonic : steady_time(); }
 
-Result<void> Timekeeper::start(std::function<void()> work) {
-  auto thread = os::Thread::start("sl-chores", std::move(work));
+Result<void> Timekeeper::start() {
+  const std::lock_guard guard(mutex_);
+  if (!work_ || stopped_) return {};
+  auto thread = os::Thread::start("sl-chores", work_);
   if (!thread) return tl::unexpected(thread.error());
   thread_ = std::move(*thread);
+  work_ = nullptr;
   return {};
 }
 
 bool Timekeeper::wait(ReplicaMutex::Lock& lock, absl::FunctionRef<milliseconds()> next) {
   while (!stopped_) {
     const milliseconds due = wakes_at_ = next();
-    if (due == never) {
-      changed_.wait(lock);
-    } else if (chore_time() < due) {
-      changed_.wait_until(lock, std::chrono::steady_clock::time_point(due));
-    } else {
-      return true;
-    }
+    if (due <= chore_time()) return true;
+    lock.mutex()->leave_for([&] {
+      std::unique_lock guard(mutex_);
+      const auto is_called = [this] { return std::exchange(must_reconsider_, false) || stopped_; };
+      if (due == never) return changed_.wait(guard, is_called);
+      changed_.wait_until(guard, std::chrono::steady_clock::time_point(due), is_called);
+    });
   }
   return false;
 }
 
+void Timekeeper::reconsider() {
+  {
+    const std::lock_guard guard(mutex_);
+    must_reconsider_ = true;
+  }
+  changed_.notify_one();
+}
+
 void Timekeeper::stop() {
+  const std::lock_guard guard(mutex_);
   stopped_ = true;
-  changed_.notify_all();
+  changed_.notify_one();
 }
 
 }  // namespace syncline

@@ -7,7 +7,9 @@
 #pragma once
 
 #include <chrono>
+#include <condition_variable>
 #include <functional>
+#include <mutex>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -31,16 +33,18 @@ class Timekeeper {
   // Returns the time by which chores are due.
   std::chrono::milliseconds chore_time() const;
 
-  // Starts the thread, which runs `work`.
-  [[nodiscard]] Result<void> start(std::function<void()> work);
+  // Sets what the thread runs. Without this call, there is never a thread.
+  void prepare(std::function<void()> work) { work_ = std::move(work); }
+  // Starts the thread, unless it runs or was stopped. Needs no lock.
+  [[nodiscard]] Result<void> start();
   // For the thread: waits until `next()` has come, the time of the next chore or `never`. Calls `next` under
   // the lock, and releases the lock to wait. Returns false after stop().
   bool wait(ReplicaMutex::Lock& lock, absl::FunctionRef<std::chrono::milliseconds()> next);
-  // A chore may be due earlier than before. Call it under the lock.
-  void reconsider() { changed_.notify_all(); }
+  // A chore may be due earlier than before. Needs no lock.
+  void reconsider();
   // There is a new chore, due at this time. Doesn't wake the thread if it wakes earlier anyway.
   void reconsider(std::chrono::milliseconds due) {
-    if (due < wakes_at_) changed_.notify_all();
+    if (due < wakes_at_) reconsider();
   }
   // Makes wait() return false. Call it under the lock.
   void stop();
@@ -50,9 +54,13 @@ class Timekeeper {
  private:
   std::function<Time()> clock_;  // Empty for the system's clocks.
   bool host_runs_;
-  bool stopped_ = false;
   std::chrono::milliseconds wakes_at_ = never;  // When the waiting thread looks for chores again.
-  ReplicaSignal changed_;
+
+  std::mutex mutex_;            // Guards the fields below.
+  std::function<void()> work_;  // Until the thread starts.
+  bool stopped_ = false;
+  bool must_reconsider_ = false;
+  std::condition_variable changed_;
   os::Thread thread_;
 };
 

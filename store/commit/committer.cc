@@ -182,6 +182,7 @@ std::optional<Result<void>> Committer::await_commit(ReplicaLock& lock) {
 }
 
 Result<WriteAccess> Committer::await_idle(ReplicaLock& lock) {
+  if (!lock.is_open()) return tl::unexpected(lock.refusal());
   for (;;) {
     writer_.await_turn(lock.to_release());
     if (!lock.is_open()) return tl::unexpected(closed_error());

@@ -8,7 +8,7 @@
 namespace syncline {
 
 Result<void> Replica::write_as(const ActorPrefix& prefix, std::vector<ActorPrefix> former) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "fmt/core.h"
+#include "store/async/promise.h"
 #include "store/replica/replica_state.h"
 #include "sync/delivery/delivery_desk.h"
 
@@ -18,13 +19,33 @@ Error loading_error(std::string_view keyspace, Obstacle obstacle) {
                             remedy_of(obstacle))};
 }
 
-std::shared_ptr<void> ending_delivery_watch(const std::shared_ptr<ReplicaState>& state,
-                                            const std::shared_ptr<Watcher>& watcher) {
-  return std::shared_ptr<void>(watcher.get(), [state, watcher](void*) {
-    auto held = state->gate.lock();
-    state->notifier.deliveries().remove(held, watcher);
-    state->notifier.silence(held, *watcher);
+Subscription ending_delivery_watch(const detail::ReplicaHandle& state,
+                                   const std::shared_ptr<Watcher>& watcher) {
+  return subscription_of(state, watcher, [state, watcher](ReplicaLock& lock) {
+    state->notifier.deliveries().remove(lock, watcher);
   });
+}
+
+AwaitedState first_sync_of(KeyspaceSlot& slot, const Committer& committer) {
+  const auto why_not = [&slot, &committer](const WriteAccess& access) -> std::optional<Error> {
+    if (!has_delivery(slot.name))
+      return Error{Errc::invalid_argument,
+                   fmt::format("keyspace \"{}\" belongs to Syncline, and has no first sync", slot.name)};
+    const ReadAccess view(access, slot.view);
+    const KeyspaceState& keyspace = slot.keyspace(access);
+    DeliveryDesk& desk = access.engine().delivery_desk();
+    const Delivery now = desk.state_of(keyspace, access.now());
+    if (now.loaded) return std::nullopt;
+    std::optional<Error> hopeless = committer.known_refusal();
+    if (now.progress && now.progress->stage == PassProgress::Stage::paused) hopeless = now.progress->problem;
+    if (const auto obstacle = desk.obstacle_to_loading(keyspace))
+      hopeless = loading_error(now.keyspace, *obstacle);
+    if (hopeless) return hopeless;
+    return Error{Errc::timeout,
+                 fmt::format("the first sync of keyspace \"{}\" didn't come in time: {}", now.keyspace,
+                             now.connected ? "a hub is connected, so wait longer" : "no hub is connected")};
+  };
+  return {&slot, AwaitedState::Trigger::peers, why_not};
 }
 
 }  // namespace
@@ -43,27 +64,11 @@ Delivery Keyspace::delivery() const {
 }
 
 Result<void> Keyspace::wait_loaded(std::chrono::milliseconds timeout) const {
-  if (!has_delivery(slot_->name))
-    return failure(Errc::invalid_argument,
-                   fmt::format("keyspace \"{}\" belongs to Syncline, and has no first sync", slot_->name));
-  std::optional<Error> hopeless;
-  const auto why_not = [&](const WriteAccess& access) -> std::optional<Error> {
-    const KeyspaceState& keyspace = slot_->keyspace(access);
-    DeliveryDesk& desk = access.engine().delivery_desk();
-    const Delivery now = desk.state_of(keyspace, access.now());
-    if (now.loaded) return std::nullopt;
-    hopeless = state_->committer.known_refusal();
-    if (now.progress && now.progress->stage == PassProgress::Stage::paused) hopeless = now.progress->problem;
-    if (const auto obstacle = desk.obstacle_to_loading(keyspace))
-      hopeless = loading_error(now.keyspace, *obstacle);
-    if (hopeless) return std::nullopt;
-    return Error{Errc::timeout,
-                 fmt::format("the first sync of keyspace \"{}\" didn't come in time: {}", now.keyspace,
-                             now.connected ? "a hub is connected, so wait longer" : "no hub is connected")};
-  };
-  Result<void> waited = state_->notifier.wait(*slot_, timeout, why_not);
-  if (hopeless) return tl::unexpected(*hopeless);
-  return waited;
+  return state_->notifier.wait(first_sync_of(*slot_, state_->committer), timeout);
+}
+
+PendingCall Keyspace::wait_loaded_async(std::chrono::milliseconds timeout, Completion<void> done) const {
+  return await_async(state_, {first_sync_of(*slot_, state_->committer)}, timeout, std::move(done));
 }
 
 std::vector<Delivery> Replica::deliveries() const {
@@ -84,6 +89,7 @@ void Replica::note_denied() {
   CallTurn turn(state_);
   if (auto access = turn.access()) {
     access->engine().delivery_desk().note_denied();
+    turn->notifier.waits().note_news();
     // On error, the next write reports it.
     static_cast<void>(turn->committer.commit(std::move(*access), Need::soon));
   }
@@ -108,7 +114,7 @@ std::vector<RefusedWork> Replica::refused_work() const {
 }
 
 Result<std::vector<SetAside>> Replica::set_aside() {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   auto access = turn.access();
   if (!access) return turn.fail(access.error());
@@ -116,7 +122,7 @@ Result<std::vector<SetAside>> Replica::set_aside() {
 }
 
 Result<void> Replica::dismiss(std::uint64_t id) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());
@@ -127,7 +133,7 @@ Result<void> Replica::dismiss(std::uint64_t id) {
 }
 
 Subscription Replica::watch_deliveries(std::function<void(const Delivery&)> notify) {
-  auto watcher = std::make_shared<Watcher>();
+  const auto watcher = watcher_for(state_);
   watcher->signal = [state = state_.get(), self = watcher.get(), tell = std::move(notify)] {
     std::optional<Delivery> delivery;
     if (const auto held = state->gate.lock(); held.is_open())
@@ -138,16 +144,15 @@ Subscription Replica::watch_deliveries(std::function<void(const Delivery&)> noti
   const auto access = lock.access();
   if (!access) return {};
   state_->notifier.deliveries().add(*access, watcher);
-  return Subscription(ending_delivery_watch(state_, watcher));
+  return ending_delivery_watch(state_, watcher);
 }
 
 Subscription Replica::watch_set_aside(std::function<void()> notify) {
-  auto watcher = std::make_shared<Watcher>();
-  watcher->signal = std::move(notify);
+  const auto watcher = watcher_for(state_, std::move(notify));
   const auto lock = state_->gate.lock();
   if (!lock.is_open()) return {};
   state_->notifier.deliveries().add_for_aside(watcher);
-  return Subscription(ending_delivery_watch(state_, watcher));
+  return ending_delivery_watch(state_, watcher);
 }
 
 }  // namespace syncline

@@ -17,7 +17,7 @@
 namespace syncline {
 
 Result<void> Replica::drop_keyspace(std::string_view name) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name == members_keyspace) return tl::unexpected(system_error());
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
@@ -30,15 +30,15 @@ Result<void> Replica::drop_keyspace(std::string_view name) {
 }
 
 Result<std::string> Replica::only_here(std::string_view name) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   const auto access = turn.access();
-  if (!access) return turn.fail(no_keyspace_error(name));
+  if (!access) return turn.fail(access.error());
   return turn.finish(read_only_here(*access, turn->committer, turn->links, name));
 }
 
 Result<std::string> Replica::start_over(std::string_view name) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name == members_keyspace || has_votes(name)) return tl::unexpected(system_error());
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
@@ -53,9 +53,10 @@ Result<std::string> Replica::start_over(std::string_view name) {
 }
 
 Result<bool> Replica::borrow(std::string_view name, const Loan& loan) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name == members_keyspace) return tl::unexpected(system_error());
   CallTurn turn(state_);
+  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   KeyspaceSlot& slot = turn->keyspaces.slot(name);
   turn->keyspaces.open(turn.lock(), slot);
   auto access = turn->committer.await_idle(turn.lock());
@@ -81,7 +82,7 @@ Result<bool> Replica::borrow(std::string_view name, const Loan& loan) {
 
 Result<std::string> Replica::rejoin(std::string_view name) {
   if (const auto checked = check_agreed(name); !checked) return tl::unexpected(checked.error());
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());
@@ -104,16 +105,12 @@ Result<std::string> Replica::rejoin(std::string_view name) {
 }
 
 Subscription Keyspace::watch_drop(std::function<void()> notify) {
-  auto watcher = std::make_shared<Watcher>();
-  watcher->signal = std::move(notify);
+  const auto watcher = watcher_for(state_, std::move(notify));
   const auto lock = state_->gate.lock();
   if (!lock.is_open()) return {};
   slot_->watchers.add_for_drops(watcher);
-  return Subscription(std::shared_ptr<void>(watcher.get(), [state = state_, slot = slot_, watcher](void*) {
-    auto held = state->gate.lock();
-    slot->watchers.remove_for_drops(watcher);
-    state->notifier.silence(held, *watcher);
-  }));
+  return subscription_of(state_, watcher,
+                         [slot = slot_, watcher](ReplicaLock&) { slot->watchers.remove_for_drops(watcher); });
 }
 
 }  // namespace syncline

@@ -123,10 +123,9 @@ class HandOver {
 
 Result<WriteAccess> wait_for_holders(ReplicaLock& lock, Committer& committer, Notifier& notifier,
                                      HandOver& call, std::chrono::milliseconds timeout) {
-  constexpr std::chrono::milliseconds longest = std::chrono::hours(24 * 365 * 100);  // Longer ones overflow.
-  const auto deadline =
-      std::chrono::steady_clock::now() + std::clamp(timeout, std::chrono::milliseconds(0), longest);
-  for (bool is_late = false;; is_late = std::chrono::steady_clock::now() >= deadline) {
+  const auto deadline = std::chrono::steady_clock::now() + clamped_timeout(timeout);
+  for (bool is_late = false;;
+       is_late = std::chrono::steady_clock::now() >= deadline || Interruption::has_come()) {
     // From the last look to the drop, no write may get in. So a running commit must end first.
     auto access = committer.await_idle(lock);
     if (!access) return access;
@@ -142,12 +141,14 @@ Result<WriteAccess> wait_for_holders(ReplicaLock& lock, Committer& committer, No
 
 std::vector<std::string> Replica::held_prefixes() const {
   auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
   const WriteAccess access = lock.open_access();
   return access.engine().holding().prefixes().all();
 }
 
 std::vector<std::string> Replica::unheld() const {
   auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
   const WriteAccess access = lock.open_access();
   Engine& engine = access.engine();
   const KeyspacePrefixes& own = engine.holding().prefixes();
@@ -175,8 +176,9 @@ std::vector<std::string> Replica::unheld() const {
 }
 
 Result<std::size_t> Replica::hand_over(std::string_view prefix, std::chrono::milliseconds timeout) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
+  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   const WriteAccess access = turn.open_access();
   HeldKeyspaces& holding = access.engine().holding();
   if (!holding.prefixes().is_narrow() || holding.prefixes().covers(prefix)) {

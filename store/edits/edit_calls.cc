@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "fmt/core.h"
+#include "store/async/promise.h"
 #include "store/edits/edit_reading.h"
 #include "store/edits/judge_access.h"
 #include "store/keyspaces/leaf_group.h"
@@ -26,6 +27,33 @@ Result<List> read_if_judged(const Keyspace& keyspace, List (*read)(Reader&)) {
   if (const auto done = keyspace.read([&](Reader& reader) { list = read(reader); }); !done)
     return tl::unexpected(done.error());
   return list;
+}
+
+AwaitedValue<std::optional<Rejection>> verdict_on(KeyspaceSlot& slot, bool is_judged,
+                                                  const Version& written) {
+  AwaitedValue<std::optional<Rejection>> verdict;
+  auto why_not =
+      [&slot, is_judged, written, rejection = verdict.value,
+       search = std::optional<VerdictSearch>()](const WriteAccess& access) mutable -> std::optional<Error> {
+    if (!is_judged) return not_judged(slot.name).value();
+    if (written.empty()) return std::nullopt;
+    if (written.entries().size() > 1)
+      return Error{Errc::invalid_argument,
+                   "this version has several writers: pass the version that one update returned"};
+    if (!search) search.emplace(Dot{written.entries().front().first, written.entries().front().second});
+    const ReadAccess view(access, slot.view);
+    Reader reader(view.engine(), slot.keyspace(access));
+    const VerdictSearch::State state = search->look(reader);
+    if (reader.error()) return reader.error();
+    if (state == VerdictSearch::State::absent)
+      return Error{Errc::timeout, "this replica doesn't have the edit: ask the replica that made it"};
+    if (state == VerdictSearch::State::waiting)
+      return Error{Errc::timeout, "the edit wasn't judged in time, and still waits: ask again later"};
+    *rejection = search->rejection();
+    return std::nullopt;
+  };
+  verdict.state = {&slot, AwaitedState::Trigger::data, std::move(why_not), Errc::damaged};
+  return verdict;
 }
 
 }  // namespace
@@ -52,25 +80,12 @@ Result<Version> Keyspace::dismiss_rejection(std::string_view id) {
 
 Result<std::optional<Rejection>> Keyspace::judged(const Version& written,
                                                   std::chrono::milliseconds timeout) const {
-  if (!is_judged()) return not_judged(name());
-  if (written.empty()) return std::nullopt;
-  if (written.entries().size() > 1)
-    return failure(Errc::invalid_argument,
-                   "this version has several writers: pass the version that one update returned");
-  VerdictSearch search({written.entries().front().first, written.entries().front().second});
-  const auto why_not = [&](const WriteAccess& access) -> std::optional<Error> {
-    Reader reader(access.engine(), slot_->keyspace(access));
-    const VerdictSearch::State state = search.look(reader);
-    if (reader.error()) return reader.error();
-    if (state == VerdictSearch::State::absent)
-      return Error{Errc::timeout, "this replica doesn't have the edit: ask the replica that made it"};
-    if (state == VerdictSearch::State::waiting)
-      return Error{Errc::timeout, "the edit wasn't judged in time, and still waits: ask again later"};
-    return std::nullopt;
-  };
-  if (const auto done = state_->notifier.wait(*slot_, timeout, why_not); !done)
-    return tl::unexpected(done.error());
-  return search.rejection();
+  return state_->notifier.wait(verdict_on(*slot_, is_judged(), written), timeout);
+}
+
+PendingCall Keyspace::judged_async(const Version& written, std::chrono::milliseconds timeout,
+                                   Completion<std::optional<Rejection>> done) const {
+  return await_async(state_, verdict_on(*slot_, is_judged(), written), timeout, std::move(done));
 }
 
 Subscription Keyspace::watch_edits(std::function<void()> notify) {
@@ -86,7 +101,7 @@ Subscription Keyspace::watch_edits(std::function<void()> notify) {
 }
 
 Result<void> Replica::name_writer(std::string_view name) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());

@@ -43,42 +43,43 @@ void raise_deadline(Update& tx, const ExpiryRule& rule, std::string_view key, se
 }  // namespace
 }  // namespace expiring
 
-struct Expiry::Impl {
-  explicit Impl(std::shared_ptr<expiring::Sweeper> started) : sweeper(std::move(started)) {}
-  Impl(const Impl&) = delete;
-  Impl& operator=(const Impl&) = delete;
-  ~Impl() { sweeper->stop(); }
+struct Expiry::Impl final : expiring::Sweeper {
+  using Sweeper::Sweeper;
 
-  const ExpiryRule* rule_for(Update& tx, std::string_view key) const {
-    return sweeper->rules().find(tx.leaves().keyspace_name(), key);
+  // Fails the update if the expiry has ended.
+  static bool may_write(const Impl* expiry, Update& tx) {
+    const std::optional<Error> why = expiry != nullptr ? expiry->replica().ended() : ended(nullptr);
+    if (why) tx.fail(*why);
+    return !why;
   }
-  std::chrono::seconds now() const { return sweeper->host().seconds_inside(); }
-
-  const std::shared_ptr<expiring::Sweeper> sweeper;
+  const ExpiryRule* rule_for(Update& tx, std::string_view key) const {
+    return rules().find(tx.leaves().keyspace_name(), key);
+  }
+  std::chrono::seconds now() const { return host().seconds_inside(); }
 };
 
 Result<Expiry> Expiry::start(Replica& replica, std::string_view rules) {
   auto parsed = ExpiryRules::parse(rules);
   if (!parsed) return tl::unexpected(parsed.error());
-  auto sweeper = std::make_shared<expiring::Sweeper>(replica, *std::move(parsed));
-  if (const auto started = sweeper->start(); !started) return tl::unexpected(started.error());
-  return Expiry(std::make_unique<Impl>(std::move(sweeper)));
+  auto impl = Dependent::launch<Impl>(SharedReplica(replica), *std::move(parsed));
+  if (!impl) return tl::unexpected(impl.error());
+  return Expiry(std::move(*impl));
 }
 
-Expiry::Expiry(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Expiry::Expiry(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Expiry::Expiry(Expiry&&) noexcept = default;
 Expiry& Expiry::operator=(Expiry&&) noexcept = default;
 Expiry::~Expiry() = default;
 
-bool Expiry::covers(std::string_view keyspace) const { return impl_->sweeper->rules().covers(keyspace); }
+bool Expiry::covers(std::string_view keyspace) const { return impl_ && impl_->rules().covers(keyspace); }
 
 bool Expiry::is_over(Reader& reader, std::string_view key) const {
-  const ExpiryRule* const rule = impl_->sweeper->rules().find(reader.keyspace_name(), key);
+  const ExpiryRule* const rule = impl_ ? impl_->rules().find(reader.keyspace_name(), key) : nullptr;
   return rule != nullptr && expiring::has_ended(reader, *rule, key, impl_->now());
 }
 
 bool Expiry::is_over(Update& tx, std::string_view key) const {
-  const ExpiryRule* const rule = impl_->rule_for(tx, key);
+  const ExpiryRule* const rule = impl_ ? impl_->rule_for(tx, key) : nullptr;
   return rule != nullptr && expiring::has_ended(tx, *rule, key, impl_->now());
 }
 
@@ -89,6 +90,7 @@ void Expiry::put(Update& tx, std::string_view key, std::string_view json,
 }
 
 bool Expiry::renew(Update& tx, std::string_view key, std::chrono::milliseconds ttl) const {
+  if (!Impl::may_write(impl_.get(), tx)) return false;
   const ExpiryRule* const rule = impl_->rule_for(tx, key);
   const std::chrono::seconds now = impl_->now();
   const std::chrono::seconds least = expiring::deadline_after(tx, rule, key, ttl, now);
@@ -100,6 +102,7 @@ bool Expiry::renew(Update& tx, std::string_view key, std::chrono::milliseconds t
 void Expiry::write(Update& tx, std::string_view key, absl::FunctionRef<void()> edit,
                    std::optional<std::chrono::milliseconds> ttl) const {
   constexpr std::chrono::seconds none = std::chrono::seconds::min();
+  if (!Impl::may_write(impl_.get(), tx)) return;
   const ExpiryRule* const rule = impl_->rule_for(tx, key);
   if (rule == nullptr && !ttl) return edit();
   const std::chrono::seconds now = impl_->now();
@@ -120,10 +123,11 @@ void Expiry::write(Update& tx, std::string_view key, absl::FunctionRef<void()> e
 }
 
 Result<std::uint64_t> Expiry::sweep() {
-  const std::shared_ptr<expiring::Sweeper> kept = impl_->sweeper;  // A watcher may destroy this object.
-  return kept->sweep(false);
+  return Dependent::with(impl_, [](Impl& expiry) { return expiry.sweep(false); });
 }
 
-std::vector<ExpiryReport> Expiry::reports() const { return impl_->sweeper->reports(); }
+std::vector<ExpiryReport> Expiry::reports() const {
+  return Dependent::find(impl_) ? impl_->reports() : std::vector<ExpiryReport>();
+}
 
 }  // namespace syncline

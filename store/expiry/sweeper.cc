@@ -1,9 +1,6 @@
 #include "store/expiry/sweeper.h"
 
 #include <algorithm>
-#include <system_error>
-
-#include "absl/cleanup/cleanup.h"
 
 namespace syncline::expiring {
 namespace {
@@ -17,34 +14,27 @@ Result<void> Sweeper::start() {
   if (auto outside = host_.check_outside(); !outside) return outside;
   due_ms_ = (host_.now() + round_pause).count();
   if (host_.host_runs()) {
-    host_.attach(shared_from_this(), {});
+    host_.attach({shared_from_this(), this}, {});
     return {};
   }
-  try {
-    thread_ = std::thread([this, kept = shared_from_this()] {
-      for (; !stops_; run()) {
-        const std::chrono::milliseconds pause = due() - host_.now();
-        std::unique_lock lock(mutex_);
-        stopped_.wait_for(lock, pause, [this] { return stops_.load(); });
-      }
-    });
-  } catch (const std::system_error& error) {
-    return failure(Errc::limit, std::string("the thread for expiry can't be started: ") + error.what());
-  }
-  return {};
+  return start_thread(thread_, "sl-expiry", [this] {
+    for (; !stops_; run()) {
+      const std::chrono::milliseconds pause = due() - host_.now();
+      std::unique_lock lock(mutex_);
+      stopped_.wait_for(lock, pause, [this] { return stops_.load(); });
+    }
+  });
 }
 
-void Sweeper::stop() {
+void Sweeper::shut_down() {
   {
     const std::lock_guard lock(mutex_);
     stops_ = true;
   }
   stopped_.notify_all();
   host_.detach(*this);
-  if (thread_.joinable()) is_sweeping_here() ? thread_.detach() : thread_.join();
-  if (is_sweeping_here()) return;
-  const std::lock_guard round(round_mutex_);
-  keyspaces_.clear();
+  thread_.wait();
+  if (const auto round = round_mutex_.take()) keyspaces_.clear();
 }
 
 void Sweeper::run() {
@@ -53,31 +43,29 @@ void Sweeper::run() {
 
 Result<std::uint64_t> Sweeper::sweep(bool may_rest) {
   if (const auto outside = host_.check_outside(); !outside) return tl::unexpected(outside.error());
-  if (is_sweeping_here()) return failure(Errc::invalid_argument, "a watcher of a sweep can't begin another");
-  const std::lock_guard lock(round_mutex_);
-  if (stops_) return 0;
-  sweeping_ = std::this_thread::get_id();
-  const absl::Cleanup end = [this] { sweeping_ = std::thread::id(); };
-  const std::string self = replica_.member_id();
+  const auto lock = round_mutex_.take();
+  if (!lock) return failure(Errc::invalid_argument, "a watcher of a sweep can't begin another");
+  if (stops_) return tl::unexpected(stopped_error());
+  const std::string self = replica()->member_id();
   const auto is_other = [&](const NodeAddress& each) { return each.store != self; };
-  return sweep_all({.replica = replica_,
+  return sweep_all({.replica = *replica(),
                     .host = host_,
                     .rules = rules_,
                     .stops = stops_,
                     .self = self,
-                    .members = replica_.members(),
-                    .knows_hubs = std::ranges::any_of(replica_.addresses(), is_other),
+                    .members = replica()->members(),
+                    .knows_hubs = std::ranges::any_of(replica()->addresses(), is_other),
                     .may_rest = may_rest});
 }
 
 Result<std::uint64_t> Sweeper::sweep_all(const SweepRound& round) {
-  const std::vector<std::string> names = replica_.keyspaces();
+  const std::vector<std::string> names = replica()->keyspaces();
   std::erase_if(keyspaces_, [&](const auto& each) { return !std::ranges::binary_search(names, each.first); });
   std::vector<ExpiryReport> reports;
   Result<std::uint64_t> erased = 0;
   for (const std::string& name : names) {
     if (stops_ || !rules_.covers(name)) continue;
-    const std::optional<Keyspace> keyspace = replica_.find_keyspace(name);
+    const std::optional<Keyspace> keyspace = replica()->find_keyspace(name);
     if (!keyspace) continue;
     KeyspaceSweep& each = keyspaces_.try_emplace(name, *keyspace).first->second;
     const std::uint64_t before = each.report().erased;

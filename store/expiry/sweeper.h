@@ -11,22 +11,19 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
+#include "store/dependents/dependent.h"
 #include "store/expiry/keyspace_sweep.h"
+#include "store/system/thread_waits.h"
 
 namespace syncline::expiring {
 
-class Sweeper final : public Companion, public std::enable_shared_from_this<Sweeper> {
+class Sweeper : public Dependent, public Companion {
  public:
-  Sweeper(Replica& replica, ExpiryRules rules)
-      : replica_(replica), host_(replica), rules_(std::move(rules)) {}
-
-  Result<void> start();
-  // Waits for the present slice, unless one of its watchers is the caller.
-  void stop();
+  Sweeper(const SharedReplica& its_replica, ExpiryRules rules)
+      : Dependent(its_replica, "the expiry"), host_(*its_replica), rules_(std::move(rules)) {}
 
   const ExpiryRules& rules() const { return rules_; }
   const CompanionHost& host() const { return host_; }
@@ -39,18 +36,18 @@ class Sweeper final : public Companion, public std::enable_shared_from_this<Swee
   Result<void> purge() override { return {}; }
 
  private:
-  bool is_sweeping_here() const { return sweeping_.load() == std::this_thread::get_id(); }
+  Result<void> start() override;
+  // Waits for the present slice, unless one of its watchers is the caller.
+  void shut_down() override;
   Result<std::uint64_t> sweep_all(const SweepRound& round);
 
-  Replica& replica_;
   const CompanionHost host_;
   const ExpiryRules rules_;
-  std::thread thread_;
+  os::Thread thread_;
   std::atomic<bool> stops_ = false;
   std::atomic<std::int64_t> due_ms_ = 0;
-  std::atomic<std::thread::id> sweeping_{};  // The thread that has `round_mutex_`.
 
-  std::mutex round_mutex_;
+  os::CallMutex round_mutex_;
   std::map<std::string, KeyspaceSweep> keyspaces_;
 
   mutable std::mutex mutex_;  // Guards everything below. Never take the replica's lock under it.

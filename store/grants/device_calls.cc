@@ -13,7 +13,7 @@ Grants::Grants(Replica& replica, std::chrono::milliseconds timeout)
 // A link may still be committing a removal. A caller that sees it must also find the keyspace gone.
 std::vector<Grant> Grants::mine() const {
   CallTurn turn(state_);
-  turn->evictions.tend(turn.lock());
+  if (turn.is_open()) turn->evictions.tend(turn.lock());
   const auto access = turn.access();
   return turn.finish(access ? access->engine().grants().mine(access->engine()) : std::vector<Grant>());
 }
@@ -31,17 +31,13 @@ std::uint64_t Grants::revision() const {
 }
 
 Subscription Grants::watch(std::function<void()> notify) const {
-  auto watcher = std::make_shared<Watcher>();
-  watcher->signal = std::move(notify);
+  const auto watcher = watcher_for(state_, std::move(notify));
   auto lock = state_->gate.lock();
   const auto access = lock.access();
   if (!access) return {};
   state_->notifier.grants().add(*access, watcher);
-  return Subscription(std::shared_ptr<void>(watcher.get(), [state = state_, watcher](void*) {
-    auto held = state->gate.lock();
-    state->notifier.grants().remove(watcher);
-    state->notifier.silence(held, *watcher);
-  }));
+  return subscription_of(
+      state_, watcher, [state = state_, watcher](ReplicaLock&) { state->notifier.grants().remove(watcher); });
 }
 
 std::string grants_json(std::span<const Grant> grants) {

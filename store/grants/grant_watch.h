@@ -26,7 +26,7 @@ class GrantWatch {
   void tend(const WriteAccess& access) {
     if (watchers_.empty()) return;
     const std::uint64_t revision = access.engine().grants().revision();
-    if (std::exchange(told_, revision) != revision) queue_.add_signal(watchers_);
+    if (std::exchange(told_, revision) != revision) queue_.add_hint(watchers_);
   }
 
  private:

@@ -28,7 +28,7 @@ Result<Part> part_of_answer(const Result<GrantAnswer>& answer, Part GrantAnswer:
 }  // namespace
 
 Result<GrantAnswer> GrantHost::ask(GrantRequest request) const {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (std::max({request.keyspace.size(), request.user.size(), request.role.size(), request.code.size()}) >
       grant_text_bytes_max)
     return failure(Errc::invalid_argument, "a keyspace, user, role or code has more than 1024 bytes");

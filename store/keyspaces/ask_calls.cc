@@ -28,7 +28,7 @@ Result<void> ask_peers(ReplicaLock& lock, Committer& committer, Links& links, Ke
 }  // namespace
 
 Result<void> Keyspace::ask(std::string_view leaf, std::string_view request) const {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   return turn.finish(ask_peers(turn.lock(), turn->committer, turn->links, *slot_, leaf, request));
 }

@@ -11,7 +11,7 @@
 namespace syncline {
 
 Result<std::size_t> Keyspace::erase_by(const ActorPrefix& writers) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name() == members_keyspace || has_votes(name())) return tl::unexpected(system_error());
   Erasing erasing(writers);
   std::size_t erased = 0;

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "store/access/write_inside.h"
 #include "store/dropping/former_data.h"
 #include "sync/seed.h"
 
@@ -40,11 +41,7 @@ class KeyspaceTrial {
 
 Result<Version> apply_first_change(const WriteAccess& access, const Links& links, KeyspaceState& keyspace,
                                    std::string_view name, const KeyspaceAdmin::FirstChange& change) {
-  const auto write = [&](Transaction& transaction) {
-    const Inside inside = access.inside();
-    Update update(transaction);
-    change.write(update);
-  };
+  const auto write = [&](Transaction& transaction) { write_inside(access, transaction, change.write); };
   const LongWrite long_write(access);
   if (change.is_seed) {
     const auto seed = Seed::make(name, access.engine().options(), write);

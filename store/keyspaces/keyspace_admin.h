@@ -71,7 +71,7 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
   Lags lags() const;
 
  private:
-  std::shared_ptr<ReplicaState> state_;
+  detail::ReplicaHandle state_;
 };
 
 }  // namespace syncline

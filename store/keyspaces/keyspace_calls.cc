@@ -7,7 +7,6 @@
 #include "store/json/keyspace_json.h"
 #include "store/keyspace.h"
 #include "store/keyspaces/leaf_group.h"
-#include "store/keyspaces/update_batch.h"
 #include "store/replica/replica_state.h"
 #include "store/watch/document_events.h"
 #include "sync/agreed/names.h"
@@ -15,10 +14,8 @@
 namespace syncline {
 namespace {
 
-Result<Version> wrong_token() { return failure(Errc::invalid_argument, "a token has 1 to 256 bytes"); }
-
 Result<void> need_logs(ReplicaGate& gate, Committer& committer) {
-  if (gate.is_inside()) return tl::unexpected(inside_error());
+  if (gate.is_barred()) return tl::unexpected(gate.refusal());
   auto lock = gate.lock();
   return lock.is_open() ? committer.need_logs(lock.open_access()) : Result<void>();
 }
@@ -38,8 +35,7 @@ Result<std::vector<std::string>> keys_changed_since(const Engine& engine, const 
 
 }  // namespace
 
-Keyspace::Keyspace(std::shared_ptr<ReplicaState> state, KeyspaceSlot& slot)
-    : state_(std::move(state)), slot_(&slot) {}
+Keyspace::Keyspace(const detail::ReplicaHandle& state, KeyspaceSlot& slot) : state_(state), slot_(&slot) {}
 
 const std::string& Keyspace::name() const { return slot_->name; }
 const std::string& Keyspace::kept_name() const { return slot_->name; }
@@ -50,58 +46,12 @@ Result<Version> Keyspace::update(absl::FunctionRef<void(Update&)> write) {
   return this->write(nullptr, write);
 }
 Result<Version> Keyspace::update(std::string_view token, absl::FunctionRef<void(Update&)> write) {
-  if (token.empty() || token.size() > token_bytes_max) return wrong_token();
   return this->write(&token, write);
 }
 
-namespace {
-
-[[gnu::cold]] Result<Version> refuse_write(const ReplicaGate& gate, const KeyspaceSlot& slot) {
-  if (gate.is_inside()) return tl::unexpected(inside_error());
-  if (slot.name == members_keyspace) return tl::unexpected(system_error());
-  if (is_local_keyspace(slot.name)) return tl::unexpected(aside_error());
-  return failure(Errc::invalid_argument, "only Keyspace::agree() writes to the votes of an agreed keyspace");
-}
-
-bool takes_updates(const ReplicaGate& gate, const KeyspaceSlot& slot) {
-  return !gate.is_inside() && slot.name != members_keyspace && !has_votes(slot.name) &&
-         !is_local_keyspace(slot.name);
-}
-
-}  // namespace
-
-std::vector<Result<Version>> UpdateBatch::run(absl::FunctionRef<void()> before_waiting) const {
-  std::vector<Result<Version>> results;
-  if (entries_.empty()) {
-    before_waiting();
-    return results;
-  }
-  const auto& state = entries_.front().keyspace.state_;
-  SYNCLINE_ASSERT(!state->gate.is_inside());
-  state->committer.announce_update();
-  CallTurn turn(state);
-  turn->committer.begin_update();
-  for (const Entry& entry : entries_) {
-    const std::string_view token = entry.token ? std::string_view(*entry.token) : std::string_view();
-    KeyspaceSlot& slot = *entry.keyspace.slot_;
-    if (entry.token && (token.empty() || token.size() > Keyspace::token_bytes_max)) {
-      results.push_back(wrong_token());
-    } else if (!takes_updates(turn->gate, slot)) {
-      results.push_back(refuse_write(turn->gate, slot));
-    } else {
-      results.push_back(
-          turn->updater.write_in_batch(turn.lock(), slot, entry.token ? &token : nullptr, entry.write));
-    }
-  }
-  before_waiting();
-  if (!turn.is_open()) return turn.finish(std::move(results));
-  if (const Result<void> stored = turn.finish_update(turn.open_access()); !stored)
-    results.assign(results.size(), tl::unexpected(stored.error()));
-  return results;
-}
-
 Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef<void(Update&)> write) {
-  if (!takes_updates(state_->gate, *slot_)) return refuse_write(state_->gate, *slot_);
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  if (auto refused = why_no_update(*slot_, token)) return tl::unexpected(std::move(*refused));
   state_->committer.announce_update();
   CallTurn turn(state_);
   if (token != nullptr || turn->committer.has_store() || !slot_->is_found())
@@ -109,7 +59,7 @@ Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef
   WriteAccess access = turn.open_access();
   Result<Version> written = turn->updater.run(access, *slot_, write);
   turn->committer.end_update_in_memory(std::move(access));
-  turn.finish();
+  turn.finish(Notifier::Room::needed);
   return written;
 }
 
@@ -119,37 +69,35 @@ Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef
 template <class Fn>
 auto Keyspace::look(Fn&& fn) const {
   using Answer = std::invoke_result_t<Fn, const ReadAccess&, Reader&>;
-  if (state_->gate.is_inside()) return Result<Answer>(tl::unexpected(inside_error()));
+  if (state_->gate.is_barred()) return Result<Answer>(tl::unexpected(state_->gate.refusal()));
   const ReadAccess reading(state_->gate, slot_->view);
   const KeyspaceState* keyspace = slot_->find(reading);
-  if (keyspace == nullptr) return Result<Answer>(tl::unexpected(slot_->problem()));
+  if (keyspace == nullptr)
+    return Result<Answer>(tl::unexpected(reading.is_open() ? slot_->problem() : state_->gate.refusal()));
   Reader reader(reading.engine(), *keyspace);
-  const auto see_to_damage = [&] {
-    if (reader.error()) state_->chores.note_failed_read(*reader.error());
+  const Inside inside = reading.inside();
+  // `fn` may destroy this handle.
+  const auto checked = [&reader, &inside, &chores = state_->chores](Result<Answer> answer) {
+    if (inside.has_nested_call()) answer = tl::unexpected(inside_error());
+    if (!reader.error()) return answer;
+    chores.note_failed_read(*reader.error());
+    return Result<Answer>(tl::unexpected(*reader.error()));
   };
   if constexpr (std::is_void_v<Answer>) {
     fn(reading, reader);
-    see_to_damage();
-    return reader.error() ? Result<void>(tl::unexpected(*reader.error())) : Result<void>();
+    return checked({});
   } else {
-    Result<Answer> answer = fn(reading, reader);
-    see_to_damage();
-    if (reader.error()) answer = tl::unexpected(*reader.error());
-    return answer;
+    return checked(fn(reading, reader));
   }
 }
 
 Result<void> Keyspace::read(absl::FunctionRef<void(Reader&)> look_at) const {
-  return look([&](const ReadAccess& reading, Reader& reader) {
-    const Inside inside = reading.inside();
-    look_at(reader);
-  });
+  return look([&](const ReadAccess&, Reader& reader) { look_at(reader); });
 }
 
 Result<void> Keyspace::for_each_key(std::string_view prefix,
                                     absl::FunctionRef<bool(std::string_view key, Type type)> visit) const {
-  return look([&](const ReadAccess& reading, Reader& reader) {
-    const Inside inside = reading.inside();
+  return look([&](const ReadAccess&, Reader& reader) {
     for_each_group(reader, prefix, [&](const LeafGroup& group) {
       return !object_exists(reader, group.key, group.type) || visit(group.key, group.type);
     });
@@ -195,30 +143,7 @@ Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {
   });
 }
 
-// ---- waiting ----
-
-Result<void> Keyspace::wait_for(const Version& version, std::chrono::milliseconds timeout) const {
-  const auto why_not = [&](const WriteAccess& access) -> std::optional<Error> {
-    const KeyspaceState& keyspace = slot_->keyspace(access);
-    if (access.engine().version(keyspace).includes(version)) return std::nullopt;
-    return Error{Errc::timeout, "the version didn't arrive in time"};
-  };
-  return state_->notifier.wait(*slot_, timeout, why_not);
-}
-
-Result<void> Keyspace::wait_until(absl::FunctionRef<bool(Reader&)> enough,
-                                  std::chrono::milliseconds timeout) const {
-  const auto why_not = [&](const WriteAccess& access) -> std::optional<Error> {
-    const KeyspaceState& keyspace = slot_->keyspace(access);
-    Reader reader(access.engine(), keyspace);
-    const Inside inside = access.inside();
-    const bool done = enough(reader);
-    if (reader.error()) return reader.error();
-    if (done) return std::nullopt;
-    return Error{Errc::timeout, "the condition wasn't met in time"};
-  };
-  return state_->notifier.wait(*slot_, timeout, why_not);
-}
+// ---- versions ----
 
 Result<std::vector<std::string>> Keyspace::changes_since(const Version& version) const {
   if (auto logs = need_logs(state_->gate, state_->committer); !logs) return tl::unexpected(logs.error());
@@ -272,7 +197,7 @@ std::optional<ActorId> Keyspace::actor() const {
 }
 
 Result<ActorId> Keyspace::reserve_actor() {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   auto access = slot_->enter(turn.lock());
   if (!access) return turn.fail(access.error());
@@ -296,7 +221,7 @@ PeerLag Keyspace::lag_of(const Version& version) const {
 }
 
 Result<void> Keyspace::flush() {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   auto access = slot_->enter(turn.lock());
   if (!access) return turn.fail(access.error());

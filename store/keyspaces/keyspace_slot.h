@@ -24,7 +24,9 @@ struct KeyspaceSlot {
   // Returns the keyspace, or null with the reason in problem(). Finds it again after it was dropped and
   // created.
   KeyspaceState* find(const WriteAccess& access) { return find_in(&access.engine()); }
-  const KeyspaceState* find(const ReadAccess& access) { return find_in(access.engine_if_open()); }
+  const KeyspaceState* find(const ReadAccess& access) {
+    return access.is_open() ? find_in(access.engine_if_open()) : nullptr;
+  }
   // Returns an access during which the keyspace exists. Fails with problem().
   Result<WriteAccess> enter(ReplicaLock& lock);
   // Returns whether the last search found the keyspace, and it still exists.

@@ -8,6 +8,7 @@ namespace syncline {
 
 std::vector<std::string> Replica::offered() const {
   const auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
   std::vector<std::string> names;
   for (const auto& link : state_->links.all()) {
     if (!link->session) continue;
@@ -20,15 +21,13 @@ std::vector<std::string> Replica::offered() const {
 }
 
 Subscription Replica::watch_offered(std::function<void(std::span<const std::string>)> notify) {
-  auto watcher = std::make_shared<Watcher>();
+  const auto watcher = watcher_for(state_);
   watcher->notify_offered = std::move(notify);
   const auto lock = state_->gate.lock();
   if (!lock.is_open()) return {};
   state_->notifier.watch_offers(watcher);
-  return Subscription(std::shared_ptr<void>(watcher.get(), [state = state_, watcher](void*) {
-    auto held = state->gate.lock();
-    state->notifier.end_offers(held, watcher);
-  }));
+  return subscription_of(state_, watcher,
+                         [state = state_, watcher](ReplicaLock&) { state->notifier.end_offers(watcher); });
 }
 
 }  // namespace syncline

@@ -52,7 +52,8 @@ class OpenUpdate::Writing {
     if (repeated_ && committer_.gathers()) return turn_.finish(std::move(written));
     if (!committer_.has_store()) {
       committer_.end_update_in_memory(std::move(access));
-      return turn_.finish(std::move(written));
+      turn_.finish(Notifier::Room::needed);
+      return written;
     }
     // Even an update that wrote nothing waits, because its result may rest on changes that aren't on disk.
     const Result<void> stored = turn_.finish_update(std::move(access));
@@ -94,12 +95,12 @@ class OpenUpdate::Writing {
 
 Result<OpenUpdate> OpenUpdate::begin(Keyspace keyspace, std::optional<std::string_view> token) {
   const bool has_bad_token = token && (token->empty() || token->size() > Keyspace::token_bytes_max);
-  if (has_bad_token || keyspace.state_->gate.is_inside() || keyspace.name() == members_keyspace ||
+  if (has_bad_token || keyspace.state_->gate.is_barred() || keyspace.name() == members_keyspace ||
       is_local_keyspace(keyspace.name()) || has_votes(keyspace.name())) {
     const auto nothing = [](Update&) {};  // update() refuses these calls, too, and has the messages.
     return tl::unexpected((token ? keyspace.update(*token, nothing) : keyspace.update(nothing)).error());
   }
-  const auto state = std::move(keyspace.state_);
+  const auto& state = keyspace.state_;
   auto writing =
       std::make_unique<Writing>(turns_of(state), state->committer, state->keyspaces, state->updater,
                                 *keyspace.slot_, token ? std::optional<std::string>(*token) : std::nullopt);

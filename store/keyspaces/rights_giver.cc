@@ -30,7 +30,9 @@ bool RightsGiver::answer(const WriteAccess& access, const Asked& asked) {
     std::int64_t given = 0;
     if (const auto thrown = guarded([&] { given = rule_(rights); }); thrown)
       log_.add(LogLevel::error, "give_rights threw", {{"what", *thrown}});
-    return given;
+    if (!caller.has_nested_call()) return given;
+    log_.add(LogLevel::error, "give_rights called the replica", {{"detail", inside_error().detail}});
+    return std::int64_t{0};
   };
   if (!answer_request(transaction, Place::at(object->place), object->type, asked.asker, asked.request, rule))
     return false;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "store/access/write_inside.h"
 #include "store/keyspace.h"
 #include "store/replica/replica_state.h"
 #include "sync/seed.h"
@@ -9,16 +10,13 @@
 namespace syncline {
 
 Result<Version> Keyspace::seed(absl::FunctionRef<void(Update&)> write) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   auto access = slot_->enter(turn.lock());
   if (!access) return turn.fail(access.error());
   KeyspaceState* const keyspace = slot_->find(*access);
-  const auto seed = Seed::make(name(), access->engine().options(), [&](Transaction& transaction) {
-    const Inside inside = access->inside();
-    Update update(transaction);
-    write(update);
-  });
+  const auto seed = Seed::make(name(), access->engine().options(),
+                               [&](Transaction& transaction) { write_inside(*access, transaction, write); });
   if (!seed) return turn.fail(seed.error());
   // Apps seed at every start, also while the disk is full.
   if (!access->engine().version(*keyspace).includes(seed->version())) {

@@ -1,7 +1,6 @@
-// Lets one thread make the updates of many callers, and wait once for their commit. A server saves a thread
-// for each caller that way, and most hand-overs of the replica's lock.
+// Makes many updates like Keyspace::update_async(), but on the caller's thread and with exactly one commit.
 //
-// Internal to store/, bridges/ and service/.
+// Internal to store/ and bridges/.
 #pragma once
 
 #include <functional>
@@ -9,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "store/keyspace.h"
 
 namespace syncline {
@@ -23,8 +21,8 @@ class SYNCLINE_EXPORT UpdateBatch {
   }
 
   // Makes the updates in order, each as a change of its own, and returns their results. One that fails
-  // doesn't harm the others. Calls `before_waiting` once, perhaps under the replica's lock.
-  std::vector<Result<Version>> run(absl::FunctionRef<void()> before_waiting) const;
+  // doesn't harm the others.
+  std::vector<Result<Version>> run() const;
 
  private:
   struct Entry {

@@ -5,7 +5,18 @@
 #include <string_view>
 #include <utility>
 
+#include "sync/agreed/names.h"
+
 namespace syncline {
+
+std::optional<Error> why_no_update(const KeyspaceSlot& slot, const std::string_view* token) {
+  if (token != nullptr && (token->empty() || token->size() > Keyspace::token_bytes_max))
+    return Error{Errc::invalid_argument, "a token has 1 to 256 bytes"};
+  if (slot.name == members_keyspace) return system_error();
+  if (is_local_keyspace(slot.name)) return aside_error();
+  if (!has_votes(slot.name)) return std::nullopt;
+  return Error{Errc::invalid_argument, "only Keyspace::agree() writes to the votes of an agreed keyspace"};
+}
 
 // Like run(), but also remembers the token, if there is one.
 Result<Version> Updater::write_to(const WriteAccess& access, KeyspaceSlot& slot,
@@ -35,14 +46,34 @@ Result<Version> Updater::write_and_commit(Turn& turn, KeyspaceSlot& slot, const 
   return written;
 }
 
-Result<Version> Updater::write_in_batch(ReplicaLock& lock, KeyspaceSlot& slot, const std::string_view* token,
-                                        Write write) {
+void Updater::write_batch(const std::shared_ptr<Turns>& turns,
+                          absl::FunctionRef<std::vector<BatchedUpdate>()> take, Notifier::Room room) {
+  committer_.announce_update();
+  Turn turn(turns);
+  committer_.begin_update();
+  std::vector<BatchedUpdate> batch = take();
+  std::vector<Result<Version>> results;
+  results.reserve(batch.size());
+  for (const BatchedUpdate& update : batch) results.push_back(write_in_batch(turn.lock(), update));
+  const Result<void> stored =
+      turn.is_open() ? turn.finish_update(turn.open_access(), room) : turn.finish(Result<void>());
+  for (std::size_t i = 0; i < batch.size(); ++i) {
+    batch[i].write = nullptr;  // What it owns may not outlive the completion.
+    batch[i].done(stored ? std::move(results[i]) : tl::unexpected(stored.error()));
+  }
+}
+
+Result<Version> Updater::write_in_batch(ReplicaLock& lock, const BatchedUpdate& update) {
+  KeyspaceSlot& slot = *update.slot;
+  const std::string_view text = update.token ? std::string_view(*update.token) : std::string_view();
+  const std::string_view* const token = update.token ? &text : nullptr;
+  if (auto refused = why_no_update(slot, token)) return tl::unexpected(std::move(*refused));
   const auto access = slot.enter(lock);
   if (!access) return tl::unexpected(access.error());
   if (token != nullptr)
     if (auto earlier = repeated(*access, slot, *token)) return *std::move(earlier);
   if (const auto refused = committer_.update_refusal(*access)) return tl::unexpected(*refused);
-  return write_to(*access, slot, token, write);
+  return write_to(*access, slot, token, update.write);
 }
 
 std::optional<Version> Updater::repeated(const WriteAccess& access, const KeyspaceSlot& slot,

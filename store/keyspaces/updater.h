@@ -3,17 +3,32 @@
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
+#include <functional>
+#include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "store/access/write_inside.h"
 #include "store/commit/committer.h"
 #include "store/dropping/former_data.h"
 #include "store/keyspaces/slot_table.h"
 #include "store/replica/turn.h"
 
 namespace syncline {
+
+// Returns why Keyspace::update() can't write here with this token, which may be null.
+std::optional<Error> why_no_update(const KeyspaceSlot& slot, const std::string_view* token);
+
+struct BatchedUpdate {
+  KeyspaceSlot* slot;
+  std::optional<std::string> token;
+  std::function<void(Update&)> write;  // Never throws.
+  std::function<void(Result<Version>)> done;
+};
 
 class Updater {
  public:
@@ -25,9 +40,10 @@ class Updater {
   // Writes, commits, and ends the turn. `token` may be null.
   Result<Version> write_and_commit(Turn& turn, KeyspaceSlot& slot, const std::string_view* token,
                                    Write write);
-  // Makes one update of a batch, and commits nothing.
-  Result<Version> write_in_batch(ReplicaLock& lock, KeyspaceSlot& slot, const std::string_view* token,
-                                 Write write);
+  // Takes the lock, makes the updates that `take` then returns, and waits for their one commit. An update
+  // that fails doesn't harm the others. Calls each `done` without the lock.
+  void write_batch(const std::shared_ptr<Turns>& turns, absl::FunctionRef<std::vector<BatchedUpdate>()> take,
+                   Notifier::Room room = Notifier::Room::ignored);
 
   // ---- the steps; the slot's keyspace must exist ----
   // Returns a version for the caller if an update with this token was made before, and still counts.
@@ -41,11 +57,7 @@ class Updater {
   [[gnu::always_inline]] Result<Version> run(const WriteAccess& access, KeyspaceSlot& slot, Write write) {
     const bool is_partial = lacks_data(access, slot);
     Transaction transaction = access.engine().begin(slot.keyspace(access), {.wall = access.wall_time()});
-    {
-      const Inside inside = access.inside();
-      Update update(transaction);
-      write(update);
-    }
+    write_inside(access, transaction, write);
     return apply(access, slot, std::move(transaction), is_partial);
   }
   // Applies a transaction. `is_partial` is what lacks_data() returned before it began.
@@ -58,6 +70,7 @@ class Updater {
   }
 
  private:
+  Result<Version> write_in_batch(ReplicaLock& lock, const BatchedUpdate& update);
   Result<Version> write_to(const WriteAccess& access, KeyspaceSlot& slot, const std::string_view* token,
                            Write write);
 

@@ -17,8 +17,6 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 constexpr milliseconds longest_contest = std::chrono::hours(24 * 365);
-// How long to wait before asking again while no voter can be asked.
-constexpr milliseconds no_peer_rest{100};
 
 class Deadline {
  public:
@@ -46,9 +44,8 @@ Result<void> check_lease(const Keyspace& keyspace, milliseconds ttl) {
 Result<Lease> LeaseContest::win(milliseconds timeout) {
   std::optional<Error> undecided;  // An earlier try may still take the key.
   for (const Deadline end(timeout);;) {
-    if (const auto is_free = wait_until_free(end.left()); !is_free) return tl::unexpected(is_free.error());
-    // If the voters get too little time, the key may be taken for a caller that has given up.
-    Result<Lease> lease = take(std::clamp(end.left(), ttl_ / 3, ttl_));
+    if (const auto freed = wait_until_free(end.left()); !freed) return tl::unexpected(freed.error());
+    Result<Lease> lease = take(patience(end.left()));
     if (lease) return lease;
     const Errc why = lease.error().code;
     if (why == Errc::aborted) continue;  // Another replica was faster.
@@ -65,39 +62,48 @@ Result<Lease> LeaseContest::win(milliseconds timeout) {
 Result<void> LeaseContest::wait_until_free(milliseconds timeout) {
   for (const Deadline end(timeout);;) {
     const milliseconds left = end.left();
-    const auto is_free = keyspace_.wait_until(
-        [&](Reader& reader) {
-          seen_.see(newest_renewal(reader, key_), clock_());
-          return seen_.is_over(clock_());
-        },
-        std::min(left, seen_.end() - clock_()));
-    if (is_free || is_free.error().code != Errc::timeout) return is_free;
-    if (left > milliseconds(0)) continue;
-    return failure(
-        Errc::timeout,
-        fmt::format("another replica still holds \"{}\": the register at this key has its value", key_));
+    const auto freed =
+        keyspace_.wait_until([this](Reader& reader) { return is_free(reader); }, std::min(left, time_held()));
+    if (freed || freed.error().code != Errc::timeout) return freed;
+    if (left <= milliseconds(0)) return tl::unexpected(held_error());
   }
 }
 
 Result<Lease> LeaseContest::take(milliseconds timeout) {
-  const auto sent = agree_timed(
-      keyspace_,
-      [&](Update& tx) {
-        seen_.see(newest_renewal(tx, key_), clock_());
-        if (!seen_.is_over(clock_())) return tx.abort();
-        take_key(tx, key_, value_, ttl_);
-      },
-      timeout, clock_);
-  if (!sent) return tl::unexpected(sent.error());
+  const auto agreed = keyspace_.agree([this](Update& tx) { claim(tx); }, timeout);
+  return agreed ? begin_lease() : tl::unexpected(agreed.error());
+}
+
+bool LeaseContest::is_free(Reader& reader) {
+  seen_.see(newest_renewal(reader, key_), clock_());
+  return seen_.is_over(clock_());
+}
+
+Error LeaseContest::held_error() const {
+  return {Errc::timeout,
+          fmt::format("another replica still holds \"{}\": the register at this key has its value", key_)};
+}
+
+milliseconds LeaseContest::patience(milliseconds left) const { return std::clamp(left, ttl_ / 3, ttl_); }
+
+void LeaseContest::claim(Update& tx) {
+  claimed_at_ = clock_();
+  seen_.see(newest_renewal(tx, key_), clock_());
+  if (!seen_.is_over(clock_())) return tx.abort();
+  take_key(tx, key_, value_, ttl_);
+}
+
+Result<Lease> LeaseContest::begin_lease() {
   std::uint64_t fence = 0;
   const auto read = keyspace_.read([&](Reader& reader) { fence = fence_of(reader, key_); });
   if (!read) return tl::unexpected(read.error());
   // As long as the term isn't over, nobody else can have written the value whose fence this is.
-  const HeldTerm term(ttl_, *sent);
+  const HeldTerm term(ttl_, claimed_at_);
   if (term.is_over(clock_())) return failure(Errc::timeout, "the voters answered too late");
-  auto holder = std::make_shared<LeaseHolder>(keyspace_, key_, fence, term, clock_);
-  LeaseHolder::start(holder);
-  return Lease(std::move(holder));
+  auto holder =
+      Dependent::launch<LeaseHolder>(SharedReplica(keyspace_), keyspace_, key_, fence, term, clock_);
+  if (!holder) return tl::unexpected(holder.error());
+  return Lease(std::move(*holder));
 }
 
 }  // namespace syncline

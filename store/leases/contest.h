@@ -43,6 +43,21 @@ class LeaseContest {
   // Asks the voters once. Fails like agree(), and with `aborted` if the key isn't free any more.
   Result<Lease> take(std::chrono::milliseconds timeout);
 
+  // ---- the parts of these steps, for a caller that doesn't block ----
+  // How long to wait before asking again while no voter can be asked.
+  static constexpr std::chrono::milliseconds no_peer_rest{100};
+  bool is_free(Reader& reader);
+  // Returns how long the key stays held if no renewal comes.
+  std::chrono::milliseconds time_held() const { return seen_.end() - clock_(); }
+  Error held_error() const;
+  // Returns the timeout for one request. With too little, the key may be taken for a caller that has given
+  // up.
+  std::chrono::milliseconds patience(std::chrono::milliseconds left) const;
+  // Writes the request, or aborts. It may run again; the last request is the one that takes effect.
+  void claim(Update& tx);
+  // Returns the lease after the voters have decided that request.
+  Result<Lease> begin_lease();
+
  private:
   Keyspace keyspace_;
   std::string key_;
@@ -50,6 +65,7 @@ class LeaseContest {
   std::chrono::milliseconds ttl_;
   LeaseClock clock_;
   SeenTerm seen_;
+  std::chrono::milliseconds claimed_at_{0};
 };
 
 }  // namespace syncline

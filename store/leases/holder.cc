@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/dependents/network_event.h"
 #include "store/leases/expired_leases.h"
 #include "store/leases/lease_table.h"
 
@@ -10,41 +11,48 @@ namespace syncline {
 
 using std::chrono::milliseconds;
 
-LeaseHolder::LeaseHolder(Keyspace keyspace, std::string key, std::uint64_t fence, HeldTerm term,
-                         LeaseClock clock)
-    : keyspace_(std::move(keyspace)),
+LeaseHolder::LeaseHolder(const SharedReplica& its_replica, Keyspace keyspace, std::string key,
+                         std::uint64_t fence, HeldTerm term, LeaseClock clock)
+    : Dependent(its_replica, "the lease"),
+      keyspace_(std::move(keyspace)),
       key_(std::move(key)),
       fence_(fence),
       clock_(std::move(clock)),
       patience_(term.ttl() / 3),
       term_(term) {}
 
-void LeaseHolder::start(const std::shared_ptr<LeaseHolder>& self) {
-  self->thread_ = std::thread([self] { self->run(); });
+Result<void> LeaseHolder::start() {
+  return start_thread(thread_, "sl-lease", [this] {
+    run();
+    lose();
+  });
 }
 
-void LeaseHolder::stop_renewing() {
+void LeaseHolder::handle_close() {
+  if (replica().has_executor()) lose();  // A closed replica gives its executor no more work.
+  const std::lock_guard lock(mutex_);
+  if (state_ == State::held) state_ = State::lost;
+  changed_.notify_all();
+}
+
+void LeaseHolder::shut_down() {
   {
     const std::lock_guard lock(mutex_);
     if (state_ == State::held) state_ = State::released;
   }
   changed_.notify_all();
-  if (thread_.get_id() == std::this_thread::get_id()) {
-    thread_.detach();
-  } else if (thread_.joinable()) {
-    thread_.join();
-  }
-}
-
-void LeaseHolder::stop() {
-  stop_renewing();
+  gate_->end();
+  // The answers of the voters may need this very thread.
+  const bool may_wait = !NetworkEvent::is_running_here();
+  if (may_wait) thread_.wait();
+  if (keeps_key_) return;
+  const auto release = [key = key_, fence = fence_](Update& tx) {
+    if (fence_of(tx, key) != fence) return tx.abort();
+    free_key(tx, key);
+  };
   // If this fails, others take the key when its time is over.
-  static_cast<void>(keyspace_.agree(
-      [&](Update& tx) {
-        if (fence_of(tx, key_) != fence_) return tx.abort();
-        free_key(tx, key_);
-      },
-      patience_));
+  if (may_wait) return static_cast<void>(keyspace_.agree(release, patience_));
+  keyspace_.agree_async(release, patience_, [](const auto&) {});
 }
 
 bool LeaseHolder::valid() const {
@@ -59,12 +67,21 @@ std::chrono::milliseconds LeaseHolder::valid_for() const {
 }
 
 void LeaseHolder::on_lost(std::function<void()> notify) {
+  when_lost([this, notify = std::move(notify)] {
+    if (notify) gate_->notify("on_lost", notify);
+  });
+}
+
+void LeaseHolder::on_lost_promptly(Lease& lease, std::function<void()> notify) {
+  lease.holder_->when_lost(std::move(notify));
+}
+
+void LeaseHolder::when_lost(std::function<void()> notify) {
   {
     const std::lock_guard lock(mutex_);
-    if (state_ != State::lost) {
-      notify_ = std::move(notify);
-      return;
-    }
+    notify_.swap(notify);
+    if (state_ != State::lost) return;
+    notify = std::exchange(notify_, nullptr);
   }
   notify();
 }
@@ -79,14 +96,14 @@ void LeaseHolder::run() {
       expired.free(keyspace_, next - clock_());
     } else if (renewed.error().code == Errc::aborted || renewed.error().code == Errc::closed ||
                term_.is_over(clock_())) {
-      return lose();
+      return;
     } else {
       next = std::min(clock_() + patience_ / 10, term_.end());
     }
   }
 }
 
-// Returns false if the lease was released.
+// Returns false if the lease was released or lost.
 bool LeaseHolder::wait_until(milliseconds time) {
   std::unique_lock lock(mutex_);
   // While the machine sleeps, the wait makes no progress. So a lost lease is reported late, but valid()
@@ -117,7 +134,7 @@ void LeaseHolder::lose() {
   std::function<void()> notify;
   {
     const std::lock_guard lock(mutex_);
-    if (state_ != State::held) return;
+    if (state_ == State::released) return;
     state_ = State::lost;
     notify = std::exchange(notify_, nullptr);
   }

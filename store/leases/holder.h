@@ -1,11 +1,12 @@
 // Renews one lease on a thread of its own, until it is released or lost.
 //
 //   held -> released   by stop()
-//   held -> lost       if the voters don't answer in time, or the key has another value
+//   held -> lost       if the voters don't answer in time, the key has another value, or the replica closes
 //
 // Internal to store/.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -13,26 +14,27 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 
+#include "store/dependents/callback_gate.h"
+#include "store/dependents/dependent.h"
 #include "store/keyspace.h"
+#include "store/lease.h"
 #include "store/leases/boot_clock.h"
 #include "store/leases/terms.h"
 
 namespace syncline {
 
-class LeaseHolder {
+class LeaseHolder final : public Dependent {
  public:
   enum class State { held, released, lost };
 
-  LeaseHolder(Keyspace keyspace, std::string key, std::uint64_t fence, HeldTerm term, LeaseClock clock);
+  LeaseHolder(const SharedReplica& its_replica, Keyspace keyspace, std::string key, std::uint64_t fence,
+              HeldTerm term, LeaseClock clock);
 
-  // Starts the thread, which keeps `self` alive.
-  static void start(const std::shared_ptr<LeaseHolder>& self);
-  // Ends the thread and frees the key. On the thread itself, lets it end later.
-  void stop();
-  // Like stop(), but leaves the key as it is.
-  void stop_renewing();
+  // Like Lease::on_lost(), but never waits for the executor.
+  static void on_lost_promptly(Lease& lease, std::function<void()> notify);
+  // Makes stop() leave the key as it is. Otherwise it frees the key.
+  void keep_key() { keeps_key_ = true; }
 
   const std::string& key() const { return key_; }
   std::uint64_t fence() const { return fence_; }
@@ -41,6 +43,12 @@ class LeaseHolder {
   void on_lost(std::function<void()> notify);
 
  private:
+  Result<void> start() override;
+  void shut_down() override;
+  void mute() override { gate_->mute(); }
+  void handle_close() override;
+
+  void when_lost(std::function<void()> notify);
   void run();
   bool wait_until(std::chrono::milliseconds time);
   Result<void> renew();
@@ -51,6 +59,8 @@ class LeaseHolder {
   const std::uint64_t fence_;
   const LeaseClock clock_;
   const std::chrono::milliseconds patience_;  // How long to wait for one answer of the voters.
+  const std::shared_ptr<CallbackGate> gate_ = std::make_shared<CallbackGate>(replica());
+  std::atomic<bool> keeps_key_ = false;
 
   mutable std::mutex mutex_;  // Guards the fields below.
   std::condition_variable changed_;
@@ -58,7 +68,7 @@ class LeaseHolder {
   HeldTerm term_;
   std::function<void()> notify_;
 
-  std::thread thread_;
+  os::Thread thread_;
 };
 
 }  // namespace syncline

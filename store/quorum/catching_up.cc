@@ -10,7 +10,6 @@
 #include "store/quorum/majority_round.h"
 #include "store/quorum/member_watch.h"
 #include "store/quorum/quorums.h"
-#include "store/replica/polled_call.h"
 #include "sync/agreed/names.h"
 
 namespace syncline {
@@ -91,83 +90,23 @@ std::optional<Error> why_unknown(const WriteAccess& access, FreshRead& of_list, 
   return reason;
 }
 
-class PolledCatchUp final : public PolledCall<void> {
- public:
-  PolledCatchUp(std::shared_ptr<Turns> replica, KeyspaceSlot& slot, std::unique_ptr<FreshRead> read,
-                Millis timeout)
-      : PolledCall(std::move(replica), timeout), slot_(&slot), read_(std::move(read)) {}
-  ~PolledCatchUp() override {
-    if (!read_) return;
-    Turn turn(turns());
-    read_.reset();
-    turn.finish();
-  }
-
- private:
-  std::optional<Result<void>> step(Millis now) override {
-    Turn turn(turns());
-    const auto access = slot_->enter(turn.lock());
-    const auto reason = access ? read_->why_not(*access) : access.error();
-    const bool is_open = reason && reason->code == Errc::timeout && now < end();
-    if (!is_open) read_.reset();
-    turn.finish();
-    if (is_open) return std::nullopt;
-    return reason ? Result<void>(tl::unexpected(*reason)) : Result<void>();
-  }
-
-  KeyspaceSlot* slot_;
-  std::unique_ptr<FreshRead> read_;  // Ends under the lock, because it withdraws its questions then.
-};
-
 }  // namespace
 
-std::unique_ptr<FreshRead> Quorums::begin_read(std::string_view keyspace, std::string_view subject) {
+std::shared_ptr<FreshRead> Quorums::begin_read(std::string_view keyspace, std::string_view subject) {
   const auto view = committer_.gathers() ? ReadAccess::View::newest : ReadAccess::View::persisted;
-  return std::make_unique<FreshRead>(members_, recovery_, links_, view, keyspace, subject);
+  return std::make_shared<FreshRead>(members_, recovery_, links_, view, keyspace, subject);
 }
 
-Quorums::Deadline Quorums::deadline_after(std::chrono::milliseconds timeout) {
-  constexpr std::chrono::milliseconds longest = std::chrono::hours(24 * 365 * 100);  // Longer ones overflow.
-  return std::chrono::steady_clock::now() + std::clamp(timeout, std::chrono::milliseconds(0), longest);
+AwaitedState Quorums::fresh_read(KeyspaceSlot& slot) {
+  return {
+      &slot, AwaitedState::Trigger::peers,
+      [read = begin_read(slot.name, slot.name)](const WriteAccess& access) { return read->why_not(access); }};
 }
 
-// Calls `why_not` with the questions about a keyspace until it returns nothing, or an error other than
-// `timeout`.
-Result<void> Quorums::wait_for_members(std::string_view keyspace, std::string_view subject, Deadline deadline,
-                                       WhyNotFresh why_not) {
-  if (gate_.is_inside()) return tl::unexpected(inside_error());
-  auto lock = gate_.lock();
-  auto read = begin_read(keyspace, subject);
-  std::optional<Error> reason;
-  for (bool is_late = false;;) {
-    reason = lock.is_open() ? why_not(lock.open_access(), *read) : closed_error();
-    if (!reason || reason->code != Errc::timeout || is_late) break;
-    // Waking links releases the lock, so look again.
-    if (notifier_.wake_links(lock)) continue;
-    is_late = !lock.wait_for_change(deadline);
-  }
-  read.reset();  // On a device, this withdraws the questions to its hub, which should hear of it at once.
-  const auto is_to_hub = [](const auto& link) { return link->session && link->session->is_to_active_hub(); };
-  if (std::any_of(links_.all().begin(), links_.all().end(), is_to_hub)) notifier_.wake_links(lock);
-  return reason ? tl::unexpected(*reason) : Result<void>();
-}
-
-Result<void> Quorums::catch_up(KeyspaceSlot& slot, Millis timeout) {
-  const auto why_not = [&slot](const WriteAccess& access, FreshRead& read) {
-    return slot.find(access) == nullptr ? slot.problem() : read.why_not(access);
-  };
-  return wait_for_members(slot.name, slot.name, deadline_after(timeout), why_not);
-}
-
-std::unique_ptr<Polled<void>> Quorums::begin_catch_up(std::shared_ptr<Turns> turns, KeyspaceSlot& slot,
-                                                      Millis timeout) {
-  return std::make_unique<PolledCatchUp>(std::move(turns), slot, begin_read(slot.name, slot.name), timeout);
-}
-
-Result<void> Quorums::look_for(std::string_view name, Deadline deadline) {
-  return wait_for_members(
-      members_keyspace, name, deadline,
-      [name](const WriteAccess& access, FreshRead& of_list) { return why_unknown(access, of_list, name); });
+AwaitedState Quorums::search_for(std::string_view name) {
+  return {nullptr, AwaitedState::Trigger::peers,
+          [of_list = begin_read(members_keyspace, name), name = std::string(name)](
+              const WriteAccess& access) { return why_unknown(access, *of_list, name); }};
 }
 
 }  // namespace syncline

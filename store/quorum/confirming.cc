@@ -14,7 +14,6 @@
 #include "store/keyspace.h"
 #include "store/quorum/majority_round.h"
 #include "store/quorum/quorums.h"
-#include "store/replica/polled_call.h"
 
 namespace syncline {
 namespace {
@@ -59,15 +58,6 @@ std::vector<std::shared_ptr<LinkState>> links_to(const Links& all, const Member&
   for (const auto& link : all.all())
     if (link->session && is_on_member(link->session->peer_node(), member.id)) links.push_back(link);
   return links;
-}
-
-Result<std::vector<Member>> members_of(ReplicaGate& gate, const Members& list, const KeyspaceSlot& slot) {
-  if (gate.is_inside()) return tl::unexpected(inside_error());
-  auto lock = gate.lock();
-  if (!lock.is_open()) return tl::unexpected(slot.problem());
-  return list.read(lock.open_access().engine()).map([&](std::vector<Member> all) {
-    return counting_for(slot.name, std::move(all));
-  });
 }
 
 std::string shown(const Member& member) {
@@ -245,14 +235,7 @@ class HubQuestion {
     return asked_.empty() ? "" : "; this device also asked its hub, which may have reached more members";
   }
 
-  // Ends the question. Call it without the lock.
-  void withdraw(const std::shared_ptr<Turns>& turns) {
-    if (asked_.empty()) return;
-    Turn turn(turns);
-    withdraw();
-    turn.finish();
-  }
-  // Like withdraw(turns), but under the lock.
+  // Ends the question. Call it under the lock.
   void withdraw() {
     for (const auto& [link, number] : std::exchange(asked_, {})) {
       if (link->session) link->session->counts().withdraw(number);
@@ -291,13 +274,14 @@ class HubQuestion {
   LinkQuestions after_answer_;
 };
 
-// One call of confirm(). Use it under the replica's lock, but for withdraw().
+// One call of confirm(). Use it under the replica's lock, and destroy it there.
 class Confirming {
  public:
-  // Call it without the lock.
-  static Result<Confirming> begin(ReplicaGate& gate, const Members& list, Links& links,
-                                  const KeyspaceSlot& slot, Quorum quorum) {
-    const auto members = members_of(gate, list, slot);
+  static Result<std::shared_ptr<Confirming>> begin(const WriteAccess& access, const Members& list,
+                                                   Links& links, const KeyspaceSlot& slot, Quorum quorum) {
+    const auto members = list.read(access.engine()).map([&](std::vector<Member> all) {
+      return counting_for(slot.name, std::move(all));
+    });
     if (!members) return tl::unexpected(members.error());
     const std::size_t needed = quorum.of(members->size());
     if (members->empty() || needed > members->size()) {
@@ -306,8 +290,11 @@ class Confirming {
                                  "Replica::add_member()",
                                  std::max<std::size_t>(needed, 1), members->size()));
     }
-    return Confirming(links, slot.name, *members, needed);
+    return std::shared_ptr<Confirming>(new Confirming(links, slot.name, *members, needed));
   }
+  Confirming(const Confirming&) = delete;
+  Confirming& operator=(const Confirming&) = delete;
+  ~Confirming() { hub_.withdraw(); }
 
   // Asks the members. Returns why too few are known to have `version`, or nothing.
   std::optional<Error> why_not(const WriteAccess& access, const KeyspaceState& keyspace,
@@ -328,7 +315,6 @@ class Confirming {
                     reached_.held_by, reached_.of, needed_, missing, hub_.remark())};
   }
   const Reached& reached() const { return reached_; }
-  void withdraw(const std::shared_ptr<Turns>& turns) { hub_.withdraw(turns); }
 
  private:
   Confirming(Links& links, const std::string& keyspace, const std::vector<Member>& members,
@@ -342,35 +328,6 @@ class Confirming {
   HubQuestion hub_;
   std::size_t needed_;
   Reached reached_;
-};
-
-class PolledConfirm final : public PolledCall<Reached> {
- public:
-  PolledConfirm(std::shared_ptr<Turns> replica, const Members& list, Links& links, KeyspaceSlot& slot,
-                Version version, Quorum quorum, Millis timeout)
-      : PolledCall(std::move(replica), timeout),
-        slot_(&slot),
-        version_(std::move(version)),
-        call_(Confirming::begin(turns()->gate(), list, links, slot, quorum)) {}
-  ~PolledConfirm() override {
-    if (call_) call_->withdraw(turns());
-  }
-
- private:
-  std::optional<Result<Reached>> step(Millis now) override {
-    if (!call_) return Result<Reached>(tl::unexpected(call_.error()));
-    Turn turn(turns());
-    const auto access = slot_->enter(turn.lock());
-    const auto reason = access ? call_->why_not(*access, slot_->keyspace(*access), version_) : access.error();
-    turn.finish();
-    if (reason && reason->code == Errc::timeout && now < end()) return std::nullopt;
-    call_->withdraw(turns());
-    return reason ? Result<Reached>(tl::unexpected(*reason)) : call_->reached();
-  }
-
-  KeyspaceSlot* slot_;
-  Version version_;
-  Result<Confirming> call_;
 };
 
 }  // namespace
@@ -468,22 +425,22 @@ void DeviceWaits::tend(const WriteAccess& access, const LinkState* cause) {
 
 // ---- the calls ----
 
-Result<Reached> Quorums::confirm(const std::shared_ptr<Turns>& turns, KeyspaceSlot& slot,
-                                 const Version& version, Quorum quorum, Millis timeout) {
-  auto call = Confirming::begin(gate_, members_, links_, slot, quorum);
-  if (!call) return tl::unexpected(call.error());
-  const Result<void> waited = notifier_.wait(slot, timeout, [&](const WriteAccess& access) {
-    return call->why_not(access, slot.keyspace(access), version);
-  });
-  call->withdraw(turns);
-  if (!waited) return tl::unexpected(waited.error());
-  return call->reached();
-}
-
-std::unique_ptr<Polled<Reached>> Quorums::begin_confirm(std::shared_ptr<Turns> turns, KeyspaceSlot& slot,
-                                                        Version version, Quorum quorum, Millis timeout) {
-  return std::make_unique<PolledConfirm>(std::move(turns), members_, links_, slot, std::move(version), quorum,
-                                         timeout);
+AwaitedValue<Reached> Quorums::confirmation(KeyspaceSlot& slot, Version version, Quorum quorum) {
+  AwaitedValue<Reached> confirmed;
+  auto why_not =
+      [this, &slot, version = std::move(version), quorum, reached = confirmed.value,
+       call = std::shared_ptr<Confirming>()](const WriteAccess& access) mutable -> std::optional<Error> {
+    if (!call) {
+      auto begun = Confirming::begin(access, members_, links_, slot, quorum);
+      if (!begun) return begun.error();
+      call = std::move(*begun);
+    }
+    std::optional<Error> reason = call->why_not(access, slot.keyspace(access), version);
+    *reached = call->reached();
+    return reason;
+  };
+  confirmed.state = {&slot, AwaitedState::Trigger::peers, std::move(why_not)};
+  return confirmed;
 }
 
 // ---- for fresh reads ----

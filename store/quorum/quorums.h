@@ -3,7 +3,6 @@
 // Internal to store/. Use it under the replica's lock, except where a function says otherwise.
 #pragma once
 
-#include <chrono>
 #include <memory>
 #include <optional>
 #include <span>
@@ -12,11 +11,11 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "store/polled.h"
 #include "store/quorum/device_waits.h"
 #include "store/quorum/members.h"
 #include "store/quorum/recovery.h"
 #include "store/replica/turn.h"
+#include "store/watch/wait.h"
 
 namespace syncline {
 
@@ -24,15 +23,9 @@ class FreshRead;
 
 class Quorums {
  public:
-  using Millis = std::chrono::milliseconds;
-  using Deadline = std::chrono::steady_clock::time_point;
-
   // `own_id` is the id of this store.
-  Quorums(std::string own_id, ReplicaGate& gate, Committer& committer, Notifier& notifier, Links& links,
-          ReplicaLog& log)
-      : gate_(gate),
-        committer_(committer),
-        notifier_(notifier),
+  Quorums(std::string own_id, Committer& committer, Links& links, ReplicaLog& log)
+      : committer_(committer),
         links_(links),
         members_(std::move(own_id)),
         recovery_(members_, committer, links, log),
@@ -68,29 +61,17 @@ class Quorums {
   // Stores what is left of the doubts, and ends all questions. End the sessions first.
   void close(const WriteAccess& access);
 
-  // ---- waits, like those of Keyspace (confirming.cc, catching_up.cc). Call them without the lock. ----
-  Result<Reached> confirm(const std::shared_ptr<Turns>& turns, KeyspaceSlot& slot, const Version& version,
-                          Quorum quorum, Millis timeout);
-  std::unique_ptr<Polled<Reached>> begin_confirm(std::shared_ptr<Turns> turns, KeyspaceSlot& slot,
-                                                 Version version, Quorum quorum, Millis timeout);
-  static Deadline deadline_after(Millis timeout);
-  Result<void> catch_up(KeyspaceSlot& slot, Millis timeout);
-  std::unique_ptr<Polled<void>> begin_catch_up(std::shared_ptr<Turns> turns, KeyspaceSlot& slot,
-                                               Millis timeout);
-  // Waits until the keyspace is here, or it is sure that the members have no such keyspace.
-  Result<void> look_for(std::string_view name, Deadline deadline);
+  // ---- what the calls of Keyspace wait for (confirming.cc, catching_up.cc). These need no lock. ----
+  AwaitedValue<Reached> confirmation(KeyspaceSlot& slot, Version version, Quorum quorum);
+  AwaitedState fresh_read(KeyspaceSlot& slot);
+  // The keyspace is here, or it is sure that the members have no such keyspace.
+  AwaitedState search_for(std::string_view name);
 
  private:
-  using WhyNotFresh = absl::FunctionRef<std::optional<Error>(const WriteAccess&, FreshRead&)>;
-
   Result<void> doubt_new_share(const WriteAccess& access);
-  std::unique_ptr<FreshRead> begin_read(std::string_view keyspace, std::string_view subject);
-  Result<void> wait_for_members(std::string_view keyspace, std::string_view subject, Deadline deadline,
-                                WhyNotFresh why_not);
+  std::shared_ptr<FreshRead> begin_read(std::string_view keyspace, std::string_view subject);
 
-  ReplicaGate& gate_;
   Committer& committer_;
-  Notifier& notifier_;
   Links& links_;
 
   Members members_;

@@ -58,7 +58,7 @@ std::vector<NodeAddress> addresses_from(std::string_view text) {
 }
 
 Result<void> Replica::bind_cluster(std::string_view cluster) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (cluster.empty() || cluster.size() > cluster_bytes_max) {
     return failure(Errc::invalid_argument, "the name of a cluster must have 1 to 255 bytes");
   }
@@ -77,7 +77,7 @@ Result<void> Replica::bind_cluster(std::string_view cluster) {
 
 std::vector<NodeAddress> Replica::addresses() const {
   const auto lock = state_->gate.lock();
-  return state_->committer.cluster().addresses;
+  return lock.is_open() ? state_->committer.cluster().addresses : std::vector<NodeAddress>();
 }
 
 namespace {
@@ -107,7 +107,7 @@ Result<void> store_addresses(WriteAccess access, Committer& committer, std::vect
 
 Result<void> Replica::keep_addresses(const std::vector<NodeAddress>& found,
                                      const std::vector<std::string>& gone) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   for (const NodeAddress& one : found)
     if (!is_word(one.address) || !is_word(one.store))
       return failure(Errc::invalid_argument,

@@ -42,21 +42,29 @@ struct Replica::Link::Impl {
   }
   // Takes bytes, and commits what they bring. With `may_put_off`, returns true instead if that can wait.
   Result<bool> receive(std::string_view bytes, bool may_put_off) const;
-  // Returns the result of fn(const Session&), or `otherwise` after the session's end.
+  void close() const;
+  // Returns the result of fn(Session&), or `otherwise` after the session's end.
   template <class Answer, class Fn>
   Answer ask(Answer otherwise, Fn&& fn) const {
     const auto lock = state->gate.lock();
-    return link->session ? Answer(fn(*link->session)) : otherwise;
+    return lock.is_open() && link->session ? Answer(fn(*link->session)) : otherwise;
+  }
+  // Calls fn(Session&), unless the session has ended.
+  void tell(absl::FunctionRef<void(Session&)> fn) const {
+    const auto lock = state->gate.lock();
+    if (lock.is_open() && link->session) fn(*link->session);
   }
 };
 
 std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::function<void()> wake) {
   CallTurn turn(state_);
-  const WriteAccess access = turn.open_access();
   auto link = std::make_shared<LinkState>(FrameSplitter(options.limits), std::move(wake));
-  if (turn->committer.cluster().name && *turn->committer.cluster().name != options.cluster) {
+  if (!turn.is_open()) {
+    link->error = turn.lock().refusal();
+  } else if (turn->committer.cluster().name && *turn->committer.cluster().name != options.cluster) {
     link->error = turn->committer.cluster().refusal();
   } else {
+    const WriteAccess access = turn.open_access();
     // Without the logs, passes are larger, but nothing else is wrong.
     static_cast<void>(turn->committer.need_logs(access));
     if (options.node == SessionOptions{}.node) options.node = turn->node;
@@ -65,7 +73,7 @@ std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::fun
     options.files = !options.front && (turn->files.driver() != nullptr || turn->files.exchange() != nullptr);
     link->session.emplace(access.engine(), std::move(options), access.now());
   }
-  turn->links.add(link);
+  if (turn.is_open()) turn->links.add(link);
   auto impl = std::make_unique<Link::Impl>(Link::Impl{state_, std::move(link)});
   return turn.finish(std::unique_ptr<Link>(new Link(std::move(impl))));
 }
@@ -73,18 +81,25 @@ std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::fun
 Replica::Link::Link(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Replica::Link::~Link() {
-  LinkState& link = *impl_->link;
-  CallTurn turn(impl_->state, &link);
-  turn->links.remove(impl_->link);
-  if (link.session) link.end_session({Errc::closed, "the link was closed"});
-  if (const auto access = turn.access()) turn->quorums.tend_devices(*access, &link);
-  if (const auto access = turn.access()) turn->files.handle_closed(*access, link);
-  link.waker.end(turn.lock().to_release());
+  ReplicaGate& gate = impl_->state->gate;
+  if (gate.is_inherited()) return;
+  if (gate.is_inside()) impl_->link->waker.cancel();
+  gate.after_lock([impl = *impl_] { impl.close(); });
+}
+
+void Replica::Link::Impl::close() const {
+  CallTurn turn(state, link.get());
+  turn->links.remove(link);
+  if (link->session) link->end_session({Errc::closed, "the link was closed"});
+  if (const auto access = turn.access()) turn->quorums.tend_devices(*access, link.get());
+  if (const auto access = turn.access()) turn->files.handle_closed(*access, *link);
+  link->waker.end(turn.lock().to_release());
+  turn->notifier.waits().note_news();
   turn.finish();
 }
 
 Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_off) const {
-  if (state->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state->gate.is_barred()) return tl::unexpected(state->gate.refusal());
   CallTurn turn(state, link.get());
   turn->committer.before_receiving(turn.lock(), *link);
   if (link->error) return turn.fail(*link->error);
@@ -93,9 +108,15 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   const Received before = received_by(access);
   const std::uint64_t ticks_before = link->session->metrics().ticks_equal;
   const std::size_t pieces_before = link->files.bytes_in;
+  const std::uint64_t frames_before = link->session->metrics().frames_in;
+  const bool was_in_sync = !turn->notifier.waits().empty() && link->session->in_sync();
   const Result<void> handled = handle(access, bytes);
   turn->evictions.save(access);
   const bool has_tick = handled && link->session && link->session->metrics().ticks_equal != ticks_before;
+  // The ticks of an idle link can't end a wait.
+  const bool is_idle = was_in_sync && has_tick &&
+                       link->session->metrics().frames_in - frames_before ==
+                           link->session->metrics().ticks_equal - ticks_before;
   const Received after = received_by(access);
   const std::size_t pieces = std::min(bytes.size(), link->files.bytes_in - pieces_before);
   const Committer::Arrival arrival{.bytes = bytes.size() - pieces,
@@ -105,6 +126,7 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
                                    .has_failed = !handled,
                                    .is_asked = link->session && link->session->must_answer(),
                                    .may_put_off = may_put_off};
+  if (arrival.has_changes || arrival.has_pass) turn->notifier.of_app().note_change();
   // Commits everything that arrived at once. If the session reported an error, this still happens. An error
   // of the store comes first, because it can end all sessions.
   Result<bool> stored = turn->committer.after_receiving(std::move(access), arrival);
@@ -113,6 +135,7 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   if (turn.is_open()) turn->quorums.handle_frames(turn.open_access(), link);
   // Answering a tick puts off the own one, so run() may never be due on this side of an idle link.
   if (has_tick && turn.is_open()) turn->chores.collect_in_time(turn.open_access());
+  if (!is_idle) turn->notifier.waits().note_news();
   if (stored && !handled) return turn.fail(handled.error());
   return turn.finish(std::move(stored));
 }
@@ -127,6 +150,7 @@ Result<bool> Replica::Link::hand_in(std::string_view bytes) { return impl_->rece
 std::optional<std::string> Replica::Link::send() {
   LinkState& link = *impl_->link;
   CallTurn turn(impl_->state, &link);
+  if (!turn.is_open()) return turn.finish(std::nullopt);
   turn->committer.before_sending(turn.lock());
   std::optional<std::string> frame;
   if (link.session) frame = link.session->poll_frame(turn->keeper.now());
@@ -143,7 +167,7 @@ std::optional<std::string> Replica::Link::send() {
 void Replica::Link::run() {
   LinkState& link = *impl_->link;
   CallTurn turn(impl_->state, &link);
-  if (link.session && !link.error) {
+  if (turn.is_open() && link.session && !link.error) {
     WriteAccess access = turn.open_access();
     const std::uint64_t news_before = access.engine().news();
     static_cast<void>(turn->committer.refusal(access));  // Checks whether the disk has room again.
@@ -155,6 +179,8 @@ void Replica::Link::run() {
     if (const auto later = turn.access()) {
       turn->links.wake_for_news(later->engine(), news_before);
       turn->quorums.tend(*later, link);
+      if (!turn->notifier.waits().empty() && link.session && !link.session->in_sync())
+        turn->notifier.waits().note_news();
     }
     turn->evictions.tend(turn.lock());
   }
@@ -168,6 +194,7 @@ std::chrono::milliseconds Replica::Link::deadline() const {
 
 std::optional<Error> Replica::Link::error() const {
   const auto lock = impl_->state->gate.lock();
+  if (lock.is_barred()) return lock.refusal();
   const LinkState& link = *impl_->link;
   if (!link.error && link.session && link.session->has_lost_slot())
     return Error{Errc::closed, "the slot has a newer link, or its actor was retired: connect again"};
@@ -175,23 +202,19 @@ std::optional<Error> Replica::Link::error() const {
 }
 
 std::optional<SessionEvent> Replica::Link::poll_event() {
-  const auto lock = impl_->state->gate.lock();
-  return impl_->link->session ? impl_->link->session->poll_event() : std::nullopt;
+  return impl_->ask(std::optional<SessionEvent>(), [](Session& s) { return s.poll_event(); });
 }
 
 void Replica::Link::limit_peer(AccessRules rules) {
-  const auto lock = impl_->state->gate.lock();
-  if (impl_->link->session) impl_->link->session->limit_peer(std::move(rules));
+  impl_->tell([&](Session& s) { s.limit_peer(std::move(rules)); });
 }
 
 void Replica::Link::name_peer(std::string name) {
-  const auto lock = impl_->state->gate.lock();
-  if (impl_->link->session) impl_->link->session->name_peer(std::move(name));
+  impl_->tell([&](Session& s) { s.name_peer(std::move(name)); });
 }
 
 std::vector<std::string> Replica::Link::take_questions() {
-  const auto lock = impl_->state->gate.lock();
-  return impl_->link->session ? impl_->link->session->take_questions() : std::vector<std::string>();
+  return impl_->ask(std::vector<std::string>(), [](Session& s) { return s.take_questions(); });
 }
 
 Result<void> Replica::Link::set_access(std::string_view keyspace, Access access) {
@@ -217,7 +240,7 @@ void Replica::Link::adopt(std::string_view keyspace) {
 }
 
 Result<Loan> Replica::Link::lend(std::string_view keyspace) {
-  if (impl_->state->gate.is_inside()) return tl::unexpected(inside_error());
+  if (impl_->state->gate.is_barred()) return tl::unexpected(impl_->state->gate.refusal());
   CallTurn turn(impl_->state, impl_->link.get());
   if (impl_->link->error) return turn.fail(*impl_->link->error);
   WriteAccess access = turn.open_access();
@@ -230,13 +253,11 @@ Result<Loan> Replica::Link::lend(std::string_view keyspace) {
 }
 
 void Replica::Link::choose_feed(Feed::Kind kind) {
-  const auto lock = impl_->state->gate.lock();
-  if (impl_->link->session) impl_->link->session->choose_feed(kind);
+  impl_->tell([&](Session& s) { s.choose_feed(kind); });
 }
 
 Arrivals Replica::Link::take_arrivals() {
-  const auto lock = impl_->state->gate.lock();
-  return impl_->link->session ? impl_->link->session->take_arrivals() : Arrivals();
+  return impl_->ask(Arrivals(), [](Session& s) { return s.take_arrivals(); });
 }
 
 std::size_t Replica::Link::take_file_bytes() { return impl_->link->files.bytes_in.exchange(0); }
@@ -254,13 +275,11 @@ std::optional<Obstacle> Replica::Link::refuses(std::string_view keyspace) const 
 }
 
 void Replica::Link::send_addresses(std::vector<std::string> addresses) {
-  const auto lock = impl_->state->gate.lock();
-  if (impl_->link->session) impl_->link->session->send_addresses(std::move(addresses));
+  impl_->tell([&](Session& s) { s.send_addresses(std::move(addresses)); });
 }
 
 void Replica::Link::send_group(std::vector<std::string> addresses, const std::vector<std::string>& prefixes) {
-  const auto lock = impl_->state->gate.lock();
-  if (impl_->link->session) impl_->link->session->send_group(std::move(addresses), prefixes);
+  impl_->tell([&](Session& s) { s.send_group(std::move(addresses), prefixes); });
 }
 
 std::uint64_t Replica::Link::lists_revision() const {
@@ -273,25 +292,22 @@ HeldPrefixes Replica::Link::peer_prefixes() const {
 
 std::vector<bool> Replica::Link::peer_lists(std::span<const std::string> keyspaces) const {
   std::vector<bool> listed(keyspaces.size());
-  const auto lock = impl_->state->gate.lock();
-  const std::optional<Session>& session = impl_->link->session;
-  for (std::size_t i = 0; session && i < keyspaces.size(); ++i) listed[i] = session->peer_lists(keyspaces[i]);
+  impl_->tell([&](const Session& s) {
+    for (std::size_t i = 0; i < keyspaces.size(); ++i) listed[i] = s.peer_lists(keyspaces[i]);
+  });
   return listed;
 }
 
 void Replica::Link::send_presence(const Presence& presence) {
-  const auto lock = impl_->state->gate.lock();
-  if (impl_->link->session) impl_->link->session->send_presence(presence);
+  impl_->tell([&](Session& s) { s.send_presence(presence); });
 }
 
 void Replica::Link::leave() {
-  const auto lock = impl_->state->gate.lock();
-  if (impl_->link->session) impl_->link->session->leave();
+  impl_->tell([&](Session& s) { s.leave(); });
 }
 
 void Replica::Link::tick_now() {
-  const auto lock = impl_->state->gate.lock();
-  if (impl_->link->session) impl_->link->session->tick_now(impl_->state->keeper.now());
+  impl_->tell([&](Session& s) { s.tick_now(impl_->state->keeper.now()); });
 }
 
 bool Replica::Link::established() const {
@@ -314,6 +330,7 @@ std::optional<PeerCopy> Replica::Link::peer_copy(std::string_view keyspace) cons
 }
 SessionMetrics Replica::Link::metrics() const {
   const auto lock = impl_->state->gate.lock();
+  if (lock.is_barred()) return {};
   return impl_->link->session ? impl_->link->session->metrics() : impl_->link->last_metrics;
 }
 

@@ -50,6 +50,29 @@ Result<void> start_file_workers(const std::shared_ptr<ReplicaState>& state, File
 }
 #endif
 
+struct ClosedKeyspace {
+  ClosedKeyspace(const detail::ReplicaHandle& replica, std::string_view name)
+      : state(replica), slot(name, ReadAccess::View::newest, 0) {}
+
+  detail::ReplicaHandle state;
+  KeyspaceSlot slot;
+};
+
+// Returns the state of each Replica that was moved from. It is never destroyed, because these may be globals.
+const detail::ReplicaHandle& moved_state() {
+  static const auto* const handle = [] {
+    ReplicaOptions none;
+    const auto state = std::make_shared<ReplicaState>(none, nullptr, ReplicaState::NodeId{});
+#ifndef SYNCLINE_WITHOUT_FILES
+    state->files.set_driver(std::make_unique<FileWorkers>(FileOptions(), true, true, turns_of(state),
+                                                          state->files, state->notifier, state->log));
+#endif
+    state->notifier.of_app().close();
+    return new detail::ReplicaHandle(state);
+  }();
+  return *handle;
+}
+
 }  // namespace
 
 Result<Replica> Replica::open(ReplicaOptions options) {
@@ -77,7 +100,11 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   if (head->store_id != 0) std::memcpy(node.data(), &head->store_id, sizeof head->store_id);
 
   [[maybe_unused]] const bool has_store = options.store != nullptr;
-  const auto state = std::make_shared<ReplicaState>(options, std::move(file), node);
+  // In a forked child, destroying the parts would close the files of the parent.
+  const std::shared_ptr<ReplicaState> state(new ReplicaState(options, std::move(file), node),
+                                            [](auto* parts) {
+                                              if (!parts->gate.is_inherited()) delete parts;
+                                            });
   if (auto opened = state->open(options, std::move(*head)); !opened) return tl::unexpected(opened.error());
   {
     CallTurn turn(state);  // If this store is a member, announces its current id.
@@ -98,31 +125,32 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     turn.finish();
   }
 #endif
-  Replica replica(state);
+  Replica replica((detail::ReplicaHandle(state)));
+  if (os::has_threads && options.executor)
+    state->log.use_executor(
+        [parts = state.get()] { parts->notifier.post([parts] { parts->log.write_kept(); }); });
   if (auto started = state->chores.start(turns_of(state)); !started) return tl::unexpected(started.error());
   return replica;
 }
 
-Replica::Replica(std::shared_ptr<ReplicaState> state) : state_(std::move(state)) {}
-Replica::Replica(Replica&&) noexcept = default;
+Replica::Replica(const detail::ReplicaHandle& state) : state_(state) {}
+Replica::Replica(Replica&& other) noexcept : state_(std::exchange(other.state_, moved_state())) {}
 
 Replica& Replica::operator=(Replica&& other) noexcept {
-  if (this != &other) {
-    const Replica closes(std::move(*this));
-    state_ = std::move(other.state_);
-  }
+  if (this == &other) return *this;
+  close();
+  state_ = std::exchange(other.state_, moved_state());
   return *this;
 }
 
-Replica::~Replica() {
-  if (!state_) return;
-  {
-    CallTurn turn(state_);
-    turn->close(turn.lock());
-    turn.finish();
-  }
-  state_->keeper.join();
-  if (FileDriver* const driver = state_->files.driver()) driver->join();
+Replica::~Replica() { close(); }
+
+void Replica::close() noexcept {
+  ReplicaGate& gate = state_->gate;
+  if (state_.user() == detail::ReplicaHandle::User::library || gate.is_inherited() || gate.is_closed())
+    return;
+  if (gate.is_inside()) state_->notifier.of_app().end_subscriptions();
+  gate.after_lock([state = state_] { state->close(); });
 }
 
 // ---- keyspaces ----
@@ -130,9 +158,14 @@ Replica::~Replica() {
 Keyspace Replica::keyspace(std::string_view name) {
   if (auto found = find_keyspace(name)) return std::move(*found);  // Doesn't wait for a long write.
   CallTurn turn(state_);
-  KeyspaceSlot& slot = turn->keyspaces.slot(name);
-  turn->keyspaces.open(turn.lock(), slot);
-  return turn.finish(Keyspace(state_, slot));
+  if (turn->gate.is_closed() || turn->gate.is_inherited()) {
+    // The handle owns its slot, so that the parts stay untouched.
+    const auto own = std::make_shared<ClosedKeyspace>(state_, name);
+    return turn.finish(Keyspace(detail::ReplicaHandle({own, state_.get()}, state_.user()), own->slot));
+  }
+  Keyspace opened(state_, turn->keyspaces.slot(name));
+  turn->keyspaces.open(turn.lock(), *opened.slot_);
+  return turn.finish(opened);
 }
 
 std::optional<Keyspace> Replica::find_keyspace(std::string_view name) {
@@ -144,6 +177,7 @@ std::optional<Keyspace> Replica::find_keyspace(std::string_view name) {
 
 std::vector<std::string> Replica::keyspaces() const {
   auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
   const WriteAccess access = lock.open_access();
   std::vector<std::string> names = access.engine().keyspace_names();
   std::erase(names, members_keyspace);
@@ -156,19 +190,21 @@ std::vector<std::string> Replica::keyspaces() const {
 
 EngineMetrics Replica::metrics() const {
   auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
   const WriteAccess access = lock.open_access();
   return access.engine().metrics();
 }
 
 std::vector<PassProgress> Replica::passes() const {
   auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
   const WriteAccess access = lock.open_access();
   return access.engine().passes(access.now());
 }
 
 std::vector<Notice> Replica::notices() {
   const auto lock = state_->gate.lock();
-  return state_->log.take_notices();
+  return lock.is_open() ? state_->log.take_notices() : std::vector<Notice>();
 }
 
 PastedKeyspace::PastedKeyspace(const Replica& front, std::string_view name)
@@ -178,11 +214,12 @@ Time Replica::now() const { return state_->gate.now(); }
 
 void Replica::log(LogLevel level, std::string_view text,
                   const std::vector<std::pair<std::string, std::string>>& fields) const {
-  state_->log.write_now(level, text, fields);
+  // After the end of the replica, the hook may be gone.
+  if (!state_->gate.is_closed() && !state_->gate.is_inherited()) state_->log.write_now(level, text, fields);
 }
 
 Result<void> Replica::check_writable() {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());

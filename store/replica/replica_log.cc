@@ -2,6 +2,7 @@
 
 #include "crdt/deprecated.h"
 #include "store/access/guarded.h"
+#include "store/system/thread.h"
 
 namespace syncline {
 namespace {
@@ -106,6 +107,35 @@ void ReplicaLog::write(ReplicaMutex::Lock& lock) {
 }
 
 void ReplicaLog::write_now(LogLevel level, std::string_view text, const Fields& fields) const {
+  std::unique_lock lock(mutex_);
+  if (!os::has_threads || !hook_ || !post_) {
+    lock.unlock();
+    return call_hook(level, text, fields);
+  }
+  if (kept_.size() < kept_max) {
+    kept_.push_back({level, std::string(text), fields});
+  } else if (kept_.size() == kept_max) {
+    kept_.push_back(
+        {LogLevel::warning, "lines of the log were dropped, because the executor didn't run", {}});
+  }
+  const std::function<void()> post = kept_.size() == 1 ? post_ : nullptr;
+  lock.unlock();
+  if (post) post();
+}
+
+void ReplicaLog::use_executor(std::function<void()> post) {
+  const std::lock_guard lock(mutex_);
+  post_ = std::move(post);
+}
+
+void ReplicaLog::write_kept() const {
+  std::unique_lock lock(mutex_);
+  const std::vector<Line> lines = std::exchange(kept_, {});
+  lock.unlock();
+  for (const Line& line : lines) call_hook(line.level, line.text, line.fields);
+}
+
+void ReplicaLog::call_hook(LogLevel level, std::string_view text, const Fields& fields) const {
   // The calling thread may not expect exceptions, and a log line isn't worth one.
   if (hook_) guarded([&] { hook_(level, text, fields); });
 }

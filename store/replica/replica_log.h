@@ -3,7 +3,10 @@
 // Internal to store/.
 #pragma once
 
+#include <cstddef>
 #include <deque>
+#include <functional>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,8 +37,14 @@ class ReplicaLog {
   void write(ReplicaMutex::Lock& lock);
 
   // ---- without the lock, on any thread ----
-  // Calls the hook with one line. Drops what the hook throws.
+  // Like call_hook(), but keeps the line for the executor, if there is one.
   void write_now(LogLevel level, std::string_view text, const Fields& fields) const;
+  // Calls the hook with one line. Drops what the hook throws.
+  void call_hook(LogLevel level, std::string_view text, const Fields& fields) const;
+  // Makes write_now() keep its lines, and call `post` so that write_kept() follows. An empty function ends
+  // that.
+  void use_executor(std::function<void()> post);
+  void write_kept() const;
 
  private:
   struct Line {
@@ -44,9 +53,15 @@ class ReplicaLog {
     Fields fields;
   };
 
+  static constexpr std::size_t kept_max = 4'096;
+
   const LogHook hook_;
   std::vector<Line> lines_;
   std::deque<Notice> notices_;
+
+  mutable std::mutex mutex_;  // Guards the fields below.
+  std::function<void()> post_;
+  mutable std::vector<Line> kept_;
 };
 
 }  // namespace syncline

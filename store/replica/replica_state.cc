@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/access/guarded.h"
 #include "sync/edits/edit_desk.h"
 
 namespace syncline {
@@ -13,23 +14,38 @@ namespace syncline {
 ReplicaState::ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore> store, const NodeId& id)
     : node(id),
       judged(std::move(options.judged)),
-      keeper(std::move(options.clock), options.host_runs),
+      keeper(guard_clock(std::move(options.clock)), options.host_runs),
       log(std::move(options.log)),
       file(std::move(store), options.scrub_period),
       gate(keeper),
       committer(options, *this, keeper, log, links, file, agreements, aside),
       keyspaces(committer, links),
-      notifier(options.events_max, gate, committer, keyspaces, agreements, links, log),
+      notifier(options, gate, keeper, committer, keyspaces, agreements, links, log),
       turns(gate, committer, notifier),
       updater(committer, keyspaces, links),
+      async(options.async_calls_max, keeper, notifier, updater, log),
       rights(std::move(options.give_rights), committer, keyspaces, log),
-      quorums(member_id_of(id), gate, committer, notifier, links, log),
-      chores(options.collect_leaves, committer, keyspaces, keeper, file, links, log),
+      quorums(member_id_of(id), committer, links, log),
+      chores(options.collect_leaves, committer, keyspaces, keeper, file, links, log, async),
       files(options.files.limits, member_id_of(id), committer, notifier, quorums, aside, links),
       drops(files, committer, keyspaces, notifier, quorums, agreements, links, log),
       setting_aside(aside, drops, committer, notifier, links) {}
 
+// The engine reads the clock in the middle of its work. So if the clock throws, time stands still.
+std::function<Time()> ReplicaState::guard_clock(std::function<Time()> clock) {
+  if (!os::has_threads || !clock) return clock;
+  return [this, clock = std::move(clock), last = Time(), has_thrown = false]() mutable {
+    const Inside inside = gate.inside();
+    const auto thrown = guarded([&] { last = clock(); });
+    if (thrown && !has_thrown) log.add(LogLevel::error, "the clock threw", {{"what", *thrown}});
+    has_thrown = thrown.has_value();
+    return last;
+  };
+}
+
 Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
+  notifier.of_app().set_owner(weak_from_this());
+  async.blocking().set_owner(weak_from_this());
   if (options.store) {
     if (auto restored = restore(options.engine, std::move(options.store), std::move(head)); !restored)
       return restored;
@@ -71,7 +87,26 @@ ReplicaState::~ReplicaState() {
   gate.close(lock.open_access());
 }
 
-void ReplicaState::close(ReplicaLock& lock) {
+void ReplicaState::close() {
+  const std::shared_ptr<Turns> kept = turns_of(shared_from_this());
+  if (os::has_threads) async.run_updates(kept);
+  {
+    Turn turn(kept);
+    if (os::has_threads) before_close.tell(turn.lock());
+    close_parts(turn.lock());
+    turn.finish();
+  }
+  keeper.join();
+  if (FileDriver* const driver = files.driver()) driver->join();
+  if (os::has_threads) async.close(kept);
+  notifier.of_library().close();
+  // The executor may never run again, and the last lines matter most.
+  log.use_executor(nullptr);
+  log.write_kept();
+  notifier.of_app().close();
+}
+
+void ReplicaState::close_parts(ReplicaLock& lock) {
   links.end_sessions(closed_error());
   quorums.close(lock.open_access());
   committer.close(lock.open_access());
@@ -83,7 +118,6 @@ void ReplicaState::close(ReplicaLock& lock) {
   gate.close(lock.open_access());
   committer.release_store();
   file.close();
-  notifier.wait_idle(lock);
 }
 
 bool ReplicaState::handle_events(const WriteAccess& access) {
@@ -96,7 +130,7 @@ bool ReplicaState::handle_events(const WriteAccess& access) {
     } else if (auto* asked = std::get_if<Asked>(&*event)) {
       requests.push_back(std::move(*asked));
     } else if (auto* offer = std::get_if<KeyspacesOffered>(&*event)) {
-      notifier.add_offer(std::move(offer->names));
+      notifier.add_offer(offer->names);
     } else {
       changes.push_back(std::move(std::get<LeavesChanged>(*event)));
     }

@@ -8,11 +8,13 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "store/access/replica_gate.h"
 #include "store/agreed/agreements.h"
+#include "store/async/async_work.h"
 #include "store/attachments/file_desk.h"
 #include "store/chores/chores.h"
 #include "store/commit/committer.h"
@@ -25,6 +27,7 @@
 #include "store/quorum/quorums.h"
 #include "store/replica.h"
 #include "store/replica/turn.h"
+#include "store/watch/close_watch.h"
 #include "store/watch/notifier.h"
 #include "sync/keyspace_prefixes.h"
 
@@ -32,7 +35,7 @@ namespace syncline {
 
 class GrantAuthority;
 
-struct ReplicaState final : private CommitListener {
+struct ReplicaState final : private CommitListener, public std::enable_shared_from_this<ReplicaState> {
   using NodeId = std::array<std::uint8_t, 16>;
 
   // Takes what it needs from `options`. `store` is null unless the replica is in a file.
@@ -43,8 +46,8 @@ struct ReplicaState final : private CommitListener {
 
   // Makes the engine, from `head` if there is a store. Takes the rest of `options`.
   Result<void> open(ReplicaOptions& options, Head head);
-  // Ends everything. Returns when no watcher is running.
-  void close(ReplicaLock& lock);
+  // Ends everything. Returns when no callback runs on another thread. Call it without the lock.
+  void close();
 
   const NodeId node;  // Identifies this replica to its peers. The first half is the id of its store.
   const KeyspacePrefixes judged;  // ReplicaOptions::judged, for calls without the lock.
@@ -61,6 +64,7 @@ struct ReplicaState final : private CommitListener {
   Notifier notifier;
   Turns turns;
   Updater updater;
+  AsyncWork async;
   RightsGiver rights;
   Quorums quorums;
   Chores chores;
@@ -68,9 +72,12 @@ struct ReplicaState final : private CommitListener {
   Drops drops;
   SettingAside setting_aside;
   Evictions evictions{setting_aside, committer, keyspaces, links, log};
+  CloseWatch before_close{log};
   std::weak_ptr<GrantAuthority> grant_authority;  // Empty unless this is a hub with grants.
 
  private:
+  std::function<Time()> guard_clock(std::function<Time()> clock);
+  void close_parts(ReplicaLock& lock);
   Result<void> restore(const EngineOptions& options, std::shared_ptr<RecordStore> store, Head head);
 
   bool handle_events(const WriteAccess& access) override;
@@ -83,6 +90,12 @@ struct ReplicaState final : private CommitListener {
 inline std::shared_ptr<Turns> turns_of(const std::shared_ptr<ReplicaState>& state) {
   return {state, &state->turns};
 }
+
+// Returns a watcher whose calls run where the user of this handle needs them.
+std::shared_ptr<Watcher> watcher_for(const detail::ReplicaHandle& state, std::function<void()> signal = {});
+// Returns what ends a watch, on any thread and in any callback. `remove` takes the watcher off its list.
+Subscription subscription_of(const detail::ReplicaHandle& state, std::shared_ptr<Watcher> watcher,
+                             std::function<void(ReplicaLock&)> remove);
 
 // The Turn of a public call. Reach the parts through it, because another thread may destroy the Replica while
 // the call waits.

@@ -36,7 +36,7 @@ class Turn {
       : turns_(std::move(turns)), caller_(caller), lock_(turns_->gate_) {}
   // Each call must end with finish(), unless a function of the application has thrown.
   ~Turn() {
-    if (!lock_.is_held()) return;
+    if (!lock_.is_held() || lock_.is_barred()) return;
     SYNCLINE_ASSERT(std::uncaught_exceptions() > 0);
     turns_->committer_.call_leader();
   }
@@ -49,7 +49,7 @@ class Turn {
   WriteAccess open_access() { return lock_.open_access(); }
 
   // Calls Notifier::tell(), and releases the lock.
-  void finish();
+  void finish(Notifier::Room room = Notifier::Room::ignored);
   // Like finish(), and returns `result`, which was computed under the lock.
   template <class T>
   T finish(T result) {
@@ -62,7 +62,7 @@ class Turn {
     return tl::unexpected(why);
   }
   // Commits an update, and finishes. Leaves both to a writer that waits for the lock, if any.
-  Result<void> finish_update(WriteAccess access);
+  Result<void> finish_update(WriteAccess access, Notifier::Room room = Notifier::Room::needed);
 
  private:
   std::shared_ptr<Turns> turns_;  // A watcher may destroy the last handle during finish().

@@ -22,6 +22,8 @@ class Waker {
   void call(ReplicaMutex::Lock& lock, ReplicaLog& log);
   // The link found no more work, so it must be told of new work.
   void rest() { knows_ = false; }
+  // Makes sure that `wake` isn't called again.
+  void cancel() { ended_ = true; }
   // Makes sure that `wake` isn't running and won't run. Doesn't wait on the thread that runs it.
   void end(ReplicaMutex::Lock& lock);
 

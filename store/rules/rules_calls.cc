@@ -10,7 +10,7 @@ namespace syncline {
 namespace {
 
 Result<bool> rules_allow(ReplicaGate& gate, KeyspaceSlot& slot, std::string_view key, bool removes) {
-  if (gate.is_inside()) return tl::unexpected(inside_error());
+  if (gate.is_barred()) return tl::unexpected(gate.refusal());
   auto lock = gate.lock();
   const auto access = slot.enter(lock);
   if (!access && access.error().code == Errc::denied) return false;  // The keyspace was evicted.

@@ -10,6 +10,12 @@
 
 namespace syncline::os {
 
+#ifdef __wasm__
+inline constexpr bool has_threads = false;  // Lets the compiler leave out what only threads need.
+#else
+inline constexpr bool has_threads = true;
+#endif
+
 // A thread with a name and a stack of a known size. It takes none of the application's signals.
 class SYNCLINE_EXPORT Thread {
  public:

@@ -47,7 +47,7 @@ std::chrono::seconds CompanionHost::seconds_inside() const {
 }
 
 Result<void> CompanionHost::check_outside() const {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   return {};
 }
 

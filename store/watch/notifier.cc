@@ -9,6 +9,9 @@
 #include <vector>
 
 #include "store/watch/typed_changes.h"
+#include "sync/agreed/names.h"
+#include "sync/delivery/delivery_desk.h"
+#include "sync/holding.h"
 
 namespace syncline {
 
@@ -55,12 +58,6 @@ void Notifier::end_watch(ReplicaLock& lock, KeyspaceSlot& slot, const std::share
     const WriteAccess access = lock.open_access();
     access.engine().watch(slot.keyspace(access), false);
   }
-  silence(lock, *watcher);
-}
-
-void Notifier::silence(ReplicaLock& lock, Watcher& watcher) {
-  watcher.ended = true;
-  queue_.wait_for(lock.to_release(), watcher);
 }
 
 // No events keep these indexes up to date.
@@ -84,6 +81,7 @@ void Notifier::add_changes(const WriteAccess& access, std::vector<LeavesChanged>
     });
     KeyspaceSlot* const slot = keyspaces_.find_slot(begin->keyspace);
     if (slot != nullptr && !slot->watchers.empty() && slot->find(access) != nullptr) {
+      if (os::has_threads && of_app_.is_full()) limit_backlog(access, *slot);
       for (TypedChange& change :
            typed_changes(on_disk.engine(), slot->keyspace(access), *slot, {begin, end}, indexes_))
         queue_.add(slot->watchers, std::move(change));
@@ -92,55 +90,87 @@ void Notifier::add_changes(const WriteAccess& access, std::vector<LeavesChanged>
   }
 }
 
+// Links never wait for watchers. Instead, a keyspace whose watchers are far behind takes nothing from peers
+// until they have caught up. Agreed keyspaces go on, because other replicas wait for their votes.
+void Notifier::limit_backlog(const WriteAccess& access, KeyspaceSlot& slot) {
+  constexpr std::size_t full_keyspaces_max = 8;
+  const std::size_t share = of_app_.events() / full_keyspaces_max > events_max_ ? 0 : events_max_;
+  if (slot.watchers.backlog(of_app_) <= share || !has_delivery(slot.name) || is_agreed(slot.name)) return;
+  if (!access.engine().pause_intake(slot.name, true)) return;
+  log_.add(LogLevel::warning,
+           "watchers are far behind, so changes of peers wait: make the watchers faster, or raise events_max",
+           {{"keyspace", slot.name}});
+  queue_.add_job(of_app_, [this, &slot] {
+    auto lock = gate_.lock();
+    if (!lock.is_open()) return;
+    lock.open_access().engine().pause_intake(slot.name, false);
+    links_.wake_later();
+    wake_links(lock);
+  });
+}
+
 void Notifier::add_drop(KeyspaceSlot& slot) {
   slot.watchers.forget_version();
   queue_.add_drop(slot.watchers);
   presence_.notify(slot.name);
   indexes_.drop(&slot);
+  if (os::has_threads) waits_.note_change(slot);
 }
 
-void Notifier::tell(ReplicaLock& lock, const LinkState* caller) {
+void Notifier::tell(ReplicaLock& lock, const LinkState* caller, Room room) {
   if (lock.is_open()) {
     const WriteAccess access = lock.open_access();
     presence_.tend(access);
     deliveries_.tend(access);
     grants_.tend(access);
+    if (os::has_threads && !waits_.empty()) {
+      if (links_.must_wake()) waits_.note_news();
+      waits_.tend(lock);
+      caller = nullptr;  // A wait may have a question for it.
+    }
   }
+  // Taken before the lock is released, so that the thread that committed calls the watchers.
+  const bool tells_library = queue_.take_news(of_library_);
+  const bool tells_app = queue_.take_news(of_app_);
   lock.notify_change();
   agreements_.notify();
   if (log_.has_lines()) log_.write(lock.to_release());
   if (links_.must_wake()) links_.wake(lock.to_release(), caller, log_);
-  if (queue_.has_waiting()) {
-    for (std::string& thrown : queue_.deliver(lock.to_release()))
-      log_.add(LogLevel::error, "a watcher threw", {{"what", std::move(thrown)}});
-  }
   if (log_.has_lines()) log_.write(lock.to_release());
+  lock.to_release().unlock();
+  if (tells_library) {
+    of_library_.deliver();
+    of_library_.await_room();
+  }
+  if (!tells_app) return;
+  of_app_.deliver();
+  if (room == Room::needed) of_app_.await_room();
+}
+
+void Notifier::post(CallbackQueue::Job job) {
+  of_app_.add(std::move(job));
+  gate_.after_lock([this] { of_app_.hand_off(); });
 }
 
 // ---- waiting ----
 
-Result<void> Notifier::wait(KeyspaceSlot& slot, std::chrono::milliseconds timeout, WhyNot why_not) {
-  if (gate_.is_inside()) return tl::unexpected(inside_error());
-  constexpr std::chrono::milliseconds longest = std::chrono::hours(24 * 365);  // Longer ones overflow.
-  const auto deadline = std::chrono::steady_clock::now() + std::min(timeout, longest);
+Result<void> Notifier::wait(AwaitedState awaited, std::chrono::milliseconds timeout) {
+  if (gate_.is_barred()) return tl::unexpected(gate_.refusal());
+  const auto deadline = std::chrono::steady_clock::now() + clamped_timeout(timeout);
   auto lock = gate_.lock();
-  for (bool late = false;;) {
-    const auto access = slot.enter(lock);
-    if (!access) return tl::unexpected(access.error());
-    auto reason = [&] {
-      const ReadAccess view(*access, slot.view);
-      return why_not(*access);
-    }();
-    if (!reason) return {};
-    if (late) return tl::unexpected(std::move(*reason));
-    // `why_not` may have asked peers. Waking links releases the lock, so look again.
-    if (wake_links(lock)) continue;
-    late = !lock.wait_for_change(deadline);
+  for (bool is_late = false;;) {
+    std::optional<Result<void>> result = awaited.look(lock, is_late);
+    // The wait may have asked peers, or withdrawn questions. Waking links releases the lock, so look again.
+    const bool has_released = wake_links(lock);
+    if (result) return std::move(*result);
+    if (!has_released) is_late = !lock.wait_for_change(deadline);
   }
 }
 
 void Notifier::close() {
-  queue_.close();
+  of_app_.end_subscriptions();
+  of_library_.end_subscriptions();
+  if (os::has_threads) waits_.close();
   companions_.close();
 }
 

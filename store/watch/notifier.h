@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "store/async/open_waits.h"
 #include "store/commit/committer.h"
 #include "store/delivery/delivery_watch.h"
 #include "store/grants/grant_watch.h"
@@ -28,21 +29,29 @@ ReadAccess view_of_start(const WriteAccess& access, const KeyspaceState* keyspac
 
 class Notifier {
  public:
-  using WhyNot = absl::FunctionRef<std::optional<Error>(const WriteAccess&)>;
+  // Whether a call waits while too many events wait for watchers.
+  enum class Room { needed, ignored };
 
-  Notifier(std::size_t events_max, ReplicaGate& gate, Committer& committer, SlotTable& keyspaces,
-           Agreements& agreements, Links& links, ReplicaLog& log)
+  Notifier(const ReplicaOptions& options, ReplicaGate& gate, Timekeeper& keeper, Committer& committer,
+           SlotTable& keyspaces, Agreements& agreements, Links& links, ReplicaLog& log)
       : gate_(gate),
         committer_(committer),
         keyspaces_(keyspaces),
         agreements_(agreements),
         links_(links),
         log_(log),
-        queue_(events_max),
+        events_max_(options.events_max),
+        of_app_(log, {"sl-callbacks", options.executor, options.host_runs, options.events_max}),
+        of_library_(log, {.events_max = options.events_max}),
+        waits_(keeper, keyspaces),
         presence_(queue_, links),
         deliveries_(queue_, committer),
         companions_(committer) {}
 
+  // These two need no lock.
+  CallbackQueue& of_app() { return of_app_; }
+  CallbackQueue& of_library() { return of_library_; }
+  OpenWaits& waits() { return waits_; }
   PresenceWatch& presence() { return presence_; }
   DeliveryWatch& deliveries() { return deliveries_; }
   GrantWatch& grants() { return grants_; }
@@ -60,35 +69,37 @@ class Notifier {
   }
   void end_watch(ReplicaLock& lock, KeyspaceSlot& slot, const std::shared_ptr<Watcher>& watcher);
   void watch_offers(std::shared_ptr<Watcher> watcher) { queue_.watch_offers(std::move(watcher)); }
-  void end_offers(ReplicaLock& lock, const std::shared_ptr<Watcher>& watcher) {
-    queue_.end_offers(lock.to_release(), watcher);
-  }
-  // Makes sure that a watcher isn't running and won't run. Doesn't wait on the thread that runs it.
-  void silence(ReplicaLock& lock, Watcher& watcher);
+  void end_offers(const std::shared_ptr<Watcher>& watcher) { queue_.end_offers(watcher); }
 
   // ---- events ----
   void add_changes(const WriteAccess& access, std::vector<LeavesChanged> changes);
-  void add_offer(std::vector<std::string> names) { queue_.add_offer(std::move(names)); }
+  void add_offer(const std::vector<std::string>& names) { queue_.add_offer(names); }
   void add_signal(const std::shared_ptr<Watcher>& watcher) { queue_.add_signal({&watcher, 1}); }
   void add_drop(KeyspaceSlot& slot);
   // Tells everybody what a call changed: writes the log, wakes links, and calls watchers, all without the
-  // lock. Doesn't wake `caller`, which looks for work itself.
-  void tell(ReplicaLock& lock, const LinkState* caller);
+  // lock. Doesn't wake `caller`, which looks for work itself. The lock stays released.
+  void tell(ReplicaLock& lock, const LinkState* caller, Room room);
+  // Runs a job for the application soon, after all earlier ones. Call it without the lock, or inside.
+  void post(CallbackQueue::Job job);
 
   // ---- waiting ----
   // Wakes the links if they have new work. Returns whether it released the lock for that.
-  bool wake_links(ReplicaLock& lock) { return links_.wake(lock.to_release(), nullptr, log_); }
-  // Waits until `why_not` returns nothing. After the timeout, fails with the last reason that it returned.
-  // Takes the lock itself. `why_not` sees what readers of the keyspace see.
-  Result<void> wait(KeyspaceSlot& slot, std::chrono::milliseconds timeout, WhyNot why_not);
+  bool wake_links(ReplicaLock& lock) {
+    return !lock.is_barred() && links_.wake(lock.to_release(), nullptr, log_);
+  }
+  // Blocks until the wait has a result. Takes the lock itself.
+  Result<void> wait(AwaitedState awaited, std::chrono::milliseconds timeout);
+  template <class T>
+  Result<T> wait(AwaitedValue<T> awaited, std::chrono::milliseconds timeout) {
+    return awaited.result(wait(std::exchange(awaited.state, {}), timeout));
+  }
 
-  // Drops all events that wait, and tells the companions.
+  // Ends all watches and waits, and tells the companions.
   void close();
-  // Waits until no watcher is running. Doesn't wait on the thread that runs one.
-  void wait_idle(ReplicaLock& lock) { queue_.wait_idle(lock.to_release()); }
 
  private:
   void drop_unwatched_indexes(const KeyspaceSlot& slot);
+  void limit_backlog(const WriteAccess& access, KeyspaceSlot& slot);
 
   ReplicaGate& gate_;
   Committer& committer_;
@@ -97,6 +108,10 @@ class Notifier {
   Links& links_;
   ReplicaLog& log_;
 
+  const std::size_t events_max_;
+  CallbackQueue of_app_;
+  CallbackQueue of_library_;
+  OpenWaits waits_;
   WatchQueue queue_;
   WatchedIndexes indexes_;  // Their owners are slots.
   PresenceWatch presence_;

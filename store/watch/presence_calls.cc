@@ -11,7 +11,7 @@ namespace syncline {
 static_assert(Keyspace::presence_bytes_max == Beacon::value_bytes_max);
 
 Result<void> Keyspace::set_presence(std::string_view value) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (value.size() > presence_bytes_max)
     return failure(Errc::too_large,
                    fmt::format("a presence has at most {} bytes, not {}: write larger values to the keyspace",
@@ -44,16 +44,13 @@ std::vector<PeerPresence> Keyspace::others_present() const {
 }
 
 Subscription Keyspace::watch_presence(std::function<void()> notify) {
-  auto watcher = std::make_shared<Watcher>();
-  watcher->signal = std::move(notify);
+  const auto watcher = watcher_for(state_, std::move(notify));
   const auto lock = state_->gate.lock();
   if (!lock.is_open()) return {};
   state_->notifier.presence().add(slot_->name, watcher);
-  return Subscription(std::shared_ptr<void>(watcher.get(), [state = state_, slot = slot_, watcher](void*) {
-    auto held = state->gate.lock();
+  return subscription_of(state_, watcher, [state = state_, slot = slot_, watcher](ReplicaLock&) {
     state->notifier.presence().remove(slot->name, watcher);
-    state->notifier.silence(held, *watcher);
-  }));
+  });
 }
 
 }  // namespace syncline

@@ -32,7 +32,7 @@ void PresenceWatch::tend(const WriteAccess& access) {
 
 void PresenceWatch::notify(std::string_view keyspace) const {
   const auto found = watchers_.find(keyspace);
-  if (found != watchers_.end()) queue_.add_signal(found->second);
+  if (found != watchers_.end()) queue_.add_hint(found->second);
 }
 
 }  // namespace syncline

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "store/access/guarded.h"
 #include "store/keyspace.h"
 #include "store/replica/replica_state.h"
 #include "store/watch/typed_changes.h"
@@ -12,11 +13,22 @@ namespace {
 
 using Notify = std::function<void(const EventBatch&)>;
 
-std::shared_ptr<Watcher> make_watcher(std::string_view prefix, Notify notify, WatchOptions options) {
-  auto watcher = std::make_shared<Watcher>();
+std::shared_ptr<Watcher> make_watcher(const detail::ReplicaHandle& state, std::string_view prefix,
+                                      Notify notify, WatchOptions options) {
+  auto watcher = watcher_for(state);
   watcher->prefix = prefix;
   watcher->notify = std::move(notify);
-  watcher->options = std::move(options);
+  watcher->options.leaves_max = options.leaves_max;
+  if (!options.needs_details) return watcher;
+  watcher->options.needs_details = [parts = state.get(), self = watcher.get(),
+                                    ask = std::move(options.needs_details)](std::string_view key) {
+    if (self->ended) return false;
+    const Inside inside = parts->gate.inside();
+    bool needs = true;
+    if (const auto thrown = guarded([&] { needs = ask(key); }))
+      parts->log.add(LogLevel::error, "needs_details threw", {{"what", *thrown}});
+    return needs || inside.has_nested_call();
+  };
   return watcher;
 }
 
@@ -29,14 +41,13 @@ Result<WriteAccess> prepare_open(ReplicaLock& lock, Notifier& notifier, Keyspace
 }
 
 // Like Notifier::begin_watch(), and returns what ends the watch.
-Subscription subscribe(const WriteAccess& access, std::shared_ptr<Turns> turns, Notifier& notifier,
-                       KeyspaceSlot& slot, const std::shared_ptr<Watcher>& watcher) {
+Subscription subscribe(const WriteAccess& access, const detail::ReplicaHandle& state, KeyspaceSlot& slot,
+                       const std::shared_ptr<Watcher>& watcher) {
+  Notifier& notifier = state->notifier;
   notifier.begin_watch(access, slot, watcher);
-  return Subscription(
-      std::shared_ptr<void>(watcher.get(), [turns = std::move(turns), &notifier, &slot, watcher](void*) {
-        auto lock = turns->gate().lock();
-        notifier.end_watch(lock, slot, watcher);
-      }));
+  return subscription_of(state, watcher, [&notifier, &slot, watcher](ReplicaLock& lock) {
+    notifier.end_watch(lock, slot, watcher);
+  });
 }
 
 tl::unexpected<Error> fail_reading(Turn& turn, Chores& chores, const Error& error) {
@@ -60,28 +71,49 @@ std::optional<Error> read_start(const WriteAccess& access, const KeyspaceState& 
   Reader reader(start.engine(), keyspace);
   const Inside inside = start.inside();
   look_at(reader);
-  return reader.error();
+  return inside.has_nested_call() ? inside_error() : reader.error();
 }
 
 }  // namespace
+
+std::shared_ptr<Watcher> watcher_for(const detail::ReplicaHandle& state, std::function<void()> signal) {
+  const bool is_of_app = state.user() == detail::ReplicaHandle::User::app;
+  return std::make_shared<Watcher>(is_of_app ? state->notifier.of_app() : state->notifier.of_library(),
+                                   std::move(signal));
+}
+
+Subscription subscription_of(const detail::ReplicaHandle& state, std::shared_ptr<Watcher> watcher,
+                             std::function<void(ReplicaLock&)> remove) {
+  Watcher* const held = watcher.get();
+  std::function<void()> end = [state, watcher = std::move(watcher), remove = std::move(remove)] {
+    {
+      auto lock = state->gate.lock();
+      remove(lock);
+    }
+    watcher->queue.await_return(watcher->ended);
+  };
+  return Subscription(std::shared_ptr<void>(held, [&gate = state->gate, held, end = std::move(end)](void*) {
+    held->ended = true;
+    if (!gate.is_inherited()) gate.after_lock(end);
+  }));
+}
 
 Subscription Keyspace::watch(std::string_view prefix, Notify notify) {
   return watch(prefix, std::move(notify), {});
 }
 
 Subscription Keyspace::watch(std::string_view prefix, Notify notify, WatchOptions options) {
-  const auto watcher = make_watcher(prefix, std::move(notify), std::move(options));
+  const auto watcher = make_watcher(state_, prefix, std::move(notify), std::move(options));
   CallTurn turn(state_);
   // On error, flush() and the links report it.
   static_cast<void>(turn->notifier.prepare_watch(turn.lock(), *slot_, *watcher));
   const auto prepared = turn.access();
-  return turn.finish(prepared ? subscribe(*prepared, turns_of(state_), turn->notifier, *slot_, watcher)
-                              : Subscription());
+  return turn.finish(prepared ? subscribe(*prepared, state_, *slot_, watcher) : Subscription());
 }
 
 Result<Subscription> Keyspace::watch(std::string_view prefix, const Version& since, Notify notify) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
-  const auto watcher = make_watcher(prefix, std::move(notify), {});
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  const auto watcher = make_watcher(state_, prefix, std::move(notify), {});
   CallTurn turn(state_);
   auto access = slot_->enter(turn.lock());
   if (!access) return turn.fail(access.error());
@@ -90,7 +122,7 @@ Result<Subscription> Keyspace::watch(std::string_view prefix, const Version& sin
   if (!prepared) return turn.fail(prepared.error());
   auto missed = missed_since(*prepared, slot_->keyspace(*prepared), prefix, since);
   if (!missed) return fail_reading(turn, turn->chores, missed.error());
-  Subscription watch = subscribe(*prepared, turns_of(state_), turn->notifier, *slot_, watcher);
+  Subscription watch = subscribe(*prepared, state_, *slot_, watcher);
   turn->notifier.replay(*slot_, watcher, std::move(*missed));
   return turn.finish(std::move(watch));
 }
@@ -103,14 +135,14 @@ Result<Subscription> Keyspace::read_and_watch(std::string_view prefix,
 Result<Subscription> Keyspace::read_and_watch(std::string_view prefix,
                                               absl::FunctionRef<void(Reader&)> look_at, Notify notify,
                                               WatchOptions options) {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
-  const auto watcher = make_watcher(prefix, std::move(notify), std::move(options));
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  const auto watcher = make_watcher(state_, prefix, std::move(notify), std::move(options));
   CallTurn turn(state_);
   const auto prepared = prepare_open(turn.lock(), turn->notifier, *slot_, *watcher);
   if (!prepared) return turn.fail(prepared.error());
   if (const auto error = read_start(*prepared, slot_->keyspace(*prepared), look_at))
     return fail_reading(turn, turn->chores, *error);
-  return turn.finish(subscribe(*prepared, turns_of(state_), turn->notifier, *slot_, watcher));
+  return turn.finish(subscribe(*prepared, state_, *slot_, watcher));
 }
 
 }  // namespace syncline

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "store/access/guarded.h"
 #include "sync/edits/edit_record.h"
 
 namespace syncline {
@@ -54,11 +53,14 @@ void Watchers::stop_expecting(const Watcher& watcher) {
 }
 
 void Watchers::add(std::shared_ptr<Watcher> watcher, Version now) {
-  if (all_.empty()) {
-    told_ = std::make_shared<Version>(std::move(now));
-    lowered_.clear();
-    untold_ = {};
+  auto audience = std::find_if(audiences_.begin(), audiences_.end(),
+                               [&](const Audience& each) { return each.queue == &watcher->queue; });
+  if (audience == audiences_.end()) {
+    audiences_.push_back({&watcher->queue});
+    audience = audiences_.end() - 1;
+    audience->told->version = std::move(now);
   }
+  ++audience->watchers;
   if (leaves_ == nullptr) leaves_ = std::make_shared<WatchedLeaves>();
   leaves_->add(watcher->prefix, watcher->options.leaves_max);
   if (watcher->options.needs_details) ++choosy_;
@@ -67,6 +69,9 @@ void Watchers::add(std::shared_ptr<Watcher> watcher, Version now) {
 
 void Watchers::remove(const std::shared_ptr<Watcher>& watcher) {
   if (std::erase(all_, watcher) == 0) return;
+  for (Audience& each : audiences_)
+    if (each.queue == &watcher->queue) --each.watchers;
+  std::erase_if(audiences_, [](const Audience& each) { return each.watchers == 0; });
   leaves_->remove(watcher->prefix, watcher->options.leaves_max);
   if (watcher->options.needs_details) --choosy_;
 }
@@ -83,21 +88,52 @@ bool Watchers::needs_details(std::string_view key, bool is_judged) const {
 void Watchers::end() {
   for (const auto& watcher : all_) watcher->ended = true;
   all_.clear();
+  audiences_.clear();
   for (const auto& watcher : std::exchange(of_drops_, {})) watcher->ended = true;
   leaves_.reset();
   choosy_ = 0;
 }
 
 void Watchers::forget_version() {
-  told_ = std::make_shared<Version>();
-  lowered_.clear();
-  untold_ = {};
+  for (Audience& each : audiences_) each = {each.queue, each.watchers};
 }
 
+std::size_t Watchers::backlog(const CallbackQueue& queue) const {
+  for (const Audience& each : audiences_)
+    if (each.queue == &queue) return each.told->backlog;
+  return 0;
+}
+
+// The job that tells the watchers of one queue about one change.
+struct WatchQueue::Delivery {
+  EventBatch batch;  // Without version and events.
+  std::shared_ptr<const std::vector<Event>> events;
+  std::shared_ptr<Watchers::Told> told;
+  std::vector<std::pair<std::shared_ptr<Watcher>, std::span<const Event>>> hearers{};
+  std::size_t size = 0;  // The events of all hearers.
+  // What happened to the version since the previous delivery for this keyspace: it went back, and then grew.
+  std::vector<Dot> lowered{};
+  Version grown{};
+
+  void operator()() {
+    told->backlog -= size;
+    lower(told->version, lowered);
+    grow(told->version, grown);
+    batch.version = std::move(told->version);  // Moved instead of copied, because it may be large.
+    for (const auto& hearer : hearers) {
+      batch.events = Events(events, hearer.second);
+      hearer.first->call([&] { hearer.first->notify(batch); });
+    }
+    told->version = std::move(batch.version);
+  }
+};
+
 void WatchQueue::add(Watchers& watchers, TypedChange change) {
-  lower(watchers.untold_, change.lowered);
-  watchers.lowered_.insert(watchers.lowered_.end(), change.lowered.begin(), change.lowered.end());
-  grow(watchers.untold_, version_of(change.raised));
+  for (Watchers::Audience& each : watchers.audiences_) {
+    lower(each.untold, change.lowered);
+    each.lowered.insert(each.lowered.end(), change.lowered.begin(), change.lowered.end());
+    grow(each.untold, version_of(change.raised));
+  }
   queue(watchers, std::move(change), watchers.all_);
 }
 
@@ -113,124 +149,61 @@ void WatchQueue::queue(Watchers& watchers, TypedChange change,
     listed = static_cast<std::size_t>(
         std::stable_partition(change.events.begin(), change.events.end(), is_listed) - change.events.begin());
   }
-  Delivery next{std::move(change.batch),
-                std::make_shared<const std::vector<Event>>(std::move(change.events)),
-                {},
-                watchers.told_,
-                {},
-                {},
-                {}};
-  for (const auto& watcher : hearers) {
-    const std::span<const Event> all(*next.events);
-    const std::span<const Event> events =
-        heard(is_reserved_for_edits(watcher->prefix) ? all : all.first(listed), watcher->prefix);
-    // Only a watcher that began after the change can have a higher limit than the change had.
-    if (events.empty() && !(next.batch.is_too_large && watcher->options.leaves_max != SIZE_MAX)) continue;
-    next.hearers.emplace_back(watcher, events);
-    events_waiting_ += events.size();
+  const auto kept = std::make_shared<const std::vector<Event>>(std::move(change.events));
+  const std::span<const Event> all(*kept);
+  for (Watchers::Audience& audience : watchers.audiences_) {
+    Delivery next{change.batch, kept, audience.told};
+    for (const auto& watcher : hearers) {
+      if (&watcher->queue != audience.queue) continue;
+      const std::span<const Event> events =
+          heard(is_reserved_for_edits(watcher->prefix) ? all : all.first(listed), watcher->prefix);
+      // Only a watcher that began after the change can have a higher limit than the change had.
+      if (events.empty() && !(next.batch.is_too_large && watcher->options.leaves_max != SIZE_MAX)) continue;
+      next.hearers.emplace_back(watcher, events);
+      next.size += std::max<std::size_t>(events.size(), 1);
+    }
+    if (next.hearers.empty()) continue;
+    next.lowered = std::exchange(audience.lowered, {});
+    next.grown = std::exchange(audience.untold, {});
+    const std::size_t size = next.size;
+    audience.told->backlog += size;
+    add_job(*audience.queue, std::move(next), size);
   }
-  if (next.hearers.empty()) return;
-  next.lowered = std::exchange(watchers.lowered_, {});
-  next.grown = std::exchange(watchers.untold_, {});
-  waiting_.push_back(std::move(next));
+}
+
+// Peers can cause signals and offers without end. So a watcher that is far behind gets no more of them than
+// it needs to catch up.
+void WatchQueue::add_hint(std::span<const std::shared_ptr<Watcher>> watchers) {
+  for (const auto& watcher : watchers)
+    if (watcher->signals == 0 || !watcher->queue.is_full()) add_signal({&watcher, 1});
 }
 
 void WatchQueue::add_signal(std::span<const std::shared_ptr<Watcher>> watchers) {
-  if (watchers.empty()) return;
-  Delivery next{.is_signal = true};
-  for (const auto& watcher : watchers) next.hearers.emplace_back(watcher, std::span<const Event>());
-  events_waiting_ += next.hearers.size();
-  waiting_.push_back(std::move(next));
-}
-
-void WatchQueue::end_offers(Lock& lock, const std::shared_ptr<Watcher>& watcher) {
-  std::erase(offer_watchers_, watcher);
-  watcher->ended = true;
-  wait_for(lock, *watcher);
-}
-
-void WatchQueue::add_offer(std::vector<std::string> names) {
-  if (offer_watchers_.empty()) return;
-  Delivery next;
-  for (const auto& watcher : offer_watchers_) next.hearers.emplace_back(watcher, std::span<const Event>());
-  events_waiting_ += offer_watchers_.size() * names.size();
-  next.offered = std::move(names);
-  waiting_.push_back(std::move(next));
-}
-
-std::vector<std::string> WatchQueue::deliver(Lock& lock) {
-  std::vector<std::string> thrown;
-  while (!waiting_.empty()) {
-    if (delivering_) {
-      if (is_deliverer() || events_waiting_ <= events_max_) return thrown;
-      changed_.wait(lock, [this] { return !delivering_ || events_waiting_ <= events_max_; });
-      continue;
-    }
-    delivering_ = true;
-    deliverer_ = std::this_thread::get_id();
-    while (!waiting_.empty()) {
-      Delivery next = std::move(waiting_.front());
-      waiting_.pop_front();
-      tell(lock, std::move(next), thrown);
-    }
-    delivering_ = false;
-    changed_.notify_all();
+  for (const auto& watcher : watchers) {
+    ++watcher->signals;
+    const auto job = [watcher] {
+      --watcher->signals;
+      watcher->call(watcher->signal);
+    };
+    add_job(watcher->queue, job, 1);
   }
-  return thrown;
 }
 
-void WatchQueue::run(Lock& lock, const Watcher& watcher, std::size_t size, absl::FunctionRef<void()> call,
-                     std::vector<std::string>& thrown) {
-  // close() may have reset the count when the replica closed.
-  events_waiting_ -= std::min(events_waiting_, size);
-  changed_.notify_all();
-  if (watcher.ended) return;
-  running_ = &watcher;
-  lock.unlock();
-  auto text = guarded(call);
-  lock.lock();
-  if (text) thrown.push_back(std::move(*text));
-  running_ = nullptr;
-  if (watcher.ended) changed_.notify_all();
-}
-
-void WatchQueue::tell(Lock& lock, Delivery delivery, std::vector<std::string>& thrown) {
-  if (delivery.is_signal) {
-    for (const auto& hearer : delivery.hearers) run(lock, *hearer.first, 1, hearer.first->signal, thrown);
-    return;
+void WatchQueue::add_offer(const std::vector<std::string>& names) {
+  for (const auto& watcher : offer_watchers_) {
+    if (watcher->signals > 0 && watcher->queue.is_full()) continue;
+    ++watcher->signals;
+    const auto job = [watcher, names] {
+      --watcher->signals;
+      watcher->call([&] { watcher->notify_offered(names); });
+    };
+    add_job(watcher->queue, job, names.size());
   }
-  if (!delivery.offered.empty()) {
-    for (const auto& hearer : delivery.hearers)
-      run(
-          lock, *hearer.first, delivery.offered.size(),
-          [&] { hearer.first->notify_offered(delivery.offered); }, thrown);
-    return;
-  }
-  EventBatch& batch = delivery.batch;
-  lower(*delivery.told, delivery.lowered);
-  grow(*delivery.told, delivery.grown);
-  batch.version = std::move(*delivery.told);  // Moved instead of copied, because it may be large.
-  for (const auto& hearer : delivery.hearers) {
-    batch.events = Events(delivery.events, hearer.second);
-    run(
-        lock, *hearer.first, hearer.second.size(), [&] { hearer.first->notify(batch); }, thrown);
-  }
-  *delivery.told = std::move(batch.version);
 }
 
-void WatchQueue::wait_for(Lock& lock, const Watcher& watcher) {
-  changed_.wait(lock, [&] { return running_ != &watcher || is_deliverer(); });
-}
-
-void WatchQueue::close() {
-  for (const auto& watcher : offer_watchers_) watcher->ended = true;
-  offer_watchers_.clear();
-  waiting_.clear();
-  events_waiting_ = 0;
-}
-
-void WatchQueue::wait_idle(Lock& lock) {
-  changed_.wait(lock, [this] { return !delivering_ || is_deliverer(); });
+void WatchQueue::add_job(CallbackQueue& queue, CallbackQueue::Job job, std::size_t events) {
+  queue.add(std::move(job), events);
+  if (std::find(filled_.begin(), filled_.end(), &queue) == filled_.end()) filled_.push_back(&queue);
 }
 
 }  // namespace syncline

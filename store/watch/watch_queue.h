@@ -1,33 +1,40 @@
-// Events that watchers haven't received yet, in the order of commits.
+// Turns events into jobs for the queues of their watchers, in the order of commits.
 //
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <span>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "store/access/replica_mutex.h"
 #include "store/event.h"
+#include "store/watch/callback_queue.h"
 #include "sync/watched_leaves.h"
 
 namespace syncline {
 
 struct Watcher {
+  explicit Watcher(CallbackQueue& its_queue, std::function<void()> its_signal = {})
+      : queue(its_queue), signal(std::move(its_signal)) {}
+
+  // For jobs of `queue`: runs `callback` unless the watch has ended.
+  void call(absl::FunctionRef<void()> callback) const { queue.call(ended, "a watcher threw", callback); }
+
+  CallbackQueue& queue;
   std::string prefix;
   std::function<void(const EventBatch&)> notify;
   // Instead of `notify`; see Replica::watch_offered().
   std::function<void(std::span<const std::string>)> notify_offered;
-  bool ended = false;
-  std::function<void()> signal{};  // Instead of `notify`; see Keyspace::watch_drop() and watch_presence().
+  CallbackQueue::Ended ended = false;
+  std::function<void()> signal;  // Instead of `notify`; see Keyspace::watch_drop() and watch_presence().
   WatchOptions options{};
+  std::atomic<std::size_t> signals = 0;  // How many signals or offers wait.
 };
 
 // What one commit changed in a keyspace: a batch without its version, and the growth of the version.
@@ -63,27 +70,37 @@ class Watchers {
   void end();
   // Starts again with an empty version, because the keyspace was dropped.
   void forget_version();
+  // Returns how many events of this keyspace wait in a queue.
+  std::size_t backlog(const CallbackQueue& queue) const;
 
  private:
   friend class WatchQueue;
+
+  // What the jobs of one queue share.
+  struct Told {
+    Version version;
+    std::atomic<std::size_t> backlog = 0;
+  };
+  // The watchers of one queue. Each queue goes through the changes at its own pace.
+  struct Audience {
+    CallbackQueue* queue;
+    std::size_t watchers = 0;
+    std::shared_ptr<Told> told = std::make_shared<Told>();
+    // What changes that concerned no watcher did to the version: it went back, and then grew.
+    std::vector<Dot> lowered{};
+    Version untold{};
+  };
+
   std::vector<std::shared_ptr<Watcher>> all_;
   std::vector<std::shared_ptr<Watcher>> of_drops_;
   std::shared_ptr<WatchedLeaves> leaves_;  // Null until the first watcher comes.
   std::size_t expected_ = 0;
   std::size_t choosy_ = 0;  // How many watchers have WatchOptions::needs_details.
-  std::shared_ptr<Version> told_ = std::make_shared<Version>();
-  // What changes that concerned no watcher did to the version: it went back, and then grew.
-  std::vector<Dot> lowered_;
-  Version untold_;
+  std::vector<Audience> audiences_;
 };
 
 class WatchQueue {
  public:
-  using Lock = ReplicaMutex::Lock;
-
-  // If more than `events_max` events wait, deliver() makes its caller wait.
-  explicit WatchQueue(std::size_t events_max) : events_max_(events_max) {}
-
   // Queues a change for the watchers that it concerns.
   void add(Watchers& watchers, TypedChange change);
   // Queues what happened before a watch began, only for this watcher.
@@ -92,52 +109,24 @@ class WatchQueue {
   void add_drop(const Watchers& watchers) { add_signal(watchers.of_drops_); }
   // Queues a call of Watcher::signal for each of these.
   void add_signal(std::span<const std::shared_ptr<Watcher>> watchers);
-  // Begins and ends a watch for keyspaces that peers offer. end_offers() works like wait_for().
+  // Like add_signal(), for signals of which one can stand for many.
+  void add_hint(std::span<const std::shared_ptr<Watcher>> watchers);
+  // Begins and ends a watch for keyspaces that peers offer.
   void watch_offers(std::shared_ptr<Watcher> watcher) { offer_watchers_.push_back(std::move(watcher)); }
-  void end_offers(Lock& lock, const std::shared_ptr<Watcher>& watcher);
+  void end_offers(const std::shared_ptr<Watcher>& watcher) { std::erase(offer_watchers_, watcher); }
   // Queues names of keyspaces that a peer offers.
-  void add_offer(std::vector<std::string> names);
-  bool has_waiting() const { return !waiting_.empty(); }
-  // Calls watchers, without the lock, until nothing waits. If another thread already does so, leaves the
-  // events to it and only waits for room. Returns the messages of exceptions that watchers threw.
-  std::vector<std::string> deliver(Lock& lock);
-  // Waits until this watcher, which has ended, isn't running. Doesn't wait on the thread that runs it.
-  void wait_for(Lock& lock, const Watcher& watcher);
-  // Drops everything that waits, and ends all watches for offers.
-  void close();
-  // Waits until no watcher is running. Doesn't wait on the thread that runs one.
-  void wait_idle(Lock& lock);
+  void add_offer(const std::vector<std::string>& names);
+  void add_job(CallbackQueue& queue, CallbackQueue::Job job, std::size_t events = 0);
+  // Returns whether jobs were added to this queue since the last call. The caller must then deliver them.
+  bool take_news(const CallbackQueue& queue) { return !filled_.empty() && std::erase(filled_, &queue) > 0; }
 
  private:
-  struct Delivery {
-    EventBatch batch;  // Without version and events.
-    std::shared_ptr<const std::vector<Event>> events;
-    std::vector<std::pair<std::shared_ptr<Watcher>, std::span<const Event>>> hearers;
-    std::shared_ptr<Version> told;
-    // What happened to the version since the previous delivery for this keyspace: it went back, and then
-    // grew.
-    std::vector<Dot> lowered;
-    Version grown;
-    std::vector<std::string> offered;  // Names of offered keyspaces, instead of a change.
-    bool is_signal = false;
-  };
+  struct Delivery;
 
   void queue(Watchers& watchers, TypedChange change, std::span<const std::shared_ptr<Watcher>> hearers);
-  void tell(Lock& lock, Delivery delivery, std::vector<std::string>& thrown);
-  // Calls one watcher without the lock, unless it has ended. `size` is the number of events that this call
-  // takes from the queue.
-  void run(Lock& lock, const Watcher& watcher, std::size_t size, absl::FunctionRef<void()> call,
-           std::vector<std::string>& thrown);
-  bool is_deliverer() const { return deliverer_ == std::this_thread::get_id(); }
 
-  std::size_t events_max_;
   std::vector<std::shared_ptr<Watcher>> offer_watchers_;
-  std::deque<Delivery> waiting_;
-  std::size_t events_waiting_ = 0;
-  bool delivering_ = false;  // Whether `deliverer_` is calling watchers.
-  std::thread::id deliverer_;
-  const Watcher* running_ = nullptr;  // The one that it is calling.
-  ReplicaSignal changed_;             // A watcher returned, or there is room again.
+  std::vector<const CallbackQueue*> filled_;
 };
 
 }  // namespace syncline

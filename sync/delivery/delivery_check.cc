@@ -55,6 +55,7 @@ bool DeliveryCheck::lacks(const Dot& dot) const {
 }
 
 void DeliveryCheck::handle_pushed(const IndexedDot& last, bool is_over_quota) {
+  if (link_.core.admission.holding.is_paused(keyspace_.state.name)) return;  // The change only waits.
   const bool is_strange = is_stranger(last.actor);
   if (keyspace_.believes() || (!is_strange && keyspace_.state.version().contains(last))) return;
   const Dot dot{
@@ -98,6 +99,7 @@ std::optional<Obstacle> DeliveryCheck::obstacle_here() const {
   }
   if (is_failing) return Obstacle::hub_cannot_write;
   if (talk.is_pass_agreed() || !lacks(blocked_->last)) return std::nullopt;
+  if (link_.core.admission.holding.is_paused(state.name)) return std::nullopt;
   if (link_.core.takes_nothing(state)) return Obstacle::not_held;
   if (blocked_->is_over_quota) return Obstacle::quota;
   // At first, the earlier changes may only be on their way from another hub.

@@ -17,6 +17,7 @@
 #include "tests/bridges/servers.h"
 #include "tests/bridges/web.h"
 #include "tests/store/harness.h"
+#include "tests/support/answer.h"
 
 namespace syncline {
 namespace {
@@ -100,6 +101,18 @@ TEST_F(Etcd, CopiesWhatIsThereAndWhatChanges) {
   EXPECT_EQ(*config.reg("other").value(), std::nullopt);
   wait_for(*mirror->erase("app/name"));
   EXPECT_EQ(copied(), R"({"app/limit":"20"})");
+}
+
+TEST_F(Etcd, AMirrorAnswersWaitsAndEndsInsideAnUpdate) {
+  const std::int64_t revision = *mirror->put("app/limit", "10");
+  const test::WaitAnswer arrived, ended;
+  mirror->wait_for_async(revision, soon, arrived.completion());
+  mirror->wait_for_async(revision + 1, 10 * soon, ended.completion());
+  EXPECT_EQ(arrived.get(), "ok");
+  EXPECT_EQ(copied(), R"({"app/limit":"10"})");
+  EXPECT_TRUE(config.update([&](Update&) { const EtcdMirror ends = std::move(*mirror); }));
+  EXPECT_EQ(ended.get(), "closed");
+  EXPECT_EQ(mirror->status().error.value().code, Errc::closed);
 }
 
 TEST_F(Etcd, ATransactionIsOneUpdate) {

@@ -11,6 +11,7 @@
 #include "tests/bridges/kafka_mock.h"
 #include "tests/bridges/log_lines.h"
 #include "tests/store/copies.h"
+#include "tests/support/answer.h"
 
 namespace syncline {
 namespace {
@@ -68,6 +69,25 @@ TEST_F(Kafka, TheTopicShowsEachKeyAsItIs) {
   const auto arrived = exporter->wait_for(*written, soon);
   ASSERT_TRUE(arrived) << to_string(arrived.error());
   EXPECT_THAT(kafka.table().values, UnorderedElementsAre(Pair("apples", "3"), Pair("cart", R"(["apples"])")));
+}
+
+TEST_F(Kafka, AnExportAnswersWaitsAndEndsWithItsReplica) {
+  const auto exporter = start_export();
+  ASSERT_TRUE(exporter) << to_string(exporter.error());
+  std::optional<Replica> moved = std::move(replica);
+  const auto add = [](Update& tx) { tx.counter("apples").add(3); };
+  Replica other = Replica::open().value();
+  const Version elsewhere = other.keyspace("shop").update(add).value();
+  const test::WaitAnswer arrived, late, ended;
+  exporter->wait_for_async(shop.update(add).value(), soon, arrived.completion());
+  exporter->wait_for_async(elsewhere, {}, late.completion());
+  exporter->wait_for_async(elsewhere, 10 * soon, ended.completion());
+  EXPECT_EQ(arrived.get(), "ok");
+  EXPECT_THAT(kafka.table().values, UnorderedElementsAre(Pair("apples", "3")));
+  EXPECT_EQ(late.get(), "timeout");
+  moved.reset();
+  EXPECT_EQ(ended.get(), "closed");
+  EXPECT_EQ(exporter->error().value().code, Errc::closed);
 }
 
 TEST_F(Kafka, AnEditedTextOrListIsSentWhole) {

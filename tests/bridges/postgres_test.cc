@@ -15,6 +15,7 @@
 #include "bridges/postgres/database/layout.h"
 #include "bridges/postgres/database/row_keys.h"
 #include "bridges/postgres/rows/marks.h"
+#include "tests/support/answer.h"
 #include "tests/support/eventually.h"
 #include "tests/support/folder.h"
 
@@ -132,6 +133,12 @@ TEST(PostgresBridge, RunsFromCpp) {
   ASSERT_EQ(error_text(move_customer(options.servers.front())), "");
   Replica other = Replica::open().value();
   EXPECT_EQ(error_text(PostgresBridge::start(other, options).value().catch_up(60s)), "");
+  {
+    const PostgresBridge again = PostgresBridge::start(other, options).value();
+    const test::WaitAnswer caught_up;
+    again.catch_up_async(60s, caught_up.completion());
+    EXPECT_EQ(caught_up.get(60s), "ok");
+  }
   EXPECT_EQ(other.keyspace("customer/1").doc("customer/1").json().value(), R"({"city":"Bremen"})");
 
   options.tables.front().columns = {"town"};

@@ -234,6 +234,22 @@ class DecidedAccess : public DeviceAccess {
   std::set<std::thread::id> threads_;  // Read it after the node has stopped.
 };
 
+TEST_F(DecidedAccess, AnExceptionDeniesAndIsLogged) {
+  NodeOptions options = deciding_hub();
+  options.security.access = [](std::string_view, std::string_view keyspace) {
+    return keyspace == "shop" ? throw std::runtime_error("no database") : Access::read;
+  };
+  Peer server(options);
+  const Version secret = server.put("a", "1");
+  const auto menu =
+      server.replica.keyspace("menu").update([](Update& tx) { tx.set("teas").insert("green"); });
+  Peer ada(device("ada", {server.address()}));
+  ASSERT_TRUE(ada.replica.keyspace("menu").wait_for(*menu, patience));
+  ASSERT_TRUE(ada.node->wait_until_synced(patience));
+  EXPECT_FALSE(ada.has(secret));
+  EXPECT_GT(server.log.count(LogLevel::error, "access threw what=no database"), 0U);
+}
+
 TEST_F(DecidedAccess, LetsEachUserWriteOnlyTheirOwn_R_SEC_3) {
   Replica server = *Replica::open({.hold = {"user/"}});
   server.keyspace("user/bob");

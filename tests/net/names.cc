@@ -12,7 +12,7 @@
 namespace syncline::test {
 namespace {
 
-std::mutex mutex;  // libuv resolves names on its own threads.
+std::mutex mutex;  // Each lookup has its own thread.
 std::map<std::string, std::vector<sockaddr_storage>> names;
 
 struct Found {

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <string>
@@ -162,6 +163,14 @@ inline void must(Result<void> result) { EXPECT_TRUE(result) << to_string(result.
 template <class T>
 std::string code_of(const Result<T>& result) {
   return result ? "no error" : name(result.error().code);
+}
+
+// Waits until the watchers of all changes so far have run.
+inline void await_watchers(Keyspace keyspace) {
+  std::promise<void> done;
+  const std::future<void> ended = done.get_future();
+  keyspace.flush_async([done = std::move(done)](const Result<void>&) mutable { done.set_value(); });
+  ended.wait();
 }
 
 }  // namespace syncline

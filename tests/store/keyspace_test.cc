@@ -280,7 +280,7 @@ TEST_F(KeyspaceTest, CallsFromInsideAreRefusedAndNotDeadlocked) {
   }));
   must(shop.read([&](Reader&) { EXPECT_EQ(code_of(shop.changes_since({})), "invalid_argument"); }));
   EXPECT_EQ(must(shop.to_json()), R"({"s":[1]})");
-  EXPECT_DEATH(must(shop.read([&](Reader&) { shop.version(); })), "no call on the replica inside");
+  EXPECT_EQ(code_of(shop.read([&](Reader&) { shop.version(); })), "invalid_argument");
 }
 
 TEST_F(KeyspaceTest, AThrowingUpdateWritesNothingAndFreesTheLock_R_BLAST_2) {

@@ -112,7 +112,7 @@ TEST_F(SharedCommits, ABatchSyncsOnceAndEachUpdateHasItsOwnResult) {
   batch.add(shop, std::nullopt, count);
 
   const std::size_t before = disk.syncs();
-  const std::vector<Result<Version>> results = batch.run([&] { EXPECT_EQ(disk.syncs(), before); });
+  const std::vector<Result<Version>> results = batch.run();
   std::vector<bool> succeeded(results.size());
   std::transform(results.begin(), results.end(), succeeded.begin(),
                  [](const auto& each) { return each.has_value(); });
@@ -126,7 +126,7 @@ TEST_F(SharedCommits, AFailedSyncFailsAWholeBatch) {
   UpdateBatch batch;
   for (const char* const key : {"a", "b"}) batch.add(shop, key, [key](Update& tx) { tx.reg(key).set(1); });
   disk.hold_syncs();
-  auto running = std::async(std::launch::async, [&] { return batch.run([] {}); });
+  auto running = std::async(std::launch::async, [&] { return batch.run(); });
   disk.await_held_sync();
   disk.let_one_sync(true);
   disk.release_syncs();

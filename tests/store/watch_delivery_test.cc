@@ -105,8 +105,8 @@ TEST_F(WatchTest, ADroppedKeyspaceThatComesBackIsWatchedStill) {
 }
 
 // The watcher of the first commit waits until another thread has made a second commit. The first thread then
-// delivers the second commit's events, too, in the right order.
-TEST_F(WatchTest, OneThreadDeliversTheEventsOfAllCommits) {
+// leaves that commit's events to the callback thread.
+TEST_F(WatchTest, AThreadLeavesLaterCommitsOfOthersToTheCallbackThread) {
   std::promise<void> first_heard;
   std::promise<void> second_made;
   std::vector<std::thread::id> told_by;
@@ -123,8 +123,9 @@ TEST_F(WatchTest, OneThreadDeliversTheEventsOfAllCommits) {
   must(shop.update([](auto& tx) { tx.reg("second").set(2); }));
   second_made.set_value();
   teller.join();
+  await_watchers(shop);
   EXPECT_THAT(seen, ElementsAre("first -->1", "second -->2"));
-  EXPECT_THAT(told_by, ElementsAre(teller_id, teller_id));
+  EXPECT_THAT(told_by, ElementsAre(teller_id, testing::Ne(teller_id)));
 }
 
 TEST_F(WatchTest, CommitsWaitWhileTooManyEventsWait_R_RES_1) {
@@ -151,6 +152,7 @@ TEST_F(WatchTest, CommitsWaitWhileTooManyEventsWait_R_RES_1) {
   }));
   returned = true;
   teller.join();
+  await_watchers(keyspace);
   EXPECT_FALSE(returned_early) << "more than 10 events wait, not counting those that are being delivered";
   EXPECT_EQ(told, 41U);
 }

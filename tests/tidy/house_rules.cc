@@ -290,14 +290,12 @@ class Checker {
   }
 
   void check_store_tokens(std::string_view line) {
-    static const Words handles = {"store/keyspace.h", "store/replica.h", "store/keyspaces/keyspace_admin.h",
-                                  "store/watch/companion.h", "store/watch/stale_keys.h",
-                                  "store/attachments.h", "store/attachments/file_host.h",
-                                  "store/grants.h", "store/grants/grant_host.h", "store/rules/rules_admin.h"};
+    static const Words handles = {"store/replica_handle.h",    "store/watch/companion.h",
+                                  "store/watch/stale_keys.h",  "store/attachments/file_host.h",
+                                  "store/grants/grant_host.h", "store/rules/rules_admin.h"};
     static const Words whole = {"ReplicaState&", "ReplicaState*", "CallTurn&", "CallTurn*"};
     static const Words of_commit = {"CommitQueue", "CommitSchedule", "DiskFlight", "RecordWriter"};
-    static const Words of_gate = {"unique_ptr<Engine>", "shared_ptr<Engine>", "show_persisted",
-                                  "lock_to_read"};
+    static const Words of_gate = {"unique_ptr<Engine>", "shared_ptr<Engine>", "show_persisted"};
     const auto has = [line](const Words& tokens) {
       return std::any_of(tokens.begin(), tokens.end(),
                          [line](std::string_view token) { return mentions(line, token); });
@@ -324,10 +322,9 @@ class Checker {
   void check_portable_include(std::string_view name) {
     // Other rules say who may include the last four.
     static const Words libraries = {"absl", "fmt", "nlohmann", "tl", "capnp", "kj", "librdkafka", "openssl"};
-    const bool is_portable =
-        is_standard(name) ? !is_one_of(name, {"csignal", "filesystem", "fstream"})
-                          : is_one_of(first_folder(name), libraries) ||
-                                is_one_of(name, {"sqlite3.h", "uv.h", "zstd.h"});
+    const bool is_portable = is_standard(name) ? !is_one_of(name, {"csignal", "filesystem", "fstream"})
+                                               : is_one_of(first_folder(name), libraries) ||
+                                                     is_one_of(name, {"sqlite3.h", "uv.h", "zstd.h"});
     if (!is_portable) report("only store/system/ and net/system.* may include this: " + std::string(name));
   }
 

@@ -31,7 +31,7 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 # Each folder is compiled as one unit, so that its sources share the work for templates. A browser has no
 # files, so store/file/ and passes on disk are left out, and module/without_files.cc stands in for them.
 rooms   := crdt wire sync store
-native  := store/file% store/attachments/native store/expiry store/leases
+native  := store/file% store/async store/attachments/native store/dependents store/expiry store/leases
 folders := $(filter-out $(native),$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
 unused  := $(addprefix store/,chores/backup_calls.cc chores/record_backup.cc attachments/attachment_json.cc \
            grants/grant_request.cc grants/hub_calls.cc grants/request_calls.cc \
@@ -42,7 +42,7 @@ unused  := $(addprefix store/,chores/backup_calls.cc chores/record_backup.cc att
 writing  := $(addprefix sync/,engine_commit.cc transaction.cc run_edits.cc)
 watching := $(addprefix store/,keyspaces/keyspace_calls.cc keyspaces/leaf_group.cc keyspaces/updater.cc \
             replica/turn.cc watch/notifier.cc watch/sequence_events.cc watch/typed_changes.cc \
-            watch/watch_queue.cc) sync/engine.cc sync/engine_receiving.cc sync/event_queue.cc
+            watch/watch_queue.cc watch/callback_queue.cc) sync/engine.cc sync/engine_receiving.cc sync/event_queue.cc
 # So does the way of each leaf at the start of a page.
 copying := store/journal/packed_leaves.cc bindings/js/module/keyspace_copy.cc
 # These leave their folders to be compiled for size, because no keystroke waits for them.

@@ -70,7 +70,8 @@ constexpr const char* shapes_sql = R"(
   ORDER BY t.place)";
 
 const PostgresTable& rejections_options() {
-  static const PostgresTable options{
+  // Is never destroyed, because a bridge may run while the program exits.
+  static const PostgresTable& options = *new PostgresTable{
       .name = std::string(own_name) + ".rejected",
       .columns = {"id", "keyspace", "actor", "counter", "edit_key", "code", "reason", "edit", "at"},
       .allows_delete = true};

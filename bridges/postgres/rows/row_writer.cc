@@ -80,7 +80,7 @@ std::vector<KeyspaceUpdate> RowWriter::run(std::vector<KeyspaceUpdate> updates,
   for (KeyspaceUpdate& update : updates)
     batch.add(replica_.keyspace(update.keyspace()), std::nullopt,
               [&update](Update& tx) { update.write(tx); });
-  const std::vector<Result<Version>> results = batch.run([] {});
+  const std::vector<Result<Version>> results = batch.run();
   std::vector<KeyspaceUpdate> smaller;
   for (std::size_t i = 0; i < updates.size(); ++i) {
     KeyspaceUpdate& update = updates[i];

@@ -19,6 +19,10 @@ constexpr std::uint64_t room_check_bytes = std::uint64_t{8} << 20;
 
 std::atomic<std::uint64_t> last_file_draft{0};
 
+tl::unexpected<Error> moved_writer() {
+  return failure(Errc::closed, "this writer was moved: use the one that it was moved to");
+}
+
 }  // namespace
 
 class AttachmentWriter::Impl {
@@ -59,6 +63,7 @@ class AttachmentWriter::Impl {
   void expect(const FileHash& hash) { expected_ = hash; }
 
   Result<void> write(std::string_view bytes) {
+    if (state_->gate.is_inherited()) return tl::unexpected(state_->gate.refusal());
     if (usable_) usable_ = append(bytes);
     if (!usable_) discard();
     return usable_;
@@ -131,7 +136,8 @@ class AttachmentWriter::Impl {
 
   void discard() {
     file_ = os::File();
-    if (!path_.empty()) static_cast<void>(os::remove_file(std::exchange(path_, {})));
+    if (!path_.empty() && !state_->gate.is_inherited())
+      static_cast<void>(os::remove_file(std::exchange(path_, {})));
   }
 
   const std::shared_ptr<ReplicaState> state_;
@@ -152,8 +158,10 @@ AttachmentWriter::AttachmentWriter(AttachmentWriter&&) noexcept = default;
 AttachmentWriter& AttachmentWriter::operator=(AttachmentWriter&&) noexcept = default;
 AttachmentWriter::~AttachmentWriter() = default;
 
-Result<void> AttachmentWriter::write(std::string_view bytes) { return impl_->write(bytes); }
-Result<std::string> AttachmentWriter::finish() { return impl_->finish(); }
+Result<void> AttachmentWriter::write(std::string_view bytes) {
+  return impl_ ? impl_->write(bytes) : moved_writer();
+}
+Result<std::string> AttachmentWriter::finish() { return impl_ ? impl_->finish() : moved_writer(); }
 
 Result<AttachmentWriter> Keyspace::begin_attach(std::string_view type, AttachOptions options) {
   auto writer = std::make_unique<AttachmentWriter::Impl>(state_, *slot_, type, std::move(options));

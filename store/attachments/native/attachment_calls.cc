@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "fmt/core.h"
+#include "store/async/promise.h"
 #include "store/attachments/native/file_workers.h"
 #include "store/attachments/reference_search.h"
 #include "store/replica/replica_state.h"
@@ -21,32 +22,39 @@ Error file_wait_error(const AttachmentStatus& status) {
   return {Errc::timeout, file_error(status.obstacle).detail};
 }
 
-Result<void> wait_for_files(ReplicaGate& gate, std::chrono::milliseconds timeout,
-                            absl::FunctionRef<std::optional<Error>(const WriteAccess&)> why_not) {
-  if (gate.is_inside()) return tl::unexpected(inside_error());
-  constexpr std::chrono::milliseconds longest = std::chrono::hours(24 * 365);  // Longer ones overflow.
-  const auto deadline = std::chrono::steady_clock::now() + std::clamp(timeout, {}, longest);
-  auto lock = gate.lock();
-  for (bool is_late = false;; is_late = !lock.wait_for_change(deadline)) {
-    if (!lock.is_open()) return tl::unexpected(closed_error());
-    const std::optional<Error> reason = why_not(lock.open_access());
-    if (!reason) return {};
-    if (is_late || reason->code != Errc::timeout) return tl::unexpected(*reason);
-  }
-}
-
 Result<void> check_file_keyspace(const WriteAccess& access, const FileId& file) {
   if (access.engine().find_keyspace(file.keyspace) != nullptr) return {};
   return failure(Errc::closed, fmt::format("the keyspace \"{}\" isn't open: open it first", file.keyspace));
+}
+
+AwaitedState download_of(const FileId& file, FileDesk& desk) {
+  const auto why_not = [file, &desk](const WriteAccess& access) -> std::optional<Error> {
+    const AttachmentStatus now = desk.exchange()->status(file);
+    if (now.is_readable) return std::nullopt;
+    if (const auto open = check_file_keyspace(access, file); !open) return open.error();
+    if (now.state == AttachmentState::elsewhere)
+      return Error{Errc::aborted, "the file was evicted meanwhile: pin it, or enlarge the cache"};
+    return file_wait_error(now);
+  };
+  return {nullptr, AwaitedState::Trigger::peers, why_not};
+}
+
+AwaitedState uploads_of(KeyspaceSlot& slot, FileDesk& desk) {
+  const auto why_not = [&slot, &desk](const WriteAccess&) -> std::optional<Error> {
+    if (desk.exchange() == nullptr) return std::nullopt;
+    const std::optional<AttachmentStatus> worst = desk.exchange()->worst_unsent(slot.name);
+    return worst ? std::optional(file_wait_error(*worst)) : std::nullopt;
+  };
+  return {&slot, AwaitedState::Trigger::peers, why_not};
 }
 
 }  // namespace
 
 // ---- one file ----
 
-Attachment::Attachment(std::shared_ptr<ReplicaState> state, std::string_view keyspace,
+Attachment::Attachment(const detail::ReplicaHandle& state, std::string_view keyspace,
                        std::string_view reference)
-    : state_(std::move(state)),
+    : state_(state),
       reference_(FileReference::parse(reference)),
       file_(reference_.value_or(FileReference()).in(keyspace)) {}
 
@@ -70,19 +78,22 @@ Result<void> Attachment::fetch() const {
 
 Result<void> Attachment::fetch(std::chrono::milliseconds timeout) const {
   if (auto asked = fetch(); !asked) return asked;
-  return wait_for_files(state_->gate, timeout, [this](const WriteAccess& access) -> std::optional<Error> {
-    const AttachmentStatus now = state_->files.exchange()->status(file_);
-    if (now.is_readable) return std::nullopt;
-    if (const auto open = check_file_keyspace(access, file_); !open) return open.error();
-    if (now.state == AttachmentState::elsewhere)
-      return Error{Errc::aborted, "the file was evicted meanwhile: pin it, or enlarge the cache"};
-    return file_wait_error(now);
+  return state_->notifier.wait(download_of(file_, state_->files), timeout);
+}
+
+PendingCall Attachment::fetch_async(std::chrono::milliseconds timeout, Completion<void> done) const {
+  const Attachment self = *this;
+  const Promise<void> promise(self.state_, std::move(done));
+  promise->post([self, promise, timeout] {
+    if (const auto asked = self.fetch(); !asked) return promise.finish(asked);
+    promise.await({download_of(self.file_, self.state_->files)}, timeout);
   });
+  return promise.pending();
 }
 
 Result<std::string> Attachment::read(std::uint64_t offset, std::size_t size) const {
   if (!reference_) return tl::unexpected(reference_.error());
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   FileWorkers& workers = FileWorkers::of(state_->files);
   const auto look = [this]() -> Result<FileRecord::Bytes> {
     auto lock = state_->gate.lock();
@@ -138,20 +149,18 @@ Attachment Keyspace::file(std::string_view reference) const {
 }
 
 Result<void> Keyspace::uploaded(std::chrono::milliseconds timeout) const {
-  return wait_for_files(state_->gate, timeout, [&](const WriteAccess& access) -> std::optional<Error> {
-    if (slot_->find(access) == nullptr) return slot_->problem();
-    const FileExchange* const files = state_->files.exchange();
-    if (files == nullptr) return std::nullopt;
-    const std::optional<AttachmentStatus> worst = files->worst_unsent(slot_->name);
-    return worst ? std::optional(file_wait_error(*worst)) : std::nullopt;
-  });
+  return state_->notifier.wait(uploads_of(*slot_, state_->files), timeout);
+}
+
+PendingCall Keyspace::uploaded_async(std::chrono::milliseconds timeout, Completion<void> done) const {
+  return await_async(state_, {uploads_of(*slot_, state_->files)}, timeout, std::move(done));
 }
 
 // ---- all files ----
 
 Attachments Replica::files() const { return Attachments(state_); }
 
-Attachments::Attachments(std::shared_ptr<ReplicaState> state) : state_(std::move(state)) {}
+Attachments::Attachments(const detail::ReplicaHandle& state) : state_(state) {}
 
 Attachment Attachments::file(std::string_view keyspace, std::string_view reference) const {
   return {state_, keyspace, reference};
@@ -159,14 +168,14 @@ Attachment Attachments::file(std::string_view keyspace, std::string_view referen
 
 std::vector<AttachmentStatus> Attachments::list(std::string_view keyspace) const {
   const auto lock = state_->gate.lock();
-  const FileExchange* const files = state_->files.exchange();
+  const FileExchange* const files = lock.is_open() ? state_->files.exchange() : nullptr;
   return files != nullptr ? files->list(keyspace) : std::vector<AttachmentStatus>();
 }
 
 std::vector<AttachmentReport> Attachments::reports() const {
   std::vector<AttachmentReport> all;
   const auto lock = state_->gate.lock();
-  const FileExchange* const files = state_->files.exchange();
+  const FileExchange* const files = lock.is_open() ? state_->files.exchange() : nullptr;
   if (files == nullptr) return all;
   for (const std::string& keyspace : files->keyspaces()) all.push_back(files->report(keyspace));
   std::erase_if(all, [](const AttachmentReport& each) {
@@ -178,14 +187,14 @@ std::vector<AttachmentReport> Attachments::reports() const {
 
 std::optional<Error> Attachments::storage_error() const {
   const auto lock = state_->gate.lock();
-  return FileWorkers::of(state_->files).last_error();
+  return lock.is_barred() ? std::nullopt : FileWorkers::of(state_->files).last_error();
 }
 
 FileLimits Attachments::limits() const { return state_->files.limits(); }
 
 Subscription Attachments::watch(std::function<void(const AttachmentStatus&)> notify) const {
   FileWatch& watch = FileWorkers::of(state_->files).watch();
-  auto watcher = std::make_shared<Watcher>();
+  const auto watcher = watcher_for(state_);
   watcher->signal = [state = state_.get(), &watch, self = watcher.get(), tell = std::move(notify)] {
     std::optional<AttachmentStatus> status;
     if (const auto held = state->gate.lock(); held.is_open())
@@ -196,15 +205,11 @@ Subscription Attachments::watch(std::function<void(const AttachmentStatus&)> not
   const auto lock = state_->gate.lock();
   if (!lock.is_open()) return {};
   watch.add(watcher);
-  return Subscription(std::shared_ptr<void>(watcher.get(), [state = state_, &watch, watcher](void*) {
-    auto held = state->gate.lock();
-    watch.remove(watcher);
-    state->notifier.silence(held, *watcher);
-  }));
+  return subscription_of(state_, watcher, [&watch, watcher](ReplicaLock&) { watch.remove(watcher); });
 }
 
 Result<std::vector<FileId>> Attachments::referenced() const {
-  if (state_->gate.is_inside()) return tl::unexpected(inside_error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   std::vector<std::string> keyspaces;
   std::set<FileId> all;
   {
@@ -251,11 +256,10 @@ Result<ScrubbedAttachments> Attachments::scrub() const {
 
 Subscription Attachments::pause_deletion() const {
   const auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
   state_->files.pause_deletion(true);
-  return Subscription(std::shared_ptr<void>(state_.get(), [state = state_](void*) {
-    const auto held = state->gate.lock();
-    state->files.pause_deletion(false);
-  }));
+  return subscription_of(state_, watcher_for(state_),
+                         [&files = state_->files](ReplicaLock&) { files.pause_deletion(false); });
 }
 
 }  // namespace syncline

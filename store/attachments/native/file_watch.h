@@ -24,6 +24,7 @@ class FileWatch {
   }
   // Queues one signal for each file that a watcher must take().
   void notify(const std::set<FileId>& changed) {
+    if (!changed.empty()) notifier_.waits().note_news();
     for (Hearer& each : hearers_)
       for (const FileId& file : changed)
         if (each.untold.insert(file).second) notifier_.add_signal(each.watcher);

@@ -27,7 +27,7 @@ FileWorkers::FileWorkers(FileOptions options, bool may_be_temporary, bool host_r
       watch_(notifier) {}
 
 Result<void> FileWorkers::with(Change change) {
-  if (gate_.is_inside()) return tl::unexpected(inside_error());
+  if (gate_.is_barred()) return tl::unexpected(gate_.refusal());
   Turn turn(turns_.lock());
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());

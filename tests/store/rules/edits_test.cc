@@ -92,7 +92,7 @@ TEST_F(JudgedEdits, AreRecordedOnEachPathButNotWithoutAnEffect) {
   for (int i = 0; i < 2; ++i) must(shop().update("token", writing("a")));
   UpdateBatch batch;
   batch.add(shop(), std::nullopt, writing("b"));
-  must(batch.run([] {}).at(0));
+  must(batch.run().at(0));
   OpenUpdate open = OpenUpdate::begin(shop(), std::nullopt).value();
   Update(open.transaction()).doc("c").put("{}");
   must(open.commit());

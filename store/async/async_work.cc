@@ -1,0 +1,82 @@
+#include "store/async/async_work.h"
+
+#include <utility>
+
+#include "fmt/core.h"
+
+namespace syncline {
+
+Result<void> AsyncWork::begin_call() {
+  if (++calls_ <= calls_max_) return keeper_.start();
+  return failure(Errc::limit,
+                 fmt::format("{} asynchronous calls are open: wait for their completions, or raise "
+                             "ReplicaOptions::async_calls_max",
+                             calls_max_));
+}
+
+void AsyncWork::add(BatchedUpdate update) {
+  std::unique_lock lock(mutex_);
+  if (is_closed_) {
+    lock.unlock();
+    return update.done(tl::unexpected(closed_error()));
+  }
+  const bool is_first = updates_.empty();
+  updates_.push_back(std::move(update));
+  lock.unlock();
+  if (is_first) keeper_.reconsider();
+}
+
+void AsyncWork::add(Step step) {
+  std::unique_lock lock(mutex_);
+  if (is_closed_) {
+    lock.unlock();
+    return step();
+  }
+  const bool is_first = steps_.empty();
+  steps_.push_back(std::move(step));
+  lock.unlock();
+  if (is_first) keeper_.reconsider();
+}
+
+std::chrono::milliseconds AsyncWork::due() const {
+  const std::lock_guard lock(mutex_);
+  return updates_.empty() && steps_.empty() ? waits_.due() : std::chrono::milliseconds(0);
+}
+
+std::vector<BatchedUpdate> AsyncWork::take_batch() {
+  const std::lock_guard lock(mutex_);
+  std::vector<BatchedUpdate> batch;
+  for (; !updates_.empty() && batch.size() < batch_max; updates_.pop_front())
+    batch.push_back(std::move(updates_.front()));
+  return batch;
+}
+
+void AsyncWork::run_updates(const std::shared_ptr<Turns>& turns) {
+  std::unique_lock lock(mutex_);
+  const std::size_t queued = updates_.size();
+  lock.unlock();
+  for (std::size_t made = 0; made < queued; made += batch_max)
+    updater_.write_batch(turns, [this] { return take_batch(); });
+}
+
+void AsyncWork::run(const std::shared_ptr<Turns>& turns) {
+  std::unique_lock lock(mutex_);
+  const std::vector<Step> steps = std::exchange(steps_, {});
+  lock.unlock();
+  run_updates(turns);
+  for (const Step& step : steps) step();
+  Turn turn(turns);
+  if (turn.is_open()) waits_.run(turn.lock());
+  for (const Step& sequel : turn.finish(waits_.take_sequels())) sequel();
+}
+
+void AsyncWork::close(const std::shared_ptr<Turns>& turns) {
+  {
+    const std::lock_guard lock(mutex_);
+    is_closed_ = true;
+  }
+  run(turns);
+  blocking_.close();
+}
+
+}  // namespace syncline

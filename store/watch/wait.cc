@@ -1,0 +1,16 @@
+#include "store/watch/wait.h"
+
+#include "store/keyspaces/keyspace_slot.h"
+
+namespace syncline {
+
+std::optional<Result<void>> AwaitedState::look(ReplicaLock& lock, bool is_late) {
+  const auto access = slot != nullptr ? slot->enter(lock) : lock.access();
+  std::optional<Error> reason = access ? why_not(*access) : access.error();
+  if (access && reason && !is_late && (reason->code == Errc::timeout || reason->code == passing))
+    return std::nullopt;
+  why_not = nullptr;
+  return reason ? tl::unexpected(std::move(*reason)) : Result<void>();
+}
+
+}  // namespace syncline
