@@ -76,6 +76,8 @@ syncline_bench(cluster_bench SOURCES cluster_bench.cc record.h virtual_cluster.c
   LINKS syncline::sim syncline::store syncline_dep::fmt)
 
 if(SYNCLINE_SERVICE)
+  syncline_bench(loop_bench SOURCES loop_bench.cc LINKS syncline::store syncline_dep::fmt)
+  target_include_directories(loop_bench SYSTEM PRIVATE "${SYNCLINE_BOOST_INCLUDE_DIR}")
   syncline_bench(http_bench SOURCES http_bench.cc record.h LINKS syncline_service)
   add_dependencies(benchmarks syncline_program)
 endif()

@@ -48,6 +48,11 @@ find_package(Python3 3.11 COMPONENTS Interpreter)
 if(Python3_FOUND)
   syncline_python_test(pad_program_test pad_program_test.py)
 endif()
+if(Python3_FOUND AND TARGET edge_service)
+  add_test(NAME edge_service_test
+    COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/edge_service_test.py" $<TARGET_FILE:edge_service>)
+  set_tests_properties(edge_service_test PROPERTIES TIMEOUT 120)
+endif()
 
 # These programs check their own results and end with status 1 if something is wrong.
 add_test(NAME readme_example COMMAND readme_example)

@@ -27,6 +27,40 @@ TEST_F(FirstSync, ComesWithTheDataAndSurvivesARestart) {
             R"("progress":null,"reason":null,"remedy":null,"state":"offline","waiting":0}])");
 }
 
+// Tries each order of four steps in which the device writes or the hub's watchers catch up.
+TEST_F(Waiting, ForSlowWatchersLosesNothingAndSparesOtherKeyspaces) {
+  const auto work = std::make_shared<std::vector<std::function<void()>>>();
+  const auto run_watchers = [work] {
+    for (const auto& each : std::exchange(*work, {})) each();
+  };
+  start_hub(
+      {.hold = {""}, .events_max = 1, .executor = [work](auto next) { work->push_back(std::move(next)); }});
+  std::size_t written = 0, heard = 0;
+  const auto watch =
+      hub->keyspace("shop").watch("", [&](const EventBatch& batch) { heard += batch.events.size(); });
+  const auto write_five = [&] {
+    for (int i = 0; i < 5; ++i, run(100ms)) put(*device, std::to_string(++written));
+  };
+  for (const Access access : {Access::write, Access::carry}) {
+    connect(may(access));
+    write_five();
+    const Version other = must(device->keyspace("other").update([](Update& tx) { tx.counter("c").add(1); }));
+    run(20s);
+    EXPECT_FALSE(hub->keyspace("shop").version().includes(shop().version()));
+    EXPECT_TRUE(hub->keyspace("other").version().includes(other));
+    EXPECT_EQ(hub_says(), "");
+    EXPECT_EQ(shop().delivery().obstacle, std::nullopt);
+    for (unsigned order = 0; order < 16; ++order) {
+      for (unsigned step = 0; step < 4; ++step) ((order >> step) & 1U) != 0 ? write_five() : run_watchers();
+      for (int i = 0; i < 600 && (heard < written || device_says() != "synced 0"); ++i, run(100ms))
+        run_watchers();
+      EXPECT_EQ(heard, written) << order;
+      EXPECT_EQ(device_says(), "synced 0") << order;
+    }
+    run_watchers();
+  }
+}
+
 TEST_F(FirstSync, ComesForAKeyspaceThatTheHubLacks) {
   for (const Access access : {Access::read, Access::write, Access::carry}) {
     start_hub();

@@ -258,7 +258,7 @@ class Checker {
       }
     }
     if (name.starts_with("boost/") && !path_.starts_with("service/http/") &&
-        !belongs_to(path_, "crdt/adapters"))
+        !belongs_to(path_, "crdt/adapters") && !bench && path_ != "demos/edge_service.cc")
       report("only service/http/ may include Boost: " + std::string(name));
     const bool is_scratch = path_ == "bridges/postgres/rows/scratch.cc";  // It has a database of its own.
     if (name == "sqlite3.h" && !belongs_to(path_, "store") && !belongs_to(path_, "query") && !bench &&
