@@ -26,14 +26,14 @@ class Completion {
  public:
   template <std::invocable<Result<T>> Fn>
   requires(!std::same_as<Fn, Completion>) Completion(Fn done)
-      : done_([held = std::make_shared<Fn>(std::move(done))](Result<T> result) {
+      : done_([held = std::make_shared<Fn>(std::move(done))](Result<T>&& result) {
           std::invoke(std::move(*held), std::move(result));
         }) {}
 
   void operator()(Result<T> result) const { done_(std::move(result)); }
 
  private:
-  std::function<void(Result<T>)> done_;
+  std::function<void(Result<T>&&)> done_;
 };
 
 // A handle on a call that may still be open. The call goes on without it. It may outlive the replica.

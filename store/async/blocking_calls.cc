@@ -10,7 +10,7 @@ namespace {
 
 template <class T, class Call, class... Arguments>
 PendingCall block_on_replica(const detail::ReplicaHandle& state, std::chrono::milliseconds timeout,
-                             Completion<T> done, Call call, const Arguments&... arguments) {
+                             Completion<T> done, const Call& call, const Arguments&... arguments) {
   const SharedReplica replica(state);
   return Promise<T>(state, std::move(done)).block(timeout, [=](std::chrono::milliseconds left) {
     return std::invoke(call, *replica, arguments..., left);
@@ -19,7 +19,7 @@ PendingCall block_on_replica(const detail::ReplicaHandle& state, std::chrono::mi
 
 template <class T, class Call, class... Arguments>
 PendingCall block_on_grants(const detail::ReplicaHandle& state, std::chrono::milliseconds timeout,
-                            Completion<T> done, Call call, const Arguments&... arguments) {
+                            Completion<T> done, const Call& call, const Arguments&... arguments) {
   return block_on_replica(state, timeout, std::move(done),
                           [=](Replica& replica, std::chrono::milliseconds left) {
                             return std::invoke(call, Grants(replica, left), arguments...);

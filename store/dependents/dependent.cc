@@ -12,7 +12,7 @@ namespace syncline {
 Dependent::~Dependent() = default;
 
 Result<std::shared_ptr<void>> Dependent::begin_life() {
-  const std::shared_ptr<void> owner = os::call_at_end([self = shared_from_this()] { self->stop(); });
+  std::shared_ptr<void> owner = os::call_at_end([self = shared_from_this()] { self->stop(); });
   if (auto started = start(); !started) return tl::unexpected(std::move(started.error()));
   replica_.after_lock([self = shared_from_this()] {
     self->closing_ = self->replica_.watch_close([weak = self->weak_from_this()] {

@@ -73,6 +73,7 @@ TEST(Threads, MayUpdateReadWatchAndSyncAtOnce) {
   wake();
   transport.join();
   EXPECT_EQ(must(shop.counter("all").total()), threads * rounds);
+  await_watchers(shop);
   EXPECT_EQ(told, threads * rounds);
   EXPECT_EQ(last, Value(threads * rounds));
 }
