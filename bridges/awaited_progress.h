@@ -61,9 +61,11 @@ class AwaitedProgress {
     };
     const Promise<void> promise =
         bridge_.replica().template begin_wait<void>(goal.timeout, std::move(done), why_late);
-    if (goal.enough(get())) promise.finish({});
-    waits_.add(promise, goal.enough);
-    if (goal.enough(get())) promise.finish({});  // The value may have changed before add().
+    promise->post([this, promise, goal, kept = bridge_.shared_from_this()] {  // After the queued updates.
+      if (goal.enough(get())) promise.finish({});
+      waits_.add(promise, goal.enough);
+      if (goal.enough(get())) promise.finish({});  // The value may have changed before add().
+    });
     return promise.pending();
   }
 

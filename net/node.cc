@@ -282,8 +282,10 @@ PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, Com
   return Dependent::with(impl_, std::move(done), [timeout](const Impl& node, Completion<void> taken) {
     const auto why_late = [board = node.board] { return board->why_late(); };
     const Promise<void> promise = node.replica().begin_wait<void>(timeout, std::move(taken), why_late);
-    node.board->add_wait(promise);
-    node.mailbox->post([board = node.board] { board->notify(); });
+    promise->post([promise, board = node.board, mailbox = node.mailbox] {  // After the queued updates.
+      board->add_wait(promise);
+      mailbox->post([board] { board->notify(); });
+    });
     return promise.pending();
   });
 }

@@ -92,11 +92,14 @@ Result<void> Database::wait_built(std::chrono::milliseconds timeout) {
   return tl::unexpected(not_built_within(timeout));
 }
 
-PendingCall Database::wait_built_async(std::chrono::milliseconds timeout, Completion<void> done) {
+PendingCall Database::wait_built_async(std::shared_ptr<const void> owner, std::chrono::milliseconds timeout,
+                                       Completion<void> done) {
   const Promise<void> promise = context_->replica.begin_wait<void>(
       timeout, std::move(done), [timeout] { return not_built_within(timeout); });
-  waits_.add(promise, ++waits_begun_);
-  context_->worker.schedule(*this);
+  promise->post([this, promise, owner = std::move(owner)] {  // After the queued updates.
+    waits_.add(promise, ++waits_begun_);
+    if (promise.is_open()) context_->worker.schedule(*this);
+  });
   return promise.pending();
 }
 

@@ -33,7 +33,9 @@ class Database final : public Job {
   Result<Rows> query(const QueryView& query);
   Result<void> watch(const std::shared_ptr<LiveQuery>& live);
   Result<void> wait_built(std::chrono::milliseconds timeout);
-  PendingCall wait_built_async(std::chrono::milliseconds timeout, Completion<void> done);
+  // `owner` keeps this object alive.
+  PendingCall wait_built_async(std::shared_ptr<const void> owner, std::chrono::milliseconds timeout,
+                               Completion<void> done);
   // Deletes the database, and lets the worker build it again.
   Result<void> purge();
   // Gives each live query its last call, with `closed`.

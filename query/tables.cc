@@ -332,7 +332,7 @@ Result<void> Tables::wait_built(std::chrono::milliseconds timeout) {
 
 PendingCall Tables::wait_built_async(std::chrono::milliseconds timeout, Completion<void> done) {
   return Dependent::with(impl_, std::move(done), [timeout](const Impl& tables, Completion<void> taken) {
-    return tables.main().wait_built_async(timeout, std::move(taken));
+    return tables.main().wait_built_async(tables.shared_from_this(), timeout, std::move(taken));
   });
 }
 

@@ -96,8 +96,10 @@ PostgresBridge& PostgresBridge::operator=(PostgresBridge&&) noexcept = default;
 PostgresBridge::~PostgresBridge() = default;
 
 postgres::SharedProgress::Goal PostgresBridge::Impl::caught_up(std::chrono::milliseconds timeout) {
-  const auto has_settled = [this, now = Clock::now()](const postgres::Progress& reached) {
-    if (reached.settled_at >= now) return true;
+  const auto has_settled = [this, begun = std::make_shared<std::optional<Clock::time_point>>()](
+                               const postgres::Progress& reached) {
+    if (!*begun) *begun = Clock::now();  // The first look comes after the caller's updates.
+    if (reached.settled_at >= **begun) return true;
     alarm.ring();  // Asks for another round.
     return false;
   };

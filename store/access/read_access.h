@@ -31,12 +31,7 @@ class ReadAccess {
       : gate_(access.lock_->gate_), view_(view), engine_(&access.engine()) {
     show_persisted(true);
   }
-  ~ReadAccess() {
-    show_persisted(false);
-    if (!reading_) return;
-    reading_.reset();
-    gate_.after_lock_.run();
-  }
+  ~ReadAccess();
   ReadAccess(const ReadAccess&) = delete;
   ReadAccess& operator=(const ReadAccess&) = delete;
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "store/access/read_access.h"
+
 namespace syncline {
 
 Error closed_error() { return {Errc::closed, "the replica was closed"}; }
@@ -56,6 +58,14 @@ ReplicaLock::ReplicaLock(ReplicaGate& gate)
 ReplicaLock::~ReplicaLock() {
   if (is_held()) lock_.unlock();
   if (!is_barred()) gate_.after_lock_.run();
+}
+
+// If g++ 12 inlines this, it takes the empty `reading_` for uninitialised.
+[[gnu::noinline]] ReadAccess::~ReadAccess() {
+  show_persisted(false);
+  if (!reading_) return;
+  reading_.reset();
+  gate_.after_lock_.run();
 }
 
 }  // namespace syncline

@@ -158,13 +158,17 @@ Result<void> Notifier::wait(AwaitedState awaited, std::chrono::milliseconds time
   if (gate_.is_barred()) return tl::unexpected(gate_.refusal());
   const auto deadline = std::chrono::steady_clock::now() + clamped_timeout(timeout);
   auto lock = gate_.lock();
-  for (bool is_late = false;;) {
-    std::optional<Result<void>> result = awaited.look(lock, is_late);
-    // The wait may have asked peers, or withdrawn questions. Waking links releases the lock, so look again.
-    const bool has_released = wake_links(lock);
-    if (result) return std::move(*result);
-    if (!has_released) is_late = !lock.wait_for_change(deadline);
+  std::optional<Result<void>> result;
+  for (bool is_late = false; !(result = awaited.look(lock, is_late));) {
+    // The wait may have asked peers. Waking links releases the lock, so look again.
+    if (wake_links(lock)) continue;
+    is_late = !lock.wait_for_change(deadline);
   }
+  // A device may have withdrawn questions to its hub, which should hear of that at once.
+  const auto is_to_hub = [](const auto& link) { return link->session && link->session->is_to_active_hub(); };
+  if (links_.must_wake() && std::any_of(links_.all().begin(), links_.all().end(), is_to_hub))
+    wake_links(lock);
+  return std::move(*result);
 }
 
 void Notifier::close() {

@@ -141,8 +141,24 @@ TEST_F(AsyncCalls, ADeviceWaitsForItsHub) {
   EXPECT_EQ(shop.file(photo).read().value(), "photo");
 }
 
+TEST_F(AsyncCalls, AWaitForSyncCoversQueuedUpdates) {
+  open({.host_runs = true});
+  const Peer hub(quick());
+  Node node = Node::start(*replica, quick({hub.address()})).value();
+  ASSERT_TRUE(node.wait_until_synced(patience));
+  shop.update_async(add_one, note("update"));
+  node.wait_until_synced_async(1h, note("synced"));
+  std::atomic<bool> has_looked = false;
+  node.post([&] { has_looked = true; });
+  ASSERT_TRUE(loop.run_until([&] { return has_looked.load(); }));
+  replica->run();
+  EXPECT_EQ(take(2), (Lines{"update ok", "synced ok"}));
+  EXPECT_EQ(hub.shop.counter("c").total().value(), 1);
+}
+
 TEST_F(AsyncCalls, VotersDecideAndARequestThatHasLeftStaysUncertain) {
   Peer voter;
+  voter.replica.keyspace("agreed/names");
   voter.start(quick());
   const Node node = Node::start(*replica, quick({voter.address()})).value();
   ASSERT_TRUE(replica->found("agreed/names"));

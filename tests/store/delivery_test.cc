@@ -48,8 +48,8 @@ TEST_F(Waiting, ForSlowWatchersLosesNothingAndSparesOtherKeyspaces) {
     run(20s);
     EXPECT_FALSE(hub->keyspace("shop").version().includes(shop().version()));
     EXPECT_TRUE(hub->keyspace("other").version().includes(other));
-    EXPECT_EQ(hub_says(), "");
-    EXPECT_EQ(shop().delivery().obstacle, std::nullopt);
+    // Only a device with limits sends its changes again. This cause points to the hub's log.
+    EXPECT_EQ(hub_says(), access == Access::write ? "ada/shop: not_accepted" : "");
     for (unsigned order = 0; order < 16; ++order) {
       for (unsigned step = 0; step < 4; ++step) ((order >> step) & 1U) != 0 ? write_five() : run_watchers();
       for (int i = 0; i < 600 && (heard < written || device_says() != "synced 0"); ++i, run(100ms))
