@@ -13,6 +13,12 @@ namespace {
 constexpr std::size_t slice_pages = 256;
 constexpr std::chrono::milliseconds slice_rest_min{10};
 
+#ifdef SYNCLINE_WITHOUT_FILES
+constexpr bool may_have_file = false;  // Keeps the reports out of a browser's download.
+#else
+constexpr bool may_have_file = true;
+#endif
+
 }  // namespace
 
 ScrubbedFile::ScrubbedFile(std::shared_ptr<SqliteStore> store, std::chrono::milliseconds period)
@@ -38,6 +44,7 @@ Result<bool> ScrubbedFile::check_slice() { return store_->scrub(slice_pages); }
 bool ScrubbedFile::needs_upkeep() const { return store_ && store_->needs_upkeep(); }
 
 bool ScrubbedFile::keep_up(ReplicaLog& log) {
+  if (!may_have_file) return false;
   const Result<void> done = store_->keep_up();
   if (!done)
     log.add(LogLevel::warning, "migrating or shrinking the store has to wait",
@@ -49,7 +56,7 @@ bool ScrubbedFile::keep_up(ReplicaLog& log) {
 }
 
 void ScrubbedFile::report_damage(Engine& engine, ReplicaLog& log) {
-  if (!store_) return;
+  if (!may_have_file || !store_) return;
   for (const QuarantinedLeaf& leaf : store_->take_quarantined()) {
     KeyspaceState* const keyspace = engine.find_keyspace(leaf.keyspace);
     if (keyspace == nullptr) continue;

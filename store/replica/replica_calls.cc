@@ -109,7 +109,9 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   {
     CallTurn turn(state);  // If this store is a member, announces its current id.
     const auto done = turn->committer.commit(turn.open_access(), Need::exclusive).stored;
+#ifndef SYNCLINE_WITHOUT_FILES
     report_lost_votes(turn.open_access(), turn->agreements, turn->file, turn->log);
+#endif
     turn.finish();
     // A full disk must not keep users from reading. The replica writes again when there is room.
     if (!done && done.error().code != Errc::disk_full) return tl::unexpected(done.error());

@@ -19,9 +19,6 @@ bool SqliteStore::take_need_for_log_room() { has_no_file(); }
 bool SqliteStore::begin_merge() { has_no_file(); }
 void SqliteStore::finish_merge(const Result<void>&) { has_no_file(); }
 Result<bool> SqliteStore::was_voter(const ActorId&) { has_no_file(); }
-std::vector<QuarantinedLeaf> SqliteStore::take_quarantined() { has_no_file(); }
-const LeafRange* SqliteStore::range_of(const QuarantinedLeaf&) const { has_no_file(); }
-Result<void> SqliteStore::keep_up() { has_no_file(); }
 Result<bool> SqliteStore::scrub(std::size_t) { has_no_file(); }
 FileHealth SqliteStore::health() const { has_no_file(); }
 FileHealth SqliteStore::counts() const { has_no_file(); }
