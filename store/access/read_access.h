@@ -17,14 +17,12 @@ class ReadAccess {
 
   // Takes the lock. A reader of what is on disk also gets in while the holder waits for the disk, or pauses
   // in a long write. The replica may be closed, and seems so if the gate is barred.
-  ReadAccess(ReplicaGate& gate, View view) : gate_(gate), view_(view) {
-    if (gate.is_barred()) {
-      gate.turn_away();
-      return;
-    }
-    reading_.emplace(gate.mutex_.base(), view == View::persisted);
-    engine_ = gate.engine_.get();
-    show_persisted(true);
+  ReadAccess(ReplicaGate& gate, View view)
+      : gate_(gate),
+        view_(view),
+        reading_(gate.is_barred() ? Held()
+                                  : Held(std::in_place, gate.mutex_.base(), view == View::persisted)) {
+    enter();
   }
   // Reads under the lock of `access`, which has the same view meanwhile.
   ReadAccess(const WriteAccess& access, View view)
@@ -51,6 +49,13 @@ class ReadAccess {
  private:
   friend struct KeyspaceSlot;  // When a slot finds its keyspace, it turns on the events for its watchers.
 
+  using Held = std::optional<FairLock::Reading>;
+
+  void enter() noexcept {
+    if (!reading_) return static_cast<void>(gate_.turn_away());
+    engine_ = gate_.engine_.get();
+    show_persisted(true);
+  }
   Engine* engine_if_open() const { return engine_; }
   void show_persisted(bool is_on) {
     if (view_ == View::persisted && is_open()) engine_->show_persisted(is_on);
@@ -59,7 +64,7 @@ class ReadAccess {
   ReplicaGate& gate_;
   View view_;
   Engine* engine_ = nullptr;
-  std::optional<FairLock::Reading> reading_;  // Empty under a WriteAccess.
+  Held reading_;  // Empty under a WriteAccess, and if the gate is barred.
 };
 
 }  // namespace syncline

@@ -26,6 +26,9 @@ ONLY_FOR_PROGRAMMERS = [
     *("tick_interval", "backoff_max", "write_queue_bytes_max", "peers_max", "device_changes_per_second"),
     *("check_token", "wait_until_synced()", "give_rights threw", "std::exception", "write_json: "),
     *("call wait_for() first", "SessionOptions::front", "can't follow append()"),
+    *("cast it to std::int64_t", "WireLimits::", "a FeatureMessage", "on trial: call", "needs_details threw"),
+    *("raise events_max", "after fork() or daemon()", "RecordStore::commit() threw", "give_rights called"),
+    "host_runs forbids",
 ]
 
 

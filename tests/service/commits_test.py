@@ -1,8 +1,9 @@
 """A daemon whose disk takes its time: requests share commits, and reads and probes answer meanwhile."""
 
 import fcntl
+import http.client
 import os
-import re
+import select
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -19,27 +20,28 @@ class SlowDisk(Case):
         with mock.patch.dict(os.environ, LD_PRELOAD=preload, SYNCLINE_HELD_DISK=str(syncs)):
             daemon = Daemon(self, "a")
 
-        def put(key):
-            return daemon.ask("PUT", "/v1/data", {"value": 1}, key=key).status
+        def begin_put(key):
+            connection = http.client.HTTPConnection("localhost", daemon.port)
+            connection.sock = daemon.connect()
+            connection.request("PUT", f"/v1/data?keyspace=shop&key={key}", b'{"value": 1}')
+            return connection
 
-        def changes():
-            metrics = daemon.ask("GET", "/metrics").body
-            return int(re.search(r'changes_total\{origin="local"\} (\d+)', metrics)[1])
-
-        self.assertEqual(put("old"), 200)
-        syncs_before, changes_before = syncs.stat().st_size, changes()
-        with ThreadPoolExecutor(32) as callers, syncs.open() as gate:
+        self.assertEqual(begin_put("old").getresponse().status, 200)
+        syncs_before = syncs.stat().st_size
+        with syncs.open() as gate:
             fcntl.flock(gate, fcntl.LOCK_EX)
-            writes = [callers.submit(put, f"new/{number}") for number in range(32)]
-            eventually(lambda: changes() == changes_before + 32)
+            writes = [begin_put(f"new/{number}") for number in range(32)]
+            eventually(lambda: syncs.stat().st_size > syncs_before)
 
             for probe in ("/livez", "/readyz"):
                 self.assertEqual(daemon.ask("GET", probe).status, 200)
             self.assertEqual(daemon.value("old"), 1)
             self.assertEqual(list(daemon.keys()), ["old"])
-            self.assertFalse(any(write.done() for write in writes))
+            # The daemon checks small writes in order. So all others are queued when it refuses this one.
+            self.assertEqual(daemon.ask("POST", "/v1/update", "[{").status, 400)
+            self.assertEqual(select.select([write.sock for write in writes], [], [], 0)[0], [])
 
-        self.assertEqual([write.result() for write in writes], [200] * 32)
+        self.assertEqual([write.getresponse().status for write in writes], [200] * 32)
         self.assertLessEqual(syncs.stat().st_size - syncs_before, 2)
         self.assertEqual(len(daemon.keys()), 33)
 
