@@ -274,7 +274,9 @@ Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout) {
           Errc::invalid_argument,
           "wait_until_synced() must not run on the node's own thread: use wait_until_synced_async()");
     if (auto outside = node.check_outside(); !outside) return outside;
-    return node.board->wait_until_synced(timeout);
+    Result<void> synced = node.board->wait_until_synced(timeout);
+    if (synced) node.replica().await_quick_watchers();
+    return synced;
   });
 }
 

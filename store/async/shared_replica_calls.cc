@@ -26,6 +26,8 @@ void SharedReplica::after_lock(std::function<void()> work) const {
   replica_->state_->gate.after_lock(std::move(work));
 }
 
+void SharedReplica::await_quick_watchers() const { replica_->state_->notifier.of_app().await_quick_jobs(); }
+
 Subscription SharedReplica::watch_close(std::function<void()> notify) const {
   const detail::ReplicaHandle& state = replica_->state_;
   const auto watcher = std::make_shared<Watcher>(state->before_close.queue(), std::move(notify));

@@ -45,6 +45,9 @@ class SYNCLINE_EXPORT SharedReplica {
   // closed, because the executor may be gone. CallbackGate guards such jobs.
   void run_for_app(std::function<void()> job) const;
 
+  // Waits a moment for the application's watchers, so that quick ones have run when a blocking wait returns.
+  void await_quick_watchers() const;
+
   // Calls `notify` before the replica closes: on the closing thread, without the lock, the newest first.
   Subscription watch_close(std::function<void()> notify) const;
 

@@ -9,7 +9,7 @@ namespace syncline {
 namespace {
 
 // How long a caller waits for the queue's thread, so that quick watchers have run when the call returns.
-constexpr std::chrono::milliseconds quick_jobs_patience{100};
+constexpr std::chrono::milliseconds quick_jobs_patience{250};
 // How long a writer waits for room if the callbacks may need its thread, or may be waiting for its end.
 constexpr std::chrono::seconds room_patience{1};
 // After so many jobs, the executor gets to its other work.
@@ -121,7 +121,9 @@ void CallbackQueue::deliver() {
     run_jobs(lock, [&] { return finished_ < last || !has_others_jobs_; });
     hand_off(lock);
   }
-  await_thread(lock);
+  if (pace_ != Pace::keeping_up) return;
+  lock.unlock();
+  await_quick_jobs();
 }
 
 // ---- handing off ----
@@ -168,10 +170,17 @@ bool CallbackQueue::start_thread() {
 
 // ---- waiting ----
 
-void CallbackQueue::await_thread(Lock& lock) {
+void CallbackQueue::await_quick_jobs() {
+  if (!os::has_threads || has_executor()) return;
+  Lock lock(mutex_);
   const std::uint64_t last = added_;
-  const auto is_over = [&] { return finished_ >= last || pace_ != Pace::keeping_up; };
-  if (!is_over() && !progressed_.wait_for(lock, quick_jobs_patience, is_over)) pace_ = Pace::lagging;
+  const auto is_over = [&] {
+    // Without a host, jobs of an idle queue are about to be handed off.
+    const bool is_for_app_thread = pace_ == Pace::resting && (state_ == State::running || options_.host_runs);
+    return finished_ >= last || pace_ == Pace::lagging || is_for_app_thread || is_running_here();
+  };
+  if (is_over() || progressed_.wait_for(lock, quick_jobs_patience, is_over)) return;
+  if (pace_ == Pace::keeping_up) pace_ = Pace::lagging;
 }
 
 void CallbackQueue::await_room() {

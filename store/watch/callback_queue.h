@@ -61,6 +61,8 @@ class CallbackQueue {
   void deliver();
   // Leaves the jobs to the executor, the queue's thread or the host.
   void hand_off();
+  // Gives the queue's thread a moment for the jobs so far, unless it is known to lag.
+  void await_quick_jobs();
   // Waits while too many events wait for another thread.
   void await_room();
   // Waits until no callback of this subscription runs on another thread, unless that waits for this thread.
@@ -89,7 +91,6 @@ class CallbackQueue {
   void hand_off(Lock& lock);
   void give_to_executor(Lock& lock);
   bool start_thread();
-  void await_thread(Lock& lock);
 
   ReplicaLog& log_;
   const Options options_;

@@ -144,7 +144,9 @@ void Notifier::tell(ReplicaLock& lock, const LinkState* caller, Room room) {
   }
   if (!tells_app) return;
   of_app_.deliver();
-  if (room == Room::needed) of_app_.await_room();
+  if (!os::has_threads || room != Room::needed) return;
+  if (os::Thread::is_ours()) of_app_.await_quick_jobs();  // A bridge reports its progress next.
+  of_app_.await_room();
 }
 
 void Notifier::post(CallbackQueue::Job job) {
@@ -168,6 +170,8 @@ Result<void> Notifier::wait(AwaitedState awaited, std::chrono::milliseconds time
   const auto is_to_hub = [](const auto& link) { return link->session && link->session->is_to_active_hub(); };
   if (links_.must_wake() && std::any_of(links_.all().begin(), links_.all().end(), is_to_hub))
     wake_links(lock);
+  lock.to_release().unlock();
+  if (*result && !os::Thread::is_ours()) of_app_.await_quick_jobs();
   return std::move(*result);
 }
 

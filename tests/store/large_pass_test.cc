@@ -426,6 +426,7 @@ TEST_F(LargePassOnFaultyDisk, ThatFillsTheDiskIsReportedAndPausesLongerEachTime)
 TEST_F(LargePass, IsWholeOrAbsentAfterAKillAndStillEnds) {
   Random random(1);
   std::vector<Value> acknowledged;
+  must(hub.backup(path + ".hub"));
   int kills = 0;
   for (bool is_shown = false; !is_shown && !HasFailure(); ++kills) {
     ASSERT_LT(kills, 30);
@@ -433,7 +434,10 @@ TEST_F(LargePass, IsWholeOrAbsentAfterAKillAndStillEnds) {
     Child child([&](int pipe) {
       Replica replica = open(path);
       Keyspace shop = replica.keyspace("shop");
-      Download download(clock, hub, replica);
+      const std::string copy = path + ".hub" + std::to_string(kills);
+      std::filesystem::copy_file(path + ".hub", copy);
+      Replica own_hub = open(copy);
+      Download download(clock, own_hub, replica);
       for (std::int64_t step = 0; step < 1'000; ++step) {
         for (int i = 0; i < 5; ++i) download.step();
         if (write_and_tell(shop, 1'000 * kills + step, pipe) != 0) return 1;

@@ -248,7 +248,8 @@ class Checker {
 
   void check_owner(std::string_view name) {
     const bool bench = folder_ == "bench";  // Baselines use the libraries directly.
-    if ((name == "uv.h" || name.starts_with("uv/")) && !belongs_to(path_, "net") && !bench) {
+    if ((name == "uv.h" || name.starts_with("uv/")) && !belongs_to(path_, "net") && !bench &&
+        !path_.starts_with("tests/lifetime/")) {
       report("only net/ may include uv.h");
     }
     if (name.starts_with("openssl/")) {
@@ -348,7 +349,8 @@ class Checker {
     const bool known =
         !include.quoted && (is_standard(name) || name.starts_with("syncline/") || name.starts_with("fmt/") ||
                             name.starts_with("nlohmann/") || name.starts_with("mach-o/") || is_posix(name));
-    if (!own && !known)
+    const bool shows_asio = path_ == "demos/edge_service.cc" && name == "boost/asio.hpp";
+    if (!own && !known && !shows_asio)
       report("demos may include only <syncline/...>, fmt, nlohmann and system headers: " + std::string(name));
   }
 
