@@ -59,7 +59,7 @@ std::string place(const std::string& page, std::size_t line) { return page + ":"
 
 TEST(Docs, EveryProgramIsPartOfACompiledSource) {
   const auto texts =
-      sources({"crdt", "wire", "sync", "store", "net", "bridges", "bindings", "demos", "tests"});
+      sources({"crdt", "wire", "sync", "store", "net", "bridges", "bindings", "demos", "tests", "bench"});
   std::size_t programs = 0;
   for (const auto& [page, text] : pages()) {
     // tests/consumer/manual_test.py compiles and runs these pages themselves.

@@ -199,8 +199,11 @@ test('after a trap, all calls throw `crashed` until the keyspace has a new modul
   shop.counter('n').add(1);
   assert.equal(shop.get('n'), 1);
 
-  // The core asserts that nobody closes a replica inside its own update.
-  const trap = () => assert.throws(() => closeReplica(replica));
+  // The core asserts that a wait for a verdict gets a version.
+  const trap = () => {
+    core.input().bytes(new Uint8Array());
+    assert.throws(() => core.calls().wait_verdict(replica.handle, 0, 0));
+  };
   assert.throws(() => shop.update(trap), { code: 'crashed' });
   assert.throws(() => shop.get('n'), { code: 'crashed' });
   await new Promise(setImmediate);
