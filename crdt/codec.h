@@ -47,10 +47,21 @@ concept HasDecoder = requires(std::string_view json) {
 
 template <class T>
 concept NoJsonText = !std::convertible_to<T&, std::string_view> && !std::convertible_to<T, std::string_view>;
-// Holds for a lambda whose parameter is a plain T.
+// Holds for a lambda whose parameter is a plain T, or a plain `auto`.
+template <class T, class Answer, class Fn>
+void takes_copy(Answer (Fn::*)(T) const);
+template <class T, class Answer, class Fn>
+void takes_copy(Answer (Fn::*)(T));
 template <class Fn, class T>
-concept TakesCopy =
-    std::same_as<decltype(&std::remove_cvref_t<Fn>::operator()), void (std::remove_cvref_t<Fn>::*)(T) const>;
+concept TakesPlainCopy = requires {
+  takes_copy<T>(&Fn::operator());
+};
+template <class Fn, class T>
+concept TakesAutoCopy = requires {
+  takes_copy<T>(&Fn::template operator()<T>);
+};
+template <class Fn, class T>
+concept TakesCopy = TakesPlainCopy<std::remove_cvref_t<Fn>, T> || TakesAutoCopy<std::remove_cvref_t<Fn>, T>;
 
 // Returns what `convert` returns, or its exception as an error with this code.
 template <class T, class Convert>

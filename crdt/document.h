@@ -179,7 +179,11 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
     if (!before) return fail("edit", before.error());
     change(*object);
     const Result<std::string> after = detail::encode_struct(*object);
-    after ? Call(*this)->edit_struct(*stored, *before, *after) : fail("edit", after.error());
+    const auto reread = [](std::string_view json) -> Result<std::string> {
+      const Result<T> read = detail::decode_struct<T>(json);
+      return read ? detail::encode_struct(*read) : tl::unexpected(read.error());
+    };
+    after ? Call(*this)->edit_struct(*stored, *before, *after, reread) : fail("edit", after.error());
   }
   // Like put(), for a string, a number, a boolean or null. It writes even if the place has this value
   // already, which ends a conflict there.

@@ -115,11 +115,17 @@ void Writing::put(std::string_view json, std::string_view base) const {
   });
 }
 
-void Writing::edit_struct(std::string_view stored, std::string_view before, std::string_view after) const {
+void Writing::edit_struct(std::string_view stored, std::string_view before, std::string_view after,
+                          Result<std::string> (*reread)(std::string_view json)) const {
   edit("edit", [&](Editor& editor, Steps steps) {
     const auto base = editor.parse(stored), was = editor.parse(before), is = editor.parse(after);
     if (!base || !was || !is) return;
-    if (const auto edited = editor.parse(with_struct_edit(sink_, base->root(), was->root(), is->root())))
+    const auto reads_as_after = [&](std::string_view json) {
+      const Result<std::string> again = reread(json);
+      return again && *again == after;
+    };
+    if (const auto edited =
+            editor.parse(with_struct_edit(sink_, base->root(), was->root(), is->root(), reads_as_after)))
       editor.put(steps, edited->root(), base->root());
   });
 }

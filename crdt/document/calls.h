@@ -46,8 +46,10 @@ class SYNCLINE_EXPORT Writing {
 
   void put(std::string_view json) const;
   void put(std::string_view json, std::string_view base) const;
-  // Writes what differs between two states of a struct, which was read from `stored`.
-  void edit_struct(std::string_view stored, std::string_view before, std::string_view after) const;
+  // Writes what differs between two states of a struct, which was read from `stored`. `reread` converts
+  // JSON to the struct and back.
+  void edit_struct(std::string_view stored, std::string_view before, std::string_view after,
+                   Result<std::string> (*reread)(std::string_view json)) const;
   void set(const Value& value) const;
   // Like set() for the JSON of a scalar, whose digits it keeps, and like put() for other JSON.
   void set_json(std::string_view json) const;

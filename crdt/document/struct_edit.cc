@@ -143,7 +143,10 @@ ElementMatches match_edited(const Sink& sink, Nodes before, Nodes after) {
 
 class StructEdit {
  public:
-  explicit StructEdit(const Sink& sink) : sink_(sink) {}
+  // What to write of an object that the struct had by default, and the stored JSON lacks.
+  enum class NewObjects { changes, whole };
+
+  StructEdit(const Sink& sink, NewObjects new_objects) : sink_(sink), new_objects_(new_objects) {}
 
   // `stored` and `before` are null where they lack the place.
   void write(const JsonNode* stored, const JsonNode* before, const JsonNode& after) {
@@ -153,7 +156,11 @@ class StructEdit {
     if (stored != nullptr && is_unchanged(before, after)) {
       json_ += stored->text();
     } else if (after.is_object() && has_kind(stored)) {
-      write_object(*stored, before, after);
+      write_object(stored, before, after);
+    } else if (after.is_object() && stored == nullptr && has_kind(before) &&
+               new_objects_ == NewObjects::changes) {
+      has_partial_object_ = true;
+      write_object(nullptr, before, after);
     } else if (after.is_array() && has_kind(stored) && has_kind(before) && !is_unchanged(before, *stored)) {
       write_array(stored->children(), before->children(), after.children());
     } else {
@@ -162,24 +169,25 @@ class StructEdit {
   }
 
   std::string take() { return std::move(json_); }
+  bool has_partial_object() const { return has_partial_object_; }
 
  private:
   static bool is_unchanged(const JsonNode* before, const JsonNode& after) {
     return before != nullptr && before->text() == after.text();
   }
 
-  void write_object(const JsonNode& stored, const JsonNode* before, const JsonNode& after) {
+  void write_object(const JsonNode* stored, const JsonNode* before, const JsonNode& after) {
     const auto known = [before](std::string_view name) {
       return before != nullptr ? before->member(name) : nullptr;
     };
     json_ += '{';
-    for (const JsonNode& member : stored.children()) {
+    for (const JsonNode& member : stored != nullptr ? stored->children() : Nodes()) {
       if (known(member.name()) != nullptr || after.member(member.name()) != nullptr) continue;
       begin_member(member.name());
       json_ += member.text();
     }
     for (const JsonNode& member : after.children()) {
-      const JsonNode* const was = stored.member(member.name());
+      const JsonNode* const was = stored != nullptr ? stored->member(member.name()) : nullptr;
       // A default that is written could beat what a peer writes there on purpose.
       if (was == nullptr && is_unchanged(known(member.name()), member)) continue;
       begin_member(member.name());
@@ -214,16 +222,22 @@ class StructEdit {
   }
 
   const Sink& sink_;
+  NewObjects new_objects_;
+  bool has_partial_object_ = false;
   std::string json_;
 };
 
 }  // namespace
 
 std::string with_struct_edit(const Sink& sink, const JsonNode& stored, const JsonNode& before,
-                             const JsonNode& after) {
-  StructEdit edit(sink);
-  edit.write(&stored, &before, after);
-  return edit.take();
+                             const JsonNode& after,
+                             const std::function<bool(std::string_view)>& reads_as_after) {
+  StructEdit lean(sink, StructEdit::NewObjects::changes);
+  lean.write(&stored, &before, after);
+  if (std::string json = lean.take(); !lean.has_partial_object() || reads_as_after(json)) return json;
+  StructEdit whole(sink, StructEdit::NewObjects::whole);
+  whole.write(&stored, &before, after);
+  return whole.take();
 }
 
 }  // namespace syncline::document

@@ -4,7 +4,9 @@
 // and each default for a member that a peer has erased.
 #pragma once
 
+#include <functional>
 #include <string>
+#include <string_view>
 
 #include "crdt/document/json_tree.h"
 #include "crdt/document/leaves.h"
@@ -12,7 +14,9 @@
 namespace syncline::document {
 
 // Returns `stored` with the differences between `before` and `after`, which are the JSON of the struct.
+// A new object gets only its changed members, if the result then `reads_as_after`.
 std::string with_struct_edit(const Sink& sink, const JsonNode& stored, const JsonNode& before,
-                             const JsonNode& after);
+                             const JsonNode& after,
+                             const std::function<bool(std::string_view)>& reads_as_after);
 
 }  // namespace syncline::document

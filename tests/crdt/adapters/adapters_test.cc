@@ -32,6 +32,12 @@ struct Order {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Order, lines, gift, price, serial)
 
+// Its default differs from that of a Line.
+struct Box {
+  Line content{"bun", 6};
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Box, content)
+
 // Its codec needs no library, and takes any text for JSON.
 struct Raw {
   std::string json;
@@ -82,6 +88,20 @@ TEST(StructEdit, KeepsUnknownMembersAndDigitsAndWritesNoDefaults) {
 TEST(StructEdit, WritesInsideAMemberThatWasAbsent) {
   EXPECT_EQ(edited<Order>("{}", [](Order& order) { order.lines.push_back({"tea"}); }),
             R"({"lines":[{"count":1,"item":"tea"}]})");
+}
+
+TEST(StructEdit, ANewInnerStructGetsOnlyItsChangesIfItStillReadsAlike) {
+  EXPECT_EQ(edited<Order>("{}", [](Order& order) { order.gift.count = 2; }), R"({"gift":{"count":2}})");
+  EXPECT_EQ(edited<Box>("{}", [](Box& box) { box.content.count = 2; }),
+            R"({"content":{"count":2,"item":"bun"}})");
+}
+
+TEST(StructEdit, RecognisesAFunctionThatWouldChangeACopy) {
+  const auto is_refused = [](auto change) { return syncline::detail::TakesCopy<decltype(change), int>; };
+  EXPECT_TRUE(is_refused([](auto number) { return ++number; }));
+  EXPECT_TRUE(is_refused([](int number) mutable { return ++number; }));
+  EXPECT_FALSE(is_refused([](auto& number) { ++number; }));
+  EXPECT_FALSE(is_refused([](auto&& number) { ++number; }));
 }
 
 TEST(StructEdit, WritesAnIntegerThatRoundsLikeTheOldOne) {
