@@ -34,6 +34,7 @@ syncline_library(sync
     time.h
     transaction.h
   SOURCES
+    access_rules.cc
     agreed/attempt.h
     agreed/council.cc
     agreed/council.h
@@ -78,26 +79,6 @@ syncline_library(sync
     beacons/beacons.h
     change_order.h
     count_talk.cc
-    doubts.cc
-    engine.cc
-    engine_admission.cc
-    engine_commit.cc
-    engine_impl.h
-    engine_receiving.cc
-    engine_records.cc
-    engine_restore.cc
-    event_queue.cc
-    event_queue.h
-    expiry_marks.h
-    holding.cc
-    holding.h
-    id_source.cc
-    id_source.h
-    keyspace_prefixes.h
-    keyspace_table.h
-    keyspace_work.h
-    leaf_listener.h
-    name_quotas.h
     delivery.cc
     delivery/change_count.h
     delivery/delivery_check.cc
@@ -112,6 +93,23 @@ syncline_library(sync
     delivery/refusal_talk.cc
     delivery/refusal_talk.h
     delivery/turned_away.h
+    doubts.cc
+    edits/edit_desk.cc
+    edits/edit_desk.h
+    edits/edit_record.cc
+    edits/edit_recorder.cc
+    edits/edit_recorder.h
+    empty_ranges.h
+    engine.cc
+    engine_admission.cc
+    engine_commit.cc
+    engine_impl.h
+    engine_receiving.cc
+    engine_records.cc
+    engine_restore.cc
+    event_queue.cc
+    event_queue.h
+    expiry_marks.h
     grants/grant_bytes.cc
     grants/grant_bytes.h
     grants/grant_desk.cc
@@ -119,14 +117,32 @@ syncline_library(sync
     grants/grant_talk.cc
     grants/grant_talk.h
     grants/told_facts.h
+    holding.cc
+    holding.h
+    id_source.cc
+    id_source.h
+    keyspace/log_cutting.cc
+    keyspace/log_cutting.h
+    keyspace/open_keyspace.cc
+    keyspace/open_keyspace.h
+    keyspace/taking_back.cc
+    keyspace/taking_back.h
+    keyspace_prefixes.h
+    keyspace_table.h
+    keyspace_work.h
+    leaf_listener.h
+    name_quotas.h
+    own/change_applier.cc
+    own/change_applier.h
     own/deliveries.cc
     own/deliveries.h
     own/drop_notes.cc
     own/drop_notes.h
     own/erasing.cc
     own/erasing.h
+    own/fingerprints.cc
+    own/fingerprints.h
     own/front_links.h
-    own/relayed_requests.h
     own/lending.cc
     own/lent_actors.cc
     own/lent_actors.h
@@ -136,21 +152,22 @@ syncline_library(sync
     own/offline_prints.h
     own/own_work.cc
     own/own_work.h
-    own/purging.cc
-    own/seeding.cc
+    own/relayed_requests.h
     own/sent_rounds.h
-    own/taking_back.cc
-    own/unshared.h
     own/work_of_others.cc
     own/work_of_others.h
+    own/writers.cc
+    own/writers.h
     pass/actor_ids.h
     pass/digest_pass.cc
     pass/dot_bits.h
+    pass/incoming_passes.cc
+    pass/incoming_passes.h
     pass/large_passes.cc
     pass/leaf_symbols.cc
     pass/leaf_symbols.h
-    pass/lost_copies.h
     pass/mending.cc
+    pass/mending.h
     pass/merging.cc
     pass/merging.h
     pass/outbound_pass.cc
@@ -178,14 +195,17 @@ syncline_library(sync
     pass/stamps_ahead.cc
     pass/stamps_ahead.h
     record.cc
+    removals.h
     rules/decimal.cc
     rules/decimal.h
     rules/document_rows.cc
     rules/document_rows.h
+    rules/edit_rows.cc
     rules/judge.cc
     rules/judge.h
     rules/leaf_place.cc
     rules/leaf_place.h
+    rules/name_pattern.cc
     rules/own_change.cc
     rules/own_change.h
     rules/pass_check.cc
@@ -194,17 +214,13 @@ syncline_library(sync
     rules/rules_border.h
     rules/rules_desk.cc
     rules/rules_desk.h
+    rules/rules_file.cc
     rules/rules_talk.cc
     rules/rules_talk.h
-    rules/name_pattern.cc
-    rules/rules_file.cc
     rules/schema.cc
     rules/schema.h
     rules/write_terms.cc
-    access_rules.cc
-    removals.h
     run_edits.cc
-    empty_ranges.h
     run_edits.h
     seed.cc
     seed_id.cc
@@ -222,10 +238,10 @@ syncline_library(sync
     session/chunk_reader.h
     session/chunk_runs.cc
     session/cut_talk.h
-    session/dictionary.h
-    session/feature_list.h
     session/devices.cc
+    session/dictionary.h
     session/digest_passes.cc
+    session/feature_list.h
     session/features.cc
     session/file_messages.cc
     session/hub_choice.h
@@ -289,6 +305,8 @@ syncline_library(sync
     state/early_changes.cc
     state/early_changes.h
     state/key_head.h
+    state/keyspace_queries.cc
+    state/keyspace_queries.h
     state/keyspace_records.cc
     state/keyspace_records.h
     state/keyspace_state.cc
@@ -298,6 +316,7 @@ syncline_library(sync
     state/last_leaf.h
     state/leaf_digests.cc
     state/leaf_digests.h
+    state/leaf_ranges.h
     state/leaf_store.cc
     state/leaf_store.h
     state/leaf_table.cc
@@ -310,7 +329,6 @@ syncline_library(sync
     state/log_block.h
     state/log_entry.cc
     state/log_entry.h
-    state/leaf_ranges.h
     state/lost_leaves.cc
     state/lost_leaves.h
     state/open_indexes.cc
@@ -331,12 +349,6 @@ syncline_library(sync
     transaction.cc
     transaction_scratch.h
     vacant_range.h
-    edits/edit_desk.cc
-    edits/edit_desk.h
-    edits/edit_record.cc
-    edits/edit_recorder.cc
-    edits/edit_recorder.h
-    rules/edit_rows.cc
   LINKS
     syncline::wire
     syncline_dep::absl
@@ -344,5 +356,5 @@ syncline_library(sync
     syncline_dep::fmt
     syncline_dep::md
     syncline_dep::xxhash)
-syncline_compile_alone(syncline_sync "^(state/|engine(_commit|_receiving)?[.]|transaction|run_edits)")
+syncline_compile_alone(syncline_sync "^(state/|own/change_applier|engine(_commit|_receiving)?[.]|transaction|run_edits)")
 syncline_compile_alone(syncline_sync "^pass/(digest_pass|leaf_symbols|merging|outbound_pass|sketch|sliced_merge|staged_)")

@@ -7,21 +7,11 @@
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
 #include "sync/engine_impl.h"
-#include "sync/own/unshared.h"
+#include "sync/keyspace/log_cutting.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/state/live_views.h"
 
 namespace syncline {
-namespace {
-
-Version to_version(const KeyspaceState& keyspace, const LocalVersion& counters) {
-  std::vector<Version::Entry> entries;
-  for (const std::uint32_t actor : keyspace.actors.in_order())
-    if (counters[actor] != 0) entries.emplace_back(keyspace.actors[actor], counters[actor]);
-  return Version::of(std::move(entries));
-}
-
-}  // namespace
 
 Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
     : options(std::move(options_)),
@@ -31,7 +21,6 @@ Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
       events(options.events_max) {
   scratch.drift_max = options.drift_max;
   scratch.edit_desk = &edits;
-  work.stores_pending = options.stores_pending;
   const std::size_t wanted =
       options.pass_memory_bytes > 0 ? options.pass_memory_bytes : std::size_t{16} << 20;
   work.passes = {source != nullptr ? source->staging() : nullptr,
@@ -40,16 +29,29 @@ Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
                          options.change_bytes_max};
 }
 
-std::uint32_t Engine::Impl::writer(KeyspaceState& keyspace) {
+std::unique_ptr<OpenKeyspace> Engine::Impl::make_keyspace(std::string name) {
+  return std::make_unique<OpenKeyspace>(std::move(name), options, source, work, names, fronts);
+}
+
+// The store of a device remembers its name, so that a purge keeps its changes even before it has met a hub.
+void Engine::Impl::note_named_writer(OpenKeyspace& keyspace) const {
+  if (is_local_keyspace(keyspace.name()) || !names.writes_as || names.is_hub ||
+      keyspace.deliveries.are_tracked())
+    return;
+  keyspace.deliveries.set_device(true);
+  keyspace.note_unrecorded();
+}
+
+std::uint32_t Engine::Impl::writer(OpenKeyspace& keyspace) {
   if (keyspace.self() == ActorTable::none) {
-    keyspace.write_as(keyspace.actors.intern(ids.draw_writer(work.writes_as)));
-    keyspace.note_named_writer();
+    keyspace.writers.write_as(keyspace.actors().intern(ids.draw_writer(names.writes_as)));
+    note_named_writer(keyspace);
   }
   return keyspace.self();
 }
 
 void Engine::Impl::notice(Notice::Kind kind, const KeyspaceState& keyspace, std::string detail) {
-  events.add(Notice{kind, keyspace.name, std::move(detail)});
+  events.add(Notice{kind, keyspace.name(), std::move(detail)});
 }
 
 void Engine::Impl::report_clock(const KeyspaceState& keyspace, std::string_view dot, std::uint64_t stamp,
@@ -60,41 +62,42 @@ void Engine::Impl::report_clock(const KeyspaceState& keyspace, std::string_view 
 }
 
 void Engine::Impl::report_lost(const KeyspaceState& keyspace) {
-  const std::vector<std::string> lost = keyspace.leaves.take_lost();
+  const std::vector<std::string> lost = keyspace.leaves().take_lost();
   if (lost.empty()) return;
   for (const std::string& leaf : lost) {
     ++metrics.leaves_lost;
     notice(Notice::Kind::leaf_lost, keyspace, describe_leaf(leaf));
   }
-  KeyspaceState& damaged = *keyspaces.all()[keyspace.place];
-  damaged.passes.copies = std::make_unique<LostCopies>(damaged.leaves.lost().list(), damaged.version());
+  OpenKeyspace& damaged = *keyspaces.all()[opened(keyspace).place];
+  damaged.mender.note_lost();
   damaged.note_change();  // Sessions ask peers for them.
 }
 
-void Engine::Impl::queue_events(KeyspaceState& keyspace) {
+void Engine::Impl::queue_events(OpenKeyspace& keyspace) {
   if (!work.losing.empty()) report_lost(keyspace);
-  if (keyspace.feed.is_watched()) {
-    for (LeavesChanged& touched : keyspace.feed.take())
+  if (keyspace.feed().is_watched()) {
+    for (LeavesChanged& touched : keyspace.feed().take())
       if (!touched.leaves.empty() || !touched.raised.empty() || !touched.lowered.empty() ||
           touched.is_too_large)
         events.add(std::move(touched));
-  } else if (keyspace.feed.size() > 0) {
-    keyspace.feed.take();  // The last watch ended before these were on disk. A later one mustn't get them.
+  } else if (keyspace.feed().size() > 0) {
+    keyspace.feed().take();  // The last watch ended before these were on disk. A later one mustn't get them.
   }
   // Cuts a little more than needed, so that a full log isn't cut again for each change.
   const auto with_room = [](std::size_t bytes) { return bytes - bytes / 1'024; };
-  if (keyspace.log.bytes() > options.log_bytes_max)
+  if (keyspace.log().bytes() > options.log_bytes_max)
     cut_log(keyspace, with_room(options.log_bytes_max), with_room(options.log_unsent_bytes_max));
 }
 
 // commit() refuses changes long before those that wait for a hub reach their limit here. So only changes of
 // others can fill the log so far, while a hub refuses ours.
-void Engine::Impl::cut_log(KeyspaceState& keyspace, std::size_t bytes, std::size_t unsent_bytes) {
+void Engine::Impl::cut_log(OpenKeyspace& keyspace, std::size_t bytes, std::size_t unsent_bytes) {
   const std::size_t undelivered_bytes = 2 * std::min(options.log_unsent_bytes_max, SIZE_MAX / 2);
   // Such a device may never get a hub. If it does, a pass brings what the log has dropped.
   constexpr std::size_t unshared_bytes_max = std::size_t{2} << 20;
-  if (options.has_one_hub && is_unshared(keyspace)) unsent_bytes = std::min(unsent_bytes, unshared_bytes_max);
-  metrics.log_cut += keyspace.cut_log(bytes, unsent_bytes, undelivered_bytes);
+  if (options.has_one_hub && keyspace.writers.is_unshared())
+    unsent_bytes = std::min(unsent_bytes, unshared_bytes_max);
+  metrics.log_cut += cut_log_to(keyspace, bytes, unsent_bytes, undelivered_bytes);
   if (const std::uint64_t lost = keyspace.deliveries.take_lost(); lost > 0)
     notice(Notice::Kind::delivery_lost, keyspace, fmt::format("{} changes stay on this replica only", lost));
 }
@@ -119,12 +122,11 @@ Result<KeyspaceState*> Engine::add_keyspace(std::string_view name) {
   if (impl_->keyspaces.size() >= impl_->options.keyspaces_max)
     return failure(Errc::limit,
                    "there are already EngineOptions::keyspaces_max keyspaces: drop one, or raise the limit");
-  auto keyspace =
-      std::make_unique<KeyspaceState>(std::string(name), impl_->options, impl_->source, impl_->work);
+  auto keyspace = impl_->make_keyspace(std::string(name));
   keyspace->stability.take_members(impl_->members.of(name));
   impl_->desk.note_news(*keyspace);
   impl_->grants.note_opened_or_dropped(name);
-  KeyspaceState& added = impl_->keyspaces.add(std::move(keyspace));
+  OpenKeyspace& added = impl_->keyspaces.add(std::move(keyspace));
   if (const auto grant = impl_->grants.entry(name); grant && grant->access == Access::read)
     impl_->note_access(added, Access::read);
   return &added;
@@ -141,7 +143,7 @@ Result<KeyspaceState*> Engine::begin_trial(std::string_view name) {
   if (find_keyspace(name) != nullptr)
     return failure(Errc::invalid_argument, "only a new keyspace can be on trial: call open_keyspace()");
   auto added = add_keyspace(name);
-  if (added) impl_->trial = {*added};
+  if (added) impl_->trial = {&opened(**added)};
   return added;
 }
 
@@ -153,11 +155,11 @@ bool Engine::end_trial(bool keeps) {
   const auto [keyspace, is_stored] = std::exchange(impl_->trial, {});
   if (keyspace == nullptr) return false;
   if (keeps || is_stored) {
-    impl_->admission.holding.note_opened(keyspace->name);
+    impl_->admission.holding.note_opened(keyspace->name());
     return true;
   }
-  if (impl_->work.listener != nullptr) impl_->work.listener->note_discard(keyspace->name);
-  impl_->work.forget(*keyspace, keyspace->leaves);
+  if (impl_->work.listener != nullptr) impl_->work.listener->note_discard(keyspace->name());
+  impl_->work.forget(*keyspace, keyspace->leaves());
   impl_->keyspaces.remove(*keyspace);
   return false;
 }
@@ -167,19 +169,19 @@ KeyspaceState* Engine::find_keyspace(std::string_view name) { return impl_->keys
 std::vector<std::string> Engine::keyspace_names() const {
   std::vector<std::string> names;
   names.reserve(impl_->keyspaces.size());
-  for (const auto& keyspace : impl_->keyspaces.all()) names.push_back(keyspace->name);
+  for (const auto& keyspace : impl_->keyspaces.all()) names.push_back(keyspace->name());
   std::sort(names.begin(), names.end());
   return names;
 }
 
 Result<void> Engine::drop_keyspace(std::string_view name) {
-  KeyspaceState* const keyspace = impl_->keyspaces.find(name);
+  OpenKeyspace* const keyspace = impl_->keyspaces.find(name);
   if (keyspace == nullptr) return failure(Errc::invalid_argument, "no keyspace of that name");
   for (KeyspaceUser* const session : impl_->sessions) session->let_go(*keyspace);
-  keyspace->retire_lent();
-  if (impl_->source != nullptr) impl_->records.dropped.push_back(keyspace->name);
-  if (impl_->work.listener != nullptr) impl_->work.listener->note_drop(keyspace->name);
-  impl_->work.forget(*keyspace, keyspace->leaves);
+  keyspace->writers.retire_lent();
+  if (impl_->source != nullptr) impl_->records.dropped.push_back(keyspace->name());
+  if (impl_->work.listener != nullptr) impl_->work.listener->note_drop(keyspace->name());
+  impl_->work.forget(*keyspace, keyspace->leaves());
   for (PendingRecords::InFlight& record : impl_->records.in_flight) std::erase(record.keyspaces, keyspace);
   impl_->admission.holding.note_dropped(name);
   impl_->beacons.table().forget(name);
@@ -194,7 +196,7 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
 
 Result<std::optional<std::string_view>> Engine::find(const KeyspaceState& keyspace,
                                                      std::string_view leaf) const {
-  auto found = impl_->persisted.is_on ? keyspace.leaves.find_persisted(leaf) : keyspace.leaves.find(leaf);
+  auto found = impl_->persisted.is_on ? keyspace.leaves().find_persisted(leaf) : keyspace.leaves().find(leaf);
   if (!found) impl_->report_lost(keyspace);
   return found;
 }
@@ -207,19 +209,19 @@ Result<void> Engine::scan(const KeyspaceState& keyspace, std::string_view from,
 Result<void> Engine::scan_prefix(const KeyspaceState& keyspace, std::string_view prefix,
                                  std::string_view from,
                                  absl::FunctionRef<bool(std::string_view, std::string_view)> visit) const {
-  auto scanned = impl_->persisted.is_on ? keyspace.leaves.scan_persisted(from, visit, prefix)
-                                        : keyspace.leaves.scan(from, visit, prefix);
+  auto scanned = impl_->persisted.is_on ? keyspace.leaves().scan_persisted(from, visit, prefix)
+                                        : keyspace.leaves().scan(from, visit, prefix);
   if (!scanned) impl_->report_lost(keyspace);
   return scanned;
 }
 
 std::string Engine::step_back(const KeyspaceState& keyspace, std::string_view end, std::size_t count) const {
-  return keyspace.leaves.step_back(end, count);
+  return keyspace.leaves().step_back(end, count);
 }
 
 void Engine::for_each_live(const KeyspaceState& keyspace, std::string_view value,
                            absl::FunctionRef<void(const LiveDotView&)> fn) const {
-  with_views(value, keyspace.actors, [&](std::span<const LiveDotView> views) {
+  with_views(value, keyspace.actors(), [&](std::span<const LiveDotView> views) {
     for (const LiveDotView& view : views) fn(view);
   });
 }
@@ -238,33 +240,38 @@ DigestPair Engine::persisted_digests(const KeyspaceState& keyspace) const {
 }
 
 std::optional<ActorId> Engine::own_actor(const KeyspaceState& keyspace) const {
-  if (keyspace.self() == ActorTable::none) return std::nullopt;
-  return keyspace.actors[keyspace.self()];
+  if (opened(keyspace).self() == ActorTable::none) return std::nullopt;
+  return keyspace.actors()[opened(keyspace).self()];
 }
 
-ActorId Engine::reserve_actor(KeyspaceState& keyspace) { return keyspace.actors[impl_->writer(keyspace)]; }
+ActorId Engine::reserve_actor(KeyspaceState& keyspace) {
+  return keyspace.actors()[impl_->writer(opened(keyspace))];
+}
 
 KeyspaceRecord Engine::head_record(KeyspaceState& keyspace) const {
   KeyspaceRecord record;
-  record.name = keyspace.name;
-  for (std::uint32_t i = 0; i < keyspace.actors.size(); ++i) record.actors.push_back(keyspace.actors[i]);
+  record.name = keyspace.name();
+  for (std::uint32_t i = 0; i < keyspace.actors().size(); ++i) record.actors.push_back(keyspace.actors()[i]);
   record.version = keyspace.persisted_version().since({});
   record.digests = keyspace.persisted_digests();
   record.frontier = keyspace.persisted_frontier();
-  record.leaf_count = keyspace.leaves.count();
-  if (keyspace.passes.repairs > 0) record.repairs = keyspace.passes.repairs;
-  keyspace.add_own_prints();  // Without them, this store would take a copy for another writer's.
-  record.prints = keyspace.prints.all();
-  record.unsent = keyspace.delivery.to_bytes(keyspace) + OwnWork::to_bytes(keyspace.own_work.unsent()) +
-                  keyspace.deliveries.to_bytes();
-  record.log = keyspace.purged_log();
+  record.leaf_count = keyspace.leaves().count();
+  if (keyspace.repairs() > 0) record.repairs = keyspace.repairs();
+  opened(keyspace).prints.add_own();  // Without them, this store would take a copy for another writer's.
+  record.prints = opened(keyspace).prints.kept().all();
+  record.unsent = opened(keyspace).delivery.to_bytes() +
+                  OwnWork::to_bytes(opened(keyspace).own_work.unsent()) +
+                  opened(keyspace).deliveries.to_bytes();
+  record.log = LogPurge(opened(keyspace), impl_->names).kept();
   return record;
 }
 
-std::uint64_t Engine::pending(const KeyspaceState& keyspace) const { return keyspace.pending(); }
+std::uint64_t Engine::pending(const KeyspaceState& keyspace) const {
+  return opened(keyspace).writers.pending();
+}
 
 std::optional<std::uint64_t> Engine::made_at(const KeyspaceState& keyspace, const Dot& dot) const {
-  const auto entry = keyspace.log.find(keyspace.actors.find(dot.actor), dot.counter);
+  const auto entry = keyspace.log().find(keyspace.actors().find(dot.actor), dot.counter);
   return entry && entry->whole ? std::optional(entry->hlc) : std::nullopt;
 }
 
@@ -272,12 +279,12 @@ Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keys
                                                        const Version& since) const {
   const LocalVersion& last = impl_->persisted.is_on ? keyspace.persisted_version() : keyspace.version();
   std::vector<std::string> leaves;
-  for (std::uint32_t actor = 0; actor < keyspace.actors.size(); ++actor) {
-    const std::uint64_t from = since.counter(keyspace.actors[actor]);
-    if (!keyspace.log.covers(actor, from + 1, last[actor]))
+  for (std::uint32_t actor = 0; actor < keyspace.actors().size(); ++actor) {
+    const std::uint64_t from = since.counter(keyspace.actors()[actor]);
+    if (!keyspace.log().covers(actor, from + 1, last[actor]))
       return failure(Errc::version_too_old, "the log doesn't reach back to that version: read all keys");
-    keyspace.log.for_each_name(actor, from + 1, last[actor],
-                               [&](const RowName& name) { leaves.emplace_back(name.leaf); });
+    keyspace.log().for_each_name(actor, from + 1, last[actor],
+                                 [&](const RowName& name) { leaves.emplace_back(name.leaf); });
   }
   std::sort(leaves.begin(), leaves.end());
   leaves.erase(std::unique(leaves.begin(), leaves.end()), leaves.end());
@@ -291,10 +298,10 @@ bool Engine::holds(std::string_view name) const { return impl_->admission.holdin
 Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) const {
   DigestPair pair;
   for (const IndexedDot& entry : keyspace.version().since({}))
-    pair.context += hash_entry(keyspace.actors[entry.actor], entry.counter);
-  const auto scanned = keyspace.leaves.scan({}, [&](std::string_view leaf, std::string_view value) {
+    pair.context += hash_entry(keyspace.actors()[entry.actor], entry.counter);
+  const auto scanned = keyspace.leaves().scan({}, [&](std::string_view leaf, std::string_view value) {
     for_each_live_in(value, [&](const IndexedLive& live) {
-      pair.state += hash_live(leaf, keyspace.actors[live.dot.actor], live.dot.counter, live.payload.stamp,
+      pair.state += hash_live(leaf, keyspace.actors()[live.dot.actor], live.dot.counter, live.payload.stamp,
                               live.payload.bytes);
     });
     return true;
@@ -304,23 +311,23 @@ Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) cons
 }
 
 std::uint64_t Engine::repairs(const KeyspaceState& keyspace) const {
-  return impl_->persisted.is_on ? keyspace.persisted_repairs() : keyspace.passes.repairs;
+  return impl_->persisted.is_on ? keyspace.persisted_repairs() : keyspace.repairs();
 }
 void Engine::note_replaced(KeyspaceState& keyspace, std::uint64_t repairs) {
-  keyspace.passes.repairs = repairs + 1;
+  keyspace.set_repairs(repairs + 1);
 }
-std::size_t Engine::leaf_count(const KeyspaceState& keyspace) const { return keyspace.leaves.count(); }
+std::size_t Engine::leaf_count(const KeyspaceState& keyspace) const { return keyspace.leaves().count(); }
 std::size_t Engine::leaf_memory_bytes(const KeyspaceState& keyspace) const {
-  return keyspace.leaves.memory_bytes();
+  return keyspace.leaves().memory_bytes();
 }
-std::size_t Engine::log_bytes(const KeyspaceState& keyspace) const { return keyspace.log.bytes(); }
+std::size_t Engine::log_bytes(const KeyspaceState& keyspace) const { return keyspace.log().bytes(); }
 void Engine::cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unsent) {
-  impl_->cut_log(keyspace, bytes,
+  impl_->cut_log(opened(keyspace), bytes,
                  keeps_unsent ? std::max(bytes, impl_->options.log_unsent_bytes_max) : bytes);
 }
-void Engine::watch(KeyspaceState& keyspace, bool on) { keyspace.feed.watch(on); }
+void Engine::watch(KeyspaceState& keyspace, bool on) { keyspace.feed().watch(on); }
 void Engine::watch_only(KeyspaceState& keyspace, std::shared_ptr<const WatchedLeaves> leaves) {
-  keyspace.feed.watch(true, std::move(leaves));
+  keyspace.feed().watch(true, std::move(leaves));
 }
 
 void Engine::listen(LeafListener* listener) { impl_->work.listener = listener; }
@@ -329,7 +336,7 @@ bool Engine::for_each_unpersisted(const KeyspaceState& keyspace, std::size_t lea
                                   absl::FunctionRef<void(std::string_view)> visit) const {
   if (keyspace.is_showing_pass()) return false;
   std::size_t count = 0;
-  keyspace.leaves.for_each_pending([&](std::string_view leaf, std::string_view) {
+  keyspace.leaves().for_each_pending([&](std::string_view leaf, std::string_view) {
     if (++count <= leaves_max) visit(leaf);
   });
   return count <= leaves_max;
@@ -337,7 +344,7 @@ bool Engine::for_each_unpersisted(const KeyspaceState& keyspace, std::size_t lea
 
 Result<bool> Engine::distrust(KeyspaceState& keyspace, std::string_view leaf) {
   if (!is_leaf_key(leaf)) return failure(Errc::invalid_argument, "not a leaf key");
-  const bool lost = keyspace.leaves.lose(leaf);
+  const bool lost = keyspace.lose(leaf);
   impl_->report_lost(keyspace);
   return lost;
 }
@@ -347,7 +354,7 @@ Result<bool> Engine::distrust_range(KeyspaceState& keyspace, std::string_view le
   const LeafRange range{std::string(from), std::string(end)};
   if (!is_leaf_key(leaf) || !range.contains(leaf))
     return failure(Errc::invalid_argument, "not a leaf key of the range");
-  const bool lost = keyspace.leaves.lose(leaf, range);
+  const bool lost = keyspace.lose(leaf, range);
   impl_->report_lost(keyspace);
   return lost;
 }
@@ -366,29 +373,29 @@ Result<ScrubProgress> Engine::scrub(KeyspaceState& keyspace, std::size_t leaves_
 }
 
 std::vector<std::string> Engine::lost_leaves(const KeyspaceState& keyspace) const {
-  return keyspace.leaves.lost().list();
+  return keyspace.leaves().lost().list();
 }
 
 void Engine::set_read_only(bool on) { impl_->read_only = on; }
 std::uint64_t Engine::generation() const { return impl_->generation + impl_->drops; }
 void Engine::hold(std::vector<std::string> prefixes, std::size_t keyspaces_max) {
   impl_->admission.holding = HeldKeyspaces(std::move(prefixes), keyspaces_max);
-  for (const auto& keyspace : impl_->keyspaces.all()) impl_->admission.holding.note_opened(keyspace->name);
+  for (const auto& keyspace : impl_->keyspaces.all()) impl_->admission.holding.note_opened(keyspace->name());
 }
 HeldKeyspaces& Engine::holding() { return impl_->admission.holding; }
-bool Engine::is_hub() const { return impl_->work.is_hub; }
+bool Engine::is_hub() const { return impl_->names.is_hub; }
 std::uint64_t Engine::news() const { return impl_->news; }
 
 std::uint64_t Engine::for_each_changed(std::uint64_t since, absl::FunctionRef<void(std::string_view)> visit) {
   ChangeOrder& changes = impl_->work.changes;
   changes.for_each_since(since,
-                         [&](ChangeOrder::Item& item) { visit(static_cast<KeyspaceState&>(item).name); });
+                         [&](ChangeOrder::Item& item) { visit(static_cast<OpenKeyspace&>(item).name()); });
   return changes.end();
 }
 
 bool Engine::pause_intake(const std::string& keyspace, bool is_paused) {
   if (!impl_->admission.holding.set_paused(keyspace, is_paused)) return false;
-  if (KeyspaceState* const found = find_keyspace(keyspace)) found->note_change();
+  if (OpenKeyspace* const found = impl_->keyspaces.find(keyspace)) found->note_change();
   return true;
 }
 
@@ -406,5 +413,26 @@ const EngineMetrics& Engine::metrics() const {
 }
 
 const EngineOptions& Engine::options() const { return impl_->options; }
+
+void Engine::declare_hub() { impl_->names.is_hub = true; }
+
+std::uint64_t Engine::purge() {
+  Impl& impl = *impl_;
+  std::uint64_t kept = 0;
+  bool ends_sessions = false;
+  for (const auto& keyspace : impl.keyspaces.all()) {
+    if (keyspace->log().expects_older()) {
+      kept += keyspace->log().end();
+      continue;
+    }
+    const bool is_renumbered = LogPurge(*keyspace, impl.names).run();
+    if (is_renumbered && !keyspace->in_memory()) ++impl.moves;
+    ends_sessions = ends_sessions || is_renumbered || !keyspace->passes.slot().is_free();
+    if (keyspace->passes.slot().parked() != nullptr) keyspace->passes.clear_stored();
+    kept += keyspace->log().end() - keyspace->log().begin();
+  }
+  if (ends_sessions) impl.begin_sessions_anew();
+  return kept;
+}
 
 }  // namespace syncline

@@ -22,9 +22,9 @@ bool Engine::Impl::takes_offer(std::string_view name, const AccessRules& peer, T
   return false;
 }
 
-bool Engine::Impl::may_begin(const KeyspaceState& keyspace, const ActorId& actor, Time now) {
+bool Engine::Impl::may_begin(const OpenKeyspace& keyspace, const ActorId& actor, Time now) {
   const ActorPrefix name = prefix_of(actor);
-  const auto answer = admission.quotas.add_actor(name, keyspace.name, keyspace.actors_of(name),
+  const auto answer = admission.quotas.add_actor(name, keyspace.name(), actors_of(keyspace, name),
                                                  options.begun_by_name, now.monotonic);
   if (answer == NameQuotas::Answer::allowed) return true;
   ++metrics.actors_delayed;
@@ -36,11 +36,11 @@ bool Engine::Impl::may_begin(const KeyspaceState& keyspace, const ActorId& actor
 
 // No store knows which name brought a seed, so all seeds of the keyspace count. They never delay a name's own
 // actors.
-bool Engine::Impl::may_seed(const KeyspaceState& keyspace, const ActorId& seed, const ActorPrefix& name,
+bool Engine::Impl::may_seed(const OpenKeyspace& keyspace, const ActorId& seed, const ActorPrefix& name,
                             Time now) {
-  const std::size_t count = keyspace.actors_of(name) + keyspace.seed_count();
+  const std::size_t count = actors_of(keyspace, name) + seed_count(keyspace);
   const auto answer =
-      admission.quotas.add_seed(name, keyspace.name, count, options.begun_by_name, now.monotonic);
+      admission.quotas.add_seed(name, keyspace.name(), count, options.begun_by_name, now.monotonic);
   if (answer == NameQuotas::Answer::allowed) return true;
   ++metrics.actors_delayed;
   if (answer == NameQuotas::Answer::refused)

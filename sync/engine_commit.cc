@@ -16,8 +16,9 @@
 namespace syncline {
 
 Transaction Engine::begin(KeyspaceState& keyspace, Time now) {
-  const std::uint32_t self = keyspace.self() != ActorTable::none ? keyspace.self() : impl_->writer(keyspace);
-  return begin_as(keyspace, keyspace.actors[self], impl_->clock.next_present(now.wall));
+  const std::uint32_t self =
+      opened(keyspace).self() != ActorTable::none ? opened(keyspace).self() : impl_->writer(opened(keyspace));
+  return begin_as(keyspace, keyspace.actors()[self], impl_->clock.next_present(now.wall));
 }
 
 Transaction Engine::begin_as(KeyspaceState& keyspace, const ActorId& writer, std::uint64_t hlc) {
@@ -85,11 +86,11 @@ void order_by_leaf(TransactionScratch& scratch) {
 }
 
 // Appends the dots that an operation replaces or removes to `scratch.removed`. Returns how many ranges.
-std::uint32_t add_removed(TransactionScratch& scratch, const KeyspaceState& keyspace, const Op& op) {
+std::uint32_t add_removed(TransactionScratch& scratch, const OpenKeyspace& keyspace, const Op& op) {
   const std::size_t before = scratch.removed.size();
   const bool spares = scratch.removes_of && op.write == TransactionScratch::Write::remove;
   const auto add = [&](const IndexedLive& live) {
-    if (spares && !scratch.removes_of->begins(keyspace.actors[live.dot.actor])) return;
+    if (spares && !scratch.removes_of->begins(keyspace.actors()[live.dot.actor])) return;
     IndexedRange& range = scratch.removed.emplace_back();
     range.actor = live.dot.actor, range.counter = live.dot.counter, range.count = live.count;
   };
@@ -118,7 +119,7 @@ const Op* only_write(const std::vector<Op>& ops) {
 
 // Fills in `row` and returns true if a single row says what the only operation wrote. Most changes are like
 // that, and they need neither sorting nor lists.
-bool make_only_row(TransactionScratch& scratch, const KeyspaceState& keyspace, const Op& op, RowView& row) {
+bool make_only_row(TransactionScratch& scratch, const OpenKeyspace& keyspace, const Op& op, RowView& row) {
   row.leaf = op.leaf;
   if (op.write == TransactionScratch::Write::edit) return scratch.edits.make_only_row(row);
   scratch.removed.clear();
@@ -135,7 +136,7 @@ bool has_range(std::span<const IndexedRange> removed) {
 
 // Fills `scratch.rows` and `scratch.known` for a change that begins with this dot. Returns
 // ChangeView::has_runs.
-bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const IndexedDot& first) {
+bool make_rows(TransactionScratch& scratch, const OpenKeyspace& keyspace, const IndexedDot& first) {
   scratch.rows.clear();
   scratch.known.clear();
   scratch.removed.clear();
@@ -166,44 +167,42 @@ bool make_rows(TransactionScratch& scratch, const KeyspaceState& keyspace, const
 // Returns whether a change needs no dependencies, because it has only requests or votes of a limited device.
 // Voters don't rely on their order. With dependencies, no hub could ever apply the change if the device had
 // seen a vote that was lost with its hub.
-bool stands_alone(const KeyspaceState& keyspace, const TransactionScratch& scratch) {
-  return keyspace.deliveries.access() < Access::carry && has_votes(keyspace.name) &&
+bool stands_alone(const OpenKeyspace& keyspace, const TransactionScratch& scratch) {
+  return keyspace.deliveries.access() < Access::carry && has_votes(keyspace.name()) &&
          std::all_of(scratch.removed.begin(), scratch.removed.end(),
                      [&](const IndexedRange& range) { return range.actor == keyspace.self(); });
 }
 
-Result<void> check_access(const KeyspaceState& keyspace, const EngineOptions& options,
-                          const EditDesk& edits) {
-  if (is_agreed(keyspace.name))
+Result<void> check_access(const OpenKeyspace& keyspace, const EngineOptions& options, const EditDesk& edits) {
+  if (is_agreed(keyspace.name()))
     return failure(
         Errc::invalid_argument,
-        fmt::format("the changes of keyspace \"{}\" are agreed: use Keyspace::agree()", keyspace.name));
+        fmt::format("the changes of keyspace \"{}\" are agreed: use Keyspace::agree()", keyspace.name()));
   if (keyspace.deliveries.access() < Access::write) {
-    if (auto missing = edits.missing_option(keyspace.name)) return tl::unexpected(*std::move(missing));
+    if (auto missing = edits.missing_option(keyspace.name())) return tl::unexpected(*std::move(missing));
     return failure(
         Errc::denied,
         fmt::format("the hubs let this replica only read keyspace \"{}\": change their policy if it "
                     "should write",
-                    keyspace.name));
+                    keyspace.name()));
   }
-  if (keyspace.awaits_keeper())
+  if (keyspace.writers.awaits_keeper())
     return failure(Errc::no_peer, fmt::format("keyspace \"{}\" hasn't arrived from the keeper yet: wait for "
                                               "the version of the loan",
-                                              keyspace.name));
-  const RecentLog& log = keyspace.log;
-  if (keyspace.is_backlog_full(options.log_unsent_bytes_max))
+                                              keyspace.name()));
+  const RecentLog& log = keyspace.log();
+  if (keyspace.deliveries.is_backlog_full(options.log_unsent_bytes_max))
     return failure(Errc::limit,
                    fmt::format("{} MiB of changes to keyspace \"{}\" wait for a hub: connect this "
                                "replica before it writes more",
-                               log.bytes() >> 20, keyspace.name));
+                               log.bytes() >> 20, keyspace.name()));
   return {};
 }
 
 // Returns true only if check_access() would find nothing, and the transaction hasn't failed.
-bool is_plain(const KeyspaceState& keyspace, const TransactionScratch& scratch,
-              const EngineOptions& options) {
-  return !scratch.error && !is_agreed(keyspace.name) && keyspace.deliveries.access() >= Access::write &&
-         keyspace.log.bytes() <= options.log_unsent_bytes_max && !keyspace.awaits_keeper();
+bool is_plain(const OpenKeyspace& keyspace, const TransactionScratch& scratch, const EngineOptions& options) {
+  return !scratch.error && !is_agreed(keyspace.name()) && keyspace.deliveries.access() >= Access::write &&
+         keyspace.log().bytes() <= options.log_unsent_bytes_max && !keyspace.writers.awaits_keeper();
 }
 
 // Returns true only if check_limits() would find nothing in a change with this row.
@@ -239,7 +238,7 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
   return {};
 }
 
-[[gnu::noinline]] bool Engine::Impl::obeys_rules(const KeyspaceState& keyspace, const Transaction& open,
+[[gnu::noinline]] bool Engine::Impl::obeys_rules(const OpenKeyspace& keyspace, const Transaction& open,
                                                  std::span<const RowView> rows) {
   rules::TransactionOutcome outcome(open);
   // The check of documents expects the rows of their registers at the end.
@@ -258,8 +257,8 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
   return true;
 }
 
-[[gnu::noinline]] void Engine::Impl::record_if_judged(const KeyspaceState& keyspace, Transaction& open) {
-  if (!scratch.error && !scratch.is_unrecorded && edits.covers(keyspace.name))
+[[gnu::noinline]] void Engine::Impl::record_if_judged(const OpenKeyspace& keyspace, Transaction& open) {
+  if (!scratch.error && !scratch.is_unrecorded && edits.covers(keyspace.name()))
     record_edit(open, keyspace, scratch, edits.writer(), ids.draw());
 }
 
@@ -267,7 +266,7 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
 // g++ takes the code behind so many conditions for rare, and makes it small instead of fast.
 [[gnu::flatten, gnu::hot]] Result<Version> Engine::commit(Transaction&& transaction) {
   if (transaction.scratch_ != &impl_->scratch) return refuse_stray(transaction.scratch_);
-  const KeyspaceState& keyspace = *transaction.keyspace_;
+  const OpenKeyspace& keyspace = opened(*transaction.keyspace_);
   if (!impl_->edits.prefixes().empty()) impl_->record_if_judged(keyspace, transaction);
   RowView row;
   const Op* const only = only_write(impl_->scratch.ops);
@@ -283,12 +282,13 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
 
 // Gives the same change as commit_rows().
 Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, const FoundLeaf& leaf) {
-  KeyspaceState& keyspace = *open.keyspace_;
+  OpenKeyspace& keyspace = opened(*open.keyspace_);
   const std::uint32_t self = keyspace.self();
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();
   const std::uint64_t first = keyspace.version()[self] + 1;
   const bool has_runs = row.count > 1 || has_range(row.removed);
-  keyspace.apply_one_row({self, first, open.hlc_, dependencies, {&row, 1}, has_runs}, Origin::here, leaf);
+  keyspace.changes.apply_one_row({self, first, open.hlc_, dependencies, {&row, 1}, has_runs}, Origin::here,
+                                 leaf);
   ++impl_->metrics.changes_local;
   impl_->queue_events(keyspace);
   impl_->work.indexes.end_change(true);
@@ -296,7 +296,7 @@ Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, 
 }
 
 [[gnu::noinline]] Result<Version> Engine::commit_rows(const Transaction& open) {
-  const KeyspaceState& keyspace = *open.keyspace_;
+  const OpenKeyspace& keyspace = opened(*open.keyspace_);
   if (const auto allowed = check_access(keyspace, impl_->options, impl_->edits); !allowed)
     return tl::unexpected(allowed.error());
   if (const auto checked = impl_->check_limits(access(keyspace) < Access::carry); !checked)
@@ -305,10 +305,10 @@ Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, 
 }
 
 Result<Version> Engine::apply(const Transaction& open, Origin origin) {
-  KeyspaceState& keyspace = *open.keyspace_;
+  OpenKeyspace& keyspace = opened(*open.keyspace_);
   TransactionScratch& scratch = *open.scratch_;
-  const bool is_own = keyspace.self() != ActorTable::none && keyspace.actors[keyspace.self()] == open.self_;
-  const std::uint32_t self = is_own ? keyspace.self() : keyspace.actors.intern(open.self_);
+  const bool is_own = keyspace.self() != ActorTable::none && keyspace.actors()[keyspace.self()] == open.self_;
+  const std::uint32_t self = is_own ? keyspace.self() : keyspace.actors().intern(open.self_);
   const IndexedDot first{self, keyspace.version()[self] + 1};
   const bool has_runs = make_rows(scratch, keyspace, first);
   if (impl_->is_judged(keyspace) && !impl_->obeys_rules(keyspace, open, scratch.rows))
@@ -319,7 +319,7 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
     const std::vector<IndexedDot> dependencies =
         follows_all ? keyspace.dependencies() : std::vector<IndexedDot>();
     const ChangeView change{self, first.counter, open.hlc_, dependencies, scratch.rows, has_runs};
-    if (const auto applied = keyspace.apply(change, origin, scratch.known); !applied)
+    if (const auto applied = keyspace.changes.apply(change, origin, scratch.known); !applied)
       return tl::unexpected(applied.error());
     ++impl_->metrics.changes_local;
     impl_->queue_events(keyspace);
@@ -329,31 +329,33 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
 }
 
 Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
-  if (seed.keyspace() != keyspace.name)
+  if (seed.keyspace() != keyspace.name())
     return failure(Errc::invalid_argument, fmt::format("the seed was made for keyspace \"{}\", not \"{}\"",
-                                                       seed.keyspace(), keyspace.name));
+                                                       seed.keyspace(), keyspace.name()));
   Version version = seed.version();
-  if (version.empty() || keyspace.version()[keyspace.actors.find(seed.actor())] > 0) return version;
-  if (impl_->edits.covers(keyspace.name))
+  if (version.empty() || keyspace.version()[keyspace.actors().find(seed.actor())] > 0) return version;
+  if (impl_->edits.covers(keyspace.name()))
     return failure(Errc::invalid_argument,
                    fmt::format("judged keyspace \"{}\" takes no seed: put the defaults into its database",
-                               keyspace.name));
+                               keyspace.name()));
   // Apps seed at every start, whoever their user is.
-  if (access(keyspace) == Access::read && impl_->grants.entry(keyspace.name)) return Version();
+  if (access(keyspace) == Access::read && impl_->grants.entry(keyspace.name())) return Version();
   if (const rules::Judge* const judge = impl_->write_rules.judge_in(keyspace)) {
     const Result<bool> may_seed =
         access(keyspace) < Access::write ? false : rules::judge_seed(*judge, seed.rows());
     if (!may_seed) return tl::unexpected(may_seed.error());
     if (!*may_seed) return Version();
   }
-  if (const auto allowed = check_access(keyspace, impl_->options, impl_->edits); !allowed)
+  if (const auto allowed = check_access(opened(keyspace), impl_->options, impl_->edits); !allowed)
     return tl::unexpected(allowed.error());
-  if (const auto applied = keyspace.apply_seed(seed); !applied) return tl::unexpected(applied.error());
+  if (const auto applied = opened(keyspace).changes.apply_seed(seed); !applied)
+    return tl::unexpected(applied.error());
   ++impl_->metrics.changes_local;
   // Changes of peers may wait for the seed. They stay while own work hasn't been compared with a peer's. If
   // one of them can't be applied now, a pass brings it.
-  if (keyspace.own_work.all_sent() || keyspace.own_work.has_link()) static_cast<void>(impl_->drain(keyspace));
-  impl_->queue_events(keyspace);
+  if (opened(keyspace).own_work.all_sent() || opened(keyspace).own_work.has_link())
+    static_cast<void>(impl_->drain(opened(keyspace)));
+  impl_->queue_events(opened(keyspace));
   return version;
 }
 

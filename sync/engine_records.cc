@@ -8,7 +8,7 @@ namespace syncline {
 namespace {
 
 // Sorts keyspaces in records and notices.
-bool precedes(const KeyspaceState* a, const KeyspaceState* b) { return a->name < b->name; }
+bool precedes(const KeyspaceState* a, const KeyspaceState* b) { return a->name() < b->name(); }
 
 }  // namespace
 
@@ -43,9 +43,8 @@ std::optional<Record> Engine::poll_record() {
   };
   std::vector<std::string> gone = std::exchange(impl.records.dropped, {});
   for (const std::string& name : gone) drop(name);
-  for (KeyspaceState* const keyspace : parts) {
-    record.keyspaces.push_back(*keyspace->take_record(record.sequence));
-  }
+  for (KeyspaceState* const keyspace : parts)
+    record.keyspaces.push_back(opened(*keyspace).take_record(record.sequence));
   impl.records.in_flight.push_back({record.sequence, std::move(parts), std::move(gone)});
   ++impl.records.sequence;
   return record;
@@ -58,11 +57,11 @@ void Engine::handle_persisted(std::uint64_t sequence) {
   in_flight.pop_front();
   for (KeyspaceState* const keyspace : keyspaces) {
     if (keyspace == impl_->trial.keyspace) impl_->trial.is_stored = true;
-    if (keyspace->handle_persisted(sequence)) {
+    if (opened(*keyspace).handle_persisted(sequence)) {
       --impl_->moves;
       impl_->begin_sessions_anew();  // Sessions that began since the move told peers the old version.
     }
-    impl_->queue_events(*keyspace);
+    impl_->queue_events(opened(*keyspace));
   }
 }
 
@@ -76,18 +75,14 @@ void Engine::Impl::fail_commit(const Error& error) {
   for (const PendingRecords::InFlight& record :
        std::exchange(records.in_flight, {}))  // Still on disk: drop them later.
     records.dropped.insert(records.dropped.end(), record.dropped.begin(), record.dropped.end());
-  std::vector<KeyspaceState*> undone;
+  std::vector<OpenKeyspace*> undone;
   for (const auto& keyspace : keyspaces.all()) {
-    pause_for_disk(*keyspace, error);
-    // Its session is invalid. A large pass would keep the room that other writes need.
-    if (keyspace->passes.slot.vacate(PassSlot::Chunks::drop) &&
-        keyspace->passes.stored_rows > PassStaging::rows_cleared_at_once)
-      keyspace->stage_for_record({}, true);
+    keyspace->passes.handle_failed(error);
     keyspace->end_sessions();
     if (keyspace->has_unpersisted()) undone.push_back(keyspace.get());
   }
   std::sort(undone.begin(), undone.end(), precedes);
-  for (KeyspaceState* const keyspace : undone) {
+  for (OpenKeyspace* const keyspace : undone) {
     keyspace->undo();
     desk.forget(*keyspace);
     notice(Notice::Kind::commit_failed, *keyspace, to_string(error));

@@ -17,7 +17,7 @@ Result<void> Engine::Impl::restore(Head head) {
       records.dropped.push_back(stored.name);
       continue;
     }
-    auto keyspace = std::make_unique<KeyspaceState>(stored.name, options, source, work);
+    auto keyspace = make_keyspace(stored.name);
     if (const auto restored = keyspace->restore(stored); !restored)
       return failure(restored.error().code,
                      fmt::format("keyspace \"{}\": {}", stored.name, restored.error().detail));
@@ -36,14 +36,15 @@ Result<std::unique_ptr<Engine>> Engine::restore(EngineOptions options, LeafSourc
 
 Result<void> Engine::restore_logs(std::vector<KeyspaceLog> logs) {
   for (KeyspaceLog& stored : logs) {
-    KeyspaceState* const keyspace = find_keyspace(stored.name);
-    if (keyspace == nullptr || !keyspace->log.expects_older()) continue;
+    OpenKeyspace* const keyspace = impl_->keyspaces.find(stored.name);
+    if (keyspace == nullptr || !keyspace->log().expects_older()) continue;
     if (const auto restored = keyspace->restore_log(stored.log); !restored)
       return failure(restored.error().code,
                      fmt::format("keyspace \"{}\": {}", stored.name, restored.error().detail));
   }
   for (const auto& keyspace : impl_->keyspaces.all()) {
-    if (keyspace->log.expects_older()) keyspace->log.prepend({});
+    std::vector<LogRecord> none;
+    if (keyspace->log().expects_older()) static_cast<void>(keyspace->restore_log(none));
     impl_->queue_events(*keyspace);
   }
   return {};

@@ -13,44 +13,44 @@
 #include "absl/container/flat_hash_map.h"
 #include "crdt/error.h"
 #include "sync/engine.h"
-#include "sync/state/keyspace_state.h"
+#include "sync/keyspace/open_keyspace.h"
 
 namespace syncline {
 
 class KeyspaceTable {
  public:
   // Adds a keyspace at the end. There must be none of that name.
-  KeyspaceState& add(std::unique_ptr<KeyspaceState> keyspace) {
-    KeyspaceState& added = *keyspace;
+  OpenKeyspace& add(std::unique_ptr<OpenKeyspace> keyspace) {
+    OpenKeyspace& added = *keyspace;
     added.place = static_cast<std::uint32_t>(all_.size());
-    const bool fresh = by_name_.emplace(added.name, &added).second;
+    const bool fresh = by_name_.emplace(added.name(), &added).second;
     SYNCLINE_ASSERT(fresh);
-    if (added.name == members_keyspace) members_ = &added;
+    if (added.name() == members_keyspace) members_ = &added;
     all_.push_back(std::move(keyspace));
     return added;
   }
   // Destroys a keyspace. The last keyspace moves to its place.
-  void remove(KeyspaceState& keyspace) {
-    by_name_.erase(keyspace.name);
+  void remove(OpenKeyspace& keyspace) {
+    by_name_.erase(keyspace.name());
     if (&keyspace == members_) members_ = nullptr;
     all_.back()->place = keyspace.place;
     std::swap(all_[keyspace.place], all_.back());
     all_.pop_back();
   }
   // Returns null if there is none of that name. O(1).
-  KeyspaceState* find(std::string_view name) const {
+  OpenKeyspace* find(std::string_view name) const {
     if (name == members_keyspace) return members_;
     const auto it = by_name_.find(name);
     return it == by_name_.end() ? nullptr : it->second;
   }
   std::size_t size() const { return all_.size(); }
   // Returns all keyspaces by place. This is the order in which they were added, unless one was removed.
-  std::span<const std::unique_ptr<KeyspaceState>> all() const { return all_; }
+  std::span<const std::unique_ptr<OpenKeyspace>> all() const { return all_; }
 
  private:
-  std::vector<std::unique_ptr<KeyspaceState>> all_;
-  absl::flat_hash_map<std::string_view, KeyspaceState*> by_name_;  // Never iterated: its order is random.
-  KeyspaceState* members_ = nullptr;                               // Each commit looks for this one.
+  std::vector<std::unique_ptr<OpenKeyspace>> all_;
+  absl::flat_hash_map<std::string_view, OpenKeyspace*> by_name_;  // Never iterated: its order is random.
+  OpenKeyspace* members_ = nullptr;                               // Each commit looks for this one.
 };
 
 }  // namespace syncline

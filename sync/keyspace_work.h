@@ -6,16 +6,11 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "sync/access_rules.h"
 #include "sync/change_order.h"
 #include "sync/leaf_listener.h"
-#include "sync/own/front_links.h"
-#include "sync/own/relayed_requests.h"
-#include "sync/own/sent_rounds.h"
 #include "sync/pass/pass_room.h"
 #include "sync/state/last_leaf.h"
 #include "sync/state/leaf_value.h"
@@ -36,17 +31,9 @@ struct KeyspaceWork {
   // Keyspaces with lost leaves that weren't reported yet, in any order.
   std::vector<const LeafStore*> losing;
   std::uint64_t changes_waiting = 0;  // Changes that wait for earlier ones, in all keyspaces.
-  // Begins the ids of all actors under which this replica writes, if it has a name (sync/access_rules.h).
-  std::optional<ActorPrefix> writes_as;
-  std::vector<ActorPrefix> wrote_as;  // Of its former names.
-  bool is_hub = false;                // See Engine::declare_hub().
   LeafListener* listener = nullptr;   // See Engine::listen().
-  bool stores_pending = false;        // See EngineOptions::stores_pending.
 
   OpenIndexes indexes;
-  SentRounds sent_rounds;
-  FrontLinks fronts;
-  RelayedRequests relayed;
   PassRoom passes;
   LastLeaf last_leaf;
 

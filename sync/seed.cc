@@ -8,8 +8,8 @@
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
 #include "sync/engine.h"
+#include "sync/keyspace/open_keyspace.h"
 #include "sync/seed_id.h"
-#include "sync/state/keyspace_state.h"
 
 namespace syncline {
 namespace {
@@ -71,16 +71,17 @@ Result<void> Seed::write_rows(EngineOptions options, absl::FunctionRef<void(Tran
   Engine engine(options);
   const auto opened = engine.open_keyspace(keyspace_);
   if (!opened) return tl::unexpected(opened.error());
-  KeyspaceState& empty = **opened;
-  empty.write_as(empty.actors.intern(actor_));
-  empty.set_access(Access::write);  // Every device must be able to push the seed, so its limits apply.
+  OpenKeyspace& empty = syncline::opened(**opened);
+  empty.writers.write_as(empty.actors().intern(actor_));
+  empty.deliveries.set_access(
+      Access::write);  // Every device must be able to push the seed, so its limits apply.
   Transaction transaction = engine.begin_as(empty, actor_, 0);
   write(transaction);
   if (const auto made = engine.commit(std::move(transaction)); !made) return tl::unexpected(made.error());
   rows_.clear();
-  if (empty.log.begin() == empty.log.end()) return {};
+  if (empty.log().begin() == empty.log().end()) return {};
   ChangeReader reader;
-  for (const RowView& row : reader.read(empty.log[empty.log.begin()]).rows)
+  for (const RowView& row : reader.read(empty.log()[empty.log().begin()]).rows)
     rows_.push_back({std::string(row.leaf), row.has_payload, row.stamp, std::string(row.payload), row.count});
   return {};
 }

@@ -261,7 +261,7 @@ void Session::for_each_unequal(absl::FunctionRef<void(const std::string&, const 
 }
 
 bool Session::has_rival_order(std::string_view keyspace) const {
-  return established() && impl_->shared.has_rival(impl_->link.engine.find_keyspace(keyspace));
+  return established() && impl_->shared.has_rival(impl_->link.core.keyspaces.find(keyspace));
 }
 
 bool Session::peer_has(std::string_view keyspace, const Version& version) const {

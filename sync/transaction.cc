@@ -178,11 +178,11 @@ Transaction::Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, c
       key_buffer_(&scratch_->key_buffer),
       self_(self),
       hlc_(hlc),
-      next_counter_(keyspace.version()[keyspace.self()] + 1) {
+      next_counter_(keyspace.version()[opened(*keyspace_).self()] + 1) {
   scratch_->open = true;
 }
 
-std::string_view keyspace_name_of(const KeyspaceState& keyspace) { return keyspace.name; }
+std::string_view keyspace_name_of(const KeyspaceState& keyspace) { return keyspace.name(); }
 
 std::chrono::milliseconds Transaction::drift_max() const { return scratch_->drift_max; }
 const LeafLimits& Transaction::leaf_limits() const { return scratch_->leaf_limits; }
@@ -232,7 +232,7 @@ void Transaction::fail(Error error) {
 
 // Adds a leaf whose key is in the arena.
 Transaction::Slot Transaction::add_op(std::string_view leaf) {
-  const LeafStore& leaves = keyspace_->leaves;
+  const LeafStore& leaves = keyspace_->leaves();
   Op& op = scratch_->ops.emplace_back(leaf);
   if (leaves.in_memory() && leaves.lost().empty()) {
     leaves.find_in_memory(leaf, op.known);
@@ -244,7 +244,7 @@ Transaction::Slot Transaction::add_op(std::string_view leaf) {
 }
 
 [[gnu::noinline]] void Transaction::read_from_store(std::string_view leaf, FoundLeaf& found) {
-  const auto read = keyspace_->leaves.find_for_write(leaf);
+  const auto read = keyspace_->leaves().find_for_write(leaf);
   if (!read) return fail(read.error());
   found = {scratch_->arena.copy(read->value), read->position};  // The next read may end a view from disk.
 }
@@ -352,14 +352,15 @@ inline bool Transaction::begin_edit(Slot slot, bool is_valid) {
 [[gnu::flatten]] void Transaction::append(Slot slot, const PayloadView& payloads, std::uint64_t count) {
   if (!begin_edit(slot, is_run(payloads, count))) return;
   if (!scratch_->empty_ranges.empty()) scratch_->empty_ranges.remove(scratch_->ops[slot.index].leaf);
-  scratch_->edits.append(scratch_->ops[slot.index].edit, {keyspace_->self(), next_counter_}, payloads, count);
+  scratch_->edits.append(scratch_->ops[slot.index].edit, {opened(*keyspace_).self(), next_counter_}, payloads,
+                         count);
   next_counter_ += count;
 }
 
 void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
   const bool is_own = first.actor == self_;
-  const IndexedRange range{is_own ? keyspace_->self() : keyspace_->actors.find(first.actor), first.counter,
-                           count};
+  const IndexedRange range{is_own ? opened(*keyspace_).self() : keyspace_->actors().find(first.actor),
+                           first.counter, count};
   const std::uint64_t end = is_own ? next_counter() : keyspace_->version()[range.actor] + 1;
   if (!begin_edit(slot, are_counters(first.counter, count) && range.end() <= end)) return;
   scratch_->edits.remove(scratch_->ops[slot.index].edit, range);
@@ -380,7 +381,7 @@ const sequence::Index* Transaction::written_index(std::string_view object) const
       *keyspace_, object, [this](std::string_view prefix, const sequence::PageVisit& visit) {
         std::vector<DotRun> runs;
         const auto stored = [&](std::string_view leaf, std::string_view value) {
-          read_runs(value, keyspace_->actors, runs);
+          read_runs(value, keyspace_->actors(), runs);
           visit(leaf, runs);
           return true;
         };
@@ -393,9 +394,9 @@ const sequence::Index* Transaction::written_index(std::string_view object) const
 void Transaction::for_each_logged(const ActorPrefix& writers,
                                   absl::FunctionRef<void(std::string_view, std::string_view)> see) const {
   ChangeReader reader;
-  for (std::uint64_t number = keyspace_->log.begin(); number < keyspace_->log.end(); ++number) {
-    const LogEntry entry = keyspace_->log[number];
-    if (!entry.whole || !writers.begins(keyspace_->actors[entry.actor])) continue;
+  for (std::uint64_t number = keyspace_->log().begin(); number < keyspace_->log().end(); ++number) {
+    const LogEntry entry = keyspace_->log()[number];
+    if (!entry.whole || !writers.begins(keyspace_->actors()[entry.actor])) continue;
     const ChangeView change = reader.read(entry);
     for (const RowView& row : change.rows)
       if (row.has_payload) see(row.leaf, row.payload);
@@ -407,11 +408,11 @@ void Transaction::each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&
   if (op.write == Write::put) {
     fn({{self_, pending_counter}, op.stamp, op.payload});
   } else if (op.write == Write::none && op.known.only.count == 1) {
-    fn(view_of(op.known.only, keyspace_->actors));
+    fn(view_of(op.known.only, keyspace_->actors()));
   } else if (op.write == Write::none && !op.known.value.empty()) {
-    each_in_order(op.known.value, keyspace_->actors, fn);
+    each_in_order(op.known.value, keyspace_->actors(), fn);
   } else if (op.write == Write::edit) {
-    each_in_order(scratch_->arena.copy(scratch_->edits.value(op.edit, op.known.value)), keyspace_->actors,
+    each_in_order(scratch_->arena.copy(scratch_->edits.value(op.edit, op.known.value)), keyspace_->actors(),
                   fn);
   }
 }
@@ -428,11 +429,11 @@ void Transaction::each_live(std::string_view leaf, absl::FunctionRef<void(const 
       if (scratch_->ops[i].leaf == leaf) return each_live(Slot{i}, fn);
   }
   if (scratch_->reads) scratch_->reads->add(leaf);
-  const auto found = keyspace_->leaves.find(leaf);
+  const auto found = keyspace_->leaves().find(leaf);
   if (!found) {
     if (!scratch_->error) scratch_->error = found.error();
   } else if (*found) {
-    each_in_order(**found, keyspace_->actors, fn);
+    each_in_order(**found, keyspace_->actors(), fn);
   }
 }
 
@@ -440,7 +441,7 @@ void Transaction::scan_from(
     std::string_view prefix, std::string_view from,
     absl::FunctionRef<bool(std::string_view, std::span<const LiveDotView>)> visit) const {
   const auto stored = [&](std::string_view leaf, std::string_view value) {
-    return with_views(value, keyspace_->actors,
+    return with_views(value, keyspace_->actors(),
                       [&](std::span<const LiveDotView> views) { return visit(leaf, views); });
   };
   scan_values(prefix, std::max(from, prefix), stored, [&](std::string_view leaf, const LiveDotView& live) {
@@ -459,14 +460,14 @@ void Transaction::scan_values(std::string_view prefix, std::string_view from,
     return pending(op.leaf, {{self_, pending_counter}, op.stamp, op.payload});
   };
   const auto scanned = may_have_opened(*scratch_, prefix)
-                           ? MergedScan(*scratch_, prefix, stored, put).run(keyspace_->leaves, from)
-                           : scan_unopened(*scratch_, keyspace_->leaves, prefix, from, stored);
+                           ? MergedScan(*scratch_, prefix, stored, put).run(keyspace_->leaves(), from)
+                           : scan_unopened(*scratch_, keyspace_->leaves(), prefix, from, stored);
   if (!scanned && !scratch_->error) scratch_->error = scanned.error();
 }
 
 std::string Transaction::step_back(std::string_view end, std::size_t count) const {
   sort_open_leaves(*scratch_);
-  const std::string stored = keyspace_->leaves.step_back(end, count);
+  const std::string stored = keyspace_->leaves().step_back(end, count);
   const auto leaf = std::max<std::string_view>(stored, step_back_in(scratch_->by_leaf, end, count));
   return std::string(scratch_->empty_ranges.begin_of(leaf).value_or(leaf));
 }

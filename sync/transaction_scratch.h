@@ -17,8 +17,8 @@
 #include "sync/agreed/request.h"
 #include "sync/arena.h"
 #include "sync/empty_ranges.h"
+#include "sync/keyspace/open_keyspace.h"
 #include "sync/run_edits.h"
-#include "sync/state/keyspace_state.h"
 #include "sync/transaction.h"
 #include "sync/vacant_range.h"
 

@@ -49,8 +49,8 @@ std::optional<Council::Order> Council::order_of(std::string_view name) const {
   if (keyspace == nullptr) return std::nullopt;
   Order order;
   order.keyspace = keyspace;
-  for (std::uint32_t actor = 0; actor < keyspace->actors.size(); ++actor)
-    if (is_common_actor(keyspace->actors[actor])) order.common = actor;
+  for (std::uint32_t actor = 0; actor < keyspace->actors().size(); ++actor)
+    if (is_common_actor(keyspace->actors()[actor])) order.common = actor;
   if (order.common == ActorTable::none) return std::nullopt;
   order.position = keyspace->version()[order.common];
   const auto read = [&](const std::string& leaf) {
@@ -114,7 +114,7 @@ Result<void> Council::vote_as(std::string_view name, const ActorId& id, Time now
         Errc::denied,
         fmt::format("this store has lost the vote of {}: call set_voters() on another voter", to_string(id)));
   early_.erase(std::string(name));
-  votes->write_as(votes->actors.find(id));
+  opened(*votes).writers.write_as(votes->actors().find(id));
   write_vote_leaf(*votes, vote_leaf(id), own->second.vote.to_bytes(), now);  // Takes the id to the disk.
   return {};
 }
@@ -130,7 +130,7 @@ void Council::forget(std::string_view name) {
 
 void Council::abandon(std::string_view name) {
   if (const auto order = order_of(name))
-    engine_.impl_->admission.abandoned_orders.insert(order->keyspace->actors[order->common]);
+    engine_.impl_->admission.abandoned_orders.insert(order->keyspace->actors()[order->common]);
 }
 
 std::vector<ActorId> Council::voters(std::string_view name) const {
@@ -152,7 +152,7 @@ Result<Transaction> Council::begin(std::string_view name, Time now) {
                    fmt::format("keyspace \"{}\" isn't here yet: connect to a replica that has it, or "
                                "create it with Replica::found()",
                                name));
-  Transaction open = engine_.begin_as(*order->keyspace, order->keyspace->actors[order->common],
+  Transaction open = engine_.begin_as(*order->keyspace, order->keyspace->actors()[order->common],
                                       engine_.impl_->clock.next_present(now.wall));
   open.scratch_->reads.emplace();
   return open;
@@ -225,7 +225,7 @@ Result<Request> Council::ask_for_voters(std::string_view name, std::vector<Actor
 // number would count as applied. So only even numbers leave early. A run uses odd ones until the positions of
 // earlier runs are decided, because the keyspace then lists their numbers.
 Result<void> Council::choose_number(const Order& order, RequestId& id, Time now) {
-  const bool even = early_of(order.keyspace->name).first.position().has_value();
+  const bool even = early_of(order.keyspace->name()).first.position().has_value();
   const Settled settled = settled_of(order, id.replica);
   while (may_leave_early(id) != even || settled.of(id.number) != Settled::Outcome::none)
     id.number = engine_.impl_->clock.next(now.wall);
@@ -234,22 +234,22 @@ Result<void> Council::choose_number(const Order& order, RequestId& id, Time now)
       Errc::limit,
       fmt::format(
           "the clock is behind this replica's last change to \"{}\": set the clock, or try again later",
-          order.keyspace->name));
+          order.keyspace->name()));
 }
 
 Result<Request> Council::publish(KeyspaceState& agreed, Request request, Time now) {
-  const Order order = *order_of(agreed.name);
+  const Order order = *order_of(agreed.name());
   request.base = order.position;
-  request.touched.name_order(agreed.actors[order.common]);
-  const auto self = voter(agreed.name, now);
+  request.touched.name_order(agreed.actors()[order.common]);
+  const auto self = voter(agreed.name(), now);
   if (!self) return tl::unexpected(self.error());
   request.id.replica = *self;
   if (const auto chosen = choose_number(order, request.id, now); !chosen)
     return tl::unexpected(chosen.error());
-  if (const auto checked = check_size(request.to_bytes().size(), agreed.name); !checked)
+  if (const auto checked = check_size(request.to_bytes().size(), agreed.name()); !checked)
     return tl::unexpected(checked.error());
-  own_[agreed.name].add(request);
-  asked_.insert(agreed.name);
+  own_[agreed.name()].add(request);
+  asked_.insert(agreed.name());
   return request;
 }
 
@@ -257,8 +257,8 @@ Result<Request> Council::prepare(Transaction&& transaction) const {
   const KeyspaceState& keyspace = *transaction.keyspace_;
   auto request = take(std::move(transaction));
   if (!request) return request;
-  request->base = order_of(keyspace.name)->position;
-  if (const auto checked = check_size(request->to_bytes().size(), keyspace.name); !checked)
+  request->base = order_of(keyspace.name())->position;
+  if (const auto checked = check_size(request->to_bytes().size(), keyspace.name()); !checked)
     return tl::unexpected(checked.error());
   return request;
 }
@@ -341,7 +341,7 @@ Council::Fate Council::fate(const Order& order, const Settled& settled, const Re
     return request.id.cancels == (outcome == Settled::Outcome::cancelled) ? Fate::applied : Fate::refused;
   if (settled.forgot(request.id.number)) return Fate::refused;
   if (request.base >= order.position) return Fate::open;
-  const RecentLog& log = order.keyspace->log;
+  const RecentLog& log = order.keyspace->log();
   if (!log.covers(order.common, request.base + 1, order.position)) return Fate::unknown;
   bool touched = false;
   log.for_each_name(order.common, request.base + 1, order.position,

@@ -36,7 +36,7 @@ std::vector<std::string> Council::keyspaces() const {
 }
 
 Council::Step Council::take_seat(const Order& order, KeyspaceState& votes, const ActorId& self, Time now) {
-  const std::string& name = order.keyspace->name;
+  const std::string& name = order.keyspace->name();
   if (!node_ || std::exchange(early_of(name).seated, self) == self || seat(name, self) == node_)
     return Step::none;
   write_vote_leaf(votes, seat_leaf(self), std::string(node_->begin(), node_->end()), now);
@@ -45,7 +45,7 @@ Council::Step Council::take_seat(const Order& order, KeyspaceState& votes, const
 
 Council::Step Council::remove_orphans(const Order& order, KeyspaceState& votes, Time now) {
   constexpr std::size_t rows_max = 1'024;  // Of one change, so that each can be pushed.
-  const std::string& name = order.keyspace->name;
+  const std::string& name = order.keyspace->name();
   const std::optional<ActorId> self = engine_.own_actor(votes);
   // A store that is opened only to be read stays as it is.
   if (!self || (!node_ && own_[name].is_empty()) || !orphans_[name].is_due(now.monotonic)) return Step::none;

@@ -9,7 +9,7 @@
 namespace syncline {
 
 void VoteBook::follow(const Engine& engine, const KeyspaceState& votes) {
-  const RecentLog& log = votes.log;
+  const RecentLog& log = votes.log();
   if (generation_ != engine.generation() || read_ < log.begin() || read_ > log.end())
     return read_all(engine, votes);
   for (; read_ < log.end(); ++read_) {
@@ -22,7 +22,7 @@ void VoteBook::follow(const Engine& engine, const KeyspaceState& votes) {
       // A voter removed orphans. Only the leaves show whether their owners have written them again.
       if (!row.has_payload && std::any_of(row.removed.begin(), row.removed.end(), is_foreign))
         return read_all(engine, votes);
-      take(row.leaf, {votes.actors[entry.actor], counter++}, row.has_payload ? &row.payload : nullptr);
+      take(row.leaf, {votes.actors()[entry.actor], counter++}, row.has_payload ? &row.payload : nullptr);
     }
   }
 }
@@ -36,7 +36,7 @@ void VoteBook::read_all(const Engine& engine, const KeyspaceState& votes) {
   });
   if (!read) return;  // The disk failed. The next call tries again.
   generation_ = engine.generation();
-  read_ = votes.log.end();
+  read_ = votes.log().end();
 }
 
 // Only the actor that a leaf names can vote or ask by it.

@@ -20,9 +20,9 @@ Council::Step Council::step(absl::FunctionRef<Time()> clock) {
     if (has_votes(name)) asked_.insert(agreed_by(name));
   };
   // The order has what is on disk. A vote that just came isn't, and the answer should share its commit.
-  for (const KeyspaceState* const keyspace : work.unrecorded) add(keyspace->name);
+  for (const KeyspaceState* const keyspace : work.unrecorded) add(keyspace->name());
   work.changes.for_each_since(
-      seen_, [&](const ChangeOrder::Item& item) { add(static_cast<const KeyspaceState&>(item).name); });
+      seen_, [&](const ChangeOrder::Item& item) { add(static_cast<const KeyspaceState&>(item).name()); });
   seen_ = work.changes.end();
   if (asked_.empty()) return Step::none;
   Step done = Step::none;
@@ -68,13 +68,13 @@ void Council::handle_proposal(const EarlyVote& proposal) {
 
 // Returns what this replica knows about the next decision.
 Poll Council::look(const Order& order, const KeyspaceState& votes) {
-  VoteBook& book = books_[order.keyspace->name];
+  VoteBook& book = books_[order.keyspace->name()];
   book.follow(engine_, votes);
   Poll poll(order.position, order.voters, order.last_maker);
   const std::optional<ActorId> self = engine_.own_actor(votes);
   for (const auto& [actor, known] : book.votes())
     // This replica's own vote counts when it can't be forgotten any more.
-    if (actor != self || votes.persisted_version()[votes.self()] >= known.counter)
+    if (actor != self || votes.persisted_version()[opened(votes).self()] >= known.counter)
       poll.add(actor, known.vote);
   return poll;
 }
@@ -85,7 +85,7 @@ Council::Step Council::decide(const Order& order, const KeyspaceState& votes, co
   const std::string* const bytes = poll.decision();
   const auto decision = bytes != nullptr ? Decision::from_bytes(*bytes) : std::nullopt;
   if (!decision || !apply(order, *decision, self, now)) return Step::none;
-  early_of(order.keyspace->name).first.note_decision(poll, self, order.keyspace->version()[order.common]);
+  early_of(order.keyspace->name()).first.note_decision(poll, self, order.keyspace->version()[order.common]);
   const bool is_awaited = std::any_of(decision->requests.begin(), decision->requests.end(),
                                       [&](const RequestId& id) { return !poll.is_voter(id.replica); });
   return is_awaited ? Step::awaited : Step::noted;
@@ -97,7 +97,7 @@ bool Council::can_commit_later() const {
   bool has_any = false;
   for (const KeyspaceState* const keyspace : engine.work.unrecorded) {
     if (!keyspace->has_record()) continue;
-    if (!is_agreed(keyspace->name) && !has_votes(keyspace->name)) return false;
+    if (!is_agreed(keyspace->name()) && !has_votes(keyspace->name())) return false;
     has_any = true;
   }
   return has_any;
@@ -105,7 +105,7 @@ bool Council::can_commit_later() const {
 
 // Writes this replica's requests for the others, unless this replica `proposes` them itself.
 Council::Step Council::publish(const Order& order, KeyspaceState& votes, bool proposes, Time now) {
-  const auto own = own_.find(order.keyspace->name);
+  const auto own = own_.find(order.keyspace->name());
   if (own == own_.end()) return Step::none;
   if (!proposes) own->second.release();
   Step done = Step::none;
@@ -123,7 +123,7 @@ bool Council::is_open(const Order& order, const Settled& settled, const Request&
   const bool may_ask = !writes_order(request) ||
                        std::binary_search(order.voters.begin(), order.voters.end(), request.id.replica);
   return may_ask && request.base <= order.position &&
-         request.touched.fits_order(order.keyspace->actors[order.common]) &&
+         request.touched.fits_order(order.keyspace->actors()[order.common]) &&
          fate(order, settled, request) == Fate::open;
 }
 
@@ -137,9 +137,9 @@ std::vector<const Request*> Council::open_requests(const Order& order) {
       known = settled.emplace(request.id.replica, settled_of(order, request.id.replica)).first;
     if (is_open(order, known->second, request)) open.push_back(&request);
   };
-  for (const auto& [replica, requests] : books_[order.keyspace->name].requests())
+  for (const auto& [replica, requests] : books_[order.keyspace->name()].requests())
     for (const auto& [number, request] : requests) add(request);
-  own_[order.keyspace->name].for_each_held(add);
+  own_[order.keyspace->name()].for_each_held(add);
   return open;
 }
 
@@ -152,10 +152,10 @@ bool Council::is_turn(const Order& order, const ActorId& self) {
   const auto count = static_cast<std::ptrdiff_t>(order.voters.size());
   const auto turn =
       static_cast<std::uint64_t>((place(self) - place(order.last_maker) % count + count) % count);
-  Insisted& insisted = insisted_[order.keyspace->name];
+  Insisted& insisted = insisted_[order.keyspace->name()];
   if (insisted.position != order.position) insisted = {order.position, {}};
   bool is_new = false;
-  for (const auto& [replica, requests] : books_[order.keyspace->name].requests()) {
+  for (const auto& [replica, requests] : books_[order.keyspace->name()].requests()) {
     for (const auto& [number, request] : requests) {
       if (request.attempts % order.voters.size() != turn) continue;
       if (request.attempts == 0 && self == order.last_maker) continue;  // It has the lowest ballot anyway.
@@ -185,11 +185,11 @@ Council::Step Council::vote(const Order& order, KeyspaceState& votes, const Acto
     });
     return decision.to_bytes();
   };
-  Early& early = early_of(order.keyspace->name);
+  Early& early = early_of(order.keyspace->name());
   Poll poll = look(order, votes);
   poll.offer(early.heard);
   if (early.first.position() != order.position) poll.forbid_first_ballot();
-  const auto& known = books_[order.keyspace->name].votes();
+  const auto& known = books_[order.keyspace->name()].votes();
   const Vote own = known.contains(self) ? known.at(self).vote : Vote();
   const auto next = poll.next_vote(self, own, wish, is_turn(order, self));
   if (!next) return Step::none;
@@ -199,7 +199,7 @@ Council::Step Council::vote(const Order& order, KeyspaceState& votes, const Acto
   if (!leaves_early || next->accepted != Ballot{0, self} || order.voters.size() == 1 ||
       bytes.size() > Proposal::bytes_max)
     return Step::spoken;
-  proposals_.push_back({votes.name, std::move(bytes)});
+  proposals_.push_back({votes.name(), std::move(bytes)});
   return Step::proposed;
 }
 
@@ -217,7 +217,7 @@ void Council::write_rows(Transaction& open, const Decision& decision) {
 // Makes the decided change. All replicas make the same one, because they have the same state before it.
 bool Council::apply(const Order& order, const Decision& decision, const ActorId& self, Time now) {
   engine_.impl_->clock.observe(decision.hlc, now.wall);
-  Transaction open = engine_.begin_as(*order.keyspace, order.keyspace->actors[order.common], decision.hlc);
+  Transaction open = engine_.begin_as(*order.keyspace, order.keyspace->actors()[order.common], decision.hlc);
   write_rows(open, decision);
   std::map<ActorId, Settled> settled;
   for (const RequestId& id : decision.requests)

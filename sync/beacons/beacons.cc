@@ -13,21 +13,21 @@ namespace {
 
 // Returns the last dots of the newest changes. A replica that has them has all others, too (I10).
 std::vector<Dot> newest_dots(const KeyspaceState& keyspace) {
-  std::vector<IndexedDot> last = keyspace.dependencies();
-  const std::uint32_t self = keyspace.self();
+  std::vector<IndexedDot> last = opened(keyspace).dependencies();
+  const std::uint32_t self = opened(keyspace).self();
   if (self != ActorTable::none && keyspace.version()[self] != 0)
     last.push_back({self, keyspace.version()[self]});
   // If there are too many, those of the oldest actors are left out.
   std::vector<Dot> dots;
   for (const IndexedDot& dot : std::span(last).last(std::min(last.size(), Beacon::dots_max)))
-    dots.push_back({keyspace.actors[dot.actor], dot.counter});
+    dots.push_back({keyspace.actors()[dot.actor], dot.counter});
   return dots;
 }
 
 auto dots_on_disk(const KeyspaceState& keyspace) {
   return [&keyspace](std::span<const Dot> dots) {
     return std::all_of(dots.begin(), dots.end(), [&](const Dot& dot) {
-      const std::uint32_t actor = keyspace.actors.find(dot.actor);
+      const std::uint32_t actor = keyspace.actors().find(dot.actor);
       return actor != ActorTable::none && keyspace.persisted_version()[actor] >= dot.counter;
     });
   };
@@ -43,7 +43,7 @@ Beacons& Engine::beacons() { return impl_->beacons; }
 
 void Beacons::set_own(const KeyspaceState& keyspace, std::string value, Millis now) {
   if (!sender_) sender_ = ids_.draw();
-  table_.offer(keyspace.name, {{}, *sender_}, {}, {++number_, newest_dots(keyspace), std::move(value), now},
+  table_.offer(keyspace.name(), {{}, *sender_}, {}, {++number_, newest_dots(keyspace), std::move(value), now},
                dots_on_disk(keyspace));
 }
 
@@ -54,7 +54,7 @@ void Beacons::clear_own(std::string_view keyspace) {
 void Beacons::offer(const KeyspaceState& keyspace, const BeaconKey& key, const BeaconRoute& route,
                     BeaconContent content) {
   if (key.sender != sender_)
-    table_.offer(keyspace.name, key, route, std::move(content), dots_on_disk(keyspace));
+    table_.offer(keyspace.name(), key, route, std::move(content), dots_on_disk(keyspace));
 }
 
 void Beacons::tend(Millis now) {
@@ -62,7 +62,7 @@ void Beacons::tend(Millis now) {
   if (table_.empty()) return;
   changes_.for_each_since(seen, [this](ChangeOrder::Item& item) {
     const auto& keyspace = static_cast<const KeyspaceState&>(item);
-    table_.release(keyspace.name, dots_on_disk(keyspace));
+    table_.release(keyspace.name(), dots_on_disk(keyspace));
   });
   for (const std::string& name : table_.handle_timeout(now))
     set_own(*keyspaces_.find(name), table_.entries(name).at({{}, *sender_}).newest().value, now);

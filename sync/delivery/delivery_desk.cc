@@ -38,7 +38,7 @@ bool has_delivery(std::string_view keyspace) {
 
 DeliveryDesk& Engine::delivery_desk() { return impl_->desk; }
 
-HubView DeliveryDesk::view_of_all(const KeyspaceState& keyspace) const {
+HubView DeliveryDesk::view_of_all(const OpenKeyspace& keyspace) const {
   HubView all;
   for (const HubViewer* const hub : hubs_) {
     const HubView view = hub->view_of(keyspace);
@@ -57,22 +57,23 @@ HubView DeliveryDesk::view_of_all(const KeyspaceState& keyspace) const {
 
 // ---- for the replica ----
 
-Delivery DeliveryDesk::state_of(const KeyspaceState& keyspace, Time now) {
+Delivery DeliveryDesk::state_of(const KeyspaceState& state, Time now) {
+  const OpenKeyspace& keyspace = opened(state);
   const DeliveryFacts& facts = keyspace.delivery;
   const HubView view = view_of_all(keyspace);
   Delivery delivery;
-  delivery.keyspace = keyspace.name;
+  delivery.keyspace = keyspace.name();
   delivery.loaded = facts.is_loaded();
   // A hub counts once it has answered, or a restored one would seem to have all that it acknowledged.
   delivery.connected = view.stance != HubView::Stance::absent &&
                        (view.stance != HubView::Stance::undecided || view.has || !delivery.loaded);
   delivery.access = view.access ? view.access : facts.access();
-  delivery.progress = keyspace.pass_progress(now.monotonic);
-  const std::vector<IndexedRange> dots = facts.waiting(keyspace);
+  delivery.progress = keyspace.passes.progress(now.monotonic);
+  const std::vector<IndexedRange> dots = facts.waiting();
   if (dots.empty()) {
-    counts_.erase(keyspace.name);
+    counts_.erase(keyspace.name());
   } else {
-    delivery.waiting = counts_[keyspace.name].of(dots, keyspace.log);
+    delivery.waiting = counts_[keyspace.name()].of(dots, keyspace.log());
   }
   const std::optional<Obstacle> obstacle = view.obstacle ? view.obstacle : facts.obstacle();
   if (obstacle && (!dots.empty() || (stops_reading(*obstacle) && view.stance != HubView::Stance::serves)))
@@ -82,59 +83,62 @@ Delivery DeliveryDesk::state_of(const KeyspaceState& keyspace, Time now) {
   return delivery;
 }
 
-std::optional<Obstacle> DeliveryDesk::obstacle_to_loading(const KeyspaceState& keyspace) const {
+std::optional<Obstacle> DeliveryDesk::obstacle_to_loading(const KeyspaceState& state) const {
+  const OpenKeyspace& keyspace = opened(state);
   const HubView view = view_of_all(keyspace);
   if (view.stance == HubView::Stance::serves || !view.obstacle || !stops_reading(*view.obstacle))
     return std::nullopt;
   return view.obstacle;
 }
 
-Version DeliveryDesk::delivered(const KeyspaceState& keyspace) const {
+Version DeliveryDesk::delivered(const KeyspaceState& state) const {
+  const OpenKeyspace& keyspace = opened(state);
   if (keyspace.delivery.awaits_first_sync() && !has_met_hub(keyspace)) return {};
-  const std::vector<IndexedRange> dots = keyspace.delivery.waiting(keyspace);
+  const std::vector<IndexedRange> dots = keyspace.delivery.waiting();
   std::vector<Version::Entry> entries;
   for (IndexedDot last : keyspace.version().since({})) {
     for (const IndexedRange& range : dots)
       if (range.actor == last.actor) last.counter = std::min(last.counter, range.counter - 1);
-    if (last.counter > 0) entries.emplace_back(keyspace.actors[last.actor], last.counter);
+    if (last.counter > 0) entries.emplace_back(keyspace.actors()[last.actor], last.counter);
   }
   return Version::of(std::move(entries));
 }
 
-bool DeliveryDesk::has_met_hub(const KeyspaceState& keyspace) const {
+bool DeliveryDesk::has_met_hub(const KeyspaceState& state) const {
+  const OpenKeyspace& keyspace = opened(state);
   return is_denied_ || keyspace.delivery.has_met_hub() || keyspace.deliveries.access() < Access::carry;
 }
 
-bool DeliveryDesk::is_device(const KeyspaceState& keyspace) const {
-  return !work_.is_hub && !keyspace.own_work.borrowed_at() &&
+bool DeliveryDesk::is_device(const KeyspaceState& state) const {
+  const OpenKeyspace& keyspace = opened(state);
+  return !names_.is_hub && !keyspace.own_work.borrowed_at() &&
          (has_met_hub(keyspace) || keyspace.deliveries.are_tracked());
 }
 
 void DeliveryDesk::note_denied() {
-  if (work_.is_hub || !hubs_.empty()) return;
+  if (names_.is_hub || !hubs_.empty()) return;
   is_denied_ = true;
   note_links_changed();
   for (const auto& keyspace : keyspaces_.all())
-    if (has_delivery(keyspace->name)) review(*keyspace);
+    if (has_delivery(keyspace->name())) review(*keyspace);
 }
 
 void DeliveryDesk::record_all() {
   for (const auto& keyspace : keyspaces_.all())
-    if (keyspace->delivery.is_record_outdated(*keyspace)) keyspace->note_delivery();
+    if (keyspace->delivery.is_record_outdated()) keyspace->delivery.note_changed();
 }
 
 void DeliveryDesk::collect_news(bool on) {
   if (!on) news_.reset();
-  if (on && !news_) news_ = News{{}, work_.changes.end(), revision_};
+  if (on && !news_) news_ = News{{}, changes_.end(), revision_};
 }
 
 std::set<std::string> DeliveryDesk::take_news() {
   if (!news_) return {};
   if (std::exchange(news_->revision_seen, revision_) != revision_)
     for (const auto& keyspace : keyspaces_.all()) note_news(*keyspace);
-  work_.changes.for_each_since(
-      std::exchange(news_->changes_seen, work_.changes.end()),
-      [this](ChangeOrder::Item& item) { note_news(static_cast<KeyspaceState&>(item)); });
+  changes_.for_each_since(std::exchange(news_->changes_seen, changes_.end()),
+                          [this](ChangeOrder::Item& item) { note_news(static_cast<OpenKeyspace&>(item)); });
   return std::exchange(news_->names, {});
 }
 
@@ -150,38 +154,38 @@ void DeliveryDesk::remove_hub(const HubViewer& hub) {
   if (std::erase(hubs_, &hub) > 0) note_links_changed();
 }
 
-void DeliveryDesk::note_news(const KeyspaceState& keyspace) {
-  if (news_ && has_delivery(keyspace.name)) news_->names.insert(keyspace.name);
+void DeliveryDesk::note_news(const OpenKeyspace& keyspace) {
+  if (news_ && has_delivery(keyspace.name())) news_->names.insert(keyspace.name());
 }
 
-void DeliveryDesk::note_first_sync(KeyspaceState& keyspace) {
+void DeliveryDesk::note_first_sync(OpenKeyspace& keyspace) {
   if (!keyspace.delivery.awaits_first_sync()) return;
   const bool needs_record =
       !keyspace.in_memory() && (keyspace.delivery.has_met_hub() || keyspace.has_record());
   if (!needs_record && !keyspace.is_persisted()) return;  // The session looks again after the commit.
   keyspace.delivery.note_first_sync(needs_record);
-  if (needs_record) keyspace.note_delivery();
+  if (needs_record) keyspace.delivery.note_changed();
   note_news(keyspace);
 }
 
-void DeliveryDesk::note_at_hub(KeyspaceState& keyspace, const LocalVersion& hub) {
+void DeliveryDesk::note_at_hub(OpenKeyspace& keyspace, const LocalVersion& hub) {
   DeliveryFacts& facts = keyspace.delivery;
   const auto has_arrived = [&](const IndexedRange& range) { return hub.contains(range.first()); };
   std::vector<IndexedRange> dots;
-  if (facts.obstacle() || work_.stores_pending) dots = facts.waiting(keyspace);
+  if (facts.obstacle() || stores_pending_) dots = facts.waiting();
   facts.raise(hub);
   if (std::none_of(dots.begin(), dots.end(), has_arrived)) return;
-  if (facts.set_obstacle(std::nullopt) || facts.waiting(keyspace).empty()) keyspace.note_delivery();
+  if (facts.set_obstacle(std::nullopt) || facts.waiting().empty()) keyspace.delivery.note_changed();
 }
 
-void DeliveryDesk::review(KeyspaceState& keyspace) {
+void DeliveryDesk::review(OpenKeyspace& keyspace) {
   DeliveryFacts& facts = keyspace.delivery;
   const HubView view = view_of_all(keyspace);
   bool is_news = view.access && facts.set_access(*view.access);
   if (view.has && !view.has->includes(facts.at_hubs())) {
-    const std::vector<IndexedRange> before = facts.waiting(keyspace);
+    const std::vector<IndexedRange> before = facts.waiting();
     facts.lower(*view.has);
-    is_news = is_news || facts.waiting(keyspace) != before;
+    is_news = is_news || facts.waiting() != before;
   }
   // Without a new verdict, an obstacle stays unless the links contradict it.
   const bool is_let_in = view.access > Access::none && facts.obstacle() == Obstacle::no_access;
@@ -196,11 +200,11 @@ void DeliveryDesk::review(KeyspaceState& keyspace) {
   // A hub creates no keyspace for a reader, so this one is empty.
   if (view.stance == HubView::Stance::declines && view.obstacle == Obstacle::read_only)
     note_first_sync(keyspace);
-  if (is_news) keyspace.note_delivery();
+  if (is_news) keyspace.delivery.note_changed();
   note_news(keyspace);
 }
 
-bool DeliveryDesk::has_active_hub(const KeyspaceState& keyspace) const {
+bool DeliveryDesk::has_active_hub(const OpenKeyspace& keyspace) const {
   return std::any_of(hubs_.begin(), hubs_.end(), [&](const HubViewer* hub) {
     if (hub->is_reserve()) return false;
     const HubView view = hub->view_of(keyspace);
@@ -211,12 +215,12 @@ bool DeliveryDesk::has_active_hub(const KeyspaceState& keyspace) const {
 bool DeliveryDesk::has_waiting() const {
   const auto all = keyspaces_.all();
   return std::any_of(all.begin(), all.end(), [](const auto& keyspace) {
-    return has_delivery(keyspace->name) && !keyspace->delivery.waiting(*keyspace).empty();
+    return has_delivery(keyspace->name()) && !keyspace->delivery.waiting().empty();
   });
 }
 
-void DeliveryDesk::forget(const KeyspaceState& keyspace) {
-  counts_.erase(keyspace.name);
+void DeliveryDesk::forget(const OpenKeyspace& keyspace) {
+  counts_.erase(keyspace.name());
   note_news(keyspace);
 }
 

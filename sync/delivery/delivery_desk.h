@@ -24,9 +24,11 @@
 
 namespace syncline {
 
+class ChangeOrder;
 class KeyspaceState;
 class KeyspaceTable;
-struct KeyspaceWork;
+struct OpenKeyspace;
+struct OwnNames;
 
 // Returns false for the keyspaces that belong to Syncline.
 SYNCLINE_EXPORT bool has_delivery(std::string_view keyspace);
@@ -49,7 +51,7 @@ struct HubView {
 // A link to a hub, as the desk sees it.
 class HubViewer {
  public:
-  virtual HubView view_of(const KeyspaceState& keyspace) const = 0;
+  virtual HubView view_of(const OpenKeyspace& keyspace) const = 0;
   // Returns whether the hub is only a reserve.
   virtual bool is_reserve() const = 0;
 
@@ -59,18 +61,20 @@ class HubViewer {
 
 class SYNCLINE_EXPORT DeliveryDesk {
  public:
-  DeliveryDesk(const KeyspaceTable& keyspaces, KeyspaceWork& work) : keyspaces_(keyspaces), work_(work) {}
+  DeliveryDesk(const KeyspaceTable& keyspaces, ChangeOrder& changes, const OwnNames& names,
+               bool stores_pending)
+      : keyspaces_(keyspaces), changes_(changes), names_(names), stores_pending_(stores_pending) {}
 
   // ---- for the replica ----
-  Delivery state_of(const KeyspaceState& keyspace, Time now);
+  Delivery state_of(const KeyspaceState& state, Time now);
   // Returns why the first sync can't come now. Leaves out what only earlier links have said.
-  std::optional<Obstacle> obstacle_to_loading(const KeyspaceState& keyspace) const;
+  std::optional<Obstacle> obstacle_to_loading(const KeyspaceState& state) const;
   // Returns the keyspace's version without the changes that wait.
-  Version delivered(const KeyspaceState& keyspace) const;
+  Version delivered(const KeyspaceState& state) const;
   // Returns whether a hub has served or refused the keyspace, with this replica as its device.
-  bool has_met_hub(const KeyspaceState& keyspace) const;
+  bool has_met_hub(const KeyspaceState& state) const;
   // Returns whether this replica is known to be a device, and isn't a front in the keyspace.
-  bool is_device(const KeyspaceState& keyspace) const;
+  bool is_device(const KeyspaceState& state) const;
   // Notes that a hub doesn't let this device in. This holds until a hub does.
   void note_denied();
   // Makes the next record say what hubs have acknowledged. Otherwise that waits for a keyspace's next change.
@@ -85,24 +89,26 @@ class SYNCLINE_EXPORT DeliveryDesk {
   // Notes that a link's view of any keyspace may have changed. revision() grows with that.
   void note_links_changed() { ++revision_; }
   std::uint64_t revision() const { return revision_; }
-  void note_news(const KeyspaceState& keyspace);
-  void note_first_sync(KeyspaceState& keyspace);
+  void note_news(const OpenKeyspace& keyspace);
+  void note_first_sync(OpenKeyspace& keyspace);
   // Notes that a hub of this device has this version on disk.
-  void note_at_hub(KeyspaceState& keyspace, const LocalVersion& hub);
+  void note_at_hub(OpenKeyspace& keyspace, const LocalVersion& hub);
   // Brings the keyspace's facts up to date with all links.
-  void review(KeyspaceState& keyspace);
+  void review(OpenKeyspace& keyspace);
   // Returns whether a hub that is no reserve shares the keyspace, and isn't known to refuse its changes.
-  bool has_active_hub(const KeyspaceState& keyspace) const;
+  bool has_active_hub(const OpenKeyspace& keyspace) const;
   // Returns whether own changes wait in any keyspace. O(keyspaces).
   bool has_waiting() const;
   // Notes that the keyspace is dropped, or that its dots were taken back.
-  void forget(const KeyspaceState& keyspace);
+  void forget(const OpenKeyspace& keyspace);
 
  private:
-  HubView view_of_all(const KeyspaceState& keyspace) const;
+  HubView view_of_all(const OpenKeyspace& keyspace) const;
 
   const KeyspaceTable& keyspaces_;
-  KeyspaceWork& work_;
+  ChangeOrder& changes_;
+  const OwnNames& names_;
+  const bool stores_pending_;
   std::vector<const HubViewer*> hubs_;
   bool is_denied_ = false;
   std::uint64_t revision_ = 0;

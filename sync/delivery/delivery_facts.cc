@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "crdt/bytes.h"
-#include "sync/state/keyspace_state.h"
 
 namespace syncline {
 namespace {
@@ -23,9 +22,9 @@ bool DeliveryFacts::set_obstacle(std::optional<Obstacle> obstacle, std::string_v
   return true;
 }
 
-void DeliveryFacts::infer_first_sync(const KeyspaceState& keyspace) {
-  for (const IndexedDot& last : keyspace.version().since({}))
-    if (!is_own(keyspace, last) && keyspace.own_work.find(last) == nullptr) first_sync_ = FirstSync::done;
+void DeliveryFacts::infer_first_sync() {
+  for (const IndexedDot& last : keyspace_.version().since({}))
+    if (!is_own(last) && writers_.work().find(last) == nullptr) first_sync_ = FirstSync::done;
 }
 
 // ---- what hubs have ----
@@ -44,43 +43,41 @@ void DeliveryFacts::lower(const LocalVersion& hubs) {
   at_hubs_.meet(hubs);
 }
 
-std::vector<IndexedRange> DeliveryFacts::waiting(const KeyspaceState& keyspace) const {
-  if (knows_hubs_) return own_beyond(keyspace, at_hubs_);
-  if (!awaits_first_sync() || !has_met_hub()) return keyspace.pending_dots();
+std::vector<IndexedRange> DeliveryFacts::waiting() const {
+  if (knows_hubs_) return own_beyond(at_hubs_);
+  if (!awaits_first_sync() || !has_met_hub()) return writers_.pending_dots();
   // No hub has served the keyspace. The pending dots would leave out what the log no longer has.
   std::vector<IndexedRange> all;
-  for (const IndexedDot& last : keyspace.version().since({})) all.push_back({last.actor, 1, last.counter});
+  for (const IndexedDot& last : keyspace_.version().since({})) all.push_back({last.actor, 1, last.counter});
   return all;
 }
 
-std::vector<IndexedRange> DeliveryFacts::own_beyond(const KeyspaceState& keyspace,
-                                                    const LocalVersion& hub) const {
+std::vector<IndexedRange> DeliveryFacts::own_beyond(const LocalVersion& hub) const {
   std::vector<IndexedRange> dots;
-  for (const IndexedDot& last : keyspace.version().since(hub))
-    if (is_own(keyspace, last))
-      dots.push_back({last.actor, hub[last.actor] + 1, last.counter - hub[last.actor]});
+  for (const IndexedDot& last : keyspace_.version().since(hub))
+    if (is_own(last)) dots.push_back({last.actor, hub[last.actor] + 1, last.counter - hub[last.actor]});
   return dots;
 }
 
 // After a restart, the store may have another actor, and neither its name nor its log yet.
-bool DeliveryFacts::is_own(const KeyspaceState& keyspace, const IndexedDot& last) const {
+bool DeliveryFacts::is_own(const IndexedDot& last) const {
   const auto has_actor = [&](const IndexedRange& range) { return range.actor == last.actor; };
-  if (last.actor == keyspace.self() || keyspace.lent.has(last.actor) || keyspace.is_mine(last.actor) ||
+  if (last.actor == writers_.self() || writers_.lent().has(last.actor) || writers_.is_mine(last.actor) ||
       std::any_of(recorded_.begin(), recorded_.end(), has_actor))
     return true;
-  const auto entry = keyspace.log.find(last.actor, last.counter);
+  const auto entry = keyspace_.log().find(last.actor, last.counter);
   return entry && entry->is_own();
 }
 
 // ---- records ----
 
-std::string DeliveryFacts::to_bytes(const KeyspaceState& keyspace) const {
+std::string DeliveryFacts::to_bytes() const {
   if (!has_met_hub()) return {};
   std::string bytes(facts_mark);
   put_varint(bytes, awaits_first_sync() ? 0U : 1U);
   put_varint(bytes, access_ ? static_cast<std::uint64_t>(*access_) + 1 : 0);
   put_varint(bytes, number_of(obstacle_));
-  const std::vector<IndexedRange> dots = waiting(keyspace);
+  const std::vector<IndexedRange> dots = waiting();
   put_varint(bytes, dots.size());
   for (const IndexedRange& range : dots) {
     put_varint(bytes, range.actor);
@@ -93,7 +90,7 @@ std::string DeliveryFacts::to_bytes(const KeyspaceState& keyspace) const {
   return bytes;
 }
 
-Result<std::string_view> DeliveryFacts::restore(std::string_view bytes, const KeyspaceState& keyspace) {
+Result<std::string_view> DeliveryFacts::restore(std::string_view bytes) {
   if (!bytes.starts_with(facts_mark)) return bytes;
   const auto damaged = [] { return failure(Errc::damaged, "the stored state of delivery can't be read"); };
   ByteReader in(bytes.substr(facts_mark.size()));
@@ -106,16 +103,16 @@ Result<std::string_view> DeliveryFacts::restore(std::string_view bytes, const Ke
   if (*loaded != 0) first_sync_ = FirstSync::done;
   if (*access != 0) access_ = static_cast<Access>(*access - 1);
   obstacle_ = obstacle_from(*obstacle);
-  raise(keyspace.version());
+  raise(keyspace_.version());
   for (std::uint64_t left = *count; left > 0; --left) {
     const auto index = in.varint();
     const auto had = in.varint();
-    if (!index || !had || *index >= keyspace.actors.size()) return damaged();
+    if (!index || !had || *index >= keyspace_.actors().size()) return damaged();
     const auto actor = static_cast<std::uint32_t>(*index);
     if (*had >= at_hubs_[actor]) continue;
     at_hubs_.forget(actor);
     at_hubs_.raise(actor, *had);
-    recorded_.push_back({actor, *had + 1, keyspace.version()[actor] - *had});
+    recorded_.push_back({actor, *had + 1, keyspace_.version()[actor] - *had});
   }
   if (obstacle_ == Obstacle::forbidden) {
     const auto sentence = in.take(in.varint().value_or(bytes.size()));
@@ -125,18 +122,16 @@ Result<std::string_view> DeliveryFacts::restore(std::string_view bytes, const Ke
   return in.rest();
 }
 
-std::string DeliveryFacts::begin_record(const KeyspaceState& keyspace, std::uint64_t sequence) {
+std::string DeliveryFacts::begin_record(std::uint64_t sequence) {
   if (first_sync_ == FirstSync::merged) {
     first_sync_ = FirstSync::recorded;
     first_sync_record_ = sequence;
   }
-  if (has_met_hub()) recorded_ = waiting(keyspace);
-  return to_bytes(keyspace);
+  if (has_met_hub()) recorded_ = waiting();
+  return to_bytes();
 }
 
-bool DeliveryFacts::is_record_outdated(const KeyspaceState& keyspace) const {
-  return has_met_hub() && recorded_ != waiting(keyspace);
-}
+bool DeliveryFacts::is_record_outdated() const { return has_met_hub() && recorded_ != waiting(); }
 
 void DeliveryFacts::handle_persisted(std::uint64_t sequence, bool has_changes) {
   if (first_sync_ == FirstSync::recorded && sequence >= first_sync_record_) first_sync_ = FirstSync::done;

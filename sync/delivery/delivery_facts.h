@@ -14,14 +14,19 @@
 
 #include "crdt/error.h"
 #include "sync/delivery.h"
-#include "sync/state/local_version.h"
+#include "sync/own/writers.h"
 
 namespace syncline {
 
-class KeyspaceState;
-
 class DeliveryFacts {
  public:
+  DeliveryFacts(KeyspaceState& keyspace, const Writers& writers) : keyspace_(keyspace), writers_(writers) {}
+
+  // Makes sessions and the next record look at the facts.
+  void note_changed() {
+    keyspace_.note_change();
+    keyspace_.note_unrecorded();
+  }
   // Returns whether a hub has served or refused this keyspace, with this replica as its device.
   bool has_met_hub() const { return access_ || obstacle_; }
   std::optional<Access> access() const { return access_; }
@@ -39,7 +44,7 @@ class DeliveryFacts {
     first_sync_ = needs_record ? FirstSync::merged : FirstSync::done;
   }
   // For a store of an earlier release: takes changes of other writers for the first sync.
-  void infer_first_sync(const KeyspaceState& keyspace);
+  void infer_first_sync();
 
   // ---- what hubs have ----
   const LocalVersion& at_hubs() const { return at_hubs_; }
@@ -47,9 +52,9 @@ class DeliveryFacts {
   // Notes that the hubs have no more than this, whatever they acknowledged before.
   void lower(const LocalVersion& hubs);
   // Returns the own dots that no hub is known to have.
-  std::vector<IndexedRange> waiting(const KeyspaceState& keyspace) const;
+  std::vector<IndexedRange> waiting() const;
   // Returns the own dots that this version lacks.
-  std::vector<IndexedRange> own_beyond(const KeyspaceState& keyspace, const LocalVersion& hub) const;
+  std::vector<IndexedRange> own_beyond(const LocalVersion& hub) const;
 
   // ---- a change that a breaking link may never finish ----
   // Notes that a link has pushed a large change that the hub needs next.
@@ -64,13 +69,13 @@ class DeliveryFacts {
 
   // ---- records; docs/protocol/ describes the bytes ----
   // Returns what stands at the start of KeyspaceRecord::unsent. Empty unless has_met_hub().
-  std::string to_bytes(const KeyspaceState& keyspace) const;
+  std::string to_bytes() const;
   // Reads to_bytes() at the start of `bytes`, and returns the rest. Fails as `damaged`.
-  Result<std::string_view> restore(std::string_view bytes, const KeyspaceState& keyspace);
+  Result<std::string_view> restore(std::string_view bytes);
   // Like to_bytes(), for the record with this number.
-  std::string begin_record(const KeyspaceState& keyspace, std::uint64_t sequence);
+  std::string begin_record(std::uint64_t sequence);
   // Returns whether the last record names other waiting dots than waiting() does now.
-  bool is_record_outdated(const KeyspaceState& keyspace) const;
+  bool is_record_outdated() const;
   // `has_changes` says whether the record raised the version.
   void handle_persisted(std::uint64_t sequence, bool has_changes);
   // Notes that a commit has failed, so that the keyspace is back at this version.
@@ -83,8 +88,10 @@ class DeliveryFacts {
   enum class FirstSync : std::uint8_t { awaited, merged, recorded, done };
   static constexpr std::uint8_t failures_max = 2;
 
-  bool is_own(const KeyspaceState& keyspace, const IndexedDot& last) const;
+  bool is_own(const IndexedDot& last) const;
 
+  KeyspaceState& keyspace_;
+  const Writers& writers_;
   LocalVersion at_hubs_;
   std::vector<IndexedRange> recorded_;  // waiting() of the last record.
   std::unique_ptr<std::string> rule_;   // See Delivery::rule. Null in most keyspaces.

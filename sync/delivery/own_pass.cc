@@ -17,7 +17,7 @@ class DeviceSurplus {
 
   // Takes the device's counter of an actor. Call it once for each actor.
   void add(const ActorId& actor, std::uint64_t counter) {
-    const std::uint32_t index = keyspace_.state.actors.find(actor);
+    const std::uint32_t index = keyspace_.state.actors().find(actor);
     if (index != ActorTable::none && counter <= keyspace_.state.version()[index]) return;
     if (!keyspace_.link.peer.rules().covers(actor)) {
       is_own_ = false;
@@ -32,9 +32,9 @@ class DeviceSurplus {
   [[nodiscard]] bool fits_quota(Time now) const {
     auto& core = keyspace_.link.core;
     for (const auto& [name, added] : new_actors_) {
-      const std::size_t known = keyspace_.state.actors_of(name);
+      const std::size_t known = actors_of(keyspace_.state, name);
       for (std::size_t count = known; count < known + added; ++count) {
-        const auto answer = core.admission.quotas.add_actor(name, keyspace_.state.name, count,
+        const auto answer = core.admission.quotas.add_actor(name, keyspace_.state.name(), count,
                                                             core.options.begun_by_name, now.monotonic);
         if (answer != NameQuotas::Answer::allowed) return false;
       }
@@ -51,30 +51,30 @@ class DeviceSurplus {
 
 // A damaged hub takes none, because a pass also repairs lost leaves.
 bool is_open_to_own_pass(const LinkedKeyspace& keyspace) {
-  const KeyspaceState& state = keyspace.state;
-  return keyspace.terms.peer == Access::write && has_delivery(state.name) && !is_agreed(state.name) &&
-         !keyspace.link.core.takes_nothing(state) && state.leaves.lost().waiting() == 0 &&
-         !state.leaf_digests.is_distrusted() && !keyspace.border.is_shut();
+  const OpenKeyspace& state = keyspace.state;
+  return keyspace.terms.peer == Access::write && has_delivery(state.name()) && !is_agreed(state.name()) &&
+         !keyspace.link.core.takes_nothing(state) && state.leaves().lost().waiting() == 0 &&
+         !state.leaf_digests().is_distrusted() && !keyspace.border.is_shut();
 }
 
-const ActorId& id_in_pass(const KeyspaceState& state, const StagedPass& pass, std::uint32_t number) {
-  return number < pass.actors.known() ? state.actors[number] : pass.actors.stranger(number);
+const ActorId& id_in_pass(const OpenKeyspace& state, const StagedPass& pass, std::uint32_t number) {
+  return number < pass.actors.known() ? state.actors()[number] : pass.actors.stranger(number);
 }
 
 // A merge keeps a known dot that returns at another leaf or with a greater payload, because it takes the dot
 // for a reused one. A device must not write under other names in this way. No mark of expiry is its own.
 Result<bool> forges_dot(const LinkedKeyspace& keyspace, const StagedPass& pass, std::string_view leaf,
                         std::string_view value) {
-  const KeyspaceState& state = keyspace.state;
+  const OpenKeyspace& state = keyspace.state;
   std::map<IndexedDot, Payload> of_others;
   for_each_live_in(value, [&](const IndexedLive& live) {
     const ActorId& actor = id_in_pass(state, pass, live.dot.actor);
     if (keyspace.link.peer.rules().covers(actor) && !leaf.starts_with(expiry_marks_prefix)) return;
-    of_others[{state.actors.find(actor), live.dot.counter}] = {live.payload.stamp,
-                                                               std::string(live.payload.bytes)};
+    of_others[{state.actors().find(actor), live.dot.counter}] = {live.payload.stamp,
+                                                                 std::string(live.payload.bytes)};
   });
   if (of_others.empty()) return false;
-  const auto here = state.leaves.find_for_write(leaf);
+  const auto here = state.leaves().find_for_write(leaf);
   if (!here) return tl::unexpected(here.error());
   bool is_forged = false;
   for_each_live_in(here->value, [&](const IndexedLive& live) {
@@ -84,7 +84,7 @@ Result<bool> forges_dot(const LinkedKeyspace& keyspace, const StagedPass& pass, 
       is_forged = true;
   });
   for (const auto& [dot, payload] : of_others)
-    if (!state.version().contains(dot) || state.is_named_elsewhere(leaf, dot)) is_forged = true;
+    if (!state.version().contains(dot) || is_named_elsewhere(state, leaf, dot)) is_forged = true;
   return is_forged;
 }
 
@@ -93,7 +93,7 @@ Result<bool> forges_dot(const LinkedKeyspace& keyspace, const StagedPass& pass, 
 bool answer_own_pass(const LinkedKeyspace& keyspace, const PeerKnowledge& peer, Time now) {
   if (keyspace.terms.peer != Access::write) return false;
   LinkObstacles& obstacles = keyspace.link.obstacles;
-  const std::string& name = keyspace.state.name;
+  const std::string& name = keyspace.state.name();
   auto answer = LinkObstacles::OwnPass::no;
   if (obstacles.of(name).pass_heard && peer.has_version() && is_open_to_own_pass(keyspace)) {
     DeviceSurplus surplus(keyspace);

@@ -28,7 +28,7 @@ void RefusalTalk::handle(const std::vector<Keyspaces::Refusal>& refusals) {
   for (const auto& [name, cause] : refusals) {
     if (!has_delivery(name) || link_.is_inner()) continue;
     if (is_device()) {
-      KeyspaceState* const keyspace = link_.core.keyspaces.find(name);
+      OpenKeyspace* const keyspace = link_.core.keyspaces.find(name);
       if (keyspace == nullptr || !shared_.lists().has_announced(keyspace->place)) continue;
       if (link_.obstacles.set_heard(name, cause)) keyspace->note_change();
     } else if (link_.peer.is_attached() &&
@@ -50,18 +50,18 @@ void RefusalTalk::look(Time now) {
   shared_.look_for_changes();
   DeliveryDesk& desk = link_.core.desk;
   ChangeOrder& changes = link_.core.work.changes;
-  std::vector<KeyspaceState*> troubled;
-  const auto look_at = [&](KeyspaceState& each) {
-    if (each.delivery.obstacle() || !link_.obstacles.of(each.name).empty()) troubled.push_back(&each);
+  std::vector<OpenKeyspace*> troubled;
+  const auto look_at = [&](OpenKeyspace& each) {
+    if (each.delivery.obstacle() || !link_.obstacles.of(each.name()).empty()) troubled.push_back(&each);
   };
   changes.for_each_since(std::exchange(changes_seen_, changes.end()),
-                         [&](ChangeOrder::Item& item) { look_at(static_cast<KeyspaceState&>(item)); });
+                         [&](ChangeOrder::Item& item) { look_at(static_cast<OpenKeyspace&>(item)); });
   if (std::exchange(revision_seen_, desk.revision()) != desk.revision())
     for (const auto& each : link_.core.keyspaces.all()) look_at(*each);
-  for (KeyspaceState* const each : troubled) {
+  for (OpenKeyspace* const each : troubled) {
     desk.review(*each);
-    const bool is_refused = each->delivery.obstacle() && !each->delivery.waiting(*each).empty();
-    link_.obstacles.say(each->name, is_refused ? view_of(*each).obstacle : std::nullopt);
+    const bool is_refused = each->delivery.obstacle() && !each->delivery.waiting().empty();
+    link_.obstacles.say(each->name(), is_refused ? view_of(*each).obstacle : std::nullopt);
   }
 }
 
@@ -75,14 +75,14 @@ bool RefusalTalk::send() {
 
 // ---- on a device ----
 
-HubView RefusalTalk::view_of(const KeyspaceState& keyspace) const {
-  if (link_.is_outdated() || !announcer_.is_served(keyspace.name)) return {};
+HubView RefusalTalk::view_of(const OpenKeyspace& keyspace) const {
+  if (link_.is_outdated() || !announcer_.is_served(keyspace.name())) return {};
   const std::uint32_t number = shared_.lists().at_place(keyspace.place);
-  if (number == KeyspaceLists::none) return view_of_unshared(keyspace.name);
+  if (number == KeyspaceLists::none) return view_of_unshared(keyspace.name());
   HubView view{.access = shared_.terms_of(number).here, .has = shared_.compared_version(number)};
   view.stance = view.has ? HubView::Stance::serves : HubView::Stance::undecided;
-  if (view.has) view.obstacle = link_.obstacles.of(keyspace.name).found;
-  view.rule = link_.obstacles.rule_of(keyspace.name, view.obstacle);
+  if (view.has) view.obstacle = link_.obstacles.of(keyspace.name()).found;
+  view.rule = link_.obstacles.rule_of(keyspace.name(), view.obstacle);
   return view;
 }
 
@@ -121,7 +121,7 @@ std::vector<RefusedWork> RefusalTalk::refused_work() const {
 std::vector<RefusedWork> Engine::turned_away(Time now) const {
   std::vector<RefusedWork> all = impl_->turned_away.list(now.monotonic);
   std::erase_if(all, [this](const RefusedWork& work) {
-    const KeyspaceState* const keyspace = impl_->keyspaces.find(work.keyspace);
+    const OpenKeyspace* const keyspace = impl_->keyspaces.find(work.keyspace);
     return !work.keyspace.empty() && (keyspace == nullptr || !keyspace->delivery.keeps_failing());
   });
   return all;

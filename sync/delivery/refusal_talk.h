@@ -39,7 +39,7 @@ class RefusalTalk final : public HubViewer {
   bool send();
 
   // ---- on a device ----
-  HubView view_of(const KeyspaceState& keyspace) const override;
+  HubView view_of(const OpenKeyspace& keyspace) const override;
   bool is_reserve() const override { return link_.peer.gives() == Feed::Kind::none; }
 
   // ---- on a hub; see Session ----

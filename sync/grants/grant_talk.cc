@@ -39,14 +39,14 @@ void GrantTalk::say(GrantMessage kind, std::string_view bytes) {
   link_.outbox.send_feature(FeatureMessage::grants, std::string(1, static_cast<char>(kind)).append(bytes));
 }
 
-void GrantTalk::tell_created(std::span<KeyspaceState* const> announced) {
+void GrantTalk::tell_created(std::span<OpenKeyspace* const> announced) {
   const PeerRoles* const roles = link_.peer.rules().roles().get();
   if (roles == nullptr) return;
   std::string entries;
-  for (const KeyspaceState* const keyspace : announced) {
-    const Grant* const grant = roles->grant_in(keyspace->name);
-    if (grant == nullptr || roles->entry(keyspace->name) != nullptr) continue;
-    add_entry(entries, {.keyspace = keyspace->name, .role = grant->role, .manages = grant->manages});
+  for (const OpenKeyspace* const keyspace : announced) {
+    const Grant* const grant = roles->grant_in(keyspace->name());
+    if (grant == nullptr || roles->entry(keyspace->name()) != nullptr) continue;
+    add_entry(entries, {.keyspace = keyspace->name(), .role = grant->role, .manages = grant->manages});
   }
   say(GrantMessage::entries, entries);
 }
@@ -57,7 +57,7 @@ void GrantTalk::tell_deleted(std::span<const std::string> listed) {
   constexpr std::size_t bytes_max = std::size_t{64} * 1024;
   std::string entries;
   for (const std::string& name : listed) {
-    if (link_.engine.find_keyspace(name) != nullptr) continue;  // After its drop, the device lists it again.
+    if (link_.core.keyspaces.find(name) != nullptr) continue;  // After its drop, the device lists it again.
     if (const std::uint64_t serial = source->deleted_at(link_.engine, name); serial != 0)
       put_grant(entries, {.keyspace = name, .serial = serial});
     if (entries.size() > bytes_max) say(GrantMessage::entries, std::exchange(entries, {}));
@@ -94,7 +94,7 @@ Result<void> GrantTalk::take_entries(ByteReader in) {
   while (in.left() > 0) {
     const std::optional<Grant> grant = take_grant(in);
     if (!grant || !may_have_rules(grant->keyspace)) return failure(Errc::malformed, "grants: a wrong entry");
-    KeyspaceState* const keyspace = link_.engine.find_keyspace(grant->keyspace);
+    OpenKeyspace* const keyspace = link_.core.keyspaces.find(grant->keyspace);
     const bool is_newer = link_.core.grants.handle_entry(*grant, keyspace != nullptr);
     // The hub's list may come much later, or lack the keyspace.
     if (is_newer && keyspace != nullptr && grant->access > Access::none)

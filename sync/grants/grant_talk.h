@@ -27,7 +27,7 @@ class GrantTalk {
 
   // ---- on a hub ----
   // Tell the device which of the hub's keyspaces its user has created, and which of its own were deleted.
-  void tell_created(std::span<KeyspaceState* const> announced);
+  void tell_created(std::span<OpenKeyspace* const> announced);
   void tell_deleted(std::span<const std::string> listed);
   bool owes_answer() const { return heard_ != nullptr; }
 

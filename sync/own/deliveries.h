@@ -21,20 +21,20 @@
 #include <utility>
 #include <vector>
 
-#include "sync/state/local_version.h"
-#include "sync/state/recent_log.h"
+#include "sync/own/writers.h"
 #include "wire/message.h"
 
 namespace syncline {
 
 class Deliveries {
  public:
-  explicit Deliveries(bool has_one_hub = false) : has_one_hub_(has_one_hub) {}
+  Deliveries(KeyspaceState& keyspace, const Writers& writers, bool has_one_hub)
+      : keyspace_(keyspace), writers_(writers), has_one_hub_(has_one_hub) {}
 
   // Returns what this replica may do, as the hub said that was connected last. `carry` before the first one.
   Access access() const { return access_; }
-  // Returns whether this is news.
-  bool set_access(Access access) { return std::exchange(access_, access) != access; }
+  // Returns whether this is news. The next record says so.
+  bool set_access(Access access);
   // Notes whether this replica is a device with a name.
   void set_device(bool is_device) { is_device_ = is_device; }
   // Returns whether the log needs to know which changes the hubs have.
@@ -53,8 +53,13 @@ class Deliveries {
     return bytes.substr(0, bytes.size() - 3);
   }
 
-  // Notes that a hub has this version on disk. `store` identifies the hub.
-  void note_received(std::uint64_t store, const LocalVersion& hub);
+  // Notes that a hub has this version on disk; `store` identifies the hub. Returns the number of the first
+  // log entry that the hub lacks and that only this replica can bring, or nothing.
+  std::optional<std::uint64_t> note_received(std::uint64_t store, const LocalVersion& hub);
+  // Returns whether the log has more than `bytes_max`, because own changes wait for a hub.
+  bool is_backlog_full(std::size_t bytes_max) const {
+    return keyspace_.log().bytes() > bytes_max && is_open(keyspace_.log()[keyspace_.log().begin()]);
+  }
   // Notes that no hub has more than this, whatever it acknowledged before.
   void lower(const LocalVersion& most) {
     for (Hub& hub : hubs_) hub.version.meet(most);
@@ -93,6 +98,8 @@ class Deliveries {
   }
   std::size_t count_hubs(const IndexedDot& dot) const;
 
+  KeyspaceState& keyspace_;
+  const Writers& writers_;
   Access access_ = Access::carry;
   bool is_device_ = false;
   bool has_one_hub_;

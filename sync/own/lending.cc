@@ -43,51 +43,47 @@ Result<Loan> Loan::from_bytes(std::string_view bytes) {
 
 // ---- the keeper ----
 
-Result<Loan> Engine::Impl::lend(KeyspaceState& keyspace, std::uint32_t slot) {
+Result<Loan> Engine::Impl::lend(OpenKeyspace& keyspace, std::uint32_t slot) {
   if (slot >= Loan::slots_max)
     return failure(Errc::limit, fmt::format("slot {}: at most {} fronts can be open at once, so close one",
                                             slot, Loan::slots_max));
   // A store names its own actor only if nothing else continued its data. This proof covers the loans, too.
   writer(keyspace);
-  if (keyspace.lent.of_slot(slot) == nullptr)
-    keyspace.lent.add(slot, keyspace.actors.intern(ids.draw_writer(work.writes_as)));
-  keyspace.note_loan();
-  const LentActors::Lent& lent = *keyspace.lent.of_slot(slot);
-  return Loan{keyspace.actors[lent.actor], {}, lent.front, std::string(write_rules.terms_json())};
+  if (keyspace.writers.lent().of_slot(slot) == nullptr)
+    keyspace.writers.lend(slot, ids.draw_writer(names.writes_as));
+  keyspace.note_unrecorded();  // Even if the loan isn't new.
+  const LentActors::Lent& lent = *keyspace.writers.lent().of_slot(slot);
+  return Loan{keyspace.actors()[lent.actor], {}, lent.front, std::string(write_rules.terms_json())};
 }
 
-void KeyspaceState::retire_lent() {
-  if (lent.empty()) return;
-  lent.clear();
-  work_.fronts.end_all();
-  note_unrecorded();
-}
-
-void Engine::Impl::check_lent(KeyspaceState& keyspace, const LocalVersion& peer) {
+void Engine::Impl::check_lent(OpenKeyspace& keyspace, const LocalVersion& peer) {
   const auto is_used_elsewhere = [&](const LentActors::Lent& each) {
     const IndexedDot has{each.actor, peer[each.actor]};
     // If the actor has unsent changes, their comparison comes first. So the fronts start over only once.
     return has.counter > each.last &&
            (keyspace.own_work.has_link() || keyspace.own_work.find(has) == nullptr);
   };
-  if (std::none_of(keyspace.lent.all().begin(), keyspace.lent.all().end(), is_used_elsewhere)) return;
+  if (std::none_of(keyspace.writers.lent().all().begin(), keyspace.writers.lent().all().end(),
+                   is_used_elsewhere))
+    return;
   notice(Notice::Kind::amnesia, keyspace,
          "a peer has changes of a lent actor that no front of this store made: the fronts start over under "
          "fresh actors");
-  keyspace.retire_lent();
+  keyspace.writers.retire_lent();
   // If the other store has a copy of this memory, it would draw the same ids.
   ids.diverge(clock.last());
 }
 
-Result<void> Engine::Impl::receive_from_front(KeyspaceState& keyspace, const ChangeView& change,
+Result<void> Engine::Impl::receive_from_front(OpenKeyspace& keyspace, const ChangeView& change,
                                               std::span<const ActorId> strangers, std::uint64_t front,
                                               Time now) {
   // A change that waited could later collide with one of the slot's next front. So it is dropped instead,
   // and so is one that the log has no room for. The front sends it again.
-  if (!keyspace.is_due(change) || keyspace.is_backlog_full(options.log_unsent_bytes_max)) return {};
+  if (!is_due(keyspace, change) || keyspace.deliveries.is_backlog_full(options.log_unsent_bytes_max))
+    return {};
   const auto applied = receive_change(keyspace, change, strangers, Origin::here, now);
   if (!applied) return tl::unexpected(applied.error());
-  if (*applied == Applied::now) keyspace.lent.note_front(change.actor, front);
+  if (*applied == Applied::now) keyspace.writers.note_front(change.actor, front);
   return {};
 }
 
@@ -97,82 +93,38 @@ Result<bool> Engine::can_continue(const KeyspaceState& keyspace, const Loan& loa
                                   std::uint64_t store) const {
   if (!keyspace.in_memory())
     return failure(Errc::invalid_argument, "only a replica in memory can borrow an actor");
-  const auto borrowed = keyspace.own_work.borrowed_at();
+  const auto borrowed = opened(keyspace).own_work.borrowed_at();
   if (!borrowed && !keyspace.version().since({}).empty())
     return failure(Errc::invalid_argument,
                    fmt::format("keyspace \"{}\" has data that didn't come from a keeper: borrow before the "
                                "first write",
-                               keyspace.name));
+                               keyspace.name()));
   if (!borrowed) return true;
   // Another front may have had the slot in between.
-  return keyspace.actors[keyspace.self()] == loan.actor &&
+  return keyspace.actors()[opened(keyspace).self()] == loan.actor &&
          (loan.version.counter(loan.actor) == *borrowed || loan.last_front == store);
 }
 
 void Engine::borrow(KeyspaceState& keyspace, const Loan& loan) {
   impl_->write_rules.assume_terms(loan.terms);
-  if (keyspace.own_work.borrowed_at()) return;
-  keyspace.own_work.borrow(keyspace.actors.intern(loan.actor), loan.version.counter(loan.actor));
-  keyspace.set_access(Access::write);  // A keeper takes no pass, so the log must keep each change.
+  if (opened(keyspace).own_work.borrowed_at()) return;
+  opened(keyspace).own_work.borrow(keyspace.actors().intern(loan.actor), loan.version.counter(loan.actor));
+  opened(keyspace).deliveries.set_access(
+      Access::write);  // A keeper takes no pass, so the log must keep each change.
 }
 
 // ---- what peers have acknowledged ----
 
-// Returns the dots of this store and its fronts that no peer is known to have.
-std::vector<IndexedRange> KeyspaceState::pending_dots() const {
-  std::vector<IndexedRange> dots;
-  const auto add = [&](std::uint32_t actor, std::uint64_t acknowledged, std::uint64_t last) {
-    if (last > acknowledged) dots.push_back({actor, acknowledged + 1, last - acknowledged});
-  };
-  for (const OwnWork::Unsent& each : own_work.unsent())
-    if (each.actor != self() && !lent.has(each.actor)) add(each.actor, each.sent, each.last);
-  for (const LentActors::Lent& each : lent.all()) add(each.actor, each.acknowledged, each.last);
-  if (self() != ActorTable::none) add(self(), own_work.acknowledged(), version()[self()]);
-  return dots;
-}
-
-std::uint64_t KeyspaceState::pending() const {
-  std::uint64_t rows = 0;
-  for (const IndexedRange& range : pending_dots()) rows += range.count;
-  return rows;
-}
-
 std::uint64_t Engine::pending_changes(const KeyspaceState& keyspace) const {
-  const RecentLog& log = keyspace.log;
+  const RecentLog& log = keyspace.log();
   std::uint64_t changes = 0;
-  for (const IndexedRange& range : keyspace.pending_dots()) {
+  for (const IndexedRange& range : opened(keyspace).writers.pending_dots()) {
     for (std::uint64_t counter = range.counter; counter <= range.last().counter; ++changes) {
       const auto entry = log.find(range.actor, counter);
       counter = entry ? entry->last() + 1 : range.last().counter + 1;
     }
   }
   return changes;
-}
-
-void KeyspaceState::note_acknowledged(const LocalVersion& peer) {
-  own_work.note_acknowledged(peer);
-  lent.note_acknowledged(peer);
-  if (has_stored_pending_ && pending() == 0) note_unrecorded();
-}
-
-std::string KeyspaceState::take_writers() {
-  std::string bytes;
-  if (lent.empty() && !work_.stores_pending) return bytes;
-  has_stored_pending_ = work_.stores_pending && pending() > 0;
-  put_varint(bytes, own_work.acknowledged());
-  lent.append_bytes(bytes);
-  return bytes;
-}
-
-Result<void> KeyspaceState::restore_writers(const KeyspaceHead& head) {
-  if (head.writers.empty() || !head.self) return {};
-  ByteReader in(head.writers);
-  const auto acknowledged = in.varint();
-  if (!acknowledged || !lent.restore(in, version(), actors.size()) || lent.has(self()))
-    return failure(Errc::damaged, "the stored list of lent actors can't be read");
-  own_work.set_acknowledged(*acknowledged);
-  has_stored_pending_ = work_.stores_pending && pending() > 0;
-  return {};
 }
 
 }  // namespace syncline

@@ -8,7 +8,7 @@
 
 #include <vector>
 
-#include "sync/state/keyspace_state.h"
+#include "sync/own/fingerprints.h"
 #include "wire/message.h"
 
 namespace syncline {
@@ -16,7 +16,7 @@ namespace syncline {
 class OfferedChanges {
  public:
   // Takes the Prints that came before the push or the closing chunk. Call it before anything is merged.
-  OfferedChanges(KeyspaceState& keyspace, std::vector<Prints::Known> prints);
+  OfferedChanges(const KeyspaceState& keyspace, Fingerprints& ours, std::vector<Prints::Known> prints);
 
   // Returns whether all that the keyspace has of the offered actors is known to be the peer's.
   bool fit() const { return fit_; }
@@ -29,7 +29,8 @@ class OfferedChanges {
  private:
   bool continues(const Dot& acknowledged) const;
 
-  KeyspaceState& keyspace_;
+  const KeyspaceState& keyspace_;
+  Fingerprints& known_;
   std::vector<Prints::Known> prints_;
   std::vector<ActorId> actors_;  // The offered ones, at most AskPrints::actors_max.
   bool fit_ = true;

@@ -8,7 +8,7 @@ namespace syncline {
 
 std::uint64_t LeafSymbols::symbol_of(const KeyspaceState& keyspace, std::string_view leaf,
                                      std::string_view value) const {
-  return make_symbol(keyspace.leaf_digests.hash_value(LeafHash(leaf), value), salt_);
+  return make_symbol(keyspace.leaf_digests().hash_value(LeafHash(leaf), value), salt_);
 }
 
 Result<void> LeafSymbols::scan(OverlaidLeaves& leaves) {
@@ -21,13 +21,13 @@ Result<void> LeafSymbols::scan(OverlaidLeaves& leaves) {
   bool fits = true;
   symbols_.reserve(std::min(
       limit,
-      static_cast<std::size_t>(filter_.share() * static_cast<double>(keyspace.leaves.count()) * 1.02)));
+      static_cast<std::size_t>(filter_.share() * static_cast<double>(keyspace.leaves().count()) * 1.02)));
   const auto scanned = leaves.scan({}, [&](std::string_view leaf, std::string_view value) {
     const LeafHash hash = LeafHash(leaf);
     if (!filter_.contains(hash.hash)) return true;
     if (symbols_.size() == limit) return fits = false;
     if (symbols_.size() % mark_every == 0) marks_.emplace_back(leaf);
-    symbols_.push_back(make_symbol(keyspace.leaf_digests.hash_value(hash, value), salt_));
+    symbols_.push_back(make_symbol(keyspace.leaf_digests().hash_value(hash, value), salt_));
     return true;
   });
   if (!scanned) return scanned;

@@ -4,31 +4,27 @@
 // lost leaves' hashes. The peer's copies of the lost leaves are taken unchanged if they add up to this sum.
 // They are also taken if the peer's version includes ours, because the peer then has the effect of every row
 // that we had. Otherwise they are merged with those of earlier passes, until the log has each row that
-// they lack (lost_copies.h). All other leaves of the pass are merged as usual.
+// they lack. All other leaves of the pass are merged as usual.
 //
 // Of a lost range, the keys are unknown. Only a full pass and the log can name them.
 //
 // The digest describes the lost leaves only while our version covers nothing newer there. If a pass brings
 // newer rows of lost leaves and can't repair them, forget_what_was_lost() spoils the digest. Otherwise an
 // older copy could match it and bring back removed data.
+#include "sync/pass/mending.h"
+
 #include <algorithm>
 
-#include "crdt/leaf_key.h"
-#include "fmt/core.h"
-#include "sync/keyspace_work.h"
 #include "sync/pass/merging.h"
-#include "sync/state/digest.h"
-#include "sync/state/keyspace_state.h"
 
 namespace syncline {
 namespace {
 
 // Returns the earlier copies of the lost leaves, merged with those of a peer that has this version.
-LostCopies merge_copies(const KeyspaceState& keyspace,
+LostCopies merge_copies(const KeyspaceState& keyspace, const LostCopies* earlier,
                         const absl::flat_hash_map<std::string_view, std::string_view>& told,
                         const LocalVersion& version) {
-  const LostLeaves& lost = keyspace.leaves.lost();
-  const LostCopies* const earlier = keyspace.passes.copies.get();
+  const LostLeaves& lost = keyspace.leaves().lost();
   const bool has_all = earlier != nullptr && earlier->keys == lost.waiting();
   LostCopies copies = has_all ? *earlier : LostCopies(lost.list(), keyspace.version());
   const auto in_earlier = [&](const IndexedDot& dot) { return copies.version.contains(dot); };
@@ -52,7 +48,7 @@ LostCopies merge_copies(const KeyspaceState& keyspace,
 // Applies the rows that the copies lack from the log. Returns false, and changes nothing, if the log doesn't
 // have all of them.
 bool complete_from_log(LostCopies& copies, const KeyspaceState& keyspace) {
-  const RecentLog& log = keyspace.log;
+  const RecentLog& log = keyspace.log();
   for (const IndexedDot& last : copies.needed.since(copies.version))
     if (!log.covers(last.actor, copies.version[last.actor] + 1, last.counter)) return false;
   LeafValues values = copies.values;
@@ -61,7 +57,7 @@ bool complete_from_log(LostCopies& copies, const KeyspaceState& keyspace) {
     const auto is_missing = [&](std::uint64_t counter) {
       return copies.version[entry.actor] < counter && counter <= copies.needed[entry.actor];
     };
-    add_lost_leaves(entry, keyspace.leaves.lost(), values);
+    add_lost_leaves(entry, keyspace.leaves().lost(), values);
     if (entry.whole) {
       if (is_missing(entry.first)) replay(entry, values);
       continue;
@@ -81,87 +77,52 @@ bool complete_from_log(LostCopies& copies, const KeyspaceState& keyspace) {
 
 }  // namespace
 
-std::string describe_leaf(std::string_view leaf) {
-  const auto parsed = parse_leaf_key(leaf);
-  return parsed ? fmt::format("a leaf under key \"{}\"", parsed->key) : std::string("a leaf");
-}
-
-// Decides whether the pass can repair the lost leaves, and computes the digest of all others. The sum of
-// several hashes can't be split, so a pass repairs all lost leaves or none.
-Result<void> KeyspaceState::prepare_mending(Merging& merging) const {
-  const std::size_t waiting = leaves.lost().waiting();
-  if (waiting == 0) return {};
-  const StagedPass& pass = merging.pass;
-  auto& told = merging.told;
+// The sum of several hashes can't be split, so a pass repairs all lost leaves or none.
+Result<Mender::Plan> Mender::prepare(const StagedPass& pass) const {
+  Plan plan;
+  const std::size_t waiting = keyspace_.leaves().lost().waiting();
+  if (waiting == 0) return plan;
+  auto& told = plan.told;
   for_each_staged(pass, [&](const StagedChunk&, std::string_view leaf, std::string_view value) {
-    if (leaves.lost().waits(leaf)) told[leaf] = value;
+    if (keyspace_.leaves().lost().waits(leaf)) told[leaf] = value;
     return true;
   });
-  merging.outdates_lost = (pass.full || !told.empty()) && !version().includes(pass.version());
-  const bool has_all = pass.full || (told.size() == waiting && !leaves.lost().has_ranges());
-  if (pass.is_repair() || !has_all) return {};
+  plan.outdates_lost = (pass.full || !told.empty()) && !keyspace_.version().includes(pass.version());
+  const bool has_all = pass.full || (told.size() == waiting && !keyspace_.leaves().lost().has_ranges());
+  if (pass.is_repair() || !has_all) return plan;
   Digest whole;
-  for (const auto& [leaf, value] : told) whole += leaf_digests.hash_value(LeafHash(leaf), value);
-  merging.count_without_lost = 0;
-  merging.without_lost = {};
-  const auto scanned = leaves.scan_sound({}, [&](std::string_view leaf, std::string_view value) {
-    ++merging.count_without_lost;
-    merging.without_lost += leaf_digests.hash_value(LeafHash(leaf), value);
+  for (const auto& [leaf, value] : told) whole += keyspace_.leaf_digests().hash_value(LeafHash(leaf), value);
+  plan.lost_count = keyspace_.leaves().count();
+  plan.lost_sum = keyspace_.leaf_digests().sum();
+  const auto scanned = keyspace_.leaves().scan_sound({}, [&](std::string_view leaf, std::string_view value) {
+    --plan.lost_count;
+    plan.lost_sum -= keyspace_.leaf_digests().hash_value(LeafHash(leaf), value);
     return true;
   });
-  if (!scanned) return scanned;
+  if (!scanned) return tl::unexpected(scanned.error());
   // If the scan found more damage, the pass may say nothing about those leaves.
-  if (leaves.lost().waiting() > waiting) return prepare_mending(merging);
-  whole += merging.without_lost;
-  if (whole != leaf_digests.sum() && !pass.version().includes(version())) {
-    merging.copies = std::make_unique<LostCopies>(merge_copies(*this, told, pass.version()));
-    if (!complete_from_log(*merging.copies, *this)) return {};
-    for (const auto& [leaf, value] : merging.copies->values) told[leaf] = value;
+  if (keyspace_.leaves().lost().waiting() > waiting) return prepare(pass);
+  if (whole != plan.lost_sum && !pass.version().includes(keyspace_.version())) {
+    plan.copies = std::make_unique<LostCopies>(merge_copies(keyspace_, copies_.get(), told, pass.version()));
+    if (!complete_from_log(*plan.copies, keyspace_)) return plan;
+    for (const auto& [leaf, value] : plan.copies->values) told[leaf] = value;
   }
-  merging.state_before = leaf_digests.sum();
-  merging.count_before = leaves.count();
-  merging.mends = true;
-  return {};
+  plan.mends = true;
+  return plan;
 }
 
-void KeyspaceState::forget_what_was_lost() { leaf_digests.set_sum(LeafDigests::unknown); }
-
-// Prepares to merge a repair of a keyspace that lost data. The digests then match the leaves that are here.
-Result<void> KeyspaceState::begin_repair() {
-  if (leaf_digests.knows_missing()) return {};
-  const auto count = leaf_digests.recount();
-  if (!count) return tl::unexpected(count.error());
-  if (leaves.lost().waiting() > 0) forget_what_was_lost();  // Or the digest would say: they were absent.
-  leaves.set_count(*count);
-  note_unrecorded();
-  return {};
-}
-
-// Takes the peer's copies of the lost leaves. Call it after the rest of the pass was written.
-void KeyspaceState::mend(Merging& merging) {
-  if (!merging.mends) {
-    if (merging.outdates_lost) forget_what_was_lost();
-    if (merging.outdates_lost || merging.copies != nullptr) passes.copies = std::move(merging.copies);
-    return;
+std::size_t Mender::mend(Plan& plan) {
+  if (!plan.mends) {
+    if (plan.outdates_lost) keyspace_.forget_what_was_lost();
+    if (plan.outdates_lost || plan.copies != nullptr) copies_ = std::move(plan.copies);
+    return 0;
   }
-  passes.copies.reset();
-  leaf_digests.forget_ranges();  // They include the lost leaves.
-  leaf_digests.restart_scrub();
-  Digest sum = leaf_digests.sum();
-  sum -= merging.state_before;
-  leaf_digests.set_sum(sum += merging.without_lost);
-  leaves.set_count(leaves.count() - merging.count_before + merging.count_without_lost);
+  copies_.reset();
   LeafValues repaired;
-  for (const std::string& leaf : leaves.lost().list()) repaired[leaf];
-  for (const auto& [leaf, theirs] : merging.told) repaired[std::string(leaf)] = theirs;
-  for (const auto& [leaf, theirs] : repaired) {
-    const LeafHash hash(leaf);
-    leaf_digests.count(hash, leaf_digests.hash_value(hash, theirs));
-    put_leaf(leaf, leaves.place_of_absent(leaf), theirs);
-    leaves.mend(leaf);
-    ++merging.outcome.mended;
-  }
-  if (in_memory()) leaves.handle_persisted_in_memory();
+  for (const std::string& leaf : keyspace_.leaves().lost().list()) repaired[leaf];
+  for (const auto& [leaf, theirs] : plan.told) repaired[std::string(leaf)] = theirs;
+  keyspace_.replace_lost(repaired, plan.lost_sum, plan.lost_count);
+  return repaired.size();
 }
 
 }  // namespace syncline

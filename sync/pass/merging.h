@@ -1,4 +1,4 @@
-// What the steps of merging a pass share. Internal to sync/.
+// Merges a pass into a keyspace. Internal to sync/.
 #pragma once
 
 #include <cstdint>
@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "sync/pass/staged_pass.h"
-#include "sync/state/keyspace_state.h"
+#include "sync/own/deliveries.h"
+#include "sync/pass/mending.h"
 
 namespace syncline {
 
@@ -29,33 +29,83 @@ struct MergedRuns {
             const LocalVersion& their_version, std::uint64_t dots_max);
 };
 
-// The state of merging one pass.
-struct KeyspaceState::Merging {
+struct OnlyHere {
+  std::string leaf;
+  std::uint64_t stamp = 0;
+  std::string payload;
+};
+
+struct MergeOutcome {
+  std::uint64_t kept = 0;
+  std::uint64_t reused = 0;  // Dots that live at two leaves, so they were used twice.
+  std::uint64_t mended = 0;  // Lost leaves that were repaired.
+  bool disagrees = false;    // A digest pass missed a difference. Nothing was merged.
+  std::vector<std::pair<std::string, IndexedDot>> resurrected;
+  std::vector<OnlyHere> only_here;  // Removed here, because the sender has removed it and takes no repair.
+};
+
+// Fails as `malformed` if the version of a pass doesn't match the sender's digest.
+Result<void> check_context(const KeyspaceState& keyspace, const LocalVersion& theirs,
+                           const DigestPair& digests);
+
+// The merge of one pass.
+class PassMerge {
+ public:
   struct Edit {
     std::string leaf, before, merged;
   };
 
-  explicit Merging(const StagedPass& merged_pass) : pass(merged_pass) {}
+  // `live_dots` has the live dots of a pass that is on disk.
+  PassMerge(KeyspaceState& keyspace, const Deliveries& deliveries, StagedPass& pass,
+            const DotBits* live_dots = nullptr)
+      : keyspace_(keyspace), deliveries_(deliveries), pass_(pass), live_dots_(live_dots) {}
 
-  const StagedPass& pass;
-  Merged outcome;
-  bool changed = false;
-  std::vector<Edit> edits;  // If the merge can fail: changes to write once everything was read.
+  // Merges a complete pass, leaf by leaf, each against the version of its own chunk. Then logs the rows and
+  // raises the version. The keyspace must know the actors of the pass, see StagedPass::use_actors_of(). Reads
+  // all leaves before it writes any, so if the disk fails, the state stays as it was. Fails as `malformed` if
+  // the pass doesn't match the sender's digests. Frees leaves that it no longer needs.
+  //
+  // A repair removes nothing, because the versions can't be trusted (I6). If the log says that a dot was
+  // removed, the dot is in `resurrected`. The engine then removes it again by an ordinary change, which every
+  // replica can follow.
+  Result<MergeOutcome> run(Mender& mender);
+
+  // ---- single steps, for a SlicedMerge ----
+  Result<void> merge_leaf(std::string_view leaf, std::string_view theirs, const LocalVersion& theirs_version);
+  // Returns the merged leaves that wait until everything was read.
+  std::vector<Edit>& edits() { return edits_; }
+  void write_edits();
+  void note_changed() { changed_ = true; }
+  // Forgets what the merge found at these leaves, because they were written since.
+  void forget(absl::FunctionRef<bool(const std::string&)> is_outdated);
+  // Raises the version, after all leaves were written.
+  MergeOutcome finish(const std::vector<std::uint32_t>& their_frontier, std::size_t mended);
+
+ private:
+  Result<void> check_digests() const;
+  Result<void> merge_leaves();
+  std::string_view merge_values(std::string_view leaf, std::string_view mine, std::string_view theirs,
+                                const LocalVersion& theirs_version);
+  Result<void> merge_absent();
+  Result<void> merge_touched();
+  void load_leaves();
+  bool was_removed_by_log(IndexedDot dot);
+  bool is_live_elsewhere(std::string_view leaf, IndexedDot dot);
+  void log_pass(const LocalVersion& before);
+
+  KeyspaceState& keyspace_;
+  const Deliveries& deliveries_;
+  StagedPass& pass_;
+  const DotBits* live_dots_;
+  MergeOutcome outcome_;
+  bool changed_ = false;
+  std::vector<Edit> edits_;
   // These two are sorted by dot, and built on first use.
-  std::optional<std::vector<RowName>> staged_live;
-  std::optional<std::vector<IndexedRange>> removed_by_log;
-  const DotBits* live_dots = nullptr;  // Replaces `staged_live` if the pass is on disk.
-  MergedRuns runs;
-
-  // For lost leaves: see mending.cc.
-  bool mends = false;
-  bool outdates_lost = false;                                    // The pass has newer rows of lost leaves.
-  absl::flat_hash_map<std::string_view, std::string_view> told;  // Lost leaves with the sender's values.
-  std::unique_ptr<LostCopies> copies;  // With the sender's, if the pass has all lost leaves.
-  Digest state_before;                 // The digest of our leaves before the merge.
-  Digest without_lost;                 // The digest of all leaves that aren't lost.
-  std::size_t count_before = 0;
-  std::size_t count_without_lost = 0;
+  std::optional<std::vector<RowName>> staged_live_;
+  std::optional<std::vector<IndexedRange>> removed_by_log_;
+  MergedRuns runs_;
+  std::string value_;
+  LeafValueWriter editor_{value_};
 };
 
 // Which chunk has the newest copy of each leaf. Empty if each leaf came only once, that is in one round and

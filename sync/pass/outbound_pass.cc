@@ -43,7 +43,7 @@ Names sorted_by_leaf(const Names& names) {
 OutboundPass::OutboundPass(const KeyspaceState& keyspace, LocalVersion asked, bool full,
                            const std::vector<std::string>& besides)
     : keyspace_(&keyspace),
-      repairs_(keyspace.passes.repairs),
+      repairs_(keyspace.repairs()),
       base_(std::move(asked)),
       besides_(besides),
       full_(full) {}
@@ -98,7 +98,7 @@ Result<void> OutboundPass::name_by_sketch(Chunk& chunk) {
   std::vector<std::uint64_t> cells = naming_->cells;
   mine.add_to(0, cells);
   const auto symbols = decode_symbols(std::move(cells));
-  if (!symbols && naming_->cells.size() > 2 * keyspace_->leaves.count() + 64)
+  if (!symbols && naming_->cells.size() > 2 * keyspace_->leaves().count() + 64)
     return failure(Errc::limit, "finding the leaves that differ costs more than sending all");
   if (!symbols) {
     // A leaf that both sides have adds two symbols, but the estimate counted only one.
@@ -129,9 +129,9 @@ Result<OutboundPass::Names> OutboundPass::names_between(const LocalVersion& base
   Names names;
   names.reserve(static_cast<std::size_t>(std::min(dots, reserved_max)));
   for (const auto& [actor, last] : missing) {
-    if (!keyspace_->log.covers(actor, base[actor] + 1, last))
+    if (!keyspace_->log().covers(actor, base[actor] + 1, last))
       return failure(Errc::version_too_old, "the log doesn't name all leaves");
-    keyspace_->log.for_each_name(actor, base[actor] + 1, last, [&](const RowName& name) {
+    keyspace_->log().for_each_name(actor, base[actor] + 1, last, [&](const RowName& name) {
       names.emplace_back(name.leaf, IndexedRange{name.dot.actor, name.dot.counter, name.count});
     });
   }
@@ -168,7 +168,7 @@ Result<void> OutboundPass::read_named(Chunk& chunk, const Names& names, std::siz
   std::vector<IndexedRange> live;
   while (at < names.size() && (size < bytes || chunk.leaves.empty())) {
     const std::string_view leaf = names[at].first;
-    const auto found = keyspace_->leaves.find_persisted(leaf);
+    const auto found = keyspace_->leaves().find_persisted(leaf);
     if (!found) return tl::unexpected(found.error());
     const std::string_view value = found->value_or(std::string_view());
     live.clear();
@@ -195,11 +195,11 @@ Result<void> OutboundPass::read_named(Chunk& chunk, const Names& names, std::siz
 Result<bool> OutboundPass::read_all(Chunk& chunk, std::size_t bytes) {
   std::size_t size = 0;
   bool more = false;
-  chunk.leaves.reserve(std::min(bytes / 64, keyspace_->leaves.count()));  // A guess.
+  chunk.leaves.reserve(std::min(bytes / 64, keyspace_->leaves().count()));  // A guess.
   std::string from = cursor_;
   if (!from.empty()) from.push_back('\0');
   const auto scanned =
-      keyspace_->leaves.scan_persisted(from, [&](std::string_view leaf, std::string_view value) {
+      keyspace_->leaves().scan_persisted(from, [&](std::string_view leaf, std::string_view value) {
         more = size >= bytes;
         if (more) return false;
         size += leaf.size() + value.size();
@@ -260,7 +260,7 @@ Result<void> OutboundPass::begin_round(Chunk& chunk) {
 
 Result<OutboundPass::Chunk> OutboundPass::next(std::size_t bytes) {
   SYNCLINE_ASSERT(!closed_);
-  if (keyspace_->passes.repairs != repairs_)
+  if (keyspace_->repairs() != repairs_)
     return failure(Errc::invalid_argument, "a repair changed leaves that were already sent");
   Chunk chunk;
   chunk.version = keyspace_->persisted_version();

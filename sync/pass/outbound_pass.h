@@ -68,7 +68,7 @@ class OutboundPass {
   // Returns whether the first round sends all leaves.
   bool full() const { return full_; }
   // Returns about how many leaves the round of the last chunk has.
-  std::uint64_t round_leaves() const { return from_nothing_ ? keyspace_->leaves.count() : named_leaves_; }
+  std::uint64_t round_leaves() const { return from_nothing_ ? keyspace_->leaves().count() : named_leaves_; }
   // Returns the version at which the round of the last chunk began.
   const LocalVersion& round_start() const { return start_; }
 
@@ -102,10 +102,10 @@ class OutboundPass {
   bool first_ = true;                 // No round has begun.
   bool full_ = false;
   bool in_round_ = false;
-  bool from_nothing_ = false;  // The current round sends all leaves.
-  std::string cursor_;         // In such a round, the last leaf that was read.
-  std::vector<char> keys_;     // In any other round, the bytes of `names_`.
-  Names names_;                // Leaves of the round, as views into `keys_`.
+  bool from_nothing_ = false;     // The current round sends all leaves.
+  std::string cursor_;            // In such a round, the last leaf that was read.
+  std::vector<char> keys_;        // In any other round, the bytes of `names_`.
+  Names names_;                   // Leaves of the round, as views into `keys_`.
   std::size_t named_leaves_ = 0;  // How many of them differ.
   std::size_t at_ = 0;
   bool closed_ = false;

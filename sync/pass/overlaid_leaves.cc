@@ -7,9 +7,9 @@ namespace syncline {
 
 OverlaidLeaves::OverlaidLeaves(KeyspaceState& keyspace, const StagedPass& pass) : keyspace_(keyspace) {
   if (pass.chunks.empty()) return;
-  actors_ = &keyspace.actors;
+  actors_ = &keyspace.actors();
   actors_before_ = actors_->size();
-  staged_.emplace(keyspace.name, *actors_, keyspace.pass_room().staging(), pass, StagedChunk());
+  staged_.emplace(keyspace.name(), *actors_, keyspace.pass_room().staging(), pass, StagedChunk());
 }
 
 OverlaidLeaves::~OverlaidLeaves() {
@@ -34,7 +34,7 @@ Result<void> OverlaidLeaves::seek(std::string_view leaf) {
 }
 
 Result<void> OverlaidLeaves::scan(std::string_view from, Visit visit) {
-  if (!staged_) return keyspace_.leaves.scan_persisted(from, visit);
+  if (!staged_) return keyspace_.leaves().scan_persisted(from, visit);
   for (std::string next(from);; next = *slice_->end + '\0') {
     if (auto found = seek(next); !found) return found;
     const auto goes_on = scan_slice(next, visit);
@@ -54,7 +54,7 @@ Result<bool> OverlaidLeaves::scan_slice(std::string_view from, Visit visit) cons
     ++copy;
   };
   const auto scanned =
-      keyspace_.leaves.scan_persisted(from, [&](std::string_view leaf, std::string_view value) {
+      keyspace_.leaves().scan_persisted(from, [&](std::string_view leaf, std::string_view value) {
         if (slice_->end && leaf > *slice_->end) return false;
         while (goes_on && copy != copies.end() && copy->leaf < leaf) visit_copy();
         const bool is_replaced = copy != copies.end() && copy->leaf == leaf;
@@ -67,18 +67,18 @@ Result<bool> OverlaidLeaves::scan_slice(std::string_view from, Visit visit) cons
 }
 
 Result<OverlaidLeaves::Summary> OverlaidLeaves::summarise(const RangeDigests& own) {
-  Summary summary{.ranges = own, .count = keyspace_.leaves.count()};
+  Summary summary{.ranges = own, .count = keyspace_.leaves().count()};
   if (!staged_) return summary;
   std::uint64_t added = 0;
   std::uint64_t replaced = 0;
   for (std::optional<std::string> after = std::string(); after; after = slice_->end) {
     if (const auto read = read_after(*after); !read) return tl::unexpected(read.error());
     for (const StagedLeaves::Copy& copy : slice_->copies) {
-      const auto mine = keyspace_.leaves.find_persisted(copy.leaf);
+      const auto mine = keyspace_.leaves().find_persisted(copy.leaf);
       if (!mine) return tl::unexpected(mine.error());
       const LeafHash hash(copy.leaf);
       summary.ranges.add(RangeDigests::range_of(hash.hash),
-                         keyspace_.leaf_digests.difference(hash, mine->value_or(""), copy.value));
+                         keyspace_.leaf_digests().difference(hash, mine->value_or(""), copy.value));
       added += copy.value.empty() ? 0U : 1U;
       replaced += mine->has_value() ? 1U : 0U;
     }

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "sync/pass/leaf_symbols.h"
+#include "sync/pass/staged_pass.h"
 
 namespace syncline {
 
@@ -33,5 +34,17 @@ struct PassBasis {
   std::size_t bytes = 0;
   bool overflowed = false;  // Too much changed, so the pass can't be used.
 };
+
+// Returns what the result of a digest pass over these ranges will be compared with. For its symbols, the
+// leaves that `pass` has staged take the place of ours.
+Result<std::unique_ptr<PassBasis>> make_basis(KeyspaceState& keyspace, const StagedPass& pass,
+                                              const RangeList& differing, std::uint64_t salt);
+// Returns the leaves that had these symbols when the basis of `pass` was made. Fails as `malformed` if a
+// symbol belongs to no leaf.
+Result<std::vector<std::string>> leaves_named(KeyspaceState& keyspace, const StagedPass& pass,
+                                              const std::vector<std::uint64_t>& names);
+// Returns whether a digest pass found all differences. Then the sender's state is ours from the time of the
+// sketch, with the received leaves put in.
+Result<bool> basis_agrees(const KeyspaceState& keyspace, const StagedPass& pass);
 
 }  // namespace syncline

@@ -4,7 +4,6 @@
 #include <limits>
 #include <utility>
 
-#include "sync/keyspace_work.h"
 #include "sync/pass/pass_basis.h"
 #include "sync/pass/staging_area.h"
 
@@ -22,21 +21,20 @@ bool has_copy_of(const StagedLeaves::Slice& slice, std::string_view leaf) {
 
 }  // namespace
 
-SlicedMerge::Walk::Walk(const StagedPass& summary, std::size_t dots_bytes_max, std::uint64_t stamp_limit)
+SlicedMerge::Walk::Walk(SlicedMerge& of, std::size_t dots_bytes_max)
     : live(dots_bytes_max),
-      merging(summary),
-      ahead(stamp_limit),
-      ranges(std::size_t{1} << RangeDigests::bits) {
-  merging.live_dots = &live;
-}
+      merging(of.keyspace_, of.deliveries_, of.summary_, &live),
+      ahead(of.stamp_limit_),
+      ranges(std::size_t{1} << RangeDigests::bits) {}
 
-SlicedMerge::SlicedMerge(KeyspaceState& keyspace, const StagedPass& pass, StagedChunk closing,
-                         std::uint64_t stamp_limit)
+SlicedMerge::SlicedMerge(KeyspaceState& keyspace, const Deliveries& deliveries, const StagedPass& pass,
+                         StagedChunk closing, std::uint64_t stamp_limit)
     : keyspace_(keyspace),
+      deliveries_(deliveries),
       pass_(pass),
       slice_bytes_(keyspace.pass_room().slice_bytes()),
       stamp_limit_(stamp_limit),
-      staged_(keyspace.name, keyspace.actors, keyspace.pass_room().staging(), pass, std::move(closing)) {
+      staged_(keyspace.name(), keyspace.actors(), keyspace.pass_room().staging(), pass, std::move(closing)) {
   summary_.kind = pass.kind;
   summary_.full = pass.full;
   summary_.check = pass.check;
@@ -47,10 +45,10 @@ SlicedMerge::SlicedMerge(KeyspaceState& keyspace, const StagedPass& pass, Staged
 void SlicedMerge::begin_walk() {
   const std::size_t dots_bytes_max =
       std::max(2 * keyspace_.pass_room().memory_bytes(), bookkeeping_bytes_min);
-  walk_ = std::make_unique<Walk>(summary_, dots_bytes_max, stamp_limit_);
+  walk_ = std::make_unique<Walk>(*this, dots_bytes_max);
 }
 
-Result<void> SlicedMerge::check_version() const { return keyspace_.check_context(version(), pass_.digests); }
+Result<void> SlicedMerge::check_version() const { return check_context(keyspace_, version(), pass_.digests); }
 
 double SlicedMerge::share() const {
   if (walk_->stage == Stage::merged) return 1;
@@ -66,7 +64,7 @@ Result<bool> SlicedMerge::step() {
     const auto has_tidied = keyspace_.tidy_slice();
     if (!has_tidied) return tl::unexpected(has_tidied.error());
     if (*has_tidied) return false;
-    walk.stage = keyspace_.leaves.count() > 0 ? Stage::surveying : Stage::merging;
+    walk.stage = keyspace_.leaves().count() > 0 ? Stage::surveying : Stage::merging;
   }
   if (walk.stage == Stage::surveying) return survey().map([] { return false; });
   // The more was written, the more a step may read. So no writer can keep the merge from ending.
@@ -103,7 +101,7 @@ Result<void> SlicedMerge::merge_slice() {
   auto slice = staged_.read(walk.cursor, slice_bytes_);
   if (!slice) return tl::unexpected(slice.error());
   std::vector<Own> own(slice->copies.size(), pass_.full ? Own::absent : Own::other);
-  std::vector<Merging::Edit> earlier = std::exchange(walk.merging.edits, {});
+  std::vector<PassMerge::Edit> earlier = std::exchange(walk.merging.edits(), {});
   std::vector<const StagedLeaves::Copy*> taken;
   const auto absent = pass_.full ? read_own(*slice, own) : std::vector<std::string>();
   if (!absent) return tl::unexpected(absent.error());
@@ -116,14 +114,14 @@ Result<void> SlicedMerge::merge_slice() {
     if (is_taken) taken.push_back(&copy);
     if (auto noted = note_sent(copy, is_taken); !noted) return noted;
     if (own[i] == Own::equal || is_taken) continue;
-    const std::size_t edits = walk.merging.edits.size();
+    const std::size_t edits = walk.merging.edits().size();
     if (auto merged = merge(copy.leaf, copy.value, copy.chunk); !merged) return merged;
-    if (walk.merging.edits.size() > edits) replaced_bytes += walk.merging.edits.back().before.size();
+    if (walk.merging.edits().size() > edits) replaced_bytes += walk.merging.edits().back().before.size();
     if (pass_.full || replaced_bytes <= slice_bytes_) continue;
     slice->end = copy.leaf;
     break;
   }
-  hide_slice(std::exchange(walk.merging.edits, std::move(earlier)), taken);
+  hide_slice(std::exchange(walk.merging.edits(), std::move(earlier)), taken);
   walk.cursor = slice->end.value_or(std::string());
   if (!slice->end) walk.stage = Stage::merged;
   return {};
@@ -137,21 +135,22 @@ Result<std::vector<std::string>> SlicedMerge::read_own(StagedLeaves::Slice& slic
   std::size_t size = 0;
   std::size_t at = 0;
   const std::string from = walk_->cursor.empty() ? std::string() : walk_->cursor + '\0';
-  const auto scanned = keyspace_.leaves.scan_sound(from, [&](std::string_view leaf, std::string_view value) {
-    if (slice.end && leaf > *slice.end) return false;
-    while (at < copies.size() && copies[at].leaf < leaf) ++at;
-    if (at < copies.size() && copies[at].leaf == leaf) {
-      own[at] = copies[at].value == value ? Own::equal : Own::other;
-      ++at;
-    } else {
-      absent.emplace_back(leaf);
-    }
-    size += leaf.size() + value.size() + sizeof(std::string);
-    if (size <= slice_bytes_) return true;
-    slice.end = leaf;
-    copies.resize(at);
-    return false;
-  });
+  const auto scanned =
+      keyspace_.leaves().scan_sound(from, [&](std::string_view leaf, std::string_view value) {
+        if (slice.end && leaf > *slice.end) return false;
+        while (at < copies.size() && copies[at].leaf < leaf) ++at;
+        if (at < copies.size() && copies[at].leaf == leaf) {
+          own[at] = copies[at].value == value ? Own::equal : Own::other;
+          ++at;
+        } else {
+          absent.emplace_back(leaf);
+        }
+        size += leaf.size() + value.size() + sizeof(std::string);
+        if (size <= slice_bytes_) return true;
+        slice.end = leaf;
+        copies.resize(at);
+        return false;
+      });
   if (!scanned) return tl::unexpected(scanned.error());
   return absent;
 }
@@ -159,7 +158,8 @@ Result<std::vector<std::string>> SlicedMerge::read_own(StagedLeaves::Slice& slic
 // Returns whether the merge of a leaf that we lack is the sender's value, because we can't have removed any
 // of its dots.
 bool SlicedMerge::is_all_new(const StagedLeaves::Copy& copy) const {
-  return !copy.value.empty() && keyspace_.leaves.lost().empty() && !has_any(keyspace_.version(), copy.value);
+  return !copy.value.empty() && keyspace_.leaves().lost().empty() &&
+         !has_any(keyspace_.version(), copy.value);
 }
 
 // Adds a leaf of the pass to the sums that check the pass. Call it once for each. Also counts a leaf that is
@@ -169,15 +169,15 @@ Result<void> SlicedMerge::note_sent(const StagedLeaves::Copy& copy, bool is_take
   walk.ahead.add(copy.leaf, copy.value, keyspace_.version());
   if (!pass_.full && pass_.basis == nullptr) return {};
   const LeafHash hash(copy.leaf);
-  const Digest digest = keyspace_.leaf_digests.hash_value(hash, copy.value);
+  const Digest digest = keyspace_.leaf_digests().hash_value(hash, copy.value);
   walk.sent += digest;
   if (is_taken) count(hash, digest, false, true);
   if (pass_.basis == nullptr) return {};
   const auto touched = pass_.basis->touched.find(copy.leaf);
   const auto then = touched != pass_.basis->touched.end() ? FoundLeaf{touched->second, {}}
-                                                          : keyspace_.leaves.find_for_write(copy.leaf);
+                                                          : keyspace_.leaves().find_for_write(copy.leaf);
   if (!then) return tl::unexpected(then.error());
-  walk.replaced += keyspace_.leaf_digests.hash_value(hash, then->value);
+  walk.replaced += keyspace_.leaf_digests().hash_value(hash, then->value);
   return {};
 }
 
@@ -185,26 +185,26 @@ Result<void> SlicedMerge::note_sent(const StagedLeaves::Copy& copy, bool is_take
 Result<void> SlicedMerge::merge(std::string_view leaf, std::string_view theirs, std::size_t chunk) {
   const auto version = staged_.version_of(pass_.by_digests ? staged_.closing_chunk() : chunk);
   if (!version) return tl::unexpected(version.error());
-  auto merged = keyspace_.merge_leaf(walk_->merging, leaf, theirs, **version);
+  auto merged = walk_->merging.merge_leaf(leaf, theirs, **version);
   // If reading found that the leaf is lost, finish() handles it.
-  return !merged && keyspace_.leaves.lost().waits(leaf) ? Result<void>() : merged;
+  return !merged && keyspace_.leaves().lost().waits(leaf) ? Result<void>() : merged;
 }
 
-void SlicedMerge::sort_and_count(std::vector<Merging::Edit>& edits) {
-  const auto by_leaf = [](const Merging::Edit& a, const Merging::Edit& b) { return a.leaf < b.leaf; };
+void SlicedMerge::sort_and_count(std::vector<PassMerge::Edit>& edits) {
+  const auto by_leaf = [](const PassMerge::Edit& a, const PassMerge::Edit& b) { return a.leaf < b.leaf; };
   if (!std::is_sorted(edits.begin(), edits.end(), by_leaf)) std::sort(edits.begin(), edits.end(), by_leaf);
-  for (const Merging::Edit& edit : edits) {
+  for (const PassMerge::Edit& edit : edits) {
     const LeafHash hash(edit.leaf);
-    count(hash, keyspace_.leaf_digests.difference(hash, edit.before, edit.merged), !edit.before.empty(),
+    count(hash, keyspace_.leaf_digests().difference(hash, edit.before, edit.merged), !edit.before.empty(),
           !edit.merged.empty());
   }
 }
 
 // Turns the results of a slice into hidden leaves. They lie above all that are hidden so far.
-void SlicedMerge::hide_slice(std::vector<Merging::Edit> edits,
+void SlicedMerge::hide_slice(std::vector<PassMerge::Edit> edits,
                              std::span<const StagedLeaves::Copy* const> taken) {
   if (edits.empty() && taken.empty()) return;
-  walk_->merging.changed = true;
+  walk_->merging.note_changed();
   sort_and_count(edits);
   std::string packed;
   packed.reserve(slice_bytes_);
@@ -220,12 +220,12 @@ void SlicedMerge::hide_slice(std::vector<Merging::Edit> edits,
 
 // Turns the edits into hidden leaves, and deletes the hidden leaves with these keys.
 void SlicedMerge::hide_edits(std::vector<std::string> taken_back) {
-  std::vector<Merging::Edit> edits = std::exchange(walk_->merging.edits, {});
+  std::vector<PassMerge::Edit> edits = std::exchange(walk_->merging.edits(), {});
   if (edits.empty() && taken_back.empty()) return;
   sort_and_count(edits);
   StagingArea& area = keyspace_.await_staging();
   auto gone = taken_back.begin();
-  for (Merging::Edit& edit : edits) {
+  for (PassMerge::Edit& edit : edits) {
     while (gone != taken_back.end() && *gone < edit.leaf) area.put(std::move(*gone++), std::nullopt);
     area.put(std::move(edit.leaf), std::move(edit.merged));
   }
@@ -245,7 +245,7 @@ void SlicedMerge::touch(std::string_view leaf, std::string_view before) {
   const bool was_merged =
       walk.stage == Stage::merged || (walk.stage == Stage::merging && leaf <= walk.cursor);
   if (!was_merged || has_overflowed() || walk.outdated.contains(leaf)) return;
-  walk.outdated.emplace(leaf, Outdated{keyspace_.leaf_digests.hash_value(leaf, before), !before.empty()});
+  walk.outdated.emplace(leaf, Outdated{keyspace_.leaf_digests().hash_value(leaf, before), !before.empty()});
   walk.outdated_bytes += leaf.size() + entry_bytes;
   walk.written_bytes += before.size();
 }
@@ -272,22 +272,19 @@ Result<std::vector<std::string>> SlicedMerge::merge_again(const StagedLeaves::Sl
   const auto is_covered = [&](const std::string& leaf) {
     return walk.outdated.contains(leaf) && (!slice.end || leaf <= *slice.end);
   };
-  KeyspaceState::Merged& outcome = walk.merging.outcome;
-  std::erase_if(outcome.resurrected, [&](const auto& dot) { return is_covered(dot.first); });
-  std::erase_if(outcome.only_here, [&](const KeyspaceState::OnlyHere& dot) { return is_covered(dot.leaf); });
-  walk.merging.removed_by_log.reset();
+  walk.merging.forget(is_covered);
   auto copy = slice.copies.begin();
   for (auto at = walk.outdated.begin(); at != end; ++at) {
     const auto& [leaf, was] = *at;
-    const auto hidden = keyspace_.leaves.staging_area()->find_merged(leaf);
+    const auto hidden = keyspace_.leaves().staging_area()->find_merged(leaf);
     if (!hidden) return tl::unexpected(hidden.error());
     if (*hidden) {
       const LeafHash hash(leaf);
       Digest back = was.digest;
-      count(hash, back -= keyspace_.leaf_digests.hash_value(hash, **hidden), !(*hidden)->empty(),
+      count(hash, back -= keyspace_.leaf_digests().hash_value(hash, **hidden), !(*hidden)->empty(),
             was.was_there);
     }
-    const std::size_t edits = walk.merging.edits.size();
+    const std::size_t edits = walk.merging.edits().size();
     Result<void> merged;
     if (copy != slice.copies.end() && copy->leaf == leaf) {
       merged = merge(leaf, copy->value, copy->chunk);
@@ -296,7 +293,7 @@ Result<std::vector<std::string>> SlicedMerge::merge_again(const StagedLeaves::Sl
       merged = merge(leaf, {}, staged_.chunk_covering(leaf));
     }
     if (!merged) return tl::unexpected(merged.error());
-    if (*hidden && walk.merging.edits.size() == edits) taken_back.push_back(leaf);
+    if (*hidden && walk.merging.edits().size() == edits) taken_back.push_back(leaf);
   }
   walk.outdated.erase(walk.outdated.begin(), end);
   if (walk.outdated.empty()) walk.outdated_bytes = walk.written_bytes = 0;
@@ -305,10 +302,10 @@ Result<std::vector<std::string>> SlicedMerge::merge_again(const StagedLeaves::Sl
 
 // Returns whether a leaf was lost after it got a hidden one. It is then unknown what that changes.
 Result<bool> SlicedMerge::has_merged_lost() {
-  for (const std::string& leaf : keyspace_.leaves.lost().list()) {
-    const LeafRange range = keyspace_.leaves.lost().range_around(leaf);
+  for (const std::string& leaf : keyspace_.leaves().lost().list()) {
+    const LeafRange range = keyspace_.leaves().lost().range_around(leaf);
     bool has_hidden = false;
-    const auto scanned = keyspace_.leaves.staging_area()->scan_merged(
+    const auto scanned = keyspace_.leaves().staging_area()->scan_merged(
         range.from, [&](std::string_view first, std::string_view) {
           has_hidden = range.contains(first);
           return false;
@@ -321,7 +318,7 @@ Result<bool> SlicedMerge::has_merged_lost() {
 
 // ---- the end ----
 
-// Like KeyspaceState::check_digests() and basis_agrees().
+// Like PassMerge::check_digests() and basis_agrees().
 Result<bool> SlicedMerge::adds_up() const {
   if (pass_.full && walk_->sent != pass_.digests.state) {
     if (pass_.has_other_senders) return false;  // Their states may differ at one version.
@@ -333,7 +330,7 @@ Result<bool> SlicedMerge::adds_up() const {
   return !pass_.basis->overflowed && state == pass_.digests.state;
 }
 
-// Like KeyspaceState::merge_touched().
+// Like PassMerge::merge_touched().
 Result<void> SlicedMerge::merge_touched() {
   std::vector<std::string> touched;
   for (const auto& [leaf, value] : pass_.basis->touched) touched.push_back(leaf);
@@ -349,9 +346,9 @@ Result<void> SlicedMerge::merge_touched() {
   return {};
 }
 
-// Returns what KeyspaceState::mend() needs. It refers to `summary_`.
-Result<std::unique_ptr<SlicedMerge::Merging>> SlicedMerge::prepare_mending() {
-  const LostLeaves& lost = keyspace_.leaves.lost();
+// Returns what Mender::mend() needs. It refers to `summary_`.
+Result<Mender::Plan> SlicedMerge::prepare_mending(const Mender& mender) {
+  const LostLeaves& lost = keyspace_.leaves().lost();
   const auto has_lost = [&](std::string_view first, std::string_view last) {
     return lost.waits_between(first, last);
   };
@@ -362,11 +359,9 @@ Result<std::unique_ptr<SlicedMerge::Merging>> SlicedMerge::prepare_mending() {
     auto& told = summary_.chunks.front().leaves;
     told.clear();
     for (const StagedLeaves::Copy& copy : slice->copies) told.emplace_back(copy.leaf, copy.value);
-    auto mending = std::make_unique<Merging>(summary_);
-    if (const auto prepared = keyspace_.prepare_mending(*mending); !prepared)
-      return tl::unexpected(prepared.error());
+    auto plan = mender.prepare(summary_);
     // Otherwise that found more damage, and took those leaves for absent at the sender.
-    if (lost.waiting() == waiting) return mending;
+    if (!plan || lost.waiting() == waiting) return plan;
   }
 }
 
@@ -374,17 +369,19 @@ Result<std::unique_ptr<SlicedMerge::Merging>> SlicedMerge::prepare_mending() {
 // edits and `taken_back`, which finish() writes in the usual way.
 Result<std::vector<ChangedLeaf>> SlicedMerge::read_covered(const std::vector<std::string>& taken_back) {
   absl::flat_hash_set<std::string_view> written(taken_back.begin(), taken_back.end());
-  for (const Merging::Edit& edit : walk_->merging.edits) written.insert(edit.leaf);
+  for (const PassMerge::Edit& edit : walk_->merging.edits()) written.insert(edit.leaf);
   std::vector<ChangedLeaf> covered;
-  const auto scanned = keyspace_.leaves.staging_area()->scan_merged({}, [&](std::string_view leaf,
-                                                                            std::string_view) {
-    if (!written.contains(leaf) && keyspace_.feed.wants(leaf)) covered.push_back({std::string(leaf), {}});
-    return covered.size() <= keyspace_.feed.leaves_max();  // One more tells the feed that they are too many.
-  });
+  const auto scanned =
+      keyspace_.leaves().staging_area()->scan_merged({}, [&](std::string_view leaf, std::string_view) {
+        if (!written.contains(leaf) && keyspace_.feed().wants(leaf))
+          covered.push_back({std::string(leaf), {}});
+        return covered.size() <=
+               keyspace_.feed().leaves_max();  // One more tells the feed that they are too many.
+      });
   if (!scanned) return tl::unexpected(scanned.error());
-  if (keyspace_.leaves.count() == 0) return covered;
+  if (keyspace_.leaves().count() == 0) return covered;
   for (ChangedLeaf& leaf : covered) {
-    const auto found = keyspace_.leaves.find_for_write(leaf.leaf);
+    const auto found = keyspace_.leaves().find_for_write(leaf.leaf);
     if (!found) return tl::unexpected(found.error());
     leaf.before = found->value;
   }
@@ -393,12 +390,12 @@ Result<std::vector<ChangedLeaf>> SlicedMerge::read_covered(const std::vector<std
 
 // Reads everything before it writes anything. Leaves that were written since the last step are written in the
 // usual way, because readers can't see a hidden leaf before it is on disk.
-Result<KeyspaceState::Merged> SlicedMerge::finish() {
+Result<MergeOutcome> SlicedMerge::finish(Mender& mender) {
   KeyspaceState& keyspace = keyspace_;
-  Merging& merging = walk_->merging;
+  PassMerge& merging = walk_->merging;
   const auto agrees = adds_up();
   if (!agrees) return tl::unexpected(agrees.error());
-  if (!*agrees) return KeyspaceState::Merged{.disagrees = true};
+  if (!*agrees) return MergeOutcome{.disagrees = true};
   const auto taken_back = read_outdated(any_size).and_then(
       [this](const StagedLeaves::Slice& slice) { return merge_again(slice); });
   if (!taken_back) return tl::unexpected(taken_back.error());
@@ -406,40 +403,34 @@ Result<KeyspaceState::Merged> SlicedMerge::finish() {
     if (const auto merged = merge_touched(); !merged) return tl::unexpected(merged.error());
   std::vector<std::string> kept;  // Our values of `taken_back`.
   for (const std::string& leaf : *taken_back) {
-    const auto found = keyspace.leaves.find_for_write(leaf);
+    const auto found = keyspace.leaves().find_for_write(leaf);
     if (!found) return tl::unexpected(found.error());
     kept.emplace_back(found->value);
   }
-  const bool restores = keyspace.leaf_digests.is_distrusted() && pass_.is_repair();
+  const bool restores = keyspace.leaf_digests().is_distrusted() && pass_.is_repair();
   if (restores)
     if (const auto begun = keyspace.begin_repair(); !begun) return tl::unexpected(begun.error());
-  const auto mending = prepare_mending();
+  auto mending = prepare_mending(mender);
   if (!mending) return tl::unexpected(mending.error());
   const auto is_spoilt = has_merged_lost();
   if (!is_spoilt) return tl::unexpected(is_spoilt.error());
   if (*is_spoilt) return failure(Errc::storage, "a leaf was found damaged while a pass was merged");
-  auto covered = keyspace.feed.is_watched() ? read_covered(*taken_back) : std::vector<ChangedLeaf>();
+  auto covered = keyspace.feed().is_watched() ? read_covered(*taken_back) : std::vector<ChangedLeaf>();
   if (!covered) return tl::unexpected(covered.error());
 
-  const Digest sum_before = keyspace.leaf_digests.sum();
-  keyspace.feed.begin(keyspace.name, {}, 0, false);
+  const Digest sum_before = keyspace.leaf_digests().sum();
+  keyspace.feed().begin(keyspace.name(), {}, 0, false);
   for (ChangedLeaf& leaf : std::exchange(*covered, {})) {
     const ChangedLeaf moved = std::move(leaf);  // Frees each as soon as the feed has it.
-    keyspace.feed.add_leaf(moved.leaf, moved.before);
+    keyspace.feed().add_leaf(moved.leaf, moved.before);
   }
-  keyspace.await_staging().show();
-  if (LeafListener* const listener = keyspace.work_.listener)
-    listener->note_all(keyspace.name, LeafListener::View::newest);
-  keyspace.leaf_digests.count_ranges(walk_->ranges);
-  keyspace.leaves.set_count(keyspace.leaves.count() + static_cast<std::size_t>(walk_->count));
-  keyspace.indexes().forget(keyspace);
-  for (std::size_t i = 0; i < kept.size(); ++i) keyspace.leaves.put((*taken_back)[i], {kept[i], {}}, kept[i]);
-  for (const Merging::Edit& edit : merging.edits)
-    keyspace.write_merged(edit.leaf, {edit.before, {}}, edit.merged);
-  keyspace.mend(**mending);
-  merging.outcome.mended = (*mending)->outcome.mended;
-  if (restores) keyspace.leaf_digests.handle_repaired(sum_before, version().includes(keyspace.version()));
-  return keyspace.end_merge(merging, pass_.frontier);
+  keyspace.show_merged(walk_->ranges, walk_->count);
+  for (std::size_t i = 0; i < kept.size(); ++i)
+    keyspace.put_counted((*taken_back)[i], {kept[i], {}}, kept[i]);
+  merging.write_edits();
+  const std::size_t mended = mender.mend(*mending);
+  if (restores) keyspace.end_repair(sum_before, version().includes(keyspace.version()));
+  return merging.finish(pass_.frontier, mended);
 }
 
 }  // namespace syncline

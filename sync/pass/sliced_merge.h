@@ -30,8 +30,8 @@ class SlicedMerge {
  public:
   // Adds the actors of the pass to the keyspace. `pass` has the sender's digests, and all chunks but
   // `closing`, none of them in memory. Stamps above `stamp_limit` count for stamps_ahead().
-  SlicedMerge(KeyspaceState& keyspace, const StagedPass& pass, StagedChunk closing,
-              std::uint64_t stamp_limit);
+  SlicedMerge(KeyspaceState& keyspace, const Deliveries& deliveries, const StagedPass& pass,
+              StagedChunk closing, std::uint64_t stamp_limit);
 
   // Returns the sender's last version, with the keyspace's indices and with the pass's numbers.
   const LocalVersion& version() const { return summary_.version(); }
@@ -51,17 +51,15 @@ class SlicedMerge {
   Result<bool> step();
   // Notes that a leaf of the keyspace is about to be written.
   void touch(std::string_view leaf, std::string_view before);
-  // Makes the pass take effect, like KeyspaceState::merge_pass(). Call it right after step() returned true,
+  // Makes the pass take effect, like PassMerge::run(). Call it right after step() returned true,
   // and after StagedPass::use_actors_of().
-  Result<KeyspaceState::Merged> finish();
+  Result<MergeOutcome> finish(Mender& mender);
 
   std::vector<StampedDot> stamps_ahead() const { return walk_->ahead.found(); }
   // Returns how much of the work is done, from 0 to 1.
   double share() const;
 
  private:
-  using Merging = KeyspaceState::Merging;
-
   // tidying -> surveying -> merging -> merged, and back to tidying if the results can't be kept up to date.
   enum class Stage {
     tidying,    // Deletes what earlier passes left on disk.
@@ -77,12 +75,12 @@ class SlicedMerge {
   };
   // The state of one walk through all keys.
   struct Walk {
-    Walk(const StagedPass& summary, std::size_t dots_bytes_max, std::uint64_t stamp_limit);
+    Walk(SlicedMerge& of, std::size_t dots_bytes_max);
 
     Stage stage = Stage::tidying;
     std::string cursor;  // The stage is done up to this key.
     DotBits live;
-    Merging merging;
+    PassMerge merging;
     StampsAhead ahead;
     Digest sent;      // The digest of the pass's leaves.
     Digest replaced;  // In a digest pass, the digest of these leaves at the time of the sketch.
@@ -104,8 +102,8 @@ class SlicedMerge {
   Result<void> merge(std::string_view leaf, std::string_view theirs, std::size_t chunk);
   Result<StagedLeaves::Slice> read_outdated(std::size_t bytes);
   Result<std::vector<std::string>> merge_again(const StagedLeaves::Slice& slice);
-  void sort_and_count(std::vector<Merging::Edit>& edits);
-  void hide_slice(std::vector<Merging::Edit> edits, std::span<const StagedLeaves::Copy* const> taken);
+  void sort_and_count(std::vector<PassMerge::Edit>& edits);
+  void hide_slice(std::vector<PassMerge::Edit> edits, std::span<const StagedLeaves::Copy* const> taken);
   void hide_edits(std::vector<std::string> taken_back);
   void count(const LeafHash& leaf, const Digest& change, bool was_there, bool is_there);
   Result<bool> has_merged_lost();
@@ -113,10 +111,11 @@ class SlicedMerge {
   // ---- the parts of finish() ----
   Result<bool> adds_up() const;
   Result<void> merge_touched();
-  Result<std::unique_ptr<Merging>> prepare_mending();
+  Result<Mender::Plan> prepare_mending(const Mender& mender);
   Result<std::vector<ChangedLeaf>> read_covered(const std::vector<std::string>& taken_back);
 
   KeyspaceState& keyspace_;
+  const Deliveries& deliveries_;
   const StagedPass& pass_;
   const std::size_t slice_bytes_;
   const std::uint64_t stamp_limit_;

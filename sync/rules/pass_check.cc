@@ -40,7 +40,7 @@ Result<bool> PassCheck::hold_new(const KeyspaceState& keyspace, const StagedPass
   for_each_run_in(value, [&](IndexedLive run) {
     const std::uint32_t actor = run.dot.actor < pass.actors.known()
                                     ? run.dot.actor
-                                    : keyspace.actors.find(pass.actors.stranger(run.dot.actor));
+                                    : keyspace.actors().find(pass.actors.stranger(run.dot.actor));
     while (run.count > 0 && actor != ActorTable::none &&
            keyspace.version().contains({actor, run.dot.counter})) {
       const IndexedLive one = run.take(1);
@@ -49,7 +49,7 @@ Result<bool> PassCheck::hold_new(const KeyspaceState& keyspace, const StagedPass
     if (run.count > 0) hold(leaf, run);
   });
   if (known.empty()) return true;
-  const auto here = keyspace.leaves.find_for_write(leaf);
+  const auto here = keyspace.leaves().find_for_write(leaf);
   if (!here) return tl::unexpected(here.error());
   bool is_sound = true;
   for_each_live_in(here->value, [&](const IndexedLive& live) {
@@ -58,7 +58,7 @@ Result<bool> PassCheck::hold_new(const KeyspaceState& keyspace, const StagedPass
   });
   // The merge keeps a known dot that returns at another leaf.
   for (const auto& [dot, one] : known)
-    if (keyspace.is_named_elsewhere(leaf, dot)) hold(leaf, one);
+    if (is_named_elsewhere(keyspace, leaf, dot)) hold(leaf, one);
   return is_sound;
 }
 

@@ -33,11 +33,11 @@ const WriteTerms& RulesDesk::terms() {
   return terms_;
 }
 
-[[gnu::noinline]] void RulesDesk::bind(const KeyspaceState& keyspace) {
-  keyspace.judged = {may_have_rules(keyspace.name)
-                         ? Judge::of(terms(), keyspace.name, edits_.covers(keyspace.name))
-                         : nullptr,
-                     told_.revision()};
+[[gnu::noinline]] void RulesDesk::bind(const OpenKeyspace& keyspace) {
+  keyspace.judge_ = may_have_rules(keyspace.name())
+                        ? Judge::of(terms(), keyspace.name(), edits_.covers(keyspace.name()))
+                        : nullptr;
+  keyspace.rules_revision_ = told_.revision();
 }
 
 bool RulesDesk::allows(std::string_view name, const KeyspaceState* keyspace, std::string_view key,
@@ -47,9 +47,10 @@ bool RulesDesk::allows(std::string_view name, const KeyspaceState* keyspace, std
   const auto agrees = [&](const Judge* judge) {
     return judge == nullptr || is_reserved || (removes ? judge->may_remove(key) : judge->may_write(key));
   };
-  if (keyspace == nullptr) return work_.is_hub || agrees(Judge::of(terms(), name).get());
-  return keyspace->deliveries.access() >= Access::write &&
-         keyspace->delivery.access().value_or(Access::write) >= Access::write && agrees(judge_in(*keyspace));
+  if (keyspace == nullptr) return names_.is_hub || agrees(Judge::of(terms(), name).get());
+  return opened(*keyspace).deliveries.access() >= Access::write &&
+         opened(*keyspace).delivery.access().value_or(Access::write) >= Access::write &&
+         agrees(judge_in(*keyspace));
 }
 
 }  // namespace rules

@@ -13,9 +13,8 @@
 #include "crdt/export.h"
 #include "sync/edits/edit_desk.h"
 #include "sync/grants/told_facts.h"
-#include "sync/keyspace_work.h"
+#include "sync/keyspace/open_keyspace.h"
 #include "sync/rules/write_terms.h"
-#include "sync/state/keyspace_state.h"
 
 namespace syncline::rules {
 
@@ -30,14 +29,15 @@ class SYNCLINE_EXPORT RulesDesk {
   };
   using Hubs = std::list<Hub>;
 
-  RulesDesk(ToldFacts& told, const KeyspaceWork& work, const EditDesk& edits)
-      : told_(told), work_(work), edits_(edits) {}
+  RulesDesk(ToldFacts& told, const OwnNames& names, const EditDesk& edits)
+      : told_(told), names_(names), edits_(edits) {}
 
   // ---- the terms of this replica ----
   // Returns what judges this replica's own changes, or null. It is valid until the terms change.
-  const Judge* judge_in(const KeyspaceState& keyspace) {
-    if (keyspace.judged.revision != told_.revision()) bind(keyspace);
-    return keyspace.judged.judge == nullptr || is_exempt(keyspace) ? nullptr : keyspace.judged.judge.get();
+  const Judge* judge_in(const KeyspaceState& state) {
+    const OpenKeyspace& keyspace = opened(state);
+    if (keyspace.rules_revision_ != told_.revision()) bind(keyspace);
+    return keyspace.judge_ == nullptr || is_exempt(keyspace) ? nullptr : keyspace.judge_.get();
   }
   // Returns whether the access and the terms allow writing a key, or removing it. `keyspace` is null if it
   // isn't open.
@@ -60,15 +60,15 @@ class SYNCLINE_EXPORT RulesDesk {
 
  private:
   const WriteTerms& terms();
-  void bind(const KeyspaceState& keyspace);
+  void bind(const OpenKeyspace& keyspace);
   // A device has `carry` by default, so only a hub's word counts for it.
-  bool is_exempt(const KeyspaceState& keyspace) const {
+  bool is_exempt(const OpenKeyspace& keyspace) const {
     return keyspace.deliveries.access() == Access::carry &&
-           (work_.is_hub || keyspace.delivery.access() == Access::carry);
+           (names_.is_hub || keyspace.delivery.access() == Access::carry);
   }
 
   ToldFacts& told_;
-  const KeyspaceWork& work_;
+  const OwnNames& names_;
   const EditDesk& edits_;
   WriteTerms terms_;
   std::uint64_t parsed_revision_ = 0;

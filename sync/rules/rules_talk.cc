@@ -92,9 +92,9 @@ void RulesTalk::handle(std::string_view body) {
   } else if (word == RulesWord::fingerprint) {
     hub().fingerprint = in.varint().value_or(0);
   } else if (word == RulesWord::breach) {
-    KeyspaceState* const keyspace = link_.core.keyspaces.find(in.take(in.varint().value_or(0)).value_or(""));
+    OpenKeyspace* const keyspace = link_.core.keyspaces.find(in.take(in.varint().value_or(0)).value_or(""));
     if (keyspace == nullptr) return;
-    link_.obstacles.set_rule(keyspace->name, shown_text(in.rest(), Breach::sentence_bytes_max));
+    link_.obstacles.set_rule(keyspace->name(), shown_text(in.rest(), Breach::sentence_bytes_max));
     keyspace->note_change();
   }
 }

@@ -13,7 +13,7 @@ constexpr std::size_t more_names = 4;  // Each time the peer asks for more, we n
 }  // namespace
 
 ActorNames::ActorNames(const KeyspaceState& keyspace, std::size_t unasked, std::size_t& stranger_total)
-    : keyspace_(&keyspace), strangers_(keyspace.actors, stranger_total), unasked_(unasked) {}
+    : keyspace_(&keyspace), strangers_(keyspace.actors(), stranger_total), unasked_(unasked) {}
 
 std::vector<MetStranger> ActorNames::meet() {
   const std::vector<MetStranger> met = strangers_.meet();
@@ -70,7 +70,7 @@ std::uint32_t ActorNames::name(std::uint32_t actor) {
   const std::uint64_t told = mine_.has(actor) ? 0 : told_[actor];
   if (told > 0) {
     const bool known = peer_knows_all();
-    statement_.rest.sum -= hash_entry(keyspace_->actors[actor], told);
+    statement_.rest.sum -= hash_entry(keyspace_->actors()[actor], told);
     --statement_.count;
     if (!known) told_.forget(actor);  // So the next status has its entry.
   }
@@ -120,7 +120,7 @@ void ActorNames::tell(const std::vector<IndexedDot>& entries) {
 bool ActorNames::peer_knows_all() const {
   if (statement_.begun)
     return statement_.count == 0 || statement_.confirmed_by_peer == statement_.rest.statement;
-  return keyspace_->actors.size() <= unasked_;  // Every message can name so few actors.
+  return keyspace_->actors().size() <= unasked_;  // Every message can name so few actors.
 }
 
 bool ActorNames::has_much_news() const {
@@ -144,7 +144,7 @@ void ActorNames::begin_statement() {
   statement_.count = persisted.since({}).size();
   for (const std::uint32_t actor : mine_.actors()) {
     if (persisted[actor] > 0) {
-      statement_.rest.sum -= hash_entry(keyspace_->actors[actor], persisted[actor]);
+      statement_.rest.sum -= hash_entry(keyspace_->actors()[actor], persisted[actor]);
       --statement_.count;
     }
     told.forget(actor);
@@ -267,7 +267,7 @@ std::optional<LocalVersion> ActorNames::others_by(const Digest& sum) const {
   LocalVersion others = keyspace_->persisted_version();
   Digest ours = keyspace_->persisted_digests().context;
   for (const std::uint32_t actor : theirs_.actors()) {
-    if (others[actor] > 0) ours -= hash_entry(keyspace_->actors[actor], others[actor]);
+    if (others[actor] > 0) ours -= hash_entry(keyspace_->actors()[actor], others[actor]);
     others.forget(actor);
   }
   if (ours != sum) return std::nullopt;

@@ -24,14 +24,14 @@ BeaconTalk::Room& BeaconTalk::room_of(std::uint32_t number, const std::string& n
 // ---- from the peer ----
 
 void BeaconTalk::handle(const LinkedKeyspace& keyspace, const Beacon& beacon, Time now) {
-  if (!has_beacons(keyspace.state.name) || keyspace.terms.peer < Access::read) return;
+  if (!has_beacons(keyspace.state.name()) || keyspace.terms.peer < Access::read) return;
   forget_dropped();
   // Only a peer that may pass on what others wrote may also speak for others.
   const std::string& proven = link_.peer.name();
   const bool is_peers = !keyspace.believes() || (beacon.hops == 0 && !proven.empty());
   const BeaconKey key{is_peers ? proven : beacon.name, beacon.sender};
   if (key.name.size() > Beacon::name_bytes_max) return;
-  const Room& room = room_of(keyspace.terms.number, keyspace.state.name);
+  const Room& room = room_of(keyspace.terms.number, keyspace.state.name());
   if (beacon.number == 0) return table_.withdraw(room.name, key, id_);
 
   const bool is_below = link_.peer.is_attached() || !keyspace.believes();
@@ -78,8 +78,8 @@ void BeaconTalk::forget_dropped() {
 void BeaconTalk::look_at_new_keyspaces() {
   if (table_.empty()) numbers_seen_ = shared_.numbers();
   for (; numbers_seen_ < shared_.numbers(); ++numbers_seen_) {
-    const KeyspaceState* const state = shared_.state_of(numbers_seen_);
-    if (state != nullptr && !table_.entries(state->name).empty()) note_change(numbers_seen_, state->name);
+    const OpenKeyspace* const state = shared_.state_of(numbers_seen_);
+    if (state != nullptr && !table_.entries(state->name()).empty()) note_change(numbers_seen_, state->name());
   }
 }
 

@@ -29,30 +29,30 @@ namespace syncline {
 Result<void> LinkedKeyspace::check_pushed(const IndexedDot& dot, const ChangeView& change) const {
   if (believes()) return {};
   if (terms.peer < Access::write)
-    return failure(Errc::denied, fmt::format("the peer may only read keyspace \"{}\"", state.name));
+    return failure(Errc::denied, fmt::format("the peer may only read keyspace \"{}\"", state.name()));
   for (const RowView& row : change.rows)
     if (row.leaf.starts_with(expiry_marks_prefix))
       return failure(Errc::denied, "the peer wrote a mark of expiry, which only hubs may do");
   const ActorId& actor =
-      is_stranger(dot.actor) ? names.strangers().id_of(dot.actor) : state.actors[dot.actor];
+      is_stranger(dot.actor) ? names.strangers().id_of(dot.actor) : state.actors()[dot.actor];
   if (link.is_inner() ? is_lent_to_peer(dot.actor) : link.peer.rules().covers(actor)) return {};
-  if (is_seed(state.name, actor, change)) return {};
+  if (is_seed(state.name(), actor, change)) return {};
   return failure(Errc::denied, "the peer sent a change of another writer, " + to_string(actor));
 }
 
 bool LinkedKeyspace::is_lent_to_peer(std::uint32_t actor) const {
-  const LentActors::Lent* const lent = state.lent.of_slot(*link.options.front);
+  const LentActors::Lent* const lent = state.writers.lent().of_slot(*link.options.front);
   return lent != nullptr && lent->actor == actor;
 }
 
 // Fails if a device removes the vote or the request of another replica. A voter that loses its vote may vote
 // again, and then one position gets two decisions.
 Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
-  if (believes() || !has_votes(state.name)) return {};
+  if (believes() || !has_votes(state.name())) return {};
   for (const RowView& row : change.rows) {
     for (const IndexedRange& removed : row.removed) {
       const std::uint32_t index = (*names.dot_of(removed.first())).actor;
-      const ActorId& actor = is_stranger(index) ? names.strangers().id_of(index) : state.actors[index];
+      const ActorId& actor = is_stranger(index) ? names.strangers().id_of(index) : state.actors()[index];
       std::string owner;  // Only a leaf that names its writer counts; see VoteBook.
       append_escaped_prefix(owner, actor.view());
       const bool is_own = link.is_inner() ? is_lent_to_peer(index) : link.peer.rules().covers(actor);
@@ -66,7 +66,7 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
 // Returns false if a limited hub adds or removes a member, or changes the entry of another one. It may only
 // announce the ids and the share of its own store. The link lives on, so that its other keyspaces still sync.
 bool LinkedKeyspace::keeps_members(const ChangeView& change) const {
-  if (believes() || state.name != members_keyspace) return true;
+  if (believes() || state.name() != members_keyspace) return true;
   std::string store;
   for (std::size_t i = 0; i < sizeof(std::uint64_t); ++i) store += fmt::format("{:02x}", link.peer.node()[i]);
   const std::string ids = leaf_prefix(store, Type::or_set);
@@ -107,7 +107,7 @@ Result<Loan> Session::Impl::lend(std::string_view keyspace) {
   if (is_void()) return failure(Errc::closed, "the link has ended: connect again");
   const auto opened = link.engine.open_keyspace(keyspace);
   if (!opened) return tl::unexpected(opened.error());
-  auto loan = link.core.lend(**opened, *link.options.front);
+  auto loan = link.core.lend(syncline::opened(**opened), *link.options.front);
   if (!loan) return loan;
   loan->version = link.engine.version(**opened);
   announcer.serve_to_front(keyspace);
@@ -115,16 +115,16 @@ Result<Loan> Session::Impl::lend(std::string_view keyspace) {
 }
 
 bool Session::Impl::is_refused() const {
-  if (!link.options.attached || !link.core.work.writes_as || !shared.is_ticking()) return false;
+  if (!link.options.attached || !link.core.names.writes_as || !shared.is_ticking()) return false;
   for (const auto& keyspace : link.core.keyspaces.all()) {
-    if (!announcer.is_served(keyspace->name)) continue;
+    if (!announcer.is_served(keyspace->name())) continue;
     if (shared.empty()) return true;
     if (shared.accepts_changes(*keyspace)) continue;
     // Another group of hubs gets these changes.
-    if (link.peer.excludes(keyspace->name) && shared.number_of(keyspace->name) == KeyspaceLists::none)
+    if (link.peer.excludes(keyspace->name()) && shared.number_of(keyspace->name()) == KeyspaceLists::none)
       continue;
     for (const IndexedDot& last : keyspace->persisted_version().since({}))
-      if (keyspace->is_mine(last.actor) && !keyspace->deliveries.is_on_hub(last)) return true;
+      if (keyspace->writers.is_mine(last.actor) && !keyspace->deliveries.is_on_hub(last)) return true;
   }
   return false;
 }

@@ -16,7 +16,7 @@ namespace syncline {
 class ChangeTranslator {
  public:
   // Returns the change with the indices of `actors`. Indices from the end of `actors` on refer to
-  // strangers(), see KeyspaceState::apply_or_buffer(). Fails as `malformed` if the peer didn't define an
+  // strangers(), see ChangeApplier::apply_or_buffer(). Fails as `malformed` if the peer didn't define an
   // actor. The views live until the next call.
   Result<ChangeView> translate(const ChangeView& change, const ActorNames& names, const ActorTable& actors);
   // Returns the ids of actors in the last change that the keyspace doesn't know.

@@ -92,7 +92,7 @@ bool ChunkReader::stage_left_out(const LeafView& leaf, PassActors& actors, LeafV
     if (!state.version().contains(wanted.back().last())) return false;
   }
   if (wanted.empty()) return true;
-  const auto own = state.leaves.find_for_write(leaf.leaf);
+  const auto own = state.leaves().find_for_write(leaf.leaf);
   if (!own) return false;
   sort_and_join(wanted);
   std::vector<IndexedRange> found;
@@ -106,7 +106,7 @@ bool ChunkReader::stage_left_out(const LeafView& leaf, PassActors& actors, LeafV
   });
   sort_and_join(found);
   return std::none_of(wanted.begin(), wanted.end(), [&](const IndexedRange& range) {
-    return !has_any_of(found, range.first()) && state.is_named_elsewhere(leaf.leaf, range.first());
+    return !has_any_of(found, range.first()) && is_named_elsewhere(state, leaf.leaf, range.first());
   });
 }
 
@@ -119,7 +119,7 @@ Result<IndexedDot> ChunkReader::staged_dot(const IndexedDot& told, PassActors& a
 
 void ChunkReader::begin(StagedPass& pass) {
   const LocalVersion asked = keyspace_.names.strangers().version_of(pass.actors, pass.asked).known;
-  version_ = pass.actors.add(keyspace_.state.actors, keyspace_.names.beside_names(asked));
+  version_ = pass.actors.add(keyspace_.state.actors(), keyspace_.names.beside_names(asked));
 }
 
 Result<StagedChunk> ChunkReader::read(const Chunk& chunk, PassActors& actors) {

@@ -11,11 +11,11 @@
 namespace syncline {
 
 void LinkedKeyspace::note_on_hub(const LocalVersion& version) const {
-  if (is_hub() && state.safe.handle_hub(link.peer.store(), version, state.log)) show_to_devices();
+  if (is_hub() && state.safe.handle_hub(link.peer.store(), version, state.log())) show_to_devices();
 }
 
 void LinkedKeyspace::note_on_hub(const IndexedDot& last) const {
-  if (is_hub() && state.safe.handle_hub(link.peer.store(), last, state.log)) show_to_devices();
+  if (is_hub() && state.safe.handle_hub(link.peer.store(), last, state.log())) show_to_devices();
 }
 
 // Makes the sessions with devices look at the keyspace.
@@ -26,9 +26,9 @@ void LinkedKeyspace::show_to_devices() const {
 
 std::uint64_t LinkedKeyspace::shown_log_end(Time now) const {
   // A majority of voters has decided the changes of an agreed keyspace, so they are safe.
-  if (believes() || link.is_inner() || is_agreed(state.name)) return state.persisted_log_end();
+  if (believes() || link.is_inner() || is_agreed(state.name())) return state.persisted_log_end();
   const bool ends_patience = state.safe.due() && *state.safe.due() <= now.monotonic;
-  const std::uint64_t end = state.safe.shown_end(state.log, state.persisted_log_end(), now.monotonic);
+  const std::uint64_t end = state.safe.shown_end(state.log(), state.persisted_log_end(), now.monotonic);
   if (ends_patience) state.note_change();  // Other sessions with devices must look, too.
   return end;
 }

@@ -54,14 +54,14 @@ double count_symbols(double leaves, std::uint64_t mine, std::uint64_t theirs, bo
 void PassReceiver::add_digests(Want& want) {
   StagedPass& current = pass();
   want.knows_digests = true;
-  want.leaves = keyspace_.state.leaves.count();
+  want.leaves = keyspace_.state.leaves().count();
   want.repair = current.is_repair();
   current.basis.reset();
   const ActorId drawn = link_.core.ids.draw();
   std::copy_n(drawn.bytes.begin(), sizeof want.salt, reinterpret_cast<std::uint8_t*>(&want.salt));
   salt_ = want.salt;
   if (current.full) return;
-  if (current.kind == PassKind::mend) want.lost = keyspace_.state.leaves.lost().list();
+  if (current.kind == PassKind::mend) want.lost = keyspace_.state.leaves().lost().list();
   if (!current.is_repair() && !current.by_digests) return;
   const auto mine = summarise_leaves();
   if (!mine) {
@@ -77,8 +77,8 @@ void PassReceiver::add_digests(Want& want) {
 
 // Sums up our leaves, with those that are staged in their place.
 Result<OverlaidLeaves::Summary> PassReceiver::summarise_leaves() {
-  KeyspaceState& state = keyspace_.state;
-  if (!state.leaves.lost().empty()) return failure(Errc::damaged, "leaves are lost");
+  OpenKeyspace& state = keyspace_.state;
+  if (!state.leaves().lost().empty()) return failure(Errc::damaged, "leaves are lost");
   const auto own = state.persisted_ranges();
   if (!own) return tl::unexpected(own.error());
   return OverlaidLeaves(state, pass()).summarise(**own);
@@ -86,18 +86,18 @@ Result<OverlaidLeaves::Summary> PassReceiver::summarise_leaves() {
 
 // Answers a Want with Ranges. Returns false if another kind of pass is better.
 bool PassSender::begin_digest_pass(const Want& want) {
-  KeyspaceState& state = keyspace_.state;
-  const std::uint64_t mine = state.leaves.count();
+  OpenKeyspace& state = keyspace_.state;
+  const std::uint64_t mine = state.leaves().count();
   if (want.full || !want.knows_digests || want.leaves == 0 || std::max(mine, want.leaves) < leaves_min)
     return false;
-  if (!want.by_digests && state.names_all_since(asked_)) return false;
+  if (!want.by_digests && names_all_since(state, asked_)) return false;
   const double missing = count_missing(state.persisted_version(), asked_);
   if (!want.by_digests &&
       is_full_cheaper(static_cast<double>(mine) - static_cast<double>(want.leaves), mine, mine))
     // The peer lacks most leaves, so it needs a full pass.
     return false;
   const auto ranges = state.persisted_ranges();
-  if (!ranges || state.leaf_digests.is_distrusted()) return false;
+  if (!ranges || state.leaf_digests().is_distrusted()) return false;
   Ranges answer{.keyspace = keyspace_.terms.mine, .pass = want.pass, .leaves = mine, .list = {}};
   if (want.by_digests) {
     const RangeList coarse = (*ranges)->differing(want.ranges, want.salt);
@@ -155,7 +155,7 @@ Result<void> PassReceiver::handle(const Ranges& ranges, Time now) {
   // The estimate counts rows, which may be far more than leaves. A full pass costs many times a sketch, so
   // try the largest allowed sketch first.
   const auto cells = std::min<std::uint64_t>(cells_for(symbols), link_.options.limits.sketch_cells_max);
-  auto basis = keyspace_.state.make_basis(current, differing, salt_);
+  auto basis = make_basis(keyspace_.state, current, differing, salt_);
   if (!basis) return ask_for_all();
   current.basis = std::move(*basis);
   send_cells(std::move(differing), cells);
@@ -195,7 +195,7 @@ Result<void> PassReceiver::stage_named(const Chunk& chunk, StagedChunk& staged) 
     return failure(Errc::malformed, "a chunk of another kind of pass");
   if (chunk.symbols.empty()) return {};
   if (chunk.number != 0) return failure(Errc::malformed, "symbols in a later chunk");
-  const auto leaves = keyspace_.state.leaves_named(current, chunk.symbols);
+  const auto leaves = leaves_named(keyspace_.state, current, chunk.symbols);
   if (!leaves) return tl::unexpected(leaves.error());
   const auto sent = [&](const std::string& leaf) {
     const auto it = std::lower_bound(staged.leaves.begin(), staged.leaves.end(), leaf,

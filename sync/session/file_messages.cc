@@ -36,8 +36,8 @@ FileRight Session::file_right(std::string_view keyspace) const {
 std::uint32_t Session::shared_count() const { return established() ? impl_->shared.numbers() : 0; }
 
 std::string_view Session::shared_name(std::uint32_t number) const {
-  const KeyspaceState* const keyspace = impl_->shared.state_of(number);
-  return keyspace != nullptr ? std::string_view(keyspace->name) : std::string_view();
+  const OpenKeyspace* const keyspace = impl_->shared.state_of(number);
+  return keyspace != nullptr ? std::string_view(keyspace->name()) : std::string_view();
 }
 
 std::optional<FileMessage> Session::take_file_message() {

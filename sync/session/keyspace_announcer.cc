@@ -43,16 +43,16 @@ bool KeyspaceAnnouncer::is_served(const std::string& name) const {
 
 void KeyspaceAnnouncer::announce_news() {
   if (link_.demands_records() && !link_.peer.has_told_judged()) return;  // The list has the peer's access.
-  std::vector<KeyspaceState*> fresh;
-  const auto look_at = [&](KeyspaceState& each) {
-    if (link_.peer.rules().needs_answer(each.name)) {
-      access_questions_.push_back(each.name);
-    } else if (is_served(each.name)) {
+  std::vector<OpenKeyspace*> fresh;
+  const auto look_at = [&](OpenKeyspace& each) {
+    if (link_.peer.rules().needs_answer(each.name())) {
+      access_questions_.push_back(each.name());
+    } else if (is_served(each.name())) {
       fresh.push_back(&each);
     }
   };
   for (const std::string& name : std::exchange(skipped_, {})) {
-    KeyspaceState* const each = link_.engine.find_keyspace(name);
+    OpenKeyspace* const each = link_.core.keyspaces.find(name);
     if (each != nullptr && each->place < keyspaces_seen_) look_at(*each);
   }
   const auto all = link_.core.keyspaces.all();
@@ -61,32 +61,33 @@ void KeyspaceAnnouncer::announce_news() {
 }
 
 // Sends the names of these keyspaces, sorted.
-void KeyspaceAnnouncer::announce(std::vector<KeyspaceState*> fresh) {
-  std::erase_if(fresh, [this](const KeyspaceState* each) {
-    return withdrawn_.contains(each->name) || shared_.lists().has_announced(each->place);
+void KeyspaceAnnouncer::announce(std::vector<OpenKeyspace*> fresh) {
+  std::erase_if(fresh, [this](const OpenKeyspace* each) {
+    return withdrawn_.contains(each->name()) || shared_.lists().has_announced(each->place);
   });
   std::sort(fresh.begin(), fresh.end(),
-            [](const KeyspaceState* a, const KeyspaceState* b) { return a->name < b->name; });
+            [](const OpenKeyspace* a, const OpenKeyspace* b) { return a->name() < b->name(); });
   grants_.tell_created(fresh);
   // The peer compares when the first message arrives, so all names should fit into it.
   const std::size_t bytes_max = link_.options.limits.message_bytes_max / 2;
   std::size_t bytes = 0;
   Keyspaces message;
   if (!std::exchange(has_sent_list_, true)) message.prefixes = own_prefixes();
-  for (const KeyspaceState* const keyspace : fresh) {
-    if (bytes + keyspace->name.size() + name_bytes > bytes_max) {
+  for (const OpenKeyspace* const keyspace : fresh) {
+    if (bytes + keyspace->name().size() + name_bytes > bytes_max) {
       link_.outbox.send(std::exchange(message, {}));
       bytes = 0;
     }
-    bytes += keyspace->name.size() + name_bytes;
+    bytes += keyspace->name().size() + name_bytes;
     add_name(*keyspace, message);
   }
   if (shared_.lists().announced() == 0 || !message.names.empty()) link_.outbox.send(message);
-  for (KeyspaceState* const keyspace : fresh) shared_.list_here(*keyspace);
+  for (OpenKeyspace* const keyspace : fresh) shared_.list_here(*keyspace);
   if (!link_.options.attached) return;
-  for (const KeyspaceState* const keyspace : fresh) {
-    if (!has_delivery(keyspace->name) || shared_.number_of(keyspace->name) != KeyspaceLists::none) continue;
-    unshared_.push_back(keyspace->name);
+  for (const OpenKeyspace* const keyspace : fresh) {
+    if (!has_delivery(keyspace->name()) || shared_.number_of(keyspace->name()) != KeyspaceLists::none)
+      continue;
+    unshared_.push_back(keyspace->name());
     unshared_at_ = ticks_heard_on(link_);
   }
 }
@@ -97,7 +98,7 @@ bool KeyspaceAnnouncer::awaits_creation() {
   for (; may_come && !unshared_.empty(); unshared_.pop_back()) {
     const std::string& name = unshared_.back();
     const bool is_settled = shared_.number_of(name) != KeyspaceLists::none || link_.obstacles.of(name).heard;
-    if (!is_settled && held->covers(name) && link_.engine.find_keyspace(name) != nullptr) return true;
+    if (!is_settled && held->covers(name) && link_.core.keyspaces.find(name) != nullptr) return true;
   }
   unshared_ = std::vector<std::string>();
   return false;
@@ -111,25 +112,25 @@ HeldPrefixes KeyspaceAnnouncer::own_prefixes() const {
   return link_.peer.shown(held.all());
 }
 
-void KeyspaceAnnouncer::add_name(const KeyspaceState& keyspace, Keyspaces& message) const {
-  message.names.push_back(keyspace.name);
+void KeyspaceAnnouncer::add_name(const OpenKeyspace& keyspace, Keyspaces& message) const {
+  message.names.push_back(keyspace.name());
   message.hashes.push_back(tick_part(keyspace));
   if (link_.peer.rules().is_limited() || link_.demands_records())
-    message.access.push_back(link_.access_of_peer(keyspace.name));
+    message.access.push_back(link_.access_of_peer(keyspace.name()));
 }
 
-bool KeyspaceAnnouncer::withdraw(const KeyspaceState& dropped) {
+bool KeyspaceAnnouncer::withdraw(const OpenKeyspace& dropped) {
   const std::uint32_t index = shared_.unlist_here(dropped);
-  if (index != KeyspaceLists::none) link_.obstacles.forget(dropped.name);
-  const KeyspaceState& last = *link_.core.keyspaces.all().back();
+  if (index != KeyspaceLists::none) link_.obstacles.forget(dropped.name());
+  const OpenKeyspace& last = *link_.core.keyspaces.all().back();
   shared_.move_last(last.place, dropped.place);
-  if (last.place >= keyspaces_seen_ && dropped.place < keyspaces_seen_) skipped_.insert(last.name);
+  if (last.place >= keyspaces_seen_ && dropped.place < keyspaces_seen_) skipped_.insert(last.name());
   keyspaces_seen_ = std::min<std::size_t>(keyspaces_seen_, last.place);
   if (index == KeyspaceLists::none) return true;
   if (!link_.peer.reads(Hello::reads_drops)) return false;
-  unanswered_.push_back(dropped.name);
-  withdrawn_.insert(dropped.name);
-  link_.outbox.send(Keyspaces{.withdrawn = {{index, dropped.name}}});
+  unanswered_.push_back(dropped.name());
+  withdrawn_.insert(dropped.name());
+  link_.outbox.send(Keyspaces{.withdrawn = {{index, dropped.name()}}});
   return true;
 }
 
@@ -137,10 +138,10 @@ bool KeyspaceAnnouncer::withdraw(const KeyspaceState& dropped) {
 // One message does both, so that the peer never thinks that we lack the keyspace.
 Result<void> KeyspaceAnnouncer::handle_drop(const Keyspaces::Withdrawn& withdrawn) {
   const bool was_shared = shared_.number_of(withdrawn.name) != KeyspaceLists::none;
-  KeyspaceState* const here = was_shared ? link_.engine.find_keyspace(withdrawn.name) : nullptr;
+  OpenKeyspace* const here = was_shared ? link_.core.keyspaces.find(withdrawn.name) : nullptr;
   Keyspaces answer{.answers_drop = true};
   if (here != nullptr) {
-    answer.withdrawn = {shared_.unlist_here(*here), here->name};
+    answer.withdrawn = {shared_.unlist_here(*here), here->name()};
     add_name(*here, answer);
   }
   if (auto unlisted = shared_.unlist_there(withdrawn); !unlisted) return unlisted;
@@ -174,7 +175,7 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
   for (std::size_t i = 0; i < keyspaces.names.size(); ++i) {
     const std::string& name = keyspaces.names[i];
     if (!is_keyspace_name(name)) return failure(Errc::malformed, "a keyspace's name has 1 to 1024 bytes");
-    KeyspaceState* const here = link_.engine.find_keyspace(name);
+    OpenKeyspace* const here = link_.core.keyspaces.find(name);
     const auto hash = i < keyspaces.hashes.size() ? std::optional(keyspaces.hashes[i]) : std::nullopt;
     const Access access = i < keyspaces.access.size() ? keyspaces.access[i] : Access::carry;
     if (auto listed = shared_.list_there(name, here, hash, access); !listed) return listed;
@@ -210,7 +211,7 @@ bool KeyspaceAnnouncer::take_offer(const std::string& name, Time now) {
   if (!link_.core.takes_offer(name, link_.peer.rules(), now, lacks_offer_)) return false;
   const auto opened = link_.engine.open_keyspace(name);
   if (!opened) return false;
-  if (link_.peer.rules().is_limited()) (*opened)->actors.intern(creator_mark(link_.peer.rules().writer()));
+  if (link_.peer.rules().is_limited()) (*opened)->actors().intern(creator_mark(link_.peer.rules().writer()));
   ++link_.core.news;
   return true;
 }
@@ -226,7 +227,7 @@ void KeyspaceAnnouncer::explain(const std::string& name, Time now) {
   if (rules.of(name) == Access::none || link_.core.grants.refusal(link_.engine, name))
     return link_.obstacles.say(name, Obstacle::no_access);
   if (!is_served(name)) return link_.obstacles.say(name, Obstacle::not_held);
-  if (link_.engine.find_keyspace(name) != nullptr) return;
+  if (link_.core.keyspaces.find(name) != nullptr) return;
   if (!link_.engine.holds(name)) {
     unopened_.emplace(now.monotonic + opening_ticks * link_.options.tick_interval, name);
   } else if (rules.of(name) == Access::read) {
@@ -241,7 +242,7 @@ void KeyspaceAnnouncer::handle_timeout(Time now) {
   while (!unopened_.empty() && unopened_.begin()->first <= now.monotonic) {
     const std::string name = std::move(unopened_.begin()->second);
     unopened_.erase(unopened_.begin());
-    if (!shared_.lists().offers().contains(name) || link_.engine.find_keyspace(name) != nullptr) continue;
+    if (!shared_.lists().offers().contains(name) || link_.core.keyspaces.find(name) != nullptr) continue;
     if (!link_.engine.holds(name)) {
       link_.obstacles.say(name, Obstacle::not_held);
     } else if (!take_offer(name, now)) {
@@ -253,7 +254,7 @@ void KeyspaceAnnouncer::handle_timeout(Time now) {
 std::vector<std::string> KeyspaceAnnouncer::offered() const {
   std::vector<std::string> names;
   for (const auto& [name, offer] : shared_.lists().offers())
-    if (link_.engine.find_keyspace(name) == nullptr && link_.peer.rules().of(name) >= Access::write &&
+    if (link_.core.keyspaces.find(name) == nullptr && link_.peer.rules().of(name) >= Access::write &&
         !link_.core.grants.refusal(link_.engine, name))
       names.push_back(name);
   return names;
@@ -274,10 +275,10 @@ void KeyspaceAnnouncer::set_access(std::string_view keyspace, Access access, Tim
   if (!link_.peer.rules().needs_answer(keyspace)) return;
   link_.peer.set_access(keyspace, access);
   const auto let_in = [&](const std::string& name) {
-    KeyspaceState* const here = link_.engine.find_keyspace(name);
+    OpenKeyspace* const here = link_.core.keyspaces.find(name);
     if (here != nullptr) {
       // Otherwise announce_news() comes to it.
-      if (here->place < keyspaces_seen_ && is_served(here->name)) announce({here});
+      if (here->place < keyspaces_seen_ && is_served(here->name())) announce({here});
     } else if (shared_.lists().offers().contains(name)) {
       if (!take_offer(name, now)) link_.core.events.add(KeyspacesOffered{{name}});
     }

@@ -45,7 +45,7 @@ class KeyspaceAnnouncer {
   void announce_news();
   // Takes a keyspace off the list before the engine destroys it. Returns false if the peer must hear of that
   // and can't read the message.
-  [[nodiscard]] bool withdraw(const KeyspaceState& dropped);
+  [[nodiscard]] bool withdraw(const OpenKeyspace& dropped);
   // Returns whether the peer hasn't answered a withdrawal yet.
   bool awaits_answer() const { return !unanswered_.empty(); }
   // Returns whether this replica is a device, and its hub is about to create a keyspace from our list.
@@ -70,9 +70,9 @@ class KeyspaceAnnouncer {
   void set_access(std::string_view keyspace, Access access, Time now);
 
  private:
-  void announce(std::vector<KeyspaceState*> fresh);
+  void announce(std::vector<OpenKeyspace*> fresh);
   HeldPrefixes own_prefixes() const;
-  void add_name(const KeyspaceState& keyspace, Keyspaces& message) const;
+  void add_name(const OpenKeyspace& keyspace, Keyspaces& message) const;
   Result<void> handle_drop(const Keyspaces::Withdrawn& withdrawn);
   Result<void> handle_answer(const Keyspaces& answer);
   bool take_offer(const std::string& name, Time now);

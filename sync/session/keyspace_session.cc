@@ -19,14 +19,14 @@ bool rests_after_failures(const LinkedKeyspace& keyspace, Time now) {
 
 // ---- beginning, resting and ending ----
 
-KeyspaceSession::Kept KeyspaceSession::first_kept(const KeyspaceState& state) {
+KeyspaceSession::Kept KeyspaceSession::first_kept(const OpenKeyspace& state) {
   Kept kept;
   put_varint(kept.bytes, state.persisted_passes());
   put_varint(kept.bytes, state.persisted_log_end());
   return kept;
 }
 
-KeyspaceSession::KeyspaceSession(LinkContext& link, const SharedKeyspaces& siblings, KeyspaceState& state,
+KeyspaceSession::KeyspaceSession(LinkContext& link, const SharedKeyspaces& siblings, OpenKeyspace& state,
                                  const KeyspaceTerms& terms, ByteReader& kept, CutTalk::Kept cuts)
     : link_(link),
       siblings_(siblings),
@@ -41,18 +41,18 @@ KeyspaceSession::KeyspaceSession(LinkContext& link, const SharedKeyspaces& sibli
       delivery_(keyspace_, peer_, gate_, pusher_) {}
 
 void KeyspaceSession::begin_equal() {
-  KeyspaceState& state = keyspace_.state;
+  OpenKeyspace& state = keyspace_.state;
   gate_.open_at_once();
   gate_.learn({state.persisted_version(), {}});
   if (!link_.is_inner() && (keyspace_.terms.here < Access::carry || state.deliveries.are_tracked())) {
-    state.note_deliveries(link_.peer.store(), state.persisted_version());
+    state.deliveries.note_received(link_.peer.store(), state.persisted_version());
     link_.core.queue_events(state);  // The log may drop changes that two hubs have.
   }
   peer_.assume_equal();
 }
 
 bool KeyspaceSession::pack(Kept& kept) {
-  const KeyspaceState& state = keyspace_.state;
+  const OpenKeyspace& state = keyspace_.state;
   const bool is_idle = peer_.has_version() && is_at_rest() && !gate_.has_offered() &&
                        state.own_work.all_sent() && due() == Agenda::never && status_.can_rest() &&
                        receiver_.can_rest() && pusher_.is_at_end();
@@ -169,7 +169,7 @@ Result<void> KeyspaceSession::handle(const Push& push, Time now) {
 // Leads a pushed change past the border and the gate to the engine.
 Result<void> KeyspaceSession::take_change(const ChangeView& change, const OfferedChanges& offered, Time now) {
   if (change.rows.empty()) return failure(Errc::malformed, "a change without rows");
-  const auto mapped = link_.translator.translate(change, keyspace_.names, keyspace_.state.actors);
+  const auto mapped = link_.translator.translate(change, keyspace_.names, keyspace_.state.actors());
   if (!mapped) return tl::unexpected(mapped.error());
   const IndexedDot first = *keyspace_.names.dot_of({change.actor, change.first});
   if (auto allowed = keyspace_.check_pushed(first, change); !allowed) return allowed;
@@ -294,7 +294,7 @@ Result<void> KeyspaceSession::handle(const Prints& prints, Time now) {
 
 // A peer that may write only under its own name could pose as a voter here.
 Result<void> KeyspaceSession::handle(const Proposal& proposal, Time) {
-  if (keyspace_.believes() && !is_apart()) link_.outbox.put_proposal({keyspace_.state.name, proposal.vote});
+  if (keyspace_.believes() && !is_apart()) link_.outbox.put_proposal({keyspace_.state.name(), proposal.vote});
   return {};
 }
 
@@ -347,14 +347,14 @@ bool KeyspaceSession::send_push(Time now) {
 // ---- schedule ----
 
 void KeyspaceSession::refresh() {
-  KeyspaceState& state = keyspace_.state;
+  OpenKeyspace& state = keyspace_.state;
   if (!link_.is_inner()) state.own_work.note_acknowledged(peer_.version().known);
   delivery_.refresh();
-  is_equal_ = gate_.is_open() && state.is_persisted() && state.leaves.lost().empty() && peer_.is_equal();
+  is_equal_ = gate_.is_open() && state.is_persisted() && state.leaves().lost().empty() && peer_.is_equal();
 }
 
 bool KeyspaceSession::is_at_rest() const {
-  const KeyspaceState& state = keyspace_.state;
+  const OpenKeyspace& state = keyspace_.state;
   return is_equal_ && receiver_.is_content() && status_.is_idle() &&
          sender_.state() == PassSender::State::idle &&
          !state.stability.has_to_advance(state.persisted_digests().context, state.stability.members());

@@ -47,9 +47,9 @@ class KeyspaceSession {
   };
 
   // Returns what to keep of a keyspace that has just become shared.
-  static Kept first_kept(const KeyspaceState& state);
+  static Kept first_kept(const OpenKeyspace& state);
   // Takes the two numbers off `kept`. `siblings` is only asked for rival orders.
-  KeyspaceSession(LinkContext& link, const SharedKeyspaces& siblings, KeyspaceState& state,
+  KeyspaceSession(LinkContext& link, const SharedKeyspaces& siblings, OpenKeyspace& state,
                   const KeyspaceTerms& terms, ByteReader& kept, CutTalk::Kept cuts);
   KeyspaceSession(const KeyspaceSession&) = delete;
   KeyspaceSession& operator=(const KeyspaceSession&) = delete;

@@ -13,13 +13,13 @@ void add_missing(const KeyspaceState& keyspace, const LocalVersion& peer, PeerLa
   for (const IndexedDot& entry : keyspace.persisted_version().since(peer))
     rows += entry.counter - peer[entry.actor];
   LogEntry oldest;
-  for (std::uint64_t number = keyspace.persisted_log_end(); rows > 0 && number > keyspace.log.begin();
+  for (std::uint64_t number = keyspace.persisted_log_end(); rows > 0 && number > keyspace.log().begin();
        --number) {
-    const LogEntry entry = keyspace.log[number - 1];
+    const LogEntry entry = keyspace.log()[number - 1];
     if (entry.last() <= peer[entry.actor]) continue;
     rows -= std::min<std::uint64_t>(rows, entry.count);
     lag.changes += entry.whole ? 1 : entry.count;
-    if (!keyspace.is_seed(entry)) oldest = entry;  // A seed has no time.
+    if (!is_seed(keyspace, entry)) oldest = entry;  // A seed has no time.
   }
   lag.changes += rows;  // The log no longer has them.
   if (rows > 0 || !oldest.whole) return;
@@ -47,14 +47,14 @@ void SharedKeyspaces::for_each_unequal(absl::FunctionRef<void(const std::string&
     if (each == nullptr || each->is_equal()) continue;
     PeerLag lag;
     if (each->peer().has_version()) add_missing(each->keyspace().state, each->peer().version().known, lag);
-    visit(each->keyspace().state.name, lag);
+    visit(each->keyspace().state.name(), lag);
   }
 }
 
 PeerLag lag_behind(const KeyspaceState& keyspace, const Version& version) {
   LocalVersion known;
   for (const auto& [id, counter] : version.entries())
-    if (const std::uint32_t actor = keyspace.actors.find(id); actor != ActorTable::none)
+    if (const std::uint32_t actor = keyspace.actors().find(id); actor != ActorTable::none)
       known.raise(actor, counter);
   PeerLag lag;
   add_missing(keyspace, known, lag);

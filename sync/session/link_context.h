@@ -33,13 +33,13 @@ struct LinkContext {
         outbox(sending_limits(options)),
         requests(now.monotonic),
         borrower(options.pass_timeout),
-        front_ticket_(is_inner() ? core.work.fronts.enter(*options.front) : 0) {
+        front_ticket_(is_inner() ? core.fronts.enter(*options.front) : 0) {
     if (is_inner()) peer.limit(AccessRules({{"*", Access::write}}, ActorPrefix()));
   }
 
   // Returns whether the peer is a front of this replica. What a front has says nothing about other replicas.
   bool is_inner() const { return options.front.has_value(); }
-  bool has_lost_slot() const { return is_inner() && !core.work.fronts.counts(*options.front, front_ticket_); }
+  bool has_lost_slot() const { return is_inner() && !core.fronts.counts(*options.front, front_ticket_); }
 
   // Returns whether the peer is a device that must announce the judged prefixes of this hub.
   bool demands_records() const {
@@ -75,7 +75,7 @@ struct LinkContext {
   CountTalk counts;
   LinkObstacles obstacles;
   RequestQueue requests;
-  RelayedRequests::Cursor relayed = core.work.relayed.end();
+  RelayedRequests::Cursor relayed = core.relayed.end();
   PassBorrower borrower;
   StallProbe stalls{borrower, questions, peer};
   SlowStart slow_start;

@@ -22,7 +22,7 @@ struct KeyspaceTerms {
 
 class LinkedKeyspace {
  public:
-  LinkedKeyspace(LinkContext& on, KeyspaceState& keyspace, const KeyspaceTerms& settled)
+  LinkedKeyspace(LinkContext& on, OpenKeyspace& keyspace, const KeyspaceTerms& settled)
       : link(on),
         state(keyspace),
         terms(settled),
@@ -34,12 +34,14 @@ class LinkedKeyspace {
   // ---- what the peer may do (border.cc) ----
   // Returns whether the peer may pass on what others wrote, and speak for this keyspace.
   bool believes() const { return terms.peer == Access::carry; }
-  bool takes_passes() const { return believes() || link.peer.is_adopted(state.name); }
+  bool takes_passes() const { return believes() || link.peer.is_adopted(state.name()); }
   Result<void> check_pushed(const IndexedDot& dot, const ChangeView& change) const;
   Result<void> check_votes_stay(const ChangeView& change) const;
   bool keeps_members(const ChangeView& change) const;
   // Returns whether the peer's answer about what it has on disk counts. A limited hub can be a member.
-  bool takes_answers() const { return believes() || (state.name == members_keyspace && link.peer.is_hub()); }
+  bool takes_answers() const {
+    return believes() || (state.name() == members_keyspace && link.peer.is_hub());
+  }
   bool may_begin(const IndexedDot& dot, Time now) const;
 
   // ---- what devices may see (devices.cc) ----
@@ -56,7 +58,7 @@ class LinkedKeyspace {
   bool is_rival(std::uint32_t actor) const;
 
   LinkContext& link;
-  KeyspaceState& state;
+  OpenKeyspace& state;
   const KeyspaceTerms terms;
   ActorNames names;
   rules::RulesBorder border{link, state, terms.peer};

@@ -12,11 +12,11 @@ constexpr std::size_t actors_told_max = 1'024;
 constexpr std::size_t entries_ahead_max = actors_told_max + 2 * AskPrints::actors_max;
 
 // Adds the fingerprint of an unsent change to a sorted list.
-void add_unsent_print(const KeyspaceState& state, const IndexedDot& last, std::vector<ChangePrint>& prints) {
-  const auto entry = state.log.find(last.actor, last.counter);
+void add_unsent_print(const OpenKeyspace& state, const IndexedDot& last, std::vector<ChangePrint>& prints) {
+  const auto entry = state.log().find(last.actor, last.counter);
   if (!entry || !state.own_work.is_unsent(*entry)) return;
   const auto at = std::lower_bound(prints.begin(), prints.end(), ChangePrint{entry->last(), 0});
-  if (at == prints.end() || at->last != entry->last()) prints.insert(at, state.print_of(*entry));
+  if (at == prints.end() || at->last != entry->last()) prints.insert(at, print_of(state, *entry));
 }
 
 }  // namespace
@@ -35,7 +35,7 @@ void OwnWorkGate::try_open(Time now, bool is_equal) {
   bool in_doubt = !knows_peer;
   for (const OwnWork::Unsent& mine : keyspace_.state.own_work.unsent()) {
     in_doubt = in_doubt || peer_.version()[mine.actor] > mine.sent;
-    const ActorId& actor = keyspace_.state.actors[mine.actor];
+    const ActorId& actor = keyspace_.state.actors()[mine.actor];
     const bool is_asked = std::any_of(ask.above.begin(), ask.above.end(),
                                       [&](const Dot& earlier) { return earlier.actor == actor; });
     if (!is_asked && ask.above.size() < AskPrints::actors_max) ask.above.push_back({actor, mine.sent});
@@ -51,8 +51,8 @@ void OwnWorkGate::try_open(Time now, bool is_equal) {
   // peer has these, or a lost acknowledgement would move them and count them twice.
   Prints told;
   for (const Dot& mine : ask.above) {
-    const std::uint32_t actor = keyspace_.state.actors.find(mine.actor);
-    const std::vector<ChangePrint>& linked = keyspace_.state.prints.of(actor);
+    const std::uint32_t actor = keyspace_.state.actors().find(mine.actor);
+    const std::vector<ChangePrint>& linked = keyspace_.state.prints.kept().of(actor);
     if (linked.empty() || linked.back().last < peer_.version()[actor])
       told.known.push_back({mine.actor, peer_.version()[actor], linked});
   }
@@ -81,10 +81,10 @@ void OwnWorkGate::open_at_once() {
 void OwnWorkGate::open() {
   open_at_once();
   if (link_.is_inner()) return;
-  keyspace_.state.add_own_prints();
+  keyspace_.state.prints.add_own();
   // An older peer won't keep the fingerprints, so they must survive a restart here.
   if (!link_.peer.reads(Hello::reads_prints) && !keyspace_.state.own_work.all_sent() && !link_.core.read_only)
-    keyspace_.state.note_delivery();
+    keyspace_.state.delivery.note_changed();
   note_received();
   if (keyspace_.believes()) link_.core.check_amnesia(keyspace_.state, peer_.version().known);
 }
@@ -104,7 +104,7 @@ bool OwnWorkGate::is_surprised_by(const IndexedDot& has) {
   };
   if (std::any_of(receipts_.begin(), receipts_.end(), covers)) return false;
   // An older peer gives no receipts. Without its log, this store can't make the offers for them.
-  const bool gets_receipts = link_.peer.reads(Hello::reads_offers) && !keyspace_.state.log.expects_older();
+  const bool gets_receipts = link_.peer.reads(Hello::reads_offers) && !keyspace_.state.log().expects_older();
   if (!gets_receipts && peer_.sent().contains(has)) return false;
   peer_.learn_doubtful(has);
   state_ = State::unknown;
@@ -123,7 +123,7 @@ bool OwnWorkGate::is_surprised_by(StagedPass& pass) {
   const auto& unsent = keyspace_.state.own_work.unsent();
   return std::any_of(unsent.begin(), unsent.end(), [&](const OwnWork::Unsent& mine) {
     // The pass has its own numbers for actors.
-    const std::uint32_t number = pass.actors.add(keyspace_.state.actors, mine.actor);
+    const std::uint32_t number = pass.actors.add(keyspace_.state.actors(), mine.actor);
     return is_surprised_by(IndexedDot{mine.actor, pass.version()[number]});
   });
 }
@@ -131,8 +131,8 @@ bool OwnWorkGate::is_surprised_by(StagedPass& pass) {
 void OwnWorkGate::note_received() {
   if (!is_open() || link_.is_inner()) return;
   const bool had_unsent = !keyspace_.state.own_work.all_sent();
-  keyspace_.state.handle_received(peer_.version().known);
-  keyspace_.state.note_acknowledged(peer_.version().known);
+  keyspace_.state.writers.handle_received(peer_.version().known);
+  keyspace_.state.writers.note_acknowledged(peer_.version().known);
   if (had_unsent && keyspace_.state.own_work.all_sent())
     link_.core.queue_events(keyspace_.state);  // The log may drop them now.
 }
@@ -142,10 +142,10 @@ void OwnWorkGate::handle(const AskPrints& ask) const {
   answer.keyspace = keyspace_.terms.mine;
   answer.kind = Prints::Kind::answer;
   for (const Dot& dot : ask.above) {
-    const std::uint32_t actor = keyspace_.state.actors.find(dot.actor);
+    const std::uint32_t actor = keyspace_.state.actors().find(dot.actor);
     if (actor == ActorTable::none) continue;
     answer.known.push_back({dot.actor, keyspace_.state.persisted_version()[actor],
-                            keyspace_.state.persisted_prints(actor, dot.counter)});
+                            keyspace_.state.prints.persisted(actor, dot.counter)});
   }
   link_.outbox.send(answer);
 }
@@ -163,7 +163,7 @@ Result<bool> OwnWorkGate::handle(const Prints& prints, Time now) {
   }
   if (state_ != State::asked) return false;
   for (const Prints::Known& known : prints.known) {
-    const std::uint32_t actor = keyspace_.state.actors.find(known.actor);
+    const std::uint32_t actor = keyspace_.state.actors().find(known.actor);
     if (actor != ActorTable::none) peer_.learn_doubtful({actor, known.counter});
   }
   if (auto compared = compare(prints, now); !compared) return tl::unexpected(compared.error());
@@ -178,7 +178,7 @@ void OwnWorkGate::send_receipt(OfferedChanges offered) const {
 
 void OwnWorkGate::handle_receipt(const Prints& receipt) {
   for (const Prints::Known& known : receipt.known) {
-    const IndexedDot last{keyspace_.state.actors.find(known.actor), known.counter};
+    const IndexedDot last{keyspace_.state.actors().find(known.actor), known.counter};
     if (keyspace_.state.own_work.find(last) == nullptr) continue;
     std::erase_if(receipts_, [&](const IndexedDot& earlier) { return earlier.actor == last.actor; });
     receipts_.push_back(last);
@@ -189,7 +189,8 @@ void OwnWorkGate::handle_receipt(const Prints& receipt) {
 // can't give a receipt.
 std::vector<IndexedDot> OwnWorkGate::offers() const {
   std::vector<IndexedDot> found;
-  if (!link_.peer.reads(Hello::reads_offers) || keyspace_.state.log.expects_older() || !keyspace_.believes())
+  if (!link_.peer.reads(Hello::reads_offers) || keyspace_.state.log().expects_older() ||
+      !keyspace_.believes())
     return found;
   for (const OwnWork::Unsent& mine : keyspace_.state.own_work.unsent()) {
     const auto is_same = [&](const IndexedDot& earlier) { return earlier.actor == mine.actor; };
@@ -201,16 +202,16 @@ std::vector<IndexedDot> OwnWorkGate::offers() const {
 
 void OwnWorkGate::send_prints(const std::vector<LogEntry>& pushed) const {
   if (link_.is_inner()) return;  // A front compares nothing.
-  const KeyspaceState& state = keyspace_.state;
+  const OpenKeyspace& state = keyspace_.state;
   PrintsByActor found;
   bool has_unsent = false;
   for (const LogEntry& entry : pushed) {
     // The state keeps only the newest fingerprints. But the peer may get nothing after this push, so send
     // those of its older changes, too.
-    const std::vector<ChangePrint>& kept = state.prints.of(entry.actor);
+    const std::vector<ChangePrint>& kept = state.prints.kept().of(entry.actor);
     const bool is_unsent = state.own_work.is_unsent(entry);
     if (is_unsent || (!kept.empty() && entry.last() <= kept.back().last))
-      found[entry.actor].push_back(state.print_of(entry));
+      found[entry.actor].push_back(print_of(state, entry));
     has_unsent = has_unsent || is_unsent;
   }
   const std::vector<IndexedDot> offered = has_unsent ? offers() : std::vector<IndexedDot>();
@@ -227,7 +228,7 @@ void OwnWorkGate::send_prints(const std::vector<LogEntry>& pushed) const {
 void OwnWorkGate::send_prints(const LocalVersion& asked, const LocalVersion& version) const {
   if (link_.is_inner()) return;
   PrintsByActor found;
-  keyspace_.state.prints.for_each([&](std::uint32_t actor, const std::vector<ChangePrint>& known) {
+  keyspace_.state.prints.kept().for_each([&](std::uint32_t actor, const std::vector<ChangePrint>& known) {
     if (version[actor] <= asked[actor] || found.size() == actors_told_max) return;
     for (const ChangePrint& print : known)
       if (print.last > asked[actor] && print.last <= version[actor]) found[actor].push_back(print);
@@ -245,7 +246,7 @@ void OwnWorkGate::send_found(PrintsByActor& found, const std::vector<IndexedDot>
   Prints prints;
   prints.keyspace = keyspace_.terms.mine;
   const auto put = [&](const IndexedDot& dot, std::vector<ChangePrint> known) {
-    prints.known.push_back({keyspace_.state.actors[dot.actor], dot.counter, std::move(known)});
+    prints.known.push_back({keyspace_.state.actors()[dot.actor], dot.counter, std::move(known)});
     if (prints.known.size() < AskPrints::actors_max) return;
     link_.outbox.send(prints);
     prints.known.clear();

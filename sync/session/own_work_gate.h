@@ -58,7 +58,9 @@ class OwnWorkGate {
 
   // ---- the peer's unsent changes ----
   // Returns what the peer offered with the push that has just come.
-  OfferedChanges take_offered() { return {keyspace_.state, std::exchange(prints_, {})}; }
+  OfferedChanges take_offered() {
+    return {keyspace_.state, keyspace_.state.prints, std::exchange(prints_, {})};
+  }
   // Like take_offered(), for a pass that may be merged later.
   std::vector<Prints::Known> take_prints() { return std::exchange(prints_, {}); }
   bool has_offered() const { return !prints_.empty(); }

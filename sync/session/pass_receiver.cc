@@ -30,12 +30,13 @@ std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
 void PassReceiver::plan(Time now) {
   const bool takes_pass = answer_own_pass(keyspace_, peer_, now) || keyspace_.takes_passes();
   if (link_.core.takes_nothing(keyspace_.state) || !takes_pass) return want_nothing();
-  if (keyspace_.state.leaf_digests.is_distrusted() && keyspace_.believes() && peer_.has_version() &&
+  if (keyspace_.state.leaf_digests().is_distrusted() && keyspace_.believes() && peer_.has_version() &&
       !needs_.wants_repair() && is_idle())
     needs_.want_repair(link_.options.tick_interval);
   // Pushes may have brought what a dropped pass didn't.
-  std::unique_ptr<PassPause>& pause = keyspace_.state.passes.pause;
-  if (pause != nullptr && slot().is_free() && pause->is_outdated(now.monotonic)) pause.reset();
+  const PassPause* const pause = keyspace_.state.passes.pause();
+  if (pause != nullptr && slot().is_free() && pause->is_outdated(now.monotonic))
+    keyspace_.state.passes.end_pause();
   note_lag(now);
   const Millis grace = link_.options.pass_grace;
   const bool repair_due = needs_.is_repair_due(now.monotonic);
@@ -47,7 +48,7 @@ void PassReceiver::plan(Time now) {
     if (!keyspace_.names.has_stated()) status_.request(StatusSender::Reason::tell);
     return;
   }
-  if (is_idle()) keyspace_.state.expire_inbound(now.monotonic);
+  if (is_idle()) keyspace_.state.passes.expire(now.monotonic);
   if (slot().is_free() && !is_paused(now)) return begin(now);
   // A keyspace takes in one pass at a time, and this one may bring what is missing. Look again later.
   if (pass_due) needs_.wait_from(now.monotonic);
@@ -58,9 +59,9 @@ void PassReceiver::plan(Time now) {
 // Returns whether the keyspace takes no pass now. Until a large pass is on disk, a Want would ask for it
 // again.
 bool PassReceiver::is_paused(Time now) const {
-  const PassPause* const pause = keyspace_.state.passes.pause.get();
+  const PassPause* const pause = keyspace_.state.passes.pause();
   return (pause != nullptr && now.monotonic < pause->ends_at()) || keyspace_.state.is_showing_pass() ||
-         keyspace_.state.awaits_parked_chunks();
+         keyspace_.state.passes.awaits_parked_chunks();
 }
 
 // Notes whether the peer has changes that we lack, and since when.
@@ -79,7 +80,7 @@ void PassReceiver::note_lag(Time now) {
 }
 
 bool PassReceiver::can_mend() const {
-  return keyspace_.believes() && keyspace_.state.leaves.lost().waiting() > 0 && peer_.has_version();
+  return keyspace_.believes() && keyspace_.state.leaves().lost().waiting() > 0 && peer_.has_version();
 }
 
 void PassReceiver::handle_divergence(Time now) {
@@ -101,7 +102,7 @@ void PassReceiver::begin(Time now) {
     kind = PassKind::mend;
     needs_.begin_mending(now.monotonic, link_.options.tick_interval);
   }
-  const LostLeaves& lost = keyspace_.state.leaves.lost();
+  const LostLeaves& lost = keyspace_.state.leaves().lost();
   const bool can_name_lost = lost.waiting() <= lost_named_max && !lost.has_ranges();
   const bool full = needs_.needs_all() || (kind == PassKind::mend && !can_name_lost);
   std::unique_ptr<StagedPass> wanted;
@@ -115,11 +116,12 @@ void PassReceiver::begin(Time now) {
     wanted->kind = kind;
     // Any peer can continue a full pass. It is worth its cost once as many leaves have come in vain.
     if (parked != nullptr) wanted->wasted_leaves = parked->wasted_leaves + parked->meter.round_leaves();
-    wanted->full = full || wanted->wasted_leaves > keyspace_.state.leaves.count();
+    wanted->full = full || wanted->wasted_leaves > keyspace_.state.leaves().count();
   }
   if (fits_all) wanted->kind = kind;
   wanted->peer = link_.peer.node();
   ticket_ = slot().lend(std::move(wanted), link_.borrower, keyspace_.terms.number, now.monotonic);
+  keyspace_.state.passes.follow_writes();
   state_ = State::asking;
 }
 
@@ -130,7 +132,7 @@ bool PassReceiver::send_want(Time now) {
   if (must_tell) status_.request(StatusSender::Reason::tell);
   if (must_tell || !names.peer_knows_all()) return false;
 
-  const KeyspaceState& state = keyspace_.state;
+  const OpenKeyspace& state = keyspace_.state;
   StagedPass& wanted = pass();
   const LocalVersion persisted = state.persisted_version();
   Want want;
@@ -153,8 +155,8 @@ bool PassReceiver::send_want(Time now) {
   }
   link_.outbox.send(want);
 
-  if (wanted.chunks.empty()) wanted.actors = PassActors(state.actors.size());
-  wanted.asked = wanted.actors.add(state.actors, persisted);
+  if (wanted.chunks.empty()) wanted.actors = PassActors(state.actors().size());
+  wanted.asked = wanted.actors.add(state.actors(), persisted);
   slot().renew(ticket_, now.monotonic);
   chunks_ = 0;
   state_ = State::awaiting;
@@ -226,7 +228,8 @@ Result<void> PassReceiver::stage(const Chunk& chunk, Time now) {
   }
   if (!staged) return tl::unexpected(staged.error());
   if (auto named = stage_named(chunk, *staged); !named) return named;
-  if (chunk.number == 0 && chunk.by_digests && !pass().chunks.empty()) keyspace_.state.mark_switch(pass());
+  if (chunk.number == 0 && chunk.by_digests && !pass().chunks.empty())
+    keyspace_.state.passes.mark_switch(pass());
   link_.metrics.leaves_in += chunk.leaves.size();
   slot().renew(ticket_, now.monotonic);
   if (auto read = reader_.read_frontier(chunk, pass()); !read) return read;
@@ -314,7 +317,7 @@ void PassReceiver::refuse_by_rule(const std::string& sentence) {
   const Version ours = link_.engine.version(keyspace_.state);
   for (const auto& [actor, counter] : theirs.entries())
     if (!ours.contains({actor, counter})) keyspace_.border.refuse({actor, counter}, sentence);
-  link_.obstacles.say_pass(keyspace_.state.name, LinkObstacles::OwnPass::no);
+  link_.obstacles.say_pass(keyspace_.state.name(), LinkObstacles::OwnPass::no);
 }
 
 // A shut gate must compare our unsent changes first. If that takes too long, the ticket expires.
@@ -333,15 +336,15 @@ Result<void> PassReceiver::merge_slice(Time now) {
 void PassReceiver::handle_failed_slice(const Error& error, Time now) {
   ask_again(PassSlot::Chunks::drop, now.monotonic);
   if (error.code == Errc::denied) return refuse_by_rule(error.detail);
-  keyspace_.state.pause_passes(error, now.monotonic);
+  keyspace_.state.passes.begin_pause(error, now.monotonic);
 }
 
 Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   SYNCLINE_ASSERT(state() == State::merging);
-  KeyspaceState& state = keyspace_.state;
+  OpenKeyspace& state = keyspace_.state;
   const std::unique_ptr<StagedPass> whole = slot().take(ticket_);
-  state.stage_for_record({}, true);
-  OfferedChanges offered(state, std::exchange(prints_, {}));
+  state.passes.clear_stored();
+  OfferedChanges offered(state, state.prints, std::exchange(prints_, {}));
   if (gate_.is_surprised_by(*whole) || !offered.fit()) {
     needs_.wait_from(now.monotonic - link_.options.pass_grace);
     return Merge{.outcome = Merge::Outcome::barred};
@@ -371,7 +374,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
 }
 
 void PassReceiver::end_adoption(bool took_pass) {
-  const std::string& name = keyspace_.state.name;
+  const std::string& name = keyspace_.state.name();
   if (link_.peer.end_adoption(name)) link_.outbox.emit(PeerAdopted{name, took_pass});
 }
 
@@ -380,7 +383,7 @@ void PassReceiver::end_adoption(bool took_pass) {
 void PassReceiver::give_up(PassSlot::Chunks chunks) {
   if (is_idle()) return;
   if (pass().is_repair()) needs_.retry_repair();
-  keyspace_.state.end_inbound(chunks);
+  keyspace_.state.passes.end(chunks);
 }
 
 // Gives up the pass, and asks for another one `pass_grace` after this time.
@@ -422,9 +425,9 @@ PassReceiver::Millis PassReceiver::due(bool is_apart) const {
 }
 
 bool PassReceiver::is_content() const {
-  const KeyspaceState& state = keyspace_.state;
-  return !needs_.is_behind() && !needs_.wants_repair() && is_idle() && !state.leaf_digests.is_distrusted() &&
-         peer_.version().is_within(state.version());
+  const OpenKeyspace& state = keyspace_.state;
+  return !needs_.is_behind() && !needs_.wants_repair() && is_idle() &&
+         !state.leaf_digests().is_distrusted() && peer_.version().is_within(state.version());
 }
 
 }  // namespace syncline

@@ -104,7 +104,7 @@ class PassReceiver {
   bool can_rest() const { return !needs_.has_missed() && !needs_.has_tried_mending(); }
 
  private:
-  PassSlot& slot() const { return keyspace_.state.passes.slot; }
+  PassSlot& slot() const { return keyspace_.state.passes.slot(); }
   StagedPass& pass() const { return slot().pass(ticket_); }
   bool is_idle() const { return state() == State::idle; }
   bool has_asked_for(std::uint32_t id) const { return !is_idle() && state_ != State::asking && id == id_; }

@@ -9,7 +9,7 @@ namespace syncline {
 Version PeerKnowledge::version_with_ids() const {
   std::vector<Version::Entry> entries;
   for (const IndexedDot& entry : version_.known.since({}))
-    entries.emplace_back(keyspace_.state.actors[entry.actor], entry.counter);
+    entries.emplace_back(keyspace_.state.actors()[entry.actor], entry.counter);
   for (const IndexedDot& entry : version_.strangers.since({}))
     entries.emplace_back(keyspace_.names.strangers().id_of(strangers_begin + entry.actor), entry.counter);
   return Version::of(std::move(entries));
@@ -17,7 +17,7 @@ Version PeerKnowledge::version_with_ids() const {
 
 bool PeerKnowledge::has(const Version& other) const {
   return std::all_of(other.entries().begin(), other.entries().end(), [&](const Version::Entry& entry) {
-    const std::uint32_t actor = keyspace_.state.actors.find(entry.first);
+    const std::uint32_t actor = keyspace_.state.actors().find(entry.first);
     return actor != ActorTable::none && version_.known[actor] >= entry.second;
   });
 }
@@ -49,7 +49,7 @@ void PeerKnowledge::forget_unacknowledged() {
 }
 
 PeerKnowledge::Comparison PeerKnowledge::compare() {
-  const KeyspaceState& state = keyspace_.state;
+  const OpenKeyspace& state = keyspace_.state;
   const auto own = state.persisted_pair_at(digests_->context);
   if (!own) return Comparison::unknown;
   complete();
@@ -57,7 +57,7 @@ PeerKnowledge::Comparison PeerKnowledge::compare() {
   if (own->state == LeafDigests::unknown || digests_->state == LeafDigests::unknown)
     return Comparison::unknown;
   const bool equal = own->state == digests_->state;
-  keyspace_.link.outbox.emit(KeyspaceCompared{state.name, equal});
+  keyspace_.link.outbox.emit(KeyspaceCompared{state.name(), equal});
   if (!equal) return Comparison::diverged;
   if (own->context != state.persisted_digests().context) return Comparison::equal_before;
   equal_ = *own;

@@ -36,7 +36,7 @@ bool Pusher::send(Time now) {
 
 // Moves the cursor past the changes for one push, and returns them.
 std::vector<LogEntry> Pusher::take_entries(Time now) {
-  const RecentLog& log = keyspace_.state.log;
+  const RecentLog& log = keyspace_.state.log();
   const std::uint64_t end = keyspace_.shown_log_end(now);
   cursor_ = std::max(cursor_, log.begin());
   std::vector<LogEntry> entries;
@@ -69,10 +69,10 @@ std::vector<LogEntry> Pusher::take_entries(Time now) {
 
 // Returns whether this link is on the way of the change with this number in the log.
 bool Pusher::may_push(std::uint64_t number) const {
-  const LogEntry entry = keyspace_.state.log[number];
+  const LogEntry entry = keyspace_.state.log()[number];
   const Access access = keyspace_.terms.here;
   // A peer that lets us only write refuses the changes of others.
-  if (access < Access::write || (access < Access::carry && !keyspace_.state.is_mine(entry.actor)))
+  if (access < Access::write || (access < Access::carry && !keyspace_.state.writers.is_mine(entry.actor)))
     return false;
   if (is_unwelcome_seed(entry)) return false;
   if (redelivery_.forces(number)) return true;
@@ -83,7 +83,7 @@ bool Pusher::may_push(std::uint64_t number) const {
 // Returns whether the peer is an older hub that would end the link, because a seed isn't under our name.
 bool Pusher::is_unwelcome_seed(const LogEntry& entry) const {
   return keyspace_.terms.here < Access::carry && !link_.peer.reads(Hello::reads_seeds) &&
-         keyspace_.state.is_seed(entry);
+         is_seed(keyspace_.state, entry);
 }
 
 // Returns whether only a pass can bring the change to this peer, leaf by leaf.
@@ -107,14 +107,14 @@ bool Pusher::prefers_pass() const {
 // Returns whether that change must wait, because the hub has promised to ask for a pass, or may still do so.
 bool Pusher::awaits_pass(Time now) const {
   constexpr int answer_ticks = 20;
-  return prefers_pass() && (link_.obstacles.of(keyspace_.state.name).is_pass_agreed() ||
+  return prefers_pass() && (link_.obstacles.of(keyspace_.state.name()).is_pass_agreed() ||
                             now.monotonic < link_.began + answer_ticks * link_.options.tick_interval);
 }
 
 void Pusher::handle_feed() {
   // Goes back as far as this many pushes reach. A pass brings older changes with less traffic.
   constexpr std::size_t pushes_again = 4;
-  const RecentLog& log = keyspace_.state.log;
+  const RecentLog& log = keyspace_.state.log();
   cursor_ = std::clamp(cursor_, log.begin(), log.end());
   for (std::size_t bytes = 0; cursor_ > log.begin(); --cursor_) {
     bytes += log[cursor_ - 1].size();
@@ -130,20 +130,20 @@ void Pusher::tend_deliveries(Time now) {
       access < Access::carry || (link_.options.attached && keyspace_.state.deliveries.are_tracked());
   if (!is_tracked || link_.is_inner() || !peer_.has_version()) return;
   const LocalVersion& hub = peer_.version().known;
-  const auto lacking = keyspace_.state.note_deliveries(link_.peer.store(), hub);
+  const auto lacking = keyspace_.state.deliveries.note_received(link_.peer.store(), hub);
   if (!lacking) link_.core.queue_events(keyspace_.state);  // The log may drop them now.
   if (lacking && access < Access::write)
     report_refusal(*lacking,
-                   link_.lacks_judged(keyspace_.state.name) ? Obstacle::needs_judged : Obstacle::read_only);
+                   link_.lacks_judged(keyspace_.state.name()) ? Obstacle::needs_judged : Obstacle::read_only);
   if (access != Access::write || !gate_.is_open()) return;
   watch_gap(now);
-  if (link_.obstacles.of(keyspace_.state.name).is_pass_agreed()) return;
+  if (link_.obstacles.of(keyspace_.state.name()).is_pass_agreed()) return;
   if (question_ != 0 && link_.questions.is_answered_at_all(keyspace_.terms.number, question_))
     redelivery_.handle_answer();
   bool was_sent = false;
   bool is_coming = false;  // Another hub has it and passes it on.
   if (lacking) {
-    const LogEntry entry = keyspace_.state.log[*lacking];
+    const LogEntry entry = keyspace_.state.log()[*lacking];
     if (is_unwelcome_seed(entry)) report_refusal(*lacking, Obstacle::hub_too_old);
     was_sent = peer_.sent()[entry.actor] >= entry.first;
     is_coming = link_.peer.gives() == Feed::Kind::none && !keyspace_.state.deliveries.is_open(entry);
@@ -152,7 +152,7 @@ void Pusher::tend_deliveries(Time now) {
                     : link_.peer.gives() == Feed::Kind::none ? link_.options.pass_grace
                                                              : Millis{0};
   if (lacking && !was_sent && leaves_to_active_hub())
-    patience += upload_time(keyspace_.state.log, *lacking, link_.options.push_bytes);
+    patience += upload_time(keyspace_.state.log(), *lacking, link_.options.push_bytes);
   switch (redelivery_.next(lacking, was_sent, now.monotonic, patience)) {
     case Redelivery::Step::none:
       return;
@@ -187,12 +187,12 @@ bool Pusher::leaves_to_active_hub() const {
 }
 
 std::optional<Obstacle> Pusher::find_gap() const {
-  const KeyspaceState& state = keyspace_.state;
+  const OpenKeyspace& state = keyspace_.state;
   const LocalVersion& hub = peer_.version().known;
-  const std::vector<IndexedRange> own = state.delivery.own_beyond(state, hub);
+  const std::vector<IndexedRange> own = state.delivery.own_beyond(hub);
   for (const IndexedRange& range : own) {
-    if (!state.is_mine(range.actor)) return Obstacle::foreign_actor;
-    const auto entry = state.log.find(range.actor, range.counter);
+    if (!state.writers.is_mine(range.actor)) return Obstacle::foreign_actor;
+    const auto entry = state.log().find(range.actor, range.counter);
     if (!entry || !entry->whole) return Obstacle::log_lost;
     if (is_unwelcome_seed(*entry)) return Obstacle::hub_too_old;
   }
@@ -202,7 +202,7 @@ std::optional<Obstacle> Pusher::find_gap() const {
 
 void Pusher::watch_gap(Time now) {
   const std::optional<Obstacle> found = find_gap();
-  const std::string& name = keyspace_.state.name;
+  const std::string& name = keyspace_.state.name();
   const bool offers_pass = (found ? found == Obstacle::log_lost : prefers_pass()) && !leaves_to_active_hub();
   using enum LinkObstacles::OwnPass;
   if (link_.obstacles.say_pass(name, offers_pass ? yes : no)) {
@@ -220,9 +220,9 @@ void Pusher::watch_gap(Time now) {
 std::optional<Obstacle> Pusher::obstacle() const {
   // A hub may answer before its disk has the change, so a few misses without a cause mean nothing.
   constexpr std::uint64_t misses_max = 5;
-  if (const auto heard = link_.obstacles.of(keyspace_.state.name).heard) return heard;
+  if (const auto heard = link_.obstacles.of(keyspace_.state.name()).heard) return heard;
   if (keyspace_.terms.here != Access::write) return std::nullopt;
-  if (link_.obstacles.of(keyspace_.state.name).is_pass_agreed()) return std::nullopt;
+  if (link_.obstacles.of(keyspace_.state.name()).is_pass_agreed()) return std::nullopt;
   const std::optional<Obstacle> earlier = keyspace_.state.delivery.obstacle();
   if (earlier && earlier == find_gap()) return earlier;  // A new link needn't prove it again.
   if (!gap_) return redelivery_.misses() >= misses_max ? std::optional(Obstacle::not_accepted) : std::nullopt;
@@ -233,25 +233,26 @@ std::optional<Obstacle> Pusher::obstacle() const {
 }
 
 bool Pusher::must_help() const {
-  const KeyspaceState& state = keyspace_.state;
+  const OpenKeyspace& state = keyspace_.state;
   if (link_.peer.gives() != Feed::Kind::none || keyspace_.terms.here != Access::write ||
       !peer_.has_version() || !gate_.is_open() || state.self() == ActorTable::none)
     return false;
   const auto is_on_no_hub = [&](std::uint32_t actor) {
     return !state.deliveries.is_on_hub({actor, state.persisted_version()[actor]});
   };
-  for (const LentActors::Lent& each : state.lent.all())
+  for (const LentActors::Lent& each : state.writers.lent().all())
     if (state.persisted_version()[each.actor] > 0 && is_on_no_hub(each.actor)) return true;
-  return (state.lent.empty() || state.persisted_version()[state.self()] > 0) && is_on_no_hub(state.self());
+  return (state.writers.lent().empty() || state.persisted_version()[state.self()] > 0) &&
+         is_on_no_hub(state.self());
 }
 
 // Tells the application of the first change that waits, once for each link. Later changes wait behind it.
 void Pusher::report_refusal(std::uint64_t place, Obstacle obstacle) {
-  const KeyspaceState& state = keyspace_.state;
-  const LogEntry entry = state.log[place];
+  const OpenKeyspace& state = keyspace_.state;
+  const LogEntry entry = state.log()[place];
   if (state.deliveries.is_on_hub({entry.actor, entry.last()}) || !redelivery_.note_refused(place)) return;
   link_.core.notice(Notice::Kind::change_refused, state,
-                    fmt::format("change {}: {}", to_string(Dot{state.actors[entry.actor], entry.last()}),
+                    fmt::format("change {}: {}", to_string(Dot{state.actors()[entry.actor], entry.last()}),
                                 reason_of(obstacle)));
 }
 

@@ -45,7 +45,7 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const Status& status, Time
 }
 
 Result<void> Session::Impl::on(KeyspaceSession& each, const AskCount& ask, Time) {
-  return link.counts.handle(each.keyspace().state.name, ask);
+  return link.counts.handle(each.keyspace().state.name(), ask);
 }
 
 Result<void> Session::Impl::on(KeyspaceSession& each, const Beacon& beacon, Time now) {

@@ -17,14 +17,14 @@ bool Session::Impl::ask(std::string_view keyspace, std::string_view leaf, std::s
   if (each == nullptr || leaf.size() > link.options.limits.leaf_key_bytes_max ||
       request.size() > Ask::bytes_max)
     return false;
-  KeyspaceState& asked = each->keyspace().state;
-  Ask fresh{each->keyspace().terms.mine, asked.actors[link.core.writer(asked)], std::string(leaf),
+  OpenKeyspace& asked = each->keyspace().state;
+  Ask fresh{each->keyspace().terms.mine, asked.actors()[link.core.writer(asked)], std::string(leaf),
             std::string(request)};
   return link.requests.add(each->number(), std::move(fresh));
 }
 
 bool Session::Impl::send_ask(Time now) {
-  while (const auto asked = link.core.work.relayed.poll(link.options.front, link.relayed)) {
+  while (const auto asked = link.core.relayed.poll(link.options.front, link.relayed)) {
     const KeyspaceSession* const about = shared.find(asked->keyspace);
     if (about == nullptr) continue;
     about->keyspace().wake();
@@ -45,18 +45,19 @@ bool Session::Impl::send_ask(Time now) {
 
 Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) {
   ++link.metrics.asks_in;
-  const KeyspaceState& keyspace = each.keyspace().state;
-  const LentActors::Lent* const lent = link.is_inner() ? keyspace.lent.of_slot(*link.options.front) : nullptr;
+  const OpenKeyspace& keyspace = each.keyspace().state;
+  const LentActors::Lent* const lent =
+      link.is_inner() ? keyspace.writers.lent().of_slot(*link.options.front) : nullptr;
   const bool is_own =
-      lent != nullptr ? keyspace.actors[lent->actor] == ask.asker : link.peer.rules().covers(ask.asker);
+      lent != nullptr ? keyspace.actors()[lent->actor] == ask.asker : link.peer.rules().covers(ask.asker);
   const auto& judge = each.keyspace().border.judge();
   const bool may_ask =
       each.keyspace().terms.peer >= Access::write && is_own && (!judge || judge->may_write_at(ask.leaf));
-  const Asked asked{keyspace.name, ask.asker, ask.leaf, ask.bytes};
+  const Asked asked{keyspace.name(), ask.asker, ask.leaf, ask.bytes};
   const bool taken =
       may_ask && link.requests.admit(now.monotonic) && !link.core.read_only && link.core.events.add(asked);
   if (!taken) ++link.metrics.asks_dropped;
-  if (taken && !link.core.work.fronts.empty()) link.core.work.relayed.add(link.options.front, asked);
+  if (taken && !link.core.fronts.empty()) link.core.relayed.add(link.options.front, asked);
   return {};
 }
 

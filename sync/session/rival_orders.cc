@@ -12,13 +12,13 @@ namespace syncline {
 
 // The keyspace never learns the actor of a rival order, so that actor stays a stranger.
 bool LinkedKeyspace::is_rival(std::uint32_t actor) const {
-  if (!is_stranger(actor) || !is_agreed(state.name)) return false;
+  if (!is_stranger(actor) || !is_agreed(state.name())) return false;
   const ActorId& order = names.strangers().id_of(actor);
   return is_common_actor(order) &&
          (state.version() != LocalVersion() || link.core.admission.abandoned_orders.contains(order));
 }
 
-bool SharedKeyspaces::has_rival(const KeyspaceState* agreed) const {
+bool SharedKeyspaces::has_rival(const OpenKeyspace* agreed) const {
   const KeyspaceSession* const each = find_open(agreed);
   if (each == nullptr || each->peer().version().strangers.size() == 0) return false;
   const std::vector<IndexedDot> strangers = each->peer().version().strangers.since({});
@@ -28,14 +28,14 @@ bool SharedKeyspaces::has_rival(const KeyspaceState* agreed) const {
 }
 
 bool KeyspaceSession::is_apart() const {
-  const std::string& name = keyspace_.state.name;
+  const std::string& name = keyspace_.state.name();
   if (is_agreed(name)) return siblings_.has_rival(&keyspace_.state);
   return has_votes(name) && siblings_.has_rival(link_.core.keyspaces.find(agreed_by(name)));
 }
 
 void KeyspaceSession::report_rival() {
   receiver_.want_nothing();
-  if (!is_agreed(keyspace_.state.name) || std::exchange(is_rival_reported_, true)) return;
+  if (!is_agreed(keyspace_.state.name()) || std::exchange(is_rival_reported_, true)) return;
   link_.core.notice(
       Notice::Kind::founded_twice, keyspace_.state,
       "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "

@@ -25,7 +25,7 @@ Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
                 Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops | Hello::reads_beacons |
                 Hello::reads_features;
   hello.attached = link.options.attached;
-  hello.has_waiting = hello.attached && link.core.work.writes_as && link.core.desk.has_waiting();
+  hello.has_waiting = hello.attached && link.core.names.writes_as && link.core.desk.has_waiting();
   link.outbox.send(hello);
 }
 
@@ -38,7 +38,7 @@ Session::Impl::~Impl() {
   if (link.core.generation == link.generation) shared.end();
 }
 
-void Session::Impl::let_go(KeyspaceState& keyspace) {
+void Session::Impl::let_go(OpenKeyspace& keyspace) {
   if (link.core.generation != link.generation || announcer.withdraw(keyspace)) return;
   static_cast<void>(close(Errc::closed, "a keyspace was dropped: connect again"));
 }

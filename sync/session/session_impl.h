@@ -37,7 +37,7 @@ struct Session::Impl final : KeyspaceUser {
   Impl(Engine& engine, SessionOptions options, Time now);
   ~Impl();
 
-  void let_go(KeyspaceState& keyspace) override;
+  void let_go(OpenKeyspace& keyspace) override;
 
   bool is_closed() const { return state == State::closed; }
   bool is_open() const { return state == State::open; }

@@ -28,17 +28,17 @@ void SharedKeyspaces::leave(const Slot& slot) const {
 
 // ---- the lists of both ends ----
 
-void SharedKeyspaces::list_here(KeyspaceState& state) {
-  auto match = lists_.announce(state.place, state.name);
+void SharedKeyspaces::list_here(OpenKeyspace& state) {
+  auto match = lists_.announce(state.place, state.name());
   if (!match) return;
   // The hub may have listed the keyspace long ago, when it was empty. That must not count as a first sync.
-  if (link_.options.attached && is_ticking() && has_delivery(state.name) &&
+  if (link_.options.attached && is_ticking() && has_delivery(state.name()) &&
       state.delivery.awaits_first_sync())
     match->hash.reset();
   share(state, *match);
 }
 
-Result<void> SharedKeyspaces::list_there(std::string_view name, KeyspaceState* here,
+Result<void> SharedKeyspaces::list_there(std::string_view name, OpenKeyspace* here,
                                          const std::optional<Digest>& hash, Access access) {
   const auto match = lists_.offer(name, here == nullptr ? KeyspaceLists::none : here->place, hash, access);
   if (!match) return tl::unexpected(match.error());
@@ -46,31 +46,31 @@ Result<void> SharedKeyspaces::list_there(std::string_view name, KeyspaceState* h
   return {};
 }
 
-void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& match) {
+void SharedKeyspaces::share(OpenKeyspace& state, const KeyspaceLists::Match& match) {
   Slot& slot = slots_.emplace_back();
   slot.keyspace = &state;
   slot.theirs = match.theirs;
-  slot.terms = {match.number, match.mine, link_.access_of_peer(state.name), match.access};
+  slot.terms = {match.number, match.mine, link_.access_of_peer(state.name()), match.access};
   if (slot.terms.peer < Access::carry) {
     state.safe.add_device();
     if (link_.options.has_hubs) state.safe.expect_hubs();
   }
   if (!link_.is_inner()) {
     if (std::min(match.access, state.deliveries.access()) < Access::write)
-      link_.core.edits.note_missing_option(state.name,
-                                           match.access < Access::write && link_.lacks_judged(state.name));
+      link_.core.edits.note_missing_option(state.name(),
+                                           match.access < Access::write && link_.lacks_judged(state.name()));
     link_.core.note_access(state, match.access);
-    state.deliveries.set_device(link_.options.attached && link_.core.work.writes_as);
+    state.deliveries.set_device(link_.options.attached && link_.core.names.writes_as);
   }
   // The hub's reason for not serving the keyspace has ended.
-  if (link_.peer.is_hub()) link_.obstacles.set_heard(state.name, 0);
-  link_.obstacles.say(state.name, std::nullopt);
+  if (link_.peer.is_hub()) link_.obstacles.set_heard(state.name(), 0);
+  link_.obstacles.say(state.name(), std::nullopt);
   slot.kept = KeyspaceSession::first_kept(state);
   ++unmet_;
   ++unequal_;
   count(slot);
   // Callers may still wait for an answer, and the new one covers their questions.
-  if (to_ask_again_.erase(state.name) != 0) link_.questions.ask(match.number);
+  if (to_ask_again_.erase(state.name()) != 0) link_.questions.ask(match.number);
   // If this store has changes that no peer acknowledged, they must be compared with the peer's first
   // (own_work_gate.h).
   if (match.hash == slot.counted && state.own_work.all_sent()) {
@@ -85,7 +85,7 @@ void SharedKeyspaces::share(KeyspaceState& state, const KeyspaceLists::Match& ma
   }
 }
 
-std::uint32_t SharedKeyspaces::unlist_here(const KeyspaceState& state) {
+std::uint32_t SharedKeyspaces::unlist_here(const OpenKeyspace& state) {
   if (const std::uint32_t number = lists_.at_place(state.place); number != KeyspaceLists::none)
     unshare(slots_[number]);
   return lists_.withdraw(state.place);
@@ -94,7 +94,7 @@ std::uint32_t SharedKeyspaces::unlist_here(const KeyspaceState& state) {
 void SharedKeyspaces::unshare(Slot& slot) {
   collect_expired();
   leave(slot);
-  const std::string& name = slot.keyspace->name;
+  const std::string& name = slot.keyspace->name();
   const std::uint32_t number = slot.terms.number;
   lists_.unmatch(name, {.index = slot.theirs, .access = slot.terms.here});
 
@@ -148,7 +148,7 @@ bool SharedKeyspaces::rest(KeyspaceSession& each) {
 }
 
 std::uint32_t SharedKeyspaces::number_of(std::string_view name) const {
-  const KeyspaceState* const state = link_.core.keyspaces.find(name);
+  const OpenKeyspace* const state = link_.core.keyspaces.find(name);
   return state == nullptr ? KeyspaceLists::none : lists_.at_place(state->place);
 }
 
@@ -164,12 +164,12 @@ KeyspaceSession* SharedKeyspaces::find_number(std::uint32_t number) {
 }
 
 // Returns null unless the keyspace is shared and open.
-const KeyspaceSession* SharedKeyspaces::find_open(const KeyspaceState* state) const {
+const KeyspaceSession* SharedKeyspaces::find_open(const OpenKeyspace* state) const {
   const std::uint32_t number = state == nullptr ? KeyspaceLists::none : lists_.at_place(state->place);
   return number == KeyspaceLists::none ? nullptr : slots_[number].session.get();
 }
 
-bool SharedKeyspaces::accepts_changes(const KeyspaceState& state) const {
+bool SharedKeyspaces::accepts_changes(const OpenKeyspace& state) const {
   const std::uint32_t number = lists_.at_place(state.place);
   if (number == KeyspaceLists::none) return false;
   const Slot& slot = slots_[number];
@@ -221,7 +221,7 @@ void SharedKeyspaces::look_for_changes() {
   // Looking at a keyspace may note another change, which the next call sees.
   absl::InlinedVector<std::uint32_t, 8> changed;
   changes.for_each_since(std::exchange(changes_seen_, changes.end()), [&](ChangeOrder::Item& item) {
-    const std::uint32_t number = lists_.at_place(static_cast<KeyspaceState&>(item).place);
+    const std::uint32_t number = lists_.at_place(static_cast<OpenKeyspace&>(item).place);
     if (number != KeyspaceLists::none) changed.push_back(number);
   });
   for (const std::uint32_t number : changed) {

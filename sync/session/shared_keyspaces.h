@@ -25,7 +25,7 @@
 namespace syncline {
 
 // Returns a keyspace's share of a tick: a hash of its name and of its digest pair on disk.
-Digest tick_part(const KeyspaceState& keyspace);
+Digest tick_part(const OpenKeyspace& keyspace);
 
 class SharedKeyspaces {
  public:
@@ -38,14 +38,14 @@ class SharedKeyspaces {
   // ---- the lists of both ends ----
   const KeyspaceLists& lists() const { return lists_; }
   // Appends a keyspace to our list, and shares it if the peer's list has it.
-  void list_here(KeyspaceState& state);
+  void list_here(OpenKeyspace& state);
   // Appends a name to the peer's list, and shares `here` if our list has it. Fails like
   // KeyspaceLists::offer().
-  Result<void> list_there(std::string_view name, KeyspaceState* here, const std::optional<Digest>& hash,
+  Result<void> list_there(std::string_view name, OpenKeyspace* here, const std::optional<Digest>& hash,
                           Access access);
   // Takes a keyspace off our list. If it is shared, ends that and keeps the peer's entry as an offer. Returns
   // the index that it had, or KeyspaceLists::none.
-  std::uint32_t unlist_here(const KeyspaceState& state);
+  std::uint32_t unlist_here(const OpenKeyspace& state);
   // Takes a name that isn't shared off the peer's list. Fails like KeyspaceLists::withdraw_offer().
   Result<void> unlist_there(const Keyspaces::Withdrawn& withdrawn) {
     return lists_.withdraw_offer(withdrawn.name, withdrawn.index);
@@ -65,7 +65,7 @@ class SharedKeyspaces {
   // Returns a keyspace's number, or KeyspaceLists::none if it isn't shared.
   std::uint32_t number_of(std::string_view name) const;
   // Returns a keyspace without opening it, or null if it is no longer shared.
-  const KeyspaceState* state_of(std::uint32_t number) const { return slots_[number].keyspace; }
+  const OpenKeyspace* state_of(std::uint32_t number) const { return slots_[number].keyspace; }
   const KeyspaceTerms& terms_of(std::uint32_t number) const { return slots_[number].terms; }
   // Notes that the keyspace may have changed and may have something to send.
   void look_at(KeyspaceSession& each);
@@ -95,12 +95,12 @@ class SharedKeyspaces {
   // Returns whether all were equal at the last comparison, and unchanged until look_for_changes().
   bool are_equal() const { return unequal_ == 0; }
   // Returns whether the peer, a hub, lets this replica write to the keyspace and accepts its changes.
-  bool accepts_changes(const KeyspaceState& state) const;
+  bool accepts_changes(const OpenKeyspace& state) const;
   // Returns at least what the peer, a hub, has in a shared keyspace. Returns nothing until they have
   // compared.
   std::optional<LocalVersion> compared_version(std::uint32_t number) const;
   // Returns whether the peer follows another order of this agreed keyspace (rival_orders.cc).
-  bool has_rival(const KeyspaceState* agreed) const;
+  bool has_rival(const OpenKeyspace* agreed) const;
   // See Session (lag.cc).
   PeerLag lag();
   void for_each_unequal(absl::FunctionRef<void(const std::string&, const PeerLag&)> visit);
@@ -122,7 +122,7 @@ class SharedKeyspaces {
       dropped,  // One side withdrew it. If it is shared again, it gets a new slot.
     };
 
-    KeyspaceState* keyspace = nullptr;
+    OpenKeyspace* keyspace = nullptr;
     KeyspaceTerms terms;
     std::uint32_t theirs = 0;  // Its index in the peer's list.
     State state = State::unmet;
@@ -131,13 +131,13 @@ class SharedKeyspaces {
     KeyspaceSession::Kept kept;                // Empty while open.
   };
 
-  void share(KeyspaceState& state, const KeyspaceLists::Match& match);
+  void share(OpenKeyspace& state, const KeyspaceLists::Match& match);
   void unshare(Slot& slot);
   void leave(const Slot& slot) const;
   bool is_dropped(std::uint32_t number) const { return slots_[number].state == Slot::State::dropped; }
   KeyspaceSession& open_slot(Slot& slot);
   KeyspaceSession* find_number(std::uint32_t number);
-  const KeyspaceSession* find_open(const KeyspaceState* state) const;
+  const KeyspaceSession* find_open(const OpenKeyspace* state) const;
   void count(Slot& slot);
   void schedule(KeyspaceSession& each);
   void collect_expired();

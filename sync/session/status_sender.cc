@@ -7,7 +7,7 @@ namespace {
 
 // Returns whether the peer has acknowledged our version since it sent its digests. If our digests then reach
 // the peer, it finds them equal and has no reason to send new ones.
-bool are_digests_outdated(const PeerKnowledge& peer, const KeyspaceState& state) {
+bool are_digests_outdated(const PeerKnowledge& peer, const OpenKeyspace& state) {
   const LocalVersion& ours = state.persisted_version();
   const LinkVersion& theirs = peer.version();
   return peer.digests()->context != state.persisted_digests().context && theirs.known.includes(ours) &&
@@ -20,8 +20,8 @@ bool StatusSender::send(Time now) {
   acks_.resume([this](std::uint32_t actor) { return has_all_of(actor); });
   Status status;
   status.keyspace = keyspace_.terms.mine;
-  if (link_.core.doubts.cover(keyspace_.state.name) ||
-      link_.core.admission.holding.is_dropping(keyspace_.state.name))
+  if (link_.core.doubts.cover(keyspace_.state.name()) ||
+      link_.core.admission.holding.is_dropping(keyspace_.state.name()))
     status.answer_in_doubt = link_.questions.take_answer_in_doubt(keyspace_.terms.number);
   status.answer = link_.questions.take_answer(keyspace_.terms.number);
   if (status.answer != 0 || status.answer_in_doubt != 0) request(Reason::tell);
@@ -111,7 +111,7 @@ void StatusSender::handle_unequal_tick(bool answers_come) {
 // Leaves of a pass aren't pushed, so the status tells the sender that we have them, and other peers that they
 // can ask for them. Waiting for the next tick would delay the data by a tick per hop.
 bool StatusSender::note_persisted_passes() {
-  const KeyspaceState& state = keyspace_.state;
+  const OpenKeyspace& state = keyspace_.state;
   const std::uint64_t on_disk = state.persisted_passes();
   if (std::exchange(passes_seen_, on_disk) == on_disk) return false;
   const bool is_from_peer = pass_to_acknowledge_ != 0 && pass_to_acknowledge_ <= on_disk;

@@ -63,7 +63,7 @@ class StatusSender {
 
   // ---- passes ----
   // Plans to acknowledge the pass that was just merged, once it is on disk.
-  void acknowledge_pass() { pass_to_acknowledge_ = keyspace_.state.passes.merged; }
+  void acknowledge_pass() { pass_to_acknowledge_ = keyspace_.state.merged_passes(); }
   // Requests a status if passes have reached the disk. Returns whether one of them came from this peer.
   bool note_persisted_passes();
 

@@ -8,14 +8,14 @@
 
 namespace syncline {
 
-Digest tick_part(const KeyspaceState& keyspace) {
+Digest tick_part(const OpenKeyspace& keyspace) {
   const DigestPair& pair = keyspace.persisted_digests();
   // Allocates once, because this runs for every change on every link.
-  std::string buffer(4 * varint_bytes_max + keyspace.name.size(), '\0');
+  std::string buffer(4 * varint_bytes_max + keyspace.name().size(), '\0');
   char* at = buffer.data();
   for (const std::uint64_t word : {pair.context.low, pair.context.high, pair.state.low, pair.state.high})
     at += write_varint(at, word);
-  at += keyspace.name.copy(at, keyspace.name.size());
+  at += keyspace.name().copy(at, keyspace.name().size());
   const std::string_view bytes(buffer.data(), at);
   return {hash_bytes(bytes, 1), hash_bytes(bytes, 2)};
 }

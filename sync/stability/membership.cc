@@ -4,6 +4,7 @@
 
 #include "sync/engine.h"
 #include "sync/engine_impl.h"
+#include "sync/keyspace/log_cutting.h"
 
 namespace syncline {
 namespace {
@@ -12,7 +13,7 @@ constexpr std::chrono::milliseconds epoch_rest_a_member(60);
 
 }  // namespace
 
-void Engine::Impl::acknowledge(KeyspaceState& keyspace, Time now) {
+void Engine::Impl::acknowledge(OpenKeyspace& keyspace, Time now) {
   const std::uint64_t revision = keyspace.stability.revision();
   const auto count = static_cast<std::int64_t>(keyspace.stability.members().size());
   const auto rest = count < 2 ? std::chrono::milliseconds(0)  // A lone member waits for nobody.
@@ -22,21 +23,21 @@ void Engine::Impl::acknowledge(KeyspaceState& keyspace, Time now) {
   cut_stable(keyspace, revision, now);
 }
 
-void Engine::Impl::merge_acknowledgements(KeyspaceState& keyspace, const Acknowledgements& theirs, Time now) {
+void Engine::Impl::merge_acknowledgements(OpenKeyspace& keyspace, const Acknowledgements& theirs, Time now) {
   const std::uint64_t revision = keyspace.stability.revision();
   keyspace.stability.merge(theirs, keyspace.stability.members(), now.monotonic);
   cut_stable(keyspace, revision, now);
 }
 
 // Cuts the log after the stable version may have grown since `revision`.
-void Engine::Impl::cut_stable(KeyspaceState& keyspace, std::uint64_t revision, Time now) {
+void Engine::Impl::cut_stable(OpenKeyspace& keyspace, std::uint64_t revision, Time now) {
   if (keyspace.stability.revision() == revision) return;
   ++metrics.acknowledgements;
   ++news;
   keyspace.note_change();
   // A pass ends with the leaves that the log names since its start, and its receiver may be no member.
   if (now.monotonic < keyspace.log_needed_until) return;
-  metrics.log_cut_stable += keyspace.cut_log_within(keyspace.stability.stable(), options.log_stable_bytes);
+  metrics.log_cut_stable += cut_log_within(keyspace, keyspace.stability.stable(), options.log_stable_bytes);
 }
 
 bool ListedMembers::set(MemberList all, std::map<ActorId, MemberShare> shares) {
@@ -63,53 +64,54 @@ void Engine::set_members(MemberList members) { set_members_with_shares(std::move
 void Engine::set_members_with_shares(MemberList members, std::map<ActorId, MemberShare> shares) {
   if (!impl_->members.set(std::move(members), std::move(shares))) return;
   for (const auto& keyspace : impl_->keyspaces.all())
-    keyspace->stability.take_members(impl_->members.of(keyspace->name));
+    keyspace->stability.take_members(impl_->members.of(keyspace->name()));
 }
 
 const MemberList& Engine::members() const { return impl_->members.all(); }
 
 const MemberList& Engine::members_of(const KeyspaceState& keyspace) const {
-  return keyspace.stability.members();
+  return opened(keyspace).stability.members();
 }
 
 void Engine::retire_member_id() {
-  if (KeyspaceState* list = find_keyspace(members_keyspace)) list->forget_self();
+  if (OpenKeyspace* list = impl_->keyspaces.find(members_keyspace)) list->writers.forget_self();
 }
 
-void Engine::acknowledge(KeyspaceState& keyspace, Time now) { impl_->acknowledge(keyspace, now); }
+void Engine::acknowledge(KeyspaceState& keyspace, Time now) { impl_->acknowledge(opened(keyspace), now); }
 
 Version Engine::stable_version(const KeyspaceState& keyspace) const {
   Version version;
-  for (const IndexedDot& entry : keyspace.stability.stable().since({}))
-    version.raise(keyspace.actors[entry.actor], entry.counter);
+  for (const IndexedDot& entry : opened(keyspace).stability.stable().since({}))
+    version.raise(keyspace.actors()[entry.actor], entry.counter);
   return version;
 }
 
 Version Engine::collectable_version(const KeyspaceState& keyspace) const {
-  if (!keyspace.version().includes(keyspace.stability.acknowledgements().stable_heard)) return {};
+  if (!keyspace.version().includes(opened(keyspace).stability.acknowledgements().stable_heard)) return {};
   return stable_version(keyspace);
 }
 
 bool Engine::is_stable(const KeyspaceState& keyspace, const Version& version) const {
-  const LocalVersion& stable = keyspace.stability.stable();
-  if (keyspace.stability.members().empty()) return false;
+  const LocalVersion& stable = opened(keyspace).stability.stable();
+  if (opened(keyspace).stability.members().empty()) return false;
   return std::all_of(version.entries().begin(), version.entries().end(), [&](const Version::Entry& entry) {
-    const std::uint32_t actor = keyspace.actors.find(entry.first);
+    const std::uint32_t actor = keyspace.actors().find(entry.first);
     return actor != ActorTable::none && stable[actor] >= entry.second;
   });
 }
 
 std::optional<std::chrono::milliseconds> Engine::stability_age(const KeyspaceState& keyspace,
                                                                Time now) const {
-  if (!keyspace.stability.closed_at()) return std::nullopt;
-  if (keyspace.stability.stable().includes(keyspace.persisted_version())) return std::chrono::milliseconds(0);
-  return now.monotonic - *keyspace.stability.closed_at();
+  if (!opened(keyspace).stability.closed_at()) return std::nullopt;
+  if (opened(keyspace).stability.stable().includes(keyspace.persisted_version()))
+    return std::chrono::milliseconds(0);
+  return now.monotonic - *opened(keyspace).stability.closed_at();
 }
 
 std::vector<std::size_t> Engine::unacknowledged(const KeyspaceState& keyspace) const {
   std::vector<std::size_t> places;
-  const Acknowledgements& known = keyspace.stability.acknowledgements();
-  for (std::size_t place = 0; known.is_open() && place < keyspace.stability.members().size(); ++place)
+  const Acknowledgements& known = opened(keyspace).stability.acknowledgements();
+  for (std::size_t place = 0; known.is_open() && place < opened(keyspace).stability.members().size(); ++place)
     if (!known.has(place)) places.push_back(place);
   return places;
 }

@@ -15,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-#include "sync/own/own_work.h"
 #include "sync/record.h"
 #include "sync/state/leaf_digests.h"
 #include "sync/state/leaf_store.h"
@@ -36,7 +35,6 @@ class KeyspaceRecords {
     std::uint32_t actor_count = 0;
     std::vector<std::uint32_t> frontier;
     std::size_t leaf_count = 0;
-    OwnWork::Stretches unsent;
     std::uint64_t repairs = 0;
   };
   // A record that the store hasn't confirmed yet.
@@ -75,7 +73,7 @@ class KeyspaceRecords {
   // this keyspace.
   std::optional<InFlight> handle_persisted(std::uint64_t sequence);
   // Notes that the newest entries of the log, from number `from` on, were taken out of it (see
-  // KeyspaceState::take_back()). They come back if the record without them fails.
+  // KeyspaceState::drop_from_log()). They come back if the record without them fails.
   void take_back_log(std::uint64_t from, std::deque<OwnedLogEntry> entries);
   // Goes back to what is on disk, and so does the log. The next record repeats the log cuts of the records
   // that failed, and deletes staged chunks.

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "crdt/leaf_key.h"
+#include "fmt/core.h"
+
 namespace syncline {
 
 const std::uint64_t* LostLeaves::epoch_of(std::string_view leaf) const {
@@ -73,6 +76,11 @@ void LostLeaves::handle_persisted(std::uint64_t epoch) {
 void LostLeaves::undo() {
   for (auto& [leaf, epoch] : leaves_) epoch = 0;
   waiting_ = leaves_.size();
+}
+
+std::string describe_leaf(std::string_view leaf) {
+  const auto parsed = parse_leaf_key(leaf);
+  return parsed ? fmt::format("a leaf under key \"{}\"", parsed->key) : std::string("a leaf");
 }
 
 }  // namespace syncline

@@ -27,12 +27,12 @@ bool OpenIndexes::catch_up(const KeyspaceState& keyspace, Entry& entry, const se
   std::deque<std::string> values;  // A value from the disk lives only until the next read.
   std::vector<sequence::PageChange> pages;
   for (const auto& [leaf, before] : changed) {
-    const auto now = keyspace.leaves.find_for_write(leaf);
+    const auto now = keyspace.leaves().find_for_write(leaf);
     if (!now) return false;
     sequence::PageChange& page = pages.emplace_back();
     page.leaf = leaf;
-    read_runs(before, keyspace.actors, page.before);
-    read_runs(values.emplace_back(now->value), keyspace.actors, page.after);
+    read_runs(before, keyspace.actors(), page.before);
+    read_runs(values.emplace_back(now->value), keyspace.actors(), page.after);
   }
   entry.index->follow(pages, scan);
   return true;
@@ -64,7 +64,7 @@ void OpenIndexes::drop_written() {
 // ---- engine ----
 
 void Engine::runs_of(const KeyspaceState& keyspace, std::string_view value, std::vector<DotRun>& runs) const {
-  read_runs(value, keyspace.actors, runs);
+  read_runs(value, keyspace.actors(), runs);
 }
 
 Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std::string_view object) const {
@@ -73,14 +73,14 @@ Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std:
     std::vector<DotRun> runs;
     scanned = scan_prefix(keyspace, prefix, prefix, [&](std::string_view leaf, std::string_view value) {
       if (!leaf.starts_with(prefix)) return false;
-      read_runs(value, keyspace.actors, runs);
+      read_runs(value, keyspace.actors(), runs);
       visit(leaf, runs);
       return true;
     });
   };
   PersistedReads& reads = impl_->persisted;
   if (reads.is_on &&
-      (impl_->scratch.open || keyspace.leaves.has_pending(object) || keyspace.is_showing_pass())) {
+      (impl_->scratch.open || keyspace.leaves().has_pending(object) || keyspace.is_showing_pass())) {
     if (!reads.index || reads.keyspace != &keyspace || reads.object != object)
       reads.index = sequence::Index::build(object, std::cref(scan_pages));
     reads.keyspace = scanned ? &keyspace : nullptr;

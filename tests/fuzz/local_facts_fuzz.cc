@@ -2,8 +2,8 @@
 // parsers get each input.
 #include <gtest/gtest.h>
 
+#include "sync/keyspace/open_keyspace.h"
 #include "sync/own/drop_notes.h"
-#include "sync/state/keyspace_state.h"
 #include "tests/fuzz/target.h"
 #include "tests/sync/peers.h"
 
@@ -25,14 +25,14 @@ const Peer& three_writers() {
 }
 
 bool read_delivery_facts(std::string_view input) {
-  const KeyspaceState& shop = *three_writers().shop;
-  DeliveryFacts facts;
-  if (!facts.restore(input, shop) || !facts.has_met_hub()) return false;
-  for (const IndexedRange& range : facts.waiting(shop)) EXPECT_TRUE(shop.version().contains(range.last()));
-  const std::string bytes = facts.to_bytes(shop);
-  DeliveryFacts again;
-  EXPECT_TRUE(again.restore(bytes, shop));
-  EXPECT_EQ(again.to_bytes(shop), bytes);
+  OpenKeyspace& shop = opened(*three_writers().shop);
+  DeliveryFacts facts(shop, shop.writers);
+  if (!facts.restore(input) || !facts.has_met_hub()) return false;
+  for (const IndexedRange& range : facts.waiting()) EXPECT_TRUE(shop.version().contains(range.last()));
+  const std::string bytes = facts.to_bytes();
+  DeliveryFacts again(shop, shop.writers);
+  EXPECT_TRUE(again.restore(bytes));
+  EXPECT_EQ(again.to_bytes(), bytes);
   return true;
 }
 
@@ -51,9 +51,10 @@ bool read_local_facts(std::string_view input) {
 
 std::string some_local_facts(sim::Rng& rng) {
   if (rng.one_in(2)) return DropNote{DropNote::Fate::awaited, "heir", three_writers().version()}.to_bytes();
-  DeliveryFacts facts;
+  OpenKeyspace& shop = opened(*three_writers().shop);
+  DeliveryFacts facts(shop, shop.writers);
   facts.set_access(static_cast<Access>(rng.below(4)));
-  return facts.to_bytes(*three_writers().shop);
+  return facts.to_bytes();
 }
 
 const AddTargets local_facts({{.name = "local_facts", .run = read_local_facts, .seed = some_local_facts}});

@@ -38,7 +38,7 @@ Finding seed_defaults(Machine& machine, KeyspaceState& keyspace, Rng& rng) {
   const std::uint64_t oldest = rng.one_in(5) ? 0 : run.counts.operations / operations_per_seed;
   const Rng content(mix(mix(run.options.seed, 0x73656564), oldest + rng.below(2)));
   bool has_failed = false;
-  const auto seed = Seed::make(keyspace.name, engine.options(), [&](Transaction& tx) {
+  const auto seed = Seed::make(keyspace.name(), engine.options(), [&](Transaction& tx) {
     write_defaults(tx, run.shape.operations, content);
     has_failed = tx.failed() || bounded::read(tx, bounded_key).exists;
   });
@@ -53,7 +53,7 @@ Finding seed_defaults(Machine& machine, KeyspaceState& keyspace, Rng& rng) {
   if (was_here) run.reach(Mark::seed_repeated);
   if (was_here || !applied)
     return engine.digests(keyspace) == before ? Finding() : "a seed that wasn't applied had an effect";
-  if (!run.oracles.find(keyspace.name)->second.add_seed(*seed, run.shape.is_loose()))
+  if (!run.oracles.find(keyspace.name())->second.add_seed(*seed, run.shape.is_loose()))
     run.reach(Mark::seed_made_again);
   return engine.version(keyspace).includes(seed->version()) ? Finding() : "the version lacks an own seed";
 }

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "sync/state/keyspace_state.h"
+#include "sync/keyspace/open_keyspace.h"
 #include "sync/state/replayed_leaves.h"
 #include "tests/sim/document_edits.h"
 #include "tests/sim/sequence_checks.h"
@@ -16,7 +16,7 @@ namespace {
 // Returns the live dots that the first change of an actor wrote, by the recent log.
 std::vector<LeafChange> first_change_of(const ActorId& actor, const Engine& engine,
                                         const KeyspaceState& keyspace) {
-  const auto entry = keyspace.log.find(keyspace.actors.find(actor), 1);
+  const auto entry = keyspace.log().find(keyspace.actors().find(actor), 1);
   if (!entry) return {};
   LeafValues values;
   entry->for_each_name([&](const RowName& row) { values[std::string(row.leaf)]; });
@@ -92,7 +92,7 @@ void Machine::open_keyspaces() {
 
 void Machine::note_shown() {
   for (const auto& [name, keyspace] : keyspaces)
-    showed_unsafe = showed_unsafe || keyspace.state->safe.has_shown_unsafe(keyspace.state->log);
+    showed_unsafe = showed_unsafe || opened(*keyspace.state).safe.has_shown_unsafe(keyspace.state->log());
 }
 
 void Machine::stop() {
@@ -240,11 +240,11 @@ void Machine::check_caps() {
   for (const auto& [name, keyspace] : keyspaces) {
     // The log keeps changes that aren't on disk yet, or that no peer has. Writers and hubs keep those that
     // only one hub has.
-    const RecentLog& log = keyspace.state->log;
+    const RecentLog& log = keyspace.state->log();
     const bool kept_seed =
-        log.begin() < log.end() && log[log.begin()].is_own() && keyspace.state->is_seed(log[log.begin()]);
+        log.begin() < log.end() && log[log.begin()].is_own() && is_seed(*keyspace.state, log[log.begin()]);
     const bool may_exceed = kept_seed || (storage && !storage->waiting.empty()) ||
-                            !keyspace.state->own_work.all_sent() || run.shape.has_writers;
+                            !opened(*keyspace.state).own_work.all_sent() || run.shape.has_writers;
     if (!may_exceed && engine->log_bytes(*keyspace.state) > run.shape.engine.log_bytes_max)
       run.found("the recent log is larger than its budget");
   }

@@ -98,7 +98,7 @@ bool Mirror::note_pending(const KeyspaceState& keyspace) {
   std::vector<Pending> now;
   now.reserve(pending_.size() + 8);
   auto old = pending_.begin();
-  const bool known = keyspace.leaves.for_each_pending([&](std::string_view leaf, std::string_view kept) {
+  const bool known = keyspace.leaves().for_each_pending([&](std::string_view leaf, std::string_view kept) {
     for (; old != pending_.end() && old->leaf < leaf; ++old) touched_.push_back(std::move(old->leaf));
     if (old != pending_.end() && old->leaf == leaf) {
       Pending& same = now.emplace_back(std::move(*old++));

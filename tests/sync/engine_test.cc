@@ -494,7 +494,7 @@ TEST(PendingLeaves, AreThoseThatArentOnDiskYet) {
   Peer peer(1, {}, true);
   const auto pending = [&peer] {
     std::vector<std::string> leaves;
-    EXPECT_TRUE(peer.shop->leaves.for_each_pending(
+    EXPECT_TRUE(peer.shop->leaves().for_each_pending(
         [&](std::string_view leaf, std::string_view) { leaves.emplace_back(leaf); }));
     return leaves;
   };
@@ -506,7 +506,7 @@ TEST(PendingLeaves, AreThoseThatArentOnDiskYet) {
   EXPECT_EQ(pending(), std::vector{leaf("b")});
   Peer in_memory(2);
   EXPECT_FALSE(
-      in_memory.shop->leaves.for_each_pending([](std::string_view, std::string_view) { ADD_FAILURE(); }));
+      in_memory.shop->leaves().for_each_pending([](std::string_view, std::string_view) { ADD_FAILURE(); }));
 }
 
 TEST(PendingLeaves, WrittenAgainDuringTheirCommitKeepTheNewValue) {

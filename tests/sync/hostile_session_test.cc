@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "sim/rng.h"
-#include "sync/state/keyspace_state.h"
+#include "sync/keyspace/open_keyspace.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
 
@@ -236,7 +236,7 @@ TEST(HostileSession, AFalseStagedChunkIsDroppedOnTheNextLink_R_SEC_4) {
     link.settle();
     EXPECT_TRUE(boasted);
   }
-  EXPECT_NE(victim.shop->passes.slot.parked(), nullptr);
+  EXPECT_NE(opened(*victim.shop).passes.slot().parked(), nullptr);
   Link link(clock, peer, victim, SessionOptions{.chunk_bytes = 1});
   link.run(milliseconds(3'000));
   expect_equal(victim, peer);

@@ -338,7 +338,7 @@ TEST(ManyKeyspaces, ASessionMissesNothingThatAScanFinds) {
   const auto write = [&] {
     Peer& writer = below(2) == 0 ? many.a : many.b;
     const std::string name = Many::name(below(3));
-    if (below(2) == 0) writer.engine->find_keyspace(name)->forget_self();
+    if (below(2) == 0) opened(*writer.engine->find_keyspace(name)).writers.forget_self();
     many.write(writer, name, std::to_string(below(10)));
   };
   for (int step = 0; step < 10'000; ++step) {

@@ -3,6 +3,7 @@
 
 #include "crdt/counter.h"
 #include "crdt/text.h"
+#include "sync/keyspace/log_cutting.h"
 #include "sync/own/erasing.h"
 #include "sync/pass/merging.h"
 #include "tests/support/actor.h"
@@ -142,7 +143,7 @@ TEST(OneRow, GivesTheChangeAndTheErrorsOfTheGeneralWay) {
           << seed;
       ASSERT_EQ(short_way.shop->digests(), general_way.shop->digests()) << seed;
     }
-    const RecentLog &log = short_way.shop->log, &general_log = general_way.shop->log;
+    const RecentLog &log = short_way.shop->log(), &general_log = general_way.shop->log();
     ASSERT_TRUE(log.end() > 0 && log.end() == general_log.end());
     for (std::uint64_t number = 0; number < log.end(); ++number) {
       ASSERT_EQ(log[number].to_record(), general_log[number].to_record()) << number;
@@ -157,15 +158,15 @@ TEST(OneRow, AFullLogStaysWithinItsLimitAndIsSeldomCut) {
   Peer peer(1, {.log_bytes_max = limit, .log_unsent_bytes_max = limit});
   std::size_t cuts = 0;
   for (int change = 0; change < 20'000; ++change) {
-    const std::uint64_t begin = peer.shop->log.begin();
+    const std::uint64_t begin = peer.shop->log().begin();
     Transaction tx = peer.engine->begin(*peer.shop, clock.now);
     tx.put(tx.open(leaf("k")), 0, "v");
     ASSERT_TRUE(peer.engine->commit(std::move(tx)));
-    ASSERT_LE(peer.shop->log.bytes(), limit);
-    if (peer.shop->log.begin() != begin) ++cuts;
+    ASSERT_LE(peer.shop->log().bytes(), limit);
+    if (peer.shop->log().begin() != begin) ++cuts;
   }
-  EXPECT_GT(peer.shop->log.bytes(), limit - 4'096);
-  EXPECT_LT(3 * cuts, peer.shop->log.begin());
+  EXPECT_GT(peer.shop->log().bytes(), limit - 4'096);
+  EXPECT_LT(3 * cuts, peer.shop->log().begin());
 }
 
 TEST(LogBlocks, AreCutWholeButNeverBelowTheLimit) {
@@ -174,14 +175,14 @@ TEST(LogBlocks, AreCutWholeButNeverBelowTheLimit) {
     Peer peer(1), other(2);
     other.put(clock, {leaf("other")});  // A keyspace that was never shared needs no log to take work back.
     Link(clock, other, peer).settle();
-    const std::size_t earlier = peer.shop->cut_log(0, 0, 0);
+    const std::size_t earlier = cut_log_to(opened(*peer.shop), 0, 0, 0);
     for (int change = 0; change < 300; ++change) peer.put(clock, {leaf("k")}, "v");
-    const RecentLog& log = peer.shop->log;
-    const std::size_t cut = peer.shop->cut_log(0, kept, kept);
+    const RecentLog& log = peer.shop->log();
+    const std::size_t cut = cut_log_to(opened(*peer.shop), 0, kept, kept);
     EXPECT_EQ(earlier + cut, log.begin());
     EXPECT_TRUE(log.bytes() <= kept && log.bytes() + 200 > kept) << kept;
     // Only changes that the log still has can be taken back.
-    const auto& unsent = peer.shop->own_work.unsent();
+    const auto& unsent = opened(*peer.shop).own_work.unsent();
     EXPECT_EQ(unsent.empty() ? 300 : unsent.front().sent, cut) << kept;
   }
 }
@@ -334,7 +335,7 @@ TEST_F(RunsOnLinks, AKeystrokeTakesFewBytesOfLogAndOfAPush) {
   Link link(clock, ada, bob);
   link.settle();
   for (std::size_t at = 0; at < 1'000; ++at) splice(ada, at, 0, "x");
-  EXPECT_LE(ada.shop->log.memory_bytes(), 20'000U);
+  EXPECT_LE(ada.shop->log().memory_bytes(), 20'000U);
   link.collect(0);
   std::size_t bytes = 0;
   for (const std::string& frame : link.frames(0)) bytes += frame.size();

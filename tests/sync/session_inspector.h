@@ -19,7 +19,7 @@ struct SessionInspector {
     std::size_t unequal = 0;
     for (std::uint32_t number = 0; number < shared.slots_.size(); ++number) {
       if (shared.is_dropped(number)) continue;
-      const KeyspaceState& state = *shared.slots_[number].keyspace;
+      const OpenKeyspace& state = *shared.slots_[number].keyspace;
       sum += tick_part(state);
       if (shared.slots_[number].state == SharedKeyspaces::Slot::State::unmet) {
         ++unequal;
@@ -42,8 +42,8 @@ struct SessionInspector {
 
  private:
   static bool is_equal(const KeyspaceSession& each) {
-    const KeyspaceState& state = each.keyspace().state;
-    return each.gate().is_open() && state.is_persisted() && state.leaves.lost().empty() &&
+    const OpenKeyspace& state = each.keyspace().state;
+    return each.gate().is_open() && state.is_persisted() && state.leaves().lost().empty() &&
            each.peer().is_equal();
   }
 };

@@ -111,7 +111,7 @@ TEST(Outbox, SendsWithheldFramesBehindThoseThatCameMeanwhile) {
 
 // The parts of one keyspace on one link.
 struct Roles {
-  Roles(Engine& engine, KeyspaceState& state) : link(engine, {}), keyspace(link, state, {}) {
+  Roles(Engine& engine, KeyspaceState& state) : link(engine, {}), keyspace(link, opened(state), {}) {
     decoder.accept_all();
   }
 
@@ -124,7 +124,7 @@ struct Roles {
   // Notes that the peer has a change that this replica lacks.
   void fall_behind() {
     gate.open_at_once();
-    peer.learn_pushed({keyspace.state.actors.intern(ActorId{{9}}), 1});
+    peer.learn_pushed({keyspace.state.actors().intern(ActorId{{9}}), 1});
     peer.complete();
     status.request(StatusSender::Reason::tell);
     status.send({});
@@ -153,7 +153,7 @@ class SessionRoles : public testing::Test {
   }
 
   Engine engine{EngineOptions{}};
-  KeyspaceState& shop = **engine.open_keyspace("shop");
+  OpenKeyspace& shop = **engine.open_keyspace("shop");
   Roles roles{engine, shop};
 };
 
@@ -227,7 +227,7 @@ TEST_F(SessionRoles, ARefusedReceiverFreesTheSlotAndWaitsATick) {
   ASSERT_TRUE(roles.receiver.send_want(at(10s)));
   EXPECT_EQ(roles.receiver.state(), PassReceiver::State::awaiting);
   roles.receiver.handle(Refuse{.pass = roles.sent<Want>().pass}, at(10s));
-  EXPECT_TRUE(shop.passes.slot.is_free());
+  EXPECT_TRUE(shop.passes.slot().is_free());
   EXPECT_EQ(roles.receiver.due(false), 11'200ms);
 }
 

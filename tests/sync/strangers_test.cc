@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "sync/keyspace/open_keyspace.h"
 #include "sync/pass/staged_pass.h"
 #include "sync/state/early_changes.h"
-#include "sync/state/keyspace_state.h"
 #include "tests/sync/peers.h"
 
 namespace syncline {
@@ -212,7 +212,7 @@ TEST(InventedNames, EndWithTheirLink_R_SEC_4) {
     Liar liar(clock, victim);
     liar.say(lie);
     liar.wait();
-    EXPECT_EQ(victim.shop->actors.size(), 1U);
+    EXPECT_EQ(victim.shop->actors().size(), 1U);
   }
 }
 
@@ -226,10 +226,10 @@ TEST(InventedNames, EndWithAPassThatIsNeverMerged_R_SEC_4) {
     const auto pass = liar.wait();
     ASSERT_TRUE(pass.has_value());
     liar.say(Chunk{.pass = *pass, .version = one_each(many), .new_round = true, .full = true});
-    EXPECT_EQ(victim.shop->actors.size(), 1U);
+    EXPECT_EQ(victim.shop->actors().size(), 1U);
   }
-  ASSERT_NE(victim.shop->passes.slot.parked(), nullptr);
-  EXPECT_EQ(victim.shop->passes.slot.parked()->actors.size(), 1U + many);
+  ASSERT_NE(opened(*victim.shop).passes.slot().parked(), nullptr);
+  EXPECT_EQ(opened(*victim.shop).passes.slot().parked()->actors.size(), 1U + many);
 }
 
 // The session refuses the closing chunk, because the digests don't match.
@@ -244,7 +244,7 @@ TEST(InventedNames, EndWithAPassThatIsRefused_R_SEC_4) {
   ASSERT_TRUE(pass.has_value());
   EXPECT_FALSE(liar.takes(
       Chunk{.pass = *pass, .version = one_each(many), .new_round = true, .full = true, .closing = true}));
-  EXPECT_EQ(victim.shop->actors.size(), 1U);
+  EXPECT_EQ(victim.shop->actors().size(), 1U);
 }
 
 TEST(InventedNames, EndWithAChangeThatWaits_R_SEC_4) {
@@ -261,7 +261,7 @@ TEST(InventedNames, EndWithAChangeThatWaits_R_SEC_4) {
         .actor = 0, .first = 2 + round, .hlc = 1, .dependencies = dependencies, .rows = rows};
     liar.say(Push{.definitions = invented(many), .changes = {waits}});
   }
-  EXPECT_EQ(victim.shop->actors.size(), 1U);
+  EXPECT_EQ(victim.shop->actors().size(), 1U);
   EXPECT_EQ(victim.engine->metrics().changes_waiting, 3U);  // Each id takes 16 bytes, and its dot 2 or 3.
   EXPECT_EQ(victim.engine->metrics().early_dropped, 7U);
 }
@@ -291,7 +291,7 @@ TEST(InventedNames, AnAppliedChangeTeachesOnlyItsActor) {
   liar.say(Status{.has_digests = true});
   liar.say(
       Push{.definitions = invented(many), .changes = {{.actor = 3, .first = 1, .hlc = 1, .rows = rows}}});
-  ASSERT_EQ(victim.shop->actors.size(), 2U);
+  ASSERT_EQ(victim.shop->actors().size(), 2U);
   EXPECT_EQ(victim.version().counter(writer(3)), 1U);
 }
 
@@ -305,7 +305,7 @@ TEST(InventedNames, AChangeCanWaitForAStrangersChange) {
   const std::vector<IndexedDot> dependencies{{1, first.counter}};
   const ChangeView waits{.actor = 0, .first = 1, .hlc = 1, .dependencies = dependencies, .rows = rows};
   Liar(clock, victim).say(Push{.definitions = {writer(0), first.actor}, .changes = {waits}});
-  EXPECT_EQ(victim.shop->actors.size(), 0U);
+  EXPECT_EQ(victim.shop->actors().size(), 0U);
   Link link(clock, honest, victim);
   link.settle();
   EXPECT_EQ(victim.version().counter(writer(0)), 1U);

@@ -11,7 +11,7 @@
 #include "store/journal/journal_store.h"
 #include "store/journal/pasted_keyspace.h"
 #include "sync/agreed/names.h"
-#include "sync/state/keyspace_state.h"
+#include "sync/keyspace/open_keyspace.h"
 
 namespace syncline::web {
 
@@ -84,7 +84,7 @@ SYNCLINE_CALL(paste_head) int paste_head(Replica* front) {
   head.version = std::move(part.version);
   head.frontier = std::move(part.frontier);
   head.digests = part.digests;
-  if (const auto restored = keyspace->restore(head); !restored) return fail(restored.error());
+  if (const auto restored = opened(*keyspace).restore(head); !restored) return fail(restored.error());
   pasted.engine().borrow(*keyspace, *loan);
   return 1;
 }
@@ -93,13 +93,12 @@ SYNCLINE_CALL(paste_head) int paste_head(Replica* front) {
 SYNCLINE_CALL(paste_leaves) void paste_leaves(Replica* front) {
   Input in;
   const PastedKeyspace pasted(*front, in.bytes());
-  LeafStore& leaves = pasted.state()->leaves;
   const FoundLeaf absent;  // Without a position, the table appends ascending keys and needn't search.
   std::string leaf;
   for (TrustedReader piece(in.bytes()); !piece.done();) {
     leaf.resize(static_cast<std::size_t>(piece.varint()));
     leaf += piece.text();
-    leaves.put(leaf, absent, piece.text());
+    pasted.state()->put_counted(leaf, absent, piece.text());
   }
 }
 

@@ -25,16 +25,18 @@ FileHealth SqliteStore::counts() const { has_no_file(); }
 bool DeferredIo::has_work() const { has_no_file(); }
 
 // Only a file has a PassStaging.
-SlicedMerge::SlicedMerge(KeyspaceState& keyspace, const StagedPass& pass, StagedChunk, std::uint64_t)
+SlicedMerge::SlicedMerge(KeyspaceState& keyspace, const Deliveries& deliveries, const StagedPass& pass,
+                         StagedChunk, std::uint64_t)
     : keyspace_((has_no_file(), keyspace)),
+      deliveries_(deliveries),
       pass_(pass),
       slice_bytes_(0),
       stamp_limit_(0),
-      staged_(keyspace.name, keyspace.actors, nullptr, pass, {}) {}
+      staged_(keyspace.name(), keyspace.actors(), nullptr, pass, {}) {}
 Result<void> SlicedMerge::check_version() const { has_no_file(); }
 Result<bool> SlicedMerge::step() { has_no_file(); }
 void SlicedMerge::touch(std::string_view, std::string_view) { has_no_file(); }
-Result<KeyspaceState::Merged> SlicedMerge::finish() { has_no_file(); }
+Result<MergeOutcome> SlicedMerge::finish(Mender&) { has_no_file(); }
 double SlicedMerge::share() const { has_no_file(); }
 Result<std::optional<std::string_view>> StagingArea::find_merged(std::string_view) { has_no_file(); }
 Result<void> StagingArea::scan_merged(std::string_view, Visit) const { has_no_file(); }

@@ -86,7 +86,7 @@ headers    := algorithm array chrono deque functional map memory mutex optional 
               vector absl/container/btree_set.h absl/container/flat_hash_map.h absl/container/flat_hash_set.h \
               absl/functional/function_ref.h fmt/format.h tl/expected.hpp $(sort_header)
 # Reading these takes longer than compiling a small unit. The levels Os and Oz can share the result.
-headers_Os := store/replica.h sync/state/keyspace_state.h
+headers_Os := store/replica.h sync/keyspace/open_keyspace.h
 pch         = $(out)/headers-$(subst Oz,Os,$(call level,$(1))).pch
 
 $(out)/headers-Os.hpp $(out)/headers-O2.hpp: $(out)/headers-%.hpp: always

@@ -1,0 +1,66 @@
+// Puts one keyspace together: its state, and the part of each feature. A part owns its state, and gets what
+// it uses from its constructor. The functions here only pass on what concerns several parts.
+//
+// Internal to sync/.
+#pragma once
+
+#include "sync/delivery/delivery_facts.h"
+#include "sync/engine.h"
+#include "sync/own/change_applier.h"
+#include "sync/own/deliveries.h"
+#include "sync/pass/incoming_passes.h"
+#include "sync/pass/mending.h"
+#include "sync/stability/stability.h"
+#include "sync/state/safe_changes.h"
+
+namespace syncline {
+
+struct OpenKeyspace final : KeyspaceState {
+  OpenKeyspace(std::string its_name, const EngineOptions& options, LeafSource* source, KeyspaceWork& work,
+               const OwnNames& names, FrontLinks& fronts);
+
+  std::uint32_t self() const { return own_work.actor(); }
+  // Returns what an own change depends on if it is made now.
+  std::vector<IndexedDot> dependencies() const { return dependencies_of(self()); }
+  void end_sessions();
+
+  // Continues from what a store has, and takes the log out of `head`. Fails as `damaged` if this can't be the
+  // sum of an engine's records.
+  Result<void> restore(KeyspaceHead& head);
+  // Adds the stored log that restore() left out, before the entries that were appended since. Fails like
+  // restore(), and then has no effect.
+  Result<void> restore_log(std::vector<LogRecord>& records);
+  // Returns what is new since the last record. Call it only if has_record().
+  KeyspaceRecord take_record(std::uint64_t sequence);
+  // Notes that a record is on disk. Returns whether own changes moved to a fresh actor by it.
+  bool handle_persisted(std::uint64_t sequence);
+  // Goes back to what is on disk. The next write draws a fresh actor, unless the keyspace has votes.
+  void undo();
+
+  std::uint32_t place = 0;  // Its index in the engine's KeyspaceTable.
+  OwnWork own_work;
+  Writers writers;
+  Fingerprints prints{*this, own_work};
+  ChangeApplier changes;
+  IncomingPasses passes{*this};
+  Mender mender{*this};
+  Deliveries deliveries;
+  DeliveryFacts delivery{*this, writers};
+  SafeChanges safe;
+  Stability stability;
+  std::chrono::milliseconds log_needed_until{0};  // For a long pass to a peer; see cut_stable().
+
+ private:
+  friend class rules::RulesDesk;
+  // What the rules of this revision demand here.
+  mutable std::shared_ptr<const rules::Judge> judge_;
+  mutable std::uint64_t rules_revision_ = 0;
+};
+
+// Returns the whole of a keyspace. Callers of the engine hold only its state.
+inline OpenKeyspace& opened(KeyspaceState& state) { return static_cast<OpenKeyspace&>(state); }
+inline const OpenKeyspace& opened(const KeyspaceState& state) {
+  return static_cast<const OpenKeyspace&>(state);
+}
+
+}  // namespace syncline

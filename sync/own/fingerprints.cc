@@ -1,0 +1,98 @@
+#include "sync/own/fingerprints.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+
+namespace syncline {
+
+std::uint64_t Fingerprints::unsent_begin() const {
+  std::uint64_t number = keyspace_.log().begin();
+  while (number < keyspace_.log().end() && !own_work_.is_unsent(keyspace_.log()[number])) ++number;
+  return number;
+}
+
+std::uint32_t Fingerprints::newest_own() const {
+  std::uint64_t number = keyspace_.log().end();
+  // Copies of this store make the same seeds.
+  while (number > keyspace_.log().begin() &&
+         (!keyspace_.log()[number - 1].is_own() || is_seed(keyspace_, keyspace_.log()[number - 1])))
+    --number;
+  return number > keyspace_.log().begin() ? print_of(keyspace_, keyspace_.log()[number - 1]).hash : 0;
+}
+
+std::optional<std::uint64_t> Fingerprints::find_conflict(const std::vector<Prints::Known>& theirs) const {
+  std::uint64_t from = unsent_begin();
+  bool conflict = false;
+  for (std::uint64_t number = from; number < keyspace_.log().end(); ++number) {
+    const LogEntry entry = keyspace_.log()[number];
+    const OwnWork::Unsent* const unsent =
+        entry.is_own() ? own_work_.find({entry.actor, entry.first}) : nullptr;
+    const auto peer = std::find_if(theirs.begin(), theirs.end(), [&](const Prints::Known& known) {
+      return known.actor == keyspace_.actors()[entry.actor];
+    });
+    if (unsent == nullptr || peer == theirs.end() || peer->counter < entry.first) continue;
+    const auto print = std::find_if(peer->prints.begin(), peer->prints.end(),
+                                    [&](const ChangePrint& known) { return known.last >= entry.first; });
+    const bool has_print = print != peer->prints.end() && print->last <= entry.last();
+    // If the change went over an open link, nobody has its fingerprint.
+    if (!has_print && entry.last() > unsent->last) {
+      if (!conflict) from = number + 1;
+      continue;
+    }
+    if (has_print && *print == print_of(keyspace_, entry)) {
+      from = number + 1;  // The peer has this change, and all before it.
+      conflict = false;
+      continue;
+    }
+    conflict = conflict || has_print || peer->counter < entry.last() || !unsent->copied;
+  }
+  return conflict ? std::optional(from) : std::nullopt;
+}
+
+// Only the newest fingerprints of each actor are kept, so older changes needn't be hashed.
+void Fingerprints::add_own() {
+  if (own_work_.all_sent()) return;
+  std::map<std::uint32_t, std::deque<std::uint64_t>> newest;  // Numbers in the log, by actor.
+  for (std::uint64_t number = unsent_begin(); number < keyspace_.log().end(); ++number) {
+    const LogEntry entry = keyspace_.log()[number];
+    if (!own_work_.is_unsent(entry)) continue;
+    std::deque<std::uint64_t>& numbers = newest[entry.actor];
+    numbers.push_back(number);
+    if (numbers.size() > OfflinePrints::held_max) numbers.pop_front();
+  }
+  for (const auto& [actor, numbers] : newest)
+    for (const std::uint64_t number : numbers)
+      kept_.add(actor, print_of(keyspace_, keyspace_.log()[number]), keyspace_.persisted_version()[actor]);
+}
+
+void Fingerprints::take(std::vector<Prints::Known> theirs) {
+  for (Prints::Known& known : theirs)
+    kept_.take(std::move(known), keyspace_.actors(), keyspace_.persisted_version());
+  kept_.meet_strangers(keyspace_.actors(), keyspace_.persisted_version());
+}
+
+std::vector<ChangePrint> Fingerprints::persisted(std::uint32_t actor, std::uint64_t counter) const {
+  std::map<std::uint64_t, std::uint32_t> found;
+  const std::uint64_t last = keyspace_.persisted_version()[actor];
+  for (const ChangePrint& print : kept_.of(actor))
+    if (print.last > counter && print.last <= last) found.emplace(print.last, print.hash);
+  for (std::uint64_t number = keyspace_.log().begin(); number < keyspace_.persisted_log_end(); ++number) {
+    const LogEntry entry = keyspace_.log()[number];
+    if (entry.actor == actor && entry.whole && entry.first > counter)
+      found.emplace(entry.last(), print_of(keyspace_, entry).hash);
+  }
+  // The oldest fingerprints show where the copies separated, and the newest show whether they did.
+  const std::size_t left_out = found.size() - std::min(found.size(), Prints::prints_max);
+  std::vector<ChangePrint> told;
+  std::size_t number = 0;
+  for (const auto& [each, hash] : found) {
+    const bool is_old = number < Prints::prints_max - OfflinePrints::kept_max;
+    if (is_old || number >= Prints::prints_max - OfflinePrints::kept_max + left_out)
+      told.push_back({each, hash});
+    ++number;
+  }
+  return told;
+}
+
+}  // namespace syncline
