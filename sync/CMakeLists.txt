@@ -100,13 +100,12 @@ syncline_library(sync
     edits/edit_recorder.cc
     edits/edit_recorder.h
     empty_ranges.h
-    engine.cc
-    engine_admission.cc
-    engine_commit.cc
-    engine_impl.h
-    engine_receiving.cc
-    engine_records.cc
-    engine_restore.cc
+    engine/engine.cc
+    engine/engine_commit.cc
+    engine/engine_features.cc
+    engine/engine_impl.h
+    engine/engine_records.cc
+    engine/engine_restore.cc
     event_queue.cc
     event_queue.h
     expiry_marks.h
@@ -143,7 +142,6 @@ syncline_library(sync
     own/fingerprints.cc
     own/fingerprints.h
     own/front_links.h
-    own/lending.cc
     own/lent_actors.cc
     own/lent_actors.h
     own/offered_changes.cc
@@ -158,12 +156,25 @@ syncline_library(sync
     own/work_of_others.h
     own/writers.cc
     own/writers.h
+    parts/admission.cc
+    parts/admission.h
+    parts/engine_parts.h
+    parts/engine_reports.cc
+    parts/engine_reports.h
+    parts/intake.cc
+    parts/intake.h
+    parts/large_passes.cc
+    parts/lending.cc
+    parts/listed_members.cc
+    parts/listed_members.h
+    parts/open_sessions.h
+    parts/own_actors.cc
+    parts/own_actors.h
     pass/actor_ids.h
     pass/digest_pass.cc
     pass/dot_bits.h
     pass/incoming_passes.cc
     pass/incoming_passes.h
-    pass/large_passes.cc
     pass/leaf_symbols.cc
     pass/leaf_symbols.h
     pass/mending.cc
@@ -251,6 +262,7 @@ syncline_library(sync
     session/keyspace_session.cc
     session/keyspace_session.h
     session/lag.cc
+    session/link_context.cc
     session/link_context.h
     session/linked_keyspace.h
     session/outbox.cc
@@ -290,9 +302,7 @@ syncline_library(sync
     session/tick_timer.h
     session/ticks.cc
     session/version_questions.h
-    stability/listed_members.h
     stability/member_share.cc
-    stability/membership.cc
     stability/stability.cc
     stability/stability.h
     state/actor_table.h
@@ -356,5 +366,5 @@ syncline_library(sync
     syncline_dep::fmt
     syncline_dep::md
     syncline_dep::xxhash)
-syncline_compile_alone(syncline_sync "^(state/|own/change_applier|engine(_commit|_receiving)?[.]|transaction|run_edits)")
+syncline_compile_alone(syncline_sync "^(state/|own/change_applier|engine/engine(_commit)?[.]|parts/intake|transaction|run_edits)")
 syncline_compile_alone(syncline_sync "^pass/(digest_pass|leaf_symbols|merging|outbound_pass|sketch|sliced_merge|staged_)")

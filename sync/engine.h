@@ -500,11 +500,14 @@ class SYNCLINE_EXPORT Engine {
  private:
   friend class Council;
   friend class Seed;
-  friend class Session;
-  friend struct LinkContext;
+  friend struct EngineParts;
   struct Impl;
   explicit Engine(std::unique_ptr<Impl> impl);
   Result<KeyspaceState*> add_keyspace(std::string_view name);
+  // Fails as `too_large` if the open transaction exceeds a limit. A writer must push each change whole, so
+  // what its rows take besides keys and payloads counts, too.
+  Result<void> check_limits(bool is_writer) const;
+  bool has_unrecorded_drops() const;
   // Begins a change by this actor, without a limit for its size. End it with apply().
   Transaction begin_as(KeyspaceState& keyspace, const ActorId& writer, std::uint64_t hlc);
   // Applies the change. Returns a version that includes it. On error nothing was written.

@@ -177,7 +177,7 @@ bool Session::peer_lists(std::string_view keyspace) const {
 std::uint64_t Session::lists_revision() const {
   if (!established() || !impl_->shared.is_ticking()) return 0;
   // A drop takes one off the size.
-  return impl_->link.core.keyspaces.size() + 2 * impl_->link.core.drops + impl_->announcer.lists_heard();
+  return impl_->link.keyspaces.size() + 2 * impl_->parts.sessions.drops() + impl_->announcer.lists_heard();
 }
 
 bool Session::is_to_hub() const { return established() && impl_->link.peer.is_hub(); }
@@ -261,7 +261,7 @@ void Session::for_each_unequal(absl::FunctionRef<void(const std::string&, const 
 }
 
 bool Session::has_rival_order(std::string_view keyspace) const {
-  return established() && impl_->shared.has_rival(impl_->link.core.keyspaces.find(keyspace));
+  return established() && impl_->shared.has_rival(impl_->link.keyspaces.find(keyspace));
 }
 
 bool Session::peer_has(std::string_view keyspace, const Version& version) const {

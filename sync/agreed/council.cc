@@ -11,7 +11,8 @@
 #include "sync/agreed/order_state.h"
 #include "sync/agreed/vote.h"
 #include "sync/agreed/vote_book.h"
-#include "sync/engine_impl.h"
+#include "sync/parts/engine_parts.h"
+#include "sync/transaction_scratch.h"
 
 namespace syncline {
 namespace {
@@ -43,6 +44,13 @@ Result<void> check_agreed(std::string_view name) {
                  fmt::format("the name of an agreed keyspace begins with \"{}\", but this is \"{}\"",
                              agreed_prefix, name));
 }
+
+Council::Council(Engine& engine)
+    : engine_(engine),
+      clock_(EngineParts::of(engine).clock),
+      ids_(EngineParts::of(engine).ids),
+      work_(EngineParts::of(engine).work),
+      admission_(EngineParts::of(engine).admission) {}
 
 std::optional<Council::Order> Council::order_of(std::string_view name) const {
   KeyspaceState* const keyspace = engine_.find_keyspace(name);
@@ -83,9 +91,9 @@ Result<void> Council::found(std::string_view name, Time now) {
     return failure(Errc::invalid_argument, fmt::format("there is a keyspace \"{}\" already", name));
   const auto self = voter(name, now);
   if (!self) return tl::unexpected(self.error());
-  ActorId common = engine_.impl_->ids.draw();
+  ActorId common = ids_.draw();
   std::copy(common_actor_mark.begin(), common_actor_mark.end(), common.bytes.begin());
-  Transaction first = engine_.begin_as(**keyspace, common, engine_.impl_->clock.next_present(now.wall));
+  Transaction first = engine_.begin_as(**keyspace, common, clock_.next_present(now.wall));
   first.put(first.open(voters_leaf()), 0, self->view());
   first.put(first.open(maker_leaf()), 0, self->view());
   const auto applied = engine_.apply(first, Origin::below);
@@ -129,8 +137,7 @@ void Council::forget(std::string_view name) {
 }
 
 void Council::abandon(std::string_view name) {
-  if (const auto order = order_of(name))
-    engine_.impl_->admission.abandoned_orders.insert(order->keyspace->actors()[order->common]);
+  if (const auto order = order_of(name)) admission_.abandon(order->keyspace->actors()[order->common]);
 }
 
 std::vector<ActorId> Council::voters(std::string_view name) const {
@@ -153,7 +160,7 @@ Result<Transaction> Council::begin(std::string_view name, Time now) {
                                "create it with Replica::found()",
                                name));
   Transaction open = engine_.begin_as(*order->keyspace, order->keyspace->actors()[order->common],
-                                      engine_.impl_->clock.next_present(now.wall));
+                                      clock_.next_present(now.wall));
   open.scratch_->reads.emplace();
   return open;
 }
@@ -168,8 +175,7 @@ Result<Request> Council::ask(Transaction&& transaction, Time now) {
 Result<Request> Council::take(Transaction&& transaction) const {
   const Transaction open = std::move(transaction);  // Its destructor clears the scratch.
   TransactionScratch& scratch = *open.scratch_;
-  if (const auto checked = engine_.impl_->check_limits(true); !checked)
-    return tl::unexpected(checked.error());
+  if (const auto checked = engine_.check_limits(true); !checked) return tl::unexpected(checked.error());
   Request request;
   request.touched = std::move(*scratch.reads);
   for (const TransactionScratch::Op& op : scratch.ops) {
@@ -185,7 +191,7 @@ Result<Request> Council::take(Transaction&& transaction) const {
   std::sort(request.rows.begin(), request.rows.end(),
             [](const WantedRow& a, const WantedRow& b) { return a.leaf < b.leaf; });
   if (writes_order(request)) return failure(Errc::invalid_argument, "only set_voters() changes the voters");
-  request.id.number = engine_.impl_->clock.last();  // Never goes back, unlike the time of the change.
+  request.id.number = clock_.last();  // Never goes back, unlike the time of the change.
   return request;
 }
 
@@ -217,7 +223,7 @@ Result<Request> Council::ask_for_voters(std::string_view name, std::vector<Actor
   Request request;
   request.touched.add(voters_leaf());
   request.rows.push_back({voters_leaf(), true, 0, to_bytes(voters)});
-  request.id.number = engine_.impl_->clock.next(now.wall);
+  request.id.number = clock_.next(now.wall);
   return publish(*order->keyspace, std::move(request), now);
 }
 
@@ -228,7 +234,7 @@ Result<void> Council::choose_number(const Order& order, RequestId& id, Time now)
   const bool even = early_of(order.keyspace->name()).first.position().has_value();
   const Settled settled = settled_of(order, id.replica);
   while (may_leave_early(id) != even || settled.of(id.number) != Settled::Outcome::none)
-    id.number = engine_.impl_->clock.next(now.wall);
+    id.number = clock_.next(now.wall);
   if (!settled.forgot(id.number)) return {};
   return failure(
       Errc::limit,
@@ -267,8 +273,8 @@ std::string Council::propose(const std::vector<const Request*>& requests) {
   // Some systems take less than Decision::bytes_max.
   constexpr std::size_t bytes_max = std::size_t{256} << 10;
   Decision decision = Decision::of(requests, bytes_max);
-  decision.hlc = engine_.impl_->clock.not_far_ahead(decision.hlc);
-  decision.maker = engine_.impl_->ids.draw();  // Names the decision, because no replica owns the order.
+  decision.hlc = clock_.not_far_ahead(decision.hlc);
+  decision.maker = ids_.draw();  // Names the decision, because no replica owns the order.
   return decision.to_bytes();
 }
 

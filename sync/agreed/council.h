@@ -30,6 +30,7 @@
 #include "crdt/dot.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
+#include "crdt/hlc.h"
 #include "sync/agreed/orphans.h"
 #include "sync/agreed/own_requests.h"
 #include "sync/agreed/request.h"
@@ -38,6 +39,10 @@
 #include "sync/time.h"
 
 namespace syncline {
+
+class Admission;
+class IdSource;
+struct KeyspaceWork;
 
 // Fails with `invalid_argument` unless a keyspace of this name is agreed.
 SYNCLINE_EXPORT Result<void> check_agreed(std::string_view name);
@@ -52,7 +57,7 @@ class SYNCLINE_EXPORT Council {
     unknown,  // It hasn't taken effect yet. The log doesn't reach back far enough to tell whether it can.
   };
 
-  explicit Council(Engine& engine) : engine_(engine) {}
+  explicit Council(Engine& engine);
 
   // Creates an agreed keyspace with this replica as its only voter. Fails with `invalid_argument` if the name
   // doesn't begin with "agreed/", or if there is such a keyspace already.
@@ -187,6 +192,10 @@ class SYNCLINE_EXPORT Council {
                        Time now);
 
   Engine& engine_;
+  Hlc& clock_;
+  IdSource& ids_;
+  KeyspaceWork& work_;
+  Admission& admission_;
   std::uint64_t seen_ = 0;                              // How far step() has read the order of changes.
   std::map<std::string, VoteBook, std::less<>> books_;  // By agreed keyspace, like the next two.
   std::map<std::string, Insisted, std::less<>> insisted_;

@@ -10,7 +10,8 @@
 #include "fmt/core.h"
 #include "sync/agreed/council.h"
 #include "sync/agreed/names.h"
-#include "sync/engine_impl.h"
+#include "sync/id_source.h"
+#include "sync/transaction_scratch.h"
 
 namespace syncline {
 namespace {
@@ -38,9 +39,9 @@ std::optional<Council::Outside> Council::outside(std::string_view name) const {
 }
 
 std::string Council::draw_founding(Time now) {
-  ActorId common = engine_.impl_->ids.draw();
+  ActorId common = ids_.draw();
   std::copy(common_actor_mark.begin(), common_actor_mark.end(), common.bytes.begin());
-  return std::string(common.view()) + count_bytes(engine_.impl_->clock.next_present(now.wall));
+  return std::string(common.view()) + count_bytes(clock_.next_present(now.wall));
 }
 
 Result<void> Council::found_outside(std::string_view name, std::string_view founding, Time now) {
@@ -53,7 +54,7 @@ Result<void> Council::found_outside(std::string_view name, std::string_view foun
   if (!keyspace) return tl::unexpected(keyspace.error());
   if ((*keyspace)->version() != LocalVersion())
     return failure(Errc::invalid_argument, fmt::format("there is a keyspace \"{}\" already", name));
-  engine_.impl_->clock.observe(*hlc, now.wall);
+  clock_.observe(*hlc, now.wall);
   Transaction first = engine_.begin_as(**keyspace, *common, *hlc);
   first.put(first.open(decided_leaf()), 0, count_bytes(0));
   const auto applied = engine_.apply(first, Origin::below);
@@ -66,7 +67,7 @@ Result<void> Council::apply_outside(std::string_view name, std::string_view byte
   if (!before || !decision || decision->hlc >= Hlc::stamp_max)
     return failure(Errc::malformed, fmt::format("what should be decision {} of \"{}\" isn't one",
                                                 before ? before->decided + 1 : 0, name));
-  engine_.impl_->clock.observe(decision->hlc, now.wall);
+  clock_.observe(decision->hlc, now.wall);
   Transaction open = engine_.begin_as(*engine_.find_keyspace(name), before->order, decision->hlc);
   write_rows(open, *decision);
   open.put(open.open(decided_leaf()), 0, count_bytes(before->decided + 1));

@@ -5,7 +5,6 @@
 #include "sync/agreed/council.h"
 #include "sync/agreed/names.h"
 #include "sync/agreed/order_state.h"
-#include "sync/engine_impl.h"
 
 namespace syncline {
 

@@ -8,22 +8,21 @@
 #include "sync/agreed/order_state.h"
 #include "sync/agreed/vote.h"
 #include "sync/agreed/vote_book.h"
-#include "sync/engine_impl.h"
+#include "sync/keyspace/open_keyspace.h"
 
 namespace syncline {
 
 Council::Step Council::step(absl::FunctionRef<Time()> clock) {
-  KeyspaceWork& work = engine_.impl_->work;
   proposals_.clear();
   const auto add = [&](const std::string& name) {
     if (is_agreed(name)) asked_.insert(name);
     if (has_votes(name)) asked_.insert(agreed_by(name));
   };
   // The order has what is on disk. A vote that just came isn't, and the answer should share its commit.
-  for (const KeyspaceState* const keyspace : work.unrecorded) add(keyspace->name());
-  work.changes.for_each_since(
+  for (const KeyspaceState* const keyspace : work_.unrecorded) add(keyspace->name());
+  work_.changes.for_each_since(
       seen_, [&](const ChangeOrder::Item& item) { add(static_cast<const KeyspaceState&>(item).name()); });
-  seen_ = work.changes.end();
+  seen_ = work_.changes.end();
   if (asked_.empty()) return Step::none;
   Step done = Step::none;
   for (const std::string& name : std::exchange(asked_, {})) done = std::max(done, step(name, clock()));
@@ -92,10 +91,9 @@ Council::Step Council::decide(const Order& order, const KeyspaceState& votes, co
 }
 
 bool Council::can_commit_later() const {
-  const Engine::Impl& engine = *engine_.impl_;
-  if (!engine.records.dropped.empty()) return false;
+  if (engine_.has_unrecorded_drops()) return false;
   bool has_any = false;
-  for (const KeyspaceState* const keyspace : engine.work.unrecorded) {
+  for (const KeyspaceState* const keyspace : work_.unrecorded) {
     if (!keyspace->has_record()) continue;
     if (!is_agreed(keyspace->name()) && !has_votes(keyspace->name())) return false;
     has_any = true;
@@ -178,7 +176,7 @@ Council::Step Council::vote(const Order& order, KeyspaceState& votes, const Acto
     const std::vector<const Request*> requests = open_requests(order);
     if (requests.empty()) return std::string();
     Decision decision = Decision::of(requests, Decision::bytes_max);
-    decision.hlc = engine_.impl_->clock.not_far_ahead(decision.hlc);
+    decision.hlc = clock_.not_far_ahead(decision.hlc);
     decision.maker = self;
     leaves_early = std::all_of(decision.requests.begin(), decision.requests.end(), [&](const RequestId& id) {
       return id.replica != self || may_leave_early(id);
@@ -216,7 +214,7 @@ void Council::write_rows(Transaction& open, const Decision& decision) {
 
 // Makes the decided change. All replicas make the same one, because they have the same state before it.
 bool Council::apply(const Order& order, const Decision& decision, const ActorId& self, Time now) {
-  engine_.impl_->clock.observe(decision.hlc, now.wall);
+  clock_.observe(decision.hlc, now.wall);
   Transaction open = engine_.begin_as(*order.keyspace, order.keyspace->actors()[order.common], decision.hlc);
   write_rows(open, decision);
   std::map<ActorId, Settled> settled;

@@ -5,7 +5,8 @@
 #include <vector>
 
 #include "sync/agreed/names.h"
-#include "sync/engine_impl.h"
+#include "sync/id_source.h"
+#include "sync/keyspace_table.h"
 #include "wire/message.h"
 
 namespace syncline {
@@ -38,8 +39,6 @@ auto dots_on_disk(const KeyspaceState& keyspace) {
 bool has_beacons(std::string_view keyspace) {
   return !keyspace.starts_with("syncline.") && !has_votes(keyspace);
 }
-
-Beacons& Engine::beacons() { return impl_->beacons; }
 
 void Beacons::set_own(const KeyspaceState& keyspace, std::string value, Millis now) {
   if (!sender_) sender_ = ids_.draw();

@@ -14,26 +14,24 @@ void DeliveryCheck::refresh() {
 
 void DeliveryCheck::check_hub() {
   OpenKeyspace& state = keyspace_.state;
-  DeliveryDesk& desk = link_.core.desk;
-  desk.note_news(state);
+  delivery_.note_news(state);
   if (!gate_.is_open() || !peer_.has_version() || !(keyspace_.names.knows_peer() || peer_.was_equal()))
     return;
   const bool is_first = !std::exchange(has_compared_, true);
   if (link_.options.attached || keyspace_.terms.here < Access::carry || state.delivery.has_met_hub()) {
-    desk.note_at_hub(state, peer_.version().known);
+    delivery_.note_at_hub(state, peer_.version().known);
     const std::optional<Obstacle> obstacle = obstacle_at_hub();
     const bool is_news = link_.obstacles.set_found(state.name(), obstacle);
-    if (is_news || is_first || obstacle) desk.review(state);
+    if (is_news || is_first || obstacle) delivery_.review(state);
     if (is_news) state.note_change();  // The hubs must hear of it.
   }
   if (state.delivery.awaits_first_sync() && peer_.version().is_within(state.version()))
-    desk.note_first_sync(state);
+    delivery_.note_first_sync(state);
 }
 
 // Under steady writes, the hub may always be a little ahead. But a pass has all that it had at one moment.
 void DeliveryCheck::handle_merged_pass() {
-  if (link_.peer.is_hub() && has_delivery(keyspace_.state.name()))
-    link_.core.desk.note_first_sync(keyspace_.state);
+  if (link_.peer.is_hub() && has_delivery(keyspace_.state.name())) delivery_.note_first_sync(keyspace_.state);
 }
 
 std::optional<Obstacle> DeliveryCheck::obstacle_at_hub() const {
@@ -55,7 +53,7 @@ bool DeliveryCheck::lacks(const Dot& dot) const {
 }
 
 void DeliveryCheck::handle_pushed(const IndexedDot& last, bool is_over_quota) {
-  if (link_.core.admission.holding.is_paused(keyspace_.state.name())) return;  // The change only waits.
+  if (link_.admission.holding().is_paused(keyspace_.state.name())) return;  // The change only waits.
   const bool is_strange = is_stranger(last.actor);
   if (keyspace_.believes() || (!is_strange && keyspace_.state.version().contains(last))) return;
   const Dot dot{
@@ -70,7 +68,7 @@ void DeliveryCheck::check_device() {
   const std::optional<Obstacle> obstacle = obstacle_here();
   if (!obstacle && peer_.has_version() && keyspace_.state.delivery.keeps_failing() &&
       keyspace_.state.is_persisted())
-    link_.core.turned_away.remove(link_.peer.name(), link_.peer.node(), name);
+    turned_away_.remove(link_.peer.name(), link_.peer.node(), name);
   link_.obstacles.set_found(name, obstacle);
   std::optional<Obstacle> word = obstacle;
   if (obstacle == Obstacle::read_only || obstacle == Obstacle::hub_lost_data) word.reset();  // It sees these.
@@ -86,7 +84,7 @@ std::optional<Obstacle> DeliveryCheck::obstacle_here() const {
   const LinkObstacles::Entry talk = link_.obstacles.of(state.name());
   if (talk.pass_said == LinkObstacles::OwnPass::over_quota) return Obstacle::quota;
   const bool takes_pass = keyspace_.takes_passes() || talk.is_pass_agreed();
-  const bool is_failing = link_.core.read_only || state.delivery.keeps_failing() ||
+  const bool is_failing = link_.admission.is_read_only() || state.delivery.keeps_failing() ||
                           (takes_pass && state.passes.pause() != nullptr);
   if (!is_reader && !is_failing && !blocked_) return std::nullopt;
   if (peer_.version().is_within(state.persisted_version())) return std::nullopt;
@@ -99,8 +97,8 @@ std::optional<Obstacle> DeliveryCheck::obstacle_here() const {
   }
   if (is_failing) return Obstacle::hub_cannot_write;
   if (talk.is_pass_agreed() || !lacks(blocked_->last)) return std::nullopt;
-  if (link_.core.admission.holding.is_paused(state.name())) return std::nullopt;
-  if (link_.core.takes_nothing(state)) return Obstacle::not_held;
+  if (link_.admission.holding().is_paused(state.name())) return std::nullopt;
+  if (link_.admission.takes_nothing(state)) return Obstacle::not_held;
   if (blocked_->is_over_quota) return Obstacle::quota;
   // At first, the earlier changes may only be on their way from another hub.
   if (blocked_->is_repeated) return Obstacle::hub_lost_data;

@@ -9,6 +9,8 @@
 #include <optional>
 
 #include "sync/delivery.h"
+#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/turned_away.h"
 #include "sync/session/linked_keyspace.h"
 #include "sync/session/own_work_gate.h"
 #include "sync/session/peer_knowledge.h"
@@ -19,8 +21,14 @@ namespace syncline {
 class DeliveryCheck {
  public:
   DeliveryCheck(LinkedKeyspace& keyspace, const PeerKnowledge& peer, const OwnWorkGate& gate,
-                const Pusher& pusher)
-      : link_(keyspace.link), keyspace_(keyspace), peer_(peer), gate_(gate), pusher_(pusher) {}
+                const Pusher& pusher, DeliveryDesk& delivery, TurnedAway& turned_away)
+      : link_(keyspace.link),
+        delivery_(delivery),
+        turned_away_(turned_away),
+        keyspace_(keyspace),
+        peer_(peer),
+        gate_(gate),
+        pusher_(pusher) {}
 
   // Continues in a keyspace that was at rest.
   void resume() { has_compared_ = true; }
@@ -51,6 +59,8 @@ class DeliveryCheck {
   bool lacks(const Dot& dot) const;
 
   LinkContext& link_;
+  DeliveryDesk& delivery_;
+  TurnedAway& turned_away_;
   LinkedKeyspace& keyspace_;
   const PeerKnowledge& peer_;
   const OwnWorkGate& gate_;

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "sync/agreed/names.h"
-#include "sync/engine_impl.h"
+#include "sync/keyspace_table.h"
 
 namespace syncline {
 namespace {
@@ -35,8 +35,6 @@ Delivery::State summary_of(const Delivery& delivery) {
 bool has_delivery(std::string_view keyspace) {
   return !keyspace.starts_with("syncline.") && !has_votes(keyspace);
 }
-
-DeliveryDesk& Engine::delivery_desk() { return impl_->desk; }
 
 HubView DeliveryDesk::view_of_all(const OpenKeyspace& keyspace) const {
   HubView all;

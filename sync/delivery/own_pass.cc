@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "sync/agreed/names.h"
+#include "sync/delivery/delivery_desk.h"
 #include "sync/expiry_marks.h"
 
 namespace syncline {
@@ -30,12 +31,10 @@ class DeviceSurplus {
   [[nodiscard]] bool is_own() const { return is_own_; }
   [[nodiscard]] bool has_dots() const { return has_dots_; }
   [[nodiscard]] bool fits_quota(Time now) const {
-    auto& core = keyspace_.link.core;
     for (const auto& [name, added] : new_actors_) {
       const std::size_t known = actors_of(keyspace_.state, name);
       for (std::size_t count = known; count < known + added; ++count) {
-        const auto answer = core.admission.quotas.add_actor(name, keyspace_.state.name(), count,
-                                                            core.options.begun_by_name, now.monotonic);
+        const auto answer = keyspace_.link.admission.add_actor(name, keyspace_.state.name(), count, now);
         if (answer != NameQuotas::Answer::allowed) return false;
       }
     }
@@ -53,7 +52,7 @@ class DeviceSurplus {
 bool is_open_to_own_pass(const LinkedKeyspace& keyspace) {
   const OpenKeyspace& state = keyspace.state;
   return keyspace.terms.peer == Access::write && has_delivery(state.name()) && !is_agreed(state.name()) &&
-         !keyspace.link.core.takes_nothing(state) && state.leaves().lost().waiting() == 0 &&
+         !keyspace.link.admission.takes_nothing(state) && state.leaves().lost().waiting() == 0 &&
          !state.leaf_digests().is_distrusted() && !keyspace.border.is_shut();
 }
 

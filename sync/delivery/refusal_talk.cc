@@ -6,20 +6,20 @@
 namespace syncline {
 
 void RefusalTalk::begin() {
-  if (link_.peer.is_hub()) link_.core.desk.add_hub(*this);
+  if (link_.peer.is_hub()) delivery_.add_hub(*this);
 }
 
 void RefusalTalk::end() {
-  link_.core.desk.remove_hub(*this);
+  delivery_.remove_hub(*this);
   for (RefusedWork& work : refused_work())
-    if (work.obstacle == Obstacle::hub_cannot_write) link_.core.turned_away.add(std::move(work), last_look_);
+    if (work.obstacle == Obstacle::hub_cannot_write) turned_away_.add(std::move(work), last_look_);
 }
 
 void RefusalTalk::handle(const Hello& hello, Time now) {
   if (hello.has_waiting && link_.peer.rules().is_nothing()) {
-    link_.core.turned_away.add({link_.peer.name(), hello.node, {}, Obstacle::no_access}, now.monotonic);
+    turned_away_.add({link_.peer.name(), hello.node, {}, Obstacle::no_access}, now.monotonic);
   } else {
-    link_.core.turned_away.remove(link_.peer.name(), hello.node, {});
+    turned_away_.remove(link_.peer.name(), hello.node, {});
   }
 }
 
@@ -28,7 +28,7 @@ void RefusalTalk::handle(const std::vector<Keyspaces::Refusal>& refusals) {
   for (const auto& [name, cause] : refusals) {
     if (!has_delivery(name) || link_.is_inner()) continue;
     if (is_device()) {
-      OpenKeyspace* const keyspace = link_.core.keyspaces.find(name);
+      OpenKeyspace* const keyspace = link_.keyspaces.find(name);
       if (keyspace == nullptr || !shared_.lists().has_announced(keyspace->place)) continue;
       if (link_.obstacles.set_heard(name, cause)) keyspace->note_change();
     } else if (link_.peer.is_attached() &&
@@ -41,25 +41,23 @@ void RefusalTalk::handle(const std::vector<Keyspaces::Refusal>& refusals) {
 void RefusalTalk::handle_group(const std::vector<std::string>& prefixes) {
   for (const std::string& prefix : prefixes)
     if (is_device() && group_prefixes_.size() < group_prefixes_max && group_prefixes_.insert(prefix).second)
-      link_.core.desk.note_links_changed();
+      delivery_.note_links_changed();
 }
 
 void RefusalTalk::look(Time now) {
   last_look_ = now.monotonic;
   if (!is_device()) return;
   shared_.look_for_changes();
-  DeliveryDesk& desk = link_.core.desk;
-  ChangeOrder& changes = link_.core.work.changes;
   std::vector<OpenKeyspace*> troubled;
   const auto look_at = [&](OpenKeyspace& each) {
     if (each.delivery.obstacle() || !link_.obstacles.of(each.name()).empty()) troubled.push_back(&each);
   };
-  changes.for_each_since(std::exchange(changes_seen_, changes.end()),
-                         [&](ChangeOrder::Item& item) { look_at(static_cast<OpenKeyspace&>(item)); });
-  if (std::exchange(revision_seen_, desk.revision()) != desk.revision())
-    for (const auto& each : link_.core.keyspaces.all()) look_at(*each);
+  changes_.for_each_since(std::exchange(changes_seen_, changes_.end()),
+                          [&](ChangeOrder::Item& item) { look_at(static_cast<OpenKeyspace&>(item)); });
+  if (std::exchange(revision_seen_, delivery_.revision()) != delivery_.revision())
+    for (const auto& each : link_.keyspaces.all()) look_at(*each);
   for (OpenKeyspace* const each : troubled) {
-    desk.review(*each);
+    delivery_.review(*each);
     const bool is_refused = each->delivery.obstacle() && !each->delivery.waiting().empty();
     link_.obstacles.say(each->name(), is_refused ? view_of(*each).obstacle : std::nullopt);
   }
@@ -115,15 +113,6 @@ std::vector<RefusedWork> RefusalTalk::refused_work() const {
     if (const auto obstacle = refuses(name))
       all.push_back({link_.peer.name(), link_.peer.node(), name, *obstacle,
                      std::string(link_.obstacles.rule_of(name, obstacle))});
-  return all;
-}
-
-std::vector<RefusedWork> Engine::turned_away(Time now) const {
-  std::vector<RefusedWork> all = impl_->turned_away.list(now.monotonic);
-  std::erase_if(all, [this](const RefusedWork& work) {
-    const OpenKeyspace* const keyspace = impl_->keyspaces.find(work.keyspace);
-    return !work.keyspace.empty() && (keyspace == nullptr || !keyspace->delivery.keeps_failing());
-  });
   return all;
 }
 

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/turned_away.h"
 #include "sync/session/keyspace_announcer.h"
 #include "sync/session/link_context.h"
 #include "sync/session/shared_keyspaces.h"
@@ -22,8 +23,14 @@ namespace syncline {
 
 class RefusalTalk final : public HubViewer {
  public:
-  RefusalTalk(LinkContext& link, SharedKeyspaces& shared, const KeyspaceAnnouncer& announcer)
-      : link_(link), shared_(shared), announcer_(announcer) {}
+  RefusalTalk(LinkContext& link, SharedKeyspaces& shared, const KeyspaceAnnouncer& announcer,
+              DeliveryDesk& delivery, TurnedAway& turned_away, ChangeOrder& changes)
+      : link_(link),
+        delivery_(delivery),
+        turned_away_(turned_away),
+        changes_(changes),
+        shared_(shared),
+        announcer_(announcer) {}
 
   // Notes that the peer's first list is here, so it has let this replica in.
   void begin();
@@ -53,6 +60,9 @@ class RefusalTalk final : public HubViewer {
   HubView view_of_unshared(const std::string& keyspace) const;
 
   LinkContext& link_;
+  DeliveryDesk& delivery_;
+  TurnedAway& turned_away_;
+  ChangeOrder& changes_;
   SharedKeyspaces& shared_;
   const KeyspaceAnnouncer& announcer_;
 

@@ -2,7 +2,7 @@
 
 #include "crdt/sequence/utf8.h"
 #include "fmt/core.h"
-#include "sync/engine_impl.h"
+#include "wire/message.h"
 
 namespace syncline {
 namespace {
@@ -12,9 +12,6 @@ constexpr const char* writer_fact = "writer";
 std::string unjudged_fact(std::string_view keyspace) { return std::string("unjudged/").append(keyspace); }
 
 }  // namespace
-
-EditDesk& Engine::edit_desk() { return impl_->edits; }
-bool Engine::records_edits(std::string_view keyspace) const { return impl_->edits.covers(keyspace); }
 
 Result<void> check_judged_prefixes(const std::vector<std::string>& prefixes) {
   for (const std::string& prefix : prefixes)

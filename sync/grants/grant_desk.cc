@@ -1,6 +1,6 @@
 #include "sync/grants/grant_desk.h"
 
-#include "sync/engine_impl.h"
+#include "sync/engine.h"
 #include "sync/grants/grant_bytes.h"
 #include "sync/rules/rules_file.h"
 
@@ -20,9 +20,6 @@ std::optional<Grant> grant_of_fact(std::string_view bytes) {
 }
 
 }  // namespace
-
-GrantDesk& Engine::grants() { return impl_->grants; }
-ToldFacts& Engine::told() { return impl_->told; }
 
 std::optional<Error> GrantDesk::refusal(Engine& engine, std::string_view keyspace) const {
   const auto denial = [keyspace](const char* why) {

@@ -21,7 +21,7 @@ void GrantTalk::begin() {
 
 void GrantTalk::end() {
   if (!asked_) return;
-  if (const auto call = asked_->lock()) link_.core.grants.add_call(call);
+  if (const auto call = asked_->lock()) grants_.add_call(call);
   asked_.reset();
 }
 
@@ -52,13 +52,13 @@ void GrantTalk::tell_created(std::span<OpenKeyspace* const> announced) {
 }
 
 void GrantTalk::tell_deleted(std::span<const std::string> listed) {
-  const GrantSource* const source = link_.core.grants.source();
+  const GrantSource* const source = grants_.source();
   if (source == nullptr || !link_.peer.is_attached()) return;
   constexpr std::size_t bytes_max = std::size_t{64} * 1024;
   std::string entries;
   for (const std::string& name : listed) {
-    if (link_.core.keyspaces.find(name) != nullptr) continue;  // After its drop, the device lists it again.
-    if (const std::uint64_t serial = source->deleted_at(link_.engine, name); serial != 0)
+    if (link_.keyspaces.find(name) != nullptr) continue;  // After its drop, the device lists it again.
+    if (const std::uint64_t serial = source->deleted_at(engine_, name); serial != 0)
       put_grant(entries, {.keyspace = name, .serial = serial});
     if (entries.size() > bytes_max) say(GrantMessage::entries, std::exchange(entries, {}));
   }
@@ -70,19 +70,19 @@ Result<void> GrantTalk::handle(std::string_view body, Time now) {
   if (body.size() < 2) return failure(Errc::malformed, "grants: cut short");
   const auto kind = static_cast<GrantMessage>(body.front());
   body.remove_prefix(1);
-  if (kind == GrantMessage::request && link_.core.grants.source() != nullptr) {
+  if (kind == GrantMessage::request && grants_.source() != nullptr) {
     if (heard_ || body.size() > request_bytes_max) return failure(Errc::limit, "grants: too much at once");
     heard_ = std::make_shared<GrantCall>(GrantCall{.request = std::string(body),
                                                    .name = link_.peer.name(),
                                                    .caller = link_.peer.rules(),
                                                    .arrived = now});
-    link_.core.grants.add_call(heard_);
+    grants_.add_call(heard_);
   }
   if (!is_device()) return {};  // Only its hubs may make a replica give up data.
   if (kind == GrantMessage::entries) return take_entries(ByteReader(body));
   if (kind == GrantMessage::user) {
     if (body.size() > RulesFile::bytes_max) return failure(Errc::limit, "grants: too many patterns");
-    link_.core.grants.handle_user(body);
+    grants_.handle_user(body);
   } else if (kind == GrantMessage::answer && asked_) {
     if (const auto call = asked_->lock()) call->answer = body;
     asked_.reset();
@@ -94,11 +94,11 @@ Result<void> GrantTalk::take_entries(ByteReader in) {
   while (in.left() > 0) {
     const std::optional<Grant> grant = take_grant(in);
     if (!grant || !may_have_rules(grant->keyspace)) return failure(Errc::malformed, "grants: a wrong entry");
-    OpenKeyspace* const keyspace = link_.core.keyspaces.find(grant->keyspace);
-    const bool is_newer = link_.core.grants.handle_entry(*grant, keyspace != nullptr);
+    OpenKeyspace* const keyspace = link_.keyspaces.find(grant->keyspace);
+    const bool is_newer = grants_.handle_entry(*grant, keyspace != nullptr);
     // The hub's list may come much later, or lack the keyspace.
     if (is_newer && keyspace != nullptr && grant->access > Access::none)
-      link_.core.note_access(*keyspace, grant->access);
+      own_.note_access(*keyspace, grant->access);
   }
   return {};
 }
@@ -110,7 +110,7 @@ bool GrantTalk::send() {
   }
   if (!link_.peer.serves(Feature::grants) || asked_ || !is_device() || link_.peer.gives() == Feed::Kind::none)
     return false;
-  const std::shared_ptr<GrantCall> call = link_.core.grants.take_call();
+  const std::shared_ptr<GrantCall> call = grants_.take_call();
   if (!call) return false;
   asked_ = call;
   call->was_sent = true;

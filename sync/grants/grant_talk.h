@@ -9,13 +9,16 @@
 #include <string_view>
 
 #include "sync/grants/grant_bytes.h"
+#include "sync/grants/grant_desk.h"
+#include "sync/parts/own_actors.h"
 #include "sync/session/link_context.h"
 
 namespace syncline {
 
 class GrantTalk {
  public:
-  explicit GrantTalk(LinkContext& link) : link_(link) {}
+  GrantTalk(LinkContext& link, Engine& engine, GrantDesk& grants, OwnActors& own)
+      : link_(link), engine_(engine), grants_(grants), own_(own) {}
 
   // Sends the peer's entries. Call it before the first list of keyspaces.
   void begin();
@@ -32,13 +35,16 @@ class GrantTalk {
   bool owes_answer() const { return heard_ != nullptr; }
 
  private:
-  bool is_device() const { return link_.options.attached && link_.peer.is_hub() && !link_.engine.is_hub(); }
+  bool is_device() const { return link_.options.attached && link_.peer.is_hub() && !engine_.is_hub(); }
   void add_entry(std::string& entries, Grant grant) const;
   // Sends nothing without bytes.
   void say(GrantMessage kind, std::string_view bytes);
   Result<void> take_entries(ByteReader in);
 
   LinkContext& link_;
+  Engine& engine_;
+  GrantDesk& grants_;
+  OwnActors& own_;
   std::shared_ptr<GrantCall> heard_;               // The peer's request.
   std::optional<std::weak_ptr<GrantCall>> asked_;  // This device's request. Its caller may have given up.
 };

@@ -11,7 +11,7 @@ namespace syncline::rules {
 
 const std::shared_ptr<const Judge>& RulesBorder::judge() const {
   if (std::exchange(is_bound_, true)) return judge_;
-  const bool takes_edits = link_.core.edits.covers(keyspace_.name());
+  const bool takes_edits = link_.edits.covers(keyspace_.name());
   judge_ = Judge::of(link_.peer.rules().write_terms(), keyspace_.name(), takes_edits);
   if (!judge_ && takes_edits) judge_ = Judge::of_edits_alone();
   return judge_;
@@ -49,7 +49,7 @@ bool RulesBorder::admits(const ChangeView& change) {
 void RulesBorder::refuse(const Dot& last, const std::string& sentence) {
   if (is_shut()) return;
   refused_ = last;
-  ++link_.core.metrics.changes_forbidden;
+  ++link_.reports.metrics().changes_forbidden;
   link_.obstacles.set_rule(keyspace_.name(), sentence);
   RulesTalk::send_breach(link_, keyspace_.name(), sentence);
 }

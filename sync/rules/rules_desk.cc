@@ -4,12 +4,9 @@
 #include <utility>
 
 #include "sync/edits/edit_record.h"
-#include "sync/engine_impl.h"
 #include "sync/rules/judge.h"
 
 namespace syncline {
-
-rules::RulesDesk& Engine::rules_desk() { return impl_->write_rules; }
 
 namespace rules {
 namespace {

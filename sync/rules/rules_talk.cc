@@ -36,11 +36,11 @@ std::string with_newest_roles(std::string_view json, const GrantDesk& grants) {
 }  // namespace
 
 RulesTalk::~RulesTalk() {
-  if (hub_) link_.core.write_rules.remove_hub(*hub_);
+  if (hub_) write_rules_.remove_hub(*hub_);
 }
 
 RulesDesk::Hub& RulesTalk::hub() {
-  if (!hub_) hub_ = link_.core.write_rules.add_hub({link_.peer.node(), address_});
+  if (!hub_) hub_ = write_rules_.add_hub({link_.peer.node(), address_});
   return **hub_;
 }
 
@@ -59,7 +59,7 @@ void RulesTalk::begin(const Hello& hello) {
 
 bool RulesTalk::send() {
   if (!link_.peer.reads(Hello::reads_features)) return false;
-  const RulesDesk& desk = link_.core.write_rules;
+  const RulesDesk& desk = write_rules_;
   if (link_.is_inner()) {
     const std::uint64_t revision = desk.revision();
     if (std::exchange(revision_seen_, revision) == revision || terms_sent_ == desk.terms_json()) return false;
@@ -87,12 +87,12 @@ void RulesTalk::handle(std::string_view body) {
   ByteReader in(body.substr(1));
   if (word == RulesWord::terms) {
     hub().gave_terms = true;
-    link_.core.write_rules.set_terms(with_newest_roles(in.rest(), link_.core.grants));
-    ++link_.core.news;  // Fronts must hear of them.
+    write_rules_.set_terms(with_newest_roles(in.rest(), grants_));
+    link_.reports.note_news();  // Fronts must hear of them.
   } else if (word == RulesWord::fingerprint) {
     hub().fingerprint = in.varint().value_or(0);
   } else if (word == RulesWord::breach) {
-    OpenKeyspace* const keyspace = link_.core.keyspaces.find(in.take(in.varint().value_or(0)).value_or(""));
+    OpenKeyspace* const keyspace = link_.keyspaces.find(in.take(in.varint().value_or(0)).value_or(""));
     if (keyspace == nullptr) return;
     link_.obstacles.set_rule(keyspace->name(), shown_text(in.rest(), Breach::sentence_bytes_max));
     keyspace->note_change();
@@ -103,9 +103,9 @@ void RulesTalk::handle_first_list(const Keyspaces& list) {
   if (!is_believed_hub(link_) || hub().gave_terms || link_.peer.serves(Feature::rules)) return;
   // A hub that would judge this replica has no rules for it.
   const bool is_above = link_.options.attached || !list.access.empty();
-  if (!is_above || link_.core.write_rules.terms_json().empty()) return;
-  link_.core.write_rules.assume_terms({});
-  ++link_.core.news;
+  if (!is_above || write_rules_.terms_json().empty()) return;
+  write_rules_.assume_terms({});
+  link_.reports.note_news();
 }
 
 }  // namespace syncline::rules

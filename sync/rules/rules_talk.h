@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "sync/grants/grant_desk.h"
 #include "sync/rules/rules_desk.h"
 
 namespace syncline {
@@ -18,7 +19,8 @@ namespace rules {
 
 class RulesTalk {
  public:
-  explicit RulesTalk(LinkContext& link) : link_(link) {}
+  RulesTalk(LinkContext& link, RulesDesk& write_rules, GrantDesk& grants)
+      : link_(link), write_rules_(write_rules), grants_(grants) {}
   ~RulesTalk();
   RulesTalk(const RulesTalk&) = delete;
   RulesTalk& operator=(const RulesTalk&) = delete;
@@ -38,6 +40,8 @@ class RulesTalk {
   RulesDesk::Hub& hub();
 
   LinkContext& link_;
+  RulesDesk& write_rules_;
+  GrantDesk& grants_;
   std::string address_;                           // Of the peer.
   std::optional<RulesDesk::Hubs::iterator> hub_;  // The peer's entry at the desk.
   std::uint64_t fingerprint_sent_ = 0;

@@ -32,10 +32,9 @@ bool CutTalk::send(Time now) {
   if (keyspace_.state.stability.members().empty()) return false;
   Talk& cuts = talk();
   // What the peer sent before may fit the new list of members.
-  if (std::exchange(cuts.list, link_.core.members.revision()) != link_.core.members.revision())
-    cuts.waits = true;
+  if (std::exchange(cuts.list, members_.revision()) != members_.revision()) cuts.waits = true;
   if (cuts.waits) merge(now);
-  link_.core.acknowledge(keyspace_.state, now);
+  members_.acknowledge(keyspace_.state, now);
   if (!has_news() || now.monotonic < cuts.due) return false;
   const Acknowledgements& known = keyspace_.state.stability.acknowledgements();
   cuts.members = known.members;
@@ -155,7 +154,7 @@ void CutTalk::merge(Time now) {
   // Wait until the keyspace knows these actors.
   if (cuts.strange != nullptr && speaks_of_any(*cuts.strange)) return;
   cuts.strange.reset();
-  link_.core.merge_acknowledgements(keyspace_.state, cuts.peer, now);
+  members_.merge_acknowledgements(keyspace_.state, cuts.peer, now);
   // The peer missed something, so send it again.
   if (cuts.peer.epoch < keyspace_.state.stability.acknowledgements().epoch) cuts.told = 0;
   if (cuts.peer != keyspace_.state.stability.acknowledgements()) return;

@@ -4,10 +4,11 @@
 
 namespace syncline {
 
-BeaconTalk::BeaconTalk(LinkContext& link, const SharedKeyspaces& shared)
+BeaconTalk::BeaconTalk(LinkContext& link, const SharedKeyspaces& shared, Beacons& beacons)
     : link_(link),
+      beacons_(beacons),
       shared_(shared),
-      table_(link.core.beacons.table()),
+      table_(beacons_.table()),
       id_(table_.open_link()),
       revision_seen_(table_.revision()) {}
 
@@ -41,14 +42,13 @@ void BeaconTalk::handle(const LinkedKeyspace& keyspace, const Beacon& beacon, Ti
                     .is_limited = is_peers && (!proven.empty() || !keyspace.believes())};
   // A keeper vouches for its fronts as for itself.
   if (link_.is_inner()) route = {.link = id_, .is_limited = true};
-  link_.core.beacons.offer(keyspace.state, key, route,
-                           {beacon.number, beacon.after, beacon.value, now.monotonic});
+  beacons_.offer(keyspace.state, key, route, {beacon.number, beacon.after, beacon.value, now.monotonic});
 }
 
 // ---- what has changed ----
 
 void BeaconTalk::look(Time now) {
-  link_.core.beacons.tend(now.monotonic);
+  beacons_.tend(now.monotonic);
   forget_dropped();
   const std::pair feeds(link_.peer.wants(), link_.peer.gives());
   if (std::exchange(feeds_seen_, feeds) != feeds)

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "sync/beacons/beacon_table.h"
+#include "sync/beacons/beacons.h"
 #include "sync/session/agenda.h"
 #include "sync/session/link_context.h"
 #include "sync/session/shared_keyspaces.h"
@@ -29,7 +30,7 @@ class BeaconTalk {
   using Millis = std::chrono::milliseconds;
   static constexpr Millis pause{50};
 
-  BeaconTalk(LinkContext& link, const SharedKeyspaces& shared);
+  BeaconTalk(LinkContext& link, const SharedKeyspaces& shared, Beacons& beacons);
   // Withdraws all that the peer offered.
   void end();
 
@@ -72,6 +73,7 @@ class BeaconTalk {
   void end_round(std::uint32_t number, Room& room, Time now);
 
   LinkContext& link_;
+  Beacons& beacons_;
   const SharedKeyspaces& shared_;
   BeaconTable& table_;
   const std::uint64_t id_;  // BeaconRoute::link.

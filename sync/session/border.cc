@@ -82,8 +82,8 @@ bool LinkedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
   if (believes() || link.is_inner() || !is_stranger(dot.actor)) return true;
   const ActorId& actor = names.strangers().id_of(dot.actor);
   const AccessRules& rules = link.peer.rules();
-  return rules.covers(actor) ? link.core.may_begin(state, actor, now)
-                             : link.core.may_seed(state, actor, rules.writer(), now);
+  return rules.covers(actor) ? link.admission.may_begin(state, actor, now)
+                             : link.admission.may_seed(state, actor, rules.writer(), now);
 }
 
 // Lets the receiver ask for one pass. A keyspace that isn't shared yet begins with a status anyway.
@@ -105,18 +105,19 @@ Result<Loan> Session::Impl::lend(std::string_view keyspace) {
   if (keyspace == members_keyspace || keyspace == hubs_keyspace || is_local_keyspace(keyspace))
     return failure(Errc::invalid_argument, fmt::format("no front may write to keyspace \"{}\"", keyspace));
   if (is_void()) return failure(Errc::closed, "the link has ended: connect again");
-  const auto opened = link.engine.open_keyspace(keyspace);
+  const auto opened = engine.open_keyspace(keyspace);
   if (!opened) return tl::unexpected(opened.error());
-  auto loan = link.core.lend(syncline::opened(**opened), *link.options.front);
+  auto loan = parts.lending.lend(syncline::opened(**opened), *link.options.front, parts.own);
   if (!loan) return loan;
-  loan->version = link.engine.version(**opened);
+  loan->terms = parts.write_rules.terms_json();
+  loan->version = engine.version(**opened);
   announcer.serve_to_front(keyspace);
   return loan;
 }
 
 bool Session::Impl::is_refused() const {
-  if (!link.options.attached || !link.core.names.writes_as || !shared.is_ticking()) return false;
-  for (const auto& keyspace : link.core.keyspaces.all()) {
+  if (!link.options.attached || !parts.names.writes_as || !shared.is_ticking()) return false;
+  for (const auto& keyspace : link.keyspaces.all()) {
     if (!announcer.is_served(keyspace->name())) continue;
     if (shared.empty()) return true;
     if (shared.accepts_changes(*keyspace)) continue;

@@ -9,6 +9,7 @@
 #include <memory>
 #include <utility>
 
+#include "sync/parts/listed_members.h"
 #include "sync/session/linked_keyspace.h"
 #include "sync/session/peer_knowledge.h"
 #include "sync/stability/stability.h"
@@ -38,8 +39,8 @@ class CutTalk {
   // What a keyspace keeps of the talk while it is at rest. Null before there are members.
   using Kept = std::unique_ptr<Talk>;
 
-  CutTalk(LinkedKeyspace& keyspace, const PeerKnowledge& peer, Kept kept)
-      : link_(keyspace.link), keyspace_(keyspace), peer_(peer), talk_(std::move(kept)) {}
+  CutTalk(LinkedKeyspace& keyspace, const PeerKnowledge& peer, Kept kept, ListedMembers& members)
+      : link_(keyspace.link), members_(members), keyspace_(keyspace), peer_(peer), talk_(std::move(kept)) {}
   Kept take_kept() { return std::move(talk_); }
 
   // Acknowledges what is on disk here, and passes on what other members acknowledged. Returns false if there
@@ -60,6 +61,7 @@ class CutTalk {
   void merge(Time now);
 
   LinkContext& link_;
+  ListedMembers& members_;
   LinkedKeyspace& keyspace_;
   const PeerKnowledge& peer_;
   Kept talk_;

@@ -21,7 +21,7 @@ void LinkedKeyspace::note_on_hub(const IndexedDot& last) const {
 // Makes the sessions with devices look at the keyspace.
 void LinkedKeyspace::show_to_devices() const {
   state.note_change();
-  ++link.core.news;
+  link.reports.note_news();
 }
 
 std::uint64_t LinkedKeyspace::shown_log_end(Time now) const {

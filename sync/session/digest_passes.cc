@@ -57,7 +57,7 @@ void PassReceiver::add_digests(Want& want) {
   want.leaves = keyspace_.state.leaves().count();
   want.repair = current.is_repair();
   current.basis.reset();
-  const ActorId drawn = link_.core.ids.draw();
+  const ActorId drawn = ids_.draw();
   std::copy_n(drawn.bytes.begin(), sizeof want.salt, reinterpret_cast<std::uint8_t*>(&want.salt));
   salt_ = want.salt;
   if (current.full) return;

@@ -34,10 +34,10 @@ Result<void> take_judged(SessionPeer& peer, std::string_view body) {
 
 FeatureList Session::Impl::served_features() const {
   FeatureList served;
-  if (link.core.grants.source() != nullptr) served.add(Feature::grants);
+  if (parts.grants.source() != nullptr) served.add(Feature::grants);
   if (link.peer.rules().write_terms().file()) served.add(Feature::rules);
   if (link.options.files) served.add(Feature::files);
-  if (!link.core.edits.prefixes().empty()) served.add(Feature::judged);
+  if (!link.edits.prefixes().empty()) served.add(Feature::judged);
   return served;
 }
 
@@ -47,7 +47,7 @@ void Session::Impl::begin_features() {
   if (!served.empty()) link.outbox.send_feature(FeatureMessage::list, served.body());
   if (served.has(Feature::judged))
     link.outbox.send_feature(FeatureMessage::judged,
-                             judged_body(link.peer.shown(link.core.edits.prefixes().all())));
+                             judged_body(link.peer.shown(link.edits.prefixes().all())));
   grants.begin();
 }
 

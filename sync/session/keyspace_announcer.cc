@@ -30,7 +30,7 @@ std::uint64_t ticks_heard_on(const LinkContext& link) {
 bool KeyspaceAnnouncer::is_served(const std::string& name) const {
   if (is_local_keyspace(name)) return false;
   if (link_.is_inner()) return lent_.contains(name) || name == members_keyspace;
-  const GrantSource* const source = link_.core.grants.source();
+  const GrantSource* const source = known_grants_.source();
   if (source != nullptr && source->is_secret(name))
     return !link_.peer.is_attached() && link_.peer.rules().of(name) > Access::none;
   if (name == hubs_keyspace)
@@ -52,10 +52,10 @@ void KeyspaceAnnouncer::announce_news() {
     }
   };
   for (const std::string& name : std::exchange(skipped_, {})) {
-    OpenKeyspace* const each = link_.core.keyspaces.find(name);
+    OpenKeyspace* const each = link_.keyspaces.find(name);
     if (each != nullptr && each->place < keyspaces_seen_) look_at(*each);
   }
-  const auto all = link_.core.keyspaces.all();
+  const auto all = link_.keyspaces.all();
   for (; keyspaces_seen_ < all.size(); ++keyspaces_seen_) look_at(*all[keyspaces_seen_]);
   announce(std::move(fresh));
 }
@@ -98,7 +98,7 @@ bool KeyspaceAnnouncer::awaits_creation() {
   for (; may_come && !unshared_.empty(); unshared_.pop_back()) {
     const std::string& name = unshared_.back();
     const bool is_settled = shared_.number_of(name) != KeyspaceLists::none || link_.obstacles.of(name).heard;
-    if (!is_settled && held->covers(name) && link_.core.keyspaces.find(name) != nullptr) return true;
+    if (!is_settled && held->covers(name) && link_.keyspaces.find(name) != nullptr) return true;
   }
   unshared_ = std::vector<std::string>();
   return false;
@@ -106,7 +106,7 @@ bool KeyspaceAnnouncer::awaits_creation() {
 
 // Returns nothing unless this replica opens and serves every keyspace under its prefixes.
 HeldPrefixes KeyspaceAnnouncer::own_prefixes() const {
-  const KeyspacePrefixes& held = link_.core.admission.holding.prefixes();
+  const KeyspacePrefixes& held = link_.admission.holding().prefixes();
   const bool serves_all = !link_.options.attached && !link_.is_inner() && link_.options.keyspaces.empty();
   if (!serves_all || held.empty() || !held.fit_message()) return std::nullopt;
   return link_.peer.shown(held.all());
@@ -122,7 +122,7 @@ void KeyspaceAnnouncer::add_name(const OpenKeyspace& keyspace, Keyspaces& messag
 bool KeyspaceAnnouncer::withdraw(const OpenKeyspace& dropped) {
   const std::uint32_t index = shared_.unlist_here(dropped);
   if (index != KeyspaceLists::none) link_.obstacles.forget(dropped.name());
-  const OpenKeyspace& last = *link_.core.keyspaces.all().back();
+  const OpenKeyspace& last = *link_.keyspaces.all().back();
   shared_.move_last(last.place, dropped.place);
   if (last.place >= keyspaces_seen_ && dropped.place < keyspaces_seen_) skipped_.insert(last.name());
   keyspaces_seen_ = std::min<std::size_t>(keyspaces_seen_, last.place);
@@ -138,7 +138,7 @@ bool KeyspaceAnnouncer::withdraw(const OpenKeyspace& dropped) {
 // One message does both, so that the peer never thinks that we lack the keyspace.
 Result<void> KeyspaceAnnouncer::handle_drop(const Keyspaces::Withdrawn& withdrawn) {
   const bool was_shared = shared_.number_of(withdrawn.name) != KeyspaceLists::none;
-  OpenKeyspace* const here = was_shared ? link_.core.keyspaces.find(withdrawn.name) : nullptr;
+  OpenKeyspace* const here = was_shared ? link_.keyspaces.find(withdrawn.name) : nullptr;
   Keyspaces answer{.answers_drop = true};
   if (here != nullptr) {
     answer.withdrawn = {shared_.unlist_here(*here), here->name()};
@@ -175,7 +175,7 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
   for (std::size_t i = 0; i < keyspaces.names.size(); ++i) {
     const std::string& name = keyspaces.names[i];
     if (!is_keyspace_name(name)) return failure(Errc::malformed, "a keyspace's name has 1 to 1024 bytes");
-    OpenKeyspace* const here = link_.core.keyspaces.find(name);
+    OpenKeyspace* const here = link_.keyspaces.find(name);
     const auto hash = i < keyspaces.hashes.size() ? std::optional(keyspaces.hashes[i]) : std::nullopt;
     const Access access = i < keyspaces.access.size() ? keyspaces.access[i] : Access::carry;
     if (auto listed = shared_.list_there(name, here, hash, access); !listed) return listed;
@@ -184,7 +184,7 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
     if (here != nullptr) continue;
     if (link_.peer.rules().needs_answer(name)) {
       const std::size_t asked = link_.peer.rules().answers().size() + access_questions_.size();
-      if (asked < link_.core.keyspaces.size() + offers_asked_max) {
+      if (asked < link_.keyspaces.size() + offers_asked_max) {
         access_questions_.push_back(name);
       } else if (link_.peer.is_attached()) {
         link_.obstacles.say(name, Obstacle::quota);
@@ -195,7 +195,7 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
   }
   grants_.tell_deleted(keyspaces.names);
   for (const std::string& name : keyspaces.names) explain(name, now);
-  link_.core.events.add(KeyspacesOffered{std::move(offered)});
+  link_.reports.events().add(KeyspacesOffered{std::move(offered)});
   shared_.begin_ticks(now);
   return {};
 }
@@ -205,14 +205,14 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
 bool KeyspaceAnnouncer::take_offer(const std::string& name, Time now) {
   // A name that the peer may not write to isn't worth a keyspace, or a word.
   if (link_.peer.rules().of(name) < Access::write) return true;
-  if (link_.core.grants.refusal(link_.engine, name)) return true;
+  if (known_grants_.refusal(engine_, name)) return true;
   // Any user can give a role, so that alone must not make a device download anything.
-  if (const auto grant = link_.core.grants.entry(name); grant && grant->is_shared) return false;
-  if (!link_.core.takes_offer(name, link_.peer.rules(), now, lacks_offer_)) return false;
-  const auto opened = link_.engine.open_keyspace(name);
+  if (const auto grant = known_grants_.entry(name); grant && grant->is_shared) return false;
+  if (!link_.admission.takes_offer(name, link_.peer.rules(), now, lacks_offer_)) return false;
+  const auto opened = engine_.open_keyspace(name);
   if (!opened) return false;
   if (link_.peer.rules().is_limited()) (*opened)->actors().intern(creator_mark(link_.peer.rules().writer()));
-  ++link_.core.news;
+  link_.reports.note_news();
   return true;
 }
 
@@ -224,11 +224,11 @@ void KeyspaceAnnouncer::explain(const std::string& name, Time now) {
       !shared_.lists().offers().contains(name))
     return;
   if (rules.roles() && rules.roles()->is_undecided(name)) return;
-  if (rules.of(name) == Access::none || link_.core.grants.refusal(link_.engine, name))
+  if (rules.of(name) == Access::none || known_grants_.refusal(engine_, name))
     return link_.obstacles.say(name, Obstacle::no_access);
   if (!is_served(name)) return link_.obstacles.say(name, Obstacle::not_held);
-  if (link_.core.keyspaces.find(name) != nullptr) return;
-  if (!link_.engine.holds(name)) {
+  if (link_.keyspaces.find(name) != nullptr) return;
+  if (!engine_.holds(name)) {
     unopened_.emplace(now.monotonic + opening_ticks * link_.options.tick_interval, name);
   } else if (rules.of(name) == Access::read) {
     link_.obstacles.say(name, Obstacle::read_only);
@@ -242,8 +242,8 @@ void KeyspaceAnnouncer::handle_timeout(Time now) {
   while (!unopened_.empty() && unopened_.begin()->first <= now.monotonic) {
     const std::string name = std::move(unopened_.begin()->second);
     unopened_.erase(unopened_.begin());
-    if (!shared_.lists().offers().contains(name) || link_.core.keyspaces.find(name) != nullptr) continue;
-    if (!link_.engine.holds(name)) {
+    if (!shared_.lists().offers().contains(name) || link_.keyspaces.find(name) != nullptr) continue;
+    if (!engine_.holds(name)) {
       link_.obstacles.say(name, Obstacle::not_held);
     } else if (!take_offer(name, now)) {
       explain(name, now);
@@ -254,8 +254,8 @@ void KeyspaceAnnouncer::handle_timeout(Time now) {
 std::vector<std::string> KeyspaceAnnouncer::offered() const {
   std::vector<std::string> names;
   for (const auto& [name, offer] : shared_.lists().offers())
-    if (link_.core.keyspaces.find(name) == nullptr && link_.peer.rules().of(name) >= Access::write &&
-        !link_.core.grants.refusal(link_.engine, name))
+    if (link_.keyspaces.find(name) == nullptr && link_.peer.rules().of(name) >= Access::write &&
+        !known_grants_.refusal(engine_, name))
       names.push_back(name);
   return names;
 }
@@ -275,12 +275,12 @@ void KeyspaceAnnouncer::set_access(std::string_view keyspace, Access access, Tim
   if (!link_.peer.rules().needs_answer(keyspace)) return;
   link_.peer.set_access(keyspace, access);
   const auto let_in = [&](const std::string& name) {
-    OpenKeyspace* const here = link_.core.keyspaces.find(name);
+    OpenKeyspace* const here = link_.keyspaces.find(name);
     if (here != nullptr) {
       // Otherwise announce_news() comes to it.
       if (here->place < keyspaces_seen_ && is_served(here->name())) announce({here});
     } else if (shared_.lists().offers().contains(name)) {
-      if (!take_offer(name, now)) link_.core.events.add(KeyspacesOffered{{name}});
+      if (!take_offer(name, now)) link_.reports.events().add(KeyspacesOffered{{name}});
     }
   };
   let_in(std::string(keyspace));

@@ -21,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sync/grants/grant_desk.h"
 #include "sync/grants/grant_talk.h"
 #include "sync/session/link_context.h"
 #include "sync/session/shared_keyspaces.h"
@@ -29,8 +30,9 @@ namespace syncline {
 
 class KeyspaceAnnouncer {
  public:
-  KeyspaceAnnouncer(LinkContext& link, SharedKeyspaces& shared, GrantTalk& grants)
-      : link_(link), shared_(shared), grants_(grants) {}
+  KeyspaceAnnouncer(LinkContext& link, SharedKeyspaces& shared, GrantTalk& grants, Engine& engine,
+                    GrantDesk& known_grants)
+      : link_(link), engine_(engine), known_grants_(known_grants), shared_(shared), grants_(grants) {}
 
   // ---- our list ----
   // Returns whether the peer may learn of this keyspace.
@@ -40,7 +42,7 @@ class KeyspaceAnnouncer {
     if (lent_.emplace(name).second) skipped_.emplace(name);
   }
   // Returns whether keyspaces were opened since announce_news().
-  bool has_news() const { return keyspaces_seen_ != link_.core.keyspaces.size() || !skipped_.empty(); }
+  bool has_news() const { return keyspaces_seen_ != link_.keyspaces.size() || !skipped_.empty(); }
   // Announces these keyspaces. The first call sends a list even if it is empty.
   void announce_news();
   // Takes a keyspace off the list before the engine destroys it. Returns false if the peer must hear of that
@@ -79,6 +81,8 @@ class KeyspaceAnnouncer {
   void explain(const std::string& name, Time now);
 
   LinkContext& link_;
+  Engine& engine_;
+  GrantDesk& known_grants_;
   SharedKeyspaces& shared_;
   GrantTalk& grants_;
 

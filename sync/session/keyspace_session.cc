@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sync/parts/engine_parts.h"
+
 namespace syncline {
 namespace {
 
@@ -27,18 +29,21 @@ KeyspaceSession::Kept KeyspaceSession::first_kept(const OpenKeyspace& state) {
 }
 
 KeyspaceSession::KeyspaceSession(LinkContext& link, const SharedKeyspaces& siblings, OpenKeyspace& state,
-                                 const KeyspaceTerms& terms, ByteReader& kept, CutTalk::Kept cuts)
+                                 const KeyspaceTerms& terms, ByteReader& kept, CutTalk::Kept cuts,
+                                 EngineParts& parts)
     : link_(link),
+      intake_(parts.intake),
+      own_(parts.own),
       siblings_(siblings),
       keyspace_(link, state, terms),
       peer_(keyspace_),
-      status_(keyspace_, peer_, *kept.varint()),
-      gate_(keyspace_, peer_),
-      pusher_(keyspace_, peer_, status_, gate_, *kept.varint()),
-      sender_(keyspace_, peer_, gate_),
-      receiver_(keyspace_, peer_, status_, gate_),
-      cuts_(keyspace_, peer_, std::move(cuts)),
-      delivery_(keyspace_, peer_, gate_, pusher_) {}
+      status_(keyspace_, peer_, *kept.varint(), parts.doubts),
+      gate_(keyspace_, peer_, parts.own),
+      pusher_(keyspace_, peer_, status_, gate_, *kept.varint(), parts.delivery),
+      sender_(keyspace_, peer_, gate_, parts.sent_rounds),
+      receiver_(keyspace_, peer_, status_, gate_, parts.intake, parts.ids),
+      cuts_(keyspace_, peer_, std::move(cuts), parts.members),
+      delivery_(keyspace_, peer_, gate_, pusher_, parts.delivery, parts.turned_away) {}
 
 void KeyspaceSession::begin_equal() {
   OpenKeyspace& state = keyspace_.state;
@@ -46,7 +51,7 @@ void KeyspaceSession::begin_equal() {
   gate_.learn({state.persisted_version(), {}});
   if (!link_.is_inner() && (keyspace_.terms.here < Access::carry || state.deliveries.are_tracked())) {
     state.deliveries.note_received(link_.peer.store(), state.persisted_version());
-    link_.core.queue_events(state);  // The log may drop changes that two hubs have.
+    link_.reports.queue_events(state);  // The log may drop changes that two hubs have.
   }
   peer_.assume_equal();
 }
@@ -111,7 +116,7 @@ Result<void> KeyspaceSession::handle(const Status& status, Time now) {
   gate_.learn(*version);
   if (status.has_digests) hear_digests(status);
   if (auto handled = status_.handle(status); !handled) return handled;
-  if (keyspace_.believes()) link_.core.check_amnesia(keyspace_.state, peer_.version().known);
+  if (keyspace_.believes()) own_.check_amnesia(keyspace_.state, peer_.version().known);
   if (status.has_digests) compare(now);
   evaluate(now);
   if (!link_.is_outdated()) pusher_.tend_deliveries(now);
@@ -185,8 +190,8 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
   };
   // If the change can't be merged now, a pass brings it later, or a device sends it again.
   if (link_.is_inner()) {
-    auto taken = link_.core.receive_from_front(keyspace_.state, *mapped, link_.translator.strangers(),
-                                               link_.peer.store(), now);
+    auto taken = intake_.receive_from_front(keyspace_.state, *mapped, link_.translator.strangers(),
+                                            link_.peer.store(), now);
     if (!taken) return taken;
     meet_strangers();
   } else if (!gate_.is_surprised_by(IndexedDot{mapped->actor, last}) && gate_.may_merge() && !is_apart() &&
@@ -195,7 +200,7 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
              offered.admit(*mapped, link_.translator.strangers()) && is_within_quota()) {
     const auto origin = link_.peer.is_attached() || !keyspace_.believes() ? Origin::below : Origin::elsewhere;
     const auto applied =
-        link_.core.receive_change(keyspace_.state, *mapped, link_.translator.strangers(), origin, now);
+        intake_.receive_change(keyspace_.state, *mapped, link_.translator.strangers(), origin, now);
     if (!applied) return tl::unexpected(applied.error());
     meet_strangers();
   }

@@ -50,7 +50,7 @@ class KeyspaceSession {
   static Kept first_kept(const OpenKeyspace& state);
   // Takes the two numbers off `kept`. `siblings` is only asked for rival orders.
   KeyspaceSession(LinkContext& link, const SharedKeyspaces& siblings, OpenKeyspace& state,
-                  const KeyspaceTerms& terms, ByteReader& kept, CutTalk::Kept cuts);
+                  const KeyspaceTerms& terms, ByteReader& kept, CutTalk::Kept cuts, EngineParts& parts);
   KeyspaceSession(const KeyspaceSession&) = delete;
   KeyspaceSession& operator=(const KeyspaceSession&) = delete;
 
@@ -135,6 +135,8 @@ class KeyspaceSession {
   void report_rival();
 
   LinkContext& link_;
+  Intake& intake_;
+  OwnActors& own_;
   const SharedKeyspaces& siblings_;
   LinkedKeyspace keyspace_;
 

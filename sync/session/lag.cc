@@ -76,7 +76,8 @@ std::optional<PeerCopy> SharedKeyspaces::peer_copy(std::string_view name) {
   const Slot& slot = slots_[number];
   if (slot.state == Slot::State::unmet) return PeerCopy();
   if (slot.state == Slot::State::resting || slot.session->is_equal())
-    return PeerCopy{true, link_.engine.persisted_version(*slot.keyspace), slot.keyspace->persisted_digests()};
+    return PeerCopy{true, to_version(*slot.keyspace, slot.keyspace->persisted_version()),
+                    slot.keyspace->persisted_digests()};
   const PeerKnowledge& peer = slot.session->peer();
   PeerCopy copy{.digests = peer.digests()};
   if (peer.has_version()) copy.version = peer.version_with_ids();

@@ -3,14 +3,12 @@
 // Internal to sync/.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <utility>
 
 #include "sync/delivery/link_obstacles.h"
-#include "sync/engine_impl.h"
-#include "sync/pass/pass_slot.h"
+#include "sync/parts/admission.h"
+#include "sync/parts/open_sessions.h"
 #include "sync/session.h"
 #include "sync/session/agenda.h"
 #include "sync/session/change_translator.h"
@@ -23,31 +21,22 @@
 
 namespace syncline {
 
+struct EngineParts;
+
 struct LinkContext {
-  LinkContext(Engine& of, SessionOptions chosen, Time now = {})
-      : engine(of),
-        core(*of.impl_),
-        options(sorted(std::move(chosen))),
-        generation(core.generation),
-        began(now.monotonic),
-        outbox(sending_limits(options)),
-        requests(now.monotonic),
-        borrower(options.pass_timeout),
-        front_ticket_(is_inner() ? core.fronts.enter(*options.front) : 0) {
-    if (is_inner()) peer.limit(AccessRules({{"*", Access::write}}, ActorPrefix()));
-  }
+  LinkContext(EngineParts& parts, SessionOptions chosen, Time now = {});
 
   // Returns whether the peer is a front of this replica. What a front has says nothing about other replicas.
   bool is_inner() const { return options.front.has_value(); }
-  bool has_lost_slot() const { return is_inner() && !core.fronts.counts(*options.front, front_ticket_); }
+  bool has_lost_slot() const { return is_inner() && !fronts_.counts(*options.front, front_ticket_); }
 
   // Returns whether the peer is a device that must announce the judged prefixes of this hub.
   bool demands_records() const {
-    return !core.edits.prefixes().empty() && !options.attached && !is_inner() && !peer.is_hub();
+    return !edits.prefixes().empty() && !options.attached && !is_inner() && !peer.is_hub();
   }
   // Returns whether the peer could write here, but may only read because it would record no edits.
   bool peer_lacks_judged(std::string_view keyspace) const {
-    return demands_records() && core.edits.covers(keyspace) && !peer.judges(keyspace) &&
+    return demands_records() && edits.covers(keyspace) && !peer.judges(keyspace) &&
            peer.rules().of(keyspace) > Access::read;
   }
   Access access_of_peer(std::string_view keyspace) const {
@@ -55,15 +44,21 @@ struct LinkContext {
   }
   // Returns whether the peer is a hub that judges the keyspace, while this replica records no edits there.
   bool lacks_judged(std::string_view keyspace) const {
-    return peer.is_hub() && peer.judges(keyspace) && !core.edits.covers(keyspace);
+    return peer.is_hub() && peer.judges(keyspace) && !edits.covers(keyspace);
   }
 
   // Returns whether the engine has taken back changes that the peer may have heard of. Then the session must
   // do nothing more, also in the middle of a message.
-  bool is_outdated() const { return core.generation != generation || core.moves > 0 || has_lost_slot(); }
+  bool is_outdated() const {
+    return sessions_.generation() != generation || sessions_.is_moving() || has_lost_slot();
+  }
 
-  Engine& engine;
-  Engine::Impl& core;
+  // What most parts need of the engine. A part gets anything else from its constructor.
+  const KeyspaceTable& keyspaces;
+  const EditDesk& edits;
+  EngineReports& reports;
+  Admission& admission;
+
   const SessionOptions options;    // With sorted `keyspaces`.
   const std::uint64_t generation;  // The engine's, when the link began.
   const std::chrono::milliseconds began;
@@ -75,7 +70,6 @@ struct LinkContext {
   CountTalk counts;
   LinkObstacles obstacles;
   RequestQueue requests;
-  RelayedRequests::Cursor relayed = core.relayed.end();
   PassBorrower borrower;
   StallProbe stalls{borrower, questions, peer};
   SlowStart slow_start;
@@ -84,18 +78,8 @@ struct LinkContext {
   SessionMetrics metrics;
 
  private:
-  static SessionOptions sorted(SessionOptions chosen) {
-    std::sort(chosen.keyspaces.begin(), chosen.keyspaces.end());
-    return chosen;
-  }
-
-  static WireLimits sending_limits(const SessionOptions& chosen) {
-    constexpr std::size_t small_frame_bytes = 8 * 1024;
-    WireLimits limits = chosen.limits;
-    if (chosen.small_frames) limits.frame_bytes_max = std::min(limits.frame_bytes_max, small_frame_bytes);
-    return limits;
-  }
-
+  const OpenSessions& sessions_;
+  const FrontLinks& fronts_;
   FrontLinks::Ticket front_ticket_;
 };
 

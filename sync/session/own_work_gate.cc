@@ -42,7 +42,7 @@ void OwnWorkGate::try_open(Time now, bool is_equal) {
   }
   if (!in_doubt) return open();
   // A read-only store couldn't save moved changes.
-  if (link_.core.read_only) return;
+  if (link_.admission.is_read_only()) return;
   if (link_.peer.reads(Hello::reads_prints)) {
     state_ = State::asked;
     return link_.outbox.send(ask);
@@ -61,7 +61,7 @@ void OwnWorkGate::try_open(Time now, bool is_equal) {
 }
 
 Result<void> OwnWorkGate::compare(const Prints& prints, Time now) {
-  const auto goes = link_.core.compare_own_work(keyspace_.state, prints.known, now);
+  const auto goes = own_.compare_own_work(keyspace_.state, prints.known, now);
   if (!goes) {
     // Ask again later.
     state_ = State::unknown;
@@ -83,10 +83,11 @@ void OwnWorkGate::open() {
   if (link_.is_inner()) return;
   keyspace_.state.prints.add_own();
   // An older peer won't keep the fingerprints, so they must survive a restart here.
-  if (!link_.peer.reads(Hello::reads_prints) && !keyspace_.state.own_work.all_sent() && !link_.core.read_only)
+  if (!link_.peer.reads(Hello::reads_prints) && !keyspace_.state.own_work.all_sent() &&
+      !link_.admission.is_read_only())
     keyspace_.state.delivery.note_changed();
   note_received();
-  if (keyspace_.believes()) link_.core.check_amnesia(keyspace_.state, peer_.version().known);
+  if (keyspace_.believes()) own_.check_amnesia(keyspace_.state, peer_.version().known);
 }
 
 void OwnWorkGate::learn(const LinkVersion& peer_has) {
@@ -134,7 +135,7 @@ void OwnWorkGate::note_received() {
   keyspace_.state.writers.handle_received(peer_.version().known);
   keyspace_.state.writers.note_acknowledged(peer_.version().known);
   if (had_unsent && keyspace_.state.own_work.all_sent())
-    link_.core.queue_events(keyspace_.state);  // The log may drop them now.
+    link_.reports.queue_events(keyspace_.state);  // The log may drop them now.
 }
 
 void OwnWorkGate::handle(const AskPrints& ask) const {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sync/own/offered_changes.h"
+#include "sync/parts/own_actors.h"
 #include "sync/session/linked_keyspace.h"
 #include "sync/session/peer_knowledge.h"
 
@@ -28,8 +29,8 @@ class OwnWorkGate {
     open,     // Everything may be sent and merged.
   };
 
-  OwnWorkGate(const LinkedKeyspace& keyspace, PeerKnowledge& peer)
-      : link_(keyspace.link), keyspace_(keyspace), peer_(peer) {}
+  OwnWorkGate(const LinkedKeyspace& keyspace, PeerKnowledge& peer, OwnActors& own)
+      : link_(keyspace.link), own_(own), keyspace_(keyspace), peer_(peer) {}
 
   bool is_open() const { return state_ == State::open; }
   bool may_merge() const { return is_open() || keyspace_.state.own_work.all_sent(); }
@@ -86,6 +87,7 @@ class OwnWorkGate {
   void send_found(PrintsByActor& found, const std::vector<IndexedDot>& offered) const;
 
   LinkContext& link_;
+  OwnActors& own_;
   const LinkedKeyspace& keyspace_;
   PeerKnowledge& peer_;
 

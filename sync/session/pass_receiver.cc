@@ -29,7 +29,7 @@ std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
 
 void PassReceiver::plan(Time now) {
   const bool takes_pass = answer_own_pass(keyspace_, peer_, now) || keyspace_.takes_passes();
-  if (link_.core.takes_nothing(keyspace_.state) || !takes_pass) return want_nothing();
+  if (link_.admission.takes_nothing(keyspace_.state) || !takes_pass) return want_nothing();
   if (keyspace_.state.leaf_digests().is_distrusted() && keyspace_.believes() && peer_.has_version() &&
       !needs_.wants_repair() && is_idle())
     needs_.want_repair(link_.options.tick_interval);
@@ -85,9 +85,9 @@ bool PassReceiver::can_mend() const {
 
 void PassReceiver::handle_divergence(Time now) {
   if (!keyspace_.believes() || needs_.wants_repair() || !is_idle()) return;
-  ++link_.core.metrics.divergence_detected;
-  link_.core.notice(Notice::Kind::divergence_detected, keyspace_.state,
-                    "equal versions, unequal states: repairing");
+  ++link_.reports.metrics().divergence_detected;
+  link_.reports.notice(Notice::Kind::divergence_detected, keyspace_.state,
+                       "equal versions, unequal states: repairing");
   needs_.want_repair(link_.options.tick_interval);
   needs_.delay_repair(now.monotonic);
 }
@@ -138,7 +138,7 @@ bool PassReceiver::send_want(Time now) {
   Want want;
   want.keyspace = keyspace_.terms.mine;
   names.name_differing(persisted, names.told());
-  want.pass = id_ = link_.core.ids.next_pass();
+  want.pass = id_ = ids_.next_pass();
   want.full = wanted.full;
   add_digests(want);
   if (!wanted.chunks.empty() && !wanted.by_digests) add_resume(want, persisted);
@@ -281,7 +281,7 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
   }
   current.digests = chunk.digests;
   current.meter.expect(from_round_size(chunk.round_size));
-  auto added = link_.core.stage_chunk(keyspace_.state, current, std::move(staged), chunk.closing, now);
+  auto added = intake_.stage_chunk(keyspace_.state, current, std::move(staged), chunk.closing, now);
   if (!added) give_up(PassSlot::Chunks::drop);
   if (!added || !chunk.closing) return added;
   prints_ = gate_.take_prints();
@@ -314,7 +314,7 @@ Result<bool> PassReceiver::check_rules(const StagedChunk& staged, bool is_closin
 void PassReceiver::refuse_by_rule(const std::string& sentence) {
   if (keyspace_.believes()) return;
   const Version theirs = peer_.version_with_ids();
-  const Version ours = link_.engine.version(keyspace_.state);
+  const Version ours = to_version(keyspace_.state, keyspace_.state.version());
   for (const auto& [actor, counter] : theirs.entries())
     if (!ours.contains({actor, counter})) keyspace_.border.refuse({actor, counter}, sentence);
   link_.obstacles.say_pass(keyspace_.state.name(), LinkObstacles::OwnPass::no);
@@ -327,7 +327,7 @@ Result<void> PassReceiver::merge_slice(Time now) {
   next_slice_ = now.monotonic + Millis{1};  // Also if it can't be done: the gate may open in this very call.
   if (!can_slice()) return {};
   slot().renew(ticket_, now.monotonic);
-  const auto is_ready = link_.core.merge_slice(pass());
+  const auto is_ready = intake_.merge_slice(pass());
   if (!is_ready) return tl::unexpected(is_ready.error());
   if (*is_ready) state_ = State::merging;
   return {};
@@ -350,7 +350,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
     return Merge{.outcome = Merge::Outcome::barred};
   }
   const Digest before = state.digests().context;
-  const auto merged = link_.core.merge_pass(state, *whole, now);
+  const auto merged = intake_.merge_pass(state, *whole, now);
   // Also after an error, because the pass may be merged nevertheless.
   gate_.send_receipt(std::move(offered));
   if (!merged && merged.error().code == Errc::denied) {
@@ -418,7 +418,7 @@ PassReceiver::Millis PassReceiver::due(bool is_apart) const {
   if (!is_idle()) return link_.stalls.due(slot().renewed_at(ticket_), checked_);
   if (!keyspace_.names.peer_knows_all() || !gate_.may_merge()) return Agenda::never;
   Millis next = needs_.pass_at(link_.options.pass_grace).value_or(Agenda::never);
-  if (link_.core.takes_nothing(keyspace_.state) || is_apart) return next;
+  if (link_.admission.takes_nothing(keyspace_.state) || is_apart) return next;
   if (needs_.wants_repair()) next = std::min(next, needs_.repair_at());
   if (can_mend()) next = std::min(next, needs_.mend_at());
   return next;

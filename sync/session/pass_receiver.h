@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "sync/parts/intake.h"
 #include "sync/pass/overlaid_leaves.h"
 #include "sync/pass/pass_slot.h"
 #include "sync/session/chunk_reader.h"
@@ -48,8 +49,11 @@ class PassReceiver {
     std::uint32_t statement = 0;  // ActorNames::statement_of_peer() at the closing chunk.
   };
 
-  PassReceiver(LinkedKeyspace& keyspace, const PeerKnowledge& peer, StatusSender& status, OwnWorkGate& gate)
+  PassReceiver(LinkedKeyspace& keyspace, const PeerKnowledge& peer, StatusSender& status, OwnWorkGate& gate,
+               Intake& intake, IdSource& ids)
       : link_(keyspace.link),
+        intake_(intake),
+        ids_(ids),
         keyspace_(keyspace),
         peer_(peer),
         status_(status),
@@ -133,6 +137,8 @@ class PassReceiver {
   void missed_something(const StagedPass& missed, Time now);
 
   LinkContext& link_;
+  Intake& intake_;
+  IdSource& ids_;
   LinkedKeyspace& keyspace_;
   const PeerKnowledge& peer_;
   StatusSender& status_;

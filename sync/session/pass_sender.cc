@@ -35,7 +35,7 @@ void PassSender::begin(const Want& want, const WantedVersions& versions, Time no
   // log.
   constexpr std::uint64_t named_dots_max = 65'536;
   const bool is_large_first =
-      asked_.size() == 0 && link_.engine.persisted_version(state).size() > named_dots_max;
+      asked_.size() == 0 && state.persisted_version().since({}).size() > named_dots_max;
   const bool full = want.full || want.by_digests || is_large_first || !names_all_since(state, asked_);
   pass_ = std::make_unique<OutboundPass>(state, asked_, full, want.lost);
 }
@@ -46,8 +46,7 @@ bool PassSender::resume(const Want& want, const WantedVersions& versions) {
   // A version with strangers can't be one of ours.
   if (!want.has_resume || versions.start.strangers.size() != 0) return false;
   // A copy's pass would hide our unsent changes.
-  if (!state.own_work.all_sent() &&
-      !link_.core.sent_rounds.has(state.name(), versions.start.known, want.resume.cursor))
+  if (!state.own_work.all_sent() && !sent_rounds_.has(state.name(), versions.start.known, want.resume.cursor))
     return false;
   auto resumed = OutboundPass::resume(state, versions.base.known, versions.start.known,
                                       want.resume.from_nothing, want.resume.cursor);
@@ -105,8 +104,8 @@ bool PassSender::send_chunk(Time now) {
   // A long pass needs the log to its end, and also to continue after a partition.
   constexpr std::uint32_t long_pass_chunks = 64;
   if (chunks_ > long_pass_chunks) keyspace_.state.log_needed_until = now.monotonic + std::chrono::minutes(10);
-  link_.core.sent_rounds.note(keyspace_.state.name(), pass_->round_start(),
-                              chunk.leaves.empty() ? "" : chunk.leaves.back().leaf);
+  sent_rounds_.note(keyspace_.state.name(), pass_->round_start(),
+                    chunk.leaves.empty() ? "" : chunk.leaves.back().leaf);
   link_.outbox.send(chunk);
   return true;
 }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "sync/own/sent_rounds.h"
 #include "sync/pass/outbound_pass.h"
 #include "sync/session/linked_keyspace.h"
 #include "sync/session/own_work_gate.h"
@@ -38,8 +39,8 @@ class PassSender {
     holding_end,      // The peer may not see yet all that the pass brings. Nothing else is sent.
   };
 
-  PassSender(LinkedKeyspace& keyspace, PeerKnowledge& peer, const OwnWorkGate& gate)
-      : link_(keyspace.link), keyspace_(keyspace), peer_(peer), gate_(gate) {}
+  PassSender(LinkedKeyspace& keyspace, PeerKnowledge& peer, const OwnWorkGate& gate, SentRounds& sent_rounds)
+      : link_(keyspace.link), sent_rounds_(sent_rounds), keyspace_(keyspace), peer_(peer), gate_(gate) {}
 
   State state() const;
   bool holds_up_pushes() const { return state() == State::sending || state() == State::holding_end; }
@@ -76,6 +77,7 @@ class PassSender {
   bool send_end(const Chunk& chunk, Time now);
 
   LinkContext& link_;
+  SentRounds& sent_rounds_;
   LinkedKeyspace& keyspace_;
   PeerKnowledge& peer_;
   const OwnWorkGate& gate_;

@@ -131,7 +131,7 @@ void Pusher::tend_deliveries(Time now) {
   if (!is_tracked || link_.is_inner() || !peer_.has_version()) return;
   const LocalVersion& hub = peer_.version().known;
   const auto lacking = keyspace_.state.deliveries.note_received(link_.peer.store(), hub);
-  if (!lacking) link_.core.queue_events(keyspace_.state);  // The log may drop them now.
+  if (!lacking) link_.reports.queue_events(keyspace_.state);  // The log may drop them now.
   if (lacking && access < Access::write)
     report_refusal(*lacking,
                    link_.lacks_judged(keyspace_.state.name()) ? Obstacle::needs_judged : Obstacle::read_only);
@@ -176,7 +176,7 @@ void Pusher::tend_deliveries(Time now) {
 // The active hub gets a tick to answer about a new keyspace.
 void Pusher::look_at_other_hubs(Time now) {
   const bool is_unserved = link_.options.attached && link_.peer.gives() == Feed::Kind::none &&
-                           !link_.core.desk.has_active_hub(keyspace_.state);
+                           !delivery_.has_active_hub(keyspace_.state);
   unserved_since_ = is_unserved ? std::optional(unserved_since_.value_or(now.monotonic)) : std::nullopt;
   is_last_resort_ = unserved_since_ && now.monotonic >= *unserved_since_ + link_.options.tick_interval;
 }
@@ -251,9 +251,9 @@ void Pusher::report_refusal(std::uint64_t place, Obstacle obstacle) {
   const OpenKeyspace& state = keyspace_.state;
   const LogEntry entry = state.log()[place];
   if (state.deliveries.is_on_hub({entry.actor, entry.last()}) || !redelivery_.note_refused(place)) return;
-  link_.core.notice(Notice::Kind::change_refused, state,
-                    fmt::format("change {}: {}", to_string(Dot{state.actors()[entry.actor], entry.last()}),
-                                reason_of(obstacle)));
+  link_.reports.notice(Notice::Kind::change_refused, state,
+                       fmt::format("change {}: {}", to_string(Dot{state.actors()[entry.actor], entry.last()}),
+                                   reason_of(obstacle)));
 }
 
 }  // namespace syncline

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sync/delivery/delivery_desk.h"
 #include "sync/session/linked_keyspace.h"
 #include "sync/session/own_work_gate.h"
 #include "sync/session/peer_knowledge.h"
@@ -29,8 +30,9 @@ class Pusher {
 
   // Log entries before `cursor` need no push.
   Pusher(LinkedKeyspace& keyspace, PeerKnowledge& peer, StatusSender& status, const OwnWorkGate& gate,
-         std::uint64_t cursor)
+         std::uint64_t cursor, DeliveryDesk& delivery)
       : link_(keyspace.link),
+        delivery_(delivery),
         keyspace_(keyspace),
         peer_(peer),
         status_(status),
@@ -79,6 +81,7 @@ class Pusher {
   void report_refusal(std::uint64_t place, Obstacle obstacle);
 
   LinkContext& link_;
+  DeliveryDesk& delivery_;
   LinkedKeyspace& keyspace_;
   PeerKnowledge& peer_;
   StatusSender& status_;

@@ -75,9 +75,10 @@ Result<void> Session::Impl::on(const Hello& hello, Time now) {
   const auto half = static_cast<std::ptrdiff_t>(link.peer.node().size() / 2);
   if (link.peer.node() != link.options.node &&
       std::equal(link.peer.node().begin(), link.peer.node().begin() + half, link.options.node.begin()))
-    link.core.events.add(Notice{Notice::Kind::store_copied,
-                                {},
-                                hello.address.empty() ? "at an unknown address" : "at " + hello.address});
+    link.reports.events().add(
+        Notice{Notice::Kind::store_copied,
+               {},
+               hello.address.empty() ? "at an unknown address" : "at " + hello.address});
   decoder.accept_all();
   link.outbox.encode_for(hello, link.options.compress);
   link.outbox.emit(PeerGreeted{hello.node, hello.address, hello.attached});
@@ -127,7 +128,7 @@ Result<void> Session::Impl::on(const Bye& bye, Time) {
   state = State::closed;
   refusals.end();
   const bool is_denied = bye.code == static_cast<std::uint16_t>(Errc::denied) && announcer.lists_heard() == 0;
-  if (is_denied && link.options.attached) link.core.desk.note_denied();
+  if (is_denied && link.options.attached) parts.delivery.note_denied();
   return failure(Errc::closed, "the peer closed the connection: " + bye.reason);
 }
 

@@ -18,13 +18,13 @@ bool Session::Impl::ask(std::string_view keyspace, std::string_view leaf, std::s
       request.size() > Ask::bytes_max)
     return false;
   OpenKeyspace& asked = each->keyspace().state;
-  Ask fresh{each->keyspace().terms.mine, asked.actors()[link.core.writer(asked)], std::string(leaf),
+  Ask fresh{each->keyspace().terms.mine, asked.actors()[parts.own.writer(asked)], std::string(leaf),
             std::string(request)};
   return link.requests.add(each->number(), std::move(fresh));
 }
 
 bool Session::Impl::send_ask(Time now) {
-  while (const auto asked = link.core.relayed.poll(link.options.front, link.relayed)) {
+  while (const auto asked = parts.relayed.poll(link.options.front, relayed)) {
     const KeyspaceSession* const about = shared.find(asked->keyspace);
     if (about == nullptr) continue;
     about->keyspace().wake();
@@ -54,10 +54,10 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) 
   const bool may_ask =
       each.keyspace().terms.peer >= Access::write && is_own && (!judge || judge->may_write_at(ask.leaf));
   const Asked asked{keyspace.name(), ask.asker, ask.leaf, ask.bytes};
-  const bool taken =
-      may_ask && link.requests.admit(now.monotonic) && !link.core.read_only && link.core.events.add(asked);
+  const bool taken = may_ask && link.requests.admit(now.monotonic) && !link.admission.is_read_only() &&
+                     link.reports.events().add(asked);
   if (!taken) ++link.metrics.asks_dropped;
-  if (taken && !link.core.fronts.empty()) link.core.relayed.add(link.options.front, asked);
+  if (taken && !parts.fronts.empty()) parts.relayed.add(link.options.front, asked);
   return {};
 }
 

@@ -14,8 +14,7 @@ namespace syncline {
 bool LinkedKeyspace::is_rival(std::uint32_t actor) const {
   if (!is_stranger(actor) || !is_agreed(state.name())) return false;
   const ActorId& order = names.strangers().id_of(actor);
-  return is_common_actor(order) &&
-         (state.version() != LocalVersion() || link.core.admission.abandoned_orders.contains(order));
+  return is_common_actor(order) && (state.version() != LocalVersion() || link.admission.is_abandoned(order));
 }
 
 bool SharedKeyspaces::has_rival(const OpenKeyspace* agreed) const {
@@ -30,13 +29,13 @@ bool SharedKeyspaces::has_rival(const OpenKeyspace* agreed) const {
 bool KeyspaceSession::is_apart() const {
   const std::string& name = keyspace_.state.name();
   if (is_agreed(name)) return siblings_.has_rival(&keyspace_.state);
-  return has_votes(name) && siblings_.has_rival(link_.core.keyspaces.find(agreed_by(name)));
+  return has_votes(name) && siblings_.has_rival(link_.keyspaces.find(agreed_by(name)));
 }
 
 void KeyspaceSession::report_rival() {
   receiver_.want_nothing();
   if (!is_agreed(keyspace_.state.name()) || std::exchange(is_rival_reported_, true)) return;
-  link_.core.notice(
+  link_.reports.notice(
       Notice::Kind::founded_twice, keyspace_.state,
       "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "
       "run `syncline rejoin` where the wrong order is");

@@ -5,41 +5,35 @@
 
 namespace syncline {
 
-Session::Impl::Impl(Engine& engine, SessionOptions options, Time now)
-    : link(engine, std::move(options), now),
-      decoder(link.options.limits),
-      shared(link),
-      announcer(link, shared, grants),
-      beacons(link, shared),
-      refusals(link, shared, announcer),
-      in_engine(link.core.sessions.insert(link.core.sessions.end(), this)) {
+Session::Impl::Impl(Engine& of, SessionOptions options, Time now)
+    : engine(of), link(parts, std::move(options), now), decoder(link.options.limits) {
   Hello hello;
   hello.cluster = link.options.cluster;
   hello.node = link.options.node;
   hello.address = link.options.address;
   // Without this replica's prefixes, the peer can't tell which keyspaces it may hand over.
-  const KeyspacePrefixes& held = link.core.admission.holding.prefixes();
+  const KeyspacePrefixes& held = link.admission.holding().prefixes();
   hello.guards_drops = !held.is_narrow() || (held.fit_message() && link.options.keyspaces.empty());
   hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
                 Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
                 Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops | Hello::reads_beacons |
                 Hello::reads_features;
   hello.attached = link.options.attached;
-  hello.has_waiting = hello.attached && link.core.names.writes_as && link.core.desk.has_waiting();
+  hello.has_waiting = hello.attached && parts.names.writes_as && parts.delivery.has_waiting();
   link.outbox.send(hello);
 }
 
 Session::Impl::~Impl() {
-  link.core.sessions.erase(in_engine);
+  parts.sessions.remove(in_engine);
   beacons.end();
   grants.end();
   refusals.end();
   // A new generation has reset what the keyspaces know of links, and let_go() no longer follows them.
-  if (link.core.generation == link.generation) shared.end();
+  if (parts.sessions.generation() == link.generation) shared.end();
 }
 
 void Session::Impl::let_go(OpenKeyspace& keyspace) {
-  if (link.core.generation != link.generation || announcer.withdraw(keyspace)) return;
+  if (parts.sessions.generation() != link.generation || announcer.withdraw(keyspace)) return;
   static_cast<void>(close(Errc::closed, "a keyspace was dropped: connect again"));
 }
 

@@ -15,12 +15,12 @@
 #pragma once
 
 #include <cstdint>
-#include <list>
 #include <string>
 #include <string_view>
 
 #include "sync/delivery/refusal_talk.h"
 #include "sync/grants/grant_talk.h"
+#include "sync/parts/engine_parts.h"
 #include "sync/rules/rules_talk.h"
 #include "sync/session.h"
 #include "sync/session/beacon_talk.h"
@@ -34,7 +34,7 @@ struct Session::Impl final : KeyspaceUser {
   // greeting -> open -> closed, or greeting -> closed
   enum class State : std::uint8_t { greeting, open, closed };
 
-  Impl(Engine& engine, SessionOptions options, Time now);
+  Impl(Engine& of, SessionOptions options, Time now);
   ~Impl();
 
   void let_go(OpenKeyspace& keyspace) override;
@@ -99,16 +99,19 @@ struct Session::Impl final : KeyspaceUser {
   Result<Loan> lend(std::string_view keyspace);
 
   State state = State::greeting;
+  Engine& engine;
+  EngineParts& parts = EngineParts::of(engine);
   LinkContext link;
   Decoder decoder;
-  GrantTalk grants{link};
-  SharedKeyspaces shared;
-  KeyspaceAnnouncer announcer;
-  BeaconTalk beacons;
-  RefusalTalk refusals;
-  rules::RulesTalk write_rules{link};
-  std::unique_ptr<FileMessage> file_message;     // Waits for take_file_message().
-  std::list<KeyspaceUser*>::iterator in_engine;  // Its entry in the engine's sessions.
+  GrantTalk grants{link, engine, parts.grants, parts.own};
+  SharedKeyspaces shared{link, parts};
+  KeyspaceAnnouncer announcer{link, shared, grants, engine, parts.grants};
+  BeaconTalk beacons{link, shared, parts.beacons};
+  RefusalTalk refusals{link, shared, announcer, parts.delivery, parts.turned_away, parts.work.changes};
+  rules::RulesTalk write_rules{link, parts.write_rules, parts.grants};
+  std::unique_ptr<FileMessage> file_message;  // Waits for take_file_message().
+  RelayedRequests::Cursor relayed = parts.relayed.end();
+  OpenSessions::Entry in_engine = parts.sessions.add(*this);  // Its entry in the engine's sessions.
 };
 
 }  // namespace syncline

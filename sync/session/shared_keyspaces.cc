@@ -5,13 +5,15 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "sync/parts/engine_parts.h"
 
 namespace syncline {
 
-SharedKeyspaces::SharedKeyspaces(LinkContext& link)
+SharedKeyspaces::SharedKeyspaces(LinkContext& link, EngineParts& parts)
     : link_(link),
-      changes_seen_(link.core.work.changes.end()),
-      members_seen_(link.core.members.revision()),
+      parts_(parts),
+      changes_seen_(parts_.work.changes.end()),
+      members_seen_(parts_.members.revision()),
       ticks_(link.options.tick_interval) {}
 
 void SharedKeyspaces::end() {
@@ -57,10 +59,10 @@ void SharedKeyspaces::share(OpenKeyspace& state, const KeyspaceLists::Match& mat
   }
   if (!link_.is_inner()) {
     if (std::min(match.access, state.deliveries.access()) < Access::write)
-      link_.core.edits.note_missing_option(state.name(),
-                                           match.access < Access::write && link_.lacks_judged(state.name()));
-    link_.core.note_access(state, match.access);
-    state.deliveries.set_device(link_.options.attached && link_.core.names.writes_as);
+      parts_.edits.note_missing_option(state.name(),
+                                       match.access < Access::write && link_.lacks_judged(state.name()));
+    parts_.own.note_access(state, match.access);
+    state.deliveries.set_device(link_.options.attached && parts_.names.writes_as);
   }
   // The hub's reason for not serving the keyspace has ended.
   if (link_.peer.is_hub()) link_.obstacles.set_heard(state.name(), 0);
@@ -128,8 +130,8 @@ KeyspaceSession& SharedKeyspaces::open(std::uint32_t number) {
 KeyspaceSession& SharedKeyspaces::open_slot(Slot& slot) {
   KeyspaceSession::Kept kept = std::exchange(slot.kept, {});
   ByteReader in(kept.bytes);
-  slot.session =
-      std::make_unique<KeyspaceSession>(link_, *this, *slot.keyspace, slot.terms, in, std::move(kept.cuts));
+  slot.session = std::make_unique<KeyspaceSession>(link_, *this, *slot.keyspace, slot.terms, in,
+                                                   std::move(kept.cuts), parts_);
   if (std::exchange(slot.state, Slot::State::open) == Slot::State::resting) {
     slot.session->unpack(in, tick_part(*slot.keyspace) != slot.counted);
   } else {
@@ -148,7 +150,7 @@ bool SharedKeyspaces::rest(KeyspaceSession& each) {
 }
 
 std::uint32_t SharedKeyspaces::number_of(std::string_view name) const {
-  const OpenKeyspace* const state = link_.core.keyspaces.find(name);
+  const OpenKeyspace* const state = link_.keyspaces.find(name);
   return state == nullptr ? KeyspaceLists::none : lists_.at_place(state->place);
 }
 
@@ -213,10 +215,10 @@ void SharedKeyspaces::schedule(KeyspaceSession& each) {
 
 void SharedKeyspaces::look_for_changes() {
   collect_expired();
-  const std::uint64_t members = link_.core.members.revision();
+  const std::uint64_t members = parts_.members.revision();
   if (std::exchange(members_seen_, members) != members)
     for (std::uint32_t number = 0; number < slots_.size(); ++number) link_.agenda.call(number);
-  ChangeOrder& changes = link_.core.work.changes;
+  ChangeOrder& changes = parts_.work.changes;
   if (changes_seen_ == changes.end()) return;
   // Looking at a keyspace may note another change, which the next call sees.
   absl::InlinedVector<std::uint32_t, 8> changed;

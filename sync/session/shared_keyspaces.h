@@ -31,7 +31,7 @@ class SharedKeyspaces {
  public:
   using Millis = std::chrono::milliseconds;
 
-  explicit SharedKeyspaces(LinkContext& link);
+  SharedKeyspaces(LinkContext& link, EngineParts& parts);
   // Leaves all keyspaces to other links.
   void end();
 
@@ -149,6 +149,7 @@ class SharedKeyspaces {
   void doubt(bool silent);
 
   LinkContext& link_;
+  EngineParts& parts_;
   KeyspaceLists lists_;
   std::deque<Slot> slots_;                   // By number.
   absl::btree_set<std::uint32_t> restless_;  // Those that aren't at rest. Looked at with each tick.

@@ -20,8 +20,7 @@ bool StatusSender::send(Time now) {
   acks_.resume([this](std::uint32_t actor) { return has_all_of(actor); });
   Status status;
   status.keyspace = keyspace_.terms.mine;
-  if (link_.core.doubts.cover(keyspace_.state.name()) ||
-      link_.core.admission.holding.is_dropping(keyspace_.state.name()))
+  if (doubts_.cover(keyspace_.state.name()) || link_.admission.holding().is_dropping(keyspace_.state.name()))
     status.answer_in_doubt = link_.questions.take_answer_in_doubt(keyspace_.terms.number);
   status.answer = link_.questions.take_answer(keyspace_.terms.number);
   if (status.answer != 0 || status.answer_in_doubt != 0) request(Reason::tell);

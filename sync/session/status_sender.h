@@ -31,8 +31,9 @@ class StatusSender {
   };
 
   // `passes_seen` is how many passes on disk the peer needn't hear of.
-  StatusSender(LinkedKeyspace& keyspace, const PeerKnowledge& peer, std::uint64_t passes_seen)
-      : link_(keyspace.link), keyspace_(keyspace), peer_(peer), passes_seen_(passes_seen) {}
+  StatusSender(LinkedKeyspace& keyspace, const PeerKnowledge& peer, std::uint64_t passes_seen,
+               const Doubts& doubts)
+      : link_(keyspace.link), doubts_(doubts), keyspace_(keyspace), peer_(peer), passes_seen_(passes_seen) {}
 
   void request(Reason reason) { reason_ = std::max(reason_, reason); }
   bool is_requested() const { return reason_ != Reason::none; }
@@ -87,6 +88,7 @@ class StatusSender {
   void put_acknowledgements(Status& status, Time now);
 
   LinkContext& link_;
+  const Doubts& doubts_;
   LinkedKeyspace& keyspace_;
   const PeerKnowledge& peer_;
 

@@ -2,7 +2,6 @@
 
 #include <deque>
 
-#include "sync/engine_impl.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/live_views.h"
 
@@ -59,39 +58,6 @@ sequence::Index& OpenIndexes::write(const KeyspaceState& keyspace, std::string_v
 
 void OpenIndexes::drop_written() {
   cache_.drop_if([this](const void*, const Entry& entry) { return entry.change == change_; });
-}
-
-// ---- engine ----
-
-void Engine::runs_of(const KeyspaceState& keyspace, std::string_view value, std::vector<DotRun>& runs) const {
-  read_runs(value, keyspace.actors(), runs);
-}
-
-Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std::string_view object) const {
-  Result<void> scanned;
-  const auto scan_pages = [&](std::string_view prefix, const sequence::PageVisit& visit) {
-    std::vector<DotRun> runs;
-    scanned = scan_prefix(keyspace, prefix, prefix, [&](std::string_view leaf, std::string_view value) {
-      if (!leaf.starts_with(prefix)) return false;
-      read_runs(value, keyspace.actors(), runs);
-      visit(leaf, runs);
-      return true;
-    });
-  };
-  PersistedReads& reads = impl_->persisted;
-  if (reads.is_on &&
-      (impl_->scratch.open || keyspace.leaves().has_pending(object) || keyspace.is_showing_pass())) {
-    if (!reads.index || reads.keyspace != &keyspace || reads.object != object)
-      reads.index = sequence::Index::build(object, std::cref(scan_pages));
-    reads.keyspace = scanned ? &keyspace : nullptr;
-    reads.object = object;
-    if (scanned) return &*reads.index;
-    return tl::unexpected(scanned.error());
-  }
-  const sequence::Index& found = keyspace.indexes().read(keyspace, object, std::cref(scan_pages));
-  if (scanned) return &found;
-  keyspace.indexes().forget(keyspace);
-  return tl::unexpected(scanned.error());
 }
 
 }  // namespace syncline

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "crdt/leaf_key.h"
+#include "sync/parts/engine_parts.h"
 #include "sync/pass/pass_slot.h"
 #include "sync/session/pass_receiver.h"
 #include "sync/session/pass_sender.h"
@@ -111,7 +112,8 @@ TEST(Outbox, SendsWithheldFramesBehindThoseThatCameMeanwhile) {
 
 // The parts of one keyspace on one link.
 struct Roles {
-  Roles(Engine& engine, KeyspaceState& state) : link(engine, {}), keyspace(link, opened(state), {}) {
+  Roles(Engine& engine, KeyspaceState& state)
+      : parts(EngineParts::of(engine)), link(parts, {}), keyspace(link, opened(state), {}) {
     decoder.accept_all();
   }
 
@@ -131,14 +133,15 @@ struct Roles {
     sent<Status>();
   }
 
+  EngineParts& parts;
   LinkContext link;
   LinkedKeyspace keyspace;
   PeerKnowledge peer{keyspace};
-  StatusSender status{keyspace, peer, 0};
-  OwnWorkGate gate{keyspace, peer};
-  Pusher pusher{keyspace, peer, status, gate, 0};
-  PassSender sender{keyspace, peer, gate};
-  PassReceiver receiver{keyspace, peer, status, gate};
+  StatusSender status{keyspace, peer, 0, parts.doubts};
+  OwnWorkGate gate{keyspace, peer, parts.own};
+  Pusher pusher{keyspace, peer, status, gate, 0, parts.delivery};
+  PassSender sender{keyspace, peer, gate, parts.sent_rounds};
+  PassReceiver receiver{keyspace, peer, status, gate, parts.intake, parts.ids};
   Decoder decoder;
   Decoded last;
 };

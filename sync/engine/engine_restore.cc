@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "fmt/core.h"
-#include "sync/engine_impl.h"
+#include "sync/engine/engine_impl.h"
 
 namespace syncline {
 
@@ -21,8 +21,9 @@ Result<void> Engine::Impl::restore(Head head) {
     if (const auto restored = keyspace->restore(stored); !restored)
       return failure(restored.error().code,
                      fmt::format("keyspace \"{}\": {}", stored.name, restored.error().detail));
-    if (!stored.actors.empty()) admission.quotas.restore_keyspace(stored.actors.front());
-    queue_events(keyspaces.add(std::move(keyspace)));  // The limit of the log may be lower than before.
+    if (!stored.actors.empty()) admission.restore_keyspace(stored.actors.front());
+    reports.queue_events(
+        keyspaces.add(std::move(keyspace)));  // The limit of the log may be lower than before.
   }
   return {};
 }
@@ -45,7 +46,7 @@ Result<void> Engine::restore_logs(std::vector<KeyspaceLog> logs) {
   for (const auto& keyspace : impl_->keyspaces.all()) {
     std::vector<LogRecord> none;
     if (keyspace->log().expects_older()) static_cast<void>(keyspace->restore_log(none));
-    impl_->queue_events(*keyspace);
+    impl_->reports.queue_events(*keyspace);
   }
   return {};
 }

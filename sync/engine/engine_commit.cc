@@ -8,7 +8,7 @@
 #include "sync/agreed/names.h"
 #include "sync/edits/edit_record.h"
 #include "sync/edits/edit_recorder.h"
-#include "sync/engine_impl.h"
+#include "sync/engine/engine_impl.h"
 #include "sync/rules/own_change.h"
 #include "sync/seed.h"
 #include "sync/state/key_head.h"
@@ -16,8 +16,9 @@
 namespace syncline {
 
 Transaction Engine::begin(KeyspaceState& keyspace, Time now) {
-  const std::uint32_t self =
-      opened(keyspace).self() != ActorTable::none ? opened(keyspace).self() : impl_->writer(opened(keyspace));
+  const std::uint32_t self = opened(keyspace).self() != ActorTable::none
+                                 ? opened(keyspace).self()
+                                 : impl_->own.writer(opened(keyspace));
   return begin_as(keyspace, keyspace.actors()[self], impl_->clock.next_present(now.wall));
 }
 
@@ -216,7 +217,9 @@ bool is_small(const RowView& row, const EngineOptions& options) {
 
 }  // namespace
 
-Result<void> Engine::Impl::check_limits(bool is_writer) const {
+Result<void> Engine::check_limits(bool is_writer) const {
+  const TransactionScratch& scratch = impl_->scratch;
+  const EngineOptions& options = impl_->options;
   if (scratch.error) return tl::unexpected(*scratch.error);
   const std::size_t row_bytes = is_writer ? 16 : 0;
   std::size_t rows = 0;
@@ -250,7 +253,7 @@ Result<void> Engine::Impl::check_limits(bool is_writer) const {
     if (!breach && documents < rows.size()) breach = judge->check(rows.subspan(documents));
     if (scratch.error) return false;  // A document couldn't be read.
     if (!breach) continue;
-    ++metrics.updates_forbidden;
+    ++reports.metrics().updates_forbidden;
     scratch.error = Error{Errc::denied, std::move(breach->sentence)};
     return false;
   }
@@ -289,8 +292,8 @@ Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, 
   const bool has_runs = row.count > 1 || has_range(row.removed);
   keyspace.changes.apply_one_row({self, first, open.hlc_, dependencies, {&row, 1}, has_runs}, Origin::here,
                                  leaf);
-  ++impl_->metrics.changes_local;
-  impl_->queue_events(keyspace);
+  ++impl_->reports.metrics().changes_local;
+  impl_->reports.queue_events(keyspace);
   impl_->work.indexes.end_change(true);
   return Version::up_to({open.self_, first + row.count - 1});
 }
@@ -299,7 +302,7 @@ Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, 
   const OpenKeyspace& keyspace = opened(*open.keyspace_);
   if (const auto allowed = check_access(keyspace, impl_->options, impl_->edits); !allowed)
     return tl::unexpected(allowed.error());
-  if (const auto checked = impl_->check_limits(access(keyspace) < Access::carry); !checked)
+  if (const auto checked = check_limits(access(keyspace) < Access::carry); !checked)
     return tl::unexpected(checked.error());
   return apply(open, Origin::here);
 }
@@ -321,8 +324,8 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
     const ChangeView change{self, first.counter, open.hlc_, dependencies, scratch.rows, has_runs};
     if (const auto applied = keyspace.changes.apply(change, origin, scratch.known); !applied)
       return tl::unexpected(applied.error());
-    ++impl_->metrics.changes_local;
-    impl_->queue_events(keyspace);
+    ++impl_->reports.metrics().changes_local;
+    impl_->reports.queue_events(keyspace);
   }
   impl_->work.indexes.end_change(true);
   return Version::up_to({open.self_, keyspace.version()[self]});
@@ -350,12 +353,12 @@ Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
     return tl::unexpected(allowed.error());
   if (const auto applied = opened(keyspace).changes.apply_seed(seed); !applied)
     return tl::unexpected(applied.error());
-  ++impl_->metrics.changes_local;
+  ++impl_->reports.metrics().changes_local;
   // Changes of peers may wait for the seed. They stay while own work hasn't been compared with a peer's. If
   // one of them can't be applied now, a pass brings it.
   if (opened(keyspace).own_work.all_sent() || opened(keyspace).own_work.has_link())
-    static_cast<void>(impl_->drain(opened(keyspace)));
-  impl_->queue_events(opened(keyspace));
+    static_cast<void>(impl_->intake.drain(opened(keyspace)));
+  impl_->reports.queue_events(opened(keyspace));
   return version;
 }
 

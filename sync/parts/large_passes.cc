@@ -1,8 +1,8 @@
-// Decides which passes leave memory, and drives their merging and the tidying after it.
+// Decides which passes leave memory, and drives their merging.
 #include <algorithm>
 #include <utility>
 
-#include "sync/engine_impl.h"
+#include "sync/parts/intake.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/pass/staging_area.h"
 
@@ -22,28 +22,21 @@ std::size_t count_removals(const OpenKeyspace& keyspace, const StagedPass& pass,
   return pass.full ? ours - std::min(ours, live) : std::min(ours, absent);
 }
 
-bool can_tidy(const KeyspaceState* keyspace) {
-  return opened(*keyspace).passes.slot().merge() == nullptr &&
-         !keyspace->leaves().staging_area()->is_waiting();
-}
-
 }  // namespace
 
-// ---- the engine's part for sessions ----
-
-Result<void> Engine::Impl::stage_chunk(OpenKeyspace& keyspace, StagedPass& pass, StagedChunk chunk,
-                                       bool is_closing, Time now) {
+Result<void> Intake::stage_chunk(OpenKeyspace& keyspace, StagedPass& pass, StagedChunk chunk, bool is_closing,
+                                 Time now) {
   constexpr std::size_t removed_leaf_bytes = 1'024;  // A guess.
   if (pass.merge != nullptr && is_closing && pass.merge->fits(chunk)) return pass.merge->check_version();
   pass.merge.reset();
-  PassRoom& room = work.passes;
+  PassRoom& room = room_;
   const std::size_t bytes = pass.bytes + chunk.memory_bytes();
   pass.counted = room.count(pass.is_spilled() ? 0 : bytes);
   const bool spills = pass.is_spilled() || room.is_exceeded_by(bytes) ||
                       (is_closing && room.staging() != nullptr &&
                        count_removals(keyspace, pass, chunk) > room.memory_bytes() / removed_leaf_bytes);
   if (spills) pass.spill();
-  if ((spills ? pass.bytes : bytes) + pass.actors.memory_bytes() > options.staged_bytes_max) {
+  if ((spills ? pass.bytes : bytes) + pass.actors.memory_bytes() > options_.staged_bytes_max) {
     const Error why{Errc::limit, "the pass is larger than EngineOptions::staged_bytes_max: raise it"};
     keyspace.passes.begin_pause(why, now.monotonic);
     return tl::unexpected(why);
@@ -62,10 +55,9 @@ Result<void> Engine::Impl::stage_chunk(OpenKeyspace& keyspace, StagedPass& pass,
 }
 
 // The keyspace learns the actors now, because hidden leaves have its indices.
-Result<void> Engine::Impl::begin_slices(OpenKeyspace& keyspace, StagedPass& pass, StagedChunk closing,
-                                        Time now) {
+Result<void> Intake::begin_slices(OpenKeyspace& keyspace, StagedPass& pass, StagedChunk closing, Time now) {
   const std::uint32_t actors_before = keyspace.actors().size();
-  const std::uint64_t stamp_limit = Hlc::limit_after(Hlc::from_wall(now.wall), options.drift_max);
+  const std::uint64_t stamp_limit = Hlc::limit_after(Hlc::from_wall(now.wall), options_.drift_max);
   auto merge =
       std::make_shared<SlicedMerge>(keyspace, keyspace.deliveries, pass, std::move(closing), stamp_limit);
   auto checked = merge->check_version();
@@ -80,7 +72,7 @@ Result<void> Engine::Impl::begin_slices(OpenKeyspace& keyspace, StagedPass& pass
   return {};
 }
 
-Result<bool> Engine::Impl::merge_slice(StagedPass& pass) {
+Result<bool> Intake::merge_slice(StagedPass& pass) {
   // One slice at a time in all keyspaces, because each stays in memory until it is on disk.
   if (awaits_slice()) return false;
   auto is_ready = pass.merge->step();
@@ -88,40 +80,11 @@ Result<bool> Engine::Impl::merge_slice(StagedPass& pass) {
   return is_ready;
 }
 
-bool Engine::Impl::awaits_slice() const {
+bool Intake::awaits_slice() const {
   const auto is_waiting = [](const KeyspaceState* user) {
     return user->leaves().staging_area()->is_waiting();
   };
-  return std::any_of(work.passes.users().begin(), work.passes.users().end(), is_waiting);
-}
-
-// ---- the engine's interface ----
-
-bool Engine::awaits_slice() const { return impl_->awaits_slice(); }
-
-bool Engine::is_untidy() const {
-  const auto& users = impl_->work.passes.users();
-  return std::any_of(users.begin(), users.end(), can_tidy);
-}
-
-Result<void> Engine::tidy() {
-  const auto& users = impl_->work.passes.users();
-  const auto user = std::find_if(users.begin(), users.end(), can_tidy);
-  if (user == users.end()) return {};
-  KeyspaceState& keyspace = **user;
-  const auto has_tidied = keyspace.tidy_slice();
-  if (!has_tidied) return tl::unexpected(has_tidied.error());
-  if (*has_tidied) return {};
-  keyspace.close_staging();
-  return {};
-}
-
-std::vector<PassProgress> Engine::passes(Time now) const {
-  std::vector<PassProgress> all;
-  for (const auto& keyspace : impl_->keyspaces.all())
-    if (auto progress = keyspace->passes.progress(now.monotonic)) all.push_back(std::move(*progress));
-  std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.keyspace < b.keyspace; });
-  return all;
+  return std::any_of(room_.users().begin(), room_.users().end(), is_waiting);
 }
 
 }  // namespace syncline

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sync/engine_impl.h"
+#include "sync/engine/engine_impl.h"
 
 namespace syncline {
 namespace {
@@ -10,13 +10,19 @@ namespace {
 // Sorts keyspaces in records and notices.
 bool precedes(const KeyspaceState* a, const KeyspaceState* b) { return a->name() < b->name(); }
 
+bool can_tidy(const KeyspaceState* keyspace) {
+  return opened(*keyspace).passes.slot().merge() == nullptr &&
+         !keyspace->leaves().staging_area()->is_waiting();
+}
+
 }  // namespace
+
+bool Engine::has_unrecorded_drops() const { return !impl_->records.dropped.empty(); }
 
 bool Engine::has_record() const {
   const std::vector<KeyspaceState*>& parts = impl_->work.unrecorded;
-  return !impl_->records.dropped.empty() ||
-         std::any_of(parts.begin(), parts.end(),
-                     [](const KeyspaceState* part) { return part->has_record(); });
+  return has_unrecorded_drops() || std::any_of(parts.begin(), parts.end(),
+                                               [](const KeyspaceState* part) { return part->has_record(); });
 }
 
 bool Engine::is_persisted(const KeyspaceState& keyspace) const { return !keyspace.has_unpersisted(); }
@@ -58,35 +64,63 @@ void Engine::handle_persisted(std::uint64_t sequence) {
   for (KeyspaceState* const keyspace : keyspaces) {
     if (keyspace == impl_->trial.keyspace) impl_->trial.is_stored = true;
     if (opened(*keyspace).handle_persisted(sequence)) {
-      --impl_->moves;
-      impl_->begin_sessions_anew();  // Sessions that began since the move told peers the old version.
+      impl_->sessions.end_move();
+      impl_->sessions.invalidate();  // Sessions that began since the move told peers the old version.
     }
-    impl_->queue_events(opened(*keyspace));
+    impl_->reports.queue_events(opened(*keyspace));
   }
 }
 
 void Engine::handle_failed(const Error& error) { impl_->fail_commit(error); }
 
 void Engine::Impl::fail_commit(const Error& error) {
-  ++metrics.commits_failed;
+  ++reports.metrics().commits_failed;
   told.note_failed_commit();
-  ++generation;
-  moves = 0;
   for (const PendingRecords::InFlight& record :
        std::exchange(records.in_flight, {}))  // Still on disk: drop them later.
     records.dropped.insert(records.dropped.end(), record.dropped.begin(), record.dropped.end());
   std::vector<OpenKeyspace*> undone;
   for (const auto& keyspace : keyspaces.all()) {
     keyspace->passes.handle_failed(error);
-    keyspace->end_sessions();
     if (keyspace->has_unpersisted()) undone.push_back(keyspace.get());
   }
+  sessions.end_all_moves();
+  sessions.invalidate();
   std::sort(undone.begin(), undone.end(), precedes);
   for (OpenKeyspace* const keyspace : undone) {
     keyspace->undo();
-    desk.forget(*keyspace);
-    notice(Notice::Kind::commit_failed, *keyspace, to_string(error));
+    delivery.forget(*keyspace);
+    reports.notice(Notice::Kind::commit_failed, *keyspace, to_string(error));
   }
+}
+
+// ---- passes on disk ----
+
+bool Engine::awaits_slice() const { return impl_->intake.awaits_slice(); }
+
+bool Engine::is_untidy() const {
+  const auto& users = impl_->work.passes.users();
+  return std::any_of(users.begin(), users.end(), can_tidy);
+}
+
+Result<void> Engine::tidy() {
+  const auto& users = impl_->work.passes.users();
+  const auto user = std::find_if(users.begin(), users.end(), can_tidy);
+  if (user == users.end()) return {};
+  KeyspaceState& keyspace = **user;
+  const auto has_tidied = keyspace.tidy_slice();
+  if (!has_tidied) return tl::unexpected(has_tidied.error());
+  if (*has_tidied) return {};
+  keyspace.close_staging();
+  return {};
+}
+
+std::vector<PassProgress> Engine::passes(Time now) const {
+  std::vector<PassProgress> all;
+  for (const auto& keyspace : impl_->keyspaces.all())
+    if (auto progress = keyspace->passes.progress(now.monotonic)) all.push_back(std::move(*progress));
+  std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.keyspace < b.keyspace; });
+  return all;
 }
 
 }  // namespace syncline

@@ -6,19 +6,14 @@
 #include "crdt/leaf_key.h"
 #include "fmt/core.h"
 #include "sync/agreed/names.h"
-#include "sync/engine_impl.h"
+#include "sync/engine/engine_impl.h"
 #include "sync/keyspace/log_cutting.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/state/live_views.h"
 
 namespace syncline {
 
-Engine::Impl::Impl(EngineOptions options_, LeafSource* source_)
-    : options(std::move(options_)),
-      source(source_),
-      clock(options.drift_max),
-      ids(options.entropy),
-      events(options.events_max) {
+Engine::Impl::Impl(const EngineOptions& chosen, LeafSource* source_) : EngineParts(chosen), source(source_) {
   scratch.drift_max = options.drift_max;
   scratch.edit_desk = &edits;
   const std::size_t wanted =
@@ -33,75 +28,6 @@ std::unique_ptr<OpenKeyspace> Engine::Impl::make_keyspace(std::string name) {
   return std::make_unique<OpenKeyspace>(std::move(name), options, source, work, names, fronts);
 }
 
-// The store of a device remembers its name, so that a purge keeps its changes even before it has met a hub.
-void Engine::Impl::note_named_writer(OpenKeyspace& keyspace) const {
-  if (is_local_keyspace(keyspace.name()) || !names.writes_as || names.is_hub ||
-      keyspace.deliveries.are_tracked())
-    return;
-  keyspace.deliveries.set_device(true);
-  keyspace.note_unrecorded();
-}
-
-std::uint32_t Engine::Impl::writer(OpenKeyspace& keyspace) {
-  if (keyspace.self() == ActorTable::none) {
-    keyspace.writers.write_as(keyspace.actors().intern(ids.draw_writer(names.writes_as)));
-    note_named_writer(keyspace);
-  }
-  return keyspace.self();
-}
-
-void Engine::Impl::notice(Notice::Kind kind, const KeyspaceState& keyspace, std::string detail) {
-  events.add(Notice{kind, keyspace.name(), std::move(detail)});
-}
-
-void Engine::Impl::report_clock(const KeyspaceState& keyspace, std::string_view dot, std::uint64_t stamp,
-                                Time now) {
-  ++metrics.clock_drift;
-  notice(Notice::Kind::clock_drift, keyspace,
-         fmt::format("{} is {} ms ahead of this clock", dot, (Hlc::to_wall(stamp) - now.wall).count()));
-}
-
-void Engine::Impl::report_lost(const KeyspaceState& keyspace) {
-  const std::vector<std::string> lost = keyspace.leaves().take_lost();
-  if (lost.empty()) return;
-  for (const std::string& leaf : lost) {
-    ++metrics.leaves_lost;
-    notice(Notice::Kind::leaf_lost, keyspace, describe_leaf(leaf));
-  }
-  OpenKeyspace& damaged = *keyspaces.all()[opened(keyspace).place];
-  damaged.mender.note_lost();
-  damaged.note_change();  // Sessions ask peers for them.
-}
-
-void Engine::Impl::queue_events(OpenKeyspace& keyspace) {
-  if (!work.losing.empty()) report_lost(keyspace);
-  if (keyspace.feed().is_watched()) {
-    for (LeavesChanged& touched : keyspace.feed().take())
-      if (!touched.leaves.empty() || !touched.raised.empty() || !touched.lowered.empty() ||
-          touched.is_too_large)
-        events.add(std::move(touched));
-  } else if (keyspace.feed().size() > 0) {
-    keyspace.feed().take();  // The last watch ended before these were on disk. A later one mustn't get them.
-  }
-  // Cuts a little more than needed, so that a full log isn't cut again for each change.
-  const auto with_room = [](std::size_t bytes) { return bytes - bytes / 1'024; };
-  if (keyspace.log().bytes() > options.log_bytes_max)
-    cut_log(keyspace, with_room(options.log_bytes_max), with_room(options.log_unsent_bytes_max));
-}
-
-// commit() refuses changes long before those that wait for a hub reach their limit here. So only changes of
-// others can fill the log so far, while a hub refuses ours.
-void Engine::Impl::cut_log(OpenKeyspace& keyspace, std::size_t bytes, std::size_t unsent_bytes) {
-  const std::size_t undelivered_bytes = 2 * std::min(options.log_unsent_bytes_max, SIZE_MAX / 2);
-  // Such a device may never get a hub. If it does, a pass brings what the log has dropped.
-  constexpr std::size_t unshared_bytes_max = std::size_t{2} << 20;
-  if (options.has_one_hub && keyspace.writers.is_unshared())
-    unsent_bytes = std::min(unsent_bytes, unshared_bytes_max);
-  metrics.log_cut += cut_log_to(keyspace, bytes, unsent_bytes, undelivered_bytes);
-  if (const std::uint64_t lost = keyspace.deliveries.take_lost(); lost > 0)
-    notice(Notice::Kind::delivery_lost, keyspace, fmt::format("{} changes stay on this replica only", lost));
-}
-
 Engine::Engine(EngineOptions options) : Engine(std::make_unique<Impl>(std::move(options), nullptr)) {}
 Engine::Engine(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Engine::~Engine() = default;
@@ -109,7 +35,7 @@ Engine::~Engine() = default;
 Result<KeyspaceState*> Engine::open_keyspace(std::string_view name) {
   if (KeyspaceState* known = find_keyspace(name)) return known;
   auto added = add_keyspace(name);
-  if (added) impl_->admission.holding.note_opened(name);
+  if (added) impl_->admission.holding().note_opened(name);
   return added;
 }
 
@@ -124,11 +50,11 @@ Result<KeyspaceState*> Engine::add_keyspace(std::string_view name) {
                    "there are already EngineOptions::keyspaces_max keyspaces: drop one, or raise the limit");
   auto keyspace = impl_->make_keyspace(std::string(name));
   keyspace->stability.take_members(impl_->members.of(name));
-  impl_->desk.note_news(*keyspace);
+  impl_->delivery.note_news(*keyspace);
   impl_->grants.note_opened_or_dropped(name);
   OpenKeyspace& added = impl_->keyspaces.add(std::move(keyspace));
   if (const auto grant = impl_->grants.entry(name); grant && grant->access == Access::read)
-    impl_->note_access(added, Access::read);
+    impl_->own.note_access(added, Access::read);
   return &added;
 }
 
@@ -155,7 +81,7 @@ bool Engine::end_trial(bool keeps) {
   const auto [keyspace, is_stored] = std::exchange(impl_->trial, {});
   if (keyspace == nullptr) return false;
   if (keeps || is_stored) {
-    impl_->admission.holding.note_opened(keyspace->name());
+    impl_->admission.holding().note_opened(keyspace->name());
     return true;
   }
   if (impl_->work.listener != nullptr) impl_->work.listener->note_discard(keyspace->name());
@@ -177,20 +103,19 @@ std::vector<std::string> Engine::keyspace_names() const {
 Result<void> Engine::drop_keyspace(std::string_view name) {
   OpenKeyspace* const keyspace = impl_->keyspaces.find(name);
   if (keyspace == nullptr) return failure(Errc::invalid_argument, "no keyspace of that name");
-  for (KeyspaceUser* const session : impl_->sessions) session->let_go(*keyspace);
+  impl_->sessions.note_drop(*keyspace);
   keyspace->writers.retire_lent();
   if (impl_->source != nullptr) impl_->records.dropped.push_back(keyspace->name());
   if (impl_->work.listener != nullptr) impl_->work.listener->note_drop(keyspace->name());
   impl_->work.forget(*keyspace, keyspace->leaves());
   for (PendingRecords::InFlight& record : impl_->records.in_flight) std::erase(record.keyspaces, keyspace);
-  impl_->admission.holding.note_dropped(name);
+  impl_->admission.holding().note_dropped(name);
   impl_->beacons.table().forget(name);
-  impl_->desk.forget(*keyspace);
+  impl_->delivery.forget(*keyspace);
   impl_->grants.note_opened_or_dropped(name);
   impl_->keyspaces.remove(*keyspace);
   // This replica no longer has what it acknowledged, so it must count as another member from now on.
   retire_member_id();
-  ++impl_->drops;
   return {};
 }
 
@@ -245,7 +170,7 @@ std::optional<ActorId> Engine::own_actor(const KeyspaceState& keyspace) const {
 }
 
 ActorId Engine::reserve_actor(KeyspaceState& keyspace) {
-  return keyspace.actors()[impl_->writer(opened(keyspace))];
+  return keyspace.actors()[impl_->own.writer(opened(keyspace))];
 }
 
 KeyspaceRecord Engine::head_record(KeyspaceState& keyspace) const {
@@ -264,10 +189,6 @@ KeyspaceRecord Engine::head_record(KeyspaceState& keyspace) const {
                   opened(keyspace).deliveries.to_bytes();
   record.log = LogPurge(opened(keyspace), impl_->names).kept();
   return record;
-}
-
-std::uint64_t Engine::pending(const KeyspaceState& keyspace) const {
-  return opened(keyspace).writers.pending();
 }
 
 std::optional<std::uint64_t> Engine::made_at(const KeyspaceState& keyspace, const Dot& dot) const {
@@ -293,7 +214,7 @@ Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keys
 
 Doubts& Engine::doubts() { return impl_->doubts; }
 
-bool Engine::holds(std::string_view name) const { return impl_->admission.holding.covers(name); }
+bool Engine::holds(std::string_view name) const { return impl_->admission.holding().covers(name); }
 
 Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) const {
   DigestPair pair;
@@ -322,8 +243,8 @@ std::size_t Engine::leaf_memory_bytes(const KeyspaceState& keyspace) const {
 }
 std::size_t Engine::log_bytes(const KeyspaceState& keyspace) const { return keyspace.log().bytes(); }
 void Engine::cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unsent) {
-  impl_->cut_log(opened(keyspace), bytes,
-                 keeps_unsent ? std::max(bytes, impl_->options.log_unsent_bytes_max) : bytes);
+  impl_->reports.cut_log(opened(keyspace), bytes,
+                         keeps_unsent ? std::max(bytes, impl_->options.log_unsent_bytes_max) : bytes);
 }
 void Engine::watch(KeyspaceState& keyspace, bool on) { keyspace.feed().watch(on); }
 void Engine::watch_only(KeyspaceState& keyspace, std::shared_ptr<const WatchedLeaves> leaves) {
@@ -363,11 +284,11 @@ Result<ScrubProgress> Engine::scrub(KeyspaceState& keyspace, std::size_t leaves_
   const auto scrubbed = keyspace.scrub(leaves_max);
   impl_->report_lost(keyspace);
   if (!scrubbed) return tl::unexpected(scrubbed.error());
-  impl_->metrics.leaves_scrubbed += scrubbed->leaves;
+  impl_->reports.metrics().leaves_scrubbed += scrubbed->leaves;
   if (scrubbed->unsound) {
-    ++impl_->metrics.divergence_detected;
-    impl_->notice(Notice::Kind::divergence_detected, keyspace,
-                  "some leaves aren't what was written: repairing them with a peer");
+    ++impl_->reports.metrics().divergence_detected;
+    impl_->reports.notice(Notice::Kind::divergence_detected, keyspace,
+                          "some leaves aren't what was written: repairing them with a peer");
   }
   return ScrubProgress{scrubbed->leaves, scrubbed->finished, !scrubbed->unsound};
 }
@@ -376,15 +297,15 @@ std::vector<std::string> Engine::lost_leaves(const KeyspaceState& keyspace) cons
   return keyspace.leaves().lost().list();
 }
 
-void Engine::set_read_only(bool on) { impl_->read_only = on; }
-std::uint64_t Engine::generation() const { return impl_->generation + impl_->drops; }
+void Engine::set_read_only(bool on) { impl_->admission.set_read_only(on); }
+std::uint64_t Engine::generation() const { return impl_->sessions.generation() + impl_->sessions.drops(); }
 void Engine::hold(std::vector<std::string> prefixes, std::size_t keyspaces_max) {
-  impl_->admission.holding = HeldKeyspaces(std::move(prefixes), keyspaces_max);
-  for (const auto& keyspace : impl_->keyspaces.all()) impl_->admission.holding.note_opened(keyspace->name());
+  impl_->admission.holding() = HeldKeyspaces(std::move(prefixes), keyspaces_max);
+  for (const auto& keyspace : impl_->keyspaces.all())
+    impl_->admission.holding().note_opened(keyspace->name());
 }
-HeldKeyspaces& Engine::holding() { return impl_->admission.holding; }
-bool Engine::is_hub() const { return impl_->names.is_hub; }
-std::uint64_t Engine::news() const { return impl_->news; }
+HeldKeyspaces& Engine::holding() { return impl_->admission.holding(); }
+std::uint64_t Engine::news() const { return impl_->reports.news(); }
 
 std::uint64_t Engine::for_each_changed(std::uint64_t since, absl::FunctionRef<void(std::string_view)> visit) {
   ChangeOrder& changes = impl_->work.changes;
@@ -394,45 +315,55 @@ std::uint64_t Engine::for_each_changed(std::uint64_t since, absl::FunctionRef<vo
 }
 
 bool Engine::pause_intake(const std::string& keyspace, bool is_paused) {
-  if (!impl_->admission.holding.set_paused(keyspace, is_paused)) return false;
+  if (!impl_->admission.holding().set_paused(keyspace, is_paused)) return false;
   if (OpenKeyspace* const found = impl_->keyspaces.find(keyspace)) found->note_change();
   return true;
 }
 
-bool Engine::has_events() const { return !impl_->events.empty() || !impl_->work.losing.empty(); }
+bool Engine::has_events() const { return !impl_->reports.events().empty() || !impl_->work.losing.empty(); }
 
 std::optional<EngineEvent> Engine::poll_event() {
   for (const LeafStore* const leaves : std::exchange(impl_->work.losing, {}))
     impl_->report_lost(*find_keyspace(leaves->keyspace()));
-  return impl_->events.poll();
+  return impl_->reports.events().poll();
 }
 
 const EngineMetrics& Engine::metrics() const {
-  impl_->metrics.changes_waiting = impl_->work.changes_waiting;
-  return impl_->metrics;
+  impl_->reports.metrics().changes_waiting = impl_->work.changes_waiting;
+  return impl_->reports.metrics();
 }
 
 const EngineOptions& Engine::options() const { return impl_->options; }
 
-void Engine::declare_hub() { impl_->names.is_hub = true; }
+void Engine::runs_of(const KeyspaceState& keyspace, std::string_view value, std::vector<DotRun>& runs) const {
+  read_runs(value, keyspace.actors(), runs);
+}
 
-std::uint64_t Engine::purge() {
-  Impl& impl = *impl_;
-  std::uint64_t kept = 0;
-  bool ends_sessions = false;
-  for (const auto& keyspace : impl.keyspaces.all()) {
-    if (keyspace->log().expects_older()) {
-      kept += keyspace->log().end();
-      continue;
-    }
-    const bool is_renumbered = LogPurge(*keyspace, impl.names).run();
-    if (is_renumbered && !keyspace->in_memory()) ++impl.moves;
-    ends_sessions = ends_sessions || is_renumbered || !keyspace->passes.slot().is_free();
-    if (keyspace->passes.slot().parked() != nullptr) keyspace->passes.clear_stored();
-    kept += keyspace->log().end() - keyspace->log().begin();
+Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std::string_view object) const {
+  Result<void> scanned;
+  const auto scan_pages = [&](std::string_view prefix, const sequence::PageVisit& visit) {
+    std::vector<DotRun> runs;
+    scanned = scan_prefix(keyspace, prefix, prefix, [&](std::string_view leaf, std::string_view value) {
+      if (!leaf.starts_with(prefix)) return false;
+      read_runs(value, keyspace.actors(), runs);
+      visit(leaf, runs);
+      return true;
+    });
+  };
+  PersistedReads& reads = impl_->persisted;
+  if (reads.is_on &&
+      (impl_->scratch.open || keyspace.leaves().has_pending(object) || keyspace.is_showing_pass())) {
+    if (!reads.index || reads.keyspace != &keyspace || reads.object != object)
+      reads.index = sequence::Index::build(object, std::cref(scan_pages));
+    reads.keyspace = scanned ? &keyspace : nullptr;
+    reads.object = object;
+    if (scanned) return &*reads.index;
+    return tl::unexpected(scanned.error());
   }
-  if (ends_sessions) impl.begin_sessions_anew();
-  return kept;
+  const sequence::Index& found = keyspace.indexes().read(keyspace, object, std::cref(scan_pages));
+  if (scanned) return &found;
+  keyspace.indexes().forget(keyspace);
+  return tl::unexpected(scanned.error());
 }
 
 }  // namespace syncline

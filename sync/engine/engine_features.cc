@@ -1,0 +1,174 @@
+// The engine's calls for names, fronts, purges and members.
+#include <algorithm>
+
+#include "fmt/core.h"
+#include "sync/engine/engine_impl.h"
+#include "sync/keyspace/log_cutting.h"
+
+namespace syncline {
+
+EngineParts& EngineParts::of(Engine& engine) { return *engine.impl_; }
+Beacons& Engine::beacons() { return impl_->beacons; }
+DeliveryDesk& Engine::delivery_desk() { return impl_->delivery; }
+EditDesk& Engine::edit_desk() { return impl_->edits; }
+bool Engine::records_edits(std::string_view keyspace) const { return impl_->edits.covers(keyspace); }
+GrantDesk& Engine::grants() { return impl_->grants; }
+ToldFacts& Engine::told() { return impl_->told; }
+rules::RulesDesk& Engine::rules_desk() { return impl_->write_rules; }
+
+// ---- own work and fronts ----
+
+Result<void> Engine::write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former,
+                              const std::vector<std::string>& kept) {
+  return impl_->own.write_as(prefix, now, std::move(former), kept);
+}
+
+void Engine::declare_hub() { impl_->names.is_hub = true; }
+
+bool Engine::is_hub() const { return impl_->names.is_hub; }
+
+std::uint64_t Engine::purge() {
+  Impl& impl = *impl_;
+  std::uint64_t kept = 0;
+  bool ends_sessions = false;
+  for (const auto& keyspace : impl.keyspaces.all()) {
+    if (keyspace->log().expects_older()) {
+      kept += keyspace->log().end();
+      continue;
+    }
+    const bool is_renumbered = LogPurge(*keyspace, impl.names).run();
+    if (is_renumbered) impl.sessions.begin_move(*keyspace);
+    ends_sessions = ends_sessions || is_renumbered || !keyspace->passes.slot().is_free();
+    if (keyspace->passes.slot().parked() != nullptr) keyspace->passes.clear_stored();
+    kept += keyspace->log().end() - keyspace->log().begin();
+  }
+  if (ends_sessions) impl.sessions.invalidate();
+  return kept;
+}
+
+std::uint64_t Engine::pending(const KeyspaceState& keyspace) const {
+  return opened(keyspace).writers.pending();
+}
+
+Access Engine::access(const KeyspaceState& keyspace) const { return opened(keyspace).deliveries.access(); }
+
+std::vector<Dot> Engine::refused(const KeyspaceState& keyspace) const {
+  std::vector<Dot> dots;
+  if (opened(keyspace).deliveries.access() >= Access::write) return dots;
+  for (std::uint64_t number = keyspace.log().begin(); number < keyspace.log().end(); ++number) {
+    const LogEntry entry = keyspace.log()[number];
+    if (opened(keyspace).deliveries.is_open(entry))
+      dots.push_back({keyspace.actors()[entry.actor], entry.last()});
+  }
+  return dots;
+}
+
+Result<bool> Engine::can_continue(const KeyspaceState& keyspace, const Loan& loan,
+                                  std::uint64_t store) const {
+  if (!keyspace.in_memory())
+    return failure(Errc::invalid_argument, "only a replica in memory can borrow an actor");
+  const auto borrowed = opened(keyspace).own_work.borrowed_at();
+  if (!borrowed && !keyspace.version().since({}).empty())
+    return failure(Errc::invalid_argument,
+                   fmt::format("keyspace \"{}\" has data that didn't come from a keeper: borrow before the "
+                               "first write",
+                               keyspace.name()));
+  if (!borrowed) return true;
+  // Another front may have had the slot in between.
+  return keyspace.actors()[opened(keyspace).self()] == loan.actor &&
+         (loan.version.counter(loan.actor) == *borrowed || loan.last_front == store);
+}
+
+void Engine::borrow(KeyspaceState& keyspace, const Loan& loan) {
+  impl_->write_rules.assume_terms(loan.terms);
+  if (opened(keyspace).own_work.borrowed_at()) return;
+  opened(keyspace).own_work.borrow(keyspace.actors().intern(loan.actor), loan.version.counter(loan.actor));
+  opened(keyspace).deliveries.set_access(
+      Access::write);  // A keeper takes no pass, so the log must keep each change.
+}
+
+std::uint64_t Engine::pending_changes(const KeyspaceState& keyspace) const {
+  const RecentLog& log = keyspace.log();
+  std::uint64_t changes = 0;
+  for (const IndexedRange& range : opened(keyspace).writers.pending_dots()) {
+    for (std::uint64_t counter = range.counter; counter <= range.last().counter; ++changes) {
+      const auto entry = log.find(range.actor, counter);
+      counter = entry ? entry->last() + 1 : range.last().counter + 1;
+    }
+  }
+  return changes;
+}
+
+bool Engine::is_moving() const { return impl_->sessions.is_moving(); }
+
+std::vector<RefusedWork> Engine::turned_away(Time now) const {
+  std::vector<RefusedWork> all = impl_->turned_away.list(now.monotonic);
+  std::erase_if(all, [this](const RefusedWork& work) {
+    const OpenKeyspace* const keyspace = impl_->keyspaces.find(work.keyspace);
+    return !work.keyspace.empty() && (keyspace == nullptr || !keyspace->delivery.keeps_failing());
+  });
+  return all;
+}
+
+// ---- members ----
+
+void Engine::set_members(MemberList members) { set_members_with_shares(std::move(members), {}); }
+
+void Engine::set_members_with_shares(MemberList members, std::map<ActorId, MemberShare> shares) {
+  if (!impl_->members.set(std::move(members), std::move(shares))) return;
+  for (const auto& keyspace : impl_->keyspaces.all())
+    keyspace->stability.take_members(impl_->members.of(keyspace->name()));
+}
+
+const MemberList& Engine::members() const { return impl_->members.all(); }
+
+const MemberList& Engine::members_of(const KeyspaceState& keyspace) const {
+  return opened(keyspace).stability.members();
+}
+
+void Engine::retire_member_id() {
+  if (OpenKeyspace* list = impl_->keyspaces.find(members_keyspace)) list->writers.forget_self();
+}
+
+void Engine::acknowledge(KeyspaceState& keyspace, Time now) {
+  impl_->members.acknowledge(opened(keyspace), now);
+}
+
+Version Engine::stable_version(const KeyspaceState& keyspace) const {
+  Version version;
+  for (const IndexedDot& entry : opened(keyspace).stability.stable().since({}))
+    version.raise(keyspace.actors()[entry.actor], entry.counter);
+  return version;
+}
+
+Version Engine::collectable_version(const KeyspaceState& keyspace) const {
+  if (!keyspace.version().includes(opened(keyspace).stability.acknowledgements().stable_heard)) return {};
+  return stable_version(keyspace);
+}
+
+bool Engine::is_stable(const KeyspaceState& keyspace, const Version& version) const {
+  const LocalVersion& stable = opened(keyspace).stability.stable();
+  if (opened(keyspace).stability.members().empty()) return false;
+  return std::all_of(version.entries().begin(), version.entries().end(), [&](const Version::Entry& entry) {
+    const std::uint32_t actor = keyspace.actors().find(entry.first);
+    return actor != ActorTable::none && stable[actor] >= entry.second;
+  });
+}
+
+std::optional<std::chrono::milliseconds> Engine::stability_age(const KeyspaceState& keyspace,
+                                                               Time now) const {
+  if (!opened(keyspace).stability.closed_at()) return std::nullopt;
+  if (opened(keyspace).stability.stable().includes(keyspace.persisted_version()))
+    return std::chrono::milliseconds(0);
+  return now.monotonic - *opened(keyspace).stability.closed_at();
+}
+
+std::vector<std::size_t> Engine::unacknowledged(const KeyspaceState& keyspace) const {
+  std::vector<std::size_t> places;
+  const Acknowledgements& known = opened(keyspace).stability.acknowledgements();
+  for (std::size_t place = 0; known.is_open() && place < opened(keyspace).stability.members().size(); ++place)
+    if (!known.has(place)) places.push_back(place);
+  return places;
+}
+
+}  // namespace syncline

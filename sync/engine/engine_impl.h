@@ -1,0 +1,63 @@
+// The inside of the engine. Internal to sync/engine/.
+#pragma once
+
+#include <deque>
+
+#include "crdt/sequence/index_cache.h"
+#include "sync/parts/engine_parts.h"
+#include "sync/transaction_scratch.h"
+
+namespace syncline {
+
+// Records that the store hasn't confirmed yet.
+struct PendingRecords {
+  struct InFlight {
+    std::uint64_t sequence = 0;
+    std::vector<KeyspaceState*> keyspaces;  // Sorted by name.
+    std::vector<std::string> dropped;       // The names of keyspaces that it drops.
+  };
+  std::deque<InFlight> in_flight;
+  std::vector<std::string> dropped;  // Dropped keyspaces that the next record must name.
+  std::uint64_t sequence = 0;        // Of the newest record.
+};
+
+// What Engine::show_persisted() needs.
+struct PersistedReads {
+  bool is_on = false;
+  // The index of one text or list as it is on disk, because the shared indexes follow newer changes.
+  const KeyspaceState* keyspace = nullptr;
+  std::string object;
+  std::optional<sequence::Index> index;
+};
+
+inline bool is_keyspace_name(std::string_view name) { return !name.empty() && name.size() <= 1024; }
+
+struct Engine::Impl : EngineParts {
+  Impl(const EngineOptions& chosen, LeafSource* source);
+  Result<void> restore(Head head);
+  std::unique_ptr<OpenKeyspace> make_keyspace(std::string name);
+  void report_lost(const KeyspaceState& keyspace) {
+    reports.report_lost(*keyspaces.all()[opened(keyspace).place]);
+  }
+  void fail_commit(const Error& error);
+
+  // Returns whether write rules bind the open transaction: those of this replica, or of a caller.
+  bool is_judged(const OpenKeyspace& keyspace) {
+    return write_rules.judge_in(keyspace) != nullptr || scratch.judge != nullptr;
+  }
+  // Returns false if these rules forbid a row. The transaction then has the error.
+  bool obeys_rules(const OpenKeyspace& keyspace, const Transaction& open, std::span<const RowView> rows);
+  // Adds the edit record to the open transaction if its keyspace is judged.
+  void record_if_judged(const OpenKeyspace& keyspace, Transaction& open);
+
+  LeafSource* source;
+  struct Trial {
+    OpenKeyspace* keyspace = nullptr;
+    bool is_stored = false;  // A record of it is on disk.
+  } trial;                   // See Engine::begin_trial().
+  PendingRecords records;
+  PersistedReads persisted;
+  TransactionScratch scratch;
+};
+
+}  // namespace syncline

@@ -1,0 +1,45 @@
+// Puts together the parts that all keyspaces and sessions of an engine share. Only code that builds other
+// parts sees this whole, and gives each of them what it uses. Internal to sync/.
+#pragma once
+
+#include "sync/beacons/beacons.h"
+#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/turned_away.h"
+#include "sync/grants/grant_desk.h"
+#include "sync/own/relayed_requests.h"
+#include "sync/parts/intake.h"
+#include "sync/parts/listed_members.h"
+
+namespace syncline {
+
+struct EngineParts {
+  explicit EngineParts(const EngineOptions& chosen) : options(chosen) {}
+  static EngineParts& of(Engine& engine);
+
+  const EngineOptions options;
+  Hlc clock{options.drift_max};
+  IdSource ids{options.entropy};
+  KeyspaceWork work;
+  OwnNames names;
+  FrontLinks fronts;
+  KeyspaceTable keyspaces;
+  EngineReports reports{options, work};
+  OpenSessions sessions{keyspaces};
+  SentRounds sent_rounds;
+  RelayedRequests relayed;
+  ListedMembers members{options, reports};
+  Doubts doubts;
+  Admission admission{options, keyspaces, reports};
+  Beacons beacons{keyspaces, work.changes, ids};
+  DeliveryDesk delivery{keyspaces, work.changes, names, options.stores_pending};
+  TurnedAway turned_away;
+  ToldFacts told;
+  GrantDesk grants{told};
+  EditDesk edits{told};
+  rules::RulesDesk write_rules{told, names, edits};
+  Lending lending{clock, ids, names, reports};
+  OwnActors own{options, clock, ids, names, keyspaces, reports, sessions, sent_rounds, lending};
+  Intake intake{options, clock, work.passes, reports, admission, own, edits, write_rules};
+};
+
+}  // namespace syncline

@@ -1,0 +1,60 @@
+#include "sync/parts/engine_reports.h"
+
+#include "crdt/hlc.h"
+#include "fmt/core.h"
+#include "sync/keyspace/log_cutting.h"
+
+namespace syncline {
+
+void EngineReports::notice(Notice::Kind kind, const KeyspaceState& keyspace, std::string detail) {
+  events_.add(Notice{kind, keyspace.name(), std::move(detail)});
+}
+
+void EngineReports::report_clock(const KeyspaceState& keyspace, std::string_view dot, std::uint64_t stamp,
+                                 Time now) {
+  ++metrics_.clock_drift;
+  notice(Notice::Kind::clock_drift, keyspace,
+         fmt::format("{} is {} ms ahead of this clock", dot, (Hlc::to_wall(stamp) - now.wall).count()));
+}
+
+void EngineReports::report_lost(OpenKeyspace& keyspace) {
+  const std::vector<std::string> lost = keyspace.leaves().take_lost();
+  if (lost.empty()) return;
+  for (const std::string& leaf : lost) {
+    ++metrics_.leaves_lost;
+    notice(Notice::Kind::leaf_lost, keyspace, describe_leaf(leaf));
+  }
+  keyspace.mender.note_lost();
+  keyspace.note_change();  // Sessions ask peers for them.
+}
+
+void EngineReports::queue_events(OpenKeyspace& keyspace) {
+  if (!work_.losing.empty()) report_lost(keyspace);
+  if (keyspace.feed().is_watched()) {
+    for (LeavesChanged& touched : keyspace.feed().take())
+      if (!touched.leaves.empty() || !touched.raised.empty() || !touched.lowered.empty() ||
+          touched.is_too_large)
+        events_.add(std::move(touched));
+  } else if (keyspace.feed().size() > 0) {
+    keyspace.feed().take();  // The last watch ended before these were on disk. A later one mustn't get them.
+  }
+  // Cuts a little more than needed, so that a full log isn't cut again for each change.
+  const auto with_room = [](std::size_t bytes) { return bytes - bytes / 1'024; };
+  if (keyspace.log().bytes() > options_.log_bytes_max)
+    cut_log(keyspace, with_room(options_.log_bytes_max), with_room(options_.log_unsent_bytes_max));
+}
+
+// commit() refuses changes long before those that wait for a hub reach their limit here. So only changes of
+// others can fill the log so far, while a hub refuses ours.
+void EngineReports::cut_log(OpenKeyspace& keyspace, std::size_t bytes, std::size_t unsent_bytes) {
+  const std::size_t undelivered_bytes = 2 * std::min(options_.log_unsent_bytes_max, SIZE_MAX / 2);
+  // Such a device may never get a hub. If it does, a pass brings what the log has dropped.
+  constexpr std::size_t unshared_bytes_max = std::size_t{2} << 20;
+  if (options_.has_one_hub && keyspace.writers.is_unshared())
+    unsent_bytes = std::min(unsent_bytes, unshared_bytes_max);
+  metrics_.log_cut += cut_log_to(keyspace, bytes, unsent_bytes, undelivered_bytes);
+  if (const std::uint64_t lost = keyspace.deliveries.take_lost(); lost > 0)
+    notice(Notice::Kind::delivery_lost, keyspace, fmt::format("{} changes stay on this replica only", lost));
+}
+
+}  // namespace syncline

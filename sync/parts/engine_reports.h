@@ -1,0 +1,36 @@
+// What an engine tells its caller: events, notices and metrics. Internal to sync/.
+#pragma once
+
+#include "sync/event_queue.h"
+#include "sync/keyspace/open_keyspace.h"
+
+namespace syncline {
+
+class EngineReports {
+ public:
+  EngineReports(const EngineOptions& options, const KeyspaceWork& work) : options_(options), work_(work) {}
+
+  EventQueue& events() { return events_; }
+  EngineMetrics& metrics() { return metrics_; }
+  // See Engine::news().
+  std::uint64_t news() const { return news_; }
+  void note_news() { ++news_; }
+  void notice(Notice::Kind kind, const KeyspaceState& keyspace, std::string detail);
+  // Reports that the change or write with this dot has a timestamp that is too far ahead.
+  void report_clock(const KeyspaceState& keyspace, std::string_view dot, std::uint64_t stamp, Time now);
+  // Reports leaves that turned out to be lost.
+  void report_lost(OpenKeyspace& keyspace);
+  // Queues the events of a keyspace, and cuts its log to the limit.
+  void queue_events(OpenKeyspace& keyspace);
+  // Like cut_log_to(). Counts and reports what was dropped.
+  void cut_log(OpenKeyspace& keyspace, std::size_t bytes, std::size_t unsent_bytes);
+
+ private:
+  const EngineOptions& options_;
+  const KeyspaceWork& work_;
+  EventQueue events_{options_.events_max};
+  EngineMetrics metrics_;
+  std::uint64_t news_ = 0;
+};
+
+}  // namespace syncline

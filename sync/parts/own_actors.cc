@@ -1,0 +1,121 @@
+#include "sync/parts/own_actors.h"
+
+#include <algorithm>
+
+#include "fmt/core.h"
+#include "sync/keyspace/taking_back.h"
+
+namespace syncline {
+namespace {
+
+constexpr const char* name_of(Access access) {
+  constexpr const char* names[] = {"nothing", "only read", "read and write", "read, write and carry"};
+  return names[static_cast<std::size_t>(access)];
+}
+
+// Drops the change that a move has just made from the log if it is too large for a push.
+void leave_to_pass(OpenKeyspace& keyspace, std::size_t bytes_max) {
+  const auto number = keyspace.log().find_number(keyspace.self(), 1);
+  if (!number || keyspace.log()[*number].size() <= bytes_max) return;
+  keyspace.prints.add_own();
+  keyspace.truncate_log(*number);
+}
+
+}  // namespace
+
+// The store of a device remembers its name, so that a purge keeps its changes even before it has met a hub.
+void OwnActors::note_named_writer(OpenKeyspace& keyspace) const {
+  if (is_local_keyspace(keyspace.name()) || !names_.writes_as || names_.is_hub ||
+      keyspace.deliveries.are_tracked())
+    return;
+  keyspace.deliveries.set_device(true);
+  keyspace.note_unrecorded();
+}
+
+std::uint32_t OwnActors::writer(OpenKeyspace& keyspace) {
+  if (keyspace.self() == ActorTable::none) {
+    keyspace.writers.write_as(keyspace.actors().intern(ids_.draw_writer(names_.writes_as)));
+    note_named_writer(keyspace);
+  }
+  return keyspace.self();
+}
+
+Result<void> OwnActors::write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former,
+                                 const std::vector<std::string>& kept) {
+  names_.wrote_as = std::move(former);
+  if (names_.writes_as == prefix) return {};
+  names_.writes_as = prefix;
+  for (const auto& each : keyspaces_.all()) {
+    OpenKeyspace& keyspace = *each;
+    if (is_local_keyspace(keyspace.name())) continue;
+    if (std::binary_search(kept.begin(), kept.end(), keyspace.name())) continue;
+    const auto& unsent = keyspace.own_work.unsent();
+    const bool moves = std::any_of(unsent.begin(), unsent.end(), [&](const OwnWork::Unsent& stretch) {
+      return !keyspace.writers.is_mine_now(stretch.actor);
+    });
+    if (moves) {
+      const auto moved =
+          TakingBack(keyspace).run(keyspace.log().begin(), ids_.draw_writer(prefix),
+                                   clock_.next_present(now.wall), names_.is_hub ? 0 : SIZE_MAX);
+      if (!moved) return tl::unexpected(moved.error());
+      if (!names_.is_hub) leave_to_pass(keyspace, options_.change_bytes_max);
+      reports_.metrics().changes_moved += *moved;
+      sessions_.begin_move(keyspace);
+      sessions_.invalidate();
+      reports_.queue_events(keyspace);
+    } else if (keyspace.self() != ActorTable::none && !keyspace.writers.is_mine_now(keyspace.self())) {
+      keyspace.writers.forget_self();
+    }
+    if (keyspace.self() != ActorTable::none) note_named_writer(keyspace);
+  }
+  return {};
+}
+
+void OwnActors::check_amnesia(OpenKeyspace& keyspace, const LocalVersion& peer) {
+  if (keyspace.own_work.borrowed_at()) return;  // The keeper watches over the actor.
+  lending_.check_lent(keyspace, peer);
+  if (keyspace.self() == ActorTable::none || peer[keyspace.self()] == 0) return;
+  if (peer[keyspace.self()] <= keyspace.version()[keyspace.self()]) return;
+  if (!keyspace.own_work.all_sent()) return;  // compare_own_work() decides about these.
+  reports_.notice(
+      Notice::Kind::amnesia, keyspace,
+      "a peer has " + to_string(Dot{keyspace.actors()[keyspace.self()], peer[keyspace.self()]}) +
+          " of our actor, which this store never wrote: from now on it writes under a fresh actor");
+  keyspace.writers.forget_self();
+  // If the other store has a copy of this memory, it would draw the same ids.
+  ids_.diverge(clock_.last());
+}
+
+Result<bool> OwnActors::compare_own_work(OpenKeyspace& keyspace, const std::vector<Prints::Known>& theirs,
+                                         Time now) {
+  if (keyspace.log().expects_older())
+    return failure(Errc::storage,
+                   "can't compare changes with the peer, because the recent log can't be read");
+  const auto conflict = keyspace.prints.find_conflict(theirs);
+  if (!conflict) return true;
+  // The other store may be a copy of our memory, and would draw the same ids.
+  ids_.diverge(keyspace.prints.newest_own());
+  const ActorId fresh = ids_.draw_writer(names_.writes_as);
+  const auto moved = TakingBack(keyspace).run(*conflict, fresh, clock_.next_present(now.wall));
+  if (!moved) return tl::unexpected(moved.error());
+  reports_.metrics().changes_moved += *moved;
+  sent_rounds_.clear();
+  reports_.notice(
+      Notice::Kind::amnesia, keyspace,
+      fmt::format("another store wrote under our actor, and a peer has its changes: moved {} changes that "
+                  "no peer had to a fresh actor, {}",
+                  *moved, to_string(fresh)));
+  sessions_.begin_move(keyspace);
+  sessions_.invalidate();
+  reports_.queue_events(keyspace);
+  return false;
+}
+
+void OwnActors::note_access(OpenKeyspace& keyspace, Access access) {
+  if (!names_.writes_as) return;  // This replica is a hub itself.
+  if (keyspace.deliveries.set_access(access))
+    reports_.notice(Notice::Kind::access_changed, keyspace,
+                    fmt::format("this replica may now {}", name_of(access)));
+}
+
+}  // namespace syncline
