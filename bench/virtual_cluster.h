@@ -18,7 +18,7 @@
 #include "sim/rng.h"
 #include "sim/schedule.h"
 #include "store/store.h"
-#include "sync/session/hub_choice.h"
+#include "sync/link/hub_choice.h"
 
 namespace syncline::bench {
 

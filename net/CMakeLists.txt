@@ -21,6 +21,10 @@ syncline_library(net UMBRELLA
     admission/guest_link.h
     admission/guests.cc
     admission/guests.h
+    board.cc
+    board.h
+    check_options.cc
+    check_options.h
     grants/deleted_copies.h
     grants/errand.h
     grants/footing.cc
@@ -37,34 +41,70 @@ syncline_library(net UMBRELLA
     grants/link_requests.h
     grants/role_cache.cc
     grants/role_cache.h
-    board.cc
-    board.h
-    check_options.cc
-    check_options.h
     group_talk.cc
     group_talk.h
     hub_list.cc
     hub_list.h
+    hub_visits.cc
+    hub_visits.h
     kept_addresses.cc
     kept_addresses.h
     line_warnings.h
     links.cc
     links.h
     login/base64.h
+    login/claims.cc
+    login/claims.h
+    login/fetch_schedule.h
+    login/fetched_keys.cc
+    login/fetched_keys.h
     login/jwt.cc
     login/jwt.h
+    login/key_source.cc
+    login/key_source.h
     login/login_check.cc
     login/login_check.h
     login/login_records.h
     login/own_token.cc
     login/own_token.h
+    login/placeholders.h
+    login/providers.cc
+    login/providers.h
+    login/refused_logins.cc
+    login/refused_logins.h
     login/users.h
+    logins.cc
     mesh.cc
     mesh.h
     mesh_host.cc
     mesh_host.h
     node.cc
     node_callbacks.h
+    peers/address.cc
+    peers/address.h
+    peers/address_book.cc
+    peers/address_book.h
+    peers/adoptions.cc
+    peers/adoptions.h
+    peers/expiry_watch.h
+    peers/failed_handshakes.h
+    peers/hub_needs.cc
+    peers/hub_needs.h
+    peers/link_peer.h
+    peers/link_peers.cc
+    peers/link_peers.h
+    peers/liveness.cc
+    peers/liveness.h
+    peers/node_id.cc
+    peers/node_id.h
+    peers/proof.h
+    peers/quota.h
+    peers/roster.cc
+    peers/roster.h
+    peers/stall_clock.h
+    peers/surroundings.h
+    peers/topology.cc
+    peers/topology.h
     policy.cc
     policy_warnings.cc
     printable.h
@@ -78,30 +118,6 @@ syncline_library(net UMBRELLA
     saved_text.h
     system.cc
     system.h
-    peers/address.cc
-    peers/address.h
-    peers/address_book.cc
-    peers/address_book.h
-    peers/adoptions.cc
-    peers/adoptions.h
-    peers/expiry_watch.h
-    peers/failed_handshakes.h
-    peers/link_peer.h
-    peers/link_peers.cc
-    peers/link_peers.h
-    peers/liveness.cc
-    peers/liveness.h
-    peers/node_id.cc
-    peers/node_id.h
-    peers/proof.h
-    peers/quota.h
-    peers/roster.cc
-    peers/roster.h
-    peers/stall_clock.h
-    peers/hub_needs.cc
-    peers/hub_needs.h
-    peers/topology.cc
-    peers/topology.h
     tcp/dial.cc
     tcp/dial.h
     tcp/handle.h
@@ -131,6 +147,8 @@ syncline_library(net UMBRELLA
     tls/pem_text.h
     tls/secrets.cc
     tls/secrets.h
+    tls/system_authorities.cc
+    tls/system_authorities.h
     tls/tls_context.cc
     tls/tls_context.h
     tls/tls_stream.cc
@@ -139,6 +157,11 @@ syncline_library(net UMBRELLA
     tls/tokens.h
     tls/web_tls.cc
     tls/web_tls.h
+    web/download.cc
+    web/download.h
+    web/http_answer.cc
+    web/http_answer.h
+    web/retry_after.h
     web/web_address.cc
     web/web_address.h
     web/web_socket.cc
@@ -146,29 +169,6 @@ syncline_library(net UMBRELLA
     web/web_tunnel.cc
     web/web_tunnel.h
     words.h
-    logins.cc
-    login/claims.cc
-    login/claims.h
-    login/fetch_schedule.h
-    login/fetched_keys.cc
-    login/fetched_keys.h
-    login/key_source.cc
-    login/key_source.h
-    login/placeholders.h
-    login/providers.cc
-    login/providers.h
-    login/refused_logins.cc
-    login/refused_logins.h
-    web/download.cc
-    web/download.h
-    web/http_answer.cc
-    web/http_answer.h
-    hub_visits.cc
-    hub_visits.h
-    peers/surroundings.h
-    tls/system_authorities.cc
-    tls/system_authorities.h
-    web/retry_after.h
   LINKS
     syncline::store
   PRIVATE_LINKS

@@ -4,7 +4,7 @@
 
 #include "net/system.h"
 #include "net/tls/tls_context.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

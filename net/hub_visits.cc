@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

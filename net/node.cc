@@ -16,7 +16,7 @@
 #include "net/web/web_address.h"
 #include "store/dependents/dependent.h"
 #include "store/rules/rules_admin.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

@@ -10,7 +10,7 @@
 #include "crdt/reading.h"
 #include "query/placed_json.h"
 #include "query/schema.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

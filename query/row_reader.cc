@@ -10,7 +10,7 @@
 #include "crdt/reading.h"
 #include "query/cells.h"
 #include "store/edits/listed_leaves.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline::querying {
 namespace {

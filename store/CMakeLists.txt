@@ -148,6 +148,14 @@ syncline_library(store UMBRELLA
     dropping/former_data.h
     dropping/guarded_drop_calls.cc
     dropping/hand_over_calls.cc
+    edits/edit_calls.cc
+    edits/edit_reading.cc
+    edits/edit_reading.h
+    edits/edit_record.h
+    edits/edits_json.cc
+    edits/edits_json.h
+    edits/judge_access.h
+    edits/listed_leaves.h
     expiry/deadlines.h
     expiry/expiry.cc
     expiry/expiry_rules.cc
@@ -156,17 +164,6 @@ syncline_library(store UMBRELLA
     expiry/keyspace_sweep.h
     expiry/sweeper.cc
     expiry/sweeper.h
-    grants/device_calls.cc
-    grants/evictions.cc
-    grants/evictions.h
-    grants/grant_host.h
-    grants/grant_request.cc
-    grants/grant_request.h
-    grants/grant_watch.h
-    grants/hub_calls.cc
-    grants/request_calls.cc
-    grants/told_store.cc
-    grants/told_store.h
     file/backup_reader.cc
     file/backup_reader.h
     file/checked_files.cc
@@ -241,7 +238,20 @@ syncline_library(store UMBRELLA
     file/vote_seal.h
     file/vote_witness.cc
     file/vote_witness.h
+    grants/device_calls.cc
+    grants/evictions.cc
+    grants/evictions.h
+    grants/grant_host.h
+    grants/grant_request.cc
+    grants/grant_request.h
+    grants/grant_watch.h
+    grants/hub_calls.cc
+    grants/request_calls.cc
+    grants/told_store.cc
+    grants/told_store.h
     journal/journal.cc
+    journal/journal_store.cc
+    journal/journal_store.h
     journal/packed_leaves.cc
     journal/packed_leaves.h
     journal/pasted_keyspace.h
@@ -341,11 +351,9 @@ syncline_library(store UMBRELLA
     rules/rules_calls.cc
     system/file_lock.cc
     system/file_lock.h
-    system/files${for_system}.cc
     system/files.h
     system/forks.cc
     system/forks.h
-    system/machine${for_system}.cc
     system/machine.h
     system/owned_name.h
     system/publishing.cc
@@ -382,16 +390,8 @@ syncline_library(store UMBRELLA
     watch/watch_calls.cc
     watch/watch_queue.cc
     watch/watch_queue.h
-    journal/journal_store.cc
-    journal/journal_store.h
-    edits/edit_calls.cc
-    edits/edit_reading.cc
-    edits/edit_reading.h
-    edits/edit_record.h
-    edits/edits_json.cc
-    edits/edits_json.h
-    edits/judge_access.h
-    edits/listed_leaves.h
+    system/files${for_system}.cc
+    system/machine${for_system}.cc
   LINKS
     syncline::sync
   PRIVATE_LINKS

@@ -34,11 +34,9 @@ syncline_library(sync
     time.h
     transaction.h
   SOURCES
-    access_rules.cc
     agreed/attempt.h
     agreed/council.cc
     agreed/council.h
-    agreed/names.h
     agreed/order_state.h
     agreed/orphans.cc
     agreed/orphans.h
@@ -53,7 +51,6 @@ syncline_library(sync
     agreed/vote_book.cc
     agreed/vote_book.h
     agreed/voting.cc
-    arena.h
     attachments/daily_uploads.h
     attachments/exchange_impl.h
     attachments/file_entry.h
@@ -77,68 +74,70 @@ syncline_library(sync
     beacons/beacon_table.h
     beacons/beacons.cc
     beacons/beacons.h
-    change_order.h
-    count_talk.cc
-    delivery.cc
     delivery/change_count.h
-    delivery/delivery_check.cc
-    delivery/delivery_check.h
+    delivery/delivery.cc
     delivery/delivery_desk.cc
     delivery/delivery_desk.h
-    delivery/delivery_facts.cc
-    delivery/delivery_facts.h
-    delivery/link_obstacles.h
-    delivery/own_pass.cc
-    delivery/own_pass.h
-    delivery/refusal_talk.cc
-    delivery/refusal_talk.h
     delivery/turned_away.h
-    doubts.cc
-    edits/edit_desk.cc
-    edits/edit_desk.h
     edits/edit_record.cc
-    edits/edit_recorder.cc
-    edits/edit_recorder.h
-    empty_ranges.h
     engine/engine.cc
     engine/engine_commit.cc
     engine/engine_features.cc
     engine/engine_impl.h
     engine/engine_records.cc
     engine/engine_restore.cc
-    event_queue.cc
-    event_queue.h
-    expiry_marks.h
     grants/grant_bytes.cc
     grants/grant_bytes.h
-    grants/grant_desk.cc
-    grants/grant_desk.h
-    grants/grant_talk.cc
-    grants/grant_talk.h
     grants/told_facts.h
-    holding.cc
-    holding.h
-    id_source.cc
-    id_source.h
+    keyspace/keyspace_table.h
     keyspace/log_cutting.cc
     keyspace/log_cutting.h
     keyspace/open_keyspace.cc
     keyspace/open_keyspace.h
     keyspace/taking_back.cc
     keyspace/taking_back.h
-    keyspace_prefixes.h
-    keyspace_table.h
-    keyspace_work.h
-    leaf_listener.h
-    name_quotas.h
+    link/actor_names.cc
+    link/actor_names.h
+    link/agenda.h
+    link/change_translator.cc
+    link/change_translator.h
+    link/count_talk.cc
+    link/dictionary.h
+    link/feature_list.h
+    link/hub_choice.h
+    link/link_context.cc
+    link/link_context.h
+    link/link_obstacles.h
+    link/outbox.cc
+    link/outbox.h
+    link/request_queue.cc
+    link/request_queue.h
+    link/rules_talk.cc
+    link/rules_talk.h
+    link/session_peer.h
+    link/slow_start.h
+    link/stall_probe.cc
+    link/stall_probe.h
+    link/strangers.cc
+    link/strangers.h
+    link/version_questions.h
+    names/doubts.cc
+    names/expiry_marks.h
+    names/holding.cc
+    names/holding.h
+    names/keyspace_prefixes.h
+    names/name_quotas.h
+    names/names.h
+    names/seed_id.cc
+    names/seed_id.h
     own/change_applier.cc
     own/change_applier.h
     own/deliveries.cc
     own/deliveries.h
+    own/delivery_facts.cc
+    own/delivery_facts.h
     own/drop_notes.cc
     own/drop_notes.h
-    own/erasing.cc
-    own/erasing.h
     own/fingerprints.cc
     own/fingerprints.h
     own/front_links.h
@@ -152,15 +151,19 @@ syncline_library(sync
     own/own_work.h
     own/relayed_requests.h
     own/sent_rounds.h
-    own/work_of_others.cc
-    own/work_of_others.h
     own/writers.cc
     own/writers.h
     parts/admission.cc
     parts/admission.h
+    parts/edit_desk.cc
+    parts/edit_desk.h
     parts/engine_parts.h
     parts/engine_reports.cc
     parts/engine_reports.h
+    parts/event_queue.cc
+    parts/event_queue.h
+    parts/grant_desk.cc
+    parts/grant_desk.h
     parts/intake.cc
     parts/intake.h
     parts/large_passes.cc
@@ -170,6 +173,8 @@ syncline_library(sync
     parts/open_sessions.h
     parts/own_actors.cc
     parts/own_actors.h
+    parts/rules_desk.cc
+    parts/rules_desk.h
     pass/actor_ids.h
     pass/digest_pass.cc
     pass/dot_bits.h
@@ -190,23 +195,47 @@ syncline_library(sync
     pass/pass_basis.h
     pass/pass_meter.h
     pass/pass_pause.h
-    pass/pass_room.h
     pass/pass_slot.cc
     pass/pass_slot.h
-    pass/sketch.cc
-    pass/sketch.h
     pass/sliced_merge.cc
     pass/sliced_merge.h
     pass/staged_leaves.cc
     pass/staged_leaves.h
     pass/staged_pass.cc
     pass/staged_pass.h
-    pass/staging_area.cc
-    pass/staging_area.h
     pass/stamps_ahead.cc
     pass/stamps_ahead.h
-    record.cc
-    removals.h
+    roles/acknowledgements.cc
+    roles/chunk_reader.h
+    roles/chunk_runs.cc
+    roles/cut_talk.h
+    roles/delivery_check.cc
+    roles/delivery_check.h
+    roles/devices.cc
+    roles/digest_passes.cc
+    roles/linked_keyspace.h
+    roles/own_pass.cc
+    roles/own_pass.h
+    roles/own_work_gate.cc
+    roles/own_work_gate.h
+    roles/pass_needs.cc
+    roles/pass_needs.h
+    roles/pass_receiver.cc
+    roles/pass_receiver.h
+    roles/pass_sender.cc
+    roles/pass_sender.h
+    roles/peer_knowledge.cc
+    roles/peer_knowledge.h
+    roles/pending_acks.cc
+    roles/pending_acks.h
+    roles/pusher.cc
+    roles/pusher.h
+    roles/redelivery.h
+    roles/rules_border.cc
+    roles/rules_border.h
+    roles/status_sender.cc
+    roles/status_sender.h
+    rules/access_rules.cc
     rules/decimal.cc
     rules/decimal.h
     rules/document_rows.cc
@@ -221,99 +250,51 @@ syncline_library(sync
     rules/own_change.h
     rules/pass_check.cc
     rules/pass_check.h
-    rules/rules_border.cc
-    rules/rules_border.h
-    rules/rules_desk.cc
-    rules/rules_desk.h
     rules/rules_file.cc
-    rules/rules_talk.cc
-    rules/rules_talk.h
     rules/schema.cc
     rules/schema.h
     rules/write_terms.cc
-    run_edits.cc
-    run_edits.h
-    seed.cc
-    seed_id.cc
-    seed_id.h
-    session.cc
-    session/acknowledgements.cc
-    session/actor_names.cc
-    session/actor_names.h
-    session/agenda.h
     session/beacon_talk.cc
     session/beacon_talk.h
     session/border.cc
-    session/change_translator.cc
-    session/change_translator.h
-    session/chunk_reader.h
-    session/chunk_runs.cc
-    session/cut_talk.h
-    session/devices.cc
-    session/dictionary.h
-    session/digest_passes.cc
-    session/feature_list.h
     session/features.cc
     session/file_messages.cc
-    session/hub_choice.h
+    session/grant_talk.cc
+    session/grant_talk.h
     session/keyspace_announcer.cc
     session/keyspace_announcer.h
     session/keyspace_lists.h
     session/keyspace_session.cc
     session/keyspace_session.h
     session/lag.cc
-    session/link_context.cc
-    session/link_context.h
-    session/linked_keyspace.h
-    session/outbox.cc
-    session/outbox.h
-    session/own_work_gate.cc
-    session/own_work_gate.h
-    session/pass_needs.cc
-    session/pass_needs.h
-    session/pass_receiver.cc
-    session/pass_receiver.h
-    session/pass_sender.cc
-    session/pass_sender.h
-    session/peer_knowledge.cc
-    session/peer_knowledge.h
-    session/pending_acks.cc
-    session/pending_acks.h
-    session/pusher.cc
-    session/pusher.h
     session/receiving.cc
-    session/redelivery.h
-    session/request_queue.cc
-    session/request_queue.h
+    session/refusal_talk.cc
+    session/refusal_talk.h
     session/requests.cc
     session/rival_orders.cc
     session/sending.cc
+    session/session.cc
     session/session_impl.h
-    session/session_peer.h
     session/shared_keyspaces.cc
     session/shared_keyspaces.h
-    session/slow_start.h
-    session/stall_probe.cc
-    session/stall_probe.h
-    session/status_sender.cc
-    session/status_sender.h
-    session/strangers.cc
-    session/strangers.h
     session/tick_timer.h
     session/ticks.cc
-    session/version_questions.h
     stability/member_share.cc
     stability/stability.cc
     stability/stability.h
     state/actor_table.h
+    state/arena.h
     state/change_feed.cc
     state/change_feed.h
+    state/change_order.h
     state/change_writer.h
     state/digest.cc
     state/digest.h
     state/dot_ranges.h
     state/early_changes.cc
     state/early_changes.h
+    state/id_source.cc
+    state/id_source.h
     state/key_head.h
     state/keyspace_queries.cc
     state/keyspace_queries.h
@@ -323,9 +304,11 @@ syncline_library(sync
     state/keyspace_state.h
     state/keyspace_version.cc
     state/keyspace_version.h
+    state/keyspace_work.h
     state/last_leaf.h
     state/leaf_digests.cc
     state/leaf_digests.h
+    state/leaf_listener.h
     state/leaf_ranges.h
     state/leaf_store.cc
     state/leaf_store.h
@@ -343,22 +326,39 @@ syncline_library(sync
     state/lost_leaves.h
     state/open_indexes.cc
     state/open_indexes.h
+    state/pass_room.h
     state/persistence.cc
     state/range_digests.cc
     state/range_digests.h
     state/recent_log.cc
     state/recent_log.h
     state/recent_pairs.h
+    state/record.cc
     state/replayed_leaves.cc
     state/replayed_leaves.h
     state/safe_changes.cc
     state/safe_changes.h
     state/short_queue.h
-    step_back.cc
-    step_back.h
-    transaction.cc
-    transaction_scratch.h
-    vacant_range.h
+    state/sketch.cc
+    state/sketch.h
+    state/staging_area.cc
+    state/staging_area.h
+    state/step_back.cc
+    state/step_back.h
+    state/vacant_range.h
+    transaction/edit_recorder.cc
+    transaction/edit_recorder.h
+    transaction/empty_ranges.h
+    transaction/erasing.cc
+    transaction/erasing.h
+    transaction/removals.h
+    transaction/run_edits.cc
+    transaction/run_edits.h
+    transaction/seed.cc
+    transaction/transaction.cc
+    transaction/transaction_scratch.h
+    transaction/work_of_others.cc
+    transaction/work_of_others.h
   LINKS
     syncline::wire
     syncline_dep::absl
@@ -366,5 +366,6 @@ syncline_library(sync
     syncline_dep::fmt
     syncline_dep::md
     syncline_dep::xxhash)
-syncline_compile_alone(syncline_sync "^(state/|own/change_applier|engine/engine(_commit)?[.]|parts/intake|transaction|run_edits)")
-syncline_compile_alone(syncline_sync "^pass/(digest_pass|leaf_symbols|merging|outbound_pass|sketch|sliced_merge|staged_)")
+syncline_compile_alone(syncline_sync "^state/(digest|keyspace_(state|version)|leaf_|log_|open_|persistence|r.*_|sketch)")
+syncline_compile_alone(syncline_sync "/(change_applier|engine(_commit)?|intake|run_edits|transaction)[.]")
+syncline_compile_alone(syncline_sync "^pass/(digest_pass|leaf_symbols|merging|outbound_pass|sliced_merge|staged_)")

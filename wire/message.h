@@ -313,7 +313,7 @@ struct Sketch {
   std::uint32_t pass = 0;
   RangeList list;           // The differing ranges, without digests. Sent only with the first symbols.
   std::uint64_t first = 0;  // Position of the first symbol in this message.
-  std::vector<std::uint64_t> cells;  // See sync/pass/sketch.h.
+  std::vector<std::uint64_t> cells;  // See sync/state/sketch.h.
 };
 
 // Asks for more symbols because those received so far can't be decoded.

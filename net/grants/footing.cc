@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "fmt/core.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline::granting {
 namespace {

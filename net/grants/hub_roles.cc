@@ -6,8 +6,8 @@
 
 #include "net/grants/grant_change.h"
 #include "net/tls/tokens.h"
-#include "sync/agreed/names.h"
 #include "sync/grants/grant_bytes.h"
+#include "sync/names/names.h"
 
 namespace syncline::granting {
 namespace {

@@ -26,7 +26,7 @@
 #include "net/node.h"
 #include "net/peers/address.h"
 #include "net/peers/node_id.h"
-#include "sync/keyspace_prefixes.h"
+#include "sync/names/keyspace_prefixes.h"
 
 namespace syncline {
 

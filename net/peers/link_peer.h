@@ -14,7 +14,7 @@
 #include "net/peers/node_id.h"
 #include "net/peers/proof.h"
 #include "net/system.h"
-#include "sync/keyspace_prefixes.h"
+#include "sync/names/keyspace_prefixes.h"
 
 namespace syncline {
 

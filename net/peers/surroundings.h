@@ -1,7 +1,7 @@
 // What a hub knows about the hubs to which it has no link on purpose.
 #pragma once
 
-#include "sync/keyspace_prefixes.h"
+#include "sync/names/keyspace_prefixes.h"
 
 namespace syncline {
 

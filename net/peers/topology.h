@@ -19,7 +19,7 @@
 #include "net/peers/hub_needs.h"
 #include "net/peers/link_peers.h"
 #include "net/peers/surroundings.h"
-#include "sync/session/hub_choice.h"
+#include "sync/link/hub_choice.h"
 
 namespace syncline {
 

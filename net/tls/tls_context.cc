@@ -16,7 +16,7 @@
 #include "net/tls/openssl.h"
 #include "net/tls/system_authorities.h"
 #include "net/tls/tls_stream.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

@@ -7,7 +7,7 @@
 #include "service/data/operations.h"
 #include "service/data/refusal.h"
 #include "service/status/voters.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline::service {
 

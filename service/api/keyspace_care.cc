@@ -7,7 +7,7 @@
 #include "net/tls/identity.h"
 #include "service/api/call.h"
 #include "store/keyspaces/keyspace_admin.h"
-#include "sync/own/erasing.h"
+#include "sync/transaction/erasing.h"
 
 namespace syncline::service {
 namespace {

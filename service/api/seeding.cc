@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "sync/names/seed_id.h"
 #include "sync/seed.h"
-#include "sync/seed_id.h"
 
 namespace syncline::service {
 namespace {

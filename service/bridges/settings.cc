@@ -11,7 +11,7 @@
 #include "service/bridges/connector.h"
 #include "service/bridges/postgres_settings.h"
 #include "service/config/config_table.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline::service {
 namespace {

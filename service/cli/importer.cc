@@ -11,7 +11,7 @@
 #include "service/cli/output.h"
 #include "service/cli/updates.h"
 #include "service/data/exact_json.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline::service {
 namespace {

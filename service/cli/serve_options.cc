@@ -14,7 +14,7 @@
 #include "service/cli/login_options.h"
 #include "service/data/duration.h"
 #include "service/http/server.h"
-#include "sync/edits/edit_desk.h"
+#include "sync/parts/edit_desk.h"
 
 namespace syncline::service {
 namespace {

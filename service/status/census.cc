@@ -4,7 +4,7 @@
 
 #include "net/admission/entrance.h"
 #include "net/board.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline::service {
 namespace {

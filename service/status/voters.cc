@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "fmt/core.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline::service {
 namespace {

@@ -15,7 +15,7 @@
 #include "store/agreed/voter_facts.h"
 #include "store/replica/polled_call.h"
 #include "store/replica/replica_state.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

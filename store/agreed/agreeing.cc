@@ -12,7 +12,7 @@
 #include "store/agreed/ordering.h"
 #include "store/agreed/voter_facts.h"
 #include "store/keyspace.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

@@ -7,7 +7,7 @@
 #include "store/file/sqlite_store.h"
 #include "store/json/keyspace_json.h"
 #include "store/reader.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

@@ -3,7 +3,7 @@
 #include "store/agreed/voter_facts.h"
 #include "store/replica/replica_state.h"
 #include "store/voting.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

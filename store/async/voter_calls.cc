@@ -7,7 +7,7 @@
 #include "store/agreed/ordering.h"
 #include "store/replica/replica_state.h"
 #include "store/replica/shared_replica.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

@@ -16,7 +16,7 @@
 
 #include "sync/attachments/file_exchange.h"
 #include "sync/engine.h"
-#include "sync/leaf_listener.h"
+#include "sync/state/leaf_listener.h"
 
 namespace syncline {
 

@@ -3,7 +3,7 @@
 
 #include "store/chores/chores.h"
 #include "store/keyspace.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

@@ -8,8 +8,8 @@
 #include "crdt/document/garbage.h"
 #include "crdt/reading.h"
 #include "store/watch/past.h"
+#include "sync/parts/rules_desk.h"
 #include "sync/rules/judge.h"
-#include "sync/rules/rules_desk.h"
 
 namespace syncline {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "crdt/hidden_leaves.h"
 #include "store/reader.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
+#include "sync/parts/rules_desk.h"
 #include "sync/rules/judge.h"
-#include "sync/rules/rules_desk.h"
 
 namespace syncline {
 namespace {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "store/commit/disk_flight.h"
-#include "sync/agreed/names.h"
 #include "sync/delivery/delivery_desk.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

@@ -2,7 +2,7 @@
 #include <optional>
 
 #include "store/commit/committer.h"
-#include "sync/removals.h"
+#include "sync/transaction/removals.h"
 
 namespace syncline {
 

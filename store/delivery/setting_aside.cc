@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "store/delivery/only_here.h"
-#include "sync/agreed/names.h"
 #include "sync/delivery/delivery_desk.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

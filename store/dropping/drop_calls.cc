@@ -12,7 +12,7 @@
 #include "store/agreed/voter_facts.h"
 #include "store/delivery/only_here.h"
 #include "store/replica/replica_state.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

@@ -5,9 +5,9 @@
 
 #include "fmt/core.h"
 #include "store/quorum/members.h"
-#include "sync/agreed/names.h"
-#include "sync/holding.h"
-#include "sync/seed_id.h"
+#include "sync/names/holding.h"
+#include "sync/names/names.h"
+#include "sync/names/seed_id.h"
 
 namespace syncline {
 namespace {

@@ -13,8 +13,8 @@
 #include "store/dropping/former_data.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "store/replica/replica_state.h"
-#include "sync/agreed/names.h"
-#include "sync/holding.h"
+#include "sync/names/holding.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

@@ -12,8 +12,8 @@
 #include "store/quorum/member_watch.h"
 #include "store/replica.h"
 #include "store/replica/replica_state.h"
-#include "sync/agreed/names.h"
-#include "sync/holding.h"
+#include "sync/names/holding.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

@@ -8,7 +8,7 @@
 #include "store/edits/judge_access.h"
 #include "store/keyspaces/leaf_group.h"
 #include "store/replica/replica_state.h"
-#include "sync/edits/edit_desk.h"
+#include "sync/parts/edit_desk.h"
 
 namespace syncline {
 namespace {

@@ -17,7 +17,7 @@
 #include "crdt/document/json_scalars.h"
 #include "store/expiry/expiry_rules.h"
 #include "store/update.h"
-#include "sync/expiry_marks.h"
+#include "sync/names/expiry_marks.h"
 
 namespace syncline::expiring {
 

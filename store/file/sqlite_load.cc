@@ -8,7 +8,7 @@
 #include "store/file/sqlite_staging.h"
 #include "store/replica/known_cluster.h"
 #include "store/system/machine.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

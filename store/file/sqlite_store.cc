@@ -9,8 +9,8 @@
 #include "store/file/side_files.h"
 #include "store/file/sqlite_load.h"
 #include "store/keyspaces/leaf_group.h"
-#include "sync/agreed/names.h"
 #include "sync/engine.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

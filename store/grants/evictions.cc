@@ -6,7 +6,7 @@
 #include "store/delivery/only_here.h"
 #include "store/grants/told_store.h"
 #include "sync/delivery/delivery_desk.h"
-#include "sync/grants/grant_desk.h"
+#include "sync/parts/grant_desk.h"
 
 namespace syncline {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "store/grants/grant_request.h"
-#include "sync/grants/grant_desk.h"
+#include "sync/parts/grant_desk.h"
 
 namespace syncline {
 

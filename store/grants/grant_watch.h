@@ -10,7 +10,7 @@
 
 #include "store/access/replica_gate.h"
 #include "store/watch/watch_queue.h"
-#include "sync/grants/grant_desk.h"
+#include "sync/parts/grant_desk.h"
 
 namespace syncline {
 

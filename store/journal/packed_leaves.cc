@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "crdt/bytes.h"
-#include "sync/step_back.h"
+#include "sync/state/step_back.h"
 
 namespace syncline {
 namespace {

@@ -5,8 +5,8 @@
 #include "store/keyspaces/first_change.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "store/replica/replica_state.h"
-#include "sync/agreed/names.h"
 #include "sync/delivery/delivery_desk.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

@@ -4,9 +4,9 @@
 #include "store/dropping/former_data.h"
 #include "store/keyspace.h"
 #include "store/replica/replica_state.h"
-#include "sync/agreed/names.h"
 #include "sync/delivery/delivery_desk.h"
-#include "sync/own/erasing.h"
+#include "sync/names/names.h"
+#include "sync/transaction/erasing.h"
 
 namespace syncline {
 

@@ -9,7 +9,7 @@
 #include "store/keyspaces/leaf_group.h"
 #include "store/replica/replica_state.h"
 #include "store/watch/document_events.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

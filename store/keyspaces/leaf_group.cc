@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

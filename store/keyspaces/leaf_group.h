@@ -14,7 +14,7 @@
 #include "crdt/reading.h"
 #include "store/edits/listed_leaves.h"
 #include "store/reader.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

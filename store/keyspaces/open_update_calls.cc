@@ -4,7 +4,7 @@
 #include "store/dropping/former_data.h"
 #include "store/keyspaces/open_update.h"
 #include "store/replica/replica_state.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

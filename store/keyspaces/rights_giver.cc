@@ -4,8 +4,8 @@
 
 #include "crdt/asking.h"
 #include "store/access/guarded.h"
+#include "sync/parts/rules_desk.h"
 #include "sync/rules/judge.h"
-#include "sync/rules/rules_desk.h"
 
 namespace syncline {
 

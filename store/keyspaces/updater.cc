@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

@@ -10,7 +10,7 @@
 #include "store/quorum/majority_round.h"
 #include "store/quorum/member_watch.h"
 #include "store/quorum/quorums.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

@@ -5,7 +5,7 @@
 #include "store/keyspaces/leaf_group.h"
 #include "store/reader.h"
 #include "store/update.h"
-#include "sync/holding.h"
+#include "sync/names/holding.h"
 
 namespace syncline {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "sync/holding.h"
+#include "sync/names/holding.h"
 
 namespace syncline {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "sync/agreed/names.h"
-#include "sync/grants/grant_desk.h"
-#include "sync/holding.h"
+#include "sync/names/holding.h"
+#include "sync/names/names.h"
+#include "sync/parts/grant_desk.h"
 
 namespace syncline {
 namespace {

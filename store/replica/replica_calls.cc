@@ -11,8 +11,8 @@
 #include "store/replica.h"
 #include "store/replica/replica_state.h"
 #include "store/system/machine.h"
-#include "sync/agreed/names.h"
-#include "sync/edits/edit_desk.h"
+#include "sync/names/names.h"
+#include "sync/parts/edit_desk.h"
 
 namespace syncline {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "store/access/guarded.h"
-#include "sync/edits/edit_desk.h"
+#include "sync/parts/edit_desk.h"
 
 namespace syncline {
 

@@ -29,7 +29,7 @@
 #include "store/replica/turn.h"
 #include "store/watch/close_watch.h"
 #include "store/watch/notifier.h"
-#include "sync/keyspace_prefixes.h"
+#include "sync/names/keyspace_prefixes.h"
 
 namespace syncline {
 

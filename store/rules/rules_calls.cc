@@ -4,7 +4,7 @@
 #include "store/quorum/members.h"
 #include "store/replica/replica_state.h"
 #include "store/rules/rules_admin.h"
-#include "sync/rules/rules_desk.h"
+#include "sync/parts/rules_desk.h"
 
 namespace syncline {
 namespace {

@@ -9,7 +9,7 @@
 #include "store/system/files.h"
 #include "store/watch/companion.h"
 #include "store/watch/stale_set.h"
-#include "sync/leaf_listener.h"
+#include "sync/state/leaf_listener.h"
 
 namespace syncline {
 namespace {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "store/watch/typed_changes.h"
-#include "sync/agreed/names.h"
 #include "sync/delivery/delivery_desk.h"
-#include "sync/holding.h"
+#include "sync/names/holding.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

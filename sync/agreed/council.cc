@@ -7,12 +7,12 @@
 
 #include "crdt/bytes.h"
 #include "fmt/core.h"
-#include "sync/agreed/names.h"
 #include "sync/agreed/order_state.h"
 #include "sync/agreed/vote.h"
 #include "sync/agreed/vote_book.h"
+#include "sync/names/names.h"
 #include "sync/parts/engine_parts.h"
-#include "sync/transaction_scratch.h"
+#include "sync/transaction/transaction_scratch.h"
 
 namespace syncline {
 namespace {

@@ -1,6 +1,6 @@
 // Takes part in agreed keyspaces: asks for changes, votes about them, and applies what was decided.
 //
-// Votes and requests are leaves of an ordinary keyspace (sync/agreed/names.h), so they reach the other voters
+// Votes and requests are leaves of an ordinary keyspace (sync/names/names.h), so they reach the other voters
 // and the disk like everything else. A session sends only what is on disk. So no voter hears of a promise
 // that could be forgotten. Only a proposal may leave earlier: see take_proposals().
 //

@@ -12,8 +12,8 @@
 #include "crdt/bytes.h"
 #include "crdt/leaf_key.h"
 #include "sync/agreed/council.h"
-#include "sync/agreed/names.h"
 #include "sync/agreed/request.h"
+#include "sync/names/names.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {

@@ -9,9 +9,9 @@
 #include "crdt/bytes.h"
 #include "fmt/core.h"
 #include "sync/agreed/council.h"
-#include "sync/agreed/names.h"
-#include "sync/id_source.h"
-#include "sync/transaction_scratch.h"
+#include "sync/names/names.h"
+#include "sync/state/id_source.h"
+#include "sync/transaction/transaction_scratch.h"
 
 namespace syncline {
 namespace {

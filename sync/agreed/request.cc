@@ -5,7 +5,7 @@
 #include "crdt/bytes.h"
 #include "crdt/hlc.h"
 #include "crdt/leaf_key.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 #include "sync/state/digest.h"
 #include "wire/codec.h"
 

@@ -3,8 +3,8 @@
 #include <cstddef>
 
 #include "sync/agreed/council.h"
-#include "sync/agreed/names.h"
 #include "sync/agreed/order_state.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "crdt/bytes.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "sync/agreed/council.h"
-#include "sync/agreed/names.h"
 #include "sync/agreed/order_state.h"
 #include "sync/agreed/vote.h"
 #include "sync/agreed/vote_book.h"
 #include "sync/keyspace/open_keyspace.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

@@ -4,9 +4,9 @@
 #include <utility>
 #include <vector>
 
-#include "sync/agreed/names.h"
-#include "sync/id_source.h"
-#include "sync/keyspace_table.h"
+#include "sync/keyspace/keyspace_table.h"
+#include "sync/names/names.h"
+#include "sync/state/id_source.h"
 #include "wire/message.h"
 
 namespace syncline {

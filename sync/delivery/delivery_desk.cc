@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "sync/agreed/names.h"
-#include "sync/keyspace_table.h"
+#include "sync/keyspace/keyspace_table.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {

@@ -5,9 +5,9 @@
 
 #include "crdt/leaf_key.h"
 #include "fmt/core.h"
-#include "sync/agreed/names.h"
 #include "sync/engine/engine_impl.h"
 #include "sync/keyspace/log_cutting.h"
+#include "sync/names/names.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/state/live_views.h"
 

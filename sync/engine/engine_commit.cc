@@ -5,13 +5,13 @@
 #include "crdt/leaf_key.h"
 #include "crdt/operation.h"
 #include "fmt/core.h"
-#include "sync/agreed/names.h"
 #include "sync/edits/edit_record.h"
-#include "sync/edits/edit_recorder.h"
 #include "sync/engine/engine_impl.h"
+#include "sync/names/names.h"
 #include "sync/rules/own_change.h"
 #include "sync/seed.h"
 #include "sync/state/key_head.h"
+#include "sync/transaction/edit_recorder.h"
 
 namespace syncline {
 

@@ -5,7 +5,7 @@
 
 #include "crdt/sequence/index_cache.h"
 #include "sync/parts/engine_parts.h"
-#include "sync/transaction_scratch.h"
+#include "sync/transaction/transaction_scratch.h"
 
 namespace syncline {
 

@@ -4,10 +4,10 @@
 // Internal to sync/.
 #pragma once
 
-#include "sync/delivery/delivery_facts.h"
 #include "sync/engine.h"
 #include "sync/own/change_applier.h"
 #include "sync/own/deliveries.h"
+#include "sync/own/delivery_facts.h"
 #include "sync/pass/incoming_passes.h"
 #include "sync/pass/mending.h"
 #include "sync/stability/stability.h"

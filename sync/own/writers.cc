@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "sync/agreed/names.h"
-#include "sync/seed_id.h"
+#include "sync/names/names.h"
+#include "sync/names/seed_id.h"
 
 namespace syncline {
 

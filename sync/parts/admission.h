@@ -3,9 +3,9 @@
 
 #include <set>
 
-#include "sync/holding.h"
-#include "sync/keyspace_table.h"
-#include "sync/name_quotas.h"
+#include "sync/keyspace/keyspace_table.h"
+#include "sync/names/holding.h"
+#include "sync/names/name_quotas.h"
 #include "sync/parts/engine_reports.h"
 
 namespace syncline {

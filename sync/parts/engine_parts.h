@@ -5,8 +5,8 @@
 #include "sync/beacons/beacons.h"
 #include "sync/delivery/delivery_desk.h"
 #include "sync/delivery/turned_away.h"
-#include "sync/grants/grant_desk.h"
 #include "sync/own/relayed_requests.h"
+#include "sync/parts/grant_desk.h"
 #include "sync/parts/intake.h"
 #include "sync/parts/listed_members.h"
 

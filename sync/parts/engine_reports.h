@@ -1,8 +1,8 @@
 // What an engine tells its caller: events, notices and metrics. Internal to sync/.
 #pragma once
 
-#include "sync/event_queue.h"
 #include "sync/keyspace/open_keyspace.h"
+#include "sync/parts/event_queue.h"
 
 namespace syncline {
 

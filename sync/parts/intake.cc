@@ -5,8 +5,8 @@
 
 #include "crdt/moved_totals.h"
 #include "fmt/core.h"
-#include "sync/agreed/names.h"
 #include "sync/edits/edit_record.h"
+#include "sync/names/names.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/pass/stamps_ahead.h"
 #include "sync/rules/own_change.h"

@@ -3,8 +3,8 @@
 
 #include "sync/parts/admission.h"
 #include "sync/parts/own_actors.h"
+#include "sync/parts/rules_desk.h"
 #include "sync/pass/merging.h"
-#include "sync/rules/rules_desk.h"
 
 namespace syncline {
 

@@ -4,7 +4,7 @@
 
 #include "sync/parts/intake.h"
 #include "sync/pass/sliced_merge.h"
-#include "sync/pass/staging_area.h"
+#include "sync/state/staging_area.h"
 
 namespace syncline {
 namespace {

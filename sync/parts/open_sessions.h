@@ -3,7 +3,7 @@
 
 #include <list>
 
-#include "sync/keyspace_table.h"
+#include "sync/keyspace/keyspace_table.h"
 
 namespace syncline {
 

@@ -4,10 +4,10 @@
 #pragma once
 
 #include "crdt/hlc.h"
-#include "sync/id_source.h"
 #include "sync/own/sent_rounds.h"
 #include "sync/parts/engine_reports.h"
 #include "sync/parts/open_sessions.h"
+#include "sync/state/id_source.h"
 
 namespace syncline {
 

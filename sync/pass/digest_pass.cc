@@ -4,8 +4,8 @@
 #include "sync/pass/merging.h"
 #include "sync/pass/overlaid_leaves.h"
 #include "sync/pass/pass_basis.h"
-#include "sync/pass/sketch.h"
 #include "sync/state/keyspace_state.h"
+#include "sync/state/sketch.h"
 
 namespace syncline {
 

@@ -5,10 +5,10 @@
 
 #include "sync/pass/leaf_symbols.h"
 #include "sync/pass/overlaid_leaves.h"
-#include "sync/pass/sketch.h"
 #include "sync/state/dot_ranges.h"
 #include "sync/state/key_head.h"
 #include "sync/state/leaf_value.h"
+#include "sync/state/sketch.h"
 
 namespace syncline {
 namespace {

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "crdt/error.h"
-#include "sync/arena.h"
+#include "sync/state/arena.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/local_version.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "sync/pass/pass_basis.h"
-#include "sync/pass/staging_area.h"
+#include "sync/state/staging_area.h"
 
 namespace syncline {
 namespace {

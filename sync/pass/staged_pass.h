@@ -14,8 +14,8 @@
 #include "crdt/error.h"
 #include "sync/pass/pass_actors.h"
 #include "sync/pass/pass_meter.h"
-#include "sync/pass/pass_room.h"
 #include "sync/state/local_version.h"
+#include "sync/state/pass_room.h"
 #include "wire/message.h"
 
 namespace syncline {

@@ -6,7 +6,7 @@
 
 #include "crdt/document/pointer.h"
 #include "fmt/core.h"
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 #include "sync/rules/schema.h"
 
 namespace syncline {

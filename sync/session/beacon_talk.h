@@ -19,8 +19,8 @@
 
 #include "sync/beacons/beacon_table.h"
 #include "sync/beacons/beacons.h"
-#include "sync/session/agenda.h"
-#include "sync/session/link_context.h"
+#include "sync/link/agenda.h"
+#include "sync/link/link_context.h"
 #include "sync/session/shared_keyspaces.h"
 
 namespace syncline {

@@ -7,20 +7,20 @@
 //
 // So a change is judged once, where it first reaches a hub. Hubs believe each other, and can't diverge
 // because their policies differ.
-// Write rules then say which keys a writer may change (sync/rules/rules_border.h).
+// Write rules then say which keys a writer may change (sync/roles/rules_border.h).
 // In a judged keyspace, a device that records no edits may only read (LinkContext::access_of_peer()).
 //
 // A front may only write, too: under the actor of its slot, and in the keyspaces that were lent on its link.
 //
 // If hubs have lost changes that only devices still have, an operator can make an exception: adopt().
-// A writer needs none for a pass that brings only its own changes (sync/delivery/own_pass.h).
+// A writer needs none for a pass that brings only its own changes (sync/roles/own_pass.h).
 #include <algorithm>
 
 #include "crdt/leaf_key.h"
 #include "fmt/core.h"
-#include "sync/agreed/names.h"
-#include "sync/expiry_marks.h"
-#include "sync/seed_id.h"
+#include "sync/names/expiry_marks.h"
+#include "sync/names/names.h"
+#include "sync/names/seed_id.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {

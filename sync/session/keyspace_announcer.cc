@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
-#include "sync/agreed/names.h"
 #include "sync/grants/peer_roles.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 

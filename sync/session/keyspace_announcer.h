@@ -21,9 +21,9 @@
 #include <string_view>
 #include <vector>
 
-#include "sync/grants/grant_desk.h"
-#include "sync/grants/grant_talk.h"
-#include "sync/session/link_context.h"
+#include "sync/link/link_context.h"
+#include "sync/parts/grant_desk.h"
+#include "sync/session/grant_talk.h"
 #include "sync/session/shared_keyspaces.h"
 
 namespace syncline {

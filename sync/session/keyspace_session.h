@@ -21,15 +21,15 @@
 #include <string>
 #include <vector>
 
-#include "sync/delivery/delivery_check.h"
-#include "sync/session/cut_talk.h"
-#include "sync/session/linked_keyspace.h"
-#include "sync/session/own_work_gate.h"
-#include "sync/session/pass_receiver.h"
-#include "sync/session/pass_sender.h"
-#include "sync/session/peer_knowledge.h"
-#include "sync/session/pusher.h"
-#include "sync/session/status_sender.h"
+#include "sync/roles/cut_talk.h"
+#include "sync/roles/delivery_check.h"
+#include "sync/roles/linked_keyspace.h"
+#include "sync/roles/own_work_gate.h"
+#include "sync/roles/pass_receiver.h"
+#include "sync/roles/pass_sender.h"
+#include "sync/roles/peer_knowledge.h"
+#include "sync/roles/pusher.h"
+#include "sync/roles/status_sender.h"
 
 namespace syncline {
 

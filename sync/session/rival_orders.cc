@@ -5,7 +5,7 @@
 // carrying all other keyspaces.
 #include <algorithm>
 
-#include "sync/agreed/names.h"
+#include "sync/names/names.h"
 #include "sync/session/shared_keyspaces.h"
 
 namespace syncline {

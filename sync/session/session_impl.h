@@ -18,14 +18,14 @@
 #include <string>
 #include <string_view>
 
-#include "sync/delivery/refusal_talk.h"
-#include "sync/grants/grant_talk.h"
+#include "sync/link/link_context.h"
+#include "sync/link/rules_talk.h"
 #include "sync/parts/engine_parts.h"
-#include "sync/rules/rules_talk.h"
 #include "sync/session.h"
 #include "sync/session/beacon_talk.h"
+#include "sync/session/grant_talk.h"
 #include "sync/session/keyspace_announcer.h"
-#include "sync/session/link_context.h"
+#include "sync/session/refusal_talk.h"
 #include "sync/session/shared_keyspaces.h"
 
 namespace syncline {

@@ -17,9 +17,9 @@
 #include <string_view>
 
 #include "absl/container/btree_set.h"
+#include "sync/link/link_context.h"
 #include "sync/session/keyspace_lists.h"
 #include "sync/session/keyspace_session.h"
-#include "sync/session/link_context.h"
 #include "sync/session/tick_timer.h"
 
 namespace syncline {

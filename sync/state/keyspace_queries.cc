@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <compare>
 
-#include "sync/name_quotas.h"
-#include "sync/seed_id.h"
+#include "sync/names/name_quotas.h"
+#include "sync/names/seed_id.h"
 
 namespace syncline {
 

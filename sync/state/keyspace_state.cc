@@ -4,7 +4,7 @@
 
 #include "crdt/moved_totals.h"
 #include "sync/state/dot_ranges.h"
-#include "sync/vacant_range.h"
+#include "sync/state/vacant_range.h"
 
 namespace syncline {
 

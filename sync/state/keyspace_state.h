@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "sync/keyspace_work.h"
 #include "sync/state/change_feed.h"
 #include "sync/state/keyspace_records.h"
 #include "sync/state/keyspace_version.h"
+#include "sync/state/keyspace_work.h"
 #include "sync/state/replayed_leaves.h"
 
 namespace syncline {

@@ -7,7 +7,7 @@
 #include "crdt/bytes.h"
 #include "crdt/leaf_key.h"
 #include "sync/state/leaf_value.h"
-#include "sync/step_back.h"
+#include "sync/state/step_back.h"
 
 namespace syncline {
 namespace {

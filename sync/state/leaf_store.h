@@ -19,11 +19,11 @@
 #include "absl/functional/function_ref.h"
 #include "crdt/error.h"
 #include "sync/leaf_source.h"
-#include "sync/pass/staging_area.h"
 #include "sync/state/actor_table.h"
 #include "sync/state/leaf_table.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/lost_leaves.h"
+#include "sync/state/staging_area.h"
 
 namespace syncline {
 

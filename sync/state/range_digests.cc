@@ -4,7 +4,7 @@
 #include <bit>
 #include <cmath>
 
-#include "sync/pass/sketch.h"
+#include "sync/state/sketch.h"
 
 namespace syncline {
 

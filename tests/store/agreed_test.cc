@@ -2,8 +2,8 @@
 #include <filesystem>
 #include <thread>
 
-#include "sync/agreed/names.h"
 #include "sync/agreed/vote_book.h"
+#include "sync/names/names.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 

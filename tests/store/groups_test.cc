@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "sync/holding.h"
+#include "sync/names/holding.h"
 #include "tests/store/harness.h"
 #include "tests/store/linked_replicas.h"
 

@@ -10,8 +10,8 @@
 
 #include "store/reader.h"
 #include "store/update.h"
-#include "sync/agreed/names.h"
 #include "sync/agreed/vote_book.h"
+#include "sync/names/names.h"
 #include "tests/sync/peers.h"
 
 namespace syncline {

@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
-#include "sync/event_queue.h"
-#include "sync/id_source.h"
+#include "sync/parts/event_queue.h"
+#include "sync/state/id_source.h"
 
 namespace syncline {
 namespace {

@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
-#include "sync/change_order.h"
-#include "sync/session/agenda.h"
+#include "sync/link/agenda.h"
 #include "sync/session/keyspace_lists.h"
+#include "sync/state/change_order.h"
 #include "sync/state/recent_pairs.h"
 #include "sync/state/short_queue.h"
 #include "tests/sync/peers.h"

@@ -9,7 +9,7 @@
 
 #include "crdt/counter_logic.h"
 #include "crdt/or_set.h"
-#include "sync/own/erasing.h"
+#include "sync/transaction/erasing.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sync/seed_id.h"
+#include "sync/names/seed_id.h"
 #include "tests/sync/seed_world.h"
 
 namespace syncline::seeding {

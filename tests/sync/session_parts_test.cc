@@ -2,9 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sync/session/pass_needs.h"
-#include "sync/session/pending_acks.h"
-#include "sync/session/request_queue.h"
+#include "sync/link/request_queue.h"
+#include "sync/roles/pass_needs.h"
+#include "sync/roles/pending_acks.h"
 
 namespace syncline {
 namespace {

@@ -11,9 +11,9 @@
 #include "crdt/leaf_key.h"
 #include "sync/parts/engine_parts.h"
 #include "sync/pass/pass_slot.h"
-#include "sync/session/pass_receiver.h"
-#include "sync/session/pass_sender.h"
-#include "sync/session/pusher.h"
+#include "sync/roles/pass_receiver.h"
+#include "sync/roles/pass_sender.h"
+#include "sync/roles/pusher.h"
 #include "sync/session/tick_timer.h"
 
 namespace syncline {

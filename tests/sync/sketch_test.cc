@@ -1,5 +1,5 @@
 // Sketches and range digests without an engine.
-#include "sync/pass/sketch.h"
+#include "sync/state/sketch.h"
 
 #include <gtest/gtest.h>
 

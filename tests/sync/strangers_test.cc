@@ -1,6 +1,6 @@
 // Strangers are actors that a peer named but whose changes the keyspace hasn't merged. These tests check how
 // long strangers are kept, and how many.
-#include "sync/session/strangers.h"
+#include "sync/link/strangers.h"
 
 #include <gtest/gtest.h>
 

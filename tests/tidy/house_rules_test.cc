@@ -98,7 +98,7 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"crdt/dot.h", "#include \"../wire/codec.h\"", "wrong way"},
         Planted{"crdt/crdt.h", "#include \"adapters/fmt.h\"", "only apps"},
         Planted{"wire/codec.cc", "#include \"sync/session.h\"", "wrong way"},
-        Planted{"sync/session.cc", "  #  include \"store/replica.h\"", "wrong way"},
+        Planted{"sync/session/session.cc", "  #  include \"store/replica.h\"", "wrong way"},
         Planted{"store/replica.h", "#include \"net/node.h\"", "wrong way"},
         Planted{"store/replica.h", "#include \"sim/world.h\"", "wrong way"},
         Planted{"sim/world.h", "#include \"net/node.h\"", "wrong way"},
@@ -108,9 +108,9 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"net/node.cc", "#include <sqlite3.h>", "sqlite3.h"},
         Planted{"net/node.cc", "#include <openssl/ssl.h>", "only net/tls/"},
         Planted{"net/tls/tls_stream.h", "#include <openssl/ssl.h>", "headers may not"},
-        Planted{"sync/session.cc", "#include <capnp/message.h>", "Cap'n Proto"},
+        Planted{"sync/session/session.cc", "#include <capnp/message.h>", "Cap'n Proto"},
         Planted{"net/node.cc", "#include <kj/async.h>", "Cap'n Proto"},
-        Planted{"sync/session.cc", "#include \"wire/schema.capnp.h\"", "Cap'n Proto"},
+        Planted{"sync/session/session.cc", "#include \"wire/schema.capnp.h\"", "Cap'n Proto"},
         Planted{"wire/codec.h", "#include <kj/common.h>", "headers may not"},
         Planted{"net/node.h", "#include \"bridges/worker.h\"", "wrong way"},
         Planted{"net/node.cc", "#include <librdkafka/rdkafka.h>", "only bridges/kafka/"},
@@ -145,7 +145,7 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"demos/gossip.cc", "#include <absl/container/btree_map.h>", "demos may include"},
         Planted{"net/node.cc", "#include \"tests/sim/sim.h\"", "other folders"},
         Planted{"tests/sim/sim.cc", "#include \"bench/gen.h\"", "other folders"},
-        Planted{"sync/session.cc", "#include \"session.h\"", "from the root"},
+        Planted{"sync/session/session.cc", "#include \"session.h\"", "from the root"},
         Planted{"sync/engine/engine.cc", "char q = '\"'; std::thread t;  // \"", "std::thread"},
         Planted{"sync/engine/engine.cc", "auto n = 1'000; std::thread t; n = 2'000;", "std::thread"},
         Planted{"docs/guide.md", std::string("cd /ho") + "me/ada/syncline", "one machine"}));
@@ -184,7 +184,7 @@ TEST(HouseRules, ProgramsOfEarlierReleasesAreExempt) {
 }
 
 TEST(HouseRules, LeaveAloneWhatIsAllowed) {
-  EXPECT_THAT(check_file("sync/session.cc", R"cc(
+  EXPECT_THAT(check_file("sync/session/session.cc", R"cc(
 #include "crdt/dot.h"
 #include "sync/session.h"
 #include "wire/codec.h"

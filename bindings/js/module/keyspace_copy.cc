@@ -10,8 +10,8 @@
 #include "bindings/js/module/boundary.h"
 #include "store/journal/journal_store.h"
 #include "store/journal/pasted_keyspace.h"
-#include "sync/agreed/names.h"
 #include "sync/keyspace/open_keyspace.h"
+#include "sync/names/names.h"
 
 namespace syncline::web {
 

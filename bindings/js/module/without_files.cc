@@ -2,7 +2,7 @@
 // file, and with SYNCLINE_WITHOUT_FILES it never has one. If the linker misses another one, add it here.
 #include "store/file/sqlite_store.h"
 #include "sync/pass/sliced_merge.h"
-#include "sync/pass/staging_area.h"
+#include "sync/state/staging_area.h"
 
 namespace syncline {
 namespace {

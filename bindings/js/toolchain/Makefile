@@ -37,16 +37,17 @@ unused  := $(addprefix store/,chores/backup_calls.cc chores/record_backup.cc att
            grants/grant_request.cc grants/hub_calls.cc grants/request_calls.cc \
            journal/journal.cc json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
            operations/json.cc system/file_lock.cc system/files.cc system/publishing.cc) \
-           sync/pass/sliced_merge.cc sync/pass/staging_area.cc
+           sync/pass/sliced_merge.cc sync/state/staging_area.cc
 # The ways of a write and of its events leave their folders, to be compiled for speed.
-writing  := $(addprefix sync/,engine/engine_commit.cc transaction.cc run_edits.cc)
+writing  := $(addprefix sync/,engine/engine_commit.cc transaction/transaction.cc transaction/run_edits.cc)
 watching := $(addprefix store/,keyspaces/keyspace_calls.cc keyspaces/leaf_group.cc keyspaces/updater.cc \
             replica/turn.cc watch/notifier.cc watch/sequence_events.cc watch/typed_changes.cc \
-            watch/watch_queue.cc watch/callback_queue.cc) sync/engine/engine.cc sync/parts/intake.cc sync/event_queue.cc
+            watch/watch_queue.cc watch/callback_queue.cc) sync/engine/engine.cc sync/parts/intake.cc \
+            $(patsubst %,sync/%.cc,parts/event_queue parts/engine_reports own/change_applier own/writers)
 # So does the way of each leaf at the start of a page.
 copying := store/journal/packed_leaves.cc bindings/js/module/keyspace_copy.cc
 # These leave their folders to be compiled for size, because no keystroke waits for them.
-apart   := sync/pass/staged_pass.cc \
+apart   := $(patsubst %,sync/state/%.cc,id_source record sketch step_back) \
            $(patsubst %,crdt/%.cc,distribution hidden_leaves moved_totals operation) \
            $(patsubst %,crdt/sequence/%.cc,anchor_line base_copies format_history garbage matching moved_sequences \
              restamping)

@@ -6,7 +6,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "fmt/core.h"
 #include "store/keyspaces/leaf_group.h"
-#include "sync/step_back.h"
+#include "sync/state/step_back.h"
 
 namespace syncline {
 namespace {

@@ -1,0 +1,86 @@
+// What all parts of one session work with. It has no rules of its own, and never leads back to the session.
+//
+// Internal to sync/.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "sync/link/agenda.h"
+#include "sync/link/change_translator.h"
+#include "sync/link/link_obstacles.h"
+#include "sync/link/outbox.h"
+#include "sync/link/request_queue.h"
+#include "sync/link/session_peer.h"
+#include "sync/link/slow_start.h"
+#include "sync/link/stall_probe.h"
+#include "sync/link/version_questions.h"
+#include "sync/parts/admission.h"
+#include "sync/parts/open_sessions.h"
+#include "sync/session.h"
+
+namespace syncline {
+
+struct EngineParts;
+
+struct LinkContext {
+  LinkContext(EngineParts& parts, SessionOptions chosen, Time now = {});
+
+  // Returns whether the peer is a front of this replica. What a front has says nothing about other replicas.
+  bool is_inner() const { return options.front.has_value(); }
+  bool has_lost_slot() const { return is_inner() && !fronts_.counts(*options.front, front_ticket_); }
+
+  // Returns whether the peer is a device that must announce the judged prefixes of this hub.
+  bool demands_records() const {
+    return !edits.prefixes().empty() && !options.attached && !is_inner() && !peer.is_hub();
+  }
+  // Returns whether the peer could write here, but may only read because it would record no edits.
+  bool peer_lacks_judged(std::string_view keyspace) const {
+    return demands_records() && edits.covers(keyspace) && !peer.judges(keyspace) &&
+           peer.rules().of(keyspace) > Access::read;
+  }
+  Access access_of_peer(std::string_view keyspace) const {
+    return peer_lacks_judged(keyspace) ? Access::read : peer.rules().of(keyspace);
+  }
+  // Returns whether the peer is a hub that judges the keyspace, while this replica records no edits there.
+  bool lacks_judged(std::string_view keyspace) const {
+    return peer.is_hub() && peer.judges(keyspace) && !edits.covers(keyspace);
+  }
+
+  // Returns whether the engine has taken back changes that the peer may have heard of. Then the session must
+  // do nothing more, also in the middle of a message.
+  bool is_outdated() const {
+    return sessions_.generation() != generation || sessions_.is_moving() || has_lost_slot();
+  }
+
+  // What most parts need of the engine. A part gets anything else from its constructor.
+  const KeyspaceTable& keyspaces;
+  const EditDesk& edits;
+  EngineReports& reports;
+  Admission& admission;
+
+  const SessionOptions options;    // With sorted `keyspaces`.
+  const std::uint64_t generation;  // The engine's, when the link began.
+  const std::chrono::milliseconds began;
+
+  SessionPeer peer;
+  Outbox outbox;
+  Agenda agenda;               // Which keyspaces to look at, by number.
+  VersionQuestions questions;  // About keyspaces, by number.
+  CountTalk counts;
+  LinkObstacles obstacles;
+  RequestQueue requests;
+  PassBorrower borrower;
+  StallProbe stalls{borrower, questions, peer};
+  SlowStart slow_start;
+  ChangeTranslator translator;
+  std::size_t stranger_total = 0;  // Kept by Strangers. At most SessionOptions::strangers_max.
+  SessionMetrics metrics;
+
+ private:
+  const OpenSessions& sessions_;
+  const FrontLinks& fronts_;
+  FrontLinks::Ticket front_ticket_;
+};
+
+}  // namespace syncline

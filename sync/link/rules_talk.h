@@ -1,0 +1,53 @@
+// What the two ends of a link tell each other about write rules. docs/protocol/rules.md has the messages.
+//
+// Internal to sync/.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sync/parts/grant_desk.h"
+#include "sync/parts/rules_desk.h"
+
+namespace syncline {
+
+struct LinkContext;
+
+namespace rules {
+
+class RulesTalk {
+ public:
+  RulesTalk(LinkContext& link, RulesDesk& write_rules, GrantDesk& grants)
+      : link_(link), write_rules_(write_rules), grants_(grants) {}
+  ~RulesTalk();
+  RulesTalk(const RulesTalk&) = delete;
+  RulesTalk& operator=(const RulesTalk&) = delete;
+
+  // Sends the peer its terms. Call it after the peer's greeting, and before the first list of keyspaces.
+  void begin(const Hello& hello);
+  void handle(std::string_view body);
+  // Notes that the peer has sent all that it says at the beginning.
+  void handle_first_list(const Keyspaces& list);
+  // Returns false if there was nothing to send.
+  bool send();
+
+  // Tells a device which rule forbids its work in a keyspace.
+  static void send_breach(LinkContext& link, std::string_view keyspace, std::string_view sentence);
+
+ private:
+  RulesDesk::Hub& hub();
+
+  LinkContext& link_;
+  RulesDesk& write_rules_;
+  GrantDesk& grants_;
+  std::string address_;                           // Of the peer.
+  std::optional<RulesDesk::Hubs::iterator> hub_;  // The peer's entry at the desk.
+  std::uint64_t fingerprint_sent_ = 0;
+  std::uint64_t revision_seen_ = 0;  // Of the facts with the terms that a front gets.
+  std::string terms_sent_;           // To that front.
+};
+
+}  // namespace rules
+}  // namespace syncline

@@ -1,0 +1,112 @@
+// The other end of a link: who it is, what it can read, what it may do, and which changes it wants.
+//
+// Internal to sync/.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "sync/access_rules.h"
+#include "sync/link/feature_list.h"
+#include "sync/names/keyspace_prefixes.h"
+#include "sync/parts/edit_desk.h"
+#include "wire/message.h"
+
+namespace syncline {
+
+class SessionPeer {
+ public:
+  // ---- what its greeting said ----
+  void handle_hello(const Hello& hello) {
+    node_ = hello.node;
+    std::memcpy(&store_, node_.data(), sizeof store_);
+    guards_drops_ = hello.guards_drops;
+    features_ = hello.reads;
+    is_attached_ = hello.attached;
+  }
+  const std::array<std::uint8_t, 16>& node() const { return node_; }
+  // Returns the half of node() that identifies the peer's store.
+  std::uint64_t store() const { return store_; }
+  // Returns whether it can read a feature of Hello::reads.
+  bool reads(std::uint16_t feature) const { return (features_ & feature) != 0; }
+  // Returns whether it is a device, and this replica is one of its hubs.
+  bool is_attached() const { return is_attached_; }
+
+  // ---- what it serves; final once its first list of keyspaces is here ----
+  void handle_features(FeatureList served) { served_ = served; }
+  bool serves(Feature feature) const { return served_.has(feature); }
+
+  // ---- where it records edits ----
+  void handle_judged(KeyspacePrefixes prefixes) { judged_ = std::move(prefixes); }
+  // Returns whether handle_judged() was called. A peer that judges nothing only sends its first list.
+  bool has_told_judged() const { return judged_.has_value(); }
+  bool judges(std::string_view keyspace) const { return judged_ && is_judged_under(*judged_, keyspace); }
+
+  // ---- what it holds ----
+  bool is_hub() const { return !is_attached_ && rules_.may_introduce(); }
+  bool guards_drops() const { return guards_drops_; }
+  // Takes the prefixes of its first list. What a device announces means nothing.
+  void handle_prefixes(const HeldPrefixes& prefixes) {
+    if (prefixes && is_hub()) prefixes_.emplace(*prefixes);
+  }
+  const std::optional<KeyspacePrefixes>& prefixes() const { return prefixes_; }
+  bool excludes(std::string_view keyspace) const { return prefixes_ && !prefixes_->covers(keyspace); }
+  // Returns those of a hub's prefixes that the peer may learn of.
+  std::vector<std::string> shown(std::vector<std::string> prefixes) const {
+    std::erase_if(prefixes, [this](const std::string& each) { return !rules_.allows_any_under(each); });
+    return prefixes;
+  }
+
+  // ---- feeds ----
+  // Returns the feed that the peer chose.
+  Feed::Kind wants() const { return wants_; }
+  void handle_feed(const Feed& feed) { wants_ = feed.kind; }
+  // Returns the feed that this side chose.
+  Feed::Kind gives() const { return gives_; }
+  // Chooses a feed, unless the peer can't read that message. Returns whether the peer must be told.
+  bool choose_feed(Feed::Kind kind) {
+    return reads(Hello::reads_feed) && std::exchange(gives_, kind) != kind;
+  }
+
+  // ---- what it may do here ----
+  // Returns the name that it has proved to the transport. Empty if it has none.
+  const std::string& name() const { return name_; }
+  void set_name(std::string name) { name_ = std::move(name); }
+  const AccessRules& rules() const { return rules_; }
+  void limit(AccessRules rules) { rules_ = std::move(rules); }
+  // Notes what the application said about a keyspace; see AccessRules::answer().
+  void set_access(std::string_view keyspace, Access access) {
+    rules_.answer(std::string(keyspace), access);
+    if (access != Access::write) adopted_.erase(std::string(keyspace));
+  }
+  // Lets the peer give one pass in a keyspace where it may only write.
+  void adopt(std::string_view keyspace) { adopted_.emplace(keyspace); }
+  bool is_adopted(std::string_view keyspace) const { return adopted_.contains(keyspace); }
+  // Returns whether the peer was adopted.
+  bool end_adoption(const std::string& keyspace) { return adopted_.erase(keyspace) != 0; }
+
+ private:
+  std::array<std::uint8_t, 16> node_{};
+  std::uint64_t store_ = 0;
+  bool guards_drops_ = false;
+  std::uint16_t features_ = 0;
+  FeatureList served_;
+  bool is_attached_ = false;
+  Feed::Kind wants_ = Feed::Kind::below;
+  Feed::Kind gives_ = Feed::Kind::below;
+  std::optional<KeyspacePrefixes> prefixes_;
+  std::optional<KeyspacePrefixes> judged_;
+  std::string name_;
+  AccessRules rules_;
+  std::set<std::string, std::less<>> adopted_;
+};
+
+}  // namespace syncline

@@ -1,0 +1,149 @@
+#include "sync/own/delivery_facts.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "crdt/bytes.h"
+
+namespace syncline {
+namespace {
+
+// Neither the bytes of OwnWork nor those of Deliveries can begin like this.
+constexpr std::string_view facts_mark("\0\1\0", 3);
+
+}  // namespace
+
+bool DeliveryFacts::set_access(Access access) { return std::exchange(access_, access) != access; }
+
+bool DeliveryFacts::set_obstacle(std::optional<Obstacle> obstacle, std::string_view sentence) {
+  if (obstacle_ == obstacle && rule() == sentence) return false;
+  obstacle_ = obstacle;
+  rule_ = sentence.empty() ? nullptr : std::make_unique<std::string>(sentence);
+  return true;
+}
+
+void DeliveryFacts::infer_first_sync() {
+  for (const IndexedDot& last : keyspace_.version().since({}))
+    if (!is_own(last) && writers_.work().find(last) == nullptr) first_sync_ = FirstSync::done;
+}
+
+// ---- what hubs have ----
+
+void DeliveryFacts::raise(const LocalVersion& hub) {
+  knows_hubs_ = true;
+  if (hub.includes(at_hubs_)) {
+    at_hubs_ = hub;  // A copy shares the memory.
+  } else {
+    at_hubs_.merge(hub);
+  }
+}
+
+void DeliveryFacts::lower(const LocalVersion& hubs) {
+  knows_hubs_ = true;
+  at_hubs_.meet(hubs);
+}
+
+std::vector<IndexedRange> DeliveryFacts::waiting() const {
+  if (knows_hubs_) return own_beyond(at_hubs_);
+  if (!awaits_first_sync() || !has_met_hub()) return writers_.pending_dots();
+  // No hub has served the keyspace. The pending dots would leave out what the log no longer has.
+  std::vector<IndexedRange> all;
+  for (const IndexedDot& last : keyspace_.version().since({})) all.push_back({last.actor, 1, last.counter});
+  return all;
+}
+
+std::vector<IndexedRange> DeliveryFacts::own_beyond(const LocalVersion& hub) const {
+  std::vector<IndexedRange> dots;
+  for (const IndexedDot& last : keyspace_.version().since(hub))
+    if (is_own(last)) dots.push_back({last.actor, hub[last.actor] + 1, last.counter - hub[last.actor]});
+  return dots;
+}
+
+// After a restart, the store may have another actor, and neither its name nor its log yet.
+bool DeliveryFacts::is_own(const IndexedDot& last) const {
+  const auto has_actor = [&](const IndexedRange& range) { return range.actor == last.actor; };
+  if (last.actor == writers_.self() || writers_.lent().has(last.actor) || writers_.is_mine(last.actor) ||
+      std::any_of(recorded_.begin(), recorded_.end(), has_actor))
+    return true;
+  const auto entry = keyspace_.log().find(last.actor, last.counter);
+  return entry && entry->is_own();
+}
+
+// ---- records ----
+
+std::string DeliveryFacts::to_bytes() const {
+  if (!has_met_hub()) return {};
+  std::string bytes(facts_mark);
+  put_varint(bytes, awaits_first_sync() ? 0U : 1U);
+  put_varint(bytes, access_ ? static_cast<std::uint64_t>(*access_) + 1 : 0);
+  put_varint(bytes, number_of(obstacle_));
+  const std::vector<IndexedRange> dots = waiting();
+  put_varint(bytes, dots.size());
+  for (const IndexedRange& range : dots) {
+    put_varint(bytes, range.actor);
+    put_varint(bytes, range.counter - 1);
+  }
+  if (obstacle_ == Obstacle::forbidden) {
+    put_varint(bytes, rule().size());
+    bytes.append(rule());
+  }
+  return bytes;
+}
+
+Result<std::string_view> DeliveryFacts::restore(std::string_view bytes) {
+  if (!bytes.starts_with(facts_mark)) return bytes;
+  const auto damaged = [] { return failure(Errc::damaged, "the stored state of delivery can't be read"); };
+  ByteReader in(bytes.substr(facts_mark.size()));
+  const auto loaded = in.varint();
+  const auto access = in.varint();
+  const auto obstacle = in.varint();
+  const auto count = in.varint();
+  if (!loaded || !access || !obstacle || !count || *access > static_cast<std::uint64_t>(Access::carry) + 1)
+    return damaged();
+  if (*loaded != 0) first_sync_ = FirstSync::done;
+  if (*access != 0) access_ = static_cast<Access>(*access - 1);
+  obstacle_ = obstacle_from(*obstacle);
+  raise(keyspace_.version());
+  for (std::uint64_t left = *count; left > 0; --left) {
+    const auto index = in.varint();
+    const auto had = in.varint();
+    if (!index || !had || *index >= keyspace_.actors().size()) return damaged();
+    const auto actor = static_cast<std::uint32_t>(*index);
+    if (*had >= at_hubs_[actor]) continue;
+    at_hubs_.forget(actor);
+    at_hubs_.raise(actor, *had);
+    recorded_.push_back({actor, *had + 1, keyspace_.version()[actor] - *had});
+  }
+  if (obstacle_ == Obstacle::forbidden) {
+    const auto sentence = in.take(in.varint().value_or(bytes.size()));
+    if (!sentence) return damaged();
+    set_obstacle(obstacle_, *sentence);
+  }
+  return in.rest();
+}
+
+std::string DeliveryFacts::begin_record(std::uint64_t sequence) {
+  if (first_sync_ == FirstSync::merged) {
+    first_sync_ = FirstSync::recorded;
+    first_sync_record_ = sequence;
+  }
+  if (has_met_hub()) recorded_ = waiting();
+  return to_bytes();
+}
+
+bool DeliveryFacts::is_record_outdated() const { return has_met_hub() && recorded_ != waiting(); }
+
+void DeliveryFacts::handle_persisted(std::uint64_t sequence, bool has_changes) {
+  if (first_sync_ == FirstSync::recorded && sequence >= first_sync_record_) first_sync_ = FirstSync::done;
+  if (has_changes) failures_ = 0;
+}
+
+void DeliveryFacts::undo(const LocalVersion& version) {
+  if (!is_loaded()) first_sync_ = FirstSync::awaited;
+  // Other actors may get the indices of those that were undone.
+  at_hubs_.meet(version);
+  std::erase_if(recorded_, [&](const IndexedRange& range) { return version[range.actor] == 0; });
+  if (failures_ < failures_max) ++failures_;
+}
+
+}  // namespace syncline

@@ -1,0 +1,146 @@
+#include "sync/parts/grant_desk.h"
+
+#include "sync/engine.h"
+#include "sync/grants/grant_bytes.h"
+#include "sync/rules/rules_file.h"
+
+namespace syncline {
+namespace {
+
+constexpr std::string_view user_fact = "grant user";
+
+std::string entry_fact(std::string_view keyspace) { return std::string("grant:").append(keyspace); }
+std::string demotion_fact(std::string_view keyspace) {
+  return std::string("grant demoted:").append(keyspace);
+}
+
+std::optional<Grant> grant_of_fact(std::string_view bytes) {
+  ByteReader in(bytes);
+  return take_grant(in);
+}
+
+}  // namespace
+
+std::optional<Error> GrantDesk::refusal(Engine& engine, std::string_view keyspace) const {
+  const auto denial = [keyspace](const char* why) {
+    return Error{Errc::denied, std::string("keyspace \"").append(keyspace).append(why)};
+  };
+  if (source_) {
+    if (source_->deleted_at(engine, keyspace) != 0) return denial("\" was deleted: choose another name");
+  } else if (const auto known = entry(keyspace); known && known->evicts()) {
+    return denial("\" was deleted, or this user was removed from it: ask its owner for a role");
+  }
+  return std::nullopt;
+}
+
+// ---- on a device ----
+
+std::string GrantDesk::user() const {
+  ByteReader in(told_.find(user_fact));
+  std::string id;
+  return take_grant_text(in, id) ? id : std::string();
+}
+
+std::optional<Grant> GrantDesk::entry(std::string_view keyspace) const {
+  if (told_.all().empty()) return std::nullopt;
+  return grant_of_fact(told_.find(entry_fact(keyspace)));
+}
+
+std::vector<Grant> GrantDesk::entries() const {
+  const std::string prefix = entry_fact({});
+  std::vector<Grant> all;
+  for (const auto& [key, bytes] : told_.all()) {
+    if (!key.starts_with(prefix)) continue;
+    if (auto grant = grant_of_fact(bytes)) all.push_back(std::move(*grant));
+  }
+  return all;
+}
+
+// The most precise pattern comes first.
+std::optional<Grant> GrantDesk::as_creator(std::string_view keyspace) const {
+  ByteReader in(told_.find(user_fact));
+  std::string id;
+  if (!take_grant_text(in, id) || !may_have_rules(keyspace)) return std::nullopt;
+  while (auto owned = take_grant(in)) {
+    const auto pattern = NamePattern::parse(owned->keyspace);
+    if (!pattern || !pattern->match(keyspace)) continue;
+    if (pattern->match(keyspace)->owner != spelled_id(id)) break;
+    owned->keyspace = keyspace;
+    return owned;
+  }
+  return std::nullopt;
+}
+
+std::vector<Grant> GrantDesk::mine(const Engine& engine) const {
+  std::set<std::string> names;
+  for (const Grant& each : entries()) names.insert(each.keyspace);
+  for (const std::string& name : engine.keyspace_names()) names.insert(name);
+  std::vector<Grant> all;
+  for (const std::string& name : names) {
+    std::optional<Grant> grant = entry(name);
+    if (!grant || grant->serial == 0) grant = as_creator(name);
+    if (grant && !grant->role.empty() && grant->access > Access::none) all.push_back(std::move(*grant));
+  }
+  return all;
+}
+
+void GrantDesk::handle_user(std::string_view bytes) {
+  const std::string former = user();
+  if (!told_.set(user_fact, bytes)) return;
+  ++revision_;
+  if (former.empty() || former == user()) return;
+  for (const Grant& each : entries()) {
+    told_.set(entry_fact(each.keyspace), {});
+    end_duty(each.keyspace);
+  }
+}
+
+// An equal serial replaces the entry, because its access also follows the policy.
+bool GrantDesk::handle_entry(const Grant& grant, bool has_keyspace) {
+  const std::optional<Grant> known = entry(grant.keyspace);
+  if (known ? known->serial > grant.serial : !has_keyspace && told_.all().size() >= facts_max) return false;
+  std::string bytes;
+  put_grant(bytes, grant);
+  if (!told_.set(entry_fact(grant.keyspace), bytes)) return false;
+  ++revision_;
+  const bool is_newer = grant.serial > (known ? known->serial : 0);
+  const bool demotes = has_keyspace && is_newer && grant.access == Access::read;
+  if (grant.access != Access::read) end_duty(grant.keyspace);
+  if (demotes) told_.set(demotion_fact(grant.keyspace), "1");
+  if (demotes || grant.evicts()) duties_.insert(grant.keyspace);
+  return is_newer;
+}
+
+void GrantDesk::note_opened_or_dropped(std::string_view keyspace) {
+  if (as_creator(keyspace)) ++revision_;
+}
+
+void GrantDesk::restore() {
+  for (const Grant& each : entries())
+    if (each.evicts() || was_demoted(each.keyspace)) duties_.insert(each.keyspace);
+}
+
+bool GrantDesk::was_demoted(const std::string& keyspace) const {
+  return !told_.find(demotion_fact(keyspace)).empty();
+}
+
+void GrantDesk::end_duty(const std::string& keyspace) {
+  told_.set(demotion_fact(keyspace), {});
+  duties_.erase(keyspace);
+}
+
+// ---- calls ----
+
+void GrantDesk::add_call(const std::shared_ptr<GrantCall>& call) {
+  while (!calls_.empty() && calls_.front().expired()) calls_.pop_front();
+  calls_.emplace_back(call);
+  if (source_) ++revision_;
+}
+
+std::shared_ptr<GrantCall> GrantDesk::take_call() {
+  std::shared_ptr<GrantCall> call;
+  for (; !call && !calls_.empty(); calls_.pop_front()) call = calls_.front().lock();
+  return call;
+}
+
+}  // namespace syncline

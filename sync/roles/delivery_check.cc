@@ -1,0 +1,108 @@
+#include "sync/roles/delivery_check.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace syncline {
+
+void DeliveryCheck::refresh() {
+  if (link_.is_inner() || link_.is_outdated() || !has_delivery(keyspace_.state.name())) return;
+  link_.peer.is_hub() ? check_hub() : check_device();
+}
+
+// ---- on a device ----
+
+void DeliveryCheck::check_hub() {
+  OpenKeyspace& state = keyspace_.state;
+  delivery_.note_news(state);
+  if (!gate_.is_open() || !peer_.has_version() || !(keyspace_.names.knows_peer() || peer_.was_equal()))
+    return;
+  const bool is_first = !std::exchange(has_compared_, true);
+  if (link_.options.attached || keyspace_.terms.here < Access::carry || state.delivery.has_met_hub()) {
+    delivery_.note_at_hub(state, peer_.version().known);
+    const std::optional<Obstacle> obstacle = obstacle_at_hub();
+    const bool is_news = link_.obstacles.set_found(state.name(), obstacle);
+    if (is_news || is_first || obstacle) delivery_.review(state);
+    if (is_news) state.note_change();  // The hubs must hear of it.
+  }
+  if (state.delivery.awaits_first_sync() && peer_.version().is_within(state.version()))
+    delivery_.note_first_sync(state);
+}
+
+// Under steady writes, the hub may always be a little ahead. But a pass has all that it had at one moment.
+void DeliveryCheck::handle_merged_pass() {
+  if (link_.peer.is_hub() && has_delivery(keyspace_.state.name())) delivery_.note_first_sync(keyspace_.state);
+}
+
+std::optional<Obstacle> DeliveryCheck::obstacle_at_hub() const {
+  const OpenKeyspace& state = keyspace_.state;
+  if (state.delivery.own_beyond(peer_.version().known).empty()) return std::nullopt;
+  if (keyspace_.terms.here < Access::write)
+    return link_.lacks_judged(state.name()) ? Obstacle::needs_judged : Obstacle::read_only;
+  if (const auto obstacle = pusher_.obstacle()) return obstacle;
+  // A failed commit ends the hub's links, so this one holds until a change has arrived.
+  if (state.delivery.obstacle() == Obstacle::hub_cannot_write) return Obstacle::hub_cannot_write;
+  return std::nullopt;
+}
+
+// ---- on a hub ----
+
+bool DeliveryCheck::lacks(const Dot& dot) const {
+  const std::uint32_t actor = keyspace_.state.actors().find(dot.actor);
+  return actor == ActorTable::none || keyspace_.state.version()[actor] < dot.counter;
+}
+
+void DeliveryCheck::handle_pushed(const IndexedDot& last, bool is_over_quota) {
+  if (link_.admission.holding().is_paused(keyspace_.state.name())) return;  // The change only waits.
+  const bool is_strange = is_stranger(last.actor);
+  if (keyspace_.believes() || (!is_strange && keyspace_.state.version().contains(last))) return;
+  const Dot dot{
+      is_strange ? keyspace_.names.strangers().id_of(last.actor) : keyspace_.state.actors()[last.actor],
+      last.counter};
+  const bool is_repeated = blocked_ && blocked_->last == dot;
+  if (is_repeated || !blocked_ || !lacks(blocked_->last)) blocked_ = Blocked{dot, is_over_quota, is_repeated};
+}
+
+void DeliveryCheck::check_device() {
+  const std::string& name = keyspace_.state.name();
+  const std::optional<Obstacle> obstacle = obstacle_here();
+  if (!obstacle && peer_.has_version() && keyspace_.state.delivery.keeps_failing() &&
+      keyspace_.state.is_persisted())
+    turned_away_.remove(link_.peer.name(), link_.peer.node(), name);
+  link_.obstacles.set_found(name, obstacle);
+  std::optional<Obstacle> word = obstacle;
+  if (obstacle == Obstacle::read_only || obstacle == Obstacle::hub_lost_data) word.reset();  // It sees these.
+  // The device's first push may fail and end the link, so it must hear this before.
+  if (!peer_.has_version() && keyspace_.state.delivery.keeps_failing()) word = Obstacle::hub_cannot_write;
+  if (link_.peer.is_attached()) link_.obstacles.say(name, word);
+}
+
+std::optional<Obstacle> DeliveryCheck::obstacle_here() const {
+  if (keyspace_.border.is_shut()) return Obstacle::forbidden;
+  const OpenKeyspace& state = keyspace_.state;
+  const bool is_reader = keyspace_.terms.peer < Access::write;
+  const LinkObstacles::Entry talk = link_.obstacles.of(state.name());
+  if (talk.pass_said == LinkObstacles::OwnPass::over_quota) return Obstacle::quota;
+  const bool takes_pass = keyspace_.takes_passes() || talk.is_pass_agreed();
+  const bool is_failing = link_.admission.is_read_only() || state.delivery.keeps_failing() ||
+                          (takes_pass && state.passes.pause() != nullptr);
+  if (!is_reader && !is_failing && !blocked_) return std::nullopt;
+  if (peer_.version().is_within(state.persisted_version())) return std::nullopt;
+  if (is_reader) {
+    const Version theirs = peer_.version_with_ids();
+    for (const auto& [actor, counter] : theirs.entries())
+      if (link_.peer.rules().covers(actor) && lacks({actor, counter}))
+        return link_.peer_lacks_judged(state.name()) ? Obstacle::needs_judged : Obstacle::read_only;
+    return std::nullopt;
+  }
+  if (is_failing) return Obstacle::hub_cannot_write;
+  if (talk.is_pass_agreed() || !lacks(blocked_->last)) return std::nullopt;
+  if (link_.admission.holding().is_paused(state.name())) return std::nullopt;
+  if (link_.admission.takes_nothing(state)) return Obstacle::not_held;
+  if (blocked_->is_over_quota) return Obstacle::quota;
+  // At first, the earlier changes may only be on their way from another hub.
+  if (blocked_->is_repeated) return Obstacle::hub_lost_data;
+  return std::nullopt;
+}
+
+}  // namespace syncline

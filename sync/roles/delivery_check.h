@@ -1,0 +1,73 @@
+// Finds out whether a device's changes reach its hub in one shared keyspace. Both ends of a link have one.
+//
+// It takes no silence for a refusal, because the link may be slow. An obstacle needs the hub's word, or an
+// answer that left the hub after the change had arrived there.
+//
+// Internal to sync/.
+#pragma once
+
+#include <optional>
+
+#include "sync/delivery.h"
+#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/turned_away.h"
+#include "sync/roles/linked_keyspace.h"
+#include "sync/roles/own_work_gate.h"
+#include "sync/roles/peer_knowledge.h"
+#include "sync/roles/pusher.h"
+
+namespace syncline {
+
+class DeliveryCheck {
+ public:
+  DeliveryCheck(LinkedKeyspace& keyspace, const PeerKnowledge& peer, const OwnWorkGate& gate,
+                const Pusher& pusher, DeliveryDesk& delivery, TurnedAway& turned_away)
+      : link_(keyspace.link),
+        delivery_(delivery),
+        turned_away_(turned_away),
+        keyspace_(keyspace),
+        peer_(peer),
+        gate_(gate),
+        pusher_(pusher) {}
+
+  // Continues in a keyspace that was at rest.
+  void resume() { has_compared_ = true; }
+  // Tells the desk and the link's obstacles what is known now. Call it after each change.
+  void refresh();
+
+  // ---- on a device ----
+  // Returns whether the hub's version says which of our changes it has.
+  bool has_compared() const { return has_compared_; }
+  void handle_merged_pass();
+
+  // ---- on a hub ----
+  // Notes a pushed change with this last dot, after the engine has had its chance to apply it.
+  void handle_pushed(const IndexedDot& last, bool is_over_quota);
+
+ private:
+  // The first pushed change that this hub didn't apply.
+  struct Blocked {
+    Dot last;
+    bool is_over_quota = false;
+    bool is_repeated = false;
+  };
+
+  void check_hub();
+  std::optional<Obstacle> obstacle_at_hub() const;
+  void check_device();
+  std::optional<Obstacle> obstacle_here() const;
+  bool lacks(const Dot& dot) const;
+
+  LinkContext& link_;
+  DeliveryDesk& delivery_;
+  TurnedAway& turned_away_;
+  LinkedKeyspace& keyspace_;
+  const PeerKnowledge& peer_;
+  const OwnWorkGate& gate_;
+  const Pusher& pusher_;
+
+  bool has_compared_ = false;
+  std::optional<Blocked> blocked_;
+};
+
+}  // namespace syncline

@@ -1,0 +1,106 @@
+// Pushes the changes of one keyspace to the peer. It keeps no queue, only a place in the recent log.
+//
+// If every replica pushed everything that its peers lack, each would get most changes many times. So a change
+// takes one way: a device pushes it to one hub, this hub pushes it to all others, and each hub pushes it to
+// its devices. The feeds of a link say which part of that way it is.
+//
+// A hub never asks a device for data. So on a device, the pusher also goes back in the log for changes that
+// the hub still lacks. Redelivery has the states for that.
+//
+// Internal to sync/.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "sync/delivery/delivery_desk.h"
+#include "sync/roles/linked_keyspace.h"
+#include "sync/roles/own_work_gate.h"
+#include "sync/roles/peer_knowledge.h"
+#include "sync/roles/redelivery.h"
+#include "sync/roles/status_sender.h"
+
+namespace syncline {
+
+class Pusher {
+ public:
+  using Millis = std::chrono::milliseconds;
+
+  // Log entries before `cursor` need no push.
+  Pusher(LinkedKeyspace& keyspace, PeerKnowledge& peer, StatusSender& status, const OwnWorkGate& gate,
+         std::uint64_t cursor, DeliveryDesk& delivery)
+      : link_(keyspace.link),
+        delivery_(delivery),
+        keyspace_(keyspace),
+        peer_(peer),
+        status_(status),
+        gate_(gate),
+        cursor_(cursor) {}
+
+  // Returns whether enough is known of the peer to push.
+  bool is_ready() const { return peer_.has_version() && gate_.is_open(); }
+  // Pushes the next changes that the peer lacks and can apply, and returns whether there were any. A pass
+  // brings the others, so nothing queues up for a peer that is far behind. The pusher must be ready.
+  bool send(Time now);
+  // Returns whether it has looked at all changes on disk.
+  bool is_at_end() const { return cursor_ == keyspace_.state.persisted_log_end(); }
+  // Reads the newest part of the log again, after the peer chose another feed.
+  void handle_feed();
+
+  // ---- on a device ----
+  // Looks whether another hub takes the changes. Call it at each tick: no other link wakes this one.
+  void look_at_other_hubs(Time now);
+  // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
+  void tend_deliveries(Time now);
+  // Notes that the hub answered a status that asked. This counts only if it knows no numbered questions.
+  void handle_answer() {
+    if (!link_.peer.reads(Hello::reads_counts)) redelivery_.handle_answer();
+  }
+  // Returns why the hub doesn't take the own changes that it lacks, although this replica may write.
+  std::optional<Obstacle> obstacle() const;
+  // Returns whether the peer is the reserve hub of this device, and no hub has the device's newest change.
+  // Then the active hub may stand still, so the reserve hub gets the change after `pass_grace`.
+  bool must_help() const;
+  // Returns when to call tend_deliveries() if nothing happens before.
+  Millis due() const { return must_help() ? redelivery_.due().value_or(Agenda::never) : Agenda::never; }
+  // Returns whether the hub still lacks a change that it got and didn't accept.
+  bool is_stuck() const { return redelivery_.is_stuck(); }
+
+ private:
+  std::vector<LogEntry> take_entries(Time now);
+  bool may_push(std::uint64_t number) const;
+  bool is_unwelcome_seed(const LogEntry& entry) const;
+  bool needs_pass(const LogEntry& entry) const;
+  bool prefers_pass() const;
+  bool leaves_to_active_hub() const;
+  bool awaits_pass(Time now) const;
+  std::optional<Obstacle> find_gap() const;
+  void watch_gap(Time now);
+  void report_refusal(std::uint64_t place, Obstacle obstacle);
+
+  LinkContext& link_;
+  DeliveryDesk& delivery_;
+  LinkedKeyspace& keyspace_;
+  PeerKnowledge& peer_;
+  StatusSender& status_;
+  const OwnWorkGate& gate_;
+
+  std::uint64_t cursor_;  // The next entry of the log to look at.
+  Redelivery redelivery_;
+  bool has_pushed_large_ = false;
+  std::optional<Millis> unserved_since_;  // Since then, no look has found an active hub that takes changes.
+  bool is_last_resort_ = false;           // That had lasted for a tick at the last look.
+  std::uint64_t question_ = 0;            // The last one that `redelivery_` has asked for.
+
+  // Something that the hub lacks and that no push can bring.
+  struct Gap {
+    Obstacle obstacle;
+    Millis since{};
+    std::uint64_t question = 0;  // Asked after another hub has had time to fill the gap.
+  };
+  std::optional<Gap> gap_;
+};
+
+}  // namespace syncline

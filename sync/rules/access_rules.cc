@@ -1,0 +1,154 @@
+#include "sync/access_rules.h"
+
+#include "sync/engine.h"
+#include "sync/grants/peer_roles.h"
+#include "sync/names/names.h"
+
+namespace syncline {
+namespace {
+
+bool is_system(std::string_view keyspace) { return keyspace.starts_with("syncline."); }
+
+// Returns what a limited hub may do in a system keyspace. These steer the whole cluster, so only a rule that
+// says `carry` lets the hub change them.
+Access hub_access_to(std::string_view system, const AccessRules& rules) {
+  const auto carries = [&](std::string_view name) { return rules.ruling(name).access == Access::carry; };
+  if (carries(system) || carries(members_keyspace)) return Access::carry;
+  if (system == members_keyspace) return Access::write;  // Only its own ids; see keeps_members().
+  if (system == hubs_keyspace) return Access::none;      // It keeps a list of its own.
+  // The hubs that elect the runners of bridges also tell each other about them.
+  return carries("agreed/" + std::string(system)) ? Access::carry : Access::read;
+}
+
+}  // namespace
+
+bool AccessRules::Rule::matches(std::string_view keyspace) const {
+  const std::string_view pattern = keyspaces;
+  return pattern.ends_with('*') ? keyspace.starts_with(pattern.substr(0, pattern.size() - 1))
+                                : keyspace == pattern;
+}
+
+bool AccessRules::allows_something() const {
+  // A user without any role must still hear of a removal, and be able to accept an invitation.
+  if (roles_ && !roles_->user().empty() && !shuts("*")) return true;
+  // A rule grants nothing if a rule that says `none` covers all its keyspaces. Votes alone grant nothing.
+  const auto grants = [this](const Rule& rule) {
+    if (has_votes(rule.keyspaces)) return false;
+    return std::none_of(rules_.begin(), rules_.end(), [&](const Rule& other) {
+      return other.access == Access::none && other.matches(rule.keyspaces);
+    });
+  };
+  return std::any_of(rules_.begin(), rules_.end(), grants) ||
+         std::any_of(answers_.begin(), answers_.end(), [](const auto& answer) {
+           return answer.second > Access::none && !has_votes(answer.first);
+         });
+}
+
+bool AccessRules::needs_answer(std::string_view keyspace) const {
+  return asks_ && !is_system(keyspace) && !answers_.contains(keyspace);
+}
+
+void AccessRules::set_roles(std::shared_ptr<const PeerRoles> roles) {
+  roles_ = std::move(roles);
+  if (!roles_ || !write_terms_.file()) return;
+  for (const Grant& each : roles_->entries())
+    write_terms_.set_role(each.keyspace, each.role.empty() ? std::string_view("none") : each.role);
+}
+
+std::string_view AccessRules::role_in(std::string_view keyspace) const {
+  const Grant* const grant = roles_ ? roles_->grant_in(keyspace) : nullptr;
+  return grant != nullptr ? grant->role : std::string_view();
+}
+
+Access AccessRules::by_name(std::string_view keyspace) const {
+  Access greatest = Access::none;
+  for (const Rule& rule : rules_)
+    if (rule.keyspaces == keyspace) greatest = std::max(greatest, rule.access);
+  return greatest;
+}
+
+bool AccessRules::shuts(std::string_view keyspace) const {
+  const Ruling found = ruling(keyspace);
+  return found.rule && found.access == Access::none;
+}
+
+Access AccessRules::of(std::string_view keyspace) const {
+  const Access otherwise = without_roles(keyspace);
+  if (!roles_) return otherwise;
+  const Access access = roles_->access(keyspace, otherwise);
+  return access > otherwise && shuts(keyspace) ? otherwise : access;
+}
+
+Access AccessRules::without_roles(std::string_view keyspace) const {
+  if (!is_limited_) return Access::carry;
+  if (is_system(keyspace))
+    return !allows_something() ? Access::none : is_hub_ ? hub_access_to(keyspace, *this) : Access::read;
+  if (!answers_.contains(keyspace)) return ruling(keyspace).access;
+  if (!has_votes(keyspace)) return answer_about(keyspace);
+  // Most applications say `none` about all names that they don't know, so that doesn't shut the votes.
+  const Access agreed = of(agreed_by(keyspace));
+  return agreed == Access::none ? agreed : std::max(agreed, answer_about(keyspace));
+}
+
+bool AccessRules::allows_all_under(std::string_view prefix, Access access) const {
+  if (!is_limited_) return true;
+  if (roles_ && roles_->may_take_under(prefix)) return false;
+  const auto spans = [&](const Rule& rule) { return rule.keyspaces.ends_with('*') && rule.matches(prefix); };
+  const auto grants = [&](const Rule& rule) { return rule.access >= access && spans(rule); };
+  const auto shuts = [&](const Rule& rule) {
+    if (rule.access != Access::none || is_system(rule.keyspaces) || has_votes(rule.keyspaces)) return false;
+    return spans(rule) || rule.keyspaces.starts_with(prefix);
+  };
+  return !asks_ && std::any_of(rules_.begin(), rules_.end(), grants) &&
+         std::none_of(rules_.begin(), rules_.end(), shuts);
+}
+
+bool AccessRules::allows_any_under(std::string_view prefix) const {
+  if (!is_limited_ || asks_ || (roles_ && roles_->may_add_under(prefix))) return true;
+  const std::string begin = has_votes(prefix) ? agreed_by(prefix) : std::string(prefix);
+  const auto grants = [&](const Rule& rule) {
+    const bool spans = rule.keyspaces.ends_with('*') && rule.matches(begin);
+    if (rule.access == Access::none || (!spans && !rule.keyspaces.starts_with(begin))) return false;
+    // With its star, a pattern matches only the rules that shut all its keyspaces.
+    const std::string granted = spans ? begin + '*' : rule.keyspaces;
+    return std::none_of(rules_.begin(), rules_.end(), [&](const Rule& other) {
+      return other.access == Access::none && other.matches(granted);
+    });
+  };
+  return std::any_of(rules_.begin(), rules_.end(), grants);
+}
+
+Access AccessRules::answer_about(std::string_view keyspace) const { return answers_.find(keyspace)->second; }
+
+AccessRules::Ruling AccessRules::ruling(std::string_view keyspace) const {
+  if (has_votes(keyspace)) return ruling_on_votes(keyspace);
+  Ruling greatest;
+  for (std::size_t place = 0; place < rules_.size(); ++place) {
+    const Rule& rule = rules_[place];
+    if (!rule.matches(keyspace)) continue;
+    if (rule.access == Access::none) return {Access::none, place};
+    if (rule.access > greatest.access) greatest = {rule.access, place};
+  }
+  return greatest;
+}
+
+// A rule for all keyspaces gives the votes no more than the agreed keyspace has. Only a rule about the votes
+// can do that.
+AccessRules::Ruling AccessRules::ruling_on_votes(std::string_view votes) const {
+  const Ruling agreed = ruling(agreed_by(votes));
+  if (agreed.access == Access::none) return agreed;
+  Ruling greatest;
+  bool names_votes = false;
+  for (std::size_t place = 0; place < rules_.size(); ++place) {
+    const Rule& rule = rules_[place];
+    if (!rule.matches(votes)) continue;
+    const bool is_general = rule.keyspaces == "*";
+    const Access access = is_general ? std::min(rule.access, agreed.access) : rule.access;
+    if (access == Access::none) return {Access::none, place};
+    if (access > greatest.access) greatest = access == rule.access ? Ruling{access, place} : agreed;
+    names_votes = names_votes || !is_general;
+  }
+  return names_votes ? greatest : agreed;
+}
+
+}  // namespace syncline

@@ -1,0 +1,121 @@
+#include "sync/session/grant_talk.h"
+
+#include <utility>
+
+#include "sync/grants/peer_roles.h"
+#include "sync/rules/rules_file.h"
+
+namespace syncline {
+
+void GrantTalk::begin() {
+  const PeerRoles* const roles = link_.peer.rules().roles().get();
+  if (roles == nullptr || roles->user().empty() || roles->is_behind()) return;
+  std::string bytes;
+  put_grant_text(bytes, roles->user());
+  for (const Grant& each : roles->owned()) put_grant(bytes, each);
+  say(GrantMessage::user, bytes);
+  bytes.clear();
+  for (const Grant& each : roles->entries()) add_entry(bytes, each);
+  say(GrantMessage::entries, bytes);
+}
+
+void GrantTalk::end() {
+  if (!asked_) return;
+  if (const auto call = asked_->lock()) grants_.add_call(call);
+  asked_.reset();
+}
+
+// If the policy or the token still gives access, a removal doesn't evict.
+void GrantTalk::add_entry(std::string& entries, Grant grant) const {
+  const AccessRules& rules = link_.peer.rules();
+  grant.access = rules.of(grant.keyspace);
+  grant.is_shared = grant.is_shared && (rules.without_roles(grant.keyspace) == Access::none ||
+                                        rules.roles()->may_take_under(grant.keyspace));
+  put_grant(entries, grant);
+}
+
+void GrantTalk::say(GrantMessage kind, std::string_view bytes) {
+  if (bytes.empty() || !link_.peer.reads(Hello::reads_features)) return;
+  link_.outbox.send_feature(FeatureMessage::grants, std::string(1, static_cast<char>(kind)).append(bytes));
+}
+
+void GrantTalk::tell_created(std::span<OpenKeyspace* const> announced) {
+  const PeerRoles* const roles = link_.peer.rules().roles().get();
+  if (roles == nullptr) return;
+  std::string entries;
+  for (const OpenKeyspace* const keyspace : announced) {
+    const Grant* const grant = roles->grant_in(keyspace->name());
+    if (grant == nullptr || roles->entry(keyspace->name()) != nullptr) continue;
+    add_entry(entries, {.keyspace = keyspace->name(), .role = grant->role, .manages = grant->manages});
+  }
+  say(GrantMessage::entries, entries);
+}
+
+void GrantTalk::tell_deleted(std::span<const std::string> listed) {
+  const GrantSource* const source = grants_.source();
+  if (source == nullptr || !link_.peer.is_attached()) return;
+  constexpr std::size_t bytes_max = std::size_t{64} * 1024;
+  std::string entries;
+  for (const std::string& name : listed) {
+    if (link_.keyspaces.find(name) != nullptr) continue;  // After its drop, the device lists it again.
+    if (const std::uint64_t serial = source->deleted_at(engine_, name); serial != 0)
+      put_grant(entries, {.keyspace = name, .serial = serial});
+    if (entries.size() > bytes_max) say(GrantMessage::entries, std::exchange(entries, {}));
+  }
+  say(GrantMessage::entries, entries);
+}
+
+Result<void> GrantTalk::handle(std::string_view body, Time now) {
+  constexpr std::size_t request_bytes_max = 8 * grant_text_bytes_max;
+  if (body.size() < 2) return failure(Errc::malformed, "grants: cut short");
+  const auto kind = static_cast<GrantMessage>(body.front());
+  body.remove_prefix(1);
+  if (kind == GrantMessage::request && grants_.source() != nullptr) {
+    if (heard_ || body.size() > request_bytes_max) return failure(Errc::limit, "grants: too much at once");
+    heard_ = std::make_shared<GrantCall>(GrantCall{.request = std::string(body),
+                                                   .name = link_.peer.name(),
+                                                   .caller = link_.peer.rules(),
+                                                   .arrived = now});
+    grants_.add_call(heard_);
+  }
+  if (!is_device()) return {};  // Only its hubs may make a replica give up data.
+  if (kind == GrantMessage::entries) return take_entries(ByteReader(body));
+  if (kind == GrantMessage::user) {
+    if (body.size() > RulesFile::bytes_max) return failure(Errc::limit, "grants: too many patterns");
+    grants_.handle_user(body);
+  } else if (kind == GrantMessage::answer && asked_) {
+    if (const auto call = asked_->lock()) call->answer = body;
+    asked_.reset();
+  }
+  return {};
+}
+
+Result<void> GrantTalk::take_entries(ByteReader in) {
+  while (in.left() > 0) {
+    const std::optional<Grant> grant = take_grant(in);
+    if (!grant || !may_have_rules(grant->keyspace)) return failure(Errc::malformed, "grants: a wrong entry");
+    OpenKeyspace* const keyspace = link_.keyspaces.find(grant->keyspace);
+    const bool is_newer = grants_.handle_entry(*grant, keyspace != nullptr);
+    // The hub's list may come much later, or lack the keyspace.
+    if (is_newer && keyspace != nullptr && grant->access > Access::none)
+      own_.note_access(*keyspace, grant->access);
+  }
+  return {};
+}
+
+bool GrantTalk::send() {
+  if (heard_ && !heard_->answer.empty()) {
+    say(GrantMessage::answer, std::exchange(heard_, nullptr)->answer);
+    return link_.outbox.frames() > 0;
+  }
+  if (!link_.peer.serves(Feature::grants) || asked_ || !is_device() || link_.peer.gives() == Feed::Kind::none)
+    return false;
+  const std::shared_ptr<GrantCall> call = grants_.take_call();
+  if (!call) return false;
+  asked_ = call;
+  call->was_sent = true;
+  say(GrantMessage::request, call->request);
+  return link_.outbox.frames() > 0;
+}
+
+}  // namespace syncline

@@ -1,0 +1,52 @@
+// Tells a device its entries, and carries its requests to the hub, one at a time.
+//
+// Internal to sync/.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "sync/grants/grant_bytes.h"
+#include "sync/link/link_context.h"
+#include "sync/parts/grant_desk.h"
+#include "sync/parts/own_actors.h"
+
+namespace syncline {
+
+class GrantTalk {
+ public:
+  GrantTalk(LinkContext& link, Engine& engine, GrantDesk& grants, OwnActors& own)
+      : link_(link), engine_(engine), grants_(grants), own_(own) {}
+
+  // Sends the peer's entries. Call it before the first list of keyspaces.
+  void begin();
+  // Leaves a request without an answer to the device's next link.
+  void end();
+  Result<void> handle(std::string_view body, Time now);
+  // Returns false if there was nothing to send.
+  bool send();
+
+  // ---- on a hub ----
+  // Tell the device which of the hub's keyspaces its user has created, and which of its own were deleted.
+  void tell_created(std::span<OpenKeyspace* const> announced);
+  void tell_deleted(std::span<const std::string> listed);
+  bool owes_answer() const { return heard_ != nullptr; }
+
+ private:
+  bool is_device() const { return link_.options.attached && link_.peer.is_hub() && !engine_.is_hub(); }
+  void add_entry(std::string& entries, Grant grant) const;
+  // Sends nothing without bytes.
+  void say(GrantMessage kind, std::string_view bytes);
+  Result<void> take_entries(ByteReader in);
+
+  LinkContext& link_;
+  Engine& engine_;
+  GrantDesk& grants_;
+  OwnActors& own_;
+  std::shared_ptr<GrantCall> heard_;               // The peer's request.
+  std::optional<std::weak_ptr<GrantCall>> asked_;  // This device's request. Its caller may have given up.
+};
+
+}  // namespace syncline

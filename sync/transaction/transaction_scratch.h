@@ -1,0 +1,106 @@
+// The writes of an open transaction. The engine keeps one object and reuses its memory.
+//
+// Internal to sync/.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "crdt/error.h"
+#include "sync/agreed/request.h"
+#include "sync/keyspace/open_keyspace.h"
+#include "sync/state/arena.h"
+#include "sync/state/vacant_range.h"
+#include "sync/transaction.h"
+#include "sync/transaction/empty_ranges.h"
+#include "sync/transaction/run_edits.h"
+
+namespace syncline {
+
+class EditDesk;
+
+// An operation of a transaction that writes. Operations are sorted by their leaves.
+struct OrderedOp {
+  std::uint64_t head;     // Eight bytes of its leaf, which make sorting fast: see head_of().
+  std::uint32_t op;       // Its index in TransactionScratch::ops.
+  std::uint32_t removed;  // How many dots it removes.
+  std::uint32_t ascent;   // Operations with the same number were opened in the order of their leaves.
+};
+
+struct TransactionScratch {
+  enum class Write : std::uint8_t { none, put, remove, edit };
+
+  // An open leaf, and what it held when it was opened.
+  struct Op {
+    explicit Op(std::string_view key) : leaf(key) {}
+
+    std::string_view leaf;
+    FoundLeaf known;
+    std::string_view payload;
+    std::uint64_t stamp = 0;
+    std::uint32_t payload_capacity = 0;
+    std::uint32_t edit = 0;  // With Write::edit, its number in `edits`.
+    Write write = Write::none;
+  };
+
+  Arena arena;
+  std::vector<Op> ops;
+  RunEdits edits;
+  absl::flat_hash_map<std::string_view, std::uint32_t> index;  // Places in `ops`, once there are many.
+  std::map<std::string_view, std::uint32_t> by_leaf;           // Places in `ops`, sorted. Only scans fill it.
+  // The keys of the first `keyed_ops` operations, each with its first place in `ops`. Only scans fill it.
+  absl::flat_hash_map<std::string_view, std::uint32_t> by_key;
+  std::uint32_t keyed_ops = 0;
+  EmptyRanges empty_ranges;
+  VacantRange vacant;
+  std::optional<Error> error;
+  std::optional<ReadSet> reads;           // What was read without open(), if that is recorded.
+  std::optional<ActorPrefix> removes_of;  // Set by Transaction::remove_only_of().
+  const rules::Judge* judge = nullptr;    // Set by Transaction::submit_to().
+  std::string key_buffer;
+  std::chrono::milliseconds drift_max{0};  // The engine sets it once.
+  LeafLimits leaf_limits;                  // The engine sets them once.
+  const EditDesk* edit_desk = nullptr;     // The engine sets it once.
+  std::uint64_t growth = 0;                // The sum of Transaction::note_growth().
+  std::uint32_t record_begin = 0;          // The first of `ops` that writes the edit record, or 0.
+  bool is_unrecorded = false;              // Set by Transaction::make_no_edit_record().
+  bool open = false;
+  bool has_looked = false;  // It has read or removed something; see Transaction::depends_on_state().
+
+  std::unique_ptr<TransactionScratch> nested;  // For a transaction that was begun by mistake during this one.
+
+  // Buffers for Engine::commit().
+  std::vector<OrderedOp> order;
+  std::vector<RowView> rows;
+  std::vector<const FoundLeaf*> known;
+  std::vector<IndexedRange> removed;
+
+  void clear() {
+    arena.clear();
+    ops.clear();
+    if (!edits.empty()) edits.clear();
+    // erase() keeps a small table's memory. That is cheaper than to let it grow again after clear().
+    constexpr std::size_t kept_max = 4096;
+    if (index.size() > kept_max) index.clear();
+    if (!index.empty()) index.erase(index.begin(), index.end());
+    if (!by_leaf.empty()) by_leaf.clear(), empty_ranges.clear();
+    if (keyed_ops > 0) by_key.clear(), keyed_ops = 0;
+    vacant.clear();
+    error.reset();
+    reads.reset();
+    removes_of.reset();
+    judge = nullptr;
+    growth = 0;
+    record_begin = 0;
+    open = has_looked = is_unrecorded = false;
+  }
+};
+
+}  // namespace syncline
