@@ -11,9 +11,9 @@
 #include "bindings/step.h"
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/pointer.h"
-#include "store/keyspaces/leaf_group.h"
 #include "store/operations/json.h"
 #include "store/operations/operation.h"
+#include "store/reading/leaf_group.h"
 
 namespace operations = syncline::operations;
 using syncline::Transaction;

@@ -6,8 +6,8 @@
 #include "bindings/json.h"
 #include "bindings/object.h"
 #include "bindings/step.h"
-#include "store/keyspaces/leaf_group.h"
 #include "store/operations/json.h"
+#include "store/reading/leaf_group.h"
 
 using namespace syncline;
 using namespace syncline::bindings;

@@ -12,7 +12,7 @@
 #include "crdt/reading.h"
 #include "store/json/object_json.h"
 #include "store/key_json.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline::querying {
 namespace {

@@ -9,7 +9,7 @@
 #include "query/tables.h"
 #include "query/warnings.h"
 #include "query/worker.h"
-#include "store/replica/shared_replica.h"
+#include "store/async/shared_replica.h"
 #include "store/watch/companion.h"
 
 namespace syncline::querying {

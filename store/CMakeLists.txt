@@ -47,35 +47,27 @@ syncline_library(store UMBRELLA
     access/read_access.h
     access/replica_gate.cc
     access/replica_gate.h
+    access/replica_log.cc
+    access/replica_log.h
     access/replica_mutex.h
+    access/timekeeper.cc
+    access/timekeeper.h
     access/write_inside.h
-    agreed/agree_calls.cc
     agreed/agreeing.cc
     agreed/agreeing.h
-    agreed/agreements.h
     agreed/memory_order.cc
     agreed/ordering.cc
     agreed/ordering.h
     agreed/voter_facts.cc
     agreed/voter_facts.h
-    agreed/voting_calls.cc
     async/async_work.cc
     async/async_work.h
-    async/blocking_calls.cc
-    async/open_waits.cc
-    async/open_waits.h
     async/promise.h
-    async/promise_calls.cc
-    async/shared_replica_calls.cc
-    async/update_calls.cc
-    async/voter_calls.cc
+    async/shared_replica.h
     attachments/attachment_json.cc
     attachments/file_desk.cc
     attachments/file_desk.h
     attachments/file_host.h
-    attachments/file_host_calls.cc
-    attachments/native/attach_calls.cc
-    attachments/native/attachment_calls.cc
     attachments/native/file_folder.cc
     attachments/native/file_folder.h
     attachments/native/file_ledger.cc
@@ -87,25 +79,63 @@ syncline_library(store UMBRELLA
     attachments/native/job_queue.h
     attachments/reference_search.cc
     attachments/reference_search.h
-    chores/backup_calls.cc
-    chores/chore_calls.cc
+    callbacks/callback_queue.cc
+    callbacks/callback_queue.h
+    callbacks/watch_queue.cc
+    callbacks/watch_queue.h
+    calls/access_calls.cc
+    calls/admin_calls.cc
+    calls/agree_calls.cc
+    calls/ask_calls.cc
+    calls/chore_calls.cc
+    calls/cluster_calls.cc
+    calls/companion_calls.cc
+    calls/delivery_calls.cc
+    calls/drop_calls.cc
+    calls/edit_calls.cc
+    calls/erasing_calls.cc
+    calls/file_host_calls.cc
+    calls/grant_device_calls.cc
+    calls/guarded_drop_calls.cc
+    calls/hand_over_calls.cc
+    calls/keyspace_calls.cc
+    calls/link_calls.cc
+    calls/member_calls.cc
+    calls/native/async_update_calls.cc
+    calls/native/async_voter_calls.cc
+    calls/native/attach_calls.cc
+    calls/native/attachment_calls.cc
+    calls/native/backup_calls.cc
+    calls/native/blocking_calls.cc
+    calls/native/grant_hub_calls.cc
+    calls/native/grant_request_calls.cc
+    calls/native/lease_calls.cc
+    calls/native/promise_calls.cc
+    calls/native/shared_replica_calls.cc
+    calls/offer_calls.cc
+    calls/open_update_calls.cc
+    calls/presence_calls.cc
+    calls/purge_calls.cc
+    calls/replica_calls.cc
+    calls/replica_state.cc
+    calls/replica_state.h
+    calls/rules_calls.cc
+    calls/seed_calls.cc
+    calls/voting_calls.cc
+    calls/wait_calls.cc
+    calls/watch_calls.cc
     chores/chores.cc
     chores/chores.h
     chores/collecting.cc
-    chores/collecting_schedule.h
-    chores/collecting_walk.cc
-    chores/collecting_walk.h
     chores/hidden_sweep.cc
     chores/hidden_sweep.h
-    chores/purge_calls.cc
     chores/purging.cc
     chores/record_backup.cc
     chores/record_backup.h
-    chores/scrubbed_file.cc
-    chores/scrubbed_file.h
     chores/tidying.h
-    chores/timekeeper.cc
-    chores/timekeeper.h
+    commit/agreements.h
+    commit/aside_list.cc
+    commit/aside_list.h
     commit/commit_listener.h
     commit/commit_queue.cc
     commit/commit_queue.h
@@ -123,13 +153,11 @@ syncline_library(store UMBRELLA
     commit/record_writer.h
     commit/refusals.cc
     commit/reservations.h
-    delivery/access_calls.cc
-    delivery/aside_list.cc
-    delivery/aside_list.h
-    delivery/delivery_calls.cc
+    commit/scrubbed_file.cc
+    commit/scrubbed_file.h
+    commit/update_tokens.cc
+    commit/update_tokens.h
     delivery/delivery_json.cc
-    delivery/delivery_watch.cc
-    delivery/delivery_watch.h
     delivery/only_here.cc
     delivery/only_here.h
     delivery/setting_aside.cc
@@ -141,21 +169,14 @@ syncline_library(store UMBRELLA
     dependents/network_event.h
     dependents/wait_list.h
     dropping/copy_questions.h
-    dropping/drop_calls.cc
     dropping/drops.cc
     dropping/drops.h
-    dropping/former_data.cc
-    dropping/former_data.h
-    dropping/guarded_drop_calls.cc
-    dropping/hand_over_calls.cc
-    edits/edit_calls.cc
     edits/edit_reading.cc
     edits/edit_reading.h
     edits/edit_record.h
     edits/edits_json.cc
     edits/edits_json.h
     edits/judge_access.h
-    edits/listed_leaves.h
     expiry/deadlines.h
     expiry/expiry.cc
     expiry/expiry_rules.cc
@@ -238,15 +259,11 @@ syncline_library(store UMBRELLA
     file/vote_seal.h
     file/vote_witness.cc
     file/vote_witness.h
-    grants/device_calls.cc
     grants/evictions.cc
     grants/evictions.h
     grants/grant_host.h
     grants/grant_request.cc
     grants/grant_request.h
-    grants/grant_watch.h
-    grants/hub_calls.cc
-    grants/request_calls.cc
     grants/told_store.cc
     grants/told_store.h
     journal/journal.cc
@@ -269,33 +286,22 @@ syncline_library(store UMBRELLA
     json/keyspace_json.h
     json/object_json.h
     json/untyped_json.cc
-    keyspaces/admin_calls.cc
-    keyspaces/ask_calls.cc
-    keyspaces/erasing_calls.cc
     keyspaces/first_change.cc
     keyspaces/first_change.h
+    keyspaces/former_data.cc
+    keyspaces/former_data.h
     keyspaces/key_cursor.cc
     keyspaces/keyspace_admin.h
-    keyspaces/keyspace_calls.cc
-    keyspaces/keyspace_slot.cc
-    keyspaces/keyspace_slot.h
-    keyspaces/leaf_group.cc
-    keyspaces/leaf_group.h
-    keyspaces/offer_calls.cc
     keyspaces/open_update.h
-    keyspaces/open_update_calls.cc
+    keyspaces/polled_call.h
     keyspaces/rights_giver.cc
     keyspaces/rights_giver.h
-    keyspaces/seed_calls.cc
-    keyspaces/slot_table.cc
-    keyspaces/slot_table.h
+    keyspaces/turn.cc
+    keyspaces/turn.h
     keyspaces/update.cc
     keyspaces/update_batch.h
-    keyspaces/update_tokens.cc
-    keyspaces/update_tokens.h
     keyspaces/updater.cc
     keyspaces/updater.h
-    keyspaces/wait_calls.cc
     leases/async_contest.cc
     leases/async_contest.h
     leases/boot_clock.h
@@ -306,11 +312,13 @@ syncline_library(store UMBRELLA
     leases/expired_leases.h
     leases/holder.cc
     leases/holder.h
-    leases/lease_calls.cc
     leases/lease_table.cc
     leases/lease_table.h
-    leases/seen_leases.h
-    leases/terms.h
+    links/known_cluster.h
+    links/links.cc
+    links/links.h
+    links/waker.cc
+    links/waker.h
     operations/document_actions.cc
     operations/document_actions.h
     operations/json.cc
@@ -323,32 +331,27 @@ syncline_library(store UMBRELLA
     quorum/confirming.cc
     quorum/device_waits.h
     quorum/majority_round.h
-    quorum/member_calls.cc
     quorum/member_watch.h
-    quorum/members.cc
-    quorum/members.h
     quorum/quorums.cc
     quorum/quorums.h
     quorum/recovery.cc
     quorum/recovery.h
-    replica/cluster_calls.cc
-    replica/known_cluster.h
-    replica/link_calls.cc
-    replica/links.cc
-    replica/links.h
-    replica/polled_call.h
-    replica/replica_calls.cc
-    replica/replica_log.cc
-    replica/replica_log.h
-    replica/replica_state.cc
-    replica/replica_state.h
-    replica/shared_replica.h
-    replica/turn.cc
-    replica/turn.h
-    replica/waker.cc
-    replica/waker.h
+    reading/leaf_group.cc
+    reading/leaf_group.h
+    reading/listed_leaves.h
+    reading/members.cc
+    reading/members.h
+    reading/past.h
     rules/rules_admin.h
-    rules/rules_calls.cc
+    slots/collecting_schedule.h
+    slots/collecting_walk.cc
+    slots/collecting_walk.h
+    slots/keyspace_slot.cc
+    slots/keyspace_slot.h
+    slots/lease_terms.h
+    slots/seen_leases.h
+    slots/slot_table.cc
+    slots/slot_table.h
     system/file_lock.cc
     system/file_lock.h
     system/files.h
@@ -363,19 +366,19 @@ syncline_library(store UMBRELLA
     system/thread_waits.cc
     system/thread_waits.h
     system/write_back.h
-    watch/callback_queue.cc
-    watch/callback_queue.h
     watch/close_watch.h
     watch/companion.h
-    watch/companion_calls.cc
     watch/companions.cc
     watch/companions.h
+    watch/delivery_watch.cc
+    watch/delivery_watch.h
     watch/document_events.cc
     watch/document_events.h
+    watch/grant_watch.h
     watch/notifier.cc
     watch/notifier.h
-    watch/past.h
-    watch/presence_calls.cc
+    watch/open_waits.cc
+    watch/open_waits.h
     watch/presence_watch.cc
     watch/presence_watch.h
     watch/sequence_events.cc
@@ -387,9 +390,6 @@ syncline_library(store UMBRELLA
     watch/typed_changes.h
     watch/wait.cc
     watch/wait.h
-    watch/watch_calls.cc
-    watch/watch_queue.cc
-    watch/watch_queue.h
     system/files${for_system}.cc
     system/machine${for_system}.cc
   LINKS

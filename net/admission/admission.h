@@ -19,7 +19,7 @@
 #include "net/grants/grant_hub.h"
 #include "net/peers/adoptions.h"
 #include "net/peers/quota.h"
-#include "store/replica/shared_replica.h"
+#include "store/async/shared_replica.h"
 
 namespace syncline {
 

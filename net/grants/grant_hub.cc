@@ -10,7 +10,7 @@
 #include "net/grants/grant_clerk.h"
 #include "net/grants/link_requests.h"
 #include "net/login/users.h"
-#include "store/replica/shared_replica.h"
+#include "store/async/shared_replica.h"
 
 namespace syncline {
 namespace granting {

@@ -17,8 +17,8 @@
 #include "service/status/findings.h"
 #include "service/status/marks.h"
 #include "service/status/trends.h"
+#include "store/async/shared_replica.h"
 #include "store/expiry.h"
-#include "store/replica/shared_replica.h"
 
 namespace syncline::service {
 

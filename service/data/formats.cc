@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "service/data/typed_path.h"
-#include "store/keyspaces/leaf_group.h"
 #include "store/operations/json.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline::service {
 namespace {

@@ -10,7 +10,7 @@
 #include "service/data/formats.h"
 #include "service/data/plain_documents.h"
 #include "service/data/refusal.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline::service {
 namespace {

@@ -10,8 +10,8 @@
 #include "service/data/refusal.h"
 #include "service/data/restoring.h"
 #include "service/data/sequence_actions.h"
-#include "store/keyspaces/leaf_group.h"
 #include "store/operations/rights.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline::service {
 namespace {

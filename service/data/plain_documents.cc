@@ -7,8 +7,8 @@
 
 #include "crdt/document/rendering.h"
 #include "crdt/document/snapshot.h"
-#include "store/edits/listed_leaves.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
+#include "store/reading/listed_leaves.h"
 
 namespace syncline::service {
 namespace {

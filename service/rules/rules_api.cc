@@ -4,7 +4,7 @@
 
 #include "crdt/document/pointer.h"
 #include "service/api/call.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 #include "sync/rules/judge.h"
 
 namespace syncline::service {

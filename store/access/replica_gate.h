@@ -17,7 +17,7 @@
 #include "crdt/error.h"
 #include "store/access/after_lock.h"
 #include "store/access/replica_mutex.h"
-#include "store/chores/timekeeper.h"
+#include "store/access/timekeeper.h"
 #include "store/system/forks.h"
 #include "sync/engine.h"
 

@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "store/agreed/agreements.h"
-#include "store/replica/turn.h"
+#include "store/commit/agreements.h"
+#include "store/keyspaces/turn.h"
 
 namespace syncline {
 

@@ -10,9 +10,9 @@
 
 #include "crdt/dot.h"
 #include "crdt/error.h"
-#include "store/agreed/agreements.h"
-#include "store/chores/scrubbed_file.h"
-#include "store/replica/links.h"
+#include "store/commit/agreements.h"
+#include "store/commit/scrubbed_file.h"
+#include "store/links/links.h"
 
 namespace syncline {
 

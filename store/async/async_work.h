@@ -13,8 +13,8 @@
 #include <mutex>
 #include <vector>
 
+#include "store/callbacks/callback_queue.h"
 #include "store/keyspaces/updater.h"
-#include "store/watch/callback_queue.h"
 
 namespace syncline {
 

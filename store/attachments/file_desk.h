@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/delivery/aside_list.h"
+#include "store/commit/aside_list.h"
 #include "store/quorum/quorums.h"
 #include "store/watch/notifier.h"
 #include "sync/attachments/file_exchange.h"

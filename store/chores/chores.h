@@ -8,11 +8,11 @@
 #include <memory>
 
 #include "store/async/async_work.h"
-#include "store/chores/collecting_schedule.h"
 #include "store/chores/tidying.h"
 #include "store/commit/committer.h"
-#include "store/keyspaces/slot_table.h"
-#include "store/replica/turn.h"
+#include "store/keyspaces/turn.h"
+#include "store/slots/collecting_schedule.h"
+#include "store/slots/slot_table.h"
 
 namespace syncline {
 

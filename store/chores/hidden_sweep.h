@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "crdt/error.h"
-#include "store/replica/turn.h"
+#include "store/keyspaces/turn.h"
 
 namespace syncline {
 

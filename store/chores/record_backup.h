@@ -12,7 +12,7 @@
 #include "crdt/version.h"
 #include "store/file/draft.h"
 #include "store/file/sqlite_store.h"
-#include "store/keyspaces/slot_table.h"
+#include "store/slots/slot_table.h"
 
 namespace syncline {
 

@@ -15,18 +15,18 @@
 
 #include "absl/functional/function_ref.h"
 #include "store/access/read_access.h"
-#include "store/agreed/agreements.h"
-#include "store/chores/scrubbed_file.h"
-#include "store/chores/timekeeper.h"
+#include "store/access/replica_log.h"
+#include "store/access/timekeeper.h"
+#include "store/commit/agreements.h"
+#include "store/commit/aside_list.h"
 #include "store/commit/commit_listener.h"
 #include "store/commit/commit_queue.h"
 #include "store/commit/commit_schedule.h"
 #include "store/commit/need.h"
 #include "store/commit/record_writer.h"
-#include "store/delivery/aside_list.h"
-#include "store/replica/known_cluster.h"
-#include "store/replica/links.h"
-#include "store/replica/replica_log.h"
+#include "store/commit/scrubbed_file.h"
+#include "store/links/known_cluster.h"
+#include "store/links/links.h"
 
 namespace syncline {
 

@@ -14,7 +14,7 @@
 #include "store/access/fair_lock.h"
 #include "store/commit/log_budget.h"
 #include "store/commit/reservations.h"
-#include "store/keyspaces/update_tokens.h"
+#include "store/commit/update_tokens.h"
 #include "store/record_store.h"
 #include "sync/engine.h"
 

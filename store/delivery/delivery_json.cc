@@ -1,7 +1,7 @@
 // Renders deliveries for HTTP, C, Python and JavaScript.
 #include "store/delivery.h"
 #include "store/json/json.h"
-#include "store/quorum/members.h"
+#include "store/reading/members.h"
 
 namespace syncline {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "fmt/core.h"
 #include "store/json/json.h"
-#include "store/keyspaces/leaf_group.h"
 #include "store/reader.h"
+#include "store/reading/leaf_group.h"
 #include "sync/delivery/delivery_desk.h"
 #include "sync/edits/edit_record.h"
 

@@ -11,7 +11,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "store/access/guarded.h"
-#include "store/replica/shared_replica.h"
+#include "store/async/shared_replica.h"
 #include "store/system/thread_waits.h"
 
 namespace syncline {

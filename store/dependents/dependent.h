@@ -14,7 +14,7 @@
 
 #include "crdt/error.h"
 #include "crdt/export.h"
-#include "store/replica/shared_replica.h"
+#include "store/async/shared_replica.h"
 #include "store/system/thread.h"
 
 namespace syncline {

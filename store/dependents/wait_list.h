@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/replica/shared_replica.h"
+#include "store/async/shared_replica.h"
 
 namespace syncline {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "store/replica/links.h"
+#include "store/links/links.h"
 
 namespace syncline {
 

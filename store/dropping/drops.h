@@ -8,7 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "store/attachments/file_desk.h"
-#include "store/dropping/former_data.h"
+#include "store/keyspaces/former_data.h"
 #include "store/quorum/quorums.h"
 #include "store/watch/notifier.h"
 

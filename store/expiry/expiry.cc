@@ -7,7 +7,7 @@
 
 #include "fmt/format.h"
 #include "store/expiry/sweeper.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline {
 namespace expiring {

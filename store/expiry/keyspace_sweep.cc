@@ -4,7 +4,7 @@
 #include <cstddef>
 
 #include "store/keyspaces/keyspace_admin.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline::expiring {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "store/file/record_sums.h"
 #include "store/file/sqlite_staging.h"
-#include "store/replica/known_cluster.h"
+#include "store/links/known_cluster.h"
 #include "store/system/machine.h"
 #include "sync/names/names.h"
 

@@ -8,7 +8,7 @@
 #include "store/file/record_sums.h"
 #include "store/file/side_files.h"
 #include "store/file/sqlite_load.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 #include "sync/engine.h"
 #include "sync/names/names.h"
 

@@ -6,7 +6,7 @@
 #include "fmt/core.h"
 #include "store/file/record_sums.h"
 #include "store/file/sqlite_staging.h"
-#include "store/replica/known_cluster.h"
+#include "store/links/known_cluster.h"
 
 namespace syncline {
 namespace {

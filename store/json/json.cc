@@ -5,7 +5,7 @@
 #include "store/json/keyspace_json.h"
 #include "store/json/object_json.h"
 #include "store/key_json.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline {
 namespace {

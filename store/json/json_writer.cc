@@ -4,7 +4,7 @@
 #include "crdt/assigning.h"
 #include "crdt/key_logic.h"
 #include "store/json/json.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "store/access/write_inside.h"
-#include "store/dropping/former_data.h"
+#include "store/keyspaces/former_data.h"
 #include "sync/seed.h"
 
 namespace syncline {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "store/keyspaces/keyspace_admin.h"
-#include "store/keyspaces/slot_table.h"
+#include "store/slots/slot_table.h"
 
 namespace syncline {
 

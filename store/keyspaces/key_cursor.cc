@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "store/key_range.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 #include "store/update.h"
 
 namespace syncline {

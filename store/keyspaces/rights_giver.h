@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "store/commit/committer.h"
-#include "store/keyspaces/slot_table.h"
 #include "store/rights.h"
+#include "store/slots/slot_table.h"
 
 namespace syncline {
 

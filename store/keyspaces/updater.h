@@ -14,9 +14,9 @@
 #include "absl/functional/function_ref.h"
 #include "store/access/write_inside.h"
 #include "store/commit/committer.h"
-#include "store/dropping/former_data.h"
-#include "store/keyspaces/slot_table.h"
-#include "store/replica/turn.h"
+#include "store/keyspaces/former_data.h"
+#include "store/keyspaces/turn.h"
+#include "store/slots/slot_table.h"
 
 namespace syncline {
 

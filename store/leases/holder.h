@@ -20,7 +20,7 @@
 #include "store/keyspace.h"
 #include "store/lease.h"
 #include "store/leases/boot_clock.h"
-#include "store/leases/terms.h"
+#include "store/slots/lease_terms.h"
 
 namespace syncline {
 

@@ -24,8 +24,8 @@
 #include "crdt/value.h"
 #include "store/keyspace.h"
 #include "store/leases/boot_clock.h"
-#include "store/leases/terms.h"
 #include "store/reader.h"
+#include "store/slots/lease_terms.h"
 #include "store/update.h"
 
 namespace syncline {

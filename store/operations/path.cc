@@ -6,7 +6,7 @@
 #include "crdt/key_logic.h"
 #include "crdt/reading.h"
 #include "fmt/core.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline::operations {
 namespace {

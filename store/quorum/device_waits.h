@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "store/access/replica_gate.h"
-#include "store/quorum/members.h"
-#include "store/replica/links.h"
+#include "store/links/links.h"
+#include "store/reading/members.h"
 
 namespace syncline {
 

@@ -13,8 +13,8 @@
 
 #include "crdt/version.h"
 #include "store/access/replica_gate.h"
+#include "store/links/links.h"
 #include "store/member.h"
-#include "store/replica/links.h"
 
 namespace syncline {
 

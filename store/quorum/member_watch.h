@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "store/quorum/members.h"
-#include "store/replica/links.h"
+#include "store/links/links.h"
+#include "store/reading/members.h"
 
 namespace syncline {
 

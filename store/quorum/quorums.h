@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "store/keyspaces/turn.h"
 #include "store/quorum/device_waits.h"
-#include "store/quorum/members.h"
 #include "store/quorum/recovery.h"
-#include "store/replica/turn.h"
+#include "store/reading/members.h"
 #include "store/watch/wait.h"
 
 namespace syncline {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "store/access/replica_gate.h"
-#include "store/watch/watch_queue.h"
+#include "store/callbacks/watch_queue.h"
 
 namespace syncline {
 

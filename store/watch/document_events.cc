@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "crdt/document/differences.h"
-#include "store/watch/past.h"
+#include "store/reading/past.h"
 
 namespace syncline {
 namespace {

@@ -12,15 +12,15 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "store/async/open_waits.h"
+#include "store/callbacks/watch_queue.h"
 #include "store/commit/committer.h"
-#include "store/delivery/delivery_watch.h"
-#include "store/grants/grant_watch.h"
-#include "store/keyspaces/slot_table.h"
+#include "store/slots/slot_table.h"
 #include "store/watch/companions.h"
+#include "store/watch/delivery_watch.h"
+#include "store/watch/grant_watch.h"
+#include "store/watch/open_waits.h"
 #include "store/watch/presence_watch.h"
 #include "store/watch/sequence_events.h"
-#include "store/watch/watch_queue.h"
 
 namespace syncline {
 

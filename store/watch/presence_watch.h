@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "store/access/replica_gate.h"
-#include "store/replica/links.h"
-#include "store/watch/watch_queue.h"
+#include "store/callbacks/watch_queue.h"
+#include "store/links/links.h"
 
 namespace syncline {
 

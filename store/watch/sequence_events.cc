@@ -3,7 +3,7 @@
 #include <deque>
 
 #include "crdt/sequence/list_logic.h"
-#include "store/watch/past.h"
+#include "store/reading/past.h"
 
 namespace syncline {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "crdt/hlc.h"
 #include "crdt/reading.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
+#include "store/reading/past.h"
 #include "store/watch/document_events.h"
-#include "store/watch/past.h"
 
 namespace syncline {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "store/keyspaces/keyspace_slot.h"
+#include "store/slots/keyspace_slot.h"
 #include "store/watch/sequence_events.h"
 
 namespace syncline {

@@ -1,6 +1,6 @@
 #include "store/watch/wait.h"
 
-#include "store/keyspaces/keyspace_slot.h"
+#include "store/slots/keyspace_slot.h"
 
 namespace syncline {
 

@@ -1,5 +1,5 @@
 // The addresses of the cluster's nodes, which a replica stores for its transport.
-#include "store/replica/known_cluster.h"
+#include "store/links/known_cluster.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 

@@ -1,7 +1,8 @@
-// Whether two replicas ever hold one key at the same time, by the rules of store/leases/terms.h.
+// Whether two replicas ever hold one key at the same time, by the rules of store/slots/lease_terms.h.
+#include "store/slots/lease_terms.h"
+
 #include <gtest/gtest.h>
 
-#include "store/leases/terms.h"
 #include "tests/store/lease_world.h"
 #include "tests/support/scale.h"
 

@@ -3,11 +3,11 @@
 #include <type_traits>
 
 #include "store/access/read_access.h"
-#include "store/chores/collecting_schedule.h"
-#include "store/chores/timekeeper.h"
+#include "store/access/replica_log.h"
+#include "store/access/timekeeper.h"
 #include "store/commit/commit_window.h"
 #include "store/commit/record_writer.h"
-#include "store/replica/replica_log.h"
+#include "store/slots/collecting_schedule.h"
 #include "tests/store/harness.h"
 
 namespace syncline {

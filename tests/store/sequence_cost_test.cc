@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 #include "tests/store/harness.h"
 #include "tests/support/actor.h"
 #include "tests/support/random.h"

@@ -1,4 +1,4 @@
-#include "store/keyspaces/update_tokens.h"
+#include "store/commit/update_tokens.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

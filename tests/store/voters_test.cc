@@ -2,7 +2,7 @@
 #include <future>
 
 #include "store/leases/lease_table.h"
-#include "store/leases/seen_leases.h"
+#include "store/slots/seen_leases.h"
 #include "tests/store/harness.h"
 #include "tests/store/weak_order.h"
 

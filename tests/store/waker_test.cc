@@ -1,4 +1,4 @@
-#include "store/replica/waker.h"
+#include "store/links/waker.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Random changes of all types: their events must add up to what is read.
 #include "crdt/reading.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 #include "tests/store/watch_fixture.h"
 #include "tests/support/folder.h"
 #include "tests/support/random.h"

@@ -231,7 +231,7 @@ class Checker {
     if (mine && name.starts_with("crdt/adapters/"))
       report("only apps may include an adapter: " + std::string(name));
     check_owner(name);
-    if (name == "store/replica/replica_state.h" && !knows_all_parts(path_))
+    if (name == "store/calls/replica_state.h" && !knows_all_parts(path_))
       report("only the *_calls.cc of store/ may include this: " + std::string(name));
     const bool own = include.quoted && (its || aside || target.empty());
     const bool has_unicode = path_ == "crdt/sequence/graphemes.cc" && name == "utf8proc.h";
@@ -302,7 +302,7 @@ class Checker {
                          [line](std::string_view token) { return mentions(line, token); });
     };
     const bool may_share = knows_all_parts(path_) || is_one_of(path_, handles);
-    if (path_ != "store/replica/replica_state.h" && (may_share ? has(whole) : mentions(line, "ReplicaState")))
+    if (path_ != "store/calls/replica_state.h" && (may_share ? has(whole) : mentions(line, "ReplicaState")))
       report("pass an access and the parts that are needed, not the whole replica");
     if (!path_.starts_with("store/commit/") && has(of_commit))
       report("only store/commit/ may know the schedule and the writer: tell the Committer your Need");

@@ -103,7 +103,7 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"store/replica.h", "#include \"sim/world.h\"", "wrong way"},
         Planted{"sim/world.h", "#include \"net/node.h\"", "wrong way"},
         Planted{"net/node.h", "#include \"sim/world.h\"", "wrong way"},
-        Planted{"store/replica/turn.cc", "#include <uv.h>", "only net/"},
+        Planted{"store/keyspaces/turn.cc", "#include <uv.h>", "only net/"},
         Planted{"tests/sim/sim.cc", "#include <uv.h>", "only net/"},
         Planted{"net/node.cc", "#include <sqlite3.h>", "sqlite3.h"},
         Planted{"net/node.cc", "#include <openssl/ssl.h>", "only net/tls/"},
@@ -134,10 +134,10 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"sync/engine/engine.cc", "std::this_thread::sleep_for(1s);", "instead of sleeping"},
         Planted{"tests/net/node_test.cc", "std::this_thread::sleep_for(1s);", "instead of sleeping"},
         Planted{"store/file/vote_seal.cc", "#include <sys/stat.h>", "only store/system/"},
-        Planted{"store/replica/turn.cc", "#include <filesystem>", "only store/system/"},
+        Planted{"store/keyspaces/turn.cc", "#include <filesystem>", "only store/system/"},
         Planted{"net/tcp/dial.cc", "#include <netdb.h>", "only store/system/"},
         Planted{"store/chores/purging.cc", "if (::unlink(path) != 0) return;", "operating system"},
-        Planted{"store/replica/turn.cc", "getentropy(bits, 8);", "operating system"},
+        Planted{"store/keyspaces/turn.cc", "getentropy(bits, 8);", "operating system"},
         Planted{"net/node.cc", "auto now = std::chrono::system_clock::now();", "operating system"},
         Planted{"net/node.cc", "#ifdef __APPLE__", "operating system"},
         Planted{"crdt/counter.h", "__int128 sum = 0;", "32-bit"},
@@ -156,12 +156,12 @@ TEST(HouseRules, AHeaderNeedsItsGuardAndANameOfItsOwn) {
 }
 
 TEST(HouseRules, OnlyPublicCallsKnowTheWholeReplica) {
-  const char* include = "#include \"store/replica/replica_state.h\"\n";
-  EXPECT_THAT(check_file("store/watch/watch_calls.cc", include), IsEmpty());
+  const char* include = "#include \"store/calls/replica_state.h\"\n";
+  EXPECT_THAT(check_file("store/calls/watch_calls.cc", include), IsEmpty());
   EXPECT_THAT(check_file("store/watch/notifier.cc", include), ElementsAre(HasSubstr("_calls.cc")));
   EXPECT_THAT(check_file("store/watch/notifier.cc", "std::shared_ptr<ReplicaState> state;\n"),
               ElementsAre(HasSubstr("whole replica")));
-  EXPECT_THAT(check_file("store/watch/watch_calls.cc", "void tend(ReplicaState& state);\n"),
+  EXPECT_THAT(check_file("store/calls/watch_calls.cc", "void tend(ReplicaState& state);\n"),
               ElementsAre(HasSubstr("whole replica")));
 }
 
@@ -202,7 +202,7 @@ TEST(HouseRules, LeaveAloneWhatIsAllowed) {
               IsEmpty());
   EXPECT_THAT(check_file("tests/net/echo_test.cc", "#include <uv.h>\n#include \"net/node.h\"\n"), IsEmpty());
   EXPECT_THAT(check_file("store/system/files.cc", "#include <unistd.h>\nint x = ::fsync(1);\n"), IsEmpty());
-  EXPECT_THAT(check_file("store/replica/turn.cc", "auto x = os::exists(Limits<int>::max());\n"), IsEmpty());
+  EXPECT_THAT(check_file("store/keyspaces/turn.cc", "auto x = os::exists(Limits<int>::max());\n"), IsEmpty());
   EXPECT_THAT(check_file("bench/echo.cc", "#include <uv.h>\n"), IsEmpty());
   EXPECT_THAT(check_file("wire/codec.cc", "#include <capnp/message.h>\n#include \"wire/schema.capnp.h\"\n"),
               IsEmpty());

@@ -31,18 +31,18 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 # Each folder is compiled as one unit, so that its sources share the work for templates. A browser has no
 # files, so store/file/ and passes on disk are left out, and module/without_files.cc stands in for them.
 rooms   := crdt wire sync store
-native  := store/file% store/async store/attachments/native store/dependents store/expiry store/leases
+native  := store/file% store/async store/attachments/native store/calls/native store/dependents store/expiry store/leases
 folders := $(filter-out $(native),$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
-unused  := $(addprefix store/,chores/backup_calls.cc chores/record_backup.cc attachments/attachment_json.cc \
-           grants/grant_request.cc grants/hub_calls.cc grants/request_calls.cc \
+unused  := $(addprefix store/,chores/record_backup.cc attachments/attachment_json.cc \
+           grants/grant_request.cc \
            journal/journal.cc json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
-           operations/json.cc system/file_lock.cc system/files.cc system/publishing.cc) \
+           operations/json.cc watch/open_waits.cc system/file_lock.cc system/files.cc system/publishing.cc) \
            sync/pass/sliced_merge.cc sync/state/staging_area.cc
 # The ways of a write and of its events leave their folders, to be compiled for speed.
 writing  := $(addprefix sync/,engine/engine_commit.cc transaction/transaction.cc transaction/run_edits.cc)
-watching := $(addprefix store/,keyspaces/keyspace_calls.cc keyspaces/leaf_group.cc keyspaces/updater.cc \
-            replica/turn.cc watch/notifier.cc watch/sequence_events.cc watch/typed_changes.cc \
-            watch/watch_queue.cc watch/callback_queue.cc) sync/engine/engine.cc sync/parts/intake.cc \
+watching := $(addprefix store/,calls/keyspace_calls.cc reading/leaf_group.cc keyspaces/updater.cc \
+            keyspaces/turn.cc watch/notifier.cc watch/sequence_events.cc watch/typed_changes.cc \
+            callbacks/watch_queue.cc callbacks/callback_queue.cc) sync/engine/engine.cc sync/parts/intake.cc \
             $(patsubst %,sync/%.cc,parts/event_queue parts/engine_reports own/change_applier own/writers)
 # So does the way of each leaf at the start of a page.
 copying := store/journal/packed_leaves.cc bindings/js/module/keyspace_copy.cc

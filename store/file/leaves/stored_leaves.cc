@@ -5,7 +5,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "fmt/core.h"
-#include "store/keyspaces/leaf_group.h"
+#include "store/reading/leaf_group.h"
 #include "sync/state/step_back.h"
 
 namespace syncline {

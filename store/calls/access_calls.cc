@@ -1,0 +1,45 @@
+// What hubs let this replica do; see docs/security.md.
+#include <utility>
+
+#include "store/agreed/voter_facts.h"
+#include "store/calls/replica_state.h"
+#include "store/keyspace.h"
+
+namespace syncline {
+
+Result<void> Replica::write_as(const ActorPrefix& prefix, std::vector<ActorPrefix> former) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  CallTurn turn(state_);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (auto logs = turn->committer.need_logs(*access); !logs) return turn.fail(logs.error());
+  const auto moved = access->engine().write_as(prefix, access->now(), std::move(former),
+                                               votes_to_keep(*access, turn->agreements));
+  const auto stored = turn->committer.commit(std::move(*access), Need::durable).stored;
+  return turn.finish(moved ? stored : moved);
+}
+
+Access Keyspace::access() const {
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  return access ? access->engine().access(slot_->keyspace(*access)) : Access::none;
+}
+
+std::uint64_t Keyspace::pending_changes() const {
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  if (!access) return 0;
+  // Without the logs, the count is too small, but not 0.
+  static_cast<void>(state_->committer.need_logs(*access));
+  return access->engine().pending_changes(slot_->keyspace(*access));
+}
+
+std::vector<Dot> Keyspace::refused() const {
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  return !access || !state_->committer.need_logs(*access)
+             ? std::vector<Dot>()
+             : access->engine().refused(slot_->keyspace(*access));
+}
+
+}  // namespace syncline

@@ -1,0 +1,123 @@
+// The cluster of a store and the addresses of its nodes: their text, and the calls that change them.
+#include <algorithm>
+#include <utility>
+
+#include "fmt/core.h"
+#include "store/calls/replica_state.h"
+#include "store/links/known_cluster.h"
+
+namespace syncline {
+namespace {
+
+constexpr std::size_t cluster_bytes_max = 255;
+constexpr std::size_t word_bytes_max = 300;  // A name of 253 bytes, a port, and some room.
+constexpr std::string_view reached_word = "reached";
+constexpr std::string_view told_word = "told";
+
+bool is_word(std::string_view text) {
+  return !text.empty() && text.size() <= word_bytes_max &&
+         std::none_of(text.begin(), text.end(), [](unsigned char byte) { return byte <= ' '; });
+}
+
+// Removes the part of `text` up to and including `end`. Returns it without `end`.
+std::string_view take_until(std::string_view& text, char end) {
+  const std::size_t at = text.find(end);
+  const std::string_view part = text.substr(0, at);
+  text.remove_prefix(at == std::string_view::npos ? text.size() : at + 1);
+  return part;
+}
+
+}  // namespace
+
+Error KnownCluster::refusal() const {
+  return Error{Errc::wrong_cluster, "this store belongs to cluster \"" + *name + "\""};
+}
+
+void KnownCluster::note(const Record& record) {
+  if (record.cluster) name = record.cluster;
+  if (record.addresses) addresses = *record.addresses;
+}
+
+std::string to_text(std::span<const NodeAddress> addresses) {
+  std::string text;
+  for (const NodeAddress& one : addresses)
+    text += fmt::format("{} {} {}\n", one.address, one.store, one.reached ? reached_word : told_word);
+  return text;
+}
+
+std::vector<NodeAddress> addresses_from(std::string_view text) {
+  std::vector<NodeAddress> addresses;
+  while (!text.empty()) {
+    std::string_view line = take_until(text, '\n');
+    const std::string_view address = take_until(line, ' ');
+    const std::string_view store = take_until(line, ' ');
+    if (is_word(address) && is_word(store) && (line == reached_word || line == told_word))
+      addresses.push_back({std::string(address), std::string(store), line == reached_word});
+  }
+  return addresses;
+}
+
+Result<void> Replica::bind_cluster(std::string_view cluster) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  if (cluster.empty() || cluster.size() > cluster_bytes_max) {
+    return failure(Errc::invalid_argument, "the name of a cluster must have 1 to 255 bytes");
+  }
+  CallTurn turn(state_);
+  const KnownCluster& known = turn->committer.cluster();
+  auto access = known.name ? turn.access() : turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (!known.name) {
+    Record record;
+    record.cluster = cluster;
+    if (const auto bound = turn->committer.store_facts(std::move(*access), record); !bound)
+      return turn.fail(bound.error());
+  }
+  return turn.finish(*known.name == cluster ? Result<void>() : tl::unexpected(known.refusal()));
+}
+
+std::vector<NodeAddress> Replica::addresses() const {
+  const auto lock = state_->gate.lock();
+  return lock.is_open() ? state_->committer.cluster().addresses : std::vector<NodeAddress>();
+}
+
+namespace {
+
+// Returns `known` without the addresses in `gone`, and with those in `found` as the newest.
+std::vector<NodeAddress> updated(std::vector<NodeAddress> known, const std::vector<NodeAddress>& found,
+                                 const std::vector<std::string>& gone) {
+  std::erase_if(known, [&](const NodeAddress& each) {
+    return std::find(gone.begin(), gone.end(), each.address) != gone.end() ||
+           std::any_of(found.begin(), found.end(),
+                       [&](const NodeAddress& one) { return one.address == each.address; });
+  });
+  known.insert(known.end(), found.begin(), found.end());
+  constexpr std::size_t addresses_max = Replica::addresses_max;
+  if (known.size() > addresses_max) known.erase(known.begin(), known.end() - std::ptrdiff_t{addresses_max});
+  return known;
+}
+
+Result<void> store_addresses(WriteAccess access, Committer& committer, std::vector<NodeAddress> addresses) {
+  if (addresses == committer.cluster().addresses) return {};
+  Record record;
+  record.addresses = std::move(addresses);
+  return committer.store_facts(std::move(access), record);
+}
+
+}  // namespace
+
+Result<void> Replica::keep_addresses(const std::vector<NodeAddress>& found,
+                                     const std::vector<std::string>& gone) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  for (const NodeAddress& one : found)
+    if (!is_word(one.address) || !is_word(one.store))
+      return failure(Errc::invalid_argument,
+                     "an address and its store must have 1 to 300 bytes and no spaces");
+  CallTurn turn(state_);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
+  return turn.finish(store_addresses(std::move(*access), turn->committer,
+                                     updated(turn->committer.cluster().addresses, found, gone)));
+}
+
+}  // namespace syncline

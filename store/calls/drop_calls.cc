@@ -1,0 +1,116 @@
+// The calls that drop a keyspace or replace its data, and the watch for that.
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "store/agreed/voter_facts.h"
+#include "store/calls/replica_state.h"
+#include "store/delivery/only_here.h"
+#include "sync/names/names.h"
+
+namespace syncline {
+
+Result<void> Replica::drop_keyspace(std::string_view name) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  if (name == members_keyspace) return tl::unexpected(system_error());
+  CallTurn turn(state_);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  Bequest bequest = turn->drops.bequest();
+  bequest.add_unchecked(*access, std::string(name));
+  Result<void> dropped = turn->setting_aside.drop(std::move(*access), name);
+  if (dropped) bequest.try_commit(turn.lock());
+  return turn.finish(std::move(dropped));
+}
+
+Result<std::string> Replica::only_here(std::string_view name) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  CallTurn turn(state_);
+  const auto access = turn.access();
+  if (!access) return turn.fail(access.error());
+  return turn.finish(read_only_here(*access, turn->committer, turn->links, name));
+}
+
+Result<std::string> Replica::start_over(std::string_view name) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  if (name == members_keyspace || has_votes(name)) return tl::unexpected(system_error());
+  CallTurn turn(state_);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  auto given_up = read_only_here(*access, turn->committer, turn->links, name);
+  if (!given_up) return turn.fail(given_up.error());
+  const auto dropped = turn->setting_aside.drop(
+      std::move(*access), name, *given_up,
+      [&](const WriteAccess& held) { turn->keyspaces.create(held, turn->keyspaces.slot(name)); });
+  if (!dropped) return turn.fail(dropped.error());
+  return turn.finish(std::move(given_up));
+}
+
+Result<bool> Replica::borrow(std::string_view name, const Loan& loan) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  if (name == members_keyspace) return tl::unexpected(system_error());
+  CallTurn turn(state_);
+  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
+  KeyspaceSlot& slot = turn->keyspaces.slot(name);
+  turn->keyspaces.open(turn.lock(), slot);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (slot.find(*access) == nullptr) return turn.fail(slot.problem());
+  std::uint64_t store = 0;
+  std::memcpy(&store, turn->node.data(), sizeof store);
+  const Result<bool> continues = access->engine().can_continue(slot.keyspace(*access), loan, store);
+  if (!continues) return turn.fail(continues.error());
+  if (*continues) {
+    access->engine().borrow(slot.keyspace(*access), loan);
+    return turn.finish(Result<bool>(false));
+  }
+  const Committed dropped =
+      turn->drops.drop(std::move(*access), std::array{slot.name}, [&](const WriteAccess& held) {
+        turn->keyspaces.create(held, slot);
+        if (slot.is_found()) held.engine().borrow(slot.keyspace(held), loan);
+      });
+  if (!dropped.stored) return turn.fail(dropped.stored.error());
+  if (!dropped.access || slot.find(*dropped.access) == nullptr) return turn.fail(slot.problem());
+  return turn.finish(Result<bool>(true));
+}
+
+Result<std::string> Replica::rejoin(std::string_view name) {
+  if (const auto checked = check_agreed(name); !checked) return tl::unexpected(checked.error());
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  CallTurn turn(state_);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
+  auto given_up = read_to_rejoin(*access, turn->agreements, turn->links, name);
+  if (!given_up) return turn.fail(given_up.error());
+  if (turn->links.has_rival_order(name)) turn->agreements.council(*access).abandon(name);
+  const std::uint64_t repairs = access->engine().repairs(*access->engine().find_keyspace(name));
+  // One commit drops both, so that the replica never votes without the data.
+  std::vector names{votes_about(name), std::string(name)};
+  std::erase_if(names,
+                [&](const std::string& each) { return access->engine().find_keyspace(each) == nullptr; });
+  const Committed dropped = turn->drops.drop(std::move(*access), names, [&](const WriteAccess& held) {
+    for (const std::string& each : names) turn->keyspaces.create(held, turn->keyspaces.slot(each));
+    if (KeyspaceState* const empty = held.engine().find_keyspace(name))
+      held.engine().note_replaced(*empty, repairs);
+  });
+  if (!dropped.stored) return turn.fail(dropped.stored.error());
+  return turn.finish(std::move(given_up));
+}
+
+Subscription Keyspace::watch_drop(std::function<void()> notify) {
+  const auto watcher = watcher_for(state_, std::move(notify));
+  const auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
+  slot_->watchers.add_for_drops(watcher);
+  return subscription_of(state_, watcher,
+                         [slot = slot_, watcher](ReplicaLock&) { slot->watchers.remove_for_drops(watcher); });
+}
+
+}  // namespace syncline

@@ -1,0 +1,43 @@
+// Removes what one name wrote.
+#include <utility>
+
+#include "store/calls/replica_state.h"
+#include "store/keyspace.h"
+#include "store/keyspaces/former_data.h"
+#include "sync/delivery/delivery_desk.h"
+#include "sync/names/names.h"
+#include "sync/transaction/erasing.h"
+
+namespace syncline {
+
+Result<std::size_t> Keyspace::erase_by(const ActorPrefix& writers) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  if (name() == members_keyspace || has_votes(name())) return tl::unexpected(system_error());
+  Erasing erasing(writers);
+  std::size_t erased = 0;
+  // Others may use the replica between two parts.
+  while (!erasing.finished()) {
+    CallTurn turn(state_);
+    auto access = slot_->enter(turn.lock());
+    if (!access) return turn.fail(access.error());
+    KeyspaceState* const keyspace = slot_->find(*access);
+    if (const auto why = turn->committer.admit_removal(*access)) return turn.fail(*why);
+    if (awaits_former_data(*access, turn->links, name())) return turn.fail(former_data_error(name()));
+    if (is_judged() && access->engine().delivery_desk().is_device(*keyspace))
+      return turn.fail({Errc::unsupported, "a device can't erase by name in judged keyspace \"" + name() +
+                                               "\": do that on a hub"});
+    Transaction transaction = access->engine().begin(*keyspace, access->now());
+    transaction.make_no_edit_record();  // A record would empty the columns that the writers once set.
+    const std::size_t more = erasing.write(transaction);
+    if (const auto written = access->engine().commit(std::move(transaction)); !written)
+      return turn.fail(written.error());
+    if (const auto stored = turn->committer.commit(std::move(*access), Need::when_due).stored; !stored)
+      return turn.fail(stored.error());
+    erased += more;
+    turn->links.wake_later();
+    turn.finish();
+  }
+  return erased;
+}
+
+}  // namespace syncline

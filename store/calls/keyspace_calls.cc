@@ -1,0 +1,240 @@
+#include <algorithm>
+#include <type_traits>
+#include <utility>
+
+#include "crdt/reading.h"
+#include "store/calls/replica_state.h"
+#include "store/edits/judge_access.h"
+#include "store/json/keyspace_json.h"
+#include "store/keyspace.h"
+#include "store/reading/leaf_group.h"
+#include "store/watch/document_events.h"
+#include "sync/names/names.h"
+
+namespace syncline {
+namespace {
+
+Result<void> need_logs(ReplicaGate& gate, Committer& committer) {
+  if (gate.is_barred()) return tl::unexpected(gate.refusal());
+  auto lock = gate.lock();
+  return lock.is_open() ? committer.need_logs(lock.open_access()) : Result<void>();
+}
+
+Result<std::vector<std::string>> keys_changed_since(const Engine& engine, const KeyspaceState& keyspace,
+                                                    const Version& version) {
+  auto leaves = engine.touched_since(keyspace, version);
+  if (!leaves) return leaves;
+  std::vector<std::string> keys;
+  LeafGroup group;
+  for (const std::string& leaf : *leaves) {  // The leaves are sorted, and so are their keys.
+    if (parse_group(leaf, group) != 0 && (keys.empty() || keys.back() != group.key))
+      keys.push_back(group.key);
+  }
+  return keys;
+}
+
+}  // namespace
+
+Keyspace::Keyspace(const detail::ReplicaHandle& state, KeyspaceSlot& slot) : state_(state), slot_(&slot) {}
+
+const std::string& Keyspace::name() const { return slot_->name; }
+const std::string& Keyspace::kept_name() const { return slot_->name; }
+
+// ---- writing ----
+
+Result<Version> Keyspace::update(absl::FunctionRef<void(Update&)> write) {
+  return this->write(nullptr, write);
+}
+Result<Version> Keyspace::update(std::string_view token, absl::FunctionRef<void(Update&)> write) {
+  return this->write(&token, write);
+}
+
+Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef<void(Update&)> write) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  if (auto refused = why_no_update(*slot_, token)) return tl::unexpected(std::move(*refused));
+  state_->committer.announce_update();
+  CallTurn turn(state_);
+  if (token != nullptr || turn->committer.has_store() || !slot_->is_found())
+    return turn->updater.write_and_commit(turn, *slot_, token, write);
+  WriteAccess access = turn.open_access();
+  Result<Version> written = turn->updater.run(access, *slot_, write);
+  turn->committer.end_update_in_memory(std::move(access));
+  turn.finish(Notifier::Room::needed);
+  return written;
+}
+
+// ---- reads ----
+
+// Returns the result of fn(const ReadAccess&, Reader&), or the error of the read.
+template <class Fn>
+auto Keyspace::look(Fn&& fn) const {
+  using Answer = std::invoke_result_t<Fn, const ReadAccess&, Reader&>;
+  if (state_->gate.is_barred()) return Result<Answer>(tl::unexpected(state_->gate.refusal()));
+  const ReadAccess reading(state_->gate, slot_->view);
+  const KeyspaceState* keyspace = slot_->find(reading);
+  if (keyspace == nullptr)
+    return Result<Answer>(tl::unexpected(reading.is_open() ? slot_->problem() : state_->gate.refusal()));
+  Reader reader(reading.engine(), *keyspace);
+  const Inside inside = reading.inside();
+  // `fn` may destroy this handle.
+  const auto checked = [&reader, &inside, &chores = state_->chores](Result<Answer> answer) {
+    if (inside.has_nested_call()) answer = tl::unexpected(inside_error());
+    if (!reader.error()) return answer;
+    chores.note_failed_read(*reader.error());
+    return Result<Answer>(tl::unexpected(*reader.error()));
+  };
+  if constexpr (std::is_void_v<Answer>) {
+    fn(reading, reader);
+    return checked({});
+  } else {
+    return checked(fn(reading, reader));
+  }
+}
+
+Result<void> Keyspace::read(absl::FunctionRef<void(Reader&)> look_at) const {
+  return look([&](const ReadAccess&, Reader& reader) { look_at(reader); });
+}
+
+Result<void> Keyspace::for_each_key(std::string_view prefix,
+                                    absl::FunctionRef<bool(std::string_view key, Type type)> visit) const {
+  return look([&](const ReadAccess&, Reader& reader) {
+    for_each_group(reader, prefix, [&](const LeafGroup& group) {
+      return !object_exists(reader, group.key, group.type) || visit(group.key, group.type);
+    });
+  });
+}
+
+Result<std::string> Keyspace::to_json(std::string_view prefix, JsonTypes types) const {
+  return look([&](const ReadAccess&, Reader& reader) { return syncline::to_json(reader, prefix, types); });
+}
+
+Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {
+  if (auto logs = need_logs(state_->gate, state_->committer); !logs) return tl::unexpected(logs.error());
+  return look([&](const ReadAccess& reading, Reader& reader) {
+    std::vector<LiveWrite> all;
+    std::vector<std::string> documents;
+    std::string buffer;
+    reader.scan(Place(key).path(), [&](std::string_view leaf, std::span<const LiveDotView> live) {
+      if (const auto document = enclosing_document(leaf)) {
+        if (documents.empty() || documents.back() != document->place) documents.emplace_back(document->place);
+        return true;
+      }
+      const auto object = object_leaf(leaf);
+      std::string_view element;
+      if (!object || !flat_element(leaf, object->prefix_size(), buffer, element)) return true;
+      LiveWrite write;
+      for (auto& [map, name] : path_names(object->place).names) write.path.push_back(std::move(name));
+      write.type = object->type;
+      write.element = element;
+      const std::vector<Value> shown = leaf_reading(write.type, element, live);
+      for (const LiveDotView& dot : live) {
+        write.dot = dot.dot;
+        const auto made = reading.engine().made_at(*slot_->find(reading), dot.dot);
+        const std::uint64_t hlc = made.value_or(dot.stamp);
+        write.time = hlc == 0 ? std::nullopt : std::optional(Hlc::to_wall(hlc));
+        write.values = leaf_reading(write.type, element, {&dot, 1});
+        write.lost = !std::includes(shown.begin(), shown.end(), write.values.begin(), write.values.end());
+        all.push_back(write);
+      }
+      return true;
+    });
+    for (const std::string& path : documents) add_document_writes(reader, Place::at(path), all);
+    return all;
+  });
+}
+
+// ---- versions ----
+
+Result<std::vector<std::string>> Keyspace::changes_since(const Version& version) const {
+  if (auto logs = need_logs(state_->gate, state_->committer); !logs) return tl::unexpected(logs.error());
+  auto answer = look([&](const ReadAccess&, Reader& reader) { return reader.changes_since(version); });
+  if (!answer) return tl::unexpected(std::move(answer.error()));
+  return std::move(*answer);
+}
+
+Result<std::vector<std::string>> Reader::changes_since(const Version& version) const {
+  auto keys = keys_changed_since(engine_, keyspace_, version);
+  if (keys && is_judged()) std::erase_if(*keys, is_reserved_for_edits);
+  return keys;
+}
+
+Result<std::vector<std::string>> JudgeAccess::changes_since(const Keyspace& keyspace,
+                                                            const Version& version) {
+  if (auto logs = need_logs(keyspace.state_->gate, keyspace.state_->committer); !logs)
+    return tl::unexpected(logs.error());
+  auto answer = keyspace.look([&](const ReadAccess&, Reader& reader) {
+    return keys_changed_since(reader.engine_, reader.keyspace_, version);
+  });
+  if (!answer) return tl::unexpected(std::move(answer.error()));
+  return std::move(*answer);
+}
+
+std::uint64_t Keyspace::repairs() const {
+  const ReadAccess reading(state_->gate, slot_->view);
+  const KeyspaceState* keyspace = slot_->find(reading);
+  if (keyspace == nullptr) return 0;
+  return reading.engine().repairs(*keyspace);
+}
+
+Version Keyspace::version() const {
+  const ReadAccess reading(state_->gate, slot_->view);
+  const KeyspaceState* keyspace = slot_->find(reading);
+  if (keyspace == nullptr) return {};
+  return reading.engine().version(*keyspace);
+}
+
+DigestPair Keyspace::digests() const {
+  const ReadAccess reading(state_->gate, slot_->view);
+  const KeyspaceState* keyspace = slot_->find(reading);
+  if (keyspace == nullptr) return {};
+  return reading.engine().digests(*keyspace);
+}
+
+std::optional<ActorId> Keyspace::actor() const {
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  return access ? access->engine().own_actor(slot_->keyspace(*access)) : std::nullopt;
+}
+
+Result<ActorId> Keyspace::reserve_actor() {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  CallTurn turn(state_);
+  auto access = slot_->enter(turn.lock());
+  if (!access) return turn.fail(access.error());
+  KeyspaceState* const keyspace = slot_->find(*access);
+  if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
+  const ActorId actor = access->engine().reserve_actor(*keyspace);
+  const auto stored = turn->committer.commit(std::move(*access), Need::durable).stored;
+  return turn.finish(stored ? Result<ActorId>(actor) : tl::unexpected(stored.error()));
+}
+
+std::uint64_t Keyspace::pending() const {
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  return access ? access->engine().pending(slot_->keyspace(*access)) : 0;
+}
+
+PeerLag Keyspace::lag_of(const Version& version) const {
+  auto lock = state_->gate.lock();
+  const auto access = slot_->enter(lock);
+  return access ? lag_behind(slot_->keyspace(*access), version) : PeerLag();
+}
+
+Result<void> Keyspace::flush() {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  CallTurn turn(state_);
+  auto access = slot_->enter(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (const auto done = turn->committer.commit(std::move(*access), Need::durable).stored; !done)
+    return turn.fail(done.error());
+  if (const auto undone = slot_->take_undone()) return turn.fail(*undone);
+  return turn.finish(Result<void>());
+}
+
+bool Keyspace::durable(const Version& version) const {
+  const ReadAccess reading(state_->gate, ReadAccess::View::persisted);
+  const KeyspaceState* keyspace = slot_->find(reading);
+  return keyspace != nullptr && reading.engine().persisted_version(*keyspace).includes(version);
+}
+
+}  // namespace syncline

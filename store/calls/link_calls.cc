@@ -1,0 +1,337 @@
+// The calls of a transport on its link: each holds the replica's lock around one call on the session.
+#include <utility>
+
+#include "store/calls/replica_state.h"
+#include "store/replica.h"
+
+namespace syncline {
+namespace {
+
+// How much the engine has taken from peers.
+struct Received {
+  std::uint64_t changes = 0;
+  std::uint64_t passes = 0;
+};
+
+Received received_by(const WriteAccess& access) {
+  const EngineMetrics& metrics = access.engine().metrics();
+  return {metrics.changes_remote, metrics.passes_merged};
+}
+
+}  // namespace
+
+struct Replica::Link::Impl {
+  std::shared_ptr<ReplicaState> state;
+  std::shared_ptr<LinkState> link;
+
+  // Passes whole frames to the session. Keeps the rest until more bytes arrive.
+  Result<void> handle(const WriteAccess& access, std::string_view bytes) const {
+    const Time now = access.now();
+    link->session->handle_arrival(now, bytes.size());
+    link->splitter.feed(bytes);
+    for (;;) {
+      const auto frame = link->splitter.next();
+      if (!frame) return tl::unexpected(frame.error());
+      if (!*frame) return {};
+      if (auto handled = link->session->handle_frame(now, **frame); !handled) return handled;
+      if (const auto proposal = link->session->take_proposal())
+        state->agreements.council(access).handle_proposal(*proposal);
+      if (const auto message = link->session->take_file_message())
+        state->files.handle_message(access, link, *message);
+    }
+  }
+  // Takes bytes, and commits what they bring. With `may_put_off`, returns true instead if that can wait.
+  Result<bool> receive(std::string_view bytes, bool may_put_off) const;
+  void close() const;
+  // Returns the result of fn(Session&), or `otherwise` after the session's end.
+  template <class Answer, class Fn>
+  Answer ask(Answer otherwise, Fn&& fn) const {
+    const auto lock = state->gate.lock();
+    return lock.is_open() && link->session ? Answer(fn(*link->session)) : otherwise;
+  }
+  // Calls fn(Session&), unless the session has ended.
+  void tell(absl::FunctionRef<void(Session&)> fn) const {
+    const auto lock = state->gate.lock();
+    if (lock.is_open() && link->session) fn(*link->session);
+  }
+};
+
+std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::function<void()> wake) {
+  CallTurn turn(state_);
+  auto link = std::make_shared<LinkState>(FrameSplitter(options.limits), std::move(wake));
+  if (!turn.is_open()) {
+    link->error = turn.lock().refusal();
+  } else if (turn->committer.cluster().name && *turn->committer.cluster().name != options.cluster) {
+    link->error = turn->committer.cluster().refusal();
+  } else {
+    const WriteAccess access = turn.open_access();
+    // Without the logs, passes are larger, but nothing else is wrong.
+    static_cast<void>(turn->committer.need_logs(access));
+    if (options.node == SessionOptions{}.node) options.node = turn->node;
+    turn->agreements.council(access).attend(options.node);
+    if (options.front) turn->links.wake_later();  // The slot's former link ends.
+    options.files = !options.front && (turn->files.driver() != nullptr || turn->files.exchange() != nullptr);
+    link->session.emplace(access.engine(), std::move(options), access.now());
+  }
+  if (turn.is_open()) turn->links.add(link);
+  auto impl = std::make_unique<Link::Impl>(Link::Impl{state_, std::move(link)});
+  return turn.finish(std::unique_ptr<Link>(new Link(std::move(impl))));
+}
+
+Replica::Link::Link(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+
+Replica::Link::~Link() {
+  ReplicaGate& gate = impl_->state->gate;
+  if (gate.is_inherited()) return;
+  if (gate.is_inside()) impl_->link->waker.cancel();
+  gate.after_lock([impl = *impl_] { impl.close(); });
+}
+
+void Replica::Link::Impl::close() const {
+  CallTurn turn(state, link.get());
+  turn->links.remove(link);
+  if (link->session) link->end_session({Errc::closed, "the link was closed"});
+  if (const auto access = turn.access()) turn->quorums.tend_devices(*access, link.get());
+  if (const auto access = turn.access()) turn->files.handle_closed(*access, *link);
+  link->waker.end(turn.lock().to_release());
+  turn->notifier.waits().note_news();
+  turn.finish();
+}
+
+Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_off) const {
+  if (state->gate.is_barred()) return tl::unexpected(state->gate.refusal());
+  CallTurn turn(state, link.get());
+  turn->committer.before_receiving(turn.lock(), *link);
+  if (link->error) return turn.fail(*link->error);
+  WriteAccess access = turn.open_access();  // Closing gives each link an error.
+  const std::uint64_t news_before = access.engine().news();
+  const Received before = received_by(access);
+  const std::uint64_t ticks_before = link->session->metrics().ticks_equal;
+  const std::size_t pieces_before = link->files.bytes_in;
+  const std::uint64_t frames_before = link->session->metrics().frames_in;
+  const bool was_in_sync = !turn->notifier.waits().empty() && link->session->in_sync();
+  const Result<void> handled = handle(access, bytes);
+  turn->evictions.save(access);
+  const bool has_tick = handled && link->session && link->session->metrics().ticks_equal != ticks_before;
+  // The ticks of an idle link can't end a wait.
+  const bool is_idle = was_in_sync && has_tick &&
+                       link->session->metrics().frames_in - frames_before ==
+                           link->session->metrics().ticks_equal - ticks_before;
+  const Received after = received_by(access);
+  const std::size_t pieces = std::min(bytes.size(), link->files.bytes_in - pieces_before);
+  const Committer::Arrival arrival{.bytes = bytes.size() - pieces,
+                                   .news_before = news_before,
+                                   .has_changes = after.changes != before.changes,
+                                   .has_pass = after.passes != before.passes,
+                                   .has_failed = !handled,
+                                   .is_asked = link->session && link->session->must_answer(),
+                                   .may_put_off = may_put_off};
+  if (arrival.has_changes || arrival.has_pass) turn->notifier.of_app().note_change();
+  // Commits everything that arrived at once. If the session reported an error, this still happens. An error
+  // of the store comes first, because it can end all sessions.
+  Result<bool> stored = turn->committer.after_receiving(std::move(access), arrival);
+  if (stored && !handled) link->error = handled.error();
+  turn->evictions.tend(turn.lock());
+  if (turn.is_open()) turn->quorums.handle_frames(turn.open_access(), link);
+  // Answering a tick puts off the own one, so run() may never be due on this side of an idle link.
+  if (has_tick && turn.is_open()) turn->chores.collect_in_time(turn.open_access());
+  if (!is_idle) turn->notifier.waits().note_news();
+  if (stored && !handled) return turn.fail(handled.error());
+  return turn.finish(std::move(stored));
+}
+
+Result<void> Replica::Link::receive(std::string_view bytes) {
+  const Result<bool> received = impl_->receive(bytes, false);
+  return received ? Result<void>() : tl::unexpected(received.error());
+}
+
+Result<bool> Replica::Link::hand_in(std::string_view bytes) { return impl_->receive(bytes, true); }
+
+std::optional<std::string> Replica::Link::send() {
+  LinkState& link = *impl_->link;
+  CallTurn turn(impl_->state, &link);
+  if (!turn.is_open()) return turn.finish(std::nullopt);
+  turn->committer.before_sending(turn.lock());
+  std::optional<std::string> frame;
+  if (link.session) frame = link.session->poll_frame(turn->keeper.now());
+  if (!frame && turn->committer.after_sending(turn.lock()) && link.session)
+    frame = link.session->poll_frame(turn->keeper.now());
+  if (!frame) link.holds_proposal = false;
+  // Files come last, so that no change waits for them here.
+  if (!frame && turn->files.send(turn.lock(), impl_->link))
+    frame = link.session->poll_frame(turn->keeper.now());
+  if (!frame) link.waker.rest();
+  return turn.finish(std::move(frame));
+}
+
+void Replica::Link::run() {
+  LinkState& link = *impl_->link;
+  CallTurn turn(impl_->state, &link);
+  if (turn.is_open() && link.session && !link.error) {
+    WriteAccess access = turn.open_access();
+    const std::uint64_t news_before = access.engine().news();
+    static_cast<void>(turn->committer.refusal(access));  // Checks whether the disk has room again.
+    link.session->handle_timeout(access.now());
+    turn->evictions.save(access);
+    turn->chores.collect_in_time(std::move(access));
+    // On error, this session was ended like all others, and error() returns the reason.
+    if (turn.is_open()) static_cast<void>(turn->committer.commit(turn.open_access(), Need::with_next_vote));
+    if (const auto later = turn.access()) {
+      turn->links.wake_for_news(later->engine(), news_before);
+      turn->quorums.tend(*later, link);
+      if (!turn->notifier.waits().empty() && link.session && !link.session->in_sync())
+        turn->notifier.waits().note_news();
+    }
+    turn->evictions.tend(turn.lock());
+  }
+  turn.finish();
+}
+
+std::chrono::milliseconds Replica::Link::deadline() const {
+  constexpr auto never = std::chrono::milliseconds::max();
+  return impl_->ask(never, [&](const Session& s) { return impl_->link->error ? never : s.poll_deadline(); });
+}
+
+std::optional<Error> Replica::Link::error() const {
+  const auto lock = impl_->state->gate.lock();
+  if (lock.is_barred()) return lock.refusal();
+  const LinkState& link = *impl_->link;
+  if (!link.error && link.session && link.session->has_lost_slot())
+    return Error{Errc::closed, "the slot has a newer link, or its actor was retired: connect again"};
+  return !link.error && link.session ? link.session->mistake() : link.error;
+}
+
+std::optional<SessionEvent> Replica::Link::poll_event() {
+  return impl_->ask(std::optional<SessionEvent>(), [](Session& s) { return s.poll_event(); });
+}
+
+void Replica::Link::limit_peer(AccessRules rules) {
+  impl_->tell([&](Session& s) { s.limit_peer(std::move(rules)); });
+}
+
+void Replica::Link::name_peer(std::string name) {
+  impl_->tell([&](Session& s) { s.name_peer(std::move(name)); });
+}
+
+std::vector<std::string> Replica::Link::take_questions() {
+  return impl_->ask(std::vector<std::string>(), [](Session& s) { return s.take_questions(); });
+}
+
+Result<void> Replica::Link::set_access(std::string_view keyspace, Access access) {
+  CallTurn turn(impl_->state, impl_->link.get());
+  auto writing = turn.access();
+  if (!writing || !impl_->link->session) return turn.finish(Result<void>());
+  const std::uint64_t news_before = writing->engine().news();
+  impl_->link->session->set_access(keyspace, access, writing->now());
+  // A keyspace may have been opened.
+  Committed done = turn->committer.commit(std::move(*writing), Need::soon);
+  if (done.access) turn->links.wake_for_news(done.access->engine(), news_before);
+  return turn.finish(std::move(done.stored));
+}
+
+void Replica::Link::adopt(std::string_view keyspace) {
+  CallTurn turn(impl_->state, impl_->link.get());
+  if (auto access = turn.access(); access && impl_->link->session) {
+    impl_->link->session->adopt(keyspace, access->now());
+    // If the store fails, the link's next call reports it.
+    static_cast<void>(turn->committer.commit(std::move(*access), Need::soon));
+  }
+  turn.finish();
+}
+
+Result<Loan> Replica::Link::lend(std::string_view keyspace) {
+  if (impl_->state->gate.is_barred()) return tl::unexpected(impl_->state->gate.refusal());
+  CallTurn turn(impl_->state, impl_->link.get());
+  if (impl_->link->error) return turn.fail(*impl_->link->error);
+  WriteAccess access = turn.open_access();
+  if (const auto refused = turn->committer.refusal(access)) return turn.fail(*refused);
+  Result<Loan> loan = impl_->link->session->lend(keyspace);
+  turn->links.wake_later();
+  if (const auto stored = turn->committer.commit(std::move(access), Need::durable).stored; !stored)
+    return turn.fail(stored.error());
+  return turn.finish(std::move(loan));
+}
+
+void Replica::Link::choose_feed(Feed::Kind kind) {
+  impl_->tell([&](Session& s) { s.choose_feed(kind); });
+}
+
+Arrivals Replica::Link::take_arrivals() {
+  return impl_->ask(Arrivals(), [](Session& s) { return s.take_arrivals(); });
+}
+
+std::size_t Replica::Link::take_file_bytes() { return impl_->link->files.bytes_in.exchange(0); }
+
+bool Replica::Link::is_refused() const {
+  return impl_->ask(false, [](const Session& s) { return s.is_refused(); });
+}
+
+bool Replica::Link::owes_grant_answer() const {
+  return impl_->ask(false, [](const Session& s) { return s.owes_grant_answer(); });
+}
+
+std::optional<Obstacle> Replica::Link::refuses(std::string_view keyspace) const {
+  return impl_->ask(std::optional<Obstacle>(), [&](const Session& s) { return s.refuses(keyspace); });
+}
+
+void Replica::Link::send_addresses(std::vector<std::string> addresses) {
+  impl_->tell([&](Session& s) { s.send_addresses(std::move(addresses)); });
+}
+
+void Replica::Link::send_group(std::vector<std::string> addresses, const std::vector<std::string>& prefixes) {
+  impl_->tell([&](Session& s) { s.send_group(std::move(addresses), prefixes); });
+}
+
+std::uint64_t Replica::Link::lists_revision() const {
+  return impl_->ask(std::uint64_t{0}, [](const Session& s) { return s.lists_revision(); });
+}
+
+HeldPrefixes Replica::Link::peer_prefixes() const {
+  return impl_->ask(HeldPrefixes(), [](const Session& s) { return s.peer_prefixes(); });
+}
+
+std::vector<bool> Replica::Link::peer_lists(std::span<const std::string> keyspaces) const {
+  std::vector<bool> listed(keyspaces.size());
+  impl_->tell([&](const Session& s) {
+    for (std::size_t i = 0; i < keyspaces.size(); ++i) listed[i] = s.peer_lists(keyspaces[i]);
+  });
+  return listed;
+}
+
+void Replica::Link::send_presence(const Presence& presence) {
+  impl_->tell([&](Session& s) { s.send_presence(presence); });
+}
+
+void Replica::Link::leave() {
+  impl_->tell([&](Session& s) { s.leave(); });
+}
+
+void Replica::Link::tick_now() {
+  impl_->tell([&](Session& s) { s.tick_now(impl_->state->keeper.now()); });
+}
+
+bool Replica::Link::established() const {
+  return impl_->ask(false, [](const Session& s) { return s.established(); });
+}
+bool Replica::Link::in_sync() const {
+  return impl_->ask(false, [](const Session& s) { return s.in_sync(); });
+}
+Version Replica::Link::peer_version(std::string_view keyspace) const {
+  return impl_->ask(Version{}, [&](const Session& s) { return s.peer_version(keyspace); });
+}
+bool Replica::Link::peer_has(std::string_view keyspace, const Version& version) const {
+  return impl_->ask(false, [&](const Session& s) { return s.peer_has(keyspace, version); });
+}
+PeerLag Replica::Link::lag() const {
+  return impl_->ask(PeerLag{}, [](const Session& s) { return s.lag(); });
+}
+std::optional<PeerCopy> Replica::Link::peer_copy(std::string_view keyspace) const {
+  return impl_->ask(std::optional<PeerCopy>(), [&](const Session& s) { return s.peer_copy(keyspace); });
+}
+SessionMetrics Replica::Link::metrics() const {
+  const auto lock = impl_->state->gate.lock();
+  if (lock.is_barred()) return {};
+  return impl_->link->session ? impl_->link->session->metrics() : impl_->link->last_metrics;
+}
+
+}  // namespace syncline

@@ -1,0 +1,114 @@
+// Copies a replica while it is in use.
+#include <memory>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "store/calls/replica_state.h"
+#include "store/chores/hidden_sweep.h"
+#include "store/chores/record_backup.h"
+#include "store/file/sqlite_backup.h"
+
+namespace syncline {
+namespace {
+
+Result<bool> copy_step(WriteAccess access, Committer& committer, const ScrubbedFile& file,
+                       SqliteBackup& backup) {
+  const auto copy = [&]() -> Result<bool> {
+    if (file.store()->hides_commit())
+      return failure(Errc::storage, "a commit failed during the backup: make the backup again");
+    return backup.step();
+  };
+  if (!backup.needs_commit()) return copy();
+  auto idle = committer.await_idle(std::move(access).give_up());
+  if (!idle) return tl::unexpected(idle.error());
+  Result<bool> more;
+  const auto when_written = [&](const WriteAccess&, const Result<void>& written) {
+    if (written) more = copy();
+  };
+  const Committed done = committer.commit(std::move(*idle), Need::alone, when_written);
+  return done.stored ? more : tl::unexpected(done.stored.error());
+}
+
+// This backup reads the engine, which must have nothing that waits for a commit.
+Result<bool> copy_step(WriteAccess access, Committer& committer, const ScrubbedFile&, RecordBackup& backup) {
+  Committed shared = committer.commit(std::move(access), Need::durable);
+  if (!shared.access) return tl::unexpected(shared.access.error());
+  if (!shared.stored) return tl::unexpected(shared.stored.error());
+  const Committed rest = committer.commit(std::move(*shared.access), Need::exclusive);
+  return rest.stored ? backup.step(*rest.access) : tl::unexpected(rest.stored.error());
+}
+
+// Copies a replica a step at a time, releasing the lock between steps. `begin` makes the copy's Backup.
+template <class Begin>
+Result<void> back_up(const std::shared_ptr<Turns>& turns, Committer& committer, const ScrubbedFile& file,
+                     ReplicaLog& log, Begin&& begin) {
+  typename std::invoke_result_t<Begin, const WriteAccess&>::value_type backup;
+  const auto step = [&](Turn& turn) -> Result<bool> {
+    auto access = turn.access();
+    if (!access) return tl::unexpected(access.error());
+    // A backup must rescue the data even if the logs can't be read.
+    if (const auto logs = backup ? Result<void>() : committer.need_logs(*access); !logs)
+      log.add(LogLevel::error, "the backup lacks any changes that wait for a hub",
+              {{"detail", logs.error().detail}});
+    if (!backup) {
+      auto begun = begin(*access);
+      if (!begun) return tl::unexpected(begun.error());
+      backup = std::move(*begun);
+    }
+    return copy_step(std::move(*access), committer, file, *backup);
+  };
+  for (bool more = true; more;) {
+    Turn turn(turns);
+    const auto stepped = turn.finish(step(turn));
+    if (!stepped) return tl::unexpected(stepped.error());
+    if (auto saved = backup->save_step(); !saved) return saved;
+    more = *stepped;
+  }
+  if (backup->changes_kept() > 0) {
+    log.write_now(LogLevel::warning,
+                  "the backup has changes that wait for a hub, and these may have erased values",
+                  {{"changes", std::to_string(backup->changes_kept())}});
+  }
+  return backup->finish();
+}
+
+}  // namespace
+
+Result<void> Replica::backup(const std::string& path) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  // A backup must rescue the data even if this fails.
+  if (const auto swept = sweep_hidden_leaves(turns_of(state_), state_->committer, state_->links, state_->log);
+      !swept)
+    log(LogLevel::warning, "the backup may have edits inside erased documents or elements",
+        {{"detail", swept.error().detail}});
+  bool in_file = false;
+  std::size_t attached = 0;
+  {
+    const auto lock = state_->gate.lock();
+    // After a failed sync, the file's pages have a commit that was undone.
+    in_file = state_->file.store() != nullptr && !state_->file.store()->hides_commit();
+    // A caller that pauses the deletion copies the files itself.
+    if (state_->files.exchange() != nullptr && !state_->files.is_deletion_paused())
+      attached = state_->files.exchange()->stored().size();
+  }
+  if (attached > 0)
+    log(LogLevel::warning, "the backup omits the attached files: copy them, too",
+        {{"files", std::to_string(attached)}});
+  const auto of_file = [&](const WriteAccess& access) {
+    return SqliteBackup::begin(state_->file.store(), access.engine(), path);
+  };
+  const auto of_records = [&](const WriteAccess& access) {
+    return RecordBackup::begin(access, state_->keyspaces, state_->committer.cluster(), path);
+  };
+  const auto run = [&](const auto& begin) {
+    return back_up(turns_of(state_), state_->committer, state_->file, state_->log, begin);
+  };
+  Result<void> done = in_file ? run(of_file) : run(of_records);
+  if (done || done.error().code != Errc::disk_full) return done;
+  return failure(Errc::disk_full, "the disk is too full for the backup " + path +
+                                      ", which needs room for two copies of the store: make room, or close "
+                                      "the store and copy its files to another disk");
+}
+
+}  // namespace syncline

@@ -1,0 +1,46 @@
+#include <utility>
+
+#include "store/async/shared_replica.h"
+#include "store/calls/replica_state.h"
+
+namespace syncline {
+
+SharedReplica::SharedReplica(const detail::ReplicaHandle& handle)
+    : replica_(new Replica(detail::ReplicaHandle(handle, detail::ReplicaHandle::User::library))) {}
+
+Keyspace SharedReplica::for_library(Keyspace keyspace) {
+  keyspace.state_ = detail::ReplicaHandle(keyspace.state_, detail::ReplicaHandle::User::library);
+  return keyspace;
+}
+
+std::optional<Error> SharedReplica::ended() const {
+  const ReplicaGate& gate = replica_->state_->gate;
+  return gate.is_closed() || gate.is_inherited() ? std::optional(gate.refusal()) : std::nullopt;
+}
+
+bool SharedReplica::is_inherited() const { return replica_->state_->gate.is_inherited(); }
+bool SharedReplica::is_inside() const { return replica_->state_->gate.is_inside(); }
+bool SharedReplica::has_executor() const { return replica_->state_->notifier.of_app().has_executor(); }
+
+void SharedReplica::after_lock(std::function<void()> work) const {
+  replica_->state_->gate.after_lock(std::move(work));
+}
+
+void SharedReplica::await_quick_watchers() const { replica_->state_->notifier.of_app().await_quick_jobs(); }
+
+Subscription SharedReplica::watch_close(std::function<void()> notify) const {
+  const detail::ReplicaHandle& state = replica_->state_;
+  const auto watcher = std::make_shared<Watcher>(state->before_close.queue(), std::move(notify));
+  const auto lock = state->gate.lock();
+  if (!lock.is_open()) return {};
+  state->before_close.add(watcher);
+  return subscription_of(state, watcher,
+                         [state, watcher](ReplicaLock&) { state->before_close.remove(watcher); });
+}
+
+void SharedReplica::run_for_app(std::function<void()> job) const {
+  if (!has_executor()) return job();
+  if (!ended()) replica_->state_->notifier.post(std::move(job));
+}
+
+}  // namespace syncline

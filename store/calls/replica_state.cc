@@ -1,0 +1,144 @@
+#include "store/calls/replica_state.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "store/access/guarded.h"
+#include "sync/parts/edit_desk.h"
+
+namespace syncline {
+
+ReplicaState::ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore> store, const NodeId& id)
+    : node(id),
+      judged(std::move(options.judged)),
+      keeper(guard_clock(std::move(options.clock)), options.host_runs),
+      log(std::move(options.log)),
+      file(std::move(store), options.scrub_period),
+      gate(keeper),
+      committer(options, *this, keeper, log, links, file, agreements, aside),
+      keyspaces(committer, links),
+      notifier(options, gate, keeper, committer, keyspaces, agreements, links, log),
+      turns(gate, committer, notifier),
+      updater(committer, keyspaces, links),
+      async(options.async_calls_max, keeper, notifier, updater, log),
+      rights(std::move(options.give_rights), committer, keyspaces, log),
+      quorums(member_id_of(id), committer, links, log),
+      chores(options.collect_leaves, committer, keyspaces, keeper, file, links, log, async),
+      files(options.files.limits, member_id_of(id), committer, notifier, quorums, aside, links),
+      drops(files, committer, keyspaces, notifier, quorums, agreements, links, log),
+      setting_aside(aside, drops, committer, notifier, links) {}
+
+// The engine reads the clock in the middle of its work. So if the clock throws, time stands still.
+std::function<Time()> ReplicaState::guard_clock(std::function<Time()> clock) {
+  if (!os::has_threads || !clock) return clock;
+  return [this, clock = std::move(clock), last = Time(), has_thrown = false]() mutable {
+    const Inside inside = gate.inside();
+    const auto thrown = guarded([&] { last = clock(); });
+    if (thrown && !has_thrown) log.add(LogLevel::error, "the clock threw", {{"what", *thrown}});
+    has_thrown = thrown.has_value();
+    return last;
+  };
+}
+
+Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
+  notifier.of_app().set_owner(weak_from_this());
+  async.blocking().set_owner(weak_from_this());
+  if (options.store) {
+    if (auto restored = restore(options.engine, std::move(options.store), std::move(head)); !restored)
+      return restored;
+  } else {
+    gate.open(std::make_unique<Engine>(options.engine));
+  }
+  auto lock = gate.lock();
+  const WriteAccess access = lock.open_access();
+  access.engine().hold(std::move(options.hold), std::min(options.hold_max, options.engine.keyspaces_max));
+  access.engine().edit_desk().set_prefixes(judged);
+  agreements.open(access);
+  evictions.restore(access);
+  return {};
+}
+
+Result<void> ReplicaState::restore(const EngineOptions& options, std::shared_ptr<RecordStore> store,
+                                   Head head) {
+  KnownCluster cluster{std::move(head.cluster), std::move(head.addresses)};
+  keyspaces.restore_tokens(head.tokens);
+  Doubts doubts = Recovery::doubts_of(head);
+  const std::string stored_doubts = std::move(head.doubts);
+  auto engine = Engine::restore(options, *store, std::move(head));
+  if (!engine) return tl::unexpected(engine.error());
+  gate.open(std::move(*engine));
+  auto lock = gate.lock();
+  committer.open(lock, std::move(store), std::move(cluster));
+  const WriteAccess access = lock.open_access();
+  quorums.restore_doubts(access, std::move(doubts), stored_doubts);
+  file.report_damage(access.engine(), log);
+  quorums.restore_id(access);
+  return {};
+}
+
+// After a failed opening, the engine must still go before the store from which it reads.
+ReplicaState::~ReplicaState() {
+  auto lock = gate.lock();
+  if (!lock.is_open()) return;
+  agreements.close();
+  gate.close(lock.open_access());
+}
+
+void ReplicaState::close() {
+  const std::shared_ptr<Turns> kept = turns_of(shared_from_this());
+  if (os::has_threads) async.run_updates(kept);
+  {
+    Turn turn(kept);
+    if (os::has_threads) before_close.tell(turn.lock());
+    close_parts(turn.lock());
+    turn.finish();
+  }
+  keeper.join();
+  if (FileDriver* const driver = files.driver()) driver->join();
+  if (os::has_threads) async.close(kept);
+  notifier.of_library().close();
+  // The executor may never run again, and the last lines matter most.
+  log.use_executor(nullptr);
+  log.write_kept();
+  notifier.of_app().close();
+}
+
+void ReplicaState::close_parts(ReplicaLock& lock) {
+  links.end_sessions(closed_error());
+  quorums.close(lock.open_access());
+  committer.close(lock.open_access());
+  files.close();
+  keeper.stop();
+  keyspaces.close();
+  notifier.close();
+  agreements.close();
+  gate.close(lock.open_access());
+  committer.release_store();
+  file.close();
+}
+
+bool ReplicaState::handle_events(const WriteAccess& access) {
+  std::vector<LeavesChanged> changes;
+  std::vector<Asked> requests;
+  while (auto event = access.engine().poll_event()) {
+    if (auto* notice = std::get_if<Notice>(&*event)) {
+      if (notice->kind == Notice::Kind::amnesia) quorums.doubt_everything(access);
+      log.add(std::move(*notice));
+    } else if (auto* asked = std::get_if<Asked>(&*event)) {
+      requests.push_back(std::move(*asked));
+    } else if (auto* offer = std::get_if<KeyspacesOffered>(&*event)) {
+      notifier.add_offer(offer->names);
+    } else {
+      changes.push_back(std::move(std::get<LeavesChanged>(*event)));
+    }
+  }
+  if (!changes.empty()) notifier.add_changes(access, std::move(changes));
+  bool answered = false;
+  for (const Asked& asked : requests) answered = rights.answer(access, asked) || answered;
+  return answered;
+}
+
+}  // namespace syncline

@@ -1,0 +1,94 @@
+// The links of a replica: their sessions, and whether they must hear of new work.
+//
+// Internal to store/. Use it under the replica's lock.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "crdt/error.h"
+#include "store/access/replica_log.h"
+#include "store/access/replica_mutex.h"
+#include "store/links/waker.h"
+#include "sync/session.h"
+#include "wire/codec.h"
+
+namespace syncline {
+
+struct LinkState {
+  LinkState(FrameSplitter frames, std::function<void()> wake)
+      : splitter(std::move(frames)), waker(std::move(wake)) {}
+
+  std::optional<Session> session;  // Empty after its end; see `error`.
+  FrameSplitter splitter;
+  std::optional<Error> error;
+  SessionMetrics last_metrics;  // The metrics of the session after its end.
+  Waker waker;
+  bool holds_proposal = false;       // The transport hasn't fetched all frames since Links::propose().
+  std::uint64_t question_taken = 0;  // The number of the peer's last question that DeviceWaits knows.
+
+  // What the FileDesk has told its exchange about this link.
+  struct Files {
+    FileLinkId id = 0;
+    std::uint32_t shared = 0;
+    bool is_active = false;
+    std::atomic<std::size_t> bytes_in = 0;  // For Link::take_file_bytes(), which takes no lock.
+  } files;
+
+  // Ends the session for good.
+  void end_session(const Error& why);
+};
+
+class Links {
+ public:
+  const std::vector<std::shared_ptr<LinkState>>& all() const { return all_; }
+  void add(std::shared_ptr<LinkState> link) { all_.push_back(std::move(link)); }
+  void remove(const std::shared_ptr<LinkState>& link) { std::erase(all_, link); }
+
+  // Notes that all links must hear of new work. wake() tells them.
+  void wake_later() { must_wake_ = !all_.empty(); }
+  // Like wake_later(), for one link.
+  void wake_later(const std::shared_ptr<LinkState>& link) { to_wake_.push_back(link); }
+  // Like wake_later(), if Engine::news() has changed since `before`.
+  void wake_for_news(const Engine& engine, std::uint64_t before) {
+    if (engine.news() != before) wake_later();
+  }
+  bool must_wake() const { return must_wake_ || !to_wake_.empty(); }
+  // If wake_later() was called, calls `wake` of all links but `caller`, which looks for work itself. Releases
+  // the lock meanwhile. Returns whether it did.
+  bool wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log);
+
+  // Gives proposals to all links that can use them. Returns whether there was such a link.
+  bool propose(const std::vector<EarlyVote>& proposals);
+  bool holds_proposal() const;
+
+  // Returns whether a linked peer follows another order of this agreed keyspace.
+  bool has_rival_order(std::string_view keyspace) const {
+    return std::any_of(all_.begin(), all_.end(), [&](const auto& link) {
+      return link->session && link->session->has_rival_order(keyspace);
+    });
+  }
+
+  // Ends all sessions for good.
+  void end_sessions(const Error& why);
+  // Ends all sessions for good if they were made for an older generation of the engine; see
+  // Engine::generation().
+  void follow(std::uint64_t generation, const Error& why);
+  bool follows(std::uint64_t generation) const { return generation == generation_; }
+  // Drops a keyspace from the engine. Ends only the sessions whose peers are too old to hear of that.
+  Result<void> drop_keyspace(Engine& engine, std::string_view name, const Error& why);
+
+ private:
+  std::vector<std::shared_ptr<LinkState>> all_;
+  bool must_wake_ = false;
+  std::vector<std::shared_ptr<LinkState>> to_wake_;
+  std::uint64_t generation_ = 0;
+};
+
+}  // namespace syncline
