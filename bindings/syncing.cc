@@ -5,9 +5,9 @@
 #include "bindings/handles.h"
 #include "bindings/json.h"
 #include "bindings/options.h"
+#include "net/crypto/identity.h"
 #include "net/logins.h"
 #include "net/node.h"
-#include "net/tls/identity.h"
 
 using namespace syncline;
 using namespace syncline::bindings;

@@ -1,8 +1,4 @@
 # Connects replicas over TCP. The only folder that uses libuv and OpenSSL.
-#
-# peers/ decides whom to dial, to accept and to drop; it uses no socket and no clock. tcp/ has the
-# sockets, and tls/ encrypts what they carry. login/ has the tokens of users, and web/ reaches hubs by WebSocket.
-# admission/ lets devices in, on all transports.
 syncline_library(net UMBRELLA
   HEADERS
     keys.h
@@ -17,14 +13,26 @@ syncline_library(net UMBRELLA
     admission/credentials.cc
     admission/credentials.h
     admission/entrance.h
-    admission/guest_link.cc
-    admission/guest_link.h
-    admission/guests.cc
-    admission/guests.h
-    board.cc
-    board.h
-    check_options.cc
-    check_options.h
+    crypto/certified_name.cc
+    crypto/certified_name.h
+    crypto/fast_hash.cc
+    crypto/fast_hash.h
+    crypto/identity.cc
+    crypto/identity.h
+    crypto/key_files.cc
+    crypto/key_files.h
+    crypto/key_set.cc
+    crypto/key_set.h
+    crypto/keys.cc
+    crypto/openssl.h
+    crypto/pem_text.cc
+    crypto/pem_text.h
+    crypto/secrets.cc
+    crypto/secrets.h
+    crypto/system_authorities.cc
+    crypto/system_authorities.h
+    crypto/tokens.cc
+    crypto/tokens.h
     grants/deleted_copies.h
     grants/errand.h
     grants/footing.cc
@@ -41,23 +49,8 @@ syncline_library(net UMBRELLA
     grants/link_requests.h
     grants/role_cache.cc
     grants/role_cache.h
-    group_talk.cc
-    group_talk.h
-    hub_list.cc
-    hub_list.h
-    hub_visits.cc
-    hub_visits.h
-    kept_addresses.cc
-    kept_addresses.h
-    line_warnings.h
-    links.cc
-    links.h
-    login/base64.h
     login/claims.cc
     login/claims.h
-    login/fetch_schedule.h
-    login/fetched_keys.cc
-    login/fetched_keys.h
     login/jwt.cc
     login/jwt.h
     login/key_source.cc
@@ -65,27 +58,58 @@ syncline_library(net UMBRELLA
     login/login_check.cc
     login/login_check.h
     login/login_records.h
+    login/logins.cc
     login/own_token.cc
     login/own_token.h
-    login/placeholders.h
+    login/policy.cc
+    login/policy_warnings.cc
     login/providers.cc
     login/providers.h
     login/refused_logins.cc
     login/refused_logins.h
-    login/users.h
-    logins.cc
-    mesh.cc
-    mesh.h
-    mesh_host.cc
-    mesh_host.h
-    node.cc
-    node_callbacks.h
-    peers/address.cc
-    peers/address.h
+    mesh/board.cc
+    mesh/board.h
+    mesh/group_talk.cc
+    mesh/group_talk.h
+    mesh/guest_link.cc
+    mesh/guest_link.h
+    mesh/guests.cc
+    mesh/guests.h
+    mesh/hub_list.cc
+    mesh/hub_list.h
+    mesh/hub_visits.cc
+    mesh/hub_visits.h
+    mesh/kept_addresses.cc
+    mesh/kept_addresses.h
+    mesh/links.cc
+    mesh/links.h
+    mesh/mesh.cc
+    mesh/mesh.h
+    mesh/mesh_host.cc
+    mesh/mesh_host.h
+    mesh/node.cc
+    mesh/node_callbacks.h
+    mesh/refusals.cc
+    mesh/refusals.h
+    mesh/reporter.cc
+    mesh/reporter.h
+    mesh/roster_talk.cc
+    mesh/roster_talk.h
+    mesh/tcp_link.cc
+    mesh/tcp_link.h
+    names/address.cc
+    names/address.h
+    names/placeholders.h
+    names/proof.h
+    names/users.h
+    names/web_address.cc
+    names/web_address.h
     peers/address_book.cc
     peers/address_book.h
     peers/adoptions.cc
     peers/adoptions.h
+    peers/check_options.cc
+    peers/check_options.h
     peers/expiry_watch.h
     peers/failed_handshakes.h
     peers/hub_needs.cc
@@ -97,7 +121,6 @@ syncline_library(net UMBRELLA
     peers/liveness.h
     peers/node_id.cc
     peers/node_id.h
-    peers/proof.h
     peers/quota.h
     peers/roster.cc
     peers/roster.h
@@ -105,19 +128,8 @@ syncline_library(net UMBRELLA
     peers/surroundings.h
     peers/topology.cc
     peers/topology.h
-    policy.cc
-    policy_warnings.cc
-    printable.h
-    refusals.cc
-    refusals.h
-    reporter.cc
-    reporter.h
-    roster_talk.cc
-    roster_talk.h
-    saved_text.cc
-    saved_text.h
-    system.cc
-    system.h
+    system/system.cc
+    system/system.h
     tcp/dial.cc
     tcp/dial.h
     tcp/handle.h
@@ -129,46 +141,30 @@ syncline_library(net UMBRELLA
     tcp/name_lookup.h
     tcp/socket.cc
     tcp/socket.h
-    tcp/tcp_link.cc
-    tcp/tcp_link.h
-    tls/certified_name.cc
-    tls/certified_name.h
-    tls/fast_hash.cc
-    tls/fast_hash.h
-    tls/identity.cc
-    tls/identity.h
-    tls/key_files.cc
-    tls/key_files.h
-    tls/key_set.cc
-    tls/key_set.h
-    tls/keys.cc
-    tls/openssl.h
-    tls/pem_text.cc
-    tls/pem_text.h
-    tls/secrets.cc
-    tls/secrets.h
-    tls/system_authorities.cc
-    tls/system_authorities.h
+    text/base64.h
+    text/line_warnings.h
+    text/printable.h
+    text/saved_text.cc
+    text/saved_text.h
+    text/words.h
     tls/tls_context.cc
     tls/tls_context.h
     tls/tls_stream.cc
     tls/tls_stream.h
-    tls/tokens.cc
-    tls/tokens.h
     tls/web_tls.cc
     tls/web_tls.h
     web/download.cc
     web/download.h
+    web/fetch_schedule.h
+    web/fetched_keys.cc
+    web/fetched_keys.h
     web/http_answer.cc
     web/http_answer.h
     web/retry_after.h
-    web/web_address.cc
-    web/web_address.h
     web/web_socket.cc
     web/web_socket.h
     web/web_tunnel.cc
     web/web_tunnel.h
-    words.h
   LINKS
     syncline::store
   PRIVATE_LINKS

@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "net/admission/entrance.h"
-#include "net/check_options.h"
-#include "net/peers/address.h"
+#include "net/names/address.h"
+#include "net/peers/check_options.h"
 #include "net/tls/tls_context.h"
 #include "service/access/dev_login.h"
 #include "service/api/backup_file.h"

@@ -19,12 +19,12 @@
 #include <string_view>
 #include <vector>
 
+#include "net/crypto/pem_text.h"
+#include "net/crypto/tokens.h"
 #include "net/keys.h"
 #include "net/policy.h"
-#include "net/printable.h"
-#include "net/saved_text.h"
-#include "net/tls/pem_text.h"
-#include "net/tls/tokens.h"
+#include "net/text/printable.h"
+#include "net/text/saved_text.h"
 
 namespace syncline {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "bridges/s3/s3_answers.h"
 #include "bridges/s3/s3_client.h"
-#include "net/tls/pem_text.h"
+#include "net/crypto/pem_text.h"
 #include "store/system/files.h"
 #include "sync/attachments/sha256.h"
 

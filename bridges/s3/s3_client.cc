@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "bridges/s3/s3_answers.h"
-#include "net/saved_text.h"
+#include "net/text/saved_text.h"
 #include "sync/attachments/sha256.h"
 
 namespace syncline::bridges {

@@ -3,10 +3,10 @@
 #include <array>
 
 #include "fmt/format.h"
-#include "net/login/users.h"
-#include "net/system.h"
-#include "net/tls/identity.h"
-#include "net/tls/tokens.h"
+#include "net/crypto/identity.h"
+#include "net/crypto/tokens.h"
+#include "net/names/users.h"
+#include "net/system/system.h"
 
 namespace syncline::granting {
 namespace {

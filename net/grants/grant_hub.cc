@@ -9,7 +9,7 @@
 #include "net/grants/errand.h"
 #include "net/grants/grant_clerk.h"
 #include "net/grants/link_requests.h"
-#include "net/login/users.h"
+#include "net/names/users.h"
 #include "store/async/shared_replica.h"
 
 namespace syncline {

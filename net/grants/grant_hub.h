@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/peers/proof.h"
+#include "net/names/proof.h"
 #include "store/grants/grant_host.h"
 #include "sync/rules/rules_file.h"
 

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "net/crypto/tokens.h"
 #include "net/grants/grant_change.h"
-#include "net/tls/tokens.h"
 #include "sync/grants/grant_bytes.h"
 #include "sync/names/names.h"
 

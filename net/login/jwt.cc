@@ -9,9 +9,9 @@
 
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/json_tree.h"
-#include "net/login/base64.h"
 #include "net/login/claims.h"
-#include "net/login/users.h"
+#include "net/names/users.h"
+#include "net/text/base64.h"
 
 namespace syncline {
 namespace {

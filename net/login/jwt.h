@@ -10,8 +10,8 @@
 #include "crdt/document/json_tree.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
+#include "net/crypto/key_set.h"
 #include "net/login/refused_logins.h"
-#include "net/tls/key_set.h"
 
 namespace syncline {
 

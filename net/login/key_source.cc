@@ -4,8 +4,8 @@
 
 #include <utility>
 
-#include "net/login/fetched_keys.h"
-#include "net/saved_text.h"
+#include "net/text/saved_text.h"
+#include "net/web/fetched_keys.h"
 
 namespace syncline {
 namespace {

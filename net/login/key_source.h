@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "net/crypto/key_set.h"
 #include "net/logins.h"
-#include "net/tls/key_set.h"
 
 namespace syncline {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "net/login/providers.h"
-#include "net/login/users.h"
+#include "net/names/users.h"
 #include "store/system/forks.h"
 
 namespace syncline {

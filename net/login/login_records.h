@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "crdt/error.h"
-#include "net/login/users.h"
+#include "net/names/users.h"
 
 namespace syncline {
 

@@ -3,8 +3,8 @@
 #include <fmt/core.h>
 
 #include "net/login/jwt.h"
-#include "net/login/users.h"
-#include "net/words.h"
+#include "net/names/users.h"
+#include "net/text/words.h"
 
 namespace syncline {
 

@@ -6,9 +6,9 @@
 #include <map>
 #include <set>
 
+#include "net/crypto/key_set.h"
 #include "net/login/claims.h"
-#include "net/login/users.h"
-#include "net/tls/key_set.h"
+#include "net/names/users.h"
 
 namespace syncline {
 namespace {

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "net/web/web_address.h"
+#include "net/names/web_address.h"
 
 namespace syncline {
 namespace {

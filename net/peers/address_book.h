@@ -23,8 +23,8 @@
 #include <string_view>
 #include <vector>
 
+#include "net/names/address.h"
 #include "net/node.h"
-#include "net/peers/address.h"
 #include "net/peers/node_id.h"
 #include "sync/names/keyspace_prefixes.h"
 

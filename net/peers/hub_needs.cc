@@ -4,7 +4,7 @@
 #include <string_view>
 #include <tuple>
 
-#include "net/web/web_address.h"
+#include "net/names/web_address.h"
 
 namespace syncline {
 namespace {

@@ -8,12 +8,12 @@
 #include <optional>
 #include <string>
 
-#include "net/login/users.h"
+#include "net/names/address.h"
+#include "net/names/proof.h"
+#include "net/names/users.h"
 #include "net/node.h"
-#include "net/peers/address.h"
 #include "net/peers/node_id.h"
-#include "net/peers/proof.h"
-#include "net/system.h"
+#include "net/system/system.h"
 #include "sync/names/keyspace_prefixes.h"
 
 namespace syncline {

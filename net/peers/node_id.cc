@@ -7,7 +7,7 @@
 #include <system_error>
 
 #include "crdt/error.h"
-#include "net/system.h"
+#include "net/system/system.h"
 
 namespace syncline {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "net/check_options.h"
+#include "net/peers/check_options.h"
 
 namespace syncline {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "net/system.h"
+#include "net/system/system.h"
 
 namespace syncline {
 namespace {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "net/peers/address.h"
+#include "net/names/address.h"
 #include "net/tcp/name_lookup.h"
 #include "net/tcp/socket.h"
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "net/peers/address.h"
+#include "net/names/address.h"
 #include "net/tcp/socket.h"
 
 namespace syncline {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/peers/address.h"
+#include "net/names/address.h"
 #include "net/tcp/mailbox.h"
 
 namespace syncline {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "crdt/error.h"
-#include "net/system.h"
+#include "net/system/system.h"
 #include "net/tcp/handle.h"
 
 namespace syncline {

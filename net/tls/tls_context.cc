@@ -7,14 +7,14 @@
 #include <cstddef>
 #include <utility>
 
+#include "net/crypto/certified_name.h"
+#include "net/crypto/key_files.h"
+#include "net/crypto/openssl.h"
+#include "net/crypto/system_authorities.h"
 #include "net/grants/grant_hub.h"
 #include "net/login/claims.h"
 #include "net/login/own_token.h"
-#include "net/saved_text.h"
-#include "net/tls/certified_name.h"
-#include "net/tls/key_files.h"
-#include "net/tls/openssl.h"
-#include "net/tls/system_authorities.h"
+#include "net/text/saved_text.h"
 #include "net/tls/tls_stream.h"
 #include "sync/names/names.h"
 

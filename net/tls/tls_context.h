@@ -10,13 +10,13 @@
 #include <string_view>
 #include <vector>
 
+#include "net/crypto/identity.h"
+#include "net/crypto/secrets.h"
+#include "net/crypto/tokens.h"
 #include "net/login/login_check.h"
-#include "net/peers/proof.h"
+#include "net/names/proof.h"
 #include "net/policy.h"
 #include "net/security.h"
-#include "net/tls/identity.h"
-#include "net/tls/secrets.h"
-#include "net/tls/tokens.h"
 #include "sync/rules/rules_file.h"
 
 struct ssl_ctx_st;

@@ -6,8 +6,8 @@
 #include <cstring>
 #include <utility>
 
-#include "net/tls/certified_name.h"
-#include "net/tls/openssl.h"
+#include "net/crypto/certified_name.h"
+#include "net/crypto/openssl.h"
 
 namespace syncline {
 namespace {

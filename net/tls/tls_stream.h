@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/peers/proof.h"
+#include "net/names/proof.h"
 #include "net/tls/tls_context.h"
 
 struct ssl_st;

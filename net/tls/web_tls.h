@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/peers/address.h"
+#include "net/names/address.h"
 #include "net/tls/tls_context.h"
 
 struct ssl_st;

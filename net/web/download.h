@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "net/web/web_address.h"
+#include "net/names/web_address.h"
 
 namespace syncline {
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "crdt/document/json_tree.h"
-#include "net/login/base64.h"
-#include "net/login/users.h"
+#include "net/names/users.h"
+#include "net/text/base64.h"
 #include "net/web/retry_after.h"
 
 namespace syncline {

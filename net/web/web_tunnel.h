@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "net/names/web_address.h"
 #include "net/tls/web_tls.h"
-#include "net/web/web_address.h"
 #include "net/web/web_socket.h"
 
 namespace syncline {

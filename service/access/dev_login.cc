@@ -4,9 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "net/login/base64.h"
 #include "net/login/jwt.h"
-#include "net/peers/address.h"
+#include "net/names/address.h"
+#include "net/text/base64.h"
 #include "service/access/gate.h"
 
 namespace syncline::service {

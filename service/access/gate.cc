@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "net/grants/grant_hub.h"
-#include "net/peers/address.h"
+#include "net/names/address.h"
 #include "service/access/dev_login.h"
 #include "service/data/refusal.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "net/admission/credentials.h"
-#include "net/login/users.h"
+#include "net/names/users.h"
 #include "service/data/refusal.h"
 #include "service/http/message.h"
 #include "store/replica.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <span>
 
-#include "net/tls/identity.h"
+#include "net/crypto/identity.h"
 #include "service/api/call.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "sync/transaction/erasing.h"

@@ -3,7 +3,7 @@
 #include <absl/strings/str_replace.h>
 
 #include "net/grants/grant_hub.h"
-#include "net/printable.h"
+#include "net/text/printable.h"
 #include "service/api/call.h"
 #include "service/attachments/file_report.h"
 #include "service/status/troubles.h"

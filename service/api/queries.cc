@@ -1,7 +1,7 @@
 // Handles the requests for queries, and decides what a caller may ask.
 #include <algorithm>
 
-#include "net/login/users.h"
+#include "net/names/users.h"
 #include "service/api/call.h"
 #include "service/queries/result_streams.h"
 #include "service/queries/spooled_rows.h"

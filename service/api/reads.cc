@@ -4,7 +4,7 @@
 #include <xxhash.h>
 
 #include "crdt/reading.h"
-#include "net/tls/identity.h"
+#include "net/crypto/identity.h"
 #include "service/data/formats.h"
 #include "service/data/sequence_actions.h"
 #include "service/events/event_stream.h"

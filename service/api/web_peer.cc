@@ -2,8 +2,8 @@
 #include <absl/strings/escaping.h>
 
 #include "crdt/document/json_tree.h"
-#include "net/admission/guest_link.h"
-#include "net/login/users.h"
+#include "net/mesh/guest_link.h"
+#include "net/names/users.h"
 #include "service/api/call.h"
 
 namespace syncline::service {

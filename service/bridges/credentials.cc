@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "net/saved_text.h"
+#include "net/text/saved_text.h"
 
 namespace syncline::service {
 

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "net/saved_text.h"
+#include "net/text/saved_text.h"
 #include "service/bridges/connector.h"
 #include "service/bridges/postgres_settings.h"
 #include "service/config/config_table.h"

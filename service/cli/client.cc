@@ -4,9 +4,9 @@
 
 #include <cstdlib>
 
-#include "net/tls/pem_text.h"
-#include "net/tls/tokens.h"
-#include "net/words.h"
+#include "net/crypto/pem_text.h"
+#include "net/crypto/tokens.h"
+#include "net/text/words.h"
 #include "service/data/exact_json.h"
 
 namespace syncline::service {

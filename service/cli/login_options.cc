@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "net/login/providers.h"
-#include "net/login/users.h"
+#include "net/names/users.h"
 #include "service/data/duration.h"
 
 namespace syncline::service {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "net/printable.h"
+#include "net/text/printable.h"
 #include "service/cli/client.h"
 #include "service/status/wording.h"
 

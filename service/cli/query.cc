@@ -7,7 +7,7 @@
 #include <map>
 #include <thread>
 
-#include "net/saved_text.h"
+#include "net/text/saved_text.h"
 #include "service/cli/event_parser.h"
 #include "service/cli/output.h"
 #include "service/cli/result_text.h"

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "net/printable.h"
+#include "net/text/printable.h"
 #include "service/data/key_form.h"
 
 namespace syncline::service {

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "net/check_options.h"
-#include "net/saved_text.h"
+#include "net/peers/check_options.h"
+#include "net/text/saved_text.h"
 #include "net/tls/tls_context.h"
 #include "service/access/gate.h"
 #include "service/cli/commands.h"

@@ -7,7 +7,7 @@
 #include <thread>
 #include <utility>
 
-#include "net/saved_text.h"
+#include "net/text/saved_text.h"
 #include "service/cli/output.h"
 #include "service/data/exact_json.h"
 

@@ -12,7 +12,7 @@
 #include <system_error>
 #include <utility>
 
-#include "net/printable.h"
+#include "net/text/printable.h"
 #include "service/data/duration.h"
 
 namespace syncline::service {

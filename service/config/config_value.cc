@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "net/saved_text.h"
+#include "net/text/saved_text.h"
 
 namespace syncline::service {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <thread>
 
-#include "net/tls/key_files.h"
+#include "net/crypto/key_files.h"
 #include "service/http/connection.h"
 // After our headers, which include what Boost needs.
 #include <boost/asio/ip/tcp.hpp>

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/saved_text.h"
+#include "net/text/saved_text.h"
 #include "service/import/messages.h"
 
 namespace syncline::service {

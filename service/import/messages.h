@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "net/printable.h"
+#include "net/text/printable.h"
 #include "service/data/refusal.h"
 
 namespace syncline::service {

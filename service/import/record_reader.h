@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "crdt/document/json_tree.h"
-#include "net/saved_text.h"
+#include "net/text/saved_text.h"
 
 namespace syncline::service {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "net/admission/entrance.h"
-#include "net/board.h"
+#include "net/mesh/board.h"
 #include "sync/names/names.h"
 
 namespace syncline::service {

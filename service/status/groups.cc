@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "net/admission/entrance.h"
-#include "net/board.h"
+#include "net/mesh/board.h"
 #include "service/bridges/roll.h"
 #include "service/bridges/settings.h"
 

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/board.h"
+#include "net/mesh/board.h"
 
 namespace syncline::service {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "bridges/s3/s3_answers.h"
-#include "net/printable.h"
+#include "net/text/printable.h"
 #include "service/config/config_value.h"
 #include "service/http/byte_range.h"
 #include "tests/fuzz/target.h"

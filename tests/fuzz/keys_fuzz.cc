@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "net/crypto/certified_name.h"
 #include "net/keys.h"
-#include "net/tls/certified_name.h"
 #include "tests/fuzz/target.h"
 
 namespace syncline::fuzz {

@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 
+#include "net/crypto/pem_text.h"
 #include "net/policy.h"
-#include "net/saved_text.h"
-#include "net/tls/pem_text.h"
-#include "net/words.h"
+#include "net/text/saved_text.h"
+#include "net/text/words.h"
 #include "tests/fuzz/target.h"
 #include "tests/net/saved_forms.h"
 

@@ -1,4 +1,4 @@
-#include "net/peers/address.h"
+#include "net/names/address.h"
 
 #include <gtest/gtest.h>
 

@@ -9,17 +9,17 @@
 #include <stdexcept>
 #include <string>
 
-#include "net/check_options.h"
-#include "net/login/base64.h"
 #include "net/login/claims.h"
-#include "net/login/fetch_schedule.h"
 #include "net/login/jwt.h"
 #include "net/login/login_records.h"
 #include "net/logins.h"
+#include "net/names/web_address.h"
+#include "net/peers/check_options.h"
 #include "net/policy.h"
+#include "net/text/base64.h"
 #include "net/tls/web_tls.h"
+#include "net/web/fetch_schedule.h"
 #include "net/web/http_answer.h"
-#include "net/web/web_address.h"
 #include "tests/net/certificates.h"
 #include "tests/net/fixture.h"
 #include "tests/net/token_issuer.h"

@@ -7,7 +7,7 @@
 #include <mutex>
 
 #include "crdt/export.h"
-#include "net/peers/address.h"
+#include "net/names/address.h"
 
 namespace syncline::test {
 namespace {

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "net/line_warnings.h"
+#include "net/crypto/secrets.h"
+#include "net/crypto/tokens.h"
 #include "net/policy.h"
-#include "net/saved_text.h"
-#include "net/tls/secrets.h"
-#include "net/tls/tokens.h"
+#include "net/text/line_warnings.h"
+#include "net/text/saved_text.h"
 #include "tests/net/certificates.h"
 #include "tests/net/fixture.h"
 #include "tests/net/saved_forms.h"

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "net/login/base64.h"
-#include "net/tls/openssl.h"
+#include "net/crypto/openssl.h"
+#include "net/text/base64.h"
 
 namespace syncline::test {
 

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "net/admission/guest_link.h"
-#include "net/tls/tokens.h"
+#include "net/crypto/tokens.h"
+#include "net/mesh/guest_link.h"
 #include "tests/net/certificates.h"
 #include "tests/net/fixture.h"
 #include "tests/net/tls_peer.h"

@@ -7,7 +7,7 @@
 
 #include <cstdio>
 
-#include "net/tls/identity.h"
+#include "net/crypto/identity.h"
 #include "store/replica.h"
 
 int main(int argc, char** argv) {

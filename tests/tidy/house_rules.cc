@@ -108,7 +108,7 @@ bool is_pure(std::string_view folder) {
 // Returns whether the file must reach the operating system through the layer of its folder.
 bool is_above_system(std::string_view path) {
   return (path.starts_with("store/") && !path.starts_with("store/system/")) ||
-         (path.starts_with("net/") && !path.starts_with("net/system."));
+         (path.starts_with("net/") && !path.starts_with("net/system/"));
 }
 
 // Returns whether the line calls a function such as ::open().
@@ -130,7 +130,7 @@ bool belongs_to(std::string_view path, std::string_view folder) {
 
 // Returns whether the file puts a replica together, or defines the calls of its handles.
 bool knows_all_parts(std::string_view path) {
-  return path.starts_with("store/replica/replica_state.") ||
+  return path.starts_with("store/calls/replica_state.") ||
          (path.starts_with("store/") && path.ends_with("_calls.cc"));
 }
 
@@ -253,8 +253,9 @@ class Checker {
       report("only net/ may include uv.h");
     }
     if (name.starts_with("openssl/")) {
-      if (!path_.starts_with("net/tls/")) report("only net/tls/ may include OpenSSL: " + std::string(name));
-      if (path_.ends_with(".h") && path_ != "net/tls/openssl.h") {
+      if (!path_.starts_with("net/tls/") && !path_.starts_with("net/crypto/"))
+        report("only net/tls/ and net/crypto/ may include OpenSSL: " + std::string(name));
+      if (path_.ends_with(".h") && path_ != "net/crypto/openssl.h") {
         report("headers may not include OpenSSL: " + std::string(name));
       }
     }
@@ -326,7 +327,7 @@ class Checker {
     const bool is_portable = is_standard(name) ? !is_one_of(name, {"csignal", "filesystem", "fstream"})
                                                : is_one_of(first_folder(name), libraries) ||
                                                      is_one_of(name, {"sqlite3.h", "uv.h", "zstd.h"});
-    if (!is_portable) report("only store/system/ and net/system.* may include this: " + std::string(name));
+    if (!is_portable) report("only store/system/ and net/system/ may include this: " + std::string(name));
   }
 
   void check_portable_tokens(std::string_view line) {
@@ -340,7 +341,7 @@ class Checker {
     if (!is_above_system(path_)) return;
     const auto is_mentioned = [line](std::string_view token) { return mentions(line, token); };
     if (calls_global(line) || std::any_of(of_system.begin(), of_system.end(), is_mentioned))
-      report("only store/system/ and net/system.* may call the operating system");
+      report("only store/system/ and net/system/ may call the operating system");
   }
 
   void check_demo_include(const Include& include) {

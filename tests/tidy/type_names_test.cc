@@ -13,8 +13,8 @@ TEST(TypeNames, TwoTypesWithOneNameAreFound) {
   TypeNames names;
   EXPECT_THAT(names.check("store/links.h", "namespace syncline {\n\nclass Links {\n};\n"), IsEmpty());
   EXPECT_THAT(
-      names.check("net/links.h", "namespace syncline {\nclass SYNCLINE_EXPORT Links final : A {\n};\n"),
-      ElementsAre("net/links.h:2: syncline::Links is also in store/links.h"));
+      names.check("net/mesh/links.h", "namespace syncline {\nclass SYNCLINE_EXPORT Links final : A {\n};\n"),
+      ElementsAre("net/mesh/links.h:2: syncline::Links is also in store/links.h"));
 }
 
 TEST(TypeNames, OtherScopesAreAccepted) {
@@ -23,7 +23,7 @@ TEST(TypeNames, OtherScopesAreAccepted) {
   for (const char* const text :
        {"namespace syncline {\nclass Links;\n", "namespace syncline::sim {\nclass Links {\n};\n",
         "namespace syncline {\nclass Mesh {\n  struct Links {\n  };\n};\n"})
-    EXPECT_THAT(names.check("net/mesh.h", text), IsEmpty()) << text;
+    EXPECT_THAT(names.check("net/mesh/mesh.h", text), IsEmpty()) << text;
   EXPECT_THAT(names.check("tests/links.h", "namespace syncline {\nclass Links {\n};\n"), IsEmpty());
 }
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "bridges/postgres/database/quoting.h"
-#include "net/tls/identity.h"
+#include "net/crypto/identity.h"
 
 namespace syncline::postgres {
 namespace {

@@ -1,0 +1,163 @@
+#include "net/mesh/guest_link.h"
+
+#include <mutex>
+#include <utility>
+#include <variant>
+
+#include "net/mesh/guests.h"
+
+namespace syncline {
+
+// Wakes the server until the guest is gone. The node's reports can keep the session for longer than the
+// server lives.
+class GuestLink::Bell {
+ public:
+  explicit Bell(std::function<void()> wake) : wake_(std::move(wake)) {}
+
+  void ring() {
+    const std::lock_guard lock(mutex_);
+    if (wake_) wake_();
+  }
+  void silence() {
+    const std::lock_guard lock(mutex_);
+    wake_ = nullptr;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::function<void()> wake_;
+};
+
+GuestLink::GuestLink(Replica& replica, const Node& node, std::function<void()> wake)
+    : replica_(replica),
+      entrance_(Entrance::of(node)),
+      bell_(std::make_shared<Bell>(std::move(wake))),
+      peer_{.link = entrance_.admission->next_link(), .role = PeerState::Role::device, .is_guest = true} {}
+
+GuestLink::~GuestLink() {
+  bell_->silence();
+  end(Error{Errc::network, "the connection was closed"});
+}
+
+void GuestLink::open() {
+  SessionOptions session = entrance_.session;
+  session.has_hubs = !replica_.addresses().empty();
+  link_ = replica_.connect(std::move(session), [bell = bell_] { bell->ring(); });
+  visit_.emplace(*entrance_.admission, peer_, *link_);
+}
+
+void GuestLink::log_in(std::string_view token, bool greets) {
+  if (has_ended_) return;
+  if (is_open()) {
+    if (auto denial = visit_->renew(token)) deny(std::move(*denial));
+    return;
+  }
+  const Credentials& credentials = *entrance_.admission->credentials();
+  const Credentials::Moment wall(replica_.now().wall);
+  auto proof = greets ? credentials.prove(token, wall) : credentials.identify(token, wall);
+  if (!proof) return deny(std::move(proof.error()));
+  open();
+  visit_->prove(std::move(*proof));
+  visit_->charge(login_cost_bytes);
+}
+
+void GuestLink::refuse_long_token() {
+  if (has_ended_) return;
+  deny(entrance_.admission->credentials()->refuse_long_token(Credentials::Moment(replica_.now().wall)));
+}
+
+GuestLink::Milliseconds GuestLink::receive(std::string_view bytes) {
+  if (!is_open() || !goes_on()) return {};
+  const std::size_t size = bytes.size();
+  while (!has_ended_ && !bytes.empty()) {
+    const std::string_view step = peer_.admitted ? bytes : bytes.substr(0, greeting_step_bytes);
+    bytes.remove_prefix(step.size());
+    const Result<void> received = link_->receive(step);
+    drain_events();
+    if (!received) break;  // send() tells the peer the reason, and ends the link.
+  }
+  note_verdict();
+  return visit_->charge(size);
+}
+
+std::optional<std::string> GuestLink::send() {
+  if (!is_open() || !goes_on()) return std::nullopt;
+  drain_events();
+  visit_->start_adoptions();
+  if (now() >= link_->deadline()) link_->run();
+  if (auto frame = link_->send()) return frame;
+  if (const auto error = link_->error()) {
+    const bool is_shut_out = peer_.proof && peer_.proof->rules.is_nothing();
+    is_shut_out ? deny({Denial::Kind::no_access, error->detail}) : end(*error);
+  }
+  tell_of_nodes();
+  return std::nullopt;
+}
+
+GuestLink::Milliseconds GuestLink::deadline() const {
+  return peer_.admitted ? link_->deadline() : Milliseconds::max();
+}
+
+bool GuestLink::goes_on() {
+  if (has_ended_ || !is_open()) return !has_ended_;
+  std::optional<Denial> denial = visit_->check();
+  if (!denial) denial = visit_->check_open();
+  if (denial) deny(std::move(*denial));
+  return !has_ended_;
+}
+
+void GuestLink::end(const Error& reason) {
+  if (std::exchange(has_ended_, true)) return;
+  if (visit_) visit_->end();
+  entrance_.post([guest = Guests::Guest{peer_, link_, gauges_}, reason](Guests& guests) {
+    guests.handle_ended(guest, reason);
+  });
+}
+
+void GuestLink::deny(Denial denial) {
+  if (has_ended_) return;
+  end(denial.error());
+  denial_ = std::move(denial);
+}
+
+void GuestLink::drain_events() {
+  while (!has_ended_) {
+    const std::optional<SessionEvent> event = link_->poll_event();
+    if (!event) return;
+    const auto* const adopted = std::get_if<PeerAdopted>(&*event);
+    if (const auto* const greeted = std::get_if<PeerGreeted>(&*event)) {
+      if (!peer_.node) handle_greeting(*greeted);
+    } else if (const auto* const presence = std::get_if<Presence>(&*event)) {
+      if (presence->asks && peer_.may_see_nodes() && !nodes_due_) nodes_due_ = now();
+    } else if (peer_.admitted && (adopted != nullptr || std::holds_alternative<Feed>(*event) ||
+                                  std::holds_alternative<PeerLeft>(*event))) {
+      if (adopted != nullptr) visit_->handle_adopted(*adopted);
+      entrance_.post([link = peer_.link, event](Guests& guests) { guests.handle_event(link, *event); });
+    }
+  }
+}
+
+void GuestLink::handle_greeting(const PeerGreeted& greeting) {
+  if (greeting.node == entrance_.session.node) return end(Error{Errc::closed, "that is this node itself"});
+  peer_.node = greeting.node;
+  if (auto denial = visit_->admit()) return deny(std::move(*denial));
+  entrance_.post(
+      [guest = Guests::Guest{peer_, link_, gauges_}](Guests& guests) { guests.handle_admitted(guest); });
+}
+
+void GuestLink::note_verdict() {
+  if (!link_->in_sync()) return;
+  gauges_->last_synced_ms = now().count();
+  entrance_.board->notify();
+}
+
+// Runs only when all frames have left, so nothing queues up for a peer that doesn't read.
+void GuestLink::tell_of_nodes() {
+  if (!nodes_due_ || now() < *nodes_due_) return;
+  nodes_due_ = now() + entrance_.session.tick_interval;
+  for (const Presence& each : entrance_.roster->news(Roster::Part::all, nodes_told_, now()))
+    link_->send_presence(each);
+  bell_->ring();
+}
+
+}  // namespace syncline

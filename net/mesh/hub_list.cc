@@ -1,0 +1,96 @@
+#include "net/mesh/hub_list.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/peers/check_options.h"
+
+namespace syncline {
+namespace {
+
+constexpr std::string_view hub_list_key = "addresses";
+
+}  // namespace
+
+HubList::HubList(Replica& replica, const NodeOptions& options, Topology& topology)
+    : replica_(replica),
+      options_(options),
+      topology_(topology),
+      is_kept_(!topology.is_device() && may_leave_machine(options)) {}
+
+void HubList::remove(const std::string& address) {
+  if (is_kept_) removals_.insert(address);
+}
+
+bool HubList::tend(const LinkPeers& links, std::chrono::milliseconds now) {
+  if (!is_kept_) return false;
+  const bool had_news = read(links, now);
+  write(links);
+  return read(links, now) || had_news;
+}
+
+bool HubList::read(const LinkPeers& links, std::chrono::milliseconds now) {
+  const auto keyspace = replica_.find_keyspace(hubs_keyspace);
+  if (!keyspace) return false;
+  Version version = keyspace->version();
+  if (version == read_at_) return false;
+  Stores found;
+  const auto scanned =
+      keyspace->map(hub_list_key).for_each({}, [&](std::string_view address, const Value& store) {
+        if (store.text() != nullptr && parse_address(address)) found.emplace(address, *store.text());
+        return found.size() < Replica::addresses_max;
+      });
+  if (!scanned) return false;
+  AddressBook& book = topology_.book();
+  for (const auto& [address, store] : listed_) {
+    const AddressBook::Entry* const entry = book.find(address);
+    if (entry != nullptr && !entry->joined && !found.contains(address) && !links.lead_to(address))
+      book.forget(address);
+  }
+  for (const auto& [address, store] : found) {
+    const AddressBook::Entry* const entry = book.find(address);
+    const bool is_known =
+        listed_.contains(address) || (entry != nullptr && entry->reason != AddressBook::Reason::told);
+    const bool is_own = address == topology_.address() || store == store_of(topology_.node());
+    if (!is_known && !is_own) book.restore({{.address = address, .store = store}}, now);
+  }
+  listed_ = std::move(found);
+  read_at_ = std::move(version);
+  return true;
+}
+
+void HubList::write(const LinkPeers& links) {
+  std::erase_if(removals_, [&](const std::string& address) { return !listed_.contains(address); });
+  Stores added;
+  for (const auto& [_, hub] : links.hubs()) {
+    if (!must_list(*hub, links)) continue;
+    remove_former_ports(*hub, links);
+    const bool has_room = listed_.size() - removals_.size() + added.size() <= options_.peers_max;
+    if (has_room) added.emplace(hub->address, store_of(*hub->node));
+  }
+  if (added.empty() && removals_.empty()) return;
+  const auto written = replica_.keyspace(hubs_keyspace).update([&](Update& tx) {
+    for (const auto& [address, store] : added) tx.map(hub_list_key).set(address, Value(store));
+    for (const std::string& address : removals_) tx.map(hub_list_key).erase(address);
+  });
+  if (written) removals_.clear();
+}
+
+// A hub that listens on 0.0.0.0 doesn't know its address. So its peer with the smallest id lists it.
+bool HubList::must_list(const LinkPeer& hub, const LinkPeers& links) const {
+  if (!hub.admitted || hub.address.empty() || listed_.contains(hub.address)) return false;
+  return std::none_of(links.hubs().begin(), links.hubs().end(), [&](const auto& other) {
+    const LinkPeer& peer = *other.second;
+    return peer.node != hub.node && *peer.node < topology_.node() && peer.may_list_hubs();
+  });
+}
+
+// A hub with port 0 has another port after each start.
+void HubList::remove_former_ports(const LinkPeer& hub, const LinkPeers& links) {
+  const std::string host = hub.address.substr(0, hub.address.rfind(':') + 1);
+  for (const auto& [address, store] : listed_)
+    if (store == store_of(*hub.node) && address.starts_with(host) && !links.lead_to(address))
+      removals_.insert(address);
+}
+
+}  // namespace syncline

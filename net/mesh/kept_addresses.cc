@@ -1,0 +1,32 @@
+#include "net/mesh/kept_addresses.h"
+
+#include <utility>
+#include <vector>
+
+namespace syncline {
+
+void KeptAddresses::load(AddressBook& book, std::chrono::milliseconds now) {
+  const std::vector<NodeAddress> kept = replica_.addresses();
+  book.restore(kept, now);
+  for (const NodeAddress& one : kept) saved_.emplace(one.address, one);
+}
+
+Result<void> KeptAddresses::save(const AddressBook& book) {
+  std::map<std::string, NodeAddress> now;
+  std::vector<NodeAddress> found;
+  for (NodeAddress& one : book.kept()) {
+    const auto saved = saved_.find(one.address);
+    if (saved == saved_.end() || saved->second != one) found.push_back(one);
+    now.emplace(one.address, std::move(one));
+  }
+  std::vector<std::string> gone;
+  for (const auto& [address, _] : saved_)
+    if (!now.contains(address)) gone.push_back(address);
+  if (found.empty() && gone.empty()) return {};
+  auto kept = replica_.keep_addresses(found, gone);
+  if (kept) saved_ = std::move(now);
+  const bool told = std::exchange(failed_, !kept);
+  return told ? Result<void>() : kept;
+}
+
+}  // namespace syncline

@@ -1,0 +1,494 @@
+#include "net/mesh/mesh.h"
+
+#include <utility>
+
+#include "net/peers/check_options.h"
+
+namespace syncline {
+namespace {
+
+// Returns the address that peers should dial. Empty if they can't.
+std::string address_of(const NodeOptions& options, const Listener* listener) {
+  if (!options.advertise.empty()) return to_string(*parse_address(options.advertise));
+  return listener == nullptr ? std::string() : to_string(listener->address());
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Mesh>> Mesh::open(Replica& replica, NodeOptions options, uv_loop_t* loop,
+                                         std::shared_ptr<Board> board) {
+  auto tls = read_security(options);
+  if (!tls) return tl::unexpected(std::move(tls.error()));
+  std::unique_ptr<Listener> listener;
+  if (!options.listen.empty()) {
+    auto opened = Listener::open(loop, options.listen);
+    if (!opened) return tl::unexpected(std::move(opened.error()));
+    listener = std::move(*opened);
+  }
+  auto mailbox = Mailbox::open(loop);
+  if (!mailbox) return tl::unexpected(std::move(mailbox.error()));
+  return std::unique_ptr<Mesh>(new Mesh(replica, std::move(options), loop, std::move(board),
+                                        std::move(listener), std::move(*mailbox), std::move(*tls)));
+}
+
+Mesh::Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_ptr<Board> board,
+           std::unique_ptr<Listener> listener, std::shared_ptr<Mailbox> mailbox,
+           std::shared_ptr<const TlsContext> tls)
+    : options_(std::move(options)),
+      loop_(loop),
+      listener_(std::move(listener)),
+      mailbox_(std::move(mailbox)),
+      topology_(draw_node_id(replica.member_id()), address_of(options_, listener_.get()), options_),
+      stored_{KeptAddresses(replica), HubList(replica, options_, topology_)},
+      reporter_(replica, options_, topology_, std::move(board)),
+      links_(*this, replica, options_, loop, mailbox_, topology_, std::move(tls)),
+      roster_talk_(replica, options_, topology_, links_),
+      groups_(replica, options_, topology_, links_),
+      visits_(replica, options_, topology_, links_),
+      token_file_(identity().is_user() ? options_.security.token : "", identity().name),
+      grants_(replica),
+      dial_timer_(make_timer(loop, this)),
+      watch_timer_(make_timer(loop, this)),
+      roster_timer_(make_timer(loop, this)),
+      drain_timer_(make_timer(loop, this)) {
+  mailbox_->start([this] { answer_mailbox(); });
+  if (listener_) {
+    listener_->start([this](Connected connected) { handle_connection(std::move(connected)); });
+  }
+}
+
+Mesh::~Mesh() {
+  mailbox_->close();
+  guests_.close();
+  reporter_.close();
+}
+
+Entrance Mesh::entrance(std::shared_ptr<Board> board) {
+  // The mailbox runs work only while the mesh exists.
+  const auto post = [mailbox = mailbox_, guests = &guests_](std::function<void(Guests&)> work) {
+    mailbox->post([guests, work = std::move(work)] { work(*guests); });
+  };
+  const auto visit = [mailbox = mailbox_, patience = (HubVisits::ticks_min - 1) * options_.tick_interval,
+                      this] {
+    const auto visited = std::make_shared<std::promise<void>>();
+    const std::future<void> done = visited->get_future();
+    mailbox->post([this, visited] {
+      if (state_ != State::running) return visited->set_value();
+      visit_hubs();
+      visits_.add_waiter(visited);
+    });
+    done.wait_for(patience);
+  };
+  return {links_.admission(),
+          std::move(board),
+          roster(),
+          links_.guest_session(),
+          post,
+          topology_.is_device(),
+          visit};
+}
+
+void Mesh::start() {
+  uv_update_time(loop_);
+  if (options_.insecure_plaintext && !options_.security.enabled()) {
+    reporter_.log(LogLevel::warning,
+                  "plaintext: what is sent off this machine can be read and changed on the way", address());
+  }
+  for (const std::string& warning : file_warnings()) reporter_.log(LogLevel::warning, warning);
+  if (listener_) reporter_.log(LogLevel::info, "listening", address());
+  follow_files();
+  if (!dials_urls(options_)) stored_.own.load(topology_.book(), now());
+  stored_.shared.tend(links_.peers(), now());
+  for (const std::string& address : options_.join) join(address);
+  if (topology_.is_device()) topology_.attach(options_.attach, now());
+  links_.check();
+  start_timer<&Mesh::handle_watch_timer>(watch_timer_, links_.check_interval(), links_.check_interval());
+  roster_talk_.start();
+  start_timer<&Mesh::handle_roster_timer>(roster_timer_, options_.tick_interval, options_.tick_interval);
+  changed_ = true;
+  finish_event();
+}
+
+void Mesh::answer_mailbox() {
+  for (const auto& work : mailbox_->take()) work();
+  for (TcpLink* link : links_.open()) link->handle_wake();
+  finish_event();
+}
+
+void Mesh::join(const std::string& address) {
+  topology_.join(*shortest_form(address), now());
+  changed_ = true;
+}
+
+void Mesh::forget(const std::string& address) {
+  cancel_dial(address);
+  topology_.book().forget(address);
+  stored_.shared.remove(address);
+  keep_addresses();
+  visit_hubs();  // They have the address, too.
+}
+
+void Mesh::keep_addresses() {
+  if (dials_urls(options_)) return;  // It knows only the URLs in its options.
+  if (stored_.shared.tend(links_.peers(), now())) changed_ = true;
+  if (const auto kept = stored_.own.save(topology_.book()); !kept) {
+    reporter_.log(LogLevel::warning, "the addresses of other nodes can't be kept", {},
+                  to_string(kept.error()));
+  }
+}
+
+void Mesh::sync_now() {
+  for (TcpLink* link : links_.open()) {
+    if (!link->peer().node) continue;
+    link->replication().tick_now();
+    link->send_frames();
+  }
+}
+
+void Mesh::check_access() {
+  for (TcpLink* link : links_.open())
+    if (const auto denial = link->visit().check_anew()) dismiss(*link, denial->reason);
+}
+
+void Mesh::set_tls(std::shared_ptr<const TlsContext> tls) {
+  links_.set_tls(std::move(tls));
+  for (const std::string& warning : file_warnings()) reporter_.log(LogLevel::warning, warning);
+  // A handshake that has begun would judge its peer by the old policy.
+  for (TcpLink* link : links_.open())
+    if (!link->peer().proof) dismiss(*link, "the node reloaded its keys and policy during the handshake");
+  check_access();
+  topology_.book().retry_all(now());
+  changed_ = true;
+}
+
+void Mesh::log_in(const std::string& token) {
+  if (!links_.log_in(token)) return;
+  topology_.book().retry_all(now());
+  changed_ = true;
+}
+
+void Mesh::follow_files() {
+  const auto token = token_file_.poll();
+  if (!token) reporter_.log(LogLevel::warning, token.error().detail);
+  if (token && !token->empty()) log_in(*token);
+  const Credentials::Files files = links_.admission()->credentials()->files();
+  if (!files || files->logins() == nullptr) return;
+  LoginCheck& logins = *files->logins();
+  for (const LoginStatus::Refusals& each : logins.refused().take_due(now())) reporter_.handle_refused(each);
+  logins.follow_files();
+  const LoginCheck::News news = logins.take_news();
+  for (const std::string& warning : news.warnings) reporter_.log(LogLevel::warning, warning);
+  for (const std::string& source : news.renewed)
+    reporter_.log(LogLevel::info, "read the new keys in " + source);
+  if (!news.renewed.empty()) check_access();
+}
+
+void Mesh::adopt(std::string names, std::string keyspace, Milliseconds duration) {
+  reporter_.log(LogLevel::warning, "devices named " + names + " may each bring all they have of " + keyspace);
+  links_.admission()->adopt(std::move(names), std::move(keyspace), duration);
+  for (TcpLink* link : links_.open()) {
+    if (!link->peer().admitted) continue;
+    link->visit().start_adoptions();
+    link->send_frames();
+  }
+}
+
+void Mesh::pause() {
+  if (state_ == State::running) state_ = State::paused;
+  links_.admission()->set_open(false);
+  cancel_dials();
+  for (TcpLink* link : links_.open()) dismiss(*link, "paused");
+}
+
+void Mesh::resume() {
+  if (state_ != State::paused) return;
+  links_.admission()->set_open(true);
+  state_ = State::running;
+  topology_.book().retry_all(now());
+  changed_ = true;
+}
+
+void Mesh::block(std::set<std::string> addresses) {
+  for (const std::string& address : addresses) cancel_dial(address);
+  topology_.block(std::move(addresses), now());
+  for (TcpLink* link : links_.open()) {
+    if (topology_.is_blocked(link->peer())) dismiss(*link, "blocked");
+  }
+  changed_ = true;
+}
+
+void Mesh::leave() {
+  for (TcpLink* link : links_.open()) link->leave();
+}
+
+void Mesh::drain(std::chrono::milliseconds limit) {
+  keep_addresses();
+  state_ = State::draining;
+  links_.admission()->set_open(false);
+  stop_listening();
+  cancel_dials();
+  const Milliseconds until = now() + limit;
+  for (TcpLink* link : links_.open()) {
+    if (link->peer().node) {
+      link->finish(until);
+    } else {
+      dismiss(*link, "stopped");
+    }
+  }
+  start_timer<&Mesh::handle_drain_timer>(drain_timer_, limit);
+  finish_event();
+}
+
+void Mesh::handle_drain_timer() {
+  for (TcpLink* link : links_.open()) dismiss(*link, "stopped", Milliseconds(0));
+  finish_event();
+}
+
+void Mesh::drain_now(std::chrono::milliseconds limit) {
+  uv_update_time(loop_);
+  drain(limit);
+  for (TcpLink* link : links_.open()) {
+    // Each round writes as much as the kernel takes at once.
+    for (int turn = 0; turn < 64 && !link->ended(); ++turn) link->send_frames();
+    dismiss(*link, "stopped", limit);
+  }
+  finish_event();
+}
+
+void Mesh::handle_watch_timer() {
+  follow_files();
+  links_.check();
+  reporter_.sum_up_refusals();
+  reporter_.check_expiry(identity());
+  keep_addresses();
+  finish_event();
+}
+
+void Mesh::handle_roster_timer() {
+  if (topology_.is_device() && state_ == State::running) review_hubs();
+  if (state_ == State::running) review_visits();
+  roster_talk_.tell_all();
+  finish_event();
+}
+
+void Mesh::review_visits() {
+  if (visits_.review(now())) changed_ = true;
+  for (TcpLink* link : visits_.finished(now())) dismiss(*link, "the hubs carry nothing in common");
+}
+
+void Mesh::visit_hubs() {
+  visits_.visit_all(now());
+  changed_ = true;
+}
+
+void Mesh::follow_groups() {
+  while (TcpLink* const link = groups_.take_listed(now())) {
+    changed_ = true;
+    reporter_.handle_changed(*link);
+    visits_.handle_listed(link->peer(), now());
+    if (!topology_.is_overfull(link->peer(), links_.peers())) {
+      groups_.introduce(link->peer());
+      continue;
+    }
+    link->close();
+    handle_ended(*link, Error{Errc::limit, "too many peers"});
+  }
+  if (topology_.is_device() && groups_.survey(now())) changed_ = true;
+}
+
+void Mesh::finish_event() {
+  if (state_ == State::running) follow_groups();
+  if (changed_) {
+    if (topology_.is_device()) choose_feeds();
+    changed_ = false;
+    dial_due();
+    reporter_.handle_addresses(links_.peers());
+  }
+  links_.remove_ended();
+  reporter_.post();
+  roster_talk_.report();
+  visits_.answer_waiters(now());
+}
+
+void Mesh::note_change(const LinkPeer& peer) {
+  changed_ = changed_ || peer.outbound() || (peer.node && !peer.is_device());
+}
+
+void Mesh::choose_feeds() {
+  for (TcpLink* link : links_.open()) {
+    if (!link->peer().admitted || link->ended()) continue;
+    link->take_role(topology_.role_of(link->peer(), links_.peers()));
+    reporter_.handle_changed(*link);
+  }
+  // Of several active hubs, the oldest tells this device of other nodes.
+  for (TcpLink* link : links_.open())
+    if (link->peer().admitted && link->peer().role == PeerState::Role::hub)
+      return roster_talk_.handle_active_hub(*link);
+}
+
+void Mesh::review_hubs() {
+  const GroupTalk::Review review = groups_.review(now());
+  for (const TcpLink* reserve : review.taking_over) {
+    reporter_.log(LogLevel::info, "the reserve hub takes over from a late hub", reserve->peer().shown());
+    topology_.prefer(reserve->peer());
+    changed_ = true;
+  }
+  if (TcpLink* const reserve = review.refusing) {
+    const std::string reason = "neither hub accepts all keyspaces and changes of this device";
+    reporter_.log(LogLevel::warning, reason, reserve->peer().shown());
+    if (topology_.put_last(reserve->peer(), reason, links_.peers(), now())) dismiss(*reserve, reason);
+  } else if (review.needless != nullptr) {
+    dismiss(*review.needless, "this device has enough other hubs");
+  }
+  if (topology_.needs().handle_tick(now())) changed_ = true;
+}
+
+// ---- dialling ----
+
+void Mesh::dial_due() {
+  uv_timer_stop(dial_timer_.get());
+  if (state_ != State::running || links_.lacks_token()) return;
+  const Topology::Dials dials = topology_.take_due(links_.peers(), now());
+  for (const std::string& address : dials.due) dial(address);
+  if (dials.next) start_timer<&Mesh::handle_dial_timer>(dial_timer_, *dials.next - now());
+}
+
+void Mesh::dial(const std::string& address) {
+  const auto start = [&](const Address& target, bool may_leave) {
+    dials_[address] = std::make_unique<Dial>(
+        loop_, target, options_.handshake_timeout, may_leave,
+        [this, address](Result<Connected> connected) { handle_dialled(address, std::move(connected)); },
+        topology_.own_sockets());
+  };
+  if (!is_url(address)) return start(*parse_address(address), may_leave_machine(options_));
+  const HubUrl url = *parse_hub_url(address);
+  start(options_.proxy.empty() ? url.address : (*parse_proxy(options_.proxy)).address,
+        url.is_encrypted || options_.insecure_plaintext);
+}
+
+void Mesh::handle_dial_timer() {
+  changed_ = true;
+  finish_event();
+}
+
+void Mesh::handle_dialled(const std::string& address, Result<Connected> connected) {
+  cancel_dial(address);
+  if (connected) {
+    reporter_.handle_changed(links_.add(std::move(*connected), address));
+  } else {
+    if (!options_.proxy.empty()) connected.error().detail += " (to the proxy)";
+    reporter_.log(LogLevel::debug, "dialling failed", address, to_string(connected.error()));
+    topology_.handle_dial_failure(address, connected.error(), now());
+  }
+  changed_ = true;
+  finish_event();
+}
+
+void Mesh::cancel_dial(const std::string& address) {
+  dials_.erase(address);
+  topology_.handle_dialled(address);
+}
+
+void Mesh::cancel_dials() {
+  while (!dials_.empty()) cancel_dial(std::string(dials_.begin()->first));
+  changed_ = true;
+}
+
+// ---- links ----
+
+void Mesh::handle_connection(Connected connected) {
+  if (state_ != State::running) return;
+  if (!topology_.has_room_for(connected.remote, links_.peers(), links_.closing())) return;
+  if (topology_.must_wait(connected.remote, now())) return;
+  reporter_.handle_changed(links_.add(std::move(connected), {}));
+  finish_event();
+}
+
+void Mesh::handle_greeted(TcpLink& link) {
+  links_.handle_greeted(link);
+  note_change(link.peer());
+  // Only this greeting tells the end that dialled that it has reached its own node.
+  if (link.peer().node == topology_.node() && !link.peer().outbound()) link.send_frames();
+  if (const auto unwanted = topology_.handle_greeted(link.peer(), now())) return dismiss(link, *unwanted);
+  for (const std::uint64_t duplicate : topology_.duplicates(link.peer(), links_.peers()))
+    dismiss(links_.at(duplicate), "a second link to the same peer");
+  if (link.ended()) return;
+  if (topology_.is_overfull(link.peer(), links_.peers())) {
+    link.close();
+    return handle_ended(link, Error{Errc::limit, "too many peers"});
+  }
+  if (const auto denial = link.visit().admit()) {
+    link.close();
+    return handle_ended(link, denial->error());
+  }
+  groups_.handle_admitted(link);
+  if (!link.peer().address.empty()) tell_devices(link.peer().address);
+  if (link.ended()) return;
+  reporter_.handle_admitted(link.view());
+  roster_talk_.handle_admitted(link);
+}
+
+// New hubs dial all other hubs, but nobody can dial a device.
+void Mesh::tell_devices(const std::string& hub) {
+  for (TcpLink* link : links_.open()) {
+    if (!link->peer().is_device() || !link->peer().admitted) continue;
+    link->replication().send_addresses({hub});
+    link->send_frames();
+  }
+}
+
+void Mesh::handle_event(TcpLink& link, const SessionEvent& event) {
+  if (!link.peer().admitted) return;
+  if (const auto* const learned = std::get_if<PeersLearned>(&event)) {
+    if (!dials_urls(options_)) groups_.learn(*learned, now());
+    changed_ = true;
+  } else if (const auto* const feed = std::get_if<Feed>(&event)) {
+    roster_talk_.handle_event(link.peer(), *feed);
+  } else if (const auto* const presence = std::get_if<Presence>(&event)) {
+    roster_talk_.handle_event(link, *presence);
+  } else if (const auto* const adopted = std::get_if<PeerAdopted>(&event)) {
+    link.visit().handle_adopted(*adopted);
+    reporter_.handle_adopted(link.peer(), *adopted);
+  } else if (const auto* const left = std::get_if<PeerLeft>(&event)) {
+    roster_talk_.handle_event(link.peer(), *left);
+    if (link.peer().is_device()) return;
+    stored_.shared.remove(link.peer().address);
+    visit_hubs();
+  } else {
+    reporter_.handle_verdict();
+  }
+}
+
+void Mesh::handle_verdict(TcpLink&) { reporter_.handle_verdict(); }
+
+void Mesh::dismiss(TcpLink& link, const std::string& reason, Milliseconds linger) {
+  if (link.ended()) return;
+  link.close(linger);
+  links_.handle_ended(link);
+  groups_.handle_ended(link.peer());
+  visits_.handle_ended(link.peer(), now());
+  roster_talk_.handle_ended(link.peer());
+  note_change(link.peer());
+  reporter_.handle_closed(link.view(), Error{Errc::closed, reason});
+}
+
+void Mesh::handle_ended(TcpLink& link, const Error& reason) {
+  links_.handle_ended(link);
+  groups_.handle_ended(link.peer());
+  roster_talk_.handle_ended(link.peer(),
+                            reason.code == Errc::timeout ? options_.dead_after : Milliseconds(0));
+  note_change(link.peer());
+  const bool was_visit = visits_.handle_ended(link.peer(), now());
+  if (was_visit || state_ == State::draining) return reporter_.handle_closed(link.view(), reason);
+  reporter_.handle_failed(link.view(), reason);
+  topology_.handle_failure(link.peer(), reason, links_.peers(), now());
+  // Hubs end a link for each change of its user's roles. A series of those must not lengthen the pauses.
+  if (topology_.is_device() && link.peer().admitted) {
+    const std::uint64_t revision = grants_.revision();
+    if (std::exchange(grants_seen_, revision) != revision) topology_.book().retry_all(now());
+  }
+  if (const Milliseconds pause = link.retry_after(); pause.count() > 0)
+    topology_.postpone(link.peer().dialled, pause, now());
+}
+
+}  // namespace syncline

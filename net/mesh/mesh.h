@@ -1,0 +1,167 @@
+// Runs a node: its listener, its dials, its links and its timers. Carries out what the Topology decides.
+//
+// Use this class on the loop's thread only; open() may also run before the loop does. Other threads read its
+// state from a Board and reach it through a Mailbox.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "net/admission/entrance.h"
+#include "net/login/own_token.h"
+#include "net/mesh/group_talk.h"
+#include "net/mesh/guests.h"
+#include "net/mesh/hub_list.h"
+#include "net/mesh/hub_visits.h"
+#include "net/mesh/kept_addresses.h"
+#include "net/mesh/links.h"
+#include "net/mesh/reporter.h"
+#include "net/mesh/roster_talk.h"
+#include "net/peers/topology.h"
+#include "net/tcp/dial.h"
+#include "net/tcp/listener.h"
+#include "store/grants.h"
+
+namespace syncline {
+
+class Mesh final : private TcpLink::Owner {
+ public:
+  // Reads the files of NodeOptions::security and starts to listen. `options` must come from checked().
+  // `replica` and `loop` must outlive the mesh.
+  static Result<std::unique_ptr<Mesh>> open(Replica& replica, NodeOptions options, uv_loop_t* loop,
+                                            std::shared_ptr<Board> board);
+  ~Mesh();
+
+  std::uint16_t port() const { return listener_ ? listener_->address().port : std::uint16_t{0}; }
+  const std::string& address() const { return topology_.address(); }
+  // Returns what this node proves to its peers.
+  Identity identity() const { return links_.tls() ? links_.tls()->identity() : Identity(); }
+  const std::shared_ptr<Mailbox>& mailbox() const { return mailbox_; }
+  std::vector<std::string> file_warnings() const {
+    return links_.tls() ? links_.tls()->warnings() : std::vector<std::string>();
+  }
+  const std::shared_ptr<Roster>& roster() const { return roster_talk_.roster(); }
+  Entrance entrance(std::shared_ptr<Board> board);
+
+  // Starts to dial.
+  void start();
+  void join(const std::string& address);
+  void forget(const std::string& address);
+  void sync_now();
+  // Encrypts new links with these secrets or certificates. Dials soon where the old ones failed. Calls
+  // check_access().
+  void set_tls(std::shared_ptr<const TlsContext> tls);
+  // Ends links whose peers may do more or less than before.
+  void check_access();
+  // See Node::log_in().
+  void log_in(const std::string& token);
+  void adopt(std::string names, std::string keyspace, std::chrono::milliseconds duration);
+  void pause();
+  void resume();
+  void block(std::set<std::string> addresses);
+
+  // Frees the port. A callback may call it.
+  void stop_listening() {
+    if (listener_) listener_->stop();
+  }
+  // The links say goodbye for good when drain() ends them.
+  void leave();
+  // Stops listening and dialling. Ends each link when it has sent all its frames, or after `limit`.
+  void drain(std::chrono::milliseconds limit);
+  // Returns whether all links are gone after drain().
+  bool drained() const { return state_ == State::draining && links_.empty(); }
+  // Like drain(), but doesn't wait. The loop later delivers what fits into the queues, without using the
+  // replica.
+  void drain_now(std::chrono::milliseconds limit);
+
+ private:
+  using Milliseconds = std::chrono::milliseconds;
+
+  // running <-> paused, and from both to draining, which is final.
+  enum class State {
+    running,
+    paused,    // Has no links, dials nobody and refuses connections.
+    draining,  // Its links send their last frames, and end.
+  };
+  struct StoredAddresses {
+    KeptAddresses own;  // What this node knows.
+    HubList shared;     // What all hubs know.
+  };
+
+  Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_ptr<Board> board,
+       std::unique_ptr<Listener> listener, std::shared_ptr<Mailbox> mailbox,
+       std::shared_ptr<const TlsContext> tls);
+  void answer_mailbox();
+
+  // Events of the links.
+  void handle_greeted(TcpLink& link) override;
+  void handle_event(TcpLink& link, const SessionEvent& event) override;
+  void handle_verdict(TcpLink& link) override;
+  void handle_ended(TcpLink& link, const Error& reason) override;
+  void finish_event() override;
+
+  void handle_connection(Connected connected);
+  void handle_dialled(const std::string& address, Result<Connected> connected);
+  // Closes a link for a reason of our own, which doesn't count as a failure of the peer.
+  void dismiss(TcpLink& link, const std::string& reason, Milliseconds linger = TcpLink::linger_max);
+  // Sends the address of a hub to the devices of this node.
+  void tell_devices(const std::string& hub);
+
+  // Sets `changed_` if the link may lead to an address. A device has none, and neither has a stranger.
+  void note_change(const LinkPeer& peer);
+  // Tells the hubs of a device which of them sends it all changes.
+  void choose_feeds();
+  // Swaps the roles of the hubs of a device, replaces one, or leaves one that it no longer needs.
+  void review_hubs();
+  // Leaves the hubs with which this hub has nothing in common, and visits them when that may have changed.
+  void review_visits();
+  void visit_hubs();
+  // Takes the first lists that hubs have sent, and looks at the needs of a device if they may have changed.
+  void follow_groups();
+  // Takes over new keys of JWTs or a new token of this device, and logs refused logins.
+  void follow_files();
+  void dial_due();
+  void dial(const std::string& address);
+  void cancel_dial(const std::string& address);
+  void cancel_dials();
+  void keep_addresses();
+
+  // Called by the timers.
+  void handle_dial_timer();
+  void handle_watch_timer();
+  void handle_roster_timer();
+  void handle_drain_timer();
+
+  Milliseconds now() const { return Milliseconds(uv_now(loop_)); }
+
+  const NodeOptions options_;
+  uv_loop_t* const loop_;
+  const std::unique_ptr<Listener> listener_;  // Null if this node only dials.
+  const std::shared_ptr<Mailbox> mailbox_;
+  Topology topology_;
+  StoredAddresses stored_;
+  Reporter reporter_;
+  TcpLinks links_;
+  RosterTalk roster_talk_;
+  Guests guests_{reporter_, roster_talk_};
+  GroupTalk groups_;
+  HubVisits visits_;
+  TokenFile token_file_;
+  const Grants grants_;
+  std::uint64_t grants_seen_ = 0;                       // Their revision when the last link to a hub ended.
+  std::map<std::string, std::unique_ptr<Dial>> dials_;  // The running ones, by address.
+  State state_ = State::running;
+  bool changed_ = false;  // Since the last event, addresses have changed, or which of them have a link.
+  Handle<uv_timer_t> dial_timer_;
+  Handle<uv_timer_t> watch_timer_;
+  Handle<uv_timer_t> roster_timer_;
+  Handle<uv_timer_t> drain_timer_;
+};
+
+}  // namespace syncline

@@ -1,0 +1,322 @@
+#include "net/node.h"
+
+#include <algorithm>
+#include <mutex>
+#include <set>
+#include <utility>
+
+#include "net/crypto/fast_hash.h"
+#include "net/crypto/identity.h"
+#include "net/login/own_token.h"
+#include "net/mesh/board.h"
+#include "net/mesh/mesh_host.h"
+#include "net/mesh/node_callbacks.h"
+#include "net/names/users.h"
+#include "net/names/web_address.h"
+#include "net/peers/check_options.h"
+#include "store/dependents/dependent.h"
+#include "store/rules/rules_admin.h"
+#include "sync/names/names.h"
+
+namespace syncline {
+namespace {
+
+// Each program that links a node hashes files with OpenSSL, also before its node starts.
+[[maybe_unused]] const bool hashes_fast = (Sha256::prefer(begin_fast_hash), true);
+
+// Binds the replica to the cluster, and to the name in the node's certificate. Peers that limit this node
+// accept only changes under ids of its name.
+Result<void> bind_replica(Replica& replica, const std::string& cluster, const Mesh& mesh, bool is_hub) {
+  // A full disk must not keep a node from serving. Its next start stores what this one couldn't.
+  if (auto bound = replica.bind_cluster(cluster); !bound && bound.error().code != Errc::disk_full)
+    return bound;
+  if (is_hub) replica.declare_hub();
+  Identity identity = mesh.identity();
+  if (identity.writer)
+    if (auto told = replica.name_writer(identity.name); !told) return told;
+  auto named =
+      identity.writer ? replica.write_as(*identity.writer, std::move(identity.former)) : Result<void>();
+  return named || named.error().code == Errc::disk_full ? Result<void>() : named;
+}
+
+Result<void> check_is_here(const Replica& replica, std::string_view keyspace) {
+  const auto names = replica.keyspaces();
+  if (std::binary_search(names.begin(), names.end(), keyspace)) return {};
+  return failure(Errc::invalid_argument, "there is no keyspace \"" + std::string(keyspace) + "\" here");
+}
+
+}  // namespace
+
+struct Node::Impl final : Dependent {
+  Impl(const SharedReplica& its_replica, NodeOptions its_options)
+      : Dependent(its_replica, "the node"), options(std::move(its_options)), callbacks(its_replica) {}
+
+  NodeOptions options;  // Until start().
+  const NodeCallbacks callbacks;
+  std::shared_ptr<Board> board = std::make_shared<Board>();
+  std::shared_ptr<const Roster> roster;
+  Entrance entrance;
+  std::string cluster;
+  Security security;
+  std::string name;  // The name that the node proved when it started.
+  bool may_leave_machine = false;
+  bool is_device = false;
+  bool dials_urls = false;
+  bool allows_plain_urls = false;
+  MeshHost host;
+  Mesh* mesh = nullptr;  // Only posted work may use it, because that runs only while the mesh exists.
+  std::shared_ptr<Mailbox> mailbox;
+  std::uint16_t port = 0;
+  std::string address;
+
+  os::CallMutex reloading;  // Held while the node reads its files.
+  std::mutex warning;       // Guards `file_warnings`.
+  std::vector<std::string> file_warnings;
+
+  Result<void> start() override;
+  Result<void> reload();
+
+  void know(Mesh& opened) {
+    mesh = &opened;
+    mailbox = opened.mailbox();
+    name = opened.identity().name;
+    file_warnings = opened.file_warnings();
+    roster = opened.roster();
+    entrance = opened.entrance(board);
+    port = opened.port();
+    address = opened.address();
+    announce_rules();
+  }
+
+  void announce_rules() const {
+    const Credentials::Files files = entrance.admission->credentials()->files();
+    if (files && files->rules()) RulesAdmin(*replica()).announce(*files->rules());
+  }
+
+  Result<void> start_grants() const {
+    const Credentials::Files files = entrance.admission->credentials()->files();
+    if (files || security.rules.empty())
+      return entrance.admission->use_roles(files ? files->rules() : nullptr);
+    // A hub that knows no names must still drop what was deleted.
+    auto read = read_rules_file(security.rules);
+    return read ? entrance.admission->use_roles(*std::move(read)) : tl::unexpected(read.error());
+  }
+
+  // Runs `work` on the loop's thread.
+  Result<void> post(std::function<void(Mesh&)> work) const {
+    if (!ended(this) && mailbox->post([this, work = std::move(work)] { work(*mesh); })) return {};
+    return tl::unexpected(stopped_error());
+  }
+  // Like post(), but does nothing if the node has ended.
+  static void tell(const std::shared_ptr<Impl>& owner, std::function<void(Mesh&)> work) {
+    if (const auto node = find(owner)) static_cast<void>(node->post(std::move(work)));
+  }
+
+  void shut_down() override {
+    if (entrance.admission) entrance.admission->stop_grants();
+    host.stop(shared_from_this());
+    board->close();
+    callbacks.end();
+  }
+  void mute() override { callbacks.mute(); }
+};
+
+const Entrance& Entrance::of(const Node& node) { return node.impl_->entrance; }
+
+Node::Node(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Node::Node(Node&&) noexcept = default;
+Node& Node::operator=(Node&&) noexcept = default;
+Node::~Node() = default;
+
+Result<Node> Node::start(Replica& replica, NodeOptions options) {
+  auto good = checked(std::move(options));
+  if (!good) return tl::unexpected(std::move(good.error()));
+  auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(*good));
+  if (!impl) return tl::unexpected(std::move(impl.error()));
+  return Node(std::move(*impl));
+}
+
+Result<void> Node::Impl::start() {
+  if (auto outside = check_outside(); !outside) return outside;
+  callbacks.guard(options);
+  const auto fetch = options.loop != nullptr ? LoginCheck::Fetch::in_background : LoginCheck::Fetch::and_wait;
+  if (auto logins = LoginCheck::install(options.security, {}, fetch); !logins) return logins;
+  cluster = options.cluster;
+  security = options.security;
+  may_leave_machine = syncline::may_leave_machine(options);
+  is_device = !options.attach.empty();
+  dials_urls = syncline::dials_urls(options);
+  allows_plain_urls = options.insecure_plaintext;
+
+  // A node that can't start must not bind the replica to its cluster. So the node first opens its address...
+  const Result<Mesh*> opened = host.open(*replica(), std::move(options), board);
+  if (!opened) return tl::unexpected(opened.error());
+  // ...and binds the replica before it talks to any peer.
+  if (auto bound = bind_replica(*replica(), cluster, **opened, !is_device); !bound) return bound;
+  know(**opened);
+  if (auto started = start_grants(); !started) return started;
+  return host.start(shared_from_this());
+}
+
+void Node::stop() {
+  if (impl_) impl_->stop();
+}
+
+void Node::leave() {
+  if (impl_) impl_->host.leave();
+  stop();
+}
+
+std::uint16_t Node::port() const { return impl_ ? impl_->port : std::uint16_t{0}; }
+std::string Node::address() const { return impl_ ? impl_->address : std::string(); }
+
+Result<void> Node::join(std::string address) {
+  return Dependent::with(impl_, [&](const Impl& node) -> Result<void> {
+    auto text = node.dials_urls ? check_hub_url(address, node.allows_plain_urls)
+                                : check_join(address, node.may_leave_machine).and_then([&](const Address&) {
+                                    return shortest_form(address);
+                                  });
+    if (!text) return tl::unexpected(std::move(text.error()));
+    return node.post([text = *text](Mesh& mesh) { mesh.join(text); });
+  });
+}
+
+Result<void> Node::forget(std::string_view address) {
+  const auto text = shortest_form(address);
+  if (!text) return tl::unexpected(text.error());
+  return Dependent::with(
+      impl_, [&](const Impl& node) { return node.post([text = *text](Mesh& mesh) { mesh.forget(text); }); });
+}
+
+Result<void> Node::reload() { return Dependent::with(impl_, std::mem_fn(&Impl::reload)); }
+
+Result<void> Node::Impl::reload() {
+  if (!security.enabled()) return failure(Errc::invalid_argument, "this node was started without security");
+  if (auto outside = check_outside(); !outside) return outside;
+  const auto lock = reloading.take();
+  if (!lock) return failure(Errc::invalid_argument, "a callback of a reload can't begin another");
+  auto tls = dials_urls ? TlsContext::read_for_urls(security, cluster) : TlsContext::read(security, cluster);
+  if (!tls) return tl::unexpected(std::move(tls.error()));
+  if ((*tls)->identity().name != name) {
+    return failure(Errc::invalid_argument, "this node is now named '" + (*tls)->identity().name + "', not '" +
+                                               name + "': stop it, and start it again");
+  }
+  if (LoginCheck* const logins = (*tls)->logins()) logins->fetch_soon();
+  if ((*tls)->knows_names()) entrance.admission->credentials()->use(*tls);
+  if (auto posted = post([tls = *tls](Mesh& running) { running.set_tls(tls); }); !posted) return posted;
+  announce_rules();
+  {
+    const std::lock_guard guard(warning);
+    file_warnings = (*tls)->warnings();
+  }
+  return (*tls)->rules() ? entrance.admission->use_roles((*tls)->rules()) : Result<void>();
+}
+
+Result<void> Node::log_in(std::string token) {
+  if (auto why = Dependent::ended(impl_.get())) return tl::unexpected(*std::move(why));
+  if (!impl_->name.starts_with(user_prefix))
+    return failure(Errc::invalid_argument, "this node isn't a user's device: start it with security.user");
+  if (auto good = check_own_token(token, impl_->name); !good) return good;
+  return impl_->post([token = std::move(token)](Mesh& mesh) { mesh.log_in(token); });
+}
+
+std::vector<std::string> Node::file_warnings() const {
+  if (!Dependent::find(impl_)) return {};
+  const std::lock_guard lock(impl_->warning);
+  return impl_->file_warnings;
+}
+
+void Node::check_access() {
+  if (impl_ && impl_->security.enabled()) Impl::tell(impl_, &Mesh::check_access);
+}
+
+Result<std::size_t> Node::erase_by(std::string_view name, std::string_view keyspace) {
+  // It also works after stop().
+  if (auto why = impl_ ? impl_->replica().ended() : Dependent::ended(nullptr))
+    return tl::unexpected(*std::move(why));
+  if (auto outside = impl_->check_outside(); !outside) return tl::unexpected(outside.error());
+  const SharedReplica replica = impl_->replica();
+  if (const auto here = check_is_here(*replica, keyspace); !here) return tl::unexpected(here.error());
+  const ActorPrefix writers = actors_of(impl_->cluster, std::string(name));
+  return replica->keyspace(keyspace).erase_by(writers);
+}
+
+Result<void> Node::adopt(std::string names, std::string keyspace, std::chrono::milliseconds duration) {
+  if (auto ended = Dependent::ended(impl_.get())) return tl::unexpected(*std::move(ended));
+  if (auto outside = impl_->check_outside(); !outside) return outside;
+  const auto wrong = [](std::string why) { return failure(Errc::invalid_argument, std::move(why)); };
+  if (impl_->is_device) return wrong("this node is a device: adopt on one of its hubs");
+  if (!impl_->security.enabled() && !impl_->entrance.admission->credentials()->files())
+    return wrong("this hub has no security, so it takes everything from its devices already");
+  if (names.empty() || names.find('*') < names.size() - 1)
+    return wrong("'" + names + "' isn't a name: a star may only stand at the end");
+  if (is_agreed(keyspace) || has_votes(keyspace))
+    return wrong("only voters can decide what is in \"" + keyspace + "\": see docs/agreed.md");
+  if (const auto here = check_is_here(*impl_->replica(), keyspace); !here) return here;
+  return impl_->post([=](Mesh& mesh) { mesh.adopt(names, keyspace, duration); });
+}
+
+std::vector<PeerState> Node::peers(const std::vector<std::string>& keyspaces, std::size_t devices) const {
+  const auto node = Dependent::find(impl_);
+  return node ? node->board->peers(keyspaces, devices) : std::vector<PeerState>();
+}
+
+std::vector<NodeInfo> Node::nodes() const {
+  return Dependent::find(impl_) ? impl_->roster->nodes() : std::vector<NodeInfo>();
+}
+
+bool Node::is_attaching() const { return Dependent::find(impl_) && impl_->board->is_attaching(); }
+
+Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout) {
+  return Dependent::with(impl_, [timeout](const Impl& node) -> Result<void> {
+    if (node.host.is_loop_thread())
+      return failure(
+          Errc::invalid_argument,
+          "wait_until_synced() must not run on the node's own thread: use wait_until_synced_async()");
+    if (auto outside = node.check_outside(); !outside) return outside;
+    Result<void> synced = node.board->wait_until_synced(timeout);
+    if (synced) node.replica().await_quick_watchers();
+    return synced;
+  });
+}
+
+PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done) {
+  return Dependent::with(impl_, std::move(done), [timeout](const Impl& node, Completion<void> taken) {
+    const auto why_late = [board = node.board] { return board->why_late(); };
+    const Promise<void> promise = node.replica().begin_wait<void>(timeout, std::move(taken), why_late);
+    promise->post([promise, board = node.board, mailbox = node.mailbox] {  // After the queued updates.
+      board->add_wait(promise);
+      mailbox->post([board] { board->notify(); });
+    });
+    return promise.pending();
+  });
+}
+
+void Node::sync_now() { Impl::tell(impl_, &Mesh::sync_now); }
+void Node::pause() { Impl::tell(impl_, &Mesh::pause); }
+void Node::resume() { Impl::tell(impl_, &Mesh::resume); }
+
+void Node::block(std::vector<std::string> addresses) {
+  std::set<std::string> blocked;
+  for (const std::string& address : addresses) {
+    if (const auto text = shortest_form(address)) blocked.insert(*text);
+  }
+  Impl::tell(impl_, [blocked = std::move(blocked)](Mesh& mesh) { mesh.block(blocked); });
+}
+
+void Node::post(std::function<void()> work) {
+  Impl::tell(impl_,
+             [node = impl_.get(), work = std::move(work)](Mesh&) { node->callbacks.run_posted(work); });
+}
+
+NodeMetrics Node::metrics() const {
+  const auto node = Dependent::find(impl_);
+  if (!node) return {};
+  NodeMetrics metrics = node->board->metrics(node->replica()->now().wall);
+  metrics.roster = node->roster->metrics();
+  metrics.engine = node->replica()->metrics();
+  metrics.store = node->replica()->health();
+  return metrics;
+}
+
+}  // namespace syncline

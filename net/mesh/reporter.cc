@@ -1,0 +1,138 @@
+#include "net/mesh/reporter.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+namespace syncline {
+
+Reporter::Reporter(Replica& replica, const NodeOptions& options, const Topology& topology,
+                   std::shared_ptr<Board> board)
+    : replica_(replica), options_(options), topology_(topology), board_(std::move(board)) {}
+
+void Reporter::log(LogLevel level, std::string_view text, const std::string& peer,
+                   const std::string& reason) const {
+  std::vector<std::pair<std::string, std::string>> fields = {{"node", topology_.address()}};
+  if (!peer.empty() && peer != topology_.address()) fields.emplace_back("peer", peer);
+  if (!reason.empty()) fields.emplace_back("reason", reason);
+  replica_.log(level, text, fields);
+}
+
+void Reporter::handle_changed(const TcpLink& link) {
+  // Before its greeting, a hub that is only visited would look as if it were missing.
+  if (!link.peer().node && topology_.is_apart(link.peer().dialled)) return;
+  if (!link.ended()) show(link.view());
+}
+
+void Reporter::show(const LinkView& link) {
+  news_.links[link.peer.link] = std::make_shared<const PeerRow>(row_of(link));
+  has_news_ = true;
+}
+
+void Reporter::handle_admitted(const LinkView& link) {
+  log(LogLevel::info, "peer connected", link.peer.shown());
+  show(link);
+  if (options_.on_peer) events_.push_back(current(row_of(link)));
+}
+
+void Reporter::handle_closed(const LinkView& link, const Error& reason) {
+  log(LogLevel::debug, "link closed", link.peer.origin(), reason.detail);
+  handle_ended(link, reason);
+}
+
+void Reporter::handle_failed(const LinkView& link, const Error& reason) {
+  const LinkPeer& peer = link.peer;
+  ++(peer.admitted ? news_.lost : news_.refusals);
+  if (peer.admitted) {
+    log(LogLevel::info, "peer lost", peer.shown(), to_string(reason));
+  } else if (peer.outbound()) {
+    log(LogLevel::warning, "peer refused", peer.dialled, to_string(reason));
+  } else if (refusals_.may_log()) {
+    log(LogLevel::warning, "stranger refused", peer.origin(), to_string(reason));
+  }
+  if (!peer.outbound() && !peer.node) {
+    refusals_.note(
+        {.address = peer.origin(), .state = PeerState::State::refused, .last_error = to_string(reason)});
+  }
+  handle_ended(link, reason);
+}
+
+void Reporter::handle_refused(const LoginStatus::Refusals& logins) const {
+  replica_.log(
+      logins.is_routine ? LogLevel::info : LogLevel::warning, "logins refused",
+      {{"reason", logins.reason}, {"count", std::to_string(logins.count)}, {"detail", logins.detail}});
+}
+
+void Reporter::handle_adopted(const LinkPeer& peer, const PeerAdopted& adopted) const {
+  const char* const what =
+      adopted.took_pass ? "adopted what a device had of " : "a device had nothing new of ";
+  log(LogLevel::info, what + adopted.keyspace, peer.proof->name);
+}
+
+void Reporter::handle_ended(const LinkView& link, const Error& reason) {
+  const SessionMetrics traffic = link.replication ? link.replication->metrics() : SessionMetrics();
+  news_.links[link.peer.link] = nullptr;
+  news_.closed += traffic;
+  has_news_ = true;
+  if (!options_.on_peer || !link.peer.admitted) return;
+  PeerState state = row_of(link).state;
+  state.state = PeerState::State::waiting;
+  state.last_error = to_string(reason);
+  state.traffic = traffic;
+  events_.push_back(std::move(state));
+}
+
+PeerRow Reporter::row_of(const LinkView& link) const {
+  const LinkPeer& peer = link.peer;
+  PeerRow row{.link = link.replication, .gauges = link.gauges};
+  row.state.address = peer.address.empty() ? peer.dialled : peer.address;
+  row.state.state = peer.node ? PeerState::State::connected : PeerState::State::handshaking;
+  row.state.role = peer.role;
+  row.state.outbound = peer.outbound();
+  row.state.encrypted = peer.proof.has_value();
+  row.state.by_websocket = peer.is_guest;
+  if (peer.node) row.state.store = store_of(*peer.node);
+  if (peer.prefixes) row.state.prefixes = peer.prefixes->all();
+  if (peer.proof) row.state.name = peer.proof->name;
+  row.state.last_error = topology_.last_error(row.state.address);
+  return row;
+}
+
+void Reporter::handle_addresses(const LinkPeers& links) {
+  news_.unlinked = topology_.unlinked(links);
+  news_.surroundings = topology_.surroundings(links);
+  news_.is_attaching = topology_.is_attaching(links);
+  news_.addresses = topology_.book().metrics();
+  has_news_ = true;
+}
+
+void Reporter::post() {
+  if (!std::exchange(has_news_, false)) return;
+  news_.refused.assign(refusals_.latest().begin(), refusals_.latest().end());
+  board_->post(std::exchange(news_, {}));
+  for (const PeerState& event : std::exchange(events_, {})) options_.on_peer(event);
+}
+
+void Reporter::check_expiry(const Identity& identity) {
+  if (!identity.expires) return;
+  const auto days = expiry_.check(*identity.expires, ExpiryWatch::Moment(replica_.now().wall));
+  if (!days) return;
+  const char* const what = identity.token.empty() ? "certificate" : "token";
+  log(LogLevel::warning, fmt::format("this node's {} expires within {} day{}: replace it, and reload", what,
+                                     *days, *days == 1 ? "" : "s"));
+  if (options_.security.on_expiry) options_.security.on_expiry({*identity.expires, *days});
+}
+
+void Reporter::sum_up_refusals() {
+  if (const std::size_t more = refusals_.take_unlogged(); more > 0)
+    log(LogLevel::warning, fmt::format("{} more strangers refused", more));
+}
+
+void Reporter::close() {
+  news_.unlinked.emplace();
+  news_.addresses = topology_.book().metrics();
+  board_->close();
+  board_->post(std::move(news_));
+}
+
+}  // namespace syncline

@@ -1,0 +1,69 @@
+// Reports what happens to the links of a node: in the replica's log, to NodeOptions::on_peer, and on the
+// Board.
+//
+// Use this class on the loop's thread only.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "net/crypto/identity.h"
+#include "net/mesh/board.h"
+#include "net/mesh/refusals.h"
+#include "net/mesh/tcp_link.h"
+#include "net/peers/expiry_watch.h"
+#include "net/peers/topology.h"
+
+namespace syncline {
+
+class Reporter {
+ public:
+  // `replica`, `options` and `topology` must outlive the reporter.
+  Reporter(Replica& replica, const NodeOptions& options, const Topology& topology,
+           std::shared_ptr<Board> board);
+
+  // Writes a line to the log. Leaves out what is empty.
+  void log(LogLevel level, std::string_view text, const std::string& peer = {},
+           const std::string& reason = {}) const;
+
+  // The link is new, or something else than its traffic has changed.
+  void handle_changed(const TcpLink& link);
+  void handle_admitted(const LinkView& link);
+  // This node ended the link for a reason of its own.
+  void handle_closed(const LinkView& link, const Error& reason);
+  // The link ended because of its peer.
+  void handle_failed(const LinkView& link, const Error& reason);
+  void handle_adopted(const LinkPeer& peer, const PeerAdopted& adopted) const;
+  void handle_refused(const LoginStatus::Refusals& logins) const;
+  void handle_verdict() { board_->notify(); }
+  // The addresses changed, or which of them have a link. O(addresses).
+  void handle_addresses(const LinkPeers& links);
+
+  // Updates the Board if something changed, and then calls on_peer for each peer that connected or was lost.
+  void post();
+  // Reports if this node's certificate or token expires soon.
+  void check_expiry(const Identity& identity);
+  // Logs how many refusals had no line of their own since the last call.
+  void sum_up_refusals();
+  // Updates the Board for the last time, and ends all waits there.
+  void close();
+
+ private:
+  void show(const LinkView& link);
+  PeerRow row_of(const LinkView& link) const;
+  void handle_ended(const LinkView& link, const Error& reason);
+
+  Replica& replica_;
+  const NodeOptions& options_;
+  const Topology& topology_;
+  const std::shared_ptr<Board> board_;
+  Refusals refusals_;
+  ExpiryWatch expiry_;
+  std::vector<PeerState> events_;  // Waiting for on_peer.
+  Board::News news_;               // Since the last post().
+  bool has_news_ = false;
+};
+
+}  // namespace syncline

@@ -1,0 +1,71 @@
+// Keeps the Roster up to date: reports the links of this node to it, and exchanges lists with other nodes.
+//
+// A hub sends its own devices to all other hubs, and all nodes to those of its devices that ask. It gathers
+// changes for a tick, so a thousand devices that come or go at once make one message for each peer.
+//
+// Use this class on the loop's thread only.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "net/mesh/links.h"
+#include "net/peers/roster.h"
+#include "net/peers/topology.h"
+
+namespace syncline {
+
+class RosterTalk {
+ public:
+  // All arguments must outlive this object.
+  RosterTalk(const Replica& replica, const NodeOptions& options, Topology& topology, const TcpLinks& links);
+  ~RosterTalk() { roster_->clear(); }
+  RosterTalk(const RosterTalk&) = delete;
+  RosterTalk& operator=(const RosterTalk&) = delete;
+
+  // Other threads may keep it longer than this object.
+  const std::shared_ptr<Roster>& roster() const { return roster_; }
+
+  // Lists this node itself, if it is a hub. A device is listed while it is attached to one.
+  void start();
+  void handle_admitted(TcpLink& link);
+  // This node is a device, and this hub sends it all changes from now on.
+  void handle_active_hub(TcpLink& hub);
+  // The peer has chosen a feed, sent its lists, or left the cluster for good.
+  void handle_event(const LinkPeer& peer, const Feed& feed);
+  void handle_event(TcpLink& link, const Presence& presence);
+  void handle_event(const LinkPeer& peer, const PeerLeft& left);
+  // `silence` is how long the link was dead before it ended.
+  void handle_ended(const LinkPeer& peer, std::chrono::milliseconds silence = {});
+
+  // Sends what changed to each peer that gets lists. Call it once a tick.
+  void tell_all();
+  // Calls NodeOptions::on_node for what happened since the last call.
+  void report();
+
+ private:
+  // How far a peer was told; see Roster::news().
+  using Told = std::optional<std::uint64_t>;
+
+  Roster::Milliseconds now() const { return replica_.now().monotonic; }
+  void list_self(const NodeId& hub);
+  Presence::Entry entry_of(const LinkPeer& peer) const;
+  // Returns whether there was something to tell. Then the link has frames to send.
+  bool tell(TcpLink& link, Told& told) const;
+  void forget(const NodeId& node);
+
+  const Replica& replica_;
+  const NodeOptions& options_;
+  Topology& topology_;
+  const TcpLinks& links_;
+  const std::shared_ptr<Roster> roster_;
+  std::map<std::uint64_t, Told> told_;   // The peers that get lists, by the numbers of their links.
+  std::optional<std::uint64_t> active_;  // The link to the hub that sends this device all changes.
+  std::deque<NodeId> left_;              // The last nodes that left for good. New hubs hear of them.
+};
+
+}  // namespace syncline

@@ -1,0 +1,65 @@
+// The names and tokens of users, who log in with the application's own login.
+//
+// A user's name is "user:" and the id from the login. No certificate or listed token can have a colon in its
+// name, so a user is never taken for a hub or another device, whatever id the login gives out.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "net/text/base64.h"
+#include "net/text/saved_text.h"
+
+namespace syncline {
+
+inline constexpr std::string_view user_prefix = "user:";
+inline constexpr std::size_t user_bytes_max = 255;  // As in OpenID Connect.
+inline constexpr std::size_t login_token_bytes_max = std::size_t{16} * 1024;
+inline constexpr std::string_view user_id_rule =
+    "1 to 255 bytes of UTF-8 without control or invisible characters";
+
+inline std::string name_of_user(std::string_view id) { return std::string(user_prefix).append(id); }
+
+// Returns whether the text can be the id of a user. Ids appear in logs, and policies must be able to name
+// them.
+inline bool is_user_id(std::string_view id) {
+  if (id.empty() || id.size() > user_bytes_max) return false;
+  for (; !id.empty(); id.remove_prefix(character_size(id))) {
+    if (character_size(id) == 0 || (blank_size(id) > 0 && id[0] != ' ')) return false;
+    const auto lead = static_cast<unsigned char>(id[0]);
+    const bool is_control =
+        lead < 0x20 || lead == 0x7f || (lead == 0xc2 && static_cast<unsigned char>(id[1]) < 0xa0);
+    if (is_control || id.starts_with("\u2028") || id.starts_with("\u2029")) return false;
+  }
+  return true;
+}
+
+// Returns whether the text can be a JwtProvider::name.
+inline bool is_provider_name(std::string_view name) {
+  return !name.empty() && name.size() <= 32 && name.find_first_not_of(base64url_digits) == name.npos;
+}
+
+// Returns whether a claim is one that well-known providers let users set themselves.
+inline bool is_edited_by_users(std::string_view claim) {
+  return claim.find("user_metadata") != claim.npos || claim.find("unsafe_metadata") != claim.npos;
+}
+
+// Returns whether the text can be a token. Such a text needs no escapes in JSON or in a header.
+inline bool is_token_text(std::string_view text) {
+  return !text.empty() && text.size() <= login_token_bytes_max &&
+         std::all_of(text.begin(), text.end(),
+                     [](char c) { return c > ' ' && c <= '~' && c != '"' && c != '\\'; });
+}
+
+// Returns a text of another program, fit for a log: without the token, and in printable ASCII.
+inline std::string without_token(std::string text, std::string_view token) {
+  for (std::size_t at = 0; !token.empty() && (at = text.find(token, at)) != std::string::npos; at += 3)
+    text.replace(at, token.size(), "...");
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  return text;
+}
+
+}  // namespace syncline

@@ -1,0 +1,143 @@
+#include "net/peers/check_options.h"
+
+#include <utility>
+
+#include "net/system/system.h"
+#include "net/tls/tls_context.h"
+#include "sync/names/names.h"
+
+namespace syncline {
+namespace {
+
+constexpr std::size_t cluster_bytes_max = 255;
+constexpr std::size_t write_queue_bytes_min = 4096;
+
+tl::unexpected<Error> bad(std::string why) { return failure(Errc::invalid_argument, std::move(why)); }
+
+Result<void> check_urls(NodeOptions& options) {
+  for (std::string& text : options.attach) {
+    auto url = check_hub_url(text, options.insecure_plaintext);
+    if (!url) return tl::unexpected(std::move(url.error()));
+    text = std::move(*url);
+    if (!options.proxy.empty() && !options.insecure_plaintext && text.starts_with("ws://"))
+      return bad("a proxy could read the link to " + text + ": use wss://");
+  }
+  if (options.proxy.empty()) return {};
+  return parse_proxy(options.proxy).map([](const HttpProxy&) {});
+}
+
+Result<void> check_addresses(const NodeOptions& options) {
+  if (!options.listen.empty()) {
+    auto address = parse_address(options.listen);
+    if (!address) return tl::unexpected(std::move(address.error()));
+    if (address->host != "localhost") {
+      const auto number = numeric(*address);
+      if (!number) return bad("listen must be an IP address or localhost, not the name " + address->host);
+      if (auto allowed = check_other_machine(*number, may_leave_machine(options)); !allowed) return allowed;
+    }
+  }
+  if (!options.advertise.empty()) {
+    auto address = parse_address(options.advertise);
+    if (!address) return tl::unexpected(std::move(address.error()));
+    if (address->port == 0) return bad("advertise needs a port other than 0");
+  }
+  if (!options.attach.empty() &&
+      !(options.listen.empty() && options.advertise.empty() && options.join.empty())) {
+    return bad("attach makes this node a device, which can't have listen, advertise or join");
+  }
+  if (dials_urls(options)) return {};
+  if (!options.proxy.empty()) return bad("a proxy needs URLs to attach to, such as wss://hub.example");
+  for (const auto* dialled : {&options.join, &options.attach}) {
+    for (const std::string& text : *dialled) {
+      if (auto address = check_join(text, may_leave_machine(options)); !address) {
+        return tl::unexpected(std::move(address.error()));
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<NodeOptions> checked(NodeOptions options) {
+  constexpr std::chrono::milliseconds none{0};
+  if (options.cluster.empty()) return bad("a node needs the name of its cluster");
+  if (options.cluster.size() > cluster_bytes_max)
+    return bad("the name of the cluster is longer than 255 bytes");
+  if (options.tick_interval <= none || options.handshake_timeout <= none || options.backoff_min <= none) {
+    return bad("tick_interval, handshake_timeout and backoff_min must be above zero");
+  }
+  // A program may tick slowly and rely on the former default.
+  if (options.dead_after == NodeOptions().dead_after && options.dead_after < 2 * options.tick_interval)
+    options.dead_after = std::chrono::seconds(15);
+  if (options.dead_after < 2 * options.tick_interval) {
+    return bad("dead_after must be at least two tick_intervals, or healthy peers would seem dead");
+  }
+  if (options.backoff_max < options.backoff_min) return bad("backoff_max must be at least backoff_min");
+  if (options.write_queue_bytes_max < write_queue_bytes_min)
+    return bad("write_queue_bytes_max must be at least 4096");
+  if (options.peers_max == 0 || options.devices_max == 0 || options.device_bytes_per_second == 0 ||
+      options.handshakes_max == 0 || options.dials_max == 0 || options.failures_max == 0) {
+    return bad(
+        "peers_max, devices_max, device_bytes_per_second, handshakes_max, dials_max and failures_max must "
+        "be above zero");
+  }
+  if (options.device_changes_per_second == 0) return bad("device_changes_per_second must be above zero");
+  if (auto addresses = check_addresses(options); !addresses)
+    return tl::unexpected(std::move(addresses.error()));
+  if (auto urls = dials_urls(options) ? check_urls(options) : Result<void>(); !urls)
+    return tl::unexpected(std::move(urls.error()));
+  if (options.security.takes_logins() && !options.attach.empty())
+    return bad("only a hub checks the tokens of users, and this is a device");
+  if (options.security.takes_logins() && options.security.certificate.empty())
+    return bad("a hub needs a certificate before users can send it their tokens");
+  if (const std::string& grants = options.security.grants;
+      !grants.empty() && (!is_agreed(grants) || grants == agreed_prefix || grants.size() > 255 ||
+                          grants.find('*') != std::string::npos || grants.starts_with("agreed/syncline.")))
+    return bad("grants must name an agreed keyspace of their own, such as agreed/grants, not " + grants);
+  if (options.seed == 0 && os::fill_random(&options.seed, sizeof options.seed) != 0) {
+    return failure(Errc::network, "the system has no random numbers");
+  }
+  return options;
+}
+
+Result<std::shared_ptr<const TlsContext>> read_security(const NodeOptions& options) {
+  if (!options.security.enabled() && !dials_urls(options)) return nullptr;
+  auto tls = dials_urls(options) ? TlsContext::read_for_urls(options.security, options.cluster)
+                                 : TlsContext::read(options.security, options.cluster);
+  if (!tls || !(*tls)->identity().is_device || !options.attach.empty()) return tls;
+  const std::string proof = !options.security.certificate.empty()
+                                ? options.security.certificate + " is the certificate of a device"
+                                : "a node with a token is a device";
+  return bad(proof + ": set attach, and neither listen nor join");
+}
+
+Result<std::string> shortest_form(std::string_view address) {
+  const auto text_of = [](const auto& parsed) { return to_string(parsed); };
+  return is_url(address) ? parse_hub_url(address).map(text_of) : parse_address(address).map(text_of);
+}
+
+Result<std::string> check_hub_url(std::string_view text, bool allows_plaintext) {
+  if (!is_url(text)) return bad("a device attaches either to URLs or to addresses, not to both");
+  const auto url = parse_hub_url(text);
+  if (!url) return tl::unexpected(url.error());
+  const auto number = numeric(url->address);
+  const bool is_here = number ? is_loopback(*number) : url->address.host == "localhost";
+  if (url->is_encrypted || is_here || allows_plaintext) return to_string(*url);
+  return bad(to_string(*url) + " isn't on this machine, and isn't encrypted: use wss://");
+}
+
+Result<Address> check_join(const std::string& address, bool may_leave_machine) {
+  if (is_url(address)) return bad("only a device can dial a URL, and only if all its hubs have one");
+  auto parsed = parse_address(address);
+  if (!parsed) return parsed;
+  if (parsed->port == 0) return bad("address \"" + address + "\" needs a port to dial");
+  if (const auto number = numeric(*parsed)) {
+    if (auto allowed = check_other_machine(*number, may_leave_machine); !allowed) {
+      return tl::unexpected(std::move(allowed.error()));
+    }
+  }
+  return parsed;
+}
+
+}  // namespace syncline
