@@ -3,7 +3,7 @@
 
 #include "bindings/call.h"
 #include "bindings/handles.h"
-#include "store/grants/grant_host.h"
+#include "store/grants/replica_grants.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -16,7 +16,7 @@ std::string copy_of(sl_text text) { return std::string(view(text)); }
 
 std::string ask_for_grants(sl_replica* replica, std::uint32_t timeout_ms, const GrantRequest& request) {
   const Grants grants(unwrap(replica), std::chrono::milliseconds(timeout_ms));
-  return answer_json(request, take(GrantHost(grants).ask(request)));
+  return answer_json(request, take(ReplicaGrants(grants).ask(request)));
 }
 
 }  // namespace

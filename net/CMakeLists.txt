@@ -34,18 +34,18 @@ syncline_library(net UMBRELLA
     crypto/tokens.cc
     crypto/tokens.h
     grants/deleted_copies.h
-    grants/errand.h
-    grants/footing.cc
-    grants/footing.h
-    grants/grant_book.h
     grants/grant_change.cc
     grants/grant_change.h
-    grants/grant_clerk.cc
-    grants/grant_clerk.h
-    grants/grant_hub.cc
-    grants/grant_hub.h
+    grants/grant_freshness.cc
+    grants/grant_freshness.h
+    grants/grant_reader.h
+    grants/grant_request_handler.cc
+    grants/grant_request_handler.h
+    grants/grant_service.cc
+    grants/grant_service.h
     grants/hub_roles.cc
     grants/hub_roles.h
+    grants/job_thread.h
     grants/link_requests.h
     grants/role_cache.cc
     grants/role_cache.h

@@ -65,8 +65,8 @@ syncline_library(store UMBRELLA
     async/promise.h
     async/shared_replica.h
     attachments/attachment_json.cc
-    attachments/file_desk.cc
-    attachments/file_desk.h
+    attachments/file_connector.cc
+    attachments/file_connector.h
     attachments/file_host.h
     attachments/native/file_folder.cc
     attachments/native/file_folder.h
@@ -261,9 +261,9 @@ syncline_library(store UMBRELLA
     file/vote_witness.h
     grants/evictions.cc
     grants/evictions.h
-    grants/grant_host.h
     grants/grant_request.cc
     grants/grant_request.h
+    grants/replica_grants.h
     grants/told_store.cc
     grants/told_store.h
     journal/journal.cc

@@ -106,7 +106,7 @@ class SYNCLINE_EXPORT Grants {
   PendingCall preview_delete_user_async(std::string_view user, Completion<UserDeletion> done) const;
 
  private:
-  friend class GrantHost;
+  friend class ReplicaGrants;
 
   detail::ReplicaHandle state_;
   std::chrono::milliseconds timeout_;

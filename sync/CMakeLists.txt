@@ -76,8 +76,8 @@ syncline_library(sync
     beacons/beacons.h
     delivery/change_count.h
     delivery/delivery.cc
-    delivery/delivery_desk.cc
-    delivery/delivery_desk.h
+    delivery/delivery_tracker.cc
+    delivery/delivery_tracker.h
     delivery/turned_away.h
     edits/edit_record.cc
     engine/engine.cc
@@ -112,8 +112,8 @@ syncline_library(sync
     link/outbox.h
     link/request_queue.cc
     link/request_queue.h
-    link/rules_talk.cc
-    link/rules_talk.h
+    link/rules_exchange.cc
+    link/rules_exchange.h
     link/session_peer.h
     link/slow_start.h
     link/stall_probe.cc
@@ -155,17 +155,19 @@ syncline_library(sync
     own/writers.h
     parts/admission.cc
     parts/admission.h
-    parts/edit_desk.cc
-    parts/edit_desk.h
     parts/engine_parts.h
     parts/engine_reports.cc
     parts/engine_reports.h
     parts/event_queue.cc
     parts/event_queue.h
-    parts/grant_desk.cc
-    parts/grant_desk.h
     parts/intake.cc
     parts/intake.h
+    parts/judged_keyspaces.cc
+    parts/judged_keyspaces.h
+    parts/known_grants.cc
+    parts/known_grants.h
+    parts/known_rules.cc
+    parts/known_rules.h
     parts/large_passes.cc
     parts/lending.cc
     parts/listed_members.cc
@@ -173,8 +175,6 @@ syncline_library(sync
     parts/open_sessions.h
     parts/own_actors.cc
     parts/own_actors.h
-    parts/rules_desk.cc
-    parts/rules_desk.h
     pass/actor_ids.h
     pass/digest_pass.cc
     pass/dot_bits.h
@@ -241,8 +241,6 @@ syncline_library(sync
     rules/document_rows.cc
     rules/document_rows.h
     rules/edit_rows.cc
-    rules/judge.cc
-    rules/judge.h
     rules/leaf_place.cc
     rules/leaf_place.h
     rules/name_pattern.cc
@@ -253,14 +251,16 @@ syncline_library(sync
     rules/rules_file.cc
     rules/schema.cc
     rules/schema.h
+    rules/write_check.cc
+    rules/write_check.h
     rules/write_terms.cc
-    session/beacon_talk.cc
-    session/beacon_talk.h
+    session/beacon_exchange.cc
+    session/beacon_exchange.h
     session/border.cc
     session/features.cc
     session/file_messages.cc
-    session/grant_talk.cc
-    session/grant_talk.h
+    session/grant_exchange.cc
+    session/grant_exchange.h
     session/keyspace_announcer.cc
     session/keyspace_announcer.h
     session/keyspace_lists.h
@@ -268,8 +268,8 @@ syncline_library(sync
     session/keyspace_session.h
     session/lag.cc
     session/receiving.cc
-    session/refusal_talk.cc
-    session/refusal_talk.h
+    session/refusal_exchange.cc
+    session/refusal_exchange.h
     session/requests.cc
     session/rival_orders.cc
     session/sending.cc

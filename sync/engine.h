@@ -48,13 +48,13 @@
 namespace syncline {
 
 namespace rules {
-class RulesDesk;
+class KnownRules;
 }
 
 class Beacons;
-class DeliveryDesk;
-class EditDesk;
-class GrantDesk;
+class DeliveryTracker;
+class JudgedKeyspaces;
+class KnownGrants;
 class HeldKeyspaces;
 class KeyspaceState;
 class LeafListener;
@@ -464,9 +464,9 @@ class SYNCLINE_EXPORT Engine {
   HeldKeyspaces& holding();
 
   // Returns the write rules that bind this replica. For store/.
-  rules::RulesDesk& rules_desk();
+  rules::KnownRules& rules_desk();
   // Returns which keyspaces are judged, and the name in their edit records. For store/.
-  EditDesk& edit_desk();
+  JudgedKeyspaces& edit_desk();
   // Returns whether commit() adds an edit record to the changes of this keyspace.
   bool records_edits(std::string_view keyspace) const;
 
@@ -474,9 +474,9 @@ class SYNCLINE_EXPORT Engine {
   Beacons& beacons();
 
   // Returns what computes the states of delivery. For store/.
-  DeliveryDesk& delivery_desk();
+  DeliveryTracker& delivery_desk();
   // Return what this replica knows about grants, and all that it stores of what hubs have said. For store/.
-  GrantDesk& grants();
+  KnownGrants& grants();
   ToldFacts& told();
   // Returns the refused work of devices whose links this hub has ended in the last ten minutes.
   std::vector<RefusedWork> turned_away(Time now) const;

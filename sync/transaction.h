@@ -30,7 +30,7 @@
 namespace syncline {
 
 namespace rules {
-class Judge;
+class WriteCheck;
 }
 
 class KeyspaceState;
@@ -120,8 +120,8 @@ class SYNCLINE_EXPORT Transaction {
   // soon after it has outgrown a change, so that its writer can stop.
   void note_growth(std::size_t bytes);
   // Makes the commit fail with `denied` if a row is forbidden for the caller whom this replica serves.
-  // `judge` must outlive the transaction.
-  void submit_to(const rules::Judge& judge);
+  // `write_check` must outlive the transaction.
+  void submit_to(const rules::WriteCheck& write_check);
   // Makes the change take any key and any type in a judged keyspace, and add no edit record. The judge undoes
   // such a change, unless it is its own or changes nothing that is read.
   void make_no_edit_record();

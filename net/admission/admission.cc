@@ -32,7 +32,7 @@ Result<void> PeerAdmission::use_roles(std::shared_ptr<const RulesFile> rules, bo
   }
   if (grant_options_->keyspace.empty() && !has_any_roles(rules.get())) return {};
   if (grant_options_->keyspace.empty()) grant_options_->keyspace = default_grants_keyspace;
-  auto started = GrantHub::start(*replica_, *grant_options_, std::move(rules), roles_only);
+  auto started = GrantService::start(*replica_, *grant_options_, std::move(rules), roles_only);
   if (!started) return tl::unexpected(started.error());
   credentials_->use_grants(std::move(*started));
   if (are_grants_stopped_) stop_grants();

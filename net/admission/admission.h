@@ -16,7 +16,7 @@
 #include <string_view>
 
 #include "net/admission/credentials.h"
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 #include "net/peers/adoptions.h"
 #include "net/peers/quota.h"
 #include "store/async/shared_replica.h"
@@ -44,8 +44,8 @@ class PeerAdmission {
   void set_open(bool is_open) { is_open_ = is_open; }
   // Forgets the quotas of quiet names, because no list bounds the names of users.
   void forget_unused();
-  // Lets a hub's grants follow these rules, which may be null; see GrantHub::use(). Starts the grants if the
-  // rules have roles, or if Security::grants is set.
+  // Lets a hub's grants follow these rules, which may be null; see GrantService::use(). Starts the grants if
+  // the rules have roles, or if Security::grants is set.
   Result<void> use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only = false);
   void stop_grants();
 
@@ -63,8 +63,8 @@ class PeerAdmission {
   std::atomic<std::uint64_t> adoption_calls_{0};
 
   std::atomic<bool> are_grants_stopped_{false};
-  std::mutex starting_grants_;                      // Guards `grant_options_`.
-  std::optional<GrantHub::Options> grant_options_;  // Empty on a device.
+  std::mutex starting_grants_;                          // Guards `grant_options_`.
+  std::optional<GrantService::Options> grant_options_;  // Empty on a device.
 
   std::mutex mutex_;  // Guards the fields below. No call of the replica happens under it.
   std::size_t devices_ = 0;

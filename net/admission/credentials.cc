@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 
 namespace syncline {
 namespace {
@@ -27,12 +27,12 @@ Credentials::Files Credentials::files() const {
   return files_;
 }
 
-void Credentials::use_grants(std::shared_ptr<GrantHub> grants) {
+void Credentials::use_grants(std::shared_ptr<GrantService> grants) {
   const std::lock_guard lock(mutex_);
   grants_ = std::move(grants);
 }
 
-std::shared_ptr<GrantHub> Credentials::grants() const {
+std::shared_ptr<GrantService> Credentials::grants() const {
   const std::lock_guard lock(mutex_);
   return grants_;
 }

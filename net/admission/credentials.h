@@ -12,7 +12,7 @@
 
 namespace syncline {
 
-class GrantHub;
+class GrantService;
 
 // Why a node turns a peer or a caller away.
 struct Denial {
@@ -38,9 +38,9 @@ class Credentials {
   // Returns null if no peer can prove a name.
   Files files() const;
   // Also judges by these grants from now on.
-  void use_grants(std::shared_ptr<GrantHub> grants);
+  void use_grants(std::shared_ptr<GrantService> grants);
   // Returns null unless this is a hub with grants.
-  std::shared_ptr<GrantHub> grants() const;
+  std::shared_ptr<GrantService> grants() const;
   // Adds the roles to a proof, unless it has them.
   void add_roles(Proof& proof) const;
   // Like check(), but only looks at the roles.
@@ -61,7 +61,7 @@ class Credentials {
  private:
   mutable std::mutex mutex_;  // Guards the fields below.
   Files files_;
-  std::shared_ptr<GrantHub> grants_;
+  std::shared_ptr<GrantService> grants_;
 };
 
 }  // namespace syncline

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 #include "store/replica.h"
 
 namespace syncline::granting {
@@ -59,7 +59,7 @@ class DeletedCopies {
 
  private:
   Replica& replica_;
-  const GrantHost host_;
+  const ReplicaGrants host_;
   std::mutex dropping_;
   mutable std::mutex mutex_;  // Guards the fields below. No call of the replica happens under it.
   std::set<std::string> suspects_;

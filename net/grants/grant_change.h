@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/grants/grant_book.h"
+#include "net/grants/grant_reader.h"
 #include "store/update.h"
 #include "sync/grant.h"
 
@@ -72,7 +72,7 @@ class SYNCLINE_EXPORT GrantChange {
 
   Update& tx_;
   const RulesFile& rules_;
-  const GrantBook<Update> book_;
+  const GrantReader<Update> book_;
   const Asker& asker_;
   const std::uint64_t now_;
   std::optional<Grant> own_;

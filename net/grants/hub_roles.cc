@@ -43,7 +43,7 @@ RoleSetting::RoleSetting(std::string its_keyspace, std::shared_ptr<const RulesFi
 }
 
 HubRoles::Content HubRoles::read(Reader& reader, const RulesFile& rules, std::string_view user) {
-  const GrantBook<Reader> book(reader, rules);
+  const GrantReader<Reader> book(reader, rules);
   Content content{book.user_deleted_at(user) != 0 ? Kind::deleted : Kind::user, std::string(user)};
   for (auto& [keyspace, entry] : book.entries(by_user, user)) {
     if (!may_have_rules(keyspace) || keyspace.empty()) continue;

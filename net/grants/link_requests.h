@@ -6,14 +6,14 @@
 #include <string>
 #include <utility>
 
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 #include "store/replica.h"
 
 namespace syncline::granting {
 
 class LinkRequests {
  public:
-  LinkRequests(Replica& replica, GrantHub& hub) : replica_(replica), host_(Grants(replica)), hub_(hub) {}
+  LinkRequests(Replica& replica, GrantService& hub) : replica_(replica), host_(Grants(replica)), hub_(hub) {}
 
   // Returns false if no request waits.
   bool answer_next() {
@@ -49,8 +49,8 @@ class LinkRequests {
   }
 
   Replica& replica_;
-  const GrantHost host_;
-  GrantHub& hub_;
+  const ReplicaGrants host_;
+  GrantService& hub_;
   // The last answers. A device repeats its request if the link breaks, and an invitation works only once.
   std::deque<std::pair<std::string, std::string>> answers_;
 };

@@ -11,7 +11,7 @@
 #include "net/crypto/key_files.h"
 #include "net/crypto/openssl.h"
 #include "net/crypto/system_authorities.h"
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 #include "net/login/claims.h"
 #include "net/login/own_token.h"
 #include "net/text/saved_text.h"

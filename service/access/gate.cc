@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 #include "net/names/address.h"
 #include "service/access/dev_login.h"
 #include "service/data/refusal.h"
@@ -107,7 +107,7 @@ Caller Gate::identify(const Request& request) const {
 Caller Gate::identify_token(std::string_view token) const {
   auto proof = credentials_->identify(token, now());
   if (!proof) throw refusal_of(proof.error());
-  if (GrantHub::is_deleted_user(*proof)) throw Refusal(Errc::denied, "this user was deleted");
+  if (GrantService::is_deleted_user(*proof)) throw Refusal(Errc::denied, "this user was deleted");
   const bool is_operator =
       credentials_->files()->policy().check(proof->name, false, members_keyspace).access == Access::carry;
   return {std::move(*proof), is_operator};

@@ -60,7 +60,7 @@ struct Call {
     return daemon.expiry && daemon.expiry->is_over(reader, key);
   }
   // Returns what judges the caller's writes in the request's keyspace, or null if no rule binds them.
-  std::shared_ptr<const rules::Judge> judge() const;
+  std::shared_ptr<const rules::WriteCheck> judge() const;
   // Returns the refusal for a keyspace that isn't here, with the reason if one is known.
   Refusal missing_keyspace(const std::string& name) const;
   // Returns a survey of the keyspaces that the caller may read; see Census::take().

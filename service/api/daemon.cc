@@ -143,7 +143,7 @@ Result<void> Daemon::use_roles() {
   return admission.use_roles(*std::move(in_use), options.dev && security.policy.empty());
 }
 
-std::shared_ptr<GrantHub> Daemon::grants() const {
+std::shared_ptr<GrantService> Daemon::grants() const {
   return node ? Entrance::of(*node).admission->credentials()->grants() : nullptr;
 }
 

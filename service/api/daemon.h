@@ -48,7 +48,7 @@ struct Daemon {
   // Lets the grants follow the roles in the rules, also if only the gate reads those.
   Result<void> use_roles();
   // Returns null unless this is a hub with grants.
-  std::shared_ptr<GrantHub> grants() const;
+  std::shared_ptr<GrantService> grants() const;
   void stop();
 
   const SharedReplica shared;  // Makes the daemon's watchers and completions run at once.

@@ -2,7 +2,7 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_replace.h>
 
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 #include "net/text/printable.h"
 #include "service/api/call.h"
 #include "service/attachments/file_report.h"

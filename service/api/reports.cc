@@ -4,7 +4,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 #include "net/keys.h"
 #include "service/access/file_findings.h"
 #include "service/access/login_findings.h"

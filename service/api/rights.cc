@@ -7,7 +7,7 @@
 #include "service/api/call.h"
 #include "service/api/writes.h"
 #include "service/data/sequence_actions.h"
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline::service {
 namespace {

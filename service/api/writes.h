@@ -39,7 +39,7 @@ class CheckedWrite {
 
   const Call& call_;
   Operations operations_;
-  std::shared_ptr<const rules::Judge> judge_ = call_.judge();
+  std::shared_ptr<const rules::WriteCheck> judge_ = call_.judge();
   std::optional<std::string> token_;
   std::optional<Quorum> quorum_;
   milliseconds timeout_;

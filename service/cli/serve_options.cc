@@ -14,7 +14,7 @@
 #include "service/cli/login_options.h"
 #include "service/data/duration.h"
 #include "service/http/server.h"
-#include "sync/parts/edit_desk.h"
+#include "sync/parts/judged_keyspaces.h"
 
 namespace syncline::service {
 namespace {

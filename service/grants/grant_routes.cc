@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 
 namespace syncline::service {
 namespace {
@@ -29,7 +29,7 @@ Result<GrantAnswer> ask_about_grants(const Call& call, const GrantRequest& reque
   if (!request.only_reads() && !call.caller.is_operator)
     throw Refusal(Errc::denied,
                   "a device changes grants as its user, so this request needs the local socket");
-  return GrantHost(Grants(daemon.replica, call.wait_of("timeout"))).ask(request);
+  return ReplicaGrants(Grants(daemon.replica, call.wait_of("timeout"))).ask(request);
 }
 
 Response grant_response(const Call& call, const GrantRequest& request) {

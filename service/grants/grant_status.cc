@@ -1,6 +1,6 @@
 #include "service/grants/grant_status.h"
 
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 
 namespace syncline::service {
 

@@ -5,7 +5,7 @@
 #include "crdt/document/pointer.h"
 #include "service/api/call.h"
 #include "store/reading/leaf_group.h"
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline::service {
 namespace {
@@ -87,12 +87,12 @@ class StoredCheck {
 
 }  // namespace
 
-std::shared_ptr<const rules::Judge> Call::judge() const {
+std::shared_ptr<const rules::WriteCheck> Call::judge() const {
   const WriteTerms& terms = caller.proof.rules.write_terms();
   if (!terms.file()) return nullptr;
   const std::string name = required("keyspace");
   return caller.may(Access::carry, name) ? nullptr
-                                         : rules::Judge::of(terms, name, daemon.replica.is_judged(name));
+                                         : rules::WriteCheck::of(terms, name, daemon.replica.is_judged(name));
 }
 
 Response get_may_write(Call& call) {

@@ -5,7 +5,7 @@
 #include "store/keyspaces/first_change.h"
 #include "store/keyspaces/former_data.h"
 #include "store/keyspaces/keyspace_admin.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
 
 namespace syncline {

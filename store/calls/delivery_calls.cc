@@ -6,7 +6,7 @@
 #include "fmt/core.h"
 #include "store/async/promise.h"
 #include "store/calls/replica_state.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 
 namespace syncline {
 namespace {
@@ -33,12 +33,12 @@ AwaitedState first_sync_of(KeyspaceSlot& slot, const Committer& committer) {
                    fmt::format("keyspace \"{}\" belongs to Syncline, and has no first sync", slot.name)};
     const ReadAccess view(access, slot.view);
     const KeyspaceState& keyspace = slot.keyspace(access);
-    DeliveryDesk& desk = access.engine().delivery_desk();
-    const Delivery now = desk.state_of(keyspace, access.now());
+    DeliveryTracker& tracker = access.engine().delivery_desk();
+    const Delivery now = tracker.state_of(keyspace, access.now());
     if (now.loaded) return std::nullopt;
     std::optional<Error> hopeless = committer.known_refusal();
     if (now.progress && now.progress->stage == PassProgress::Stage::paused) hopeless = now.progress->problem;
-    if (const auto obstacle = desk.obstacle_to_loading(keyspace))
+    if (const auto obstacle = tracker.obstacle_to_loading(keyspace))
       hopeless = loading_error(now.keyspace, *obstacle);
     if (hopeless) return hopeless;
     return Error{Errc::timeout,

@@ -8,7 +8,7 @@
 #include "store/edits/edit_reading.h"
 #include "store/edits/judge_access.h"
 #include "store/reading/leaf_group.h"
-#include "sync/parts/edit_desk.h"
+#include "sync/parts/judged_keyspaces.h"
 
 namespace syncline {
 namespace {

@@ -4,7 +4,7 @@
 #include "store/calls/replica_state.h"
 #include "store/keyspace.h"
 #include "store/keyspaces/former_data.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
 #include "sync/transaction/erasing.h"
 

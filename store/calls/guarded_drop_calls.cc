@@ -31,7 +31,7 @@ bool can_be_heir(Engine& engine, const LinkState& link, std::string_view name) {
 // One call of KeyspaceAdmin::drop_copies(). Use it under the replica's lock.
 class GuardedDrop {
  public:
-  GuardedDrop(Links& links, FileDesk& files, const std::array<std::uint8_t, 16>& node,
+  GuardedDrop(Links& links, FileConnector& files, const std::array<std::uint8_t, 16>& node,
               std::span<const std::string> names)
       : links_(links), node_(node), names_(names), heirs_(names.size()), questions_(links), files_(files) {}
 

@@ -12,7 +12,7 @@
 #include "store/replica.h"
 #include "store/system/machine.h"
 #include "sync/names/names.h"
-#include "sync/parts/edit_desk.h"
+#include "sync/parts/judged_keyspaces.h"
 
 namespace syncline {
 namespace {

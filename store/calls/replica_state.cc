@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "store/access/guarded.h"
-#include "sync/parts/edit_desk.h"
+#include "sync/parts/judged_keyspaces.h"
 
 namespace syncline {
 

@@ -14,7 +14,7 @@
 
 #include "store/access/replica_gate.h"
 #include "store/async/async_work.h"
-#include "store/attachments/file_desk.h"
+#include "store/attachments/file_connector.h"
 #include "store/chores/chores.h"
 #include "store/commit/agreements.h"
 #include "store/commit/committer.h"
@@ -68,7 +68,7 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   RightsGiver rights;
   Quorums quorums;
   Chores chores;
-  FileDesk files;
+  FileConnector files;
   Drops drops;
   SettingAside setting_aside;
   Evictions evictions{setting_aside, committer, keyspaces, links, log};

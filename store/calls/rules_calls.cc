@@ -4,7 +4,7 @@
 #include "store/calls/replica_state.h"
 #include "store/reading/members.h"
 #include "store/rules/rules_admin.h"
-#include "sync/parts/rules_desk.h"
+#include "sync/parts/known_rules.h"
 
 namespace syncline {
 namespace {
@@ -59,8 +59,8 @@ std::vector<RulesAdmin::OtherHub> RulesAdmin::differing_hubs() const {
   const auto access = lock.access();
   std::vector<OtherHub> differing;
   if (!access) return differing;
-  const rules::RulesDesk& desk = access->engine().rules_desk();
-  for (const rules::RulesDesk::Hub& hub : desk.hubs())
+  const rules::KnownRules& desk = access->engine().rules_desk();
+  for (const rules::KnownRules::Hub& hub : desk.hubs())
     if (hub.fingerprint != desk.fingerprint())
       differing.push_back({hub.address.empty() ? member_id_of(hub.node) : hub.address, hub.fingerprint != 0});
   return differing;

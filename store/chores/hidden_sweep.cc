@@ -8,8 +8,8 @@
 #include "crdt/hidden_leaves.h"
 #include "store/reader.h"
 #include "sync/names/names.h"
-#include "sync/parts/rules_desk.h"
-#include "sync/rules/judge.h"
+#include "sync/parts/known_rules.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline {
 namespace {
@@ -26,7 +26,7 @@ class HiddenSweep {
     KeyspaceState* const keyspace = access.engine().find_keyspace(name_);
     if (keyspace == nullptr) return {};
     auto hidden = find(access.engine(), *keyspace);
-    if (hidden) spare_forbidden(access.engine().rules_desk().judge_in(*keyspace), *hidden);
+    if (hidden) spare_forbidden(access.engine().rules_desk().check_for(*keyspace), *hidden);
     if (!hidden && hidden.error().code != Errc::damaged) return tl::unexpected(hidden.error());
     if (!hidden) {
       warn(hidden.error());
@@ -67,10 +67,10 @@ class HiddenSweep {
     return leaves;
   }
 
-  void spare_forbidden(const rules::Judge* judge, std::vector<std::string>& leaves) {
-    if (judge == nullptr) return;
+  void spare_forbidden(const rules::WriteCheck* write_check, std::vector<std::string>& leaves) {
+    if (write_check == nullptr) return;
     const std::size_t spared =
-        std::erase_if(leaves, [&](const std::string& leaf) { return !judge->may_remove_at(leaf); });
+        std::erase_if(leaves, [&](const std::string& leaf) { return !write_check->may_remove_at(leaf); });
     kept_ += spared;
     if (spared > 0) warn({Errc::denied, "the rules don't let this device remove them: purge a hub first"});
   }

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "store/commit/disk_flight.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
 
 namespace syncline {

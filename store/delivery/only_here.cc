@@ -8,7 +8,7 @@
 #include "store/json/json.h"
 #include "store/reader.h"
 #include "store/reading/leaf_group.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/edits/edit_record.h"
 
 namespace syncline {
@@ -70,9 +70,9 @@ Result<std::string> read_only_here(const WriteAccess& access, Committer& committ
                                    std::string_view name) {
   const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
   if (keyspace == nullptr || is_local_keyspace(name)) return tl::unexpected(no_keyspace_error(name));
-  const DeliveryDesk& desk = access.engine().delivery_desk();
-  const bool has_hub =
-      (desk.is_device(*keyspace) && desk.has_met_hub(*keyspace)) || access.engine().options().has_one_hub;
+  const DeliveryTracker& tracker = access.engine().delivery_desk();
+  const bool has_hub = (tracker.is_device(*keyspace) && tracker.has_met_hub(*keyspace)) ||
+                       access.engine().options().has_one_hub;
   if (!has_hub && !version_of_hub(links, name)) {
     return failure(
         Errc::no_peer,

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "store/delivery/only_here.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
 
 namespace syncline {
@@ -12,10 +12,10 @@ namespace syncline {
 Result<void> SettingAside::drop(WriteAccess access, std::string_view name) {
   if (is_local_keyspace(name)) return tl::unexpected(aside_error());
   const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
-  DeliveryDesk& desk = access.engine().delivery_desk();
+  DeliveryTracker& tracker = access.engine().delivery_desk();
   const bool has_work = keyspace != nullptr && has_delivery(name) && !is_agreed(name) &&
-                        (desk.is_device(*keyspace) || access.engine().options().has_one_hub) &&
-                        desk.state_of(*keyspace, access.now()).waiting > 0;
+                        (tracker.is_device(*keyspace) || access.engine().options().has_one_hub) &&
+                        tracker.state_of(*keyspace, access.now()).waiting > 0;
   if (keyspace == nullptr) return drops_.drop(std::move(access), std::array{std::string(name)}).stored;
   auto values = has_work ? read_waiting_work(access, committer_, links_, name) : std::string("{}");
   if (!values) return tl::unexpected(values.error());

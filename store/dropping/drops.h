@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
-#include "store/attachments/file_desk.h"
+#include "store/attachments/file_connector.h"
 #include "store/keyspaces/former_data.h"
 #include "store/quorum/quorums.h"
 #include "store/watch/notifier.h"
@@ -18,8 +18,8 @@ class Drops {
  public:
   using WhenGone = absl::FunctionRef<void(const WriteAccess&)>;
 
-  Drops(FileDesk& files, Committer& committer, SlotTable& keyspaces, Notifier& notifier, Quorums& quorums,
-        Agreements& agreements, Links& links, ReplicaLog& log)
+  Drops(FileConnector& files, Committer& committer, SlotTable& keyspaces, Notifier& notifier,
+        Quorums& quorums, Agreements& agreements, Links& links, ReplicaLog& log)
       : files_(files),
         committer_(committer),
         keyspaces_(keyspaces),
@@ -29,7 +29,7 @@ class Drops {
         links_(links),
         log_(log) {}
 
-  FileDesk& files() const { return files_; }
+  FileConnector& files() const { return files_; }
   // Begins the notes of a drop.
   Bequest bequest() const { return {committer_, keyspaces_, links_, log_}; }
   // Drops these keyspaces with one commit; see Replica::drop_keyspace(). Before it releases the lock, it
@@ -40,7 +40,7 @@ class Drops {
  private:
   Result<void> let_go_of(const WriteAccess& access, std::span<const std::string> names);
 
-  FileDesk& files_;
+  FileConnector& files_;
   Committer& committer_;
   SlotTable& keyspaces_;
   Notifier& notifier_;

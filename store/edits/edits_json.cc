@@ -4,7 +4,7 @@
 
 #include "crdt/document/json_scalars.h"
 #include "crdt/sequence/utf8.h"
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "store/delivery/only_here.h"
 #include "store/grants/told_store.h"
-#include "sync/delivery/delivery_desk.h"
-#include "sync/parts/grant_desk.h"
+#include "sync/delivery/delivery_tracker.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline {
 
@@ -26,7 +26,7 @@ void Evictions::save(const WriteAccess& access) {
 void Evictions::tend(ReplicaLock& lock) {
   constexpr std::chrono::seconds pause(5);  // Each try reads the whole keyspace.
   if (!lock.is_open()) return;
-  GrantDesk& desk = lock.open_access().engine().grants();
+  KnownGrants& desk = lock.open_access().engine().grants();
   if (desk.duties().empty()) return;
   const std::chrono::milliseconds now = lock.open_access().now().monotonic;
   const bool is_retry = failed_ && failed_->revision == desk.revision();

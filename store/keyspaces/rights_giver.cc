@@ -4,8 +4,8 @@
 
 #include "crdt/asking.h"
 #include "store/access/guarded.h"
-#include "sync/parts/rules_desk.h"
-#include "sync/rules/judge.h"
+#include "sync/parts/known_rules.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline {
 
@@ -16,8 +16,8 @@ bool RightsGiver::answer(const WriteAccess& access, const Asked& asked) {
   // A replica that never wrote here has nothing to give.
   if (keyspace == nullptr || !object || !access.engine().own_actor(*keyspace) || committer_.refusal(access))
     return false;
-  const rules::Judge* const judge = access.engine().rules_desk().judge_in(*keyspace);
-  if (judge != nullptr && !judge->may_write_at(asked.leaf)) return false;
+  const rules::WriteCheck* const write_check = access.engine().rules_desk().check_for(*keyspace);
+  if (write_check != nullptr && !write_check->may_write_at(asked.leaf)) return false;
   Transaction transaction = access.engine().begin(*keyspace, access.now());
   transaction.make_no_edit_record();
   const auto rule = [&](std::int64_t lacking, std::int64_t held) {

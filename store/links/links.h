@@ -33,7 +33,7 @@ struct LinkState {
   bool holds_proposal = false;       // The transport hasn't fetched all frames since Links::propose().
   std::uint64_t question_taken = 0;  // The number of the peer's last question that DeviceWaits knows.
 
-  // What the FileDesk has told its exchange about this link.
+  // What the FileConnector has told its exchange about this link.
   struct Files {
     FileLinkId id = 0;
     std::uint32_t shared = 0;

@@ -5,7 +5,7 @@
 
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
-#include "sync/parts/grant_desk.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline {
 namespace {

@@ -8,8 +8,8 @@
 #include "crdt/document/garbage.h"
 #include "crdt/reading.h"
 #include "store/reading/past.h"
-#include "sync/parts/rules_desk.h"
-#include "sync/rules/judge.h"
+#include "sync/parts/known_rules.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline {
 namespace {
@@ -86,12 +86,12 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
   std::string next;
   std::vector<std::string> of_documents;
   std::vector<std::string> floors;
-  const rules::Judge* const judge = engine.rules_desk().judge_in(keyspace);
+  const rules::WriteCheck* const write_check = engine.rules_desk().check_for(keyspace);
   Past reader(engine, keyspace);
   reader.scan_from({}, from_, [&](std::string_view leaf, std::span<const LiveDotView> live) {
     if (seen == leaves_max) next = leaf;
     if (seen++ == leaves_max) return false;
-    if (judge != nullptr && !judge->may_remove_at(leaf)) return true;
+    if (write_check != nullptr && !write_check->may_remove_at(leaf)) return true;
     if (is_collectable(leaf, live, stable_, collects)) due.leaves.emplace_back(leaf);
     if (own && is_floor_of(*own, leaf)) floors.emplace_back(leaf);
     const auto is_ours = [&](const LiveDotView& each) { return collects(each.dot); };

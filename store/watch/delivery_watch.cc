@@ -3,7 +3,7 @@
 #include <tuple>
 #include <utility>
 
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 
 namespace syncline {
 namespace {
@@ -21,10 +21,11 @@ auto essence_of(const Delivery& delivery) {
 void DeliveryWatch::add(const WriteAccess& access, std::shared_ptr<Watcher> watcher) {
   if (hearers_.empty()) {
     static_cast<void>(committer_.need_logs(access));  // Without the logs, counts are too small, but not 0.
-    DeliveryDesk& desk = access.engine().delivery_desk();
-    desk.collect_news(true);
+    DeliveryTracker& tracker = access.engine().delivery_desk();
+    tracker.collect_news(true);
     for (const std::string& name : access.engine().keyspace_names())
-      if (has_delivery(name)) last_[name] = desk.state_of(*access.engine().find_keyspace(name), access.now());
+      if (has_delivery(name))
+        last_[name] = tracker.state_of(*access.engine().find_keyspace(name), access.now());
   }
   hearers_.push_back({std::move(watcher), {}});
 }
@@ -38,14 +39,14 @@ void DeliveryWatch::remove(ReplicaLock& lock, const std::shared_ptr<Watcher>& wa
 }
 
 void DeliveryWatch::find_changes(const WriteAccess& access) {
-  DeliveryDesk& desk = access.engine().delivery_desk();
-  for (const std::string& name : desk.take_news()) {
+  DeliveryTracker& tracker = access.engine().delivery_desk();
+  for (const std::string& name : tracker.take_news()) {
     const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
     if (keyspace == nullptr) {
       last_.erase(name);
       continue;
     }
-    const Delivery delivery = desk.state_of(*keyspace, access.now());
+    const Delivery delivery = tracker.state_of(*keyspace, access.now());
     const auto [last, is_new] = last_.try_emplace(name);
     if (!is_new && essence_of(last->second) == essence_of(delivery)) continue;
     last->second = delivery;

@@ -10,7 +10,7 @@
 
 #include "store/access/replica_gate.h"
 #include "store/callbacks/watch_queue.h"
-#include "sync/parts/grant_desk.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline {
 

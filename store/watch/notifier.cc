@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "store/watch/typed_changes.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
 

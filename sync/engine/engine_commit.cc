@@ -174,7 +174,8 @@ bool stands_alone(const OpenKeyspace& keyspace, const TransactionScratch& scratc
                      [&](const IndexedRange& range) { return range.actor == keyspace.self(); });
 }
 
-Result<void> check_access(const OpenKeyspace& keyspace, const EngineOptions& options, const EditDesk& edits) {
+Result<void> check_access(const OpenKeyspace& keyspace, const EngineOptions& options,
+                          const JudgedKeyspaces& edits) {
   if (is_agreed(keyspace.name()))
     return failure(
         Errc::invalid_argument,
@@ -247,10 +248,10 @@ Result<void> Engine::check_limits(bool is_writer) const {
   // The check of documents expects the rows of their registers at the end.
   std::size_t documents = rows.size();
   while (scratch.record_begin != 0 && rows[documents - 1].leaf.starts_with(edit_prefix)) --documents;
-  for (const rules::Judge* const judge : {scratch.judge, write_rules.judge_in(keyspace)}) {
-    if (judge == nullptr) continue;
-    auto breach = judge->check(rows.first(documents), &outcome);
-    if (!breach && documents < rows.size()) breach = judge->check(rows.subspan(documents));
+  for (const rules::WriteCheck* const write_check : {scratch.write_check, write_rules.check_for(keyspace)}) {
+    if (write_check == nullptr) continue;
+    auto breach = write_check->check(rows.first(documents), &outcome);
+    if (!breach && documents < rows.size()) breach = write_check->check(rows.subspan(documents));
     if (scratch.error) return false;  // A document couldn't be read.
     if (!breach) continue;
     ++reports.metrics().updates_forbidden;
@@ -276,7 +277,7 @@ Result<void> Engine::check_limits(bool is_writer) const {
   const bool is_one_row =
       only != nullptr && is_plain(keyspace, impl_->scratch, impl_->options) &&
       make_only_row(impl_->scratch, keyspace, *only, row) && is_small(row, impl_->options) &&
-      (!impl_->is_judged(keyspace) || impl_->obeys_rules(keyspace, transaction, {&row, 1}));
+      (!impl_->has_rules(keyspace) || impl_->obeys_rules(keyspace, transaction, {&row, 1}));
   Result<Version> committed =
       is_one_row ? commit_row(transaction, row, only->known) : commit_rows(transaction);
   transaction.end();
@@ -314,7 +315,7 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
   const std::uint32_t self = is_own ? keyspace.self() : keyspace.actors().intern(open.self_);
   const IndexedDot first{self, keyspace.version()[self] + 1};
   const bool has_runs = make_rows(scratch, keyspace, first);
-  if (impl_->is_judged(keyspace) && !impl_->obeys_rules(keyspace, open, scratch.rows))
+  if (impl_->has_rules(keyspace) && !impl_->obeys_rules(keyspace, open, scratch.rows))
     return tl::unexpected(*scratch.error);
   if (!scratch.rows.empty()) {
     // In an agreed keyspace, there is one actor, and its changes follow each other.
@@ -343,9 +344,9 @@ Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
                                keyspace.name()));
   // Apps seed at every start, whoever their user is.
   if (access(keyspace) == Access::read && impl_->grants.entry(keyspace.name())) return Version();
-  if (const rules::Judge* const judge = impl_->write_rules.judge_in(keyspace)) {
+  if (const rules::WriteCheck* const write_check = impl_->write_rules.check_for(keyspace)) {
     const Result<bool> may_seed =
-        access(keyspace) < Access::write ? false : rules::judge_seed(*judge, seed.rows());
+        access(keyspace) < Access::write ? false : rules::may_seed_under(*write_check, seed.rows());
     if (!may_seed) return tl::unexpected(may_seed.error());
     if (!*may_seed) return Version();
   }

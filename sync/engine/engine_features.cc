@@ -9,12 +9,12 @@ namespace syncline {
 
 EngineParts& EngineParts::of(Engine& engine) { return *engine.impl_; }
 Beacons& Engine::beacons() { return impl_->beacons; }
-DeliveryDesk& Engine::delivery_desk() { return impl_->delivery; }
-EditDesk& Engine::edit_desk() { return impl_->edits; }
+DeliveryTracker& Engine::delivery_desk() { return impl_->delivery; }
+JudgedKeyspaces& Engine::edit_desk() { return impl_->edits; }
 bool Engine::records_edits(std::string_view keyspace) const { return impl_->edits.covers(keyspace); }
-GrantDesk& Engine::grants() { return impl_->grants; }
+KnownGrants& Engine::grants() { return impl_->grants; }
 ToldFacts& Engine::told() { return impl_->told; }
-rules::RulesDesk& Engine::rules_desk() { return impl_->write_rules; }
+rules::KnownRules& Engine::rules_desk() { return impl_->write_rules; }
 
 // ---- own work and fronts ----
 

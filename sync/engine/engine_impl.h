@@ -42,8 +42,8 @@ struct Engine::Impl : EngineParts {
   void fail_commit(const Error& error);
 
   // Returns whether write rules bind the open transaction: those of this replica, or of a caller.
-  bool is_judged(const OpenKeyspace& keyspace) {
-    return write_rules.judge_in(keyspace) != nullptr || scratch.judge != nullptr;
+  bool has_rules(const OpenKeyspace& keyspace) {
+    return write_rules.check_for(keyspace) != nullptr || scratch.write_check != nullptr;
   }
   // Returns false if these rules forbid a row. The transaction then has the error.
   bool obeys_rules(const OpenKeyspace& keyspace, const Transaction& open, std::span<const RowView> rows);

@@ -51,9 +51,9 @@ struct OpenKeyspace final : KeyspaceState {
   std::chrono::milliseconds log_needed_until{0};  // For a long pass to a peer; see cut_stable().
 
  private:
-  friend class rules::RulesDesk;
+  friend class rules::KnownRules;
   // What the rules of this revision demand here.
-  mutable std::shared_ptr<const rules::Judge> judge_;
+  mutable std::shared_ptr<const rules::WriteCheck> write_check_;
   mutable std::uint64_t rules_revision_ = 0;
 };
 

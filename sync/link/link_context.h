@@ -55,7 +55,7 @@ struct LinkContext {
 
   // What most parts need of the engine. A part gets anything else from its constructor.
   const KeyspaceTable& keyspaces;
-  const EditDesk& edits;
+  const JudgedKeyspaces& edits;
   EngineReports& reports;
   Admission& admission;
 

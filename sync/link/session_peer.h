@@ -17,7 +17,7 @@
 #include "sync/access_rules.h"
 #include "sync/link/feature_list.h"
 #include "sync/names/keyspace_prefixes.h"
-#include "sync/parts/edit_desk.h"
+#include "sync/parts/judged_keyspaces.h"
 #include "wire/message.h"
 
 namespace syncline {

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "sync/beacons/beacons.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/delivery/turned_away.h"
 #include "sync/own/relayed_requests.h"
-#include "sync/parts/grant_desk.h"
 #include "sync/parts/intake.h"
+#include "sync/parts/known_grants.h"
 #include "sync/parts/listed_members.h"
 
 namespace syncline {
@@ -31,12 +31,12 @@ struct EngineParts {
   Doubts doubts;
   Admission admission{options, keyspaces, reports};
   Beacons beacons{keyspaces, work.changes, ids};
-  DeliveryDesk delivery{keyspaces, work.changes, names, options.stores_pending};
+  DeliveryTracker delivery{keyspaces, work.changes, names, options.stores_pending};
   TurnedAway turned_away;
   ToldFacts told;
-  GrantDesk grants{told};
-  EditDesk edits{told};
-  rules::RulesDesk write_rules{told, names, edits};
+  KnownGrants grants{told};
+  JudgedKeyspaces edits{told};
+  rules::KnownRules write_rules{told, names, edits};
   Lending lending{clock, ids, names, reports};
   OwnActors own{options, clock, ids, names, keyspaces, reports, sessions, sent_rounds, lending};
   Intake intake{options, clock, work.passes, reports, admission, own, edits, write_rules};

@@ -188,7 +188,7 @@ Result<void> Intake::write_again(OpenKeyspace& keyspace, std::vector<OnlyHere> d
 }
 
 Result<void> Intake::write_own(OpenKeyspace& keyspace, std::vector<RowView>& rows, Time now) {
-  rules::skip_forbidden_keys(write_rules_.judge_in(keyspace), rows);
+  rules::skip_forbidden_keys(write_rules_.check_for(keyspace), rows);
   if (rows.empty()) return {};
   const std::uint32_t self = own_.writer(keyspace);
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();

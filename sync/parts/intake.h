@@ -2,8 +2,8 @@
 #pragma once
 
 #include "sync/parts/admission.h"
+#include "sync/parts/known_rules.h"
 #include "sync/parts/own_actors.h"
-#include "sync/parts/rules_desk.h"
 #include "sync/pass/merging.h"
 
 namespace syncline {
@@ -11,7 +11,8 @@ namespace syncline {
 class Intake {
  public:
   Intake(const EngineOptions& options, Hlc& clock, PassRoom& room, EngineReports& reports,
-         const Admission& admission, OwnActors& own, const EditDesk& edits, rules::RulesDesk& write_rules)
+         const Admission& admission, OwnActors& own, const JudgedKeyspaces& edits,
+         rules::KnownRules& write_rules)
       : options_(options),
         clock_(clock),
         room_(room),
@@ -62,8 +63,8 @@ class Intake {
   EngineReports& reports_;
   const Admission& admission_;
   OwnActors& own_;
-  const EditDesk& edits_;
-  rules::RulesDesk& write_rules_;
+  const JudgedKeyspaces& edits_;
+  rules::KnownRules& write_rules_;
 };
 
 }  // namespace syncline

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "sync/delivery.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/delivery/turned_away.h"
 #include "sync/roles/linked_keyspace.h"
 #include "sync/roles/own_work_gate.h"
@@ -21,7 +21,7 @@ namespace syncline {
 class DeliveryCheck {
  public:
   DeliveryCheck(LinkedKeyspace& keyspace, const PeerKnowledge& peer, const OwnWorkGate& gate,
-                const Pusher& pusher, DeliveryDesk& delivery, TurnedAway& turned_away)
+                const Pusher& pusher, DeliveryTracker& delivery, TurnedAway& turned_away)
       : link_(keyspace.link),
         delivery_(delivery),
         turned_away_(turned_away),
@@ -59,7 +59,7 @@ class DeliveryCheck {
   bool lacks(const Dot& dot) const;
 
   LinkContext& link_;
-  DeliveryDesk& delivery_;
+  DeliveryTracker& delivery_;
   TurnedAway& turned_away_;
   LinkedKeyspace& keyspace_;
   const PeerKnowledge& peer_;

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/names/expiry_marks.h"
 #include "sync/names/names.h"
 
@@ -105,7 +105,7 @@ bool answer_own_pass(const LinkedKeyspace& keyspace, const PeerKnowledge& peer, 
   return answer == LinkObstacles::OwnPass::yes;
 }
 
-Result<OwnChunk> judge_own_chunk(const LinkedKeyspace& keyspace, const StagedPass& pass,
+Result<OwnChunk> check_own_chunk(const LinkedKeyspace& keyspace, const StagedPass& pass,
                                  const StagedChunk& chunk, Time now) {
   DeviceSurplus surplus(keyspace);
   for (std::uint32_t number = 0; number < pass.actors.size(); ++number)

@@ -25,7 +25,7 @@ enum class OwnChunk : std::uint8_t {
 };
 
 // Judges a chunk before it joins the pass. Fails if the keyspace's leaves can't be read.
-Result<OwnChunk> judge_own_chunk(const LinkedKeyspace& keyspace, const StagedPass& pass,
+Result<OwnChunk> check_own_chunk(const LinkedKeyspace& keyspace, const StagedPass& pass,
                                  const StagedChunk& chunk, Time now);
 
 }  // namespace syncline

@@ -268,7 +268,7 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
     return {};
   }
   if (!keyspace_.takes_passes()) {
-    const Result<OwnChunk> verdict = judge_own_chunk(keyspace_, current, staged, now);
+    const Result<OwnChunk> verdict = check_own_chunk(keyspace_, current, staged, now);
     if (verdict != OwnChunk::fits) ask_again(PassSlot::Chunks::drop, now.monotonic);
     if (!verdict) return tl::unexpected(verdict.error());
     if (*verdict == OwnChunk::forged)
@@ -293,14 +293,14 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
 // Returns whether write rules let the chunk join the pass.
 Result<bool> PassReceiver::check_rules(const StagedChunk& staged, bool is_closing) {
   StagedPass& current = pass();
-  if (keyspace_.takes_passes() || !keyspace_.border.judge()) {
+  if (keyspace_.takes_passes() || !keyspace_.border.write_check()) {
     current.check.reset();
     return true;
   }
   if (current.chunks.empty()) current.check = std::make_shared<rules::PassCheck>();
   if (!current.check) return false;  // The earlier chunks may be unchecked.
   const auto breach =
-      current.check->add(keyspace_.border.judge(), keyspace_.state, current, staged, is_closing);
+      current.check->add(keyspace_.border.write_check(), keyspace_.state, current, staged, is_closing);
   if (!breach) return tl::unexpected(breach.error());
   if (!*breach) return true;
   // The sender may have replaced a long value between two chunks. The next pass has it whole then.

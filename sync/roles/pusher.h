@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/roles/linked_keyspace.h"
 #include "sync/roles/own_work_gate.h"
 #include "sync/roles/peer_knowledge.h"
@@ -30,7 +30,7 @@ class Pusher {
 
   // Log entries before `cursor` need no push.
   Pusher(LinkedKeyspace& keyspace, PeerKnowledge& peer, StatusSender& status, const OwnWorkGate& gate,
-         std::uint64_t cursor, DeliveryDesk& delivery)
+         std::uint64_t cursor, DeliveryTracker& delivery)
       : link_(keyspace.link),
         delivery_(delivery),
         keyspace_(keyspace),
@@ -81,7 +81,7 @@ class Pusher {
   void report_refusal(std::uint64_t place, Obstacle obstacle);
 
   LinkContext& link_;
-  DeliveryDesk& delivery_;
+  DeliveryTracker& delivery_;
   LinkedKeyspace& keyspace_;
   PeerKnowledge& peer_;
   StatusSender& status_;

@@ -4,23 +4,23 @@
 
 #include "crdt/leaf_key.h"
 #include "sync/link/link_context.h"
-#include "sync/link/rules_talk.h"
-#include "sync/rules/judge.h"
+#include "sync/link/rules_exchange.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline::rules {
 
-const std::shared_ptr<const Judge>& RulesBorder::judge() const {
-  if (std::exchange(is_bound_, true)) return judge_;
+const std::shared_ptr<const WriteCheck>& RulesBorder::write_check() const {
+  if (std::exchange(is_bound_, true)) return write_check_;
   const bool takes_edits = link_.edits.covers(keyspace_.name());
-  judge_ = Judge::of(link_.peer.rules().write_terms(), keyspace_.name(), takes_edits);
-  if (!judge_ && takes_edits) judge_ = Judge::of_edits_alone();
-  return judge_;
+  write_check_ = WriteCheck::of(link_.peer.rules().write_terms(), keyspace_.name(), takes_edits);
+  if (!write_check_ && takes_edits) write_check_ = WriteCheck::of_edits_alone();
+  return write_check_;
 }
 
 // A second value under the key of a record would make the judge reject the first.
 std::optional<Breach> RulesBorder::check_records_are_new(const ChangeView& change) const {
   for (const RowView& row : change.rows) {
-    if (!judge_->is_edit_record_at(row.leaf)) continue;
+    if (!write_check_->is_edit_record_at(row.leaf)) continue;
     const auto found = keyspace_.leaves().find(row.leaf);
     if (!found || !*found) continue;  // If the leaf can't be read, the engine fails on it, too.
     bool is_foreign = false;
@@ -34,10 +34,10 @@ std::optional<Breach> RulesBorder::check_records_are_new(const ChangeView& chang
 
 bool RulesBorder::admits(const ChangeView& change) {
   // The engine applies no known dot again, and a change is judged only once.
-  if (!judge() || change.first <= keyspace_.version()[change.actor]) return true;
+  if (!write_check() || change.first <= keyspace_.version()[change.actor]) return true;
   // Later changes would fill the buffer for early ones, and stay there after the device has started over.
   if (is_shut() && !is_due(keyspace_, change)) return false;
-  std::optional<Breach> breach = judge_->check(change.rows);
+  std::optional<Breach> breach = write_check_->check(change.rows);
   if (!breach) breach = check_records_are_new(change);
   if (!breach) return true;
   const bool is_known = change.actor < keyspace_.actors().size();
@@ -51,7 +51,7 @@ void RulesBorder::refuse(const Dot& last, const std::string& sentence) {
   refused_ = last;
   ++link_.reports.metrics().changes_forbidden;
   link_.obstacles.set_rule(keyspace_.name(), sentence);
-  RulesTalk::send_breach(link_, keyspace_.name(), sentence);
+  RulesExchange::send_breach(link_, keyspace_.name(), sentence);
 }
 
 bool RulesBorder::is_shut() const {

@@ -20,7 +20,7 @@ struct LinkContext;
 
 namespace rules {
 
-class Judge;
+class WriteCheck;
 struct Breach;
 
 class RulesBorder {
@@ -29,7 +29,7 @@ class RulesBorder {
       : link_(link), keyspace_(keyspace), is_bound_(access == Access::carry) {}
 
   // Returns null if no rule binds the peer here.
-  const std::shared_ptr<const Judge>& judge() const;
+  const std::shared_ptr<const WriteCheck>& write_check() const;
   // Returns whether a pushed change may go to the engine. It has the keyspace's indices, and the link's
   // translator has its strangers.
   bool admits(const ChangeView& change);
@@ -44,7 +44,7 @@ class RulesBorder {
   LinkContext& link_;
   const KeyspaceState& keyspace_;
   // Most keyspaces that wake up only send, so the judge is made on demand.
-  mutable std::shared_ptr<const Judge> judge_;
+  mutable std::shared_ptr<const WriteCheck> write_check_;
   mutable bool is_bound_;
   std::optional<Dot> refused_;
 };

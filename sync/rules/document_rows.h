@@ -11,14 +11,14 @@
 #include <string>
 #include <string_view>
 
-#include "sync/rules/judge.h"
 #include "sync/rules/leaf_place.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline::rules {
 
 class DocumentRows {
  public:
-  // `outcome` may be null; see Judge::check().
+  // `outcome` may be null; see WriteCheck::check().
   DocumentRows(std::span<const RowView> change, Outcome* outcome) : change_(change), outcome_(outcome) {}
 
   // Checks adjacent rows of the change, whose first `key_size` bytes name one key. Skips rows of other types.

@@ -5,8 +5,8 @@
 #include "crdt/document/layout.h"
 #include "crdt/document/pieces.h"
 #include "sync/edits/edit_record.h"
-#include "sync/rules/judge.h"
 #include "sync/rules/leaf_place.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline::rules {
 namespace {
@@ -58,8 +58,8 @@ std::optional<Misfit> misfit_of_members(const Schema& schema, const document::Js
 
 }  // namespace
 
-std::optional<Breach> Judge::check_reserved(std::string_view key, std::span<const RowView> of_key,
-                                            std::size_t path_size) const {
+std::optional<Breach> WriteCheck::check_reserved(std::string_view key, std::span<const RowView> of_key,
+                                                 std::size_t path_size) const {
   if (key.starts_with(rejection_prefix)) {
     if (std::ranges::none_of(of_key, &RowView::has_payload)) return std::nullopt;
     return breach_of_reserved(key, "is a rejection, which only the judge may write");
@@ -75,7 +75,7 @@ std::optional<Breach> Judge::check_reserved(std::string_view key, std::span<cons
   return std::nullopt;
 }
 
-std::optional<Breach> Judge::check_edited(const EditRow& row) const {
+std::optional<Breach> WriteCheck::check_edited(const EditRow& row) const {
   if (row.key.starts_with(edit_prefix)) return breach_of_edit_record(row.key);
   const Matches matches = match(row.key);
   if (!row.after)

@@ -48,21 +48,22 @@ bool TransactionOutcome::lacks_member(std::string_view leaf) {
   return reached.rest.empty() && reached.spot.form() == document::Form::absent;
 }
 
-Result<bool> judge_seed(const Judge& judge, std::span<const RowView> rows) {
-  if (!std::ranges::all_of(rows, [&](const RowView& row) { return judge.may_write_at(row.leaf); }))
+Result<bool> may_seed_under(const WriteCheck& write_check, std::span<const RowView> rows) {
+  if (!std::ranges::all_of(rows, [&](const RowView& row) { return write_check.may_write_at(row.leaf); }))
     return false;
   SeedOutcome outcome;
-  if (auto breach = judge.check(rows, &outcome)) return failure(Errc::denied, std::move(breach->sentence));
+  if (auto breach = write_check.check(rows, &outcome))
+    return failure(Errc::denied, std::move(breach->sentence));
   return true;
 }
 
-void skip_forbidden_keys(const Judge* judge, std::vector<RowView>& rows) {
-  if (judge == nullptr) return;
+void skip_forbidden_keys(const WriteCheck* write_check, std::vector<RowView>& rows) {
+  if (write_check == nullptr) return;
   std::vector<RowView> allowed;
   for (auto begin = rows.begin(), end = begin; begin != rows.end(); begin = end) {
     const std::string_view path = begin->leaf.substr(0, key_path_size(begin->leaf));
     while (end != rows.end() && end->leaf.starts_with(path)) ++end;
-    if (!judge->check({begin, end})) allowed.insert(allowed.end(), begin, end);
+    if (!write_check->check({begin, end})) allowed.insert(allowed.end(), begin, end);
   }
   rows = std::move(allowed);
 }

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "crdt/document/leaves.h"
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 #include "sync/transaction.h"
 
 namespace syncline::rules {
@@ -27,10 +27,10 @@ class TransactionOutcome final : public Outcome {
 
 // Returns whether the writer's role may write all keys of a seed. Fails with `denied` if it may, but a value
 // doesn't fit.
-Result<bool> judge_seed(const Judge& judge, std::span<const RowView> rows);
+Result<bool> may_seed_under(const WriteCheck& write_check, std::span<const RowView> rows);
 
 // Takes the keys with a forbidden row out of a change that the library makes by itself. `rows` are sorted.
-// Does nothing if `judge` is null.
-void skip_forbidden_keys(const Judge* judge, std::vector<RowView>& rows);
+// Does nothing if `write_check` is null.
+void skip_forbidden_keys(const WriteCheck* write_check, std::vector<RowView>& rows);
 
 }  // namespace syncline::rules

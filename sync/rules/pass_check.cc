@@ -14,15 +14,15 @@ std::optional<Breach> breach_in_pass(std::string_view leaf, const char* why) {
 
 }  // namespace
 
-Result<std::optional<Breach>> PassCheck::add(std::shared_ptr<const Judge> judge,
+Result<std::optional<Breach>> PassCheck::add(std::shared_ptr<const WriteCheck> write_check,
                                              const KeyspaceState& keyspace, const StagedPass& pass,
                                              const StagedChunk& chunk, bool is_closing) {
-  judge_ = std::move(judge);  // A pass may continue on a link with other rules.
+  write_check_ = std::move(write_check);  // A pass may continue on a link with other rules.
   for (const auto& [leaf, value] : chunk.leaves) {
     const std::string_view path = std::string_view(leaf).substr(0, key_path_size(leaf));
     const bool continues = !held_.empty() && held_.back().leaf.starts_with(path) &&
-                           held_.back().leaf < leaf && judge_->checks_whole_key_at(leaf);
-    if (auto breach = continues ? std::nullopt : judge_held()) return breach;
+                           held_.back().leaf < leaf && write_check_->checks_whole_key_at(leaf);
+    if (auto breach = continues ? std::nullopt : check_held()) return breach;
     const Result<bool> is_sound = hold_new(keyspace, pass, leaf, value);
     if (!is_sound) return tl::unexpected(is_sound.error());
     if (!*is_sound)
@@ -30,7 +30,7 @@ Result<std::optional<Breach>> PassCheck::add(std::shared_ptr<const Judge> judge,
     if (held_bytes_ > held_bytes_max)
       return breach_in_pass(leaf, " has more than 256 MiB of changes, which the hub can't judge at once");
   }
-  return is_closing ? judge_held() : std::nullopt;
+  return is_closing ? check_held() : std::nullopt;
 }
 
 // Holds the dots that the merge would add. Returns false if the pass gives a live dot another payload.
@@ -68,7 +68,7 @@ void PassCheck::hold(const std::string& leaf, const IndexedLive& run) {
   held_bytes_ += sizeof(NewRun) + leaf.size() + run.payload.bytes.size();
 }
 
-std::optional<Breach> PassCheck::judge_held() {
+std::optional<Breach> PassCheck::check_held() {
   std::vector<RowView> rows;
   IndexedDot next;
   for (const NewRun& run : held_) {
@@ -77,18 +77,18 @@ std::optional<Breach> PassCheck::judge_held() {
     rows.push_back({run.leaf, {}, true, run.stamp, run.payload, run.dots.count});
     next = {run.dots.actor, run.dots.end()};
   }
-  std::optional<Breach> breach = judge_->check(rows);
+  std::optional<Breach> breach = write_check_->check(rows);
   held_.clear();
   held_bytes_ = 0;
   return breach;
 }
 
 Result<void> PassCheck::check_changed(std::string_view leaf, bool is_new) const {
-  if (judge_->is_edit_record_at(leaf))
+  if (write_check_->is_edit_record_at(leaf))
     return is_new ? Result<void>()
                   : failure(Errc::denied, breach_of_edit_record(path_names(leaf).key).sentence);
-  if (judge_->may_remove_at(leaf)) return {};
-  return failure(Errc::denied, judge_->refusal_of(path_names(leaf).key, true));
+  if (write_check_->may_remove_at(leaf)) return {};
+  return failure(Errc::denied, write_check_->refusal_of(path_names(leaf).key, true));
 }
 
 }  // namespace syncline::rules

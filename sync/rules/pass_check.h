@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline::rules {
@@ -24,8 +24,9 @@ class PassCheck {
   static constexpr std::size_t held_bytes_max = std::size_t{256} << 20;
 
   // Judges a chunk before it joins the pass. Fails if the keyspace's leaves can't be read.
-  Result<std::optional<Breach>> add(std::shared_ptr<const Judge> judge, const KeyspaceState& keyspace,
-                                    const StagedPass& pass, const StagedChunk& chunk, bool is_closing);
+  Result<std::optional<Breach>> add(std::shared_ptr<const WriteCheck> write_check,
+                                    const KeyspaceState& keyspace, const StagedPass& pass,
+                                    const StagedChunk& chunk, bool is_closing);
   // Fails with `denied` if the sender may change nothing at this leaf. `is_new` says that it was empty.
   Result<void> check_changed(std::string_view leaf, bool is_new) const;
 
@@ -40,9 +41,9 @@ class PassCheck {
   Result<bool> hold_new(const KeyspaceState& keyspace, const StagedPass& pass, const std::string& leaf,
                         std::string_view value);
   void hold(const std::string& leaf, const IndexedLive& run);
-  std::optional<Breach> judge_held();
+  std::optional<Breach> check_held();
 
-  std::shared_ptr<const Judge> judge_;
+  std::shared_ptr<const WriteCheck> write_check_;
   std::vector<NewRun> held_;  // Of one key, which may continue in the next chunk.
   std::size_t held_bytes_ = 0;
 };

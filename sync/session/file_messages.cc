@@ -1,7 +1,7 @@
 // What a FileExchange needs of a session.
 #include <utility>
 
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {

@@ -22,16 +22,16 @@
 #include <vector>
 
 #include "sync/link/link_context.h"
-#include "sync/parts/grant_desk.h"
-#include "sync/session/grant_talk.h"
+#include "sync/parts/known_grants.h"
+#include "sync/session/grant_exchange.h"
 #include "sync/session/shared_keyspaces.h"
 
 namespace syncline {
 
 class KeyspaceAnnouncer {
  public:
-  KeyspaceAnnouncer(LinkContext& link, SharedKeyspaces& shared, GrantTalk& grants, Engine& engine,
-                    GrantDesk& known_grants)
+  KeyspaceAnnouncer(LinkContext& link, SharedKeyspaces& shared, GrantExchange& grants, Engine& engine,
+                    KnownGrants& known_grants)
       : link_(link), engine_(engine), known_grants_(known_grants), shared_(shared), grants_(grants) {}
 
   // ---- our list ----
@@ -82,9 +82,9 @@ class KeyspaceAnnouncer {
 
   LinkContext& link_;
   Engine& engine_;
-  GrantDesk& known_grants_;
+  KnownGrants& known_grants_;
   SharedKeyspaces& shared_;
-  GrantTalk& grants_;
+  GrantExchange& grants_;
 
   std::size_t keyspaces_seen_ = 0;      // How many of the engine's keyspaces were announced or skipped.
   std::set<std::string> skipped_;       // Keyspaces among those that need another look.

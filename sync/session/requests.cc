@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {
@@ -50,9 +50,9 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) 
       link.is_inner() ? keyspace.writers.lent().of_slot(*link.options.front) : nullptr;
   const bool is_own =
       lent != nullptr ? keyspace.actors()[lent->actor] == ask.asker : link.peer.rules().covers(ask.asker);
-  const auto& judge = each.keyspace().border.judge();
-  const bool may_ask =
-      each.keyspace().terms.peer >= Access::write && is_own && (!judge || judge->may_write_at(ask.leaf));
+  const auto& write_check = each.keyspace().border.write_check();
+  const bool may_ask = each.keyspace().terms.peer >= Access::write && is_own &&
+                       (!write_check || write_check->may_write_at(ask.leaf));
   const Asked asked{keyspace.name(), ask.asker, ask.leaf, ask.bytes};
   const bool taken = may_ask && link.requests.admit(now.monotonic) && !link.admission.is_read_only() &&
                      link.reports.events().add(asked);

@@ -4,10 +4,10 @@
 //     KeyspaceAnnouncer   which keyspaces both ends serve
 //     SharedKeyspaces     which keyspaces need attention; ticks
 //       KeyspaceSession   one busy keyspace, with a part for each role
-//     BeaconTalk          presence
-//     RefusalTalk         work that the hub doesn't take
-//     GrantTalk           roles, and requests to change them
-//     RulesTalk           write rules
+//     BeaconExchange          presence
+//     RefusalExchange         work that the hub doesn't take
+//     GrantExchange           roles, and requests to change them
+//     RulesExchange           write rules
 //
 // All of them work with one LinkContext, and write to its Outbox. None calls the session.
 //
@@ -19,13 +19,13 @@
 #include <string_view>
 
 #include "sync/link/link_context.h"
-#include "sync/link/rules_talk.h"
+#include "sync/link/rules_exchange.h"
 #include "sync/parts/engine_parts.h"
 #include "sync/session.h"
-#include "sync/session/beacon_talk.h"
-#include "sync/session/grant_talk.h"
+#include "sync/session/beacon_exchange.h"
+#include "sync/session/grant_exchange.h"
 #include "sync/session/keyspace_announcer.h"
-#include "sync/session/refusal_talk.h"
+#include "sync/session/refusal_exchange.h"
 #include "sync/session/shared_keyspaces.h"
 
 namespace syncline {
@@ -103,12 +103,12 @@ struct Session::Impl final : KeyspaceUser {
   EngineParts& parts = EngineParts::of(engine);
   LinkContext link;
   Decoder decoder;
-  GrantTalk grants{link, engine, parts.grants, parts.own};
+  GrantExchange grants{link, engine, parts.grants, parts.own};
   SharedKeyspaces shared{link, parts};
   KeyspaceAnnouncer announcer{link, shared, grants, engine, parts.grants};
-  BeaconTalk beacons{link, shared, parts.beacons};
-  RefusalTalk refusals{link, shared, announcer, parts.delivery, parts.turned_away, parts.work.changes};
-  rules::RulesTalk write_rules{link, parts.write_rules, parts.grants};
+  BeaconExchange beacons{link, shared, parts.beacons};
+  RefusalExchange refusals{link, shared, announcer, parts.delivery, parts.turned_away, parts.work.changes};
+  rules::RulesExchange write_rules{link, parts.write_rules, parts.grants};
   std::unique_ptr<FileMessage> file_message;  // Waits for take_file_message().
   RelayedRequests::Cursor relayed = parts.relayed.end();
   OpenSessions::Entry in_engine = parts.sessions.add(*this);  // Its entry in the engine's sessions.

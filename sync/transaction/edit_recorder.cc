@@ -15,8 +15,8 @@
 #include "fmt/core.h"
 #include "sync/edits/edit_record.h"
 #include "sync/names/expiry_marks.h"
-#include "sync/rules/judge.h"
 #include "sync/rules/leaf_place.h"
+#include "sync/rules/write_check.h"
 #include "sync/state/live_views.h"
 #include "sync/transaction/transaction_scratch.h"
 

@@ -36,7 +36,7 @@ std::size_t Erasing::write(Transaction& transaction) {
 }
 
 bool Erasing::remove_needless(Transaction& transaction, const std::string& leaf) {
-  const WorkOfOthers::Verdict verdict = others_.judge(transaction, leaf);
+  const WorkOfOthers::Verdict verdict = others_.write_check(transaction, leaf);
   if (verdict.needless.empty()) return false;
   const auto slot = transaction.open(leaf);
   if (!verdict.keeps_some) return transaction.remove(slot);

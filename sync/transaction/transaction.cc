@@ -9,7 +9,7 @@
 #include "crdt/operation.h"
 #include "crdt/set_logic.h"
 #include "sync/engine.h"
-#include "sync/parts/edit_desk.h"
+#include "sync/parts/judged_keyspaces.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/live_views.h"
@@ -197,7 +197,7 @@ std::string_view Transaction::keep(std::string_view bytes) { return scratch_->ar
 
 bool Transaction::failed() const { return scratch_->error.has_value(); }
 const std::optional<Error>& Transaction::error() const { return scratch_->error; }
-void Transaction::submit_to(const rules::Judge& judge) { scratch_->judge = &judge; }
+void Transaction::submit_to(const rules::WriteCheck& write_check) { scratch_->write_check = &write_check; }
 void Transaction::make_no_edit_record() { scratch_->is_unrecorded = true; }
 
 void Transaction::fail(Error error) {
@@ -472,7 +472,7 @@ std::string Transaction::step_back(std::string_view end, std::size_t count) cons
   return std::string(scratch_->empty_ranges.begin_of(leaf).value_or(leaf));
 }
 
-bool Transaction::is_judged() const { return scratch_->edit_desk->covers(keyspace_name()); }
+bool Transaction::is_judged() const { return scratch_->judged->covers(keyspace_name()); }
 
 bool only_removes(const Transaction& transaction) {
   using Write = TransactionScratch::Write;

@@ -24,7 +24,7 @@
 
 namespace syncline {
 
-class EditDesk;
+class JudgedKeyspaces;
 
 // An operation of a transaction that writes. Operations are sorted by their leaves.
 struct OrderedOp {
@@ -61,16 +61,16 @@ struct TransactionScratch {
   EmptyRanges empty_ranges;
   VacantRange vacant;
   std::optional<Error> error;
-  std::optional<ReadSet> reads;           // What was read without open(), if that is recorded.
-  std::optional<ActorPrefix> removes_of;  // Set by Transaction::remove_only_of().
-  const rules::Judge* judge = nullptr;    // Set by Transaction::submit_to().
+  std::optional<ReadSet> reads;                    // What was read without open(), if that is recorded.
+  std::optional<ActorPrefix> removes_of;           // Set by Transaction::remove_only_of().
+  const rules::WriteCheck* write_check = nullptr;  // Set by Transaction::submit_to().
   std::string key_buffer;
-  std::chrono::milliseconds drift_max{0};  // The engine sets it once.
-  LeafLimits leaf_limits;                  // The engine sets them once.
-  const EditDesk* edit_desk = nullptr;     // The engine sets it once.
-  std::uint64_t growth = 0;                // The sum of Transaction::note_growth().
-  std::uint32_t record_begin = 0;          // The first of `ops` that writes the edit record, or 0.
-  bool is_unrecorded = false;              // Set by Transaction::make_no_edit_record().
+  std::chrono::milliseconds drift_max{0};   // The engine sets it once.
+  LeafLimits leaf_limits;                   // The engine sets them once.
+  const JudgedKeyspaces* judged = nullptr;  // The engine sets it once.
+  std::uint64_t growth = 0;                 // The sum of Transaction::note_growth().
+  std::uint32_t record_begin = 0;           // The first of `ops` that writes the edit record, or 0.
+  bool is_unrecorded = false;               // Set by Transaction::make_no_edit_record().
   bool open = false;
   bool has_looked = false;  // It has read or removed something; see Transaction::depends_on_state().
 
@@ -96,7 +96,7 @@ struct TransactionScratch {
     error.reset();
     reads.reset();
     removes_of.reset();
-    judge = nullptr;
+    write_check = nullptr;
     growth = 0;
     record_begin = 0;
     open = has_looked = is_unrecorded = false;

@@ -33,7 +33,7 @@ std::string leaves_of_element(std::string_view list, const sequence::ElementDot&
 
 }  // namespace
 
-WorkOfOthers::Verdict WorkOfOthers::judge(Transaction& transaction, const std::string& leaf) {
+WorkOfOthers::Verdict WorkOfOthers::write_check(Transaction& transaction, const std::string& leaf) {
   while (!lists_.empty() && prefix_end(lists_.begin()->first) <= leaf) lists_.erase(lists_.begin());
   Verdict verdict;
   for (const OwnedDot& each : dots_at(transaction, leaf)) {

@@ -32,7 +32,7 @@ class SYNCLINE_EXPORT WorkOfOthers {
   explicit WorkOfOthers(const ActorPrefix& writers) : writers_(writers) {}
 
   // Call it for leaves in their order. Reads the leaves below, but uses no index.
-  Verdict judge(Transaction& transaction, const std::string& leaf);
+  Verdict write_check(Transaction& transaction, const std::string& leaf);
 
  private:
   struct OwnedDot {

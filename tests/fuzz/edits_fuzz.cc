@@ -8,14 +8,14 @@
 #include "crdt/document/json_scalars.h"
 #include "crdt/leaf_key.h"
 #include "sync/edits/edit_record.h"
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 #include "tests/fuzz/target.h"
 
 namespace syncline::fuzz {
 namespace {
 
 bool hub_takes_edit(const std::string& json) {
-  static const auto judge = rules::Judge::of(
+  static const auto judge = rules::WriteCheck::of(
       WriteTerms(RulesFile::parse(R"({"shop":{"keys":{"old/*":{"remove":["*"]},"row/*":{"write":["*"],
         "schema":{"properties":{"n":{"type":"number"}}}}}}})")
                      .value(),

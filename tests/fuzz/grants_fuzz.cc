@@ -6,7 +6,7 @@
 
 #include "store/grants/grant_request.h"
 #include "sync/grants/grant_bytes.h"
-#include "sync/parts/grant_desk.h"
+#include "sync/parts/known_grants.h"
 #include "sync/session.h"
 #include "tests/fuzz/target.h"
 

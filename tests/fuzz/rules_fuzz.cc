@@ -7,7 +7,7 @@
 
 #include "store/expiry/expiry_rules.h"
 #include "store/store.h"
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 #include "sync/seed.h"
 #include "tests/fuzz/target.h"
 
@@ -29,7 +29,7 @@ void compare_terms(std::string_view json, std::string_view key) {
   const std::string leaf = leaf_key(key, Type::document, "");
   const RowView row{leaf, {}, true, 0, R"({"l":[1,[2.5e1]],"t":"é"})"};
   const auto verdict = [&](const WriteTerms& terms) {
-    const auto judge = rules::Judge::of(terms, "edge");
+    const auto judge = rules::WriteCheck::of(terms, "edge");
     return judge ? judge->check({&row, 1}).value_or(rules::Breach()).sentence : "free";
   };
   EXPECT_EQ(verdict(of_hub), verdict(*of_device));
@@ -92,7 +92,7 @@ void write_fuzzed_row(Transaction& change, const RowView& row) {
 bool judge_fuzzed_rows(std::string_view input) {
   static const auto file =
       RulesFile::parse(std::string(R"({"edge":{)").append(fuzzed_section).append("}}")).value();
-  const auto judge = rules::Judge::of(WriteTerms(file, "ada"), "edge");
+  const auto judge = rules::WriteCheck::of(WriteTerms(file, "ada"), "edge");
   const std::vector<RowView> rows = fuzzed_rows(input);
   if (const auto breach = judge->check(rows)) {
     EXPECT_EQ(sequence::measure(breach->sentence).utf8, breach->sentence.size());

@@ -3,7 +3,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "store/grants/grant_host.h"
+#include "store/grants/replica_grants.h"
 #include "store/journal.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
@@ -173,9 +173,9 @@ TEST_F(Eviction, AJournalKeepsTheEntryButNotTheData) {
 
 TEST_F(Eviction, AFactOfAnySizeSurvivesARestart) {
   for (const std::string& fact : {std::string(100'000, 'a') + 'z', std::string("b"), std::string()}) {
-    must(GrantHost(Grants(*device)).store_fact("fact", fact));
+    must(ReplicaGrants(Grants(*device)).store_fact("fact", fact));
     start_device();
-    EXPECT_EQ(GrantHost(Grants(*device)).fact("fact"), fact);
+    EXPECT_EQ(ReplicaGrants(Grants(*device)).fact("fact"), fact);
   }
 }
 

@@ -292,9 +292,9 @@ class Checker {
   }
 
   void check_store_tokens(std::string_view line) {
-    static const Words handles = {"store/replica_handle.h",    "store/watch/companion.h",
-                                  "store/watch/stale_keys.h",  "store/attachments/file_host.h",
-                                  "store/grants/grant_host.h", "store/rules/rules_admin.h"};
+    static const Words handles = {"store/replica_handle.h",        "store/watch/companion.h",
+                                  "store/watch/stale_keys.h",      "store/attachments/file_host.h",
+                                  "store/grants/replica_grants.h", "store/rules/rules_admin.h"};
     static const Words whole = {"ReplicaState&", "ReplicaState*", "CallTurn&", "CallTurn*"};
     static const Words of_commit = {"CommitQueue", "CommitSchedule", "DiskFlight", "RecordWriter"};
     static const Words of_gate = {"unique_ptr<Engine>", "shared_ptr<Engine>", "show_persisted"};

@@ -21,7 +21,7 @@ Result<void> FileWorkers::load() {
   if (!records) report(records.error());  // The data must stay usable without its files.
   {
     auto lock = gate_.lock();
-    desk_.open(lock.open_access(), records ? std::move(*records) : std::vector<FileRecord>());
+    connector_.open(lock.open_access(), records ? std::move(*records) : std::vector<FileRecord>());
   }
   if (const Result<void> surveyed = survey(false); !surveyed) report(surveyed.error());
   return with([this](FileExchange&, const WriteAccess& access) {
@@ -34,12 +34,12 @@ Result<void> FileWorkers::load() {
 
 bool FileWorkers::is_in_use() {
   const auto lock = gate_.lock();
-  return desk_.exchange() != nullptr;
+  return connector_.exchange() != nullptr;
 }
 
 std::vector<FileId> FileWorkers::stored_files() {
   const auto lock = gate_.lock();
-  return desk_.exchange() != nullptr ? desk_.exchange()->stored() : std::vector<FileId>();
+  return connector_.exchange() != nullptr ? connector_.exchange()->stored() : std::vector<FileId>();
 }
 
 // Adds the files that have no record, and checks those whose record the listing contradicts.
@@ -64,7 +64,7 @@ Result<void> FileWorkers::survey(bool asks_storage) {
     if (strays_.empty()) return Result<void>();
     for (const std::string& name : access.engine().keyspace_names()) handle_followed(access, name);
     for (const std::string& name : files.keyspaces()) handle_followed(access, name);
-    for (const FileId& file : desk_.set_aside(access).value_or(std::vector<FileId>()))
+    for (const FileId& file : connector_.set_aside(access).value_or(std::vector<FileId>()))
       handle_followed(access, file.keyspace);
     return Result<void>();
   });
@@ -75,7 +75,7 @@ void FileWorkers::handle_followed(const WriteAccess& access, const std::string& 
   const FileId first{keyspace_folder(keyspace)};
   for (auto each = strays_.lower_bound(first); each != strays_.end() && each->keyspace == first.keyspace;
        each = strays_.erase(each))
-    desk_.exchange()->handle_found({keyspace, each->hash, each->size}, access.now());
+    connector_.exchange()->handle_found({keyspace, each->hash, each->size}, access.now());
 }
 
 // Returns whether it has succeeded.
@@ -134,15 +134,15 @@ Result<std::uint64_t> FileWorkers::collect(FileExchange::Garbage garbage) {
   std::uint64_t before = 0;
   Result<void> done = with([&](FileExchange& files, const WriteAccess&) {
     keyspaces = files.keyspaces();
-    before = desk_.collected();
+    before = connector_.collected();
     return Result<void>();
   });
   for (const std::string& keyspace : keyspaces) {
     for (bool has_begun = false, has_more = true; done && has_more; has_begun = true) {
       done = perform(nullptr, FileJob::Kind::remove,
                      [&](FileExchange&, const WriteAccess& access) -> Result<void> {
-                       if (!has_begun) desk_.begin_collecting(keyspace);
-                       const Result<bool> stepped = desk_.collect(access, keyspace, garbage);
+                       if (!has_begun) connector_.begin_collecting(keyspace);
+                       const Result<bool> stepped = connector_.collect(access, keyspace, garbage);
                        if (!stepped) return tl::unexpected(stepped.error());
                        has_more = *stepped;
                        return {};
@@ -156,7 +156,7 @@ Result<std::uint64_t> FileWorkers::collect(FileExchange::Garbage garbage) {
   if (done) done = save_records();
   if (!done) return tl::unexpected(done.error());
   const auto lock = gate_.lock();
-  return desk_.collected() - before;
+  return connector_.collected() - before;
 }
 
 Result<void> FileWorkers::purge(Purged& purged) {

@@ -16,12 +16,12 @@ constexpr std::chrono::milliseconds file_clerk_rest_max = std::chrono::minutes(1
 }  // namespace
 
 FileWorkers::FileWorkers(FileOptions options, bool may_be_temporary, bool host_runs,
-                         const std::shared_ptr<Turns>& turns, FileDesk& desk, Notifier& notifier,
+                         const std::shared_ptr<Turns>& turns, FileConnector& connector, Notifier& notifier,
                          ReplicaLog& log)
     : host_runs_(host_runs),
       turns_(turns),
       gate_(turns->gate()),
-      desk_(desk),
+      connector_(connector),
       log_(log),
       folder_(std::move(options), may_be_temporary),
       watch_(notifier) {}
@@ -31,8 +31,8 @@ Result<void> FileWorkers::with(Change change) {
   Turn turn(turns_.lock());
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());
-  Result<void> changed = change(desk_.open(*access), *access);
-  desk_.tend(*access);
+  Result<void> changed = change(connector_.open(*access), *access);
+  connector_.tend(*access);
   return turn.finish(std::move(changed));
 }
 
@@ -57,7 +57,7 @@ Result<void> FileWorkers::perform(const FileId* file, std::optional<FileJob::Kin
 }
 
 void FileWorkers::handle_work(const WriteAccess& access) {
-  FileExchange& files = *desk_.exchange();
+  FileExchange& files = *connector_.exchange();
   while (std::optional<FileJob> job = files.poll_job()) jobs_.add(std::move(*job));
   watch_.notify(files.take_changed());
   if (files.has_records() && save_at_ == Timekeeper::never)
@@ -117,11 +117,11 @@ bool FileWorkers::do_job(const FileJobQueue::Share& share) {
                {{"keyspace", job->file.keyspace}, {"file", storage_name(job->file)}});
       result = tl::unexpected(file_error(FileObstacle::wrong_hash));
     }
-    desk_.exchange()->handle_result(std::move(answer), turn.open_access().now());
+    connector_.exchange()->handle_result(std::move(answer), turn.open_access().now());
   }
   jobs_.end(*job, result ? nullptr : &result.error());
   job_ended_.notify_all();
-  if (turn.is_open()) desk_.tend(turn.open_access());
+  if (turn.is_open()) connector_.tend(turn.open_access());
   return turn.finish(true);
 }
 
@@ -138,7 +138,9 @@ void FileWorkers::work() {
 
 // ---- chores ----
 
-FileWorkers::Millis FileWorkers::chores_due() const { return std::min({desk_.due(), save_at_, sweep_at_}); }
+FileWorkers::Millis FileWorkers::chores_due() const {
+  return std::min({connector_.due(), save_at_, sweep_at_});
+}
 
 FileWorkers::Millis FileWorkers::due() const {
   return jobs_.can_begin({}) ? Millis(0) : std::min(chores_due(), survey_at_);
@@ -147,7 +149,7 @@ FileWorkers::Millis FileWorkers::due() const {
 void FileWorkers::do_chores() {
   bool saves = false, sweeps = false;
   static_cast<void>(with([&](FileExchange&, const WriteAccess& access) {
-    desk_.run(access);
+    connector_.run(access);
     const Millis now = access.now().monotonic;
     saves = save_at_ <= now;
     sweeps = sweep_at_ <= now;
@@ -177,7 +179,7 @@ void FileWorkers::run() {
   bool surveys = false;
   {
     auto lock = gate_.lock();
-    if (desk_.exchange() == nullptr) return;
+    if (connector_.exchange() == nullptr) return;
     surveys = survey_at_ <= lock.open_access().now().monotonic;
   }
   if (surveys) survey_storage();
@@ -191,7 +193,7 @@ Result<void> FileWorkers::save_records() {
     const std::lock_guard saving(ledger_mutex_);
     {
       const auto lock = gate_.lock();
-      FileExchange* const files = desk_.exchange();
+      FileExchange* const files = connector_.exchange();
       std::vector<FileRecord> records =
           files != nullptr ? files->take_records() : std::exchange(last_records_, {});
       if (!folder_.is_temporary()) ledger_.add(std::move(records));
@@ -227,7 +229,7 @@ void FileWorkers::report(const Error& error, bool is_of_read) {
 // ---- the end ----
 
 void FileWorkers::close() {
-  if (FileExchange* const files = desk_.exchange()) last_records_ = files->take_records();
+  if (FileExchange* const files = connector_.exchange()) last_records_ = files->take_records();
   for (ReplicaSignal* const signal : {&worker_signal_, &clerk_signal_, &job_ended_, &closed_})
     signal->notify_all();
 }

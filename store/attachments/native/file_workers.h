@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "store/attachments/file_desk.h"
+#include "store/attachments/file_connector.h"
 #include "store/attachments/native/file_folder.h"
 #include "store/attachments/native/file_ledger.h"
 #include "store/attachments/native/file_watch.h"
@@ -32,20 +32,20 @@ class FileWorkers final : public FileDriver {
   static constexpr std::size_t workers_max = 4;
 
   FileWorkers(FileOptions options, bool may_be_temporary, bool host_runs, const std::shared_ptr<Turns>& turns,
-              FileDesk& desk, Notifier& notifier, ReplicaLog& log);
+              FileConnector& connector, Notifier& notifier, ReplicaLog& log);
 
   // The replica must have no FileHost.
-  static FileWorkers& of(const FileDesk& desk) {
-    SYNCLINE_ASSERT(desk.driver() != nullptr);
-    return static_cast<FileWorkers&>(*desk.driver());
+  static FileWorkers& of(const FileConnector& connector) {
+    SYNCLINE_ASSERT(connector.driver() != nullptr);
+    return static_cast<FileWorkers&>(*connector.driver());
   }
 
   // ---- without the replica's lock ----
-  // Opens the desk if there is a folder or a storage already.
+  // Opens the connector if there is a folder or a storage already.
   Result<void> load();
   FileFolder& folder() { return folder_; }
   Result<void> check_folder() const override { return folder_.check_root(); }
-  // Opens the desk, and calls `change` under the lock. Also fails with `closed`, and inside an update.
+  // Opens the connector, and calls `change` under the lock. Also fails with `closed`, and inside an update.
   Result<void> with(Change change);
   // Like with(), and waits for all jobs so far of `file`, or of all files. Fails if one of this kind does,
   // or finds its file damaged.
@@ -96,7 +96,7 @@ class FileWorkers final : public FileDriver {
   const bool host_runs_;
   const std::weak_ptr<Turns> turns_;  // They own this object.
   ReplicaGate& gate_;
-  FileDesk& desk_;
+  FileConnector& connector_;
   ReplicaLog& log_;
   FileFolder folder_;
 

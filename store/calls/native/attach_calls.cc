@@ -9,7 +9,7 @@
 #include "store/calls/replica_state.h"
 #include "store/system/files.h"
 #include "store/system/write_back.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 
 namespace syncline {
 namespace {

@@ -8,7 +8,7 @@
 #include "store/attachments/native/file_workers.h"
 #include "store/attachments/reference_search.h"
 #include "store/calls/replica_state.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 
 namespace syncline {
 namespace {
@@ -27,9 +27,9 @@ Result<void> check_file_keyspace(const WriteAccess& access, const FileId& file) 
   return failure(Errc::closed, fmt::format("the keyspace \"{}\" isn't open: open it first", file.keyspace));
 }
 
-AwaitedState download_of(const FileId& file, FileDesk& desk) {
-  const auto why_not = [file, &desk](const WriteAccess& access) -> std::optional<Error> {
-    const AttachmentStatus now = desk.exchange()->status(file);
+AwaitedState download_of(const FileId& file, FileConnector& connector) {
+  const auto why_not = [file, &connector](const WriteAccess& access) -> std::optional<Error> {
+    const AttachmentStatus now = connector.exchange()->status(file);
     if (now.is_readable) return std::nullopt;
     if (const auto open = check_file_keyspace(access, file); !open) return open.error();
     if (now.state == AttachmentState::elsewhere)
@@ -39,10 +39,10 @@ AwaitedState download_of(const FileId& file, FileDesk& desk) {
   return {nullptr, AwaitedState::Trigger::peers, why_not};
 }
 
-AwaitedState uploads_of(KeyspaceSlot& slot, FileDesk& desk) {
-  const auto why_not = [&slot, &desk](const WriteAccess&) -> std::optional<Error> {
-    if (desk.exchange() == nullptr) return std::nullopt;
-    const std::optional<AttachmentStatus> worst = desk.exchange()->worst_unsent(slot.name);
+AwaitedState uploads_of(KeyspaceSlot& slot, FileConnector& connector) {
+  const auto why_not = [&slot, &connector](const WriteAccess&) -> std::optional<Error> {
+    if (connector.exchange() == nullptr) return std::nullopt;
+    const std::optional<AttachmentStatus> worst = connector.exchange()->worst_unsent(slot.name);
     return worst ? std::optional(file_wait_error(*worst)) : std::nullopt;
   };
   return {&slot, AwaitedState::Trigger::peers, why_not};

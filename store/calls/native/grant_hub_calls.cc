@@ -4,24 +4,24 @@
 #include <utility>
 
 #include "store/calls/replica_state.h"
-#include "store/grants/grant_host.h"
+#include "store/grants/replica_grants.h"
 
 namespace syncline {
 
-void GrantHost::serve(std::shared_ptr<const GrantSource> source,
-                      std::weak_ptr<GrantAuthority> authority) const {
+void ReplicaGrants::serve(std::shared_ptr<const GrantSource> source,
+                          std::weak_ptr<GrantAuthority> authority) const {
   auto lock = state_->gate.lock();
   if (const auto access = lock.access()) access->engine().grants().use(std::move(source));
   state_->grant_authority = std::move(authority);
 }
 
-std::shared_ptr<GrantCall> GrantHost::take_call() const {
+std::shared_ptr<GrantCall> ReplicaGrants::take_call() const {
   auto lock = state_->gate.lock();
   const auto access = lock.access();
   return access ? access->engine().grants().take_call() : nullptr;
 }
 
-void GrantHost::answer(GrantCall& call, std::string bytes) const {
+void ReplicaGrants::answer(GrantCall& call, std::string bytes) const {
   {
     const auto lock = state_->gate.lock();
     call.answer = std::move(bytes);
@@ -29,19 +29,19 @@ void GrantHost::answer(GrantCall& call, std::string bytes) const {
   wake_links();
 }
 
-void GrantHost::wake_links() const {
+void ReplicaGrants::wake_links() const {
   auto lock = state_->gate.lock();
   state_->links.wake_later();
   state_->notifier.wake_links(lock);
 }
 
-bool GrantHost::has_link_to_hub() const {
+bool ReplicaGrants::has_link_to_hub() const {
   const auto lock = state_->gate.lock();
   return std::ranges::any_of(state_->links.all(),
                              [](const auto& link) { return link->session && link->session->is_to_hub(); });
 }
 
-Result<bool> GrantHost::drop_if_deleted(const std::string& keyspace) const {
+Result<bool> ReplicaGrants::drop_if_deleted(const std::string& keyspace) const {
   const auto is_due = [&](Engine& engine) {
     return engine.find_keyspace(keyspace) != nullptr && engine.grants().refusal(engine, keyspace);
   };
@@ -55,13 +55,13 @@ Result<bool> GrantHost::drop_if_deleted(const std::string& keyspace) const {
   return turn.finish(Result<bool>(true));
 }
 
-std::string GrantHost::fact(std::string_view key) const {
+std::string ReplicaGrants::fact(std::string_view key) const {
   auto lock = state_->gate.lock();
   const auto access = lock.access();
   return access ? std::string(access->engine().told().find(key)) : std::string();
 }
 
-Result<void> GrantHost::store_fact(std::string_view key, std::string_view bytes) const {
+Result<void> ReplicaGrants::store_fact(std::string_view key, std::string_view bytes) const {
   CallTurn turn(state_);
   auto access = turn.access();
   if (!access) return turn.fail(access.error());
@@ -71,7 +71,7 @@ Result<void> GrantHost::store_fact(std::string_view key, std::string_view bytes)
   return turn.finish(turn->committer.commit(std::move(*access), Need::durable).stored);
 }
 
-Result<void> GrantHost::vote_as(std::string_view keyspace, const ActorId& voter) const {
+Result<void> ReplicaGrants::vote_as(std::string_view keyspace, const ActorId& voter) const {
   CallTurn turn(state_);
   auto access = turn.access();
   if (!access) return turn.fail(access.error());

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "store/calls/replica_state.h"
-#include "store/grants/grant_host.h"
+#include "store/grants/replica_grants.h"
 #include "store/system/machine.h"
 #include "sync/grants/grant_bytes.h"
 
@@ -27,7 +27,7 @@ Result<Part> part_of_answer(const Result<GrantAnswer>& answer, Part GrantAnswer:
 
 }  // namespace
 
-Result<GrantAnswer> GrantHost::ask(GrantRequest request) const {
+Result<GrantAnswer> ReplicaGrants::ask(GrantRequest request) const {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (std::max({request.keyspace.size(), request.user.size(), request.role.size(), request.code.size()}) >
       grant_text_bytes_max)
@@ -47,14 +47,14 @@ Result<GrantAnswer> GrantHost::ask(GrantRequest request) const {
   return ask_hub(request);
 }
 
-Result<GrantAnswer> GrantHost::ask_hub(const GrantRequest& request) const {
+Result<GrantAnswer> ReplicaGrants::ask_hub(const GrantRequest& request) const {
   const auto deadline =
       std::chrono::steady_clock::now() + std::min<std::chrono::milliseconds>(timeout_, Grants::ttl_max);
   auto lock = state_->gate.lock();
   if (!lock.is_open()) return tl::unexpected(closed_error());
   // The call ends under the lock, so no link sends it after this function has given up.
   const auto call = std::make_shared<GrantCall>(GrantCall{.request = request_bytes(request)});
-  GrantDesk& desk = lock.open_access().engine().grants();
+  KnownGrants& desk = lock.open_access().engine().grants();
   desk.add_call(call);
   state_->links.wake_later();
   state_->notifier.wake_links(lock);
@@ -83,22 +83,24 @@ Result<GrantAnswer> GrantHost::ask_hub(const GrantRequest& request) const {
 }
 
 Result<void> Grants::set(std::string_view keyspace, std::string_view user, std::string_view role) const {
-  return without_answer(GrantHost(*this).ask(grant_request(GrantRequest::Kind::set, keyspace, user, role)));
+  return without_answer(
+      ReplicaGrants(*this).ask(grant_request(GrantRequest::Kind::set, keyspace, user, role)));
 }
 
 Result<void> Grants::remove(std::string_view keyspace, std::string_view user) const {
-  return without_answer(GrantHost(*this).ask(grant_request(GrantRequest::Kind::remove, keyspace, user)));
+  return without_answer(ReplicaGrants(*this).ask(grant_request(GrantRequest::Kind::remove, keyspace, user)));
 }
 
 Result<Invitation> Grants::invite(std::string_view keyspace, std::string_view role,
                                   std::chrono::milliseconds ttl) const {
   GrantRequest request = grant_request(GrantRequest::Kind::invite, keyspace, {}, role);
   request.ttl = ttl;
-  return part_of_answer(GrantHost(*this).ask(std::move(request)), &GrantAnswer::invitation);
+  return part_of_answer(ReplicaGrants(*this).ask(std::move(request)), &GrantAnswer::invitation);
 }
 
 Result<Grant> Grants::accept(std::string_view code) const {
-  const auto answer = GrantHost(*this).ask({.kind = GrantRequest::Kind::accept, .code = std::string(code)});
+  const auto answer =
+      ReplicaGrants(*this).ask({.kind = GrantRequest::Kind::accept, .code = std::string(code)});
   if (!answer) return tl::unexpected(answer.error());
   return answer->grants.front();
 }
@@ -110,21 +112,22 @@ Result<std::vector<Grantee>> Grants::of(std::string_view keyspace) const {
 }
 
 Result<std::vector<Grantee>> Grants::writers(std::string_view keyspace) const {
-  return part_of_answer(GrantHost(*this).ask(grant_request(GrantRequest::Kind::members, keyspace)),
+  return part_of_answer(ReplicaGrants(*this).ask(grant_request(GrantRequest::Kind::members, keyspace)),
                         &GrantAnswer::members);
 }
 
 Result<void> Grants::delete_keyspace(std::string_view keyspace) const {
-  return without_answer(GrantHost(*this).ask(grant_request(GrantRequest::Kind::delete_keyspace, keyspace)));
+  return without_answer(
+      ReplicaGrants(*this).ask(grant_request(GrantRequest::Kind::delete_keyspace, keyspace)));
 }
 
 Result<UserDeletion> Grants::delete_user(std::string_view user) const {
-  return part_of_answer(GrantHost(*this).ask(grant_request(GrantRequest::Kind::delete_user, {}, user)),
+  return part_of_answer(ReplicaGrants(*this).ask(grant_request(GrantRequest::Kind::delete_user, {}, user)),
                         &GrantAnswer::deletion);
 }
 
 Result<UserDeletion> Grants::preview_delete_user(std::string_view user) const {
-  return part_of_answer(GrantHost(*this).ask(grant_request(GrantRequest::Kind::preview_user, {}, user)),
+  return part_of_answer(ReplicaGrants(*this).ask(grant_request(GrantRequest::Kind::preview_user, {}, user)),
                         &GrantAnswer::deletion);
 }
 

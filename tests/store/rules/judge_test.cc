@@ -77,7 +77,7 @@ class OwnVerdict : public testing::Test {
   OwnVerdict() { EXPECT_EQ(put("", R"({"title":"Tea"})"), ""); }
 
   std::string write(absl::FunctionRef<void(Update&)> edit) {
-    const auto judge = rules::Judge::of(terms, "shop");
+    const auto judge = rules::WriteCheck::of(terms, "shop");
     return denial_in(shop.update([&](Update& tx) {
       tx.leaves().submit_to(*judge);
       edit(tx);
@@ -198,7 +198,7 @@ TEST_F(OwnVerdict, IsThatOfTheWholeDocumentAfterRandomEdits) {
                           R"([{"what":2},{"what":{}}])",
                           R"([{"what":2},{"x":1}])",
                           R"({"title":"b","tags":["c"],"route":[[3]],"tasks":[{"what":1},{"what":2}]})"};
-  const auto judge = rules::Judge::of(terms, "shop");
+  const auto judge = rules::WriteCheck::of(terms, "shop");
   const auto& keys = terms.file()->sections().front().keys;
   const auto rule =
       std::ranges::find_if(keys, [](const KeyRule& each) { return each.keys.text() == "issue/*"; });

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 #include "tests/store/delivery_fixture.h"
 
 namespace syncline {

@@ -1,10 +1,10 @@
-#include "sync/link/rules_talk.h"
+#include "sync/link/rules_exchange.h"
 
 #include <utility>
 
 #include "sync/grants/peer_roles.h"
 #include "sync/link/link_context.h"
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 
 namespace syncline::rules {
 namespace {
@@ -24,7 +24,7 @@ bool is_believed_hub(const LinkContext& link) {
 }
 
 // A hub may lag behind the grants, while the device has the newest entry that any hub has sent.
-std::string with_newest_roles(std::string_view json, const GrantDesk& grants) {
+std::string with_newest_roles(std::string_view json, const KnownGrants& grants) {
   if (grants.user().empty()) return std::string(json);
   auto terms = WriteTerms::from_json(json);
   if (!terms || terms->spelled_user() != spelled_id(grants.user())) return std::string(json);
@@ -35,16 +35,16 @@ std::string with_newest_roles(std::string_view json, const GrantDesk& grants) {
 
 }  // namespace
 
-RulesTalk::~RulesTalk() {
+RulesExchange::~RulesExchange() {
   if (hub_) write_rules_.remove_hub(*hub_);
 }
 
-RulesDesk::Hub& RulesTalk::hub() {
+KnownRules::Hub& RulesExchange::hub() {
   if (!hub_) hub_ = write_rules_.add_hub({link_.peer.node(), address_});
   return **hub_;
 }
 
-void RulesTalk::begin(const Hello& hello) {
+void RulesExchange::begin(const Hello& hello) {
   address_ = hello.address;
   const AccessRules& access = link_.peer.rules();
   // A hub that hasn't caught up with the grants leaves the device its terms.
@@ -57,9 +57,9 @@ void RulesTalk::begin(const Hello& hello) {
   send();
 }
 
-bool RulesTalk::send() {
+bool RulesExchange::send() {
   if (!link_.peer.reads(Hello::reads_features)) return false;
-  const RulesDesk& desk = write_rules_;
+  const KnownRules& desk = write_rules_;
   if (link_.is_inner()) {
     const std::uint64_t revision = desk.revision();
     if (std::exchange(revision_seen_, revision) == revision || terms_sent_ == desk.terms_json()) return false;
@@ -75,13 +75,13 @@ bool RulesTalk::send() {
   return true;
 }
 
-void RulesTalk::send_breach(LinkContext& link, std::string_view keyspace, std::string_view sentence) {
+void RulesExchange::send_breach(LinkContext& link, std::string_view keyspace, std::string_view sentence) {
   std::string rest;
   put_varint(rest, keyspace.size());
   send_word(link, RulesWord::breach, rest.append(keyspace).append(sentence));
 }
 
-void RulesTalk::handle(std::string_view body) {
+void RulesExchange::handle(std::string_view body) {
   if (body.empty() || body.size() > 1 + terms_bytes_max || !is_believed_hub(link_)) return;
   const RulesWord word{body.front()};
   ByteReader in(body.substr(1));
@@ -99,7 +99,7 @@ void RulesTalk::handle(std::string_view body) {
   }
 }
 
-void RulesTalk::handle_first_list(const Keyspaces& list) {
+void RulesExchange::handle_first_list(const Keyspaces& list) {
   if (!is_believed_hub(link_) || hub().gave_terms || link_.peer.serves(Feature::rules)) return;
   // A hub that would judge this replica has no rules for it.
   const bool is_above = link_.options.attached || !list.access.empty();

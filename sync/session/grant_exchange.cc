@@ -1,4 +1,4 @@
-#include "sync/session/grant_talk.h"
+#include "sync/session/grant_exchange.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 
 namespace syncline {
 
-void GrantTalk::begin() {
+void GrantExchange::begin() {
   const PeerRoles* const roles = link_.peer.rules().roles().get();
   if (roles == nullptr || roles->user().empty() || roles->is_behind()) return;
   std::string bytes;
@@ -19,14 +19,14 @@ void GrantTalk::begin() {
   say(GrantMessage::entries, bytes);
 }
 
-void GrantTalk::end() {
+void GrantExchange::end() {
   if (!asked_) return;
   if (const auto call = asked_->lock()) grants_.add_call(call);
   asked_.reset();
 }
 
 // If the policy or the token still gives access, a removal doesn't evict.
-void GrantTalk::add_entry(std::string& entries, Grant grant) const {
+void GrantExchange::add_entry(std::string& entries, Grant grant) const {
   const AccessRules& rules = link_.peer.rules();
   grant.access = rules.of(grant.keyspace);
   grant.is_shared = grant.is_shared && (rules.without_roles(grant.keyspace) == Access::none ||
@@ -34,12 +34,12 @@ void GrantTalk::add_entry(std::string& entries, Grant grant) const {
   put_grant(entries, grant);
 }
 
-void GrantTalk::say(GrantMessage kind, std::string_view bytes) {
+void GrantExchange::say(GrantMessage kind, std::string_view bytes) {
   if (bytes.empty() || !link_.peer.reads(Hello::reads_features)) return;
   link_.outbox.send_feature(FeatureMessage::grants, std::string(1, static_cast<char>(kind)).append(bytes));
 }
 
-void GrantTalk::tell_created(std::span<OpenKeyspace* const> announced) {
+void GrantExchange::tell_created(std::span<OpenKeyspace* const> announced) {
   const PeerRoles* const roles = link_.peer.rules().roles().get();
   if (roles == nullptr) return;
   std::string entries;
@@ -51,7 +51,7 @@ void GrantTalk::tell_created(std::span<OpenKeyspace* const> announced) {
   say(GrantMessage::entries, entries);
 }
 
-void GrantTalk::tell_deleted(std::span<const std::string> listed) {
+void GrantExchange::tell_deleted(std::span<const std::string> listed) {
   const GrantSource* const source = grants_.source();
   if (source == nullptr || !link_.peer.is_attached()) return;
   constexpr std::size_t bytes_max = std::size_t{64} * 1024;
@@ -65,7 +65,7 @@ void GrantTalk::tell_deleted(std::span<const std::string> listed) {
   say(GrantMessage::entries, entries);
 }
 
-Result<void> GrantTalk::handle(std::string_view body, Time now) {
+Result<void> GrantExchange::handle(std::string_view body, Time now) {
   constexpr std::size_t request_bytes_max = 8 * grant_text_bytes_max;
   if (body.size() < 2) return failure(Errc::malformed, "grants: cut short");
   const auto kind = static_cast<GrantMessage>(body.front());
@@ -90,7 +90,7 @@ Result<void> GrantTalk::handle(std::string_view body, Time now) {
   return {};
 }
 
-Result<void> GrantTalk::take_entries(ByteReader in) {
+Result<void> GrantExchange::take_entries(ByteReader in) {
   while (in.left() > 0) {
     const std::optional<Grant> grant = take_grant(in);
     if (!grant || !may_have_rules(grant->keyspace)) return failure(Errc::malformed, "grants: a wrong entry");
@@ -103,7 +103,7 @@ Result<void> GrantTalk::take_entries(ByteReader in) {
   return {};
 }
 
-bool GrantTalk::send() {
+bool GrantExchange::send() {
   if (heard_ && !heard_->answer.empty()) {
     say(GrantMessage::answer, std::exchange(heard_, nullptr)->answer);
     return link_.outbox.frames() > 0;

@@ -1,4 +1,4 @@
-#include "store/attachments/file_desk.h"
+#include "store/attachments/file_connector.h"
 
 #include <algorithm>
 #include <map>
@@ -7,20 +7,20 @@
 #include "store/attachments/reference_search.h"
 #include "store/quorum/member_watch.h"
 #include "sync/attachments/references.h"
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 
 namespace syncline {
 
 // What exists only while files are in use. It ends before the engine.
-class FileDesk::Open final : public FileSurroundings {
+class FileConnector::Open final : public FileSurroundings {
  public:
-  Open(const FileDesk& desk, const WriteAccess& access, std::vector<FileRecord> records)
-      : desk_(desk),
+  Open(const FileConnector& connector, const WriteAccess& access, std::vector<FileRecord> records)
+      : connector_(connector),
         engine_(access.engine()),
         now_(access.now()),
-        exchange_(desk.limits_, *this, std::move(records), now_),
-        search_(exchange_, [&desk] {
-          if (desk.driver_) desk.driver_->wake();
+        exchange_(connector.limits_, *this, std::move(records), now_),
+        search_(exchange_, [&connector] {
+          if (connector.driver_) connector.driver_->wake();
         }) {}
 
   FileRight right_of(FileLinkId link, std::string_view keyspace) const override {
@@ -30,14 +30,14 @@ class FileDesk::Open final : public FileSurroundings {
   }
   // A hub that is away may hold any keyspace.
   bool is_only_hub(std::string_view keyspace) const override {
-    std::set<std::string> harmless{desk_.store_};
-    for (const auto& link : desk_.links_.all()) {
+    std::set<std::string> harmless{connector_.store_};
+    for (const auto& link : connector_.links_.all()) {
       if (!link->session || !link->session->is_to_hub()) continue;
       const Session& hub = *link->session;
       if (hub.lists_revision() == 0 || hub.peer_lists(keyspace) || hub.peer_holds(keyspace)) return false;
       harmless.insert(member_id_of(hub.peer_node()));
     }
-    const auto& known = desk_.committer_.cluster().addresses;
+    const auto& known = connector_.committer_.cluster().addresses;
     return std::all_of(known.begin(), known.end(),
                        [&](const NodeAddress& each) { return harmless.contains(each.store); });
   }
@@ -47,9 +47,9 @@ class FileDesk::Open final : public FileSurroundings {
   }
 
  private:
-  friend class FileDesk;
+  friend class FileConnector;
 
-  const FileDesk& desk_;
+  const FileConnector& connector_;
   Engine& engine_;
   Time now_;  // Of the last tend().
   std::map<FileLinkId, std::shared_ptr<LinkState>> links_;
@@ -59,8 +59,8 @@ class FileDesk::Open final : public FileSurroundings {
   std::set<std::string> with_set_aside_;  // Keyspaces that have files in the work that was set aside.
 };
 
-FileDesk::FileDesk(const FileLimits& limits, std::string store, Committer& committer, Notifier& notifier,
-                   Quorums& quorums, AsideList& aside, Links& links)
+FileConnector::FileConnector(const FileLimits& limits, std::string store, Committer& committer,
+                             Notifier& notifier, Quorums& quorums, AsideList& aside, Links& links)
     : limits_(limits),
       store_(std::move(store)),
       committer_(committer),
@@ -69,9 +69,9 @@ FileDesk::FileDesk(const FileLimits& limits, std::string store, Committer& commi
       aside_(aside),
       links_(links) {}
 
-FileDesk::~FileDesk() = default;
+FileConnector::~FileConnector() = default;
 
-FileExchange& FileDesk::open(const WriteAccess& access, std::vector<FileRecord> records) {
+FileExchange& FileConnector::open(const WriteAccess& access, std::vector<FileRecord> records) {
   if (open_) return open_->exchange_;
   open_ = std::make_unique<Open>(*this, access, std::move(records));
   hold_set_aside(access);
@@ -80,9 +80,9 @@ FileExchange& FileDesk::open(const WriteAccess& access, std::vector<FileRecord> 
   return open_->exchange_;
 }
 
-FileExchange* FileDesk::exchange() const { return open_ ? &open_->exchange_ : nullptr; }
+FileExchange* FileConnector::exchange() const { return open_ ? &open_->exchange_ : nullptr; }
 
-void FileDesk::tend(const WriteAccess& access) {
+void FileConnector::tend(const WriteAccess& access) {
   if (!open_) return;
   FileExchange& files = open_->exchange_;
   open_->now_ = access.now();
@@ -97,11 +97,11 @@ void FileDesk::tend(const WriteAccess& access) {
   if (driver_) driver_->handle_work(access);
 }
 
-std::chrono::milliseconds FileDesk::due() const {
+std::chrono::milliseconds FileConnector::due() const {
   return open_ ? std::min(open_->exchange_.poll_deadline(), open_->search_.due()) : Timekeeper::never;
 }
 
-void FileDesk::run(const WriteAccess& access) {
+void FileConnector::run(const WriteAccess& access) {
   if (!open_ || due() > access.now().monotonic) return;
   open_->exchange_.handle_timeout(access.now());
   if (const auto searched = open_->search_.run(access.engine(), access.now()))
@@ -109,7 +109,7 @@ void FileDesk::run(const WriteAccess& access) {
   tend(access);
 }
 
-void FileDesk::close() {
+void FileConnector::close() {
   if (driver_) driver_->close();
   notifier_.companions().tell_no_other();
   open_.reset();
@@ -118,7 +118,7 @@ void FileDesk::close() {
 // ---- links ----
 
 // Tells the exchange what has changed on a link. Returns whether there was anything.
-bool FileDesk::follow(const WriteAccess& access, const std::shared_ptr<LinkState>& link) {
+bool FileConnector::follow(const WriteAccess& access, const std::shared_ptr<LinkState>& link) {
   if (!link->session) return false;
   const Session& session = *link->session;
   FileExchange& files = open_->exchange_;
@@ -141,8 +141,8 @@ bool FileDesk::follow(const WriteAccess& access, const std::shared_ptr<LinkState
   return true;
 }
 
-void FileDesk::handle_message(const WriteAccess& access, const std::shared_ptr<LinkState>& link,
-                              const FileMessage& message) {
+void FileConnector::handle_message(const WriteAccess& access, const std::shared_ptr<LinkState>& link,
+                                   const FileMessage& message) {
   if (!open_ && !driver_) return;
   FileExchange& files = open(access);
   const bool has_news = follow(access, link);
@@ -152,7 +152,7 @@ void FileDesk::handle_message(const WriteAccess& access, const std::shared_ptr<L
   if (driver_) driver_->handle_work(access);  // A piece gives other links no work.
 }
 
-bool FileDesk::send_next(const WriteAccess& access, const std::shared_ptr<LinkState>& link) {
+bool FileConnector::send_next(const WriteAccess& access, const std::shared_ptr<LinkState>& link) {
   if (!link->session || !link->session->established()) return false;
   if (follow(access, link)) tend(access);
   if (!open_->exchange_.has_message(link->files.id)) return false;
@@ -162,7 +162,7 @@ bool FileDesk::send_next(const WriteAccess& access, const std::shared_ptr<LinkSt
   return message.has_value();
 }
 
-void FileDesk::handle_closed(const WriteAccess& access, const LinkState& link) {
+void FileConnector::handle_closed(const WriteAccess& access, const LinkState& link) {
   if (!open_ || open_->links_.erase(link.files.id) == 0) return;
   open_->exchange_.handle_closed(link.files.id, access.now());
   tend(access);
@@ -170,17 +170,17 @@ void FileDesk::handle_closed(const WriteAccess& access, const LinkState& link) {
 
 // ---- garbage ----
 
-void FileDesk::begin_collecting(const std::string& keyspace) { open_->search_.restart(keyspace); }
+void FileConnector::begin_collecting(const std::string& keyspace) { open_->search_.restart(keyspace); }
 
-Result<bool> FileDesk::collect(const WriteAccess& access, const std::string& keyspace,
-                               FileExchange::Garbage garbage) {
+Result<bool> FileConnector::collect(const WriteAccess& access, const std::string& keyspace,
+                                    FileExchange::Garbage garbage) {
   Result<bool> has_more = open_->search_.advance(access.engine(), keyspace, access.now());
   if (!has_more.value_or(true)) delete_garbage(access, keyspace, garbage);
   tend(access);
   return has_more;
 }
 
-bool FileDesk::may_lack_references(const WriteAccess& access, std::string_view keyspace) const {
+bool FileConnector::may_lack_references(const WriteAccess& access, std::string_view keyspace) const {
   Engine& engine = access.engine();
   // Only a member ever ends its doubts.
   if (MemberWatch members;
@@ -191,8 +191,8 @@ bool FileDesk::may_lack_references(const WriteAccess& access, std::string_view k
                      [&](const auto& each) { return each.keyspace == keyspace; });
 }
 
-void FileDesk::delete_garbage(const WriteAccess& access, const std::string& keyspace,
-                              FileExchange::Garbage garbage) {
+void FileConnector::delete_garbage(const WriteAccess& access, const std::string& keyspace,
+                                   FileExchange::Garbage garbage) {
   const Time now = access.now();
   if (pauses_ > 0 || !open_->search_.catch_up(access.engine(), keyspace, now) ||
       !open_->exchange_.has_garbage(keyspace, garbage, now) || !hold_set_aside(access))
@@ -203,7 +203,7 @@ void FileDesk::delete_garbage(const WriteAccess& access, const std::string& keys
 
 // ---- drops ----
 
-std::vector<std::string> FileDesk::unsent(std::string_view keyspace) const {
+std::vector<std::string> FileConnector::unsent(std::string_view keyspace) const {
   std::vector<std::string> references;
   if (!open_) return references;
   for (AttachmentStatus& each : open_->exchange_.unsent(keyspace))
@@ -211,7 +211,7 @@ std::vector<std::string> FileDesk::unsent(std::string_view keyspace) const {
   return references;
 }
 
-Result<std::vector<FileId>> FileDesk::set_aside(const WriteAccess& access) const {
+Result<std::vector<FileId>> FileConnector::set_aside(const WriteAccess& access) const {
   const auto items = aside_.read(access.engine());
   if (!items) return tl::unexpected(items.error());
   std::vector<FileId> files;
@@ -223,7 +223,7 @@ Result<std::vector<FileId>> FileDesk::set_aside(const WriteAccess& access) const
 }
 
 // Returns false if the list can't be read. Nothing may be deleted then.
-bool FileDesk::hold_set_aside(const WriteAccess& access) {
+bool FileConnector::hold_set_aside(const WriteAccess& access) {
   const auto files = set_aside(access);
   if (!files) return false;
   for (const FileId& file : *files) open_->with_set_aside_.insert(file.keyspace);
@@ -231,7 +231,7 @@ bool FileDesk::hold_set_aside(const WriteAccess& access) {
   return true;
 }
 
-void FileDesk::handle_drops(const WriteAccess& access, std::span<const std::string> keyspaces) {
+void FileConnector::handle_drops(const WriteAccess& access, std::span<const std::string> keyspaces) {
   if (!open_) return;
   const bool may_delete = hold_set_aside(access);
   for (const std::string& name : keyspaces) {
@@ -242,7 +242,7 @@ void FileDesk::handle_drops(const WriteAccess& access, std::span<const std::stri
   tend(access);
 }
 
-void FileDesk::handle_dismissal(const WriteAccess& access) {
+void FileConnector::handle_dismissal(const WriteAccess& access) {
   if (!open_) return;
   for (const std::string& keyspace : std::exchange(open_->with_set_aside_, {}))
     if (open_->exchange_.follows(keyspace)) begin_collecting(keyspace);
@@ -250,29 +250,30 @@ void FileDesk::handle_dismissal(const WriteAccess& access) {
   tend(access);
 }
 
-bool FileDesk::has_files(std::string_view keyspace, bool only_here) const {
+bool FileConnector::has_files(std::string_view keyspace, bool only_here) const {
   if (!open_) return false;
   return only_here ? open_->exchange_.has_last_copy(keyspace) : !open_->exchange_.has_all(0, keyspace);
 }
 
 void FileHeirs::ask(const WriteAccess& access, const std::string& keyspace) {
   if (!are_needed(keyspace) || !asked_.insert(keyspace).second) return;
-  desk_.exchange()->begin_leaving(keyspace, access.now());
-  desk_.tend(access);
+  connector_.exchange()->begin_leaving(keyspace, access.now());
+  connector_.tend(access);
 }
 
 bool FileHeirs::has_all(const WriteAccess& access, const Session& heir, const std::string& keyspace) {
   if (!are_needed(keyspace)) return true;
   ask(access, keyspace);
-  for (const auto& link : desk_.links_.all())
-    if (link->session && &*link->session == &heir) return desk_.exchange()->has_all(link->files.id, keyspace);
+  for (const auto& link : connector_.links_.all())
+    if (link->session && &*link->session == &heir)
+      return connector_.exchange()->has_all(link->files.id, keyspace);
   return false;
 }
 
 void FileHeirs::end(const WriteAccess& access) {
   for (const std::string& keyspace : std::exchange(asked_, {}))
-    desk_.exchange()->end_leaving(keyspace, access.now());
-  desk_.tend(access);
+    connector_.exchange()->end_leaving(keyspace, access.now());
+  connector_.tend(access);
 }
 
 }  // namespace syncline

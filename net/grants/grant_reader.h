@@ -63,9 +63,9 @@ enum class Legacy { nothing, deleted, left, needs_owner };
 
 // `Source` is a Reader or an Update.
 template <class Source>
-class GrantBook {
+class GrantReader {
  public:
-  GrantBook(Source& source, const RulesFile& rules) : source_(source), rules_(rules) {}
+  GrantReader(Source& source, const RulesFile& rules) : source_(source), rules_(rules) {}
 
   // Returns the stored entries of a user by keyspace, or those of a keyspace by user.
   RoleEntries entries(std::string_view kind, std::string_view name) const {

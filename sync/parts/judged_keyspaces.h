@@ -25,9 +25,9 @@ inline bool is_judged_under(const KeyspacePrefixes& prefixes, std::string_view k
 // Fails with `invalid_argument` if a prefix names keyspaces that can't be judged, or if they are too many.
 SYNCLINE_EXPORT Result<void> check_judged_prefixes(const std::vector<std::string>& prefixes);
 
-class SYNCLINE_EXPORT EditDesk {
+class SYNCLINE_EXPORT JudgedKeyspaces {
  public:
-  explicit EditDesk(ToldFacts& told) : told_(told) {}
+  explicit JudgedKeyspaces(ToldFacts& told) : told_(told) {}
 
   // Call it before the first change and the first session.
   void set_prefixes(KeyspacePrefixes prefixes) { prefixes_ = std::move(prefixes); }

@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "net/names/proof.h"
-#include "store/grants/grant_host.h"
+#include "store/grants/replica_grants.h"
 #include "sync/rules/rules_file.h"
 
 namespace syncline {
@@ -40,7 +40,7 @@ struct GrantReport {
   bool serves_users() const { return state == State::alone || state == State::current; }
 };
 
-class SYNCLINE_EXPORT GrantHub : public GrantAuthority {
+class SYNCLINE_EXPORT GrantService : public GrantAuthority {
  public:
   struct Options {
     std::string keyspace;
@@ -51,8 +51,8 @@ class SYNCLINE_EXPORT GrantHub : public GrantAuthority {
   };
 
   // The hub runs until stop(). For the last arguments, see use().
-  static Result<std::shared_ptr<GrantHub>> start(Replica& replica, Options options,
-                                                 std::shared_ptr<const RulesFile> rules, bool roles_only);
+  static Result<std::shared_ptr<GrantService>> start(Replica& replica, Options options,
+                                                     std::shared_ptr<const RulesFile> rules, bool roles_only);
   // Waits for the hub's threads. Later requests fail with `closed`.
   virtual void stop() = 0;
   // Follows these rules from now on, which may be null. With `roles_only`, nothing but a role lets a user

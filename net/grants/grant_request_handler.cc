@@ -1,4 +1,4 @@
-#include "net/grants/grant_clerk.h"
+#include "net/grants/grant_request_handler.h"
 
 #include <array>
 
@@ -44,8 +44,8 @@ void add_legacy(UserDeletion& deletion, Legacy legacy, const std::string& keyspa
 
 }  // namespace
 
-GrantClerk::GrantClerk(const Office& office, const GrantChange::Asker& asker, const AccessRules& access,
-                       std::chrono::milliseconds timeout)
+GrantRequestHandler::GrantRequestHandler(const Office& office, const GrantChange::Asker& asker,
+                                         const AccessRules& access, std::chrono::milliseconds timeout)
     : office_(office),
       asker_(asker),
       access_(access),
@@ -54,7 +54,7 @@ GrantClerk::GrantClerk(const Office& office, const GrantChange::Asker& asker, co
       rules_(*setting_->rules),
       grants_(office.replica.keyspace(setting_->keyspace)) {}
 
-Result<GrantAnswer> GrantClerk::answer(const GrantRequest& request) {
+Result<GrantAnswer> GrantRequestHandler::answer(const GrantRequest& request) {
   if (const auto checked = check(request); !checked) return tl::unexpected(checked.error());
   switch (request.kind) {
     case RequestKind::set:
@@ -80,7 +80,7 @@ Result<GrantAnswer> GrantClerk::answer(const GrantRequest& request) {
 }
 
 // Checks what doesn't depend on the grants.
-Result<void> GrantClerk::check(const GrantRequest& request) const {
+Result<void> GrantRequestHandler::check(const GrantRequest& request) const {
   const RequestKind kind = request.kind;
   const auto wrong = [](std::string why) { return failure(Errc::invalid_argument, std::move(why)); };
   const bool is_about_user =
@@ -91,7 +91,7 @@ Result<void> GrantClerk::check(const GrantRequest& request) const {
     return failure(Errc::denied, "only an operator may delete a user, or list the roles of another one");
   if (kind == RequestKind::accept && asker_.user.empty())
     return failure(Errc::denied, "only a user can accept an invitation: log in");
-  if (request.only_reads() && office_.footing.state() == Footing::State::behind)
+  if (request.only_reads() && office_.freshness.state() == GrantFreshness::State::behind)
     return failure(Errc::no_peer, "this hub hasn't caught up with the grants yet: try again");
   if (is_about_user || kind == RequestKind::accept) return {};
   if (!can_be_shared(request.keyspace))
@@ -106,8 +106,8 @@ Result<void> GrantClerk::check(const GrantRequest& request) const {
   return has_role ? check_role(rules_, request.keyspace, request.role) : Result<void>();
 }
 
-Result<GrantAnswer> GrantClerk::agree(absl::FunctionRef<void(GrantChange&)> change) {
-  if (const auto prepared = office_.footing.prepare_change(); !prepared)
+Result<GrantAnswer> GrantRequestHandler::agree(absl::FunctionRef<void(GrantChange&)> change) {
+  if (const auto prepared = office_.freshness.prepare_change(); !prepared)
     return tl::unexpected(prepared.error());
   const std::chrono::milliseconds now = office_.replica.now().wall;
   GrantAnswer made;
@@ -118,11 +118,11 @@ Result<GrantAnswer> GrantClerk::agree(absl::FunctionRef<void(GrantChange&)> chan
     if (one.own()) made.grants.push_back(*one.own());
   };
   if (const auto decided = grants_.agree(write, timeout_); !decided) return tl::unexpected(decided.error());
-  office_.footing.note_decided();
+  office_.freshness.note_decided();
   return made;
 }
 
-Result<GrantAnswer> GrantClerk::invite(const GrantRequest& request) {
+Result<GrantAnswer> GrantRequestHandler::invite(const GrantRequest& request) {
   std::array<std::uint64_t, 2> bits{};
   if (os::fill_random(bits.data(), sizeof bits) != 0)
     return failure(Errc::storage, "the system has no random numbers");
@@ -135,13 +135,13 @@ Result<GrantAnswer> GrantClerk::invite(const GrantRequest& request) {
   return made;
 }
 
-Result<GrantAnswer> GrantClerk::members(const std::string& keyspace) const {
+Result<GrantAnswer> GrantRequestHandler::members(const std::string& keyspace) const {
   if (!asker_.is_operator && access_.of(keyspace) == Access::none)
     return failure(Errc::denied,
                    fmt::format("this caller may not read \"{}\": ask its owner for a role", keyspace));
   std::optional<RoleEntries> entries;
   const auto read = grants_.read([&](Reader& reader) {
-    const GrantBook<Reader> book(reader, rules_);
+    const GrantReader<Reader> book(reader, rules_);
     if (book.deleted_at(keyspace) == 0) entries = book.members(keyspace);
   });
   if (!read) return tl::unexpected(read.error());
@@ -152,7 +152,7 @@ Result<GrantAnswer> GrantClerk::members(const std::string& keyspace) const {
   return found;
 }
 
-Result<std::set<std::string>> GrantClerk::created_by(const std::string& user) const {
+Result<std::set<std::string>> GrantRequestHandler::created_by(const std::string& user) const {
   std::set<std::string> names;
   const std::string spelled = spelled_id(user);
   for (std::string& name : office_.replica.keyspaces())
@@ -166,7 +166,7 @@ Result<std::set<std::string>> GrantClerk::created_by(const std::string& user) co
   return names;
 }
 
-Result<GrantAnswer> GrantClerk::roles(const std::string& user) const {
+Result<GrantAnswer> GrantRequestHandler::roles(const std::string& user) const {
   auto names = created_by(user);
   if (!names) return tl::unexpected(names.error());
   const std::shared_ptr<const HubRoles> known = office_.cache.roles_of(user);
@@ -180,12 +180,12 @@ Result<GrantAnswer> GrantClerk::roles(const std::string& user) const {
   return found;
 }
 
-Result<GrantAnswer> GrantClerk::preview(const std::string& user) const {
+Result<GrantAnswer> GrantRequestHandler::preview(const std::string& user) const {
   auto names = created_by(user);
   if (!names) return tl::unexpected(names.error());
   GrantAnswer found;
   const auto read = grants_.read([&](Reader& reader) {
-    const GrantBook<Reader> book(reader, rules_);
+    const GrantReader<Reader> book(reader, rules_);
     for (const auto& [name, entry] : book.entries(by_user, user)) names->insert(name);
     for (const std::string& name : *names) add_legacy(found.deletion, book.legacy_of(name, user), name);
   });
@@ -196,7 +196,7 @@ Result<GrantAnswer> GrantClerk::preview(const std::string& user) const {
   return found;
 }
 
-Result<GrantAnswer> GrantClerk::delete_user(const std::string& user) {
+Result<GrantAnswer> GrantRequestHandler::delete_user(const std::string& user) {
   const auto preview_after = [&](absl::FunctionRef<void(GrantChange&)> change) {
     Result<GrantAnswer> agreed = agree(change);
     return agreed ? preview(user) : agreed;

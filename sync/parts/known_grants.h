@@ -46,12 +46,12 @@ struct GrantCall {
   Time arrived{};
 };
 
-class SYNCLINE_EXPORT GrantDesk {
+class SYNCLINE_EXPORT KnownGrants {
  public:
   // With so many facts, a device takes no entries of keyspaces that it neither knows nor has.
   static constexpr std::size_t facts_max = 65'536;
 
-  explicit GrantDesk(ToldFacts& told) : told_(told) {}
+  explicit KnownGrants(ToldFacts& told) : told_(told) {}
 
   // Returns why this replica may not have the keyspace, or nothing.
   std::optional<Error> refusal(Engine& engine, std::string_view keyspace) const;

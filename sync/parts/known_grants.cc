@@ -1,4 +1,4 @@
-#include "sync/parts/grant_desk.h"
+#include "sync/parts/known_grants.h"
 
 #include "sync/engine.h"
 #include "sync/grants/grant_bytes.h"
@@ -21,7 +21,7 @@ std::optional<Grant> grant_of_fact(std::string_view bytes) {
 
 }  // namespace
 
-std::optional<Error> GrantDesk::refusal(Engine& engine, std::string_view keyspace) const {
+std::optional<Error> KnownGrants::refusal(Engine& engine, std::string_view keyspace) const {
   const auto denial = [keyspace](const char* why) {
     return Error{Errc::denied, std::string("keyspace \"").append(keyspace).append(why)};
   };
@@ -35,18 +35,18 @@ std::optional<Error> GrantDesk::refusal(Engine& engine, std::string_view keyspac
 
 // ---- on a device ----
 
-std::string GrantDesk::user() const {
+std::string KnownGrants::user() const {
   ByteReader in(told_.find(user_fact));
   std::string id;
   return take_grant_text(in, id) ? id : std::string();
 }
 
-std::optional<Grant> GrantDesk::entry(std::string_view keyspace) const {
+std::optional<Grant> KnownGrants::entry(std::string_view keyspace) const {
   if (told_.all().empty()) return std::nullopt;
   return grant_of_fact(told_.find(entry_fact(keyspace)));
 }
 
-std::vector<Grant> GrantDesk::entries() const {
+std::vector<Grant> KnownGrants::entries() const {
   const std::string prefix = entry_fact({});
   std::vector<Grant> all;
   for (const auto& [key, bytes] : told_.all()) {
@@ -57,7 +57,7 @@ std::vector<Grant> GrantDesk::entries() const {
 }
 
 // The most precise pattern comes first.
-std::optional<Grant> GrantDesk::as_creator(std::string_view keyspace) const {
+std::optional<Grant> KnownGrants::as_creator(std::string_view keyspace) const {
   ByteReader in(told_.find(user_fact));
   std::string id;
   if (!take_grant_text(in, id) || !may_have_rules(keyspace)) return std::nullopt;
@@ -71,7 +71,7 @@ std::optional<Grant> GrantDesk::as_creator(std::string_view keyspace) const {
   return std::nullopt;
 }
 
-std::vector<Grant> GrantDesk::mine(const Engine& engine) const {
+std::vector<Grant> KnownGrants::mine(const Engine& engine) const {
   std::set<std::string> names;
   for (const Grant& each : entries()) names.insert(each.keyspace);
   for (const std::string& name : engine.keyspace_names()) names.insert(name);
@@ -84,7 +84,7 @@ std::vector<Grant> GrantDesk::mine(const Engine& engine) const {
   return all;
 }
 
-void GrantDesk::handle_user(std::string_view bytes) {
+void KnownGrants::handle_user(std::string_view bytes) {
   const std::string former = user();
   if (!told_.set(user_fact, bytes)) return;
   ++revision_;
@@ -96,7 +96,7 @@ void GrantDesk::handle_user(std::string_view bytes) {
 }
 
 // An equal serial replaces the entry, because its access also follows the policy.
-bool GrantDesk::handle_entry(const Grant& grant, bool has_keyspace) {
+bool KnownGrants::handle_entry(const Grant& grant, bool has_keyspace) {
   const std::optional<Grant> known = entry(grant.keyspace);
   if (known ? known->serial > grant.serial : !has_keyspace && told_.all().size() >= facts_max) return false;
   std::string bytes;
@@ -111,33 +111,33 @@ bool GrantDesk::handle_entry(const Grant& grant, bool has_keyspace) {
   return is_newer;
 }
 
-void GrantDesk::note_opened_or_dropped(std::string_view keyspace) {
+void KnownGrants::note_opened_or_dropped(std::string_view keyspace) {
   if (as_creator(keyspace)) ++revision_;
 }
 
-void GrantDesk::restore() {
+void KnownGrants::restore() {
   for (const Grant& each : entries())
     if (each.evicts() || was_demoted(each.keyspace)) duties_.insert(each.keyspace);
 }
 
-bool GrantDesk::was_demoted(const std::string& keyspace) const {
+bool KnownGrants::was_demoted(const std::string& keyspace) const {
   return !told_.find(demotion_fact(keyspace)).empty();
 }
 
-void GrantDesk::end_duty(const std::string& keyspace) {
+void KnownGrants::end_duty(const std::string& keyspace) {
   told_.set(demotion_fact(keyspace), {});
   duties_.erase(keyspace);
 }
 
 // ---- calls ----
 
-void GrantDesk::add_call(const std::shared_ptr<GrantCall>& call) {
+void KnownGrants::add_call(const std::shared_ptr<GrantCall>& call) {
   while (!calls_.empty() && calls_.front().expired()) calls_.pop_front();
   calls_.emplace_back(call);
   if (source_) ++revision_;
 }
 
-std::shared_ptr<GrantCall> GrantDesk::take_call() {
+std::shared_ptr<GrantCall> KnownGrants::take_call() {
   std::shared_ptr<GrantCall> call;
   for (; !call && !calls_.empty(); calls_.pop_front()) call = calls_.front().lock();
   return call;

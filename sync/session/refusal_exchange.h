@@ -1,4 +1,4 @@
-// Tells the other end of a link about refused work, and shows the link to the DeliveryDesk.
+// Tells the other end of a link about refused work, and shows the link to the DeliveryTracker.
 //
 // A hub says why it doesn't serve a keyspace, or doesn't store changes. A device says where none of its hubs
 // takes its work, because a hub can't see changes that never leave the device.
@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/delivery/turned_away.h"
 #include "sync/link/link_context.h"
 #include "sync/session/keyspace_announcer.h"
@@ -21,10 +21,10 @@
 
 namespace syncline {
 
-class RefusalTalk final : public HubViewer {
+class RefusalExchange final : public HubViewer {
  public:
-  RefusalTalk(LinkContext& link, SharedKeyspaces& shared, const KeyspaceAnnouncer& announcer,
-              DeliveryDesk& delivery, TurnedAway& turned_away, ChangeOrder& changes)
+  RefusalExchange(LinkContext& link, SharedKeyspaces& shared, const KeyspaceAnnouncer& announcer,
+                  DeliveryTracker& delivery, TurnedAway& turned_away, ChangeOrder& changes)
       : link_(link),
         delivery_(delivery),
         turned_away_(turned_away),
@@ -60,7 +60,7 @@ class RefusalTalk final : public HubViewer {
   HubView view_of_unshared(const std::string& keyspace) const;
 
   LinkContext& link_;
-  DeliveryDesk& delivery_;
+  DeliveryTracker& delivery_;
   TurnedAway& turned_away_;
   ChangeOrder& changes_;
   SharedKeyspaces& shared_;

@@ -1,6 +1,7 @@
 // Connects a replica's FileExchange to its links, its data, its drops and its watchers.
 //
-// The desk is closed until the application or a peer uses files, and each hook then costs one comparison.
+// The connector is closed until the application or a peer uses files, and each hook then costs one
+// comparison.
 //
 // Internal to store/. Use it under the replica's lock.
 #pragma once
@@ -22,7 +23,7 @@
 
 namespace syncline {
 
-// Does the exchange's jobs, stores its records, and calls FileDesk::run().
+// Does the exchange's jobs, stores its records, and calls FileConnector::run().
 class FileDriver {
  public:
   virtual ~FileDriver() = default;
@@ -31,7 +32,7 @@ class FileDriver {
   // The exchange may have new jobs, records or changes.
   virtual void handle_work(const WriteAccess& access) = 0;
   virtual void handle_followed(const WriteAccess& access, const std::string& keyspace) = 0;
-  // FileDesk::due() has become earlier. The engine may be in the middle of its work.
+  // FileConnector::due() has become earlier. The engine may be in the middle of its work.
   virtual void wake() = 0;
   // Returns when run() is due.
   virtual std::chrono::milliseconds due() const = 0;
@@ -48,20 +49,20 @@ class FileDriver {
   virtual void join() = 0;
 };
 
-class FileDesk {
+class FileConnector {
  public:
-  FileDesk(const FileLimits& limits, std::string store, Committer& committer, Notifier& notifier,
-           Quorums& quorums, AsideList& aside, Links& links);
-  ~FileDesk();
+  FileConnector(const FileLimits& limits, std::string store, Committer& committer, Notifier& notifier,
+                Quorums& quorums, AsideList& aside, Links& links);
+  ~FileConnector();
 
-  // Call it before a second thread knows the replica. Without a driver, only a FileHost opens the desk.
+  // Call it before a second thread knows the replica. Without a driver, only a FileHost opens the connector.
   void set_driver(std::unique_ptr<FileDriver> driver) { driver_ = std::move(driver); }
   FileDriver* driver() const { return driver_.get(); }
   const FileLimits& limits() const { return limits_; }
 
-  // Opens the desk with these records, unless it is open. Call tend() after each change of the exchange.
+  // Opens the connector with these records, unless it is open. Call tend() after each change of the exchange.
   FileExchange& open(const WriteAccess& access, std::vector<FileRecord> records = {});
-  // Returns null while the desk is closed.
+  // Returns null while the connector is closed.
   FileExchange* exchange() const;
   void tend(const WriteAccess& access);
   std::chrono::milliseconds due() const;
@@ -124,9 +125,9 @@ class FileDesk {
 // Asks other hubs to confirm the files of keyspaces that one call wants to drop. They fetch what they lack.
 class FileHeirs {
  public:
-  explicit FileHeirs(FileDesk& desk) : desk_(desk) {}
+  explicit FileHeirs(FileConnector& connector) : connector_(connector) {}
 
-  bool are_needed(std::string_view keyspace) const { return desk_.has_files(keyspace); }
+  bool are_needed(std::string_view keyspace) const { return connector_.has_files(keyspace); }
   // Begins to ask, unless that was done.
   void ask(const WriteAccess& access, const std::string& keyspace);
   // Like ask(). Returns whether this hub has confirmed all files since then.
@@ -134,7 +135,7 @@ class FileHeirs {
   void end(const WriteAccess& access);
 
  private:
-  FileDesk& desk_;
+  FileConnector& connector_;
   std::set<std::string> asked_;
 };
 

@@ -1,7 +1,7 @@
 // Decides whether one writer may make a change in one keyspace. docs/rules.md has the rules.
 //
 // The verdict depends only on the rows, the writer's id and its role. So a device reaches its hub's verdict
-// offline. A Judge never changes, and any thread may use it.
+// offline. A WriteCheck never changes, and any thread may use it.
 //
 // Internal to Syncline.
 #pragma once
@@ -46,14 +46,14 @@ class Outcome {
   ~Outcome() = default;
 };
 
-class SYNCLINE_EXPORT Judge {
+class SYNCLINE_EXPORT WriteCheck {
  public:
   // Returns null if the terms have no "keys" for the keyspace. With `takes_edits`, the keyspace is judged:
   // then the rules also apply to the rows of edit records (edit_rows.cc).
-  static std::shared_ptr<const Judge> of(const WriteTerms& terms, std::string_view keyspace,
-                                         bool takes_edits = false);
+  static std::shared_ptr<const WriteCheck> of(const WriteTerms& terms, std::string_view keyspace,
+                                              bool takes_edits = false);
   // Returns the judge for a judged keyspace without "keys". It guards only edit records and rejections.
-  static std::shared_ptr<const Judge> of_edits_alone();
+  static std::shared_ptr<const WriteCheck> of_edits_alone();
 
   // Returns why the first forbidden row is so. Checks `required` only with an `outcome`. O(bytes · rules).
   std::optional<Breach> check(std::span<const RowView> rows, Outcome* outcome = nullptr) const;

@@ -12,12 +12,12 @@
 
 namespace syncline::granting {
 
-class Errand {
+class JobThread {
  public:
-  Errand() = default;
-  ~Errand() { stop(); }
-  Errand(const Errand&) = delete;
-  Errand& operator=(const Errand&) = delete;
+  JobThread() = default;
+  ~JobThread() { stop(); }
+  JobThread(const JobThread&) = delete;
+  JobThread& operator=(const JobThread&) = delete;
 
   // `job` must keep this object alive.
   Result<void> start(const std::function<std::chrono::milliseconds()>& job) {

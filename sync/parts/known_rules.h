@@ -13,12 +13,12 @@
 #include "crdt/export.h"
 #include "sync/grants/told_facts.h"
 #include "sync/keyspace/open_keyspace.h"
-#include "sync/parts/edit_desk.h"
+#include "sync/parts/judged_keyspaces.h"
 #include "sync/rules/write_terms.h"
 
 namespace syncline::rules {
 
-class SYNCLINE_EXPORT RulesDesk {
+class SYNCLINE_EXPORT KnownRules {
  public:
   // A peer that this replica believes.
   struct Hub {
@@ -29,15 +29,15 @@ class SYNCLINE_EXPORT RulesDesk {
   };
   using Hubs = std::list<Hub>;
 
-  RulesDesk(ToldFacts& told, const OwnNames& names, const EditDesk& edits)
+  KnownRules(ToldFacts& told, const OwnNames& names, const JudgedKeyspaces& edits)
       : told_(told), names_(names), edits_(edits) {}
 
   // ---- the terms of this replica ----
   // Returns what judges this replica's own changes, or null. It is valid until the terms change.
-  const Judge* judge_in(const KeyspaceState& state) {
+  const WriteCheck* check_for(const KeyspaceState& state) {
     const OpenKeyspace& keyspace = opened(state);
     if (keyspace.rules_revision_ != told_.revision()) bind(keyspace);
-    return keyspace.judge_ == nullptr || is_exempt(keyspace) ? nullptr : keyspace.judge_.get();
+    return keyspace.write_check_ == nullptr || is_exempt(keyspace) ? nullptr : keyspace.write_check_.get();
   }
   // Returns whether the access and the terms allow writing a key, or removing it. `keyspace` is null if it
   // isn't open.
@@ -69,7 +69,7 @@ class SYNCLINE_EXPORT RulesDesk {
 
   ToldFacts& told_;
   const OwnNames& names_;
-  const EditDesk& edits_;
+  const JudgedKeyspaces& edits_;
   WriteTerms terms_;
   std::uint64_t parsed_revision_ = 0;
   std::uint64_t fingerprint_ = 0;

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "sync/parts/grant_desk.h"
-#include "sync/parts/rules_desk.h"
+#include "sync/parts/known_grants.h"
+#include "sync/parts/known_rules.h"
 
 namespace syncline {
 
@@ -17,13 +17,13 @@ struct LinkContext;
 
 namespace rules {
 
-class RulesTalk {
+class RulesExchange {
  public:
-  RulesTalk(LinkContext& link, RulesDesk& write_rules, GrantDesk& grants)
+  RulesExchange(LinkContext& link, KnownRules& write_rules, KnownGrants& grants)
       : link_(link), write_rules_(write_rules), grants_(grants) {}
-  ~RulesTalk();
-  RulesTalk(const RulesTalk&) = delete;
-  RulesTalk& operator=(const RulesTalk&) = delete;
+  ~RulesExchange();
+  RulesExchange(const RulesExchange&) = delete;
+  RulesExchange& operator=(const RulesExchange&) = delete;
 
   // Sends the peer its terms. Call it after the peer's greeting, and before the first list of keyspaces.
   void begin(const Hello& hello);
@@ -37,13 +37,13 @@ class RulesTalk {
   static void send_breach(LinkContext& link, std::string_view keyspace, std::string_view sentence);
 
  private:
-  RulesDesk::Hub& hub();
+  KnownRules::Hub& hub();
 
   LinkContext& link_;
-  RulesDesk& write_rules_;
-  GrantDesk& grants_;
-  std::string address_;                           // Of the peer.
-  std::optional<RulesDesk::Hubs::iterator> hub_;  // The peer's entry at the desk.
+  KnownRules& write_rules_;
+  KnownGrants& grants_;
+  std::string address_;                            // Of the peer.
+  std::optional<KnownRules::Hubs::iterator> hub_;  // The peer's entry at the desk.
   std::uint64_t fingerprint_sent_ = 0;
   std::uint64_t revision_seen_ = 0;  // Of the facts with the terms that a front gets.
   std::string terms_sent_;           // To that front.

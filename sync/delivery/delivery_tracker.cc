@@ -1,4 +1,4 @@
-#include "sync/delivery/delivery_desk.h"
+#include "sync/delivery/delivery_tracker.h"
 
 #include <algorithm>
 #include <utility>
@@ -36,7 +36,7 @@ bool has_delivery(std::string_view keyspace) {
   return !keyspace.starts_with("syncline.") && !has_votes(keyspace);
 }
 
-HubView DeliveryDesk::view_of_all(const OpenKeyspace& keyspace) const {
+HubView DeliveryTracker::view_of_all(const OpenKeyspace& keyspace) const {
   HubView all;
   for (const HubViewer* const hub : hubs_) {
     const HubView view = hub->view_of(keyspace);
@@ -55,7 +55,7 @@ HubView DeliveryDesk::view_of_all(const OpenKeyspace& keyspace) const {
 
 // ---- for the replica ----
 
-Delivery DeliveryDesk::state_of(const KeyspaceState& state, Time now) {
+Delivery DeliveryTracker::state_of(const KeyspaceState& state, Time now) {
   const OpenKeyspace& keyspace = opened(state);
   const DeliveryFacts& facts = keyspace.delivery;
   const HubView view = view_of_all(keyspace);
@@ -81,7 +81,7 @@ Delivery DeliveryDesk::state_of(const KeyspaceState& state, Time now) {
   return delivery;
 }
 
-std::optional<Obstacle> DeliveryDesk::obstacle_to_loading(const KeyspaceState& state) const {
+std::optional<Obstacle> DeliveryTracker::obstacle_to_loading(const KeyspaceState& state) const {
   const OpenKeyspace& keyspace = opened(state);
   const HubView view = view_of_all(keyspace);
   if (view.stance == HubView::Stance::serves || !view.obstacle || !stops_reading(*view.obstacle))
@@ -89,7 +89,7 @@ std::optional<Obstacle> DeliveryDesk::obstacle_to_loading(const KeyspaceState& s
   return view.obstacle;
 }
 
-Version DeliveryDesk::delivered(const KeyspaceState& state) const {
+Version DeliveryTracker::delivered(const KeyspaceState& state) const {
   const OpenKeyspace& keyspace = opened(state);
   if (keyspace.delivery.awaits_first_sync() && !has_met_hub(keyspace)) return {};
   const std::vector<IndexedRange> dots = keyspace.delivery.waiting();
@@ -102,18 +102,18 @@ Version DeliveryDesk::delivered(const KeyspaceState& state) const {
   return Version::of(std::move(entries));
 }
 
-bool DeliveryDesk::has_met_hub(const KeyspaceState& state) const {
+bool DeliveryTracker::has_met_hub(const KeyspaceState& state) const {
   const OpenKeyspace& keyspace = opened(state);
   return is_denied_ || keyspace.delivery.has_met_hub() || keyspace.deliveries.access() < Access::carry;
 }
 
-bool DeliveryDesk::is_device(const KeyspaceState& state) const {
+bool DeliveryTracker::is_device(const KeyspaceState& state) const {
   const OpenKeyspace& keyspace = opened(state);
   return !names_.is_hub && !keyspace.own_work.borrowed_at() &&
          (has_met_hub(keyspace) || keyspace.deliveries.are_tracked());
 }
 
-void DeliveryDesk::note_denied() {
+void DeliveryTracker::note_denied() {
   if (names_.is_hub || !hubs_.empty()) return;
   is_denied_ = true;
   note_links_changed();
@@ -121,17 +121,17 @@ void DeliveryDesk::note_denied() {
     if (has_delivery(keyspace->name())) review(*keyspace);
 }
 
-void DeliveryDesk::record_all() {
+void DeliveryTracker::record_all() {
   for (const auto& keyspace : keyspaces_.all())
     if (keyspace->delivery.is_record_outdated()) keyspace->delivery.note_changed();
 }
 
-void DeliveryDesk::collect_news(bool on) {
+void DeliveryTracker::collect_news(bool on) {
   if (!on) news_.reset();
   if (on && !news_) news_ = News{{}, changes_.end(), revision_};
 }
 
-std::set<std::string> DeliveryDesk::take_news() {
+std::set<std::string> DeliveryTracker::take_news() {
   if (!news_) return {};
   if (std::exchange(news_->revision_seen, revision_) != revision_)
     for (const auto& keyspace : keyspaces_.all()) note_news(*keyspace);
@@ -142,21 +142,21 @@ std::set<std::string> DeliveryDesk::take_news() {
 
 // ---- for the engine and its sessions ----
 
-void DeliveryDesk::add_hub(const HubViewer& hub) {
+void DeliveryTracker::add_hub(const HubViewer& hub) {
   hubs_.push_back(&hub);
   is_denied_ = false;
   note_links_changed();
 }
 
-void DeliveryDesk::remove_hub(const HubViewer& hub) {
+void DeliveryTracker::remove_hub(const HubViewer& hub) {
   if (std::erase(hubs_, &hub) > 0) note_links_changed();
 }
 
-void DeliveryDesk::note_news(const OpenKeyspace& keyspace) {
+void DeliveryTracker::note_news(const OpenKeyspace& keyspace) {
   if (news_ && has_delivery(keyspace.name())) news_->names.insert(keyspace.name());
 }
 
-void DeliveryDesk::note_first_sync(OpenKeyspace& keyspace) {
+void DeliveryTracker::note_first_sync(OpenKeyspace& keyspace) {
   if (!keyspace.delivery.awaits_first_sync()) return;
   const bool needs_record =
       !keyspace.in_memory() && (keyspace.delivery.has_met_hub() || keyspace.has_record());
@@ -166,7 +166,7 @@ void DeliveryDesk::note_first_sync(OpenKeyspace& keyspace) {
   note_news(keyspace);
 }
 
-void DeliveryDesk::note_at_hub(OpenKeyspace& keyspace, const LocalVersion& hub) {
+void DeliveryTracker::note_at_hub(OpenKeyspace& keyspace, const LocalVersion& hub) {
   DeliveryFacts& facts = keyspace.delivery;
   const auto has_arrived = [&](const IndexedRange& range) { return hub.contains(range.first()); };
   std::vector<IndexedRange> dots;
@@ -176,7 +176,7 @@ void DeliveryDesk::note_at_hub(OpenKeyspace& keyspace, const LocalVersion& hub) 
   if (facts.set_obstacle(std::nullopt) || facts.waiting().empty()) keyspace.delivery.note_changed();
 }
 
-void DeliveryDesk::review(OpenKeyspace& keyspace) {
+void DeliveryTracker::review(OpenKeyspace& keyspace) {
   DeliveryFacts& facts = keyspace.delivery;
   const HubView view = view_of_all(keyspace);
   bool is_news = view.access && facts.set_access(*view.access);
@@ -202,7 +202,7 @@ void DeliveryDesk::review(OpenKeyspace& keyspace) {
   note_news(keyspace);
 }
 
-bool DeliveryDesk::has_active_hub(const OpenKeyspace& keyspace) const {
+bool DeliveryTracker::has_active_hub(const OpenKeyspace& keyspace) const {
   return std::any_of(hubs_.begin(), hubs_.end(), [&](const HubViewer* hub) {
     if (hub->is_reserve()) return false;
     const HubView view = hub->view_of(keyspace);
@@ -210,14 +210,14 @@ bool DeliveryDesk::has_active_hub(const OpenKeyspace& keyspace) const {
   });
 }
 
-bool DeliveryDesk::has_waiting() const {
+bool DeliveryTracker::has_waiting() const {
   const auto all = keyspaces_.all();
   return std::any_of(all.begin(), all.end(), [](const auto& keyspace) {
     return has_delivery(keyspace->name()) && !keyspace->delivery.waiting().empty();
   });
 }
 
-void DeliveryDesk::forget(const OpenKeyspace& keyspace) {
+void DeliveryTracker::forget(const OpenKeyspace& keyspace) {
   counts_.erase(keyspace.name());
   note_news(keyspace);
 }

@@ -1,21 +1,21 @@
-#include "sync/session/refusal_talk.h"
+#include "sync/session/refusal_exchange.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace syncline {
 
-void RefusalTalk::begin() {
+void RefusalExchange::begin() {
   if (link_.peer.is_hub()) delivery_.add_hub(*this);
 }
 
-void RefusalTalk::end() {
+void RefusalExchange::end() {
   delivery_.remove_hub(*this);
   for (RefusedWork& work : refused_work())
     if (work.obstacle == Obstacle::hub_cannot_write) turned_away_.add(std::move(work), last_look_);
 }
 
-void RefusalTalk::handle(const Hello& hello, Time now) {
+void RefusalExchange::handle(const Hello& hello, Time now) {
   if (hello.has_waiting && link_.peer.rules().is_nothing()) {
     turned_away_.add({link_.peer.name(), hello.node, {}, Obstacle::no_access}, now.monotonic);
   } else {
@@ -24,7 +24,7 @@ void RefusalTalk::handle(const Hello& hello, Time now) {
 }
 
 // Ignores names that aren't on the device's list, so a peer can't fill the memory with them.
-void RefusalTalk::handle(const std::vector<Keyspaces::Refusal>& refusals) {
+void RefusalExchange::handle(const std::vector<Keyspaces::Refusal>& refusals) {
   for (const auto& [name, cause] : refusals) {
     if (!has_delivery(name) || link_.is_inner()) continue;
     if (is_device()) {
@@ -38,13 +38,13 @@ void RefusalTalk::handle(const std::vector<Keyspaces::Refusal>& refusals) {
   }
 }
 
-void RefusalTalk::handle_group(const std::vector<std::string>& prefixes) {
+void RefusalExchange::handle_group(const std::vector<std::string>& prefixes) {
   for (const std::string& prefix : prefixes)
     if (is_device() && group_prefixes_.size() < group_prefixes_max && group_prefixes_.insert(prefix).second)
       delivery_.note_links_changed();
 }
 
-void RefusalTalk::look(Time now) {
+void RefusalExchange::look(Time now) {
   last_look_ = now.monotonic;
   if (!is_device()) return;
   shared_.look_for_changes();
@@ -63,7 +63,7 @@ void RefusalTalk::look(Time now) {
   }
 }
 
-bool RefusalTalk::send() {
+bool RefusalExchange::send() {
   constexpr std::size_t bytes_max = 4'096;
   auto refusals = link_.obstacles.take_unsent(bytes_max);
   if (refusals.empty()) return false;
@@ -73,7 +73,7 @@ bool RefusalTalk::send() {
 
 // ---- on a device ----
 
-HubView RefusalTalk::view_of(const OpenKeyspace& keyspace) const {
+HubView RefusalExchange::view_of(const OpenKeyspace& keyspace) const {
   if (link_.is_outdated() || !announcer_.is_served(keyspace.name())) return {};
   const std::uint32_t number = shared_.lists().at_place(keyspace.place);
   if (number == KeyspaceLists::none) return view_of_unshared(keyspace.name());
@@ -84,7 +84,7 @@ HubView RefusalTalk::view_of(const OpenKeyspace& keyspace) const {
   return view;
 }
 
-HubView RefusalTalk::view_of_unshared(const std::string& keyspace) const {
+HubView RefusalExchange::view_of_unshared(const std::string& keyspace) const {
   const std::optional<Obstacle> heard = link_.obstacles.of(keyspace).heard;
   if (heard == Obstacle::no_access) return {HubView::Stance::declines, heard, Access::none};
   const bool is_excluded = link_.peer.excludes(keyspace);
@@ -99,7 +99,7 @@ HubView RefusalTalk::view_of_unshared(const std::string& keyspace) const {
 
 // ---- on a hub ----
 
-std::optional<Obstacle> RefusalTalk::refuses(std::string_view keyspace) const {
+std::optional<Obstacle> RefusalExchange::refuses(std::string_view keyspace) const {
   if (link_.peer.is_hub()) return std::nullopt;
   const LinkObstacles::Entry entry = link_.obstacles.of(keyspace);
   if (!entry.found && !entry.heard) return std::nullopt;
@@ -107,7 +107,7 @@ std::optional<Obstacle> RefusalTalk::refuses(std::string_view keyspace) const {
   return entry.said ? entry.said : entry.heard ? entry.heard : entry.found;
 }
 
-std::vector<RefusedWork> RefusalTalk::refused_work() const {
+std::vector<RefusedWork> RefusalExchange::refused_work() const {
   std::vector<RefusedWork> all;
   for (const auto& [name, entry] : link_.obstacles.all())
     if (const auto obstacle = refuses(name))

@@ -1,4 +1,4 @@
-#include "net/grants/footing.h"
+#include "net/grants/grant_freshness.h"
 
 #include <algorithm>
 #include <utility>
@@ -13,10 +13,10 @@ constexpr std::string_view caught_up_fact = "grants caught up";
 
 }  // namespace
 
-Footing::Footing(Replica& replica, std::string keyspace, bool joins)
+GrantFreshness::GrantFreshness(Replica& replica, std::string keyspace, bool joins)
     : replica_(replica), host_(Grants(replica)), keyspace_(std::move(keyspace)), knows_hubs_(joins) {}
 
-void Footing::review() {
+void GrantFreshness::review() {
   State before = state_;
   if (before == State::current) return;
   // Hubs of all groups need both keyspaces, whatever they hold. These calls open them.
@@ -28,13 +28,13 @@ void Footing::review() {
                                                        : State::behind);
 }
 
-void Footing::note_decided() {
+void GrantFreshness::note_decided() {
   if (state_.exchange(State::current) == State::current) return;
   // On error, the next run catches up once more.
   if (replica_.voter_id(keyspace_)) static_cast<void>(host_.store_fact(caught_up_fact, own_mark()));
 }
 
-Result<void> Footing::prepare_change() {
+Result<void> GrantFreshness::prepare_change() {
   const std::lock_guard lock(preparing_);
   if (replica_.keyspace(keyspace_).version().empty()) {
     if (is_alone()) return replica_.found(keyspace_);
@@ -48,7 +48,7 @@ Result<void> Footing::prepare_change() {
   return host_.vote_as(keyspace_, voters.front());
 }
 
-bool Footing::is_alone() {
+bool GrantFreshness::is_alone() {
   if (knows_hubs_) return false;
   const std::string self = replica_.member_id();
   // A backup has no identity, so its only member may have been this very hub.
@@ -59,7 +59,7 @@ bool Footing::is_alone() {
   return !knows_hubs_;
 }
 
-std::string Footing::own_mark() {
+std::string GrantFreshness::own_mark() {
   const std::optional<ActorId> id = replica_.keyspace(votes_about(keyspace_)).actor();
   return id ? std::string(id->view()) : std::string();
 }

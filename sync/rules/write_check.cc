@@ -1,4 +1,4 @@
-#include "sync/rules/judge.h"
+#include "sync/rules/write_check.h"
 
 #include <algorithm>
 
@@ -30,37 +30,38 @@ bool only_takes_away(const RowView& row) {
 
 }  // namespace
 
-std::shared_ptr<const Judge> Judge::of(const WriteTerms& terms, std::string_view keyspace, bool takes_edits) {
+std::shared_ptr<const WriteCheck> WriteCheck::of(const WriteTerms& terms, std::string_view keyspace,
+                                                 bool takes_edits) {
   if (!terms.file() || !terms.file()->has_keys(keyspace)) return nullptr;
-  auto judge = std::make_shared<Judge>();
-  judge->file_ = terms.file();
-  judge->takes_edits_ = takes_edits;
-  judge->user_ = terms.spelled_user();
-  judge->role_ = terms.role_in(keyspace);
+  auto write_check = std::make_shared<WriteCheck>();
+  write_check->file_ = terms.file();
+  write_check->takes_edits_ = takes_edits;
+  write_check->user_ = terms.spelled_user();
+  write_check->role_ = terms.role_in(keyspace);
   for (const RulesSection& section : terms.file()->sections()) {
     if (!section.covers(keyspace)) continue;
     for (const KeyRule& rule : section.keys) {
       Entry entry{&rule, Right::none, rule.keys.has_user()};
-      if (lists_role(rule.removers, judge->role_)) entry.right = Right::remove;
-      if (lists_role(rule.writers, judge->role_)) entry.right = Right::write;
-      if (entry.is_personal && judge->user_.empty()) entry.right = Right::none;
-      judge->entries_.push_back(entry);
+      if (lists_role(rule.removers, write_check->role_)) entry.right = Right::remove;
+      if (lists_role(rule.writers, write_check->role_)) entry.right = Right::write;
+      if (entry.is_personal && write_check->user_.empty()) entry.right = Right::none;
+      write_check->entries_.push_back(entry);
     }
   }
-  return judge;
+  return write_check;
 }
 
-std::shared_ptr<const Judge> Judge::of_edits_alone() {
-  auto judge = std::make_shared<Judge>();
-  judge->takes_edits_ = true;
-  return judge;
+std::shared_ptr<const WriteCheck> WriteCheck::of_edits_alone() {
+  auto write_check = std::make_shared<WriteCheck>();
+  write_check->takes_edits_ = true;
+  return write_check;
 }
 
-bool Judge::is_edit_record_at(std::string_view leaf) const {
+bool WriteCheck::is_edit_record_at(std::string_view leaf) const {
   return takes_edits_ && leaf.starts_with(edit_prefix);
 }
 
-Judge::Matches Judge::match(std::string_view key) const {
+WriteCheck::Matches WriteCheck::match(std::string_view key) const {
   if (takes_edits_ && is_reserved_for_edits(key))
     return {.right = key.starts_with(rejection_prefix) ? Right::remove : Right::none};
   if (!file_) return {.right = Right::write};
@@ -84,12 +85,12 @@ Judge::Matches Judge::match(std::string_view key) const {
   return found;
 }
 
-Judge::Matches Judge::match_at(std::string_view leaf) const {
+WriteCheck::Matches WriteCheck::match_at(std::string_view leaf) const {
   std::string buffer;
   return match(LeafName::at(leaf, 0).plain(buffer));
 }
 
-std::optional<Breach> Judge::check(std::span<const RowView> rows, Outcome* outcome) const {
+std::optional<Breach> WriteCheck::check(std::span<const RowView> rows, Outcome* outcome) const {
   DocumentRows documents(rows, outcome);
   std::string buffer;
   while (!rows.empty()) {
@@ -116,9 +117,9 @@ std::optional<Breach> Judge::check(std::span<const RowView> rows, Outcome* outco
   return std::nullopt;
 }
 
-std::optional<Breach> Judge::check_schemas(std::string_view key, Matches matches,
-                                           std::span<const RowView> of_key, std::size_t path_size,
-                                           DocumentRows& documents) const {
+std::optional<Breach> WriteCheck::check_schemas(std::string_view key, Matches matches,
+                                                std::span<const RowView> of_key, std::size_t path_size,
+                                                DocumentRows& documents) const {
   // Data from before the schema must stay erasable.
   for (const RowView& row : of_key)
     if (!is_in_document(row.leaf, path_size) && !only_takes_away(row))
@@ -133,7 +134,7 @@ std::optional<Breach> Judge::check_schemas(std::string_view key, Matches matches
   return std::nullopt;
 }
 
-std::string Judge::refusal_of(std::string_view key, bool removes) const {
+std::string WriteCheck::refusal_of(std::string_view key, bool removes) const {
   const KeyRule* nearest = nullptr;
   for (const Entry& entry : entries_)
     if (entry.rule->keys.match(key) &&

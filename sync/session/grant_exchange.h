@@ -10,14 +10,14 @@
 
 #include "sync/grants/grant_bytes.h"
 #include "sync/link/link_context.h"
-#include "sync/parts/grant_desk.h"
+#include "sync/parts/known_grants.h"
 #include "sync/parts/own_actors.h"
 
 namespace syncline {
 
-class GrantTalk {
+class GrantExchange {
  public:
-  GrantTalk(LinkContext& link, Engine& engine, GrantDesk& grants, OwnActors& own)
+  GrantExchange(LinkContext& link, Engine& engine, KnownGrants& grants, OwnActors& own)
       : link_(link), engine_(engine), grants_(grants), own_(own) {}
 
   // Sends the peer's entries. Call it before the first list of keyspaces.
@@ -43,7 +43,7 @@ class GrantTalk {
 
   LinkContext& link_;
   Engine& engine_;
-  GrantDesk& grants_;
+  KnownGrants& grants_;
   OwnActors& own_;
   std::shared_ptr<GrantCall> heard_;               // The peer's request.
   std::optional<std::weak_ptr<GrantCall>> asked_;  // This device's request. Its caller may have given up.

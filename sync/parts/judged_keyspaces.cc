@@ -1,4 +1,4 @@
-#include "sync/parts/edit_desk.h"
+#include "sync/parts/judged_keyspaces.h"
 
 #include "crdt/sequence/utf8.h"
 #include "fmt/core.h"
@@ -26,18 +26,18 @@ Result<void> check_judged_prefixes(const std::vector<std::string>& prefixes) {
                              held_prefixes_max, held_prefix_bytes_max));
 }
 
-void EditDesk::name_writer(std::string_view name) {
+void JudgedKeyspaces::name_writer(std::string_view name) {
   const bool is_needed = !prefixes_.empty() && sequence::measure(name).utf8 == name.size();
   told_.set(writer_fact, is_needed ? name : std::string_view());
 }
 
-std::string_view EditDesk::writer() const { return told_.find(writer_fact); }
+std::string_view JudgedKeyspaces::writer() const { return told_.find(writer_fact); }
 
-void EditDesk::note_missing_option(std::string_view keyspace, bool is_missing) {
+void JudgedKeyspaces::note_missing_option(std::string_view keyspace, bool is_missing) {
   told_.set(unjudged_fact(keyspace), is_missing ? "1" : "");
 }
 
-std::optional<Error> EditDesk::missing_option(std::string_view keyspace) const {
+std::optional<Error> JudgedKeyspaces::missing_option(std::string_view keyspace) const {
   if (told_.find(unjudged_fact(keyspace)).empty()) return std::nullopt;
   return Error{
       Errc::denied,

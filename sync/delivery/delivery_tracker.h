@@ -48,7 +48,7 @@ struct HubView {
   std::string_view rule{};  // See Delivery::rule. Valid until the link works again.
 };
 
-// A link to a hub, as the desk sees it.
+// A link to a hub, as the tracker sees it.
 class HubViewer {
  public:
   virtual HubView view_of(const OpenKeyspace& keyspace) const = 0;
@@ -59,10 +59,10 @@ class HubViewer {
   ~HubViewer() = default;
 };
 
-class SYNCLINE_EXPORT DeliveryDesk {
+class SYNCLINE_EXPORT DeliveryTracker {
  public:
-  DeliveryDesk(const KeyspaceTable& keyspaces, ChangeOrder& changes, const OwnNames& names,
-               bool stores_pending)
+  DeliveryTracker(const KeyspaceTable& keyspaces, ChangeOrder& changes, const OwnNames& names,
+                  bool stores_pending)
       : keyspaces_(keyspaces), changes_(changes), names_(names), stores_pending_(stores_pending) {}
 
   // ---- for the replica ----

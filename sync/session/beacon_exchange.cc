@@ -1,10 +1,10 @@
-#include "sync/session/beacon_talk.h"
+#include "sync/session/beacon_exchange.h"
 
 #include <algorithm>
 
 namespace syncline {
 
-BeaconTalk::BeaconTalk(LinkContext& link, const SharedKeyspaces& shared, Beacons& beacons)
+BeaconExchange::BeaconExchange(LinkContext& link, const SharedKeyspaces& shared, Beacons& beacons)
     : link_(link),
       beacons_(beacons),
       shared_(shared),
@@ -12,11 +12,11 @@ BeaconTalk::BeaconTalk(LinkContext& link, const SharedKeyspaces& shared, Beacons
       id_(table_.open_link()),
       revision_seen_(table_.revision()) {}
 
-void BeaconTalk::end() {
+void BeaconExchange::end() {
   for (const auto& [number, room] : rooms_) table_.withdraw_all(room.name, id_);
 }
 
-BeaconTalk::Room& BeaconTalk::room_of(std::uint32_t number, const std::string& name) {
+BeaconExchange::Room& BeaconExchange::room_of(std::uint32_t number, const std::string& name) {
   Room& room = rooms_[number];
   if (room.name.empty()) room.name = name;
   return room;
@@ -24,7 +24,7 @@ BeaconTalk::Room& BeaconTalk::room_of(std::uint32_t number, const std::string& n
 
 // ---- from the peer ----
 
-void BeaconTalk::handle(const LinkedKeyspace& keyspace, const Beacon& beacon, Time now) {
+void BeaconExchange::handle(const LinkedKeyspace& keyspace, const Beacon& beacon, Time now) {
   if (!has_beacons(keyspace.state.name()) || keyspace.terms.peer < Access::read) return;
   forget_dropped();
   // Only a peer that may pass on what others wrote may also speak for others.
@@ -47,7 +47,7 @@ void BeaconTalk::handle(const LinkedKeyspace& keyspace, const Beacon& beacon, Ti
 
 // ---- what has changed ----
 
-void BeaconTalk::look(Time now) {
+void BeaconExchange::look(Time now) {
   beacons_.tend(now.monotonic);
   forget_dropped();
   const std::pair feeds(link_.peer.wants(), link_.peer.gives());
@@ -65,7 +65,7 @@ void BeaconTalk::look(Time now) {
   }
 }
 
-void BeaconTalk::forget_dropped() {
+void BeaconExchange::forget_dropped() {
   if (std::exchange(drops_seen_, shared_.drops()) == shared_.drops()) return;
   std::erase_if(rooms_, [this](const auto& each) {
     if (shared_.state_of(each.first) != nullptr) return false;
@@ -75,7 +75,7 @@ void BeaconTalk::forget_dropped() {
   });
 }
 
-void BeaconTalk::look_at_new_keyspaces() {
+void BeaconExchange::look_at_new_keyspaces() {
   if (table_.empty()) numbers_seen_ = shared_.numbers();
   for (; numbers_seen_ < shared_.numbers(); ++numbers_seen_) {
     const OpenKeyspace* const state = shared_.state_of(numbers_seen_);
@@ -83,7 +83,7 @@ void BeaconTalk::look_at_new_keyspaces() {
   }
 }
 
-void BeaconTalk::note_change(std::uint32_t number, const std::string& name) {
+void BeaconExchange::note_change(std::uint32_t number, const std::string& name) {
   if (!link_.peer.reads(Hello::reads_beacons)) return;
   Room& room = room_of(number, name);
   if (room.state == Room::State::sending) room.is_outdated = true;
@@ -92,13 +92,13 @@ void BeaconTalk::note_change(std::uint32_t number, const std::string& name) {
   rounds_.set_due(number, room.next_round);
 }
 
-BeaconTalk::Millis BeaconTalk::due() const {
+BeaconExchange::Millis BeaconExchange::due() const {
   return rooms_.empty() ? Agenda::never : std::min(rounds_.next_due(), table_.due());
 }
 
 // ---- to the peer ----
 
-bool BeaconTalk::send(Time now) {
+bool BeaconExchange::send(Time now) {
   while (!rounds_.empty()) {
     const std::uint32_t number = rounds_.front();
     const auto room = rooms_.find(number);  // It is gone if its keyspace was dropped.
@@ -116,7 +116,7 @@ bool BeaconTalk::send(Time now) {
 }
 
 // Returns whether the peer should have this beacon from us. Beacons take the same ways as changes.
-bool BeaconTalk::is_on_way(const BeaconEntry& entry, const KeyspaceTerms& terms) const {
+bool BeaconExchange::is_on_way(const BeaconEntry& entry, const KeyspaceTerms& terms) const {
   const BeaconRoute& route = entry.route();
   if (!entry.shown() || route.link == id_ || route.hops > Beacon::hops_max) return false;
   if (link_.peer.wants() == Feed::Kind::none || link_.peer.gives() == Feed::Kind::none) return false;
@@ -127,7 +127,7 @@ bool BeaconTalk::is_on_way(const BeaconEntry& entry, const KeyspaceTerms& terms)
 }
 
 // Returns the next message of the round, in the order of keys, and notes that the peer has it.
-std::optional<Beacon> BeaconTalk::next_difference(Room& room, const KeyspaceTerms& terms) const {
+std::optional<Beacon> BeaconExchange::next_difference(Room& room, const KeyspaceTerms& terms) const {
   const BeaconTable::Entries& entries = table_.entries(room.name);
   auto entry = room.last_sent ? entries.upper_bound(*room.last_sent) : entries.begin();
   auto told = room.last_sent ? room.told.upper_bound(*room.last_sent) : room.told.begin();
@@ -155,7 +155,7 @@ std::optional<Beacon> BeaconTalk::next_difference(Room& room, const KeyspaceTerm
                 .value = content.value};
 }
 
-void BeaconTalk::end_round(std::uint32_t number, Room& room, Time now) {
+void BeaconExchange::end_round(std::uint32_t number, Room& room, Time now) {
   if (std::exchange(room.last_sent, std::nullopt)) room.next_round = now.monotonic + pause;
   room.state = Room::State::idle;
   if (std::exchange(room.is_outdated, false)) note_change(number, room.name);

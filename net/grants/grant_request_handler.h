@@ -6,25 +6,25 @@
 #include <string>
 #include <utility>
 
-#include "net/grants/footing.h"
 #include "net/grants/grant_change.h"
+#include "net/grants/grant_freshness.h"
 #include "net/grants/role_cache.h"
 
 namespace syncline::granting {
 
-class GrantClerk {
+class GrantRequestHandler {
  public:
-  // What the hub lends to each clerk.
+  // What the hub lends to each handler.
   struct Office {
     Replica& replica;
     const std::string& cluster;
-    Footing& footing;
+    GrantFreshness& freshness;
     RoleCache& cache;
   };
 
-  // All arguments must outlive the clerk. `timeout` holds for each agreed change.
-  GrantClerk(const Office& office, const GrantChange::Asker& asker, const AccessRules& access,
-             std::chrono::milliseconds timeout);
+  // All arguments must outlive the handler. `timeout` holds for each agreed change.
+  GrantRequestHandler(const Office& office, const GrantChange::Asker& asker, const AccessRules& access,
+                      std::chrono::milliseconds timeout);
 
   // Fails like the calls of Grants.
   Result<GrantAnswer> answer(const GrantRequest& request);

@@ -1,4 +1,4 @@
-#include "net/grants/grant_hub.h"
+#include "net/grants/grant_service.h"
 
 #include <algorithm>
 #include <atomic>
@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "net/grants/deleted_copies.h"
-#include "net/grants/errand.h"
-#include "net/grants/grant_clerk.h"
+#include "net/grants/grant_request_handler.h"
+#include "net/grants/job_thread.h"
 #include "net/grants/link_requests.h"
 #include "net/names/users.h"
 #include "store/async/shared_replica.h"
@@ -33,7 +33,7 @@ class StoredGrants final : public GrantSource {
     const KeyspaceState* const grants = engine.find_keyspace(setting_->keyspace);
     if (grants == nullptr || !may_have_rules(keyspace)) return 0;
     Reader reader(engine, *grants);
-    const std::uint64_t serial = GrantBook<Reader>(reader, *setting_->rules).deleted_at(keyspace);
+    const std::uint64_t serial = GrantReader<Reader>(reader, *setting_->rules).deleted_at(keyspace);
     return reader.error() ? 0 : serial;
   }
 
@@ -41,14 +41,14 @@ class StoredGrants final : public GrantSource {
   const std::shared_ptr<const RoleSetting> setting_;
 };
 
-class RunningGrants final : public GrantHub, public std::enable_shared_from_this<RunningGrants> {
+class RunningGrants final : public GrantService, public std::enable_shared_from_this<RunningGrants> {
  public:
   RunningGrants(Replica& replica, Options options)
       : replica_(replica),
         options_(std::move(options)),
         host_(Grants(*replica_)),
         grants_(replica_->keyspace(options_.keyspace)),
-        footing_(*replica_, options_.keyspace, options_.joins),
+        freshness_(*replica_, options_.keyspace, options_.joins),
         cache_(grants_, nullptr),
         copies_(*replica_),
         requests_(*replica_, *this) {}
@@ -59,13 +59,13 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
     watches_.push_back(grants_.watch(
         {}, [this](const EventBatch& batch) { follow(batch); }, only_keys));
     watches_.push_back(grants_.watch_drop([this] {
-      footing_.note_dropped();
+      freshness_.note_dropped();
       cache_.forget_all();
       follow_footing();
       chores_.ring();
     }));
     watches_.push_back(Grants(*replica_).watch([this] { answering_.ring(); }));
-    footing_.review();
+    freshness_.review();
     follow_footing();
     copies_.drop();  // Before any peer gets them.
     const auto kept = shared_from_this();
@@ -120,7 +120,8 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
     };
     const GrantChange::Asker asker{user_named(name), is_operator, is_stopped};
     auto result =
-        GrantClerk({*replica_, options_.cluster, footing_, cache_}, asker, access, timeout).answer(request);
+        GrantRequestHandler({*replica_, options_.cluster, freshness_, cache_}, asker, access, timeout)
+            .answer(request);
     if (request.only_reads()) return result;
     ++(result ? changes_ : refusals_);
     if (result) apply_at_once(request, asker.user);
@@ -129,10 +130,11 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
 
   GrantReport report() const override {
     using State = GrantReport::State;
-    const Footing::State footing = footing_.state();
-    GrantReport now{options_.keyspace, footing == Footing::State::alone ? State::alone : State::current,
-                    changes_, refusals_};
-    if (footing == Footing::State::behind)
+    const GrantFreshness::State freshness = freshness_.state();
+    GrantReport now{options_.keyspace,
+                    freshness == GrantFreshness::State::alone ? State::alone : State::current, changes_,
+                    refusals_};
+    if (freshness == GrantFreshness::State::behind)
       now.state = grants_.version().empty() ? State::unfounded : State::behind;
     copies_.add_to(now);
     return now;
@@ -172,36 +174,36 @@ class RunningGrants final : public GrantHub, public std::enable_shared_from_this
 
   void follow_footing() {
     std::unique_lock lock(following_);
-    const bool is_news = cache_.set_behind(footing_.state() == Footing::State::behind);
+    const bool is_news = cache_.set_behind(freshness_.state() == GrantFreshness::State::behind);
     lock.unlock();
     if (is_news) host_.wake_links();
   }
 
   Pause do_chores() {
     constexpr std::chrono::seconds catching_up_patience(2);
-    footing_.review();
+    freshness_.review();
     follow_footing();
-    if (footing_.state() == Footing::State::behind && !grants_.version().empty() &&
+    if (freshness_.state() == GrantFreshness::State::behind && !grants_.version().empty() &&
         grants_.catch_up(catching_up_patience))
-      footing_.note_decided();
+      freshness_.note_decided();
     follow_footing();
-    return copies_.drop() && footing_.state() == Footing::State::current ? long_pause : short_pause;
+    return copies_.drop() && freshness_.state() == GrantFreshness::State::current ? long_pause : short_pause;
   }
 
   const SharedReplica replica_;
   const Options options_;
-  const GrantHost host_;
+  const ReplicaGrants host_;
   Keyspace grants_;
-  Footing footing_;
-  std::mutex following_;  // Keeps an older state of `footing_` from reaching the cache last.
+  GrantFreshness freshness_;
+  std::mutex following_;  // Keeps an older state of `freshness_` from reaching the cache last.
   RoleCache cache_;
   DeletedCopies copies_;
   LinkRequests requests_;
   std::atomic<std::uint64_t> changes_{0};
   std::atomic<std::uint64_t> refusals_{0};
   std::atomic<bool> is_stopped_{false};
-  Errand chores_;
-  Errand answering_;
+  JobThread chores_;
+  JobThread answering_;
   std::vector<Subscription> watches_;
 };
 
@@ -213,18 +215,19 @@ bool has_any_roles(const RulesFile* rules) {
          std::ranges::any_of(rules->sections(), [](const RulesSection& each) { return !each.roles.empty(); });
 }
 
-Result<std::shared_ptr<GrantHub>> GrantHub::start(Replica& replica, Options options,
-                                                  std::shared_ptr<const RulesFile> rules, bool roles_only) {
+Result<std::shared_ptr<GrantService>> GrantService::start(Replica& replica, Options options,
+                                                          std::shared_ptr<const RulesFile> rules,
+                                                          bool roles_only) {
   const auto hub = std::make_shared<granting::RunningGrants>(replica, std::move(options));
   hub->use(std::move(rules), roles_only);
   if (const auto begun = hub->begin(); !begun) {
     hub->stop();
     return tl::unexpected(begun.error());
   }
-  return std::shared_ptr<GrantHub>(hub);
+  return std::shared_ptr<GrantService>(hub);
 }
 
-bool GrantHub::is_deleted_user(const Proof& proof) {
+bool GrantService::is_deleted_user(const Proof& proof) {
   const granting::HubRoles* const roles = granting::roles_in(proof.rules);
   return roles != nullptr && roles->kind() == granting::HubRoles::Kind::deleted;
 }

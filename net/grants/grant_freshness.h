@@ -8,12 +8,12 @@
 #include <mutex>
 #include <string>
 
-#include "store/grants/grant_host.h"
+#include "store/grants/replica_grants.h"
 #include "store/replica.h"
 
 namespace syncline::granting {
 
-class Footing {
+class GrantFreshness {
  public:
   // alone -> behind -> current, or alone -> current. A drop of the keyspace leads back.
   enum class State {
@@ -23,7 +23,7 @@ class Footing {
   };
 
   // `joins` says that the hub was told of other hubs.
-  Footing(Replica& replica, std::string keyspace, bool joins);
+  GrantFreshness(Replica& replica, std::string keyspace, bool joins);
 
   State state() const { return state_; }
   // Finds the state, without asking a peer.
@@ -40,7 +40,7 @@ class Footing {
   std::string own_mark();
 
   Replica& replica_;
-  const GrantHost host_;
+  const ReplicaGrants host_;
   const std::string keyspace_;
   std::atomic<bool> knows_hubs_;
   std::atomic<State> state_{State::behind};

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "store/grants/grant_request.h"
-#include "sync/parts/grant_desk.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline {
 
@@ -21,9 +21,9 @@ class GrantAuthority {
   virtual Result<GrantAnswer> operate(const GrantRequest& request, std::chrono::milliseconds timeout) = 0;
 };
 
-class SYNCLINE_EXPORT GrantHost {
+class SYNCLINE_EXPORT ReplicaGrants {
  public:
-  explicit GrantHost(const Grants& grants) : state_(grants.state_), timeout_(grants.timeout_) {}
+  explicit ReplicaGrants(const Grants& grants) : state_(grants.state_), timeout_(grants.timeout_) {}
 
   // Asks this replica's authority, or else a hub. Fails like the calls of Grants.
   Result<GrantAnswer> ask(GrantRequest request) const;

@@ -25,12 +25,12 @@
 
 namespace syncline {
 
-class BeaconTalk {
+class BeaconExchange {
  public:
   using Millis = std::chrono::milliseconds;
   static constexpr Millis pause{50};
 
-  BeaconTalk(LinkContext& link, const SharedKeyspaces& shared, Beacons& beacons);
+  BeaconExchange(LinkContext& link, const SharedKeyspaces& shared, Beacons& beacons);
   // Withdraws all that the peer offered.
   void end();
 
