@@ -28,8 +28,6 @@ syncline_library(query UMBRELLA
     page_files.cc
     page_files.h
     page_set.h
-    placed_json.cc
-    placed_json.h
     row_reader.cc
     row_reader.h
     row_survey.cc

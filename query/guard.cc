@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "query/failing_row.h"
-#include "query/placed_json.h"
 #include "query/schema.h"
 #include "store/access/guarded.h"
 

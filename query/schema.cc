@@ -168,4 +168,12 @@ std::string fingerprint_of(const Declaration& declaration) {
   return text;
 }
 
+std::string place_in(std::string_view text, std::size_t offset) {
+  const std::string_view before = text.substr(0, offset);
+  const std::string_view line = before.substr(before.rfind('\n') + 1);
+  const auto begins_character = [](char byte) { return (static_cast<unsigned char>(byte) & 0xc0U) != 0x80U; };
+  return "line " + std::to_string(std::count(before.begin(), before.end(), '\n') + 1) + ", column " +
+         std::to_string(std::count_if(line.begin(), line.end(), begins_character) + 1) + ": ";
+}
+
 }  // namespace syncline::querying

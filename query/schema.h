@@ -41,4 +41,7 @@ Schema schema_of(const Declaration& declaration);
 // Returns a text that differs between two declarations if their tables or rows may differ.
 std::string fingerprint_of(const Declaration& declaration);
 
+// Returns "line 2, column 7: " for an offset. Columns count characters.
+std::string place_in(std::string_view text, std::size_t offset);
+
 }  // namespace syncline::querying

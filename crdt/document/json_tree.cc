@@ -12,7 +12,8 @@ namespace syncline::document {
 // the canonical text, and makes them refer to that.
 class JsonParser {
  public:
-  JsonParser(std::string_view json, JsonLimits limits) : json_(json), rest_(json), limits_(limits) {}
+  JsonParser(std::string_view json, JsonLimits limits, bool as_written = false)
+      : json_(json), rest_(json), limits_(limits), as_written_(as_written) {}
 
   Result<JsonTree> parse() && {
     if (json_.size() > JsonTree::bytes_max) return failure(Errc::too_large, "JSON of more than 2 GiB");
@@ -23,6 +24,10 @@ class JsonParser {
     JsonNode root;
     if (!take_value(root, 0) || (skip_space() && !expected("the end"))) return tl::unexpected(*error_);
     tree_.nodes_.push_back(root);
+    if (as_written_) {
+      for (JsonNode& node : tree_.nodes_) node.children_ = tree_.nodes_.data() + node.first_;
+      return std::move(tree_);
+    }
     tree_.text_.resize(json_.size());  // The canonical text is never longer.
     out_ = tree_.text_.data();
     write(tree_.nodes_.back());
@@ -77,8 +82,8 @@ class JsonParser {
     std::string_view content;
     if (!take_content(content)) return false;
     node.kind_ = JsonKind::string;
-    if (content.data() == quote + 1) {
-      set_text(node, {quote, content.size() + 2});
+    if (content.data() == quote + 1 || as_written_) {
+      set_text(node, {quote, rest_.data()});
     } else {
       std::string canonical;
       append_string(canonical, content);
@@ -116,16 +121,20 @@ class JsonParser {
     if (level > limits_.levels_max)
       return fail(Errc::too_large, "JSON with more than " + std::to_string(limits_.levels_max) + " levels");
     node.kind_ = kind;
+    const char* const begin = rest_.data() - 1;
     const char end = node.is_object() ? '}' : ']';
     const std::size_t first = open_.size();
     if (!take(end)) {
       do {
         JsonNode child;
+        skip_space();
+        child.offset_ = static_cast<std::uint32_t>(rest_.data() - json_.data());
         if ((node.is_object() && !take_name(child)) || !take_value(child, level)) return false;
         open_.push_back(child);
       } while (take(','));
       if (!take(end)) return expected(std::string("',' or '") + end + '\'');
     }
+    set_text(node, {begin, rest_.data()});
     close(node, std::span(open_).subspan(first));
     open_.resize(first);
     return true;
@@ -133,11 +142,11 @@ class JsonParser {
 
   // Moves the children of an array or object into the tree.
   void close(JsonNode& node, std::span<JsonNode> children) {
-    if (node.is_object()) sort_members(children);
+    const bool is_sorted = node.is_object() && !as_written_;
+    if (is_sorted) sort_members(children);
     node.first_ = static_cast<std::uint32_t>(tree_.nodes_.size());
     for (std::size_t i = 0; i < children.size(); ++i) {
-      if (node.is_object() && i + 1 < children.size() && children[i].name() == children[i + 1].name())
-        continue;
+      if (is_sorted && i + 1 < children.size() && children[i].name() == children[i + 1].name()) continue;
       tree_.nodes_.push_back(children[i]);
       node.levels_ = std::max(node.levels_, children[i].levels_);
       ++node.count_;
@@ -204,6 +213,7 @@ class JsonParser {
   std::string_view json_;
   std::string_view rest_;
   JsonLimits limits_;
+  bool as_written_;
   JsonTree tree_;
   std::vector<JsonNode> open_;  // The children of the arrays and objects that haven't ended yet.
   std::size_t values_ = 0;
@@ -213,6 +223,10 @@ class JsonParser {
 
 Result<JsonTree> JsonTree::parse(std::string_view json, JsonLimits limits) {
   return JsonParser(json, limits).parse();
+}
+
+Result<JsonTree> JsonTree::parse_as_written(std::string_view json, JsonLimits limits) {
+  return JsonParser(json, limits, true).parse();
 }
 
 const JsonNode* JsonNode::member(std::string_view name) const {

@@ -35,6 +35,8 @@ class SYNCLINE_EXPORT JsonNode {
   std::span<const JsonNode> children() const { return {children_, count_}; }
   // Returns how many levels of arrays and objects the value has.
   std::size_t levels() const { return levels_; }
+  // Returns where the element, or the name of the member, begins in the input.
+  std::size_t offset() const { return offset_; }
 
   // Returns the member with this name, or null. O(log members).
   const JsonNode* member(std::string_view name) const;
@@ -53,6 +55,7 @@ class SYNCLINE_EXPORT JsonNode {
   std::uint32_t name_size_ = 0;
   std::uint32_t first_ = 0;  // Where the children are while the tree grows.
   std::uint32_t count_ = 0;
+  std::uint32_t offset_ = 0;
   std::uint16_t levels_ = 0;
   JsonKind kind_ = JsonKind::null;
   bool has_escaped_name_ = false;  // In the input.
@@ -70,6 +73,9 @@ class SYNCLINE_EXPORT JsonTree {
   // Parses UTF-8, which may begin with a byte order mark. Fails with `invalid_argument`, which names the line
   // and the column, or with `too_large`. The tree doesn't refer to `json`.
   [[nodiscard]] static Result<JsonTree> parse(std::string_view json, JsonLimits limits = {});
+  // Like parse(), for a caller that names the places of mistakes. Each text() is a part of `json`, and
+  // objects keep all members in the order of the input, so member() doesn't work.
+  [[nodiscard]] static Result<JsonTree> parse_as_written(std::string_view json, JsonLimits limits = {});
 
   JsonTree(JsonTree&&) = default;
   JsonTree& operator=(JsonTree&&) = default;

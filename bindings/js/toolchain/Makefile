@@ -52,7 +52,7 @@ apart   := $(patsubst %,sync/state/%.cc,id_source record sketch step_back) \
            $(patsubst %,crdt/sequence/%.cc,anchor_line base_copies format_history garbage matching moved_sequences \
              restamping)
 # What syncline/sql shares with the native library. These sources don't use SQLite.
-rows    := $(addprefix query/,cells.cc declaration.cc placed_json.cc row_reader.cc row_survey.cc schema.cc)
+rows    := $(addprefix query/,cells.cc declaration.cc row_reader.cc row_survey.cc schema.cc)
 
 in_folder = $(sort $(patsubst $(root)/%,%,$(wildcard $(root)/$(1)/*.cc)))
 define unit
