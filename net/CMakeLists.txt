@@ -141,7 +141,6 @@ syncline_library(net UMBRELLA
     tcp/name_lookup.h
     tcp/socket.cc
     tcp/socket.h
-    text/base64.h
     text/line_warnings.h
     text/printable.h
     text/saved_text.cc

@@ -12,10 +12,10 @@
 #include <span>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "crdt/document/json_tree.h"
 #include "net/crypto/openssl.h"
 #include "net/crypto/tokens.h"
-#include "net/text/base64.h"
 #include "net/text/saved_text.h"
 
 namespace syncline {
@@ -311,6 +311,14 @@ bool KeySet::is_like(const KeySet& other) const {
 bool KeySet::serves(std::string_view algorithm, const std::optional<std::string>& id) const {
   const SignatureAlgorithm* const found = find_algorithm(&SignatureAlgorithm::name, algorithm);
   return std::any_of(keys_.begin(), keys_.end(), [&](const Key& key) { return key_fits(key, found, id); });
+}
+
+std::optional<std::string> from_base64url(std::string_view text) {
+  std::string bytes;
+  if (!absl::WebSafeBase64Unescape({text.data(), text.size()}, &bytes) ||
+      absl::WebSafeBase64Escape(bytes) != text)
+    return std::nullopt;
+  return bytes;
 }
 
 }  // namespace syncline

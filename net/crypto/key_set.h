@@ -59,4 +59,7 @@ class SYNCLINE_EXPORT KeySet {
   std::vector<std::string> warnings_;
 };
 
+// Takes only the one spelling that a JWT may have: no padding, no blanks, and no bits left over.
+SYNCLINE_EXPORT std::optional<std::string> from_base64url(std::string_view text);
+
 }  // namespace syncline

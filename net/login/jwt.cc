@@ -11,7 +11,6 @@
 #include "crdt/document/json_tree.h"
 #include "net/login/claims.h"
 #include "net/names/users.h"
-#include "net/text/base64.h"
 
 namespace syncline {
 namespace {

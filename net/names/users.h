@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/text/base64.h"
+#include "absl/strings/ascii.h"
 #include "net/text/saved_text.h"
 
 namespace syncline {
@@ -38,7 +38,9 @@ inline bool is_user_id(std::string_view id) {
 
 // Returns whether the text can be a JwtProvider::name.
 inline bool is_provider_name(std::string_view name) {
-  return !name.empty() && name.size() <= 32 && name.find_first_not_of(base64url_digits) == name.npos;
+  return !name.empty() && name.size() <= 32 && std::all_of(name.begin(), name.end(), [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '-' || c == '_';
+  });
 }
 
 // Returns whether a claim is one that well-known providers let users set themselves.

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "net/text/base64.h"
+#include "absl/strings/escaping.h"
 
 namespace syncline {
 namespace {
@@ -98,7 +98,7 @@ Result<WebUrl> parse_web_url(std::string_view text) {
 
 std::string HttpProxy::request_for(const Address& server) const {
   std::string text = "CONNECT " + to_string(server) + " HTTP/1.1\r\nHost: " + to_string(server) + "\r\n";
-  if (!credentials.empty()) text += "Proxy-Authorization: Basic " + to_padded_base64(credentials) + "\r\n";
+  if (!credentials.empty()) text += "Proxy-Authorization: Basic " + absl::Base64Escape(credentials) + "\r\n";
   return text + "\r\n";
 }
 

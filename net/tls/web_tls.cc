@@ -6,8 +6,8 @@
 
 #include <array>
 
+#include "absl/strings/escaping.h"
 #include "net/crypto/openssl.h"
-#include "net/text/base64.h"
 
 namespace syncline {
 
@@ -71,7 +71,7 @@ std::string websocket_accept_of(std::string_view key) {
   std::string hash(SHA_DIGEST_LENGTH, '\0');
   SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(),
        reinterpret_cast<unsigned char*>(hash.data()));
-  return to_padded_base64(hash);
+  return absl::Base64Escape(hash);
 }
 
 }  // namespace syncline

@@ -7,9 +7,9 @@
 #include <charconv>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "crdt/document/json_tree.h"
 #include "net/names/users.h"
-#include "net/text/base64.h"
 #include "net/web/retry_after.h"
 
 namespace syncline {
@@ -63,7 +63,7 @@ void WebTunnel::ask_for_upgrade() {
   state_ = State::upgrading;
   std::array<char, 16> nonce{};
   fill_randomly(nonce);
-  key_ = to_padded_base64({nonce.data(), nonce.size()});
+  key_ = absl::Base64Escape({nonce.data(), nonce.size()});
   write(fmt::format(
       "GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: syncline\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
       "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {}\r\nSec-WebSocket-Protocol: syncline\r\n\r\n",

@@ -4,9 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/escaping.h"
 #include "net/login/jwt.h"
 #include "net/names/address.h"
-#include "net/text/base64.h"
 #include "service/access/gate.h"
 
 namespace syncline::service {
@@ -52,7 +52,9 @@ Result<void> add_dev_login(ServiceOptions& options, const Replica& replica) {
 }
 
 std::string dev_token_of(const std::string& user) {
-  const auto part = [](std::string_view bytes) { return to_base64_digits(bytes, base64url_digits); };
+  const auto part = [](std::string_view bytes) {
+    return absl::WebSafeBase64Escape({bytes.data(), bytes.size()});
+  };
   const nlohmann::json claims = {{"iss", "syncline-dev"}, {"sub", user}};
   return fmt::format("{}.{}.", part(R"({"alg":"none"})"), part(claims.dump()));
 }

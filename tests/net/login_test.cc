@@ -16,7 +16,6 @@
 #include "net/names/web_address.h"
 #include "net/peers/check_options.h"
 #include "net/policy.h"
-#include "net/text/base64.h"
 #include "net/tls/web_tls.h"
 #include "net/web/fetch_schedule.h"
 #include "net/web/http_answer.h"
@@ -370,7 +369,7 @@ TEST(KeySet, VerifiesTheExamplesOfTheStandards) {
 }
 
 TEST(KeySet, SkipsKeysThatProveNothing) {
-  const std::string modulus = to_base64_digits(std::string(256, '\xc5'), base64url_digits);
+  const std::string modulus = url_digits(std::string(256, '\xc5'));
   const KeySet keys =
       *KeySet::parse(R"({"keys":[{"kty":"oct","k":"AAAA"},{"kty":"EC","crv":"P-256","x":"AQ","y":"AQ"},)"
                      R"({"kty":"RSA","e":"AQ","n":")" +

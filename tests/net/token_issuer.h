@@ -6,12 +6,14 @@
 #include <string>
 #include <string_view>
 
+#include "absl/strings/escaping.h"
 #include "net/crypto/openssl.h"
-#include "net/text/base64.h"
 
 namespace syncline::test {
 
-inline std::string url_digits(std::string_view bytes) { return to_base64_digits(bytes, base64url_digits); }
+inline std::string url_digits(std::string_view bytes) {
+  return absl::WebSafeBase64Escape({bytes.data(), bytes.size()});
+}
 
 class TokenIssuer {
  public:
