@@ -8,7 +8,6 @@
 #include <string_view>
 
 #include "crdt/document/json_tree.h"
-#include "crdt/error.h"
 #include "crdt/export.h"
 #include "net/crypto/key_set.h"
 #include "net/login/refused_logins.h"

@@ -1,7 +1,5 @@
 #include "net/web/web_socket.h"
 
-#include <algorithm>
-
 #include "crdt/bytes.h"
 
 namespace syncline {

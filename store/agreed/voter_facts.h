@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "crdt/dot.h"
-#include "crdt/error.h"
 #include "store/commit/agreements.h"
 #include "store/commit/scrubbed_file.h"
 #include "store/links/links.h"

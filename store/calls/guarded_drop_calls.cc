@@ -1,5 +1,4 @@
 // Drops keyspaces only if another hub keeps them. docs/internals/hubs.md has the rule and its reasons.
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <optional>

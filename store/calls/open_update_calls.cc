@@ -2,7 +2,6 @@
 #include <utility>
 
 #include "store/calls/replica_state.h"
-#include "store/keyspaces/former_data.h"
 #include "store/keyspaces/open_update.h"
 #include "sync/names/names.h"
 

@@ -1,5 +1,4 @@
 // Presence: what replicas show each other in a keyspace while they are connected. See sync/beacons/.
-#include <memory>
 #include <utility>
 
 #include "fmt/core.h"

@@ -1,4 +1,3 @@
-#include <algorithm>
 
 #include "store/agreed/voter_facts.h"
 #include "store/calls/replica_state.h"

@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <memory>
 
-#include "crdt/error.h"
 #include "store/keyspaces/turn.h"
 
 namespace syncline {

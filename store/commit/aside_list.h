@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "crdt/error.h"
 #include "store/delivery.h"
 #include "sync/engine.h"
 

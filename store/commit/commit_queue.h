@@ -13,7 +13,6 @@
 #include <mutex>
 #include <optional>
 
-#include "crdt/error.h"
 #include "store/access/fair_lock.h"
 
 namespace syncline {

@@ -3,7 +3,6 @@
 // Internal to store/.
 #pragma once
 
-#include "crdt/error.h"
 #include "store/access/replica_gate.h"
 
 namespace syncline {

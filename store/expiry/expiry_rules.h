@@ -8,7 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
 #include "crdt/export.h"
 #include "sync/rules/rules_file.h"
 

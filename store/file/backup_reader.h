@@ -5,7 +5,6 @@
 
 #include <string>
 
-#include "crdt/error.h"
 #include "crdt/export.h"
 #include "store/replica.h"
 

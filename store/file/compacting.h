@@ -8,7 +8,6 @@
 
 #include <string>
 
-#include "crdt/error.h"
 #include "store/file/sqlite_store.h"
 
 namespace syncline {

@@ -1,6 +1,5 @@
 #include "store/file/vote_witness.h"
 
-#include <algorithm>
 #include <initializer_list>
 #include <string_view>
 #include <utility>

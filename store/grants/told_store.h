@@ -3,7 +3,6 @@
 // Internal to store/. Call these under the replica's lock.
 #pragma once
 
-#include "crdt/error.h"
 #include "sync/engine.h"
 
 namespace syncline {

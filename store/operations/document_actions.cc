@@ -1,7 +1,6 @@
 #include "store/operations/document_actions.h"
 
 #include "crdt/document.h"
-#include "crdt/reading.h"
 
 namespace syncline::operations {
 namespace {

@@ -1,6 +1,4 @@
 // Fresh reads: waits until this replica has what a majority of the members has.
-#include <algorithm>
-#include <chrono>
 #include <memory>
 #include <optional>
 #include <utility>

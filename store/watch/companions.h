@@ -10,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
 #include "store/commit/committer.h"
 
 namespace syncline {

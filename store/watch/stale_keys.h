@@ -17,7 +17,6 @@
 #include <string_view>
 #include <vector>
 
-#include "crdt/error.h"
 #include "crdt/export.h"
 #include "crdt/version.h"
 #include "store/watch/companion.h"

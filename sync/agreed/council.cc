@@ -2,10 +2,8 @@
 #include "sync/agreed/council.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
-#include "crdt/bytes.h"
 #include "fmt/core.h"
 #include "sync/agreed/order_state.h"
 #include "sync/agreed/vote.h"

@@ -4,7 +4,6 @@
 // replicas know which position comes next, whether they read the decisions from that system or got them from
 // a peer.
 #include <algorithm>
-#include <utility>
 
 #include "crdt/bytes.h"
 #include "fmt/core.h"

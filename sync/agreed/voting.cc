@@ -1,6 +1,5 @@
 // How a voter votes, and how replicas apply what was decided. vote.h has the rules.
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "sync/agreed/council.h"

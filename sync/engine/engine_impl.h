@@ -3,7 +3,6 @@
 
 #include <deque>
 
-#include "crdt/sequence/index_cache.h"
 #include "sync/parts/engine_parts.h"
 #include "sync/transaction/transaction_scratch.h"
 

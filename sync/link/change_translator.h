@@ -6,7 +6,6 @@
 #include <span>
 #include <vector>
 
-#include "crdt/error.h"
 #include "sync/link/actor_names.h"
 #include "sync/state/actor_table.h"
 #include "wire/message.h"

@@ -12,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/error.h"
 #include "sync/delivery.h"
 #include "sync/own/writers.h"
 

@@ -1,5 +1,4 @@
 // The receiver's part in digest passes.
-#include <utility>
 
 #include "sync/pass/merging.h"
 #include "sync/pass/overlaid_leaves.h"

@@ -1,7 +1,6 @@
 #include "sync/pass/leaf_symbols.h"
 
 #include "sync/pass/overlaid_leaves.h"
-#include "sync/state/leaf_value.h"
 #include "sync/state/sketch.h"
 
 namespace syncline {

@@ -15,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-#include "crdt/error.h"
 #include "sync/state/arena.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/local_version.h"

@@ -17,7 +17,6 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "crdt/error.h"
 #include "sync/pass/staged_pass.h"
 #include "sync/pass_staging.h"
 

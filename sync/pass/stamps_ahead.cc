@@ -1,7 +1,6 @@
 #include "sync/pass/stamps_ahead.h"
 
 #include <chrono>
-#include <map>
 #include <string_view>
 
 #include "crdt/hlc.h"

@@ -1,5 +1,4 @@
 // Exchanges what each member has on disk (sync/stability/stability.h).
-#include <algorithm>
 #include <utility>
 
 #include "sync/roles/cut_talk.h"

@@ -1,6 +1,5 @@
 #include "sync/roles/delivery_check.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace syncline {

@@ -3,7 +3,6 @@
 // A data type asks, and the other replica may answer with an ordinary change. Nobody waits for an answer, so
 // a request may be dropped anywhere. This side drops requests that come too fast; their size and number are
 // limited, too.
-#include <algorithm>
 #include <utility>
 
 #include "sync/rules/write_check.h"

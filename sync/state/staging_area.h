@@ -18,7 +18,6 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "crdt/error.h"
 #include "sync/leaf_source.h"
 #include "sync/pass_staging.h"
 

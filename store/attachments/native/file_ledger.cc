@@ -1,6 +1,5 @@
 #include "store/attachments/native/file_ledger.h"
 
-#include <algorithm>
 #include <cstring>
 #include <utility>
 

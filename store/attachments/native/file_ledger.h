@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "crdt/error.h"
 #include "sync/attachments/file_job.h"
 
 namespace syncline {

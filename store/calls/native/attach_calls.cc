@@ -1,5 +1,4 @@
 // The calls that add a file to a keyspace.
-#include <algorithm>
 #include <atomic>
 #include <istream>
 #include <utility>

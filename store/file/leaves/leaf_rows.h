@@ -12,7 +12,6 @@
 #include <string>
 #include <string_view>
 
-#include "crdt/error.h"
 #include "store/file/leaves/bundle.h"
 #include "store/file/record_sums.h"
 
