@@ -4,6 +4,9 @@ syncline_test(tidy_test
     house_rules.cc
     house_rules.h
     house_rules_test.cc
+    layers.cc
+    layers.h
+    layers_test.cc
     source_text.cc
     source_text.h
     type_names.cc

@@ -134,6 +134,14 @@ bool knows_all_parts(std::string_view path) {
          (path.starts_with("store/") && path.ends_with("_calls.cc"));
 }
 
+// Returns whether the file hands parts of the engine to the constructors of other parts.
+bool builds_engine_parts(std::string_view path) {
+  return path.starts_with("tests/") ||
+         is_one_of(path, {"sync/engine/engine_impl.h", "sync/agreed/council.cc", "sync/link/link_context.cc",
+                          "sync/session/session_impl.h", "sync/session/shared_keyspaces.cc",
+                          "sync/session/keyspace_session.cc"});
+}
+
 class Checker {
  public:
   explicit Checker(std::string_view path) : path_(path), folder_(first_folder(path)) {}
@@ -144,7 +152,6 @@ class Checker {
       if (code.find("#pragma once") == std::string::npos) report(1, "add #pragma once to this header");
       check_header_name();
     }
-    if (folder_ == "store") check_store_path();
     each_line(code, [this](std::string_view line) {
       if (const auto include = include_of(line)) {
         const std::string name =
@@ -233,6 +240,10 @@ class Checker {
     check_owner(name);
     if (name == "store/calls/replica_state.h" && !knows_all_parts(path_))
       report("only the *_calls.cc of store/ may include this: " + std::string(name));
+    if (name.starts_with("sync/engine/") && !path_.starts_with("sync/engine/"))
+      report("only sync/engine/ may see the inside of the engine: " + std::string(name));
+    if (name == "sync/parts/engine_parts.h" && !builds_engine_parts(path_))
+      report("take the parts that you use in the constructor, not all of " + std::string(name));
     const bool own = include.quoted && (its || aside || target.empty());
     const bool has_unicode = path_ == "crdt/sequence/graphemes.cc" && name == "utf8proc.h";
     if (folder_ == "crdt" && !own && !is_standard(name) && name != "tl/expected.hpp" && !has_unicode &&
@@ -284,11 +295,6 @@ class Checker {
         report("headers may not include Cap'n Proto: " + std::string(name));
       }
     }
-  }
-
-  void check_store_path() {
-    if (path_.ends_with(".cc") && path_.rfind('/') == folder_.size())
-      report(1, "move this into a folder: the top of store/ has only the public headers");
   }
 
   void check_store_tokens(std::string_view line) {

@@ -25,8 +25,8 @@ std::string read(const std::filesystem::path& path) {
 }
 
 bool is_text(const std::filesystem::path& path) {
-  static const std::vector<std::string> kinds = {".h",    ".cc",    ".cmake", ".in", ".md", ".txt",
-                                                 ".json", ".capnp", ".sh",    ".py", ".c",  ""};
+  static const std::vector<std::string> kinds = {".h",     ".cc", ".cmake", ".in", ".md", ".txt", ".json",
+                                                 ".capnp", ".sh", ".py",    ".c",  ".mk", ""};
   return std::find(kinds.begin(), kinds.end(), path.extension().string()) != kinds.end();
 }
 
@@ -173,8 +173,11 @@ TEST(HouseRules, TheCommitAndTheEngineHaveOneOwner) {
               ElementsAre(HasSubstr("only store/access/")));
 }
 
-TEST(HouseRules, TheTopOfTheStoreHasNoSources) {
-  EXPECT_THAT(check_file("store/seeding.cc", ""), ElementsAre(HasSubstr("into a folder")));
+TEST(HouseRules, APartDoesNotSeeTheWholeEngine) {
+  EXPECT_THAT(check_file("store/chores/chores.cc", "#include \"sync/engine/engine_impl.h\""),
+              ElementsAre(HasSubstr("inside of the engine")));
+  EXPECT_THAT(check_file("sync/roles/pusher.cc", "#include \"sync/parts/engine_parts.h\""),
+              ElementsAre(HasSubstr("constructor")));
 }
 
 TEST(HouseRules, ProgramsOfEarlierReleasesAreExempt) {

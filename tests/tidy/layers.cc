@@ -1,0 +1,64 @@
+#include "tests/tidy/layers.h"
+
+#include <filesystem>
+
+namespace syncline::tidy {
+namespace {
+
+// Returns the part of `text` after the next `begin` and before `end`, and drops it. Empty if there is none.
+std::string take_between(std::string_view& text, std::string_view begin, char end) {
+  const std::size_t at = text.find(begin);
+  text = at == std::string_view::npos ? std::string_view() : text.substr(at + begin.size());
+  std::string part(text.substr(0, text.find(end)));
+  text.remove_prefix(part.size());
+  return part;
+}
+
+// Returns "sync/state/" for a file in that folder or below it, and nothing for one at the top of sync/.
+std::string layer_of(const std::string& path) {
+  return path.substr(0, path.find('/', path.find('/') + 1) + 1);
+}
+
+}  // namespace
+
+Layers::Layers(std::string_view page, std::set<std::string> public_headers)
+    : public_headers_(std::move(public_headers)) {
+  for (std::string_view rest = page; !rest.empty();) {
+    const std::string folder = take_between(rest, "\n| `", '`');
+    if (folder.empty() || layer_of(folder) != folder) continue;
+    heights_.emplace(folder, heights_.size());
+    unused_.insert(folder);
+  }
+  for (std::string_view rest = page; !rest.empty();) {
+    const std::string file = take_between(rest, "\n- `", '`');
+    if (!rest.starts_with("` includes `")) continue;
+    exceptions_.emplace(file, take_between(rest, "includes `", '`'));
+    unused_.insert(file);
+  }
+}
+
+std::vector<std::string> Layers::check(const std::string& path, std::string_view text) {
+  const std::string layer = layer_of(path);
+  const bool is_public = public_headers_.contains(path);
+  if (layer.empty() && is_public) return {};
+  if (layer.empty()) return {path + ": move this into a folder: the top has only public headers"};
+  if (!heights_.contains(layer)) return {path + ": add its folder to the layers in docs/architecture.md"};
+  unused_.erase(layer);
+  std::vector<std::string> found;
+  while (!text.empty()) {
+    std::string name = take_between(text, "#include \"", '"');
+    if (is_public)
+      name = (std::filesystem::path(path).parent_path() / name).lexically_normal().generic_string();
+    const auto other = heights_.find(layer_of(name));
+    if (other == heights_.end() || other->second <= heights_.at(layer)) continue;
+    if (exceptions_.contains({path, name})) {
+      unused_.erase(path);
+    } else {
+      found.push_back(path + ": this is in a higher layer, see docs/architecture.md: ");
+      found.back() += name;
+    }
+  }
+  return found;
+}
+
+}  // namespace syncline::tidy

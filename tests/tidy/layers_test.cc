@@ -1,0 +1,62 @@
+#include "tests/tidy/layers.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+
+namespace syncline::tidy {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+Layers two_layers() {
+  return {"\n| `net/low/` |\n| `net/high/` |\n- `net/low/odd.cc` includes `net/high/b.h`\n",
+          {"net/node.h", "net/low/open.h"}};
+}
+
+TEST(Layers, HoldInTheSourceTree) {
+  const std::filesystem::path root(SYNCLINE_SOURCE_DIR);
+  const auto text_of = [](const std::filesystem::path& path) {
+    std::ifstream file(path);
+    return std::string(std::istreambuf_iterator<char>(file), {});
+  };
+  std::ifstream list(SYNCLINE_PUBLIC_HEADERS);
+  Layers order(text_of(root / "docs/architecture.md"), {std::istream_iterator<std::string>(list), {}});
+  ASSERT_GT(order.unused().size(), 30U);
+  for (const char* top : {"sync", "store", "net"}) {
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(root / top)) {
+      if (entry.path().extension() != ".h" && entry.path().extension() != ".cc") continue;
+      EXPECT_THAT(order.check(entry.path().lexically_relative(root).generic_string(), text_of(entry)),
+                  IsEmpty());
+    }
+  }
+  EXPECT_THAT(order.unused(), IsEmpty());
+}
+
+TEST(Layers, IncludesPointDown) {
+  Layers order = two_layers();
+  EXPECT_THAT(order.check("net/high/b.cc", "#include \"net/low/a.h\"\n#include \"net/node.h\""), IsEmpty());
+  EXPECT_THAT(order.check("net/low/deep/a.cc", "#include \"net/high/b.h\""),
+              ElementsAre(HasSubstr("higher")));
+  EXPECT_THAT(order.check("net/low/open.h", "#include \"../high/b.h\""), ElementsAre(HasSubstr("higher")));
+  EXPECT_THAT(order.unused(), ElementsAre("net/low/odd.cc"));
+}
+
+TEST(Layers, AnExceptionCoversOneInclude) {
+  EXPECT_THAT(two_layers().check("net/low/odd.cc", "#include \"net/high/b.h\"\n#include \"net/high/c.h\""),
+              ElementsAre(HasSubstr("c.h")));
+}
+
+TEST(Layers, EachInternalFileIsInOne) {
+  EXPECT_THAT(two_layers().check("net/node.h", ""), IsEmpty());
+  EXPECT_THAT(two_layers().check("net/mesh.h", ""), ElementsAre(HasSubstr("into a folder")));
+  EXPECT_THAT(two_layers().check("net/new/a.h", ""), ElementsAre(HasSubstr("add its folder")));
+}
+
+}  // namespace
+}  // namespace syncline::tidy
