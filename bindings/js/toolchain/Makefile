@@ -28,7 +28,7 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 
 # ---- the sources ----
 
-# Each folder is compiled as one unit, so that its sources share the work for templates. A browser has no
+# The units are large, so that their sources share the work for templates. A browser has no
 # files, so store/file/ and passes on disk are left out, and module/without_files.cc stands in for them.
 rooms   := crdt wire sync store
 native  := store/file% store/async store/attachments/native store/calls/native store/dependents store/expiry store/leases
@@ -54,13 +54,16 @@ apart   := $(patsubst %,sync/state/%.cc,id_source record sketch step_back) \
 # What syncline/sql shares with the native library. These sources don't use SQLite.
 rows    := $(addprefix query/,cells.cc declaration.cc row_reader.cc row_survey.cc schema.cc)
 
+elsewhere := $(unused) $(writing) $(watching) $(copying) $(apart)
 in_folder = $(sort $(patsubst $(root)/%,%,$(wildcard $(root)/$(1)/*.cc)))
 define unit
 units += $(1)
 sources_$(1) := $(2)
 endef
-$(foreach folder,$(folders) $(addprefix bindings/js/module/,data compact),$(eval $(call unit,$(subst /,-,$(folder:bindings/js/%=%)), \
-  $(filter-out $(unused) $(writing) $(watching) $(copying) $(apart),$(call in_folder,$(folder))))))
+$(foreach room,sync store,$(eval $(call unit,$(room),$(filter-out $(elsewhere) sync/state/%, \
+  $(foreach folder,$(filter $(room)/%,$(folders)),$(call in_folder,$(folder)))))))
+$(foreach folder,$(filter crdt% wire sync/state,$(folders)) $(addprefix bindings/js/module/,data compact),$(eval $(call unit,$(subst /,-,$(folder:bindings/js/%=%)), \
+  $(filter-out $(elsewhere),$(call in_folder,$(folder))))))
 $(foreach source,$(filter-out $(copying),$(call in_folder,bindings/js/module)), \
   $(eval $(call unit,$(basename $(notdir $(source))),$(source))))
 $(foreach name,writing watching copying apart rows,$(eval $(call unit,$(name),$($(name)))))
