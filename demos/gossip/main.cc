@@ -162,6 +162,9 @@ int replay(const Options& options, const Plan& plan, std::uint64_t seed, const s
   if (!report) return complain(report.error().detail, status_failed);
   report->rerun = rerun_line(program, options, seed);
   fmt::print("{}", to_text(*report));
+#ifndef __OPTIMIZE__
+  fmt::print("This build isn't optimised. For real speed, run: make syncline && make demo\n");
+#endif
   const auto written = write_report(options, *report);
   if (!written) return complain(written.error().detail, status_failed);
   return report->proven() ? status_proven : status_failed;

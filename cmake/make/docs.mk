@@ -1,0 +1,24 @@
+# The reference of all interfaces, from their sources.
+docs:
+	@cmake/install-packages docs
+	@docs/reference/build
+	@python3 -B tests/docs/reference_pages_test.py
+	@echo build/reference/index.html
+# Run it after a change to the tables of docs/performance.md.
+chart:
+	@mkdir -p build
+	@docs/make_chart > build/performance.svg
+	@mv build/performance.svg docs/performance.svg
+# Run it after a change to a command or an option.
+commands: syncline
+	@PATH="$(CURDIR)/build/release/service:$(CURDIR)/build/release/tools:$$PATH" docs/make_commands > build/commands.md
+	@mv build/commands.md docs/commands.md
+
+# The trace that comes with the program, so that the picture shows the same data on every machine.
+picture: deps build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS) --target gossip make_trace
+	@build/release/demos/make_trace > build/shop.jsonl
+	@docs/make_picture build/release/demos/gossip --trace build/shop.jsonl --seed 42 > build/demo.svg
+	@mv build/demo.svg docs/demo.svg
+
+.PHONY: docs chart commands picture

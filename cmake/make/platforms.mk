@@ -1,0 +1,27 @@
+# Debian packages.
+packages: deps build/release/build.ninja
+	@cmake/install-packages packaging
+	@$(BUILD) --preset release -j $(JOBS) --target libraries
+	@packaging/make-packages build/release build/packages
+
+test-packages: packages
+	@cmake/install-packages packaging-test
+	@tests/packaging/run build/packages
+
+# Other platforms: see docs/install.md. Their peers and files meet those of the preset `quick`.
+port-partner: deps-clang
+	@cmake --preset quick
+	@$(BUILD) --preset quick -j $(JOBS) --target sample_store cluster_upgrade_test
+port-armhf port-arm64: port-partner
+	@cmake/install-packages emulator
+	@JOBS=$(JOBS) cmake/ports/run $(@:port-%=%)
+port-windows: port-partner
+	@cmake/install-packages windows
+	@JOBS=$(JOBS) cmake/ports/run windows
+port-musl: port-partner
+port-musl port-macos port-ios port-android: deps
+	@cmake/install-packages zig
+	@JOBS=$(JOBS) cmake/ports/run $(@:port-%=%)
+
+.PHONY: packages test-packages port-partner port-armhf port-arm64 port-windows port-musl port-macos port-ios \
+  port-android

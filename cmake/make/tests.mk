@@ -1,0 +1,121 @@
+# Longer tests, other compilers, and sanitizers.
+# Short traces of allocations save much time without optimisation, and hide no error.
+SANITIZED = SYNCLINE_TEST_SCALE=small ASAN_OPTIONS=$${ASAN_OPTIONS:-malloc_context_size=2}
+# The thread sanitizer of clang 14 can't start where the kernel places memory very randomly.
+FIXED_ADDRESSES = $$(setarch -R true 2>/dev/null && echo setarch -R)
+# A pattern for CTest that matches these tests and their shards.
+named = "^($$(echo $(1) | tr ' ' '|'))(\.[0-9]+)?$$"
+NEWEST_TOOLS ?= build/newest-tools
+MINUTES ?= 60
+SEED ?= 1000000
+
+define preset-test
+	@$(BUILD) --preset $(1) -j $(JOBS)
+	@cmake/run-tests --preset $(1) -j $(JOBS)
+endef
+
+# cmake/SynclineTests.cmake explains the labels. These targets use one build, so nothing is compiled twice.
+test-searches: deps-test build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS)
+	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-full} cmake/run-tests --preset release -j $(JOBS) -L '^full$$' $(ARGS)
+test-full: deps-test build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS)
+	@SYNCLINE_TEST_SCALE=full cmake/run-tests --preset release -j $(JOBS) -L '^(scaled|full)$$'
+asan: deps build/asan/build.ninja
+	$(call preset-test,asan)
+tsan: deps build/tsan/build.ninja
+	$(call preset-test,tsan)
+tsan-quick: deps-clang
+	@cmake --preset tsan-quick
+	@$(BUILD) build/tsan-quick -j $(JOBS) --target shared_commits_test lifetime_test
+	@SYNCLINE_TEST_SCALE=small TSAN_OPTIONS='suppressions=$(CURDIR)/tests/support/tsan_suppressions.txt' \
+	  $(FIXED_ADDRESSES) ctest --test-dir build/tsan-quick -R '^(shared_commits|lifetime)_test$$' \
+	  --output-on-failure --no-tests=error
+shared: deps build/shared/build.ninja
+	$(call preset-test,shared)
+clang: deps-clang build/release-clang/build.ninja
+	$(call preset-test,release-clang)
+asan-clang: deps-clang build/asan-clang/build.ninja
+	$(call preset-test,asan-clang)
+asan-quick: deps-clang build/asan-clang/build.ninja
+	@$(BUILD) --preset asan-clang -j $(JOBS) --target syncline_small_tests
+	@cmake/run-tests --preset asan-quick -j $(JOBS)
+# The main tests of each folder. The daemon's run against a sanitized daemon.
+CORE_TESTS = crdt_types_test document_test wire_test engine_test keyspace_test watch_test large_pass_test \
+  lifetime_test \
+  bundles_test shared_commits_test disk_faults_test fuzz_test net_node_test net_security_test query_test \
+  service_parts_test bindings_test http_test mirrored_keyspace_test kafka_test postgres_test etcd_test consul_test zookeeper_test
+CORE_DAEMON_TESTS = $(patsubst %,service_%_test,documents events http json login)
+asan-core-build: build/asan-core/build.ninja
+	@$(BUILD) build/asan-core -j $(JOBS) --target $(CORE_TESTS) syncline_program syncline-keys piped_peer
+asan-core: deps-clang
+	@$(MAKE) --no-print-directory asan-core-build
+	@$(SANITIZED) cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
+	  -R $(call named,$(CORE_TESTS) $(CORE_DAEMON_TESTS))
+# These two go on in the builds of asan-core and tsan-quick. ARGS are further options of CTest.
+asan-wide: deps-test deps-clang build/asan-core/build.ninja
+	@$(BUILD) build/asan-core -j $(JOBS) --target syncline_small_tests
+	@$(SANITIZED) GTEST_FILTER='-OwnWorkSearch.*' cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
+	  -LE '^(slow|full)$$' -E $(call named,$(CORE_TESTS) $(CORE_DAEMON_TESTS) drops_search_test) $(ARGS)
+THREAD_TESTS = net_attachments_test \
+  expiry_test keyspace_test watch_test link_test file_test bundles_test store_parts_test net_node_test \
+  net_security_test query_test bindings_test http_test etcd_test
+THREAD_DAEMON_TESTS = $(patsubst %,service_%_test,attachments commits events expiry grants providers queries rules)
+tsan-wide: deps-test deps-clang build/tsan-quick/build.ninja
+	@$(FIXED_ADDRESSES) env $(BUILD) build/tsan-quick -j $(JOBS) --target $(THREAD_TESTS) \
+	  $(if $(THREAD_DAEMON_TESTS),syncline_program syncline-keys full_disk)
+	@SYNCLINE_TEST_SCALE=small TSAN_OPTIONS='halt_on_error=1 suppressions=$(CURDIR)/tests/support/tsan_suppressions.txt' \
+	  $(FIXED_ADDRESSES) cmake/run-tests --test-dir build/tsan-quick -j $(TEST_JOBS) \
+	  -R $(call named,$(THREAD_TESTS) $(THREAD_DAEMON_TESTS)) $(ARGS)
+test-all:
+	@$(MAKE) --no-print-directory test PRESET=release
+	@$(MAKE) --no-print-directory test-full
+	@$(MAKE) --no-print-directory asan
+	@$(MAKE) --no-print-directory clang
+	@$(MAKE) --no-print-directory asan-clang
+	@$(MAKE) --no-print-directory shared
+
+# What CI can't afford. ARGS names some of the steps in .ci/release-check.
+release-check:
+	@.ci/release-check $(ARGS)
+test-newest: deps-test
+	@JOBS=$(JOBS) cmake/test-newest $(NEWEST_TOOLS)
+test-earlier: deps-clang syncline
+	@JOBS=$(JOBS) tests/releases/earlier_daemons
+upgrade-from-0.1:
+	@$(MAKE) --no-print-directory upgrade COMMIT=3e036c1
+
+deep: deps build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS)
+	@ctest --test-dir build/release -C $@ -L '^$@$$' -j $(JOBS) --output-on-failure --no-tests=error
+# The simulator goes on for MINUTES, on two cores and with other seeds each time SEED is another.
+soak: deps build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS)
+	@SYNCLINE_SOAK_MINUTES=$(MINUTES) SYNCLINE_SOAK_SEED=$(SEED) \
+	  ctest --test-dir build/release -C $@ -L '^$@$$' -j $(JOBS) --output-on-failure --no-tests=error -V
+
+# The targets share the time. ARGS names some of them; --help lists the options.
+fuzz: deps-clang build/fuzz/build.ninja build/fuzz-fast/build.ninja
+	@$(BUILD) --preset fuzz-fast -j $(JOBS) --target fuzz_programs
+	@$(BUILD) --preset fuzz -j $(JOBS) --target fuzz_programs
+	@tests/fuzz/run --jobs $(JOBS) --minutes $(MINUTES) $(ARGS)
+
+mutants: deps-test deps-clang
+	@nice -n 10 tests/mutants/run --jobs $(JOBS) $(ARGS)
+
+cluster: deps build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS) --target cluster_sites_test
+	@SYNCLINE_TEST_SCALE=deep build/release/tests/cluster/cluster_sites_test
+
+upgrade: deps build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS) --target sample_store cluster_upgrade_test
+	@JOBS=$(JOBS) tests/earlier_commit $(COMMIT)
+
+same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.ninja
+	@$(BUILD) --preset release -j $(JOBS) --target sim_run
+	@$(BUILD) --preset release-clang -j $(JOBS) --target sim_run
+	@tests/sim/same_trace build/release/tests/sim/sim_run build/release-clang/tests/sim/sim_run
+
+.PHONY: test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
+  asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.1 deep \
+  soak fuzz mutants cluster upgrade same-trace
