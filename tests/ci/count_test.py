@@ -16,8 +16,8 @@ TESTS = {
 class Count(ScratchCase):
     def setUp(self):
         super().setUp()
-        self.copy(".ci/run")
-        for program in ("cmake/install-packages", "bin/cmake", "bin/micromamba"):
+        self.copy(".ci/run", "cmake/run-tests")
+        for program in ("cmake/install-packages", ".ci/install-linters", "bin/cmake", "bin/micromamba"):
             self.write(program, "#!/bin/sh\n")
         for step in ("asan-core-build", "tsan-quick", "python-test", "web-test", "scenarios", "lint"):
             self.write(f"steps/{step}", "#!/bin/sh\n")
@@ -28,11 +28,27 @@ class Count(ScratchCase):
     def give_tests(self, step, *kinds):
         tests = [TESTS[kind].replace("NAME", f"t{number}") for number, kind in enumerate(kinds)]
         self.write(f"suites/{step}/CTestTestfile.cmake", "\n".join(tests))
-        self.write(f"steps/{step}", f"#!/bin/sh\nexec ctest --test-dir suites/{step}\n")
+        self.write(f"steps/{step}", f"#!/bin/sh\nexec cmake/run-tests --test-dir suites/{step}\n")
 
     def ending(self):
         status, output = self.call(".ci/run")
         return status, *output.splitlines()[-2:]
+
+    def test_a_step_ends_with_its_verdict(self):
+        verdicts = {
+            ("passes", "skips", "is disabled"): "PASSED: 1 passed, 0 failed, 2 skipped",
+            ("passes", "fails", "is missing"): "FAILED: 1 passed, 2 failed, 0 skipped (t1, t2)",
+            (): "FAILED: 0 passed, 0 failed, 0 skipped (CTest ended with status 8)",
+        }
+        for kinds, verdict in verdicts.items():
+            self.give_tests("test", *kinds)
+            self.assertEqual(self.call("steps/test")[1].splitlines()[-1], verdict)
+
+    def test_skips_with_one_reason_share_a_line(self):
+        self.give_tests("test", *["skips"] * 5)
+        ending = self.must(".ci/run").rpartition("\n== ")[2]
+        skips = [line for line in ending.splitlines() if line.startswith("skipped: ")]
+        self.assertEqual(skips, ["skipped: no reason given (5 cases of t0, t1, t2 and 2 more)"])
 
     def test_adds_up_the_steps(self):
         self.give_tests("test", "passes", "passes")

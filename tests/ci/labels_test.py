@@ -75,8 +75,8 @@ class Labels(ScratchCase):
                 self.assertEqual(re.findall(r"Test +#\d+: \w+ \.+[ *]+(\w+)", output), [verdict, verdict])
                 self.assertEqual(status != 0, verdict == "Failed")
                 if verdict != "Failed":
-                    named = re.findall(r"^skipped: (\w+) Case.skips: a program is missing$", output, re.M)
-                    self.assertEqual(named, ["cpp", "python"] if "skips" in cases else [])
+                    expected = ["a program is missing (2 cases of cpp, python)"] if "skips" in cases else []
+                    self.assertEqual(re.findall(r"^skipped: (.*)", output, re.M), expected)
 
     def test_joined_tests_run_each_case_once(self):
         self.copy("tests/support/joined_main.cc")
