@@ -10,8 +10,8 @@ fail() {
 # Takes the packages of the release, because those of updates may be gone.
 open_archive() {
   command -v apt-get >/dev/null 2>&1 || fail 'apt-get is missing. The builds for other platforms need Debian 12.'
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Codename: bookworm' 'Origin: Debian' | head -n 1)
-  [ -n "$mirror" ] || fail 'apt-get knows no mirror of Debian 12. Run `apt-get update`, and then this again.'
+  mirror=$(apt-get indextargets --format "\$(REPO_URI)" 'Codename: bookworm' 'Origin: Debian' | head -n 1)
+  [ -n "$mirror" ] || fail 'apt-get knows no mirror of Debian 12. Run "apt-get update", and then this again.'
   apt_state=$1
   apt_architecture=$3
   rm -rf "$apt_state"

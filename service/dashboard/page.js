@@ -7,6 +7,7 @@
 export const $ = (id) => document.getElementById(id);
 
 // Control characters other than tabs and line feeds, and the marks that reorder the text around them.
+// eslint-disable-next-line no-control-regex
 const UNSEEN = /[\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
 // Replaces them by escapes. JSON means the same afterwards.

@@ -3,9 +3,11 @@
 import shutil
 import unittest
 
-from scratch import ScratchCase
+from scratch import ROOT, ScratchCase
 
 TOOLS = ("clang++-14", "clang-format-14", "clang-tidy-22", "flake8", "mypy")
+LINTERS = ROOT / "build/linters"
+MISSING = "a linter is missing: `make lint` installs them"
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
 project(scratch LANGUAGES C CXX)
@@ -17,7 +19,7 @@ UNTIDY = "typedef int Number;\n"
 UNFORMATTED = "int  number;\n"
 
 
-@unittest.skipUnless(all(map(shutil.which, TOOLS)), "a linter is missing: `make lint` installs them")
+@unittest.skipUnless(all(map(shutil.which, TOOLS)), MISSING)
 class Lint(ScratchCase):
     def setUp(self):
         super().setUp()
@@ -33,7 +35,7 @@ class Lint(ScratchCase):
         self.write("tests/releases/3e036c1/app.cc", UNTIDY)
         self.write("tests/releases/8abbbd8/app.py", "import os\n")
         self.write("build/release/generated.cc", UNTIDY)
-        self.assertEqual(self.must(".ci/lint"), "lint: 1 C++ and 0 Python files, clean\n")
+        self.assertEqual(self.must(".ci/lint"), "lint: 1 C++ files, clean\n")
 
     def test_finds_each_kind_of_fault_in_new_files(self):
         faults = {
@@ -55,14 +57,31 @@ class Lint(ScratchCase):
             self.assertRegex(output, f"{name}:.*{finding}")
         self.assertNotIn("untyped_test.py", output)
 
+    @unittest.skipUnless((LINTERS / "node_modules/installed").exists(), MISSING)
+    def test_finds_faults_in_scripts_and_workflows(self):
+        (self.root / "build").mkdir()
+        (self.root / "build/linters").symlink_to(LINTERS)
+        self.write("service/dashboard/view.js", "document.title = process.title;\n")
+        self.write("bench/peer.mjs", "process.title = document.title;\n")
+        self.write("tools/unquoted", "#!/bin/sh\nls $1\n")
+        self.write("packaging/new.postinst", "#!/usr/bin/env bash\nls $1\n")
+        self.write(".github/workflows/ci.yml", "on: push\njobs:\n  check:\n    steps:\n      - run: ls\n")
+        status, output = self.call(".ci/lint")
+        self.assertEqual(status, 1)
+        self.assertRegex(output, "view.js\n.*'process' is not defined.*\n\n")
+        self.assertRegex(output, "peer.mjs\n.*'document' is not defined.*\n\n")
+        self.assertRegex(output, "tools/unquoted:2:.*SC2086")
+        self.assertRegex(output, "new.postinst:2:.*SC2086")
+        self.assertRegex(output, 'ci.yml:3:.*"runs-on" section is missing')
+
     def test_sources_that_are_read_together_keep_their_own_findings(self):
         names = [f"net/{letter}.cc" for letter in "abcde"]
         self.write("CMakeLists.txt", f"{PROJECT}add_library(new {' '.join(names)})\n")
         for name in names:
             self.write(name, f"int {name[4]};\n")
-        self.assertEqual(self.must(".ci/lint"), "lint: 5 C++ and 0 Python files, clean\n")
+        self.assertEqual(self.must(".ci/lint"), "lint: 5 C++ files, clean\n")
         self.write("net/b.cc", "int a;\n")
-        self.assertEqual(self.must(".ci/lint"), "lint: 5 C++ and 0 Python files, clean\n")
+        self.assertRegex(self.must(".ci/lint"), r"twice: redefinition of 'a'.*\nlint: 5 C\+\+ files, clean")
         self.write("net/b.cc", "int b;\n")
         self.write("net/d.cc", "int d;\n" + UNTIDY)
         status, output = self.call(".ci/lint")
