@@ -77,9 +77,12 @@ objects := $(patsubst %,$(out)/%.o,$(fast) $(fastest) $(filter-out $(fastest) $(
 
 # ---- compiling ----
 
-common := -fwasm-exceptions -DNDEBUG -DCAPNP_LITE=1 -DFMT_STATIC_THOUSANDS_SEPARATOR=44 \
+# The allocator ignores the size of what is deleted. Without it, many instances of templates become equal.
+common := -fwasm-exceptions -fno-sized-deallocation -DNDEBUG -DCAPNP_LITE=1 -DFMT_STATIC_THOUSANDS_SEPARATOR=44 \
           -ffile-prefix-map=$(root)/= -ffile-prefix-map=$(tools)/=
-ours   := -std=c++20 $(common) -DSYNCLINE_WITHOUT_FILES -I$(root) -I$(out) -isystem $(tools)/include
+# Only the code for files asks for the type of an object, and the module never exits.
+ours   := -std=c++20 $(common) -fno-rtti -fno-c++-static-destructors -DSYNCLINE_WITHOUT_FILES \
+          -I$(root) -I$(out) -isystem $(tools)/include
 
 # Only Cap'n Proto throws, and wire/ catches that. Elsewhere, code that cleans up after an exception is dead.
 sort_header := bindings/js/module/compact/sort.h
@@ -99,6 +102,8 @@ $(out)/headers-%.pch: $(out)/headers-%.hpp
 	@$(bin)/em++ $(ours) -$* $(no_cleanup) -fpch-instantiate-templates -Xclang -fno-pch-timestamp \
 	  -MD -MF $@.d -MP -x c++-header -c $< -o $@
 $(foreach name,$(filter-out wire,$(units)),$(eval $(out)/$(name).o: $(call pch,$(name))))
+# These use no precompiled header, but must follow a change of the options too.
+$(out)/wire.o $(out)/unicode.o: $(out)/headers-Os.hpp
 
 $(units:%=$(out)/%.cc): $(out)/%.cc: always
 	@$(call write,$(patsubst %,'#include "%"',$(sources_$*)) '// $(call level,$*)')
@@ -134,12 +139,16 @@ $(out)/linked.wasm: $(objects) $(libraries) Makefile
 	  -Wl,--wrap=_ZNSt3__28to_charsEPcS0_d $(objects) $(libraries) $(system) -o $@
 
 # The packaged wasm-opt refuses the options that the compiler passes from -O2 on, so it runs by itself.
-# If it inlined large functions, the module would compress worse. Sorted by name, similar ones are neighbours.
+# If it inlined large functions, the module would compress worse.
 features := exception-handling bulk-memory sign-ext mutable-globals nontrapping-float-to-int reference-types multivalue
-$(out)/syncline.wasm: $(out)/linked.wasm
+$(out)/optimized.wasm: $(out)/linked.wasm
 	@echo "optimizing"
 	@$(bin)/wasm-opt $(features:%=--enable-%) -Os --one-caller-inline-max-function-size 16 \
-	  --reorder-functions-by-name --strip-debug --strip-producers $< -o $@
+	  --reorder-functions --strip-debug --strip-producers $< -o $@
+$(out)/syncline.wasm: $(out)/optimized.wasm rank-functions.mjs
+	@$(bin)/node rank-functions.mjs $< $(out)/ranked.wasm
+	@$(bin)/wasm-opt $(features:%=--enable-%) --shrink-level 1 --reorder-functions-by-name --strip-debug \
+	  $(out)/ranked.wasm -o $@
 
 include unicode.mk
 

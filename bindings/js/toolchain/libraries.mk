@@ -33,14 +33,14 @@ $(out)/libraries/config.h:
 zstd_small := $(addprefix -D,ZSTD_NO_INLINE ZSTD_STRIP_ERROR_STRINGS ZSTD_FORCE_DECOMPRESS_SEQUENCES_SHORT \
               HUF_FORCE_DECOMPRESS_X1 ZSTD_TRACE=0 XXH_INLINE_ALL ZSTD_DEPS_NEED_MALLOC ZSTD_DEPS_NEED_MATH64)
 zstd_slow  := $(patsubst %,libzstd/lib/compress/zstd_%,double_fast lazy opt)
-library_zstd_slow.c := $(zstd_slow:=.c)
-options_zstd_slow.c := $(zstd_small)
 library_zstd.c := $(addprefix libzstd/lib/,common/zstd_deps.h \
                   $(patsubst %,common/%.c,entropy_common error_private fse_decompress zstd_common) \
                   $(patsubst %,compress/%.c,fse_compress hist huf_compress zstd_compress_literals \
-                    zstd_compress_sequences zstd_compress_superblock zstd_compress zstd_fast zstd_ldm) \
-                  $(patsubst %,decompress/%.c,huf_decompress zstd_ddict zstd_decompress zstd_decompress_block))
-options_zstd.c  = $(zstd_small) $(patsubst %,-D%=ZSTD_compressBlock_fast, \
+                    zstd_compress_sequences zstd_fast zstd_ldm) \
+                  $(patsubst %,decompress/%.c,huf_decompress zstd_ddict zstd_decompress zstd_decompress_block)) \
+                  zstd_unused.inc libzstd/lib/compress/zstd_compress.c
+$(out)/libraries/zstd.c.o: zstd_unused.inc
+options_zstd.c  = -I. $(zstd_small) $(patsubst %,-D%=ZSTD_compressBlock_fast, \
                   $(shell grep -oh 'ZSTD_compressBlock_\w*' $(zstd_slow:%=$(tools)/sources/%.h)))
 
 # The compiler's own copy of std::string is built for size, and calls a function for each little step.
@@ -48,7 +48,7 @@ library_string.cc := string string_instance.inc
 options_string.cc := -std=c++20 -O2 -fignore-exceptions -I.
 
 library_units := $(addprefix $(out)/libraries/,string.cc kj.cc capnp.cc absl.cc fmt.cc xxhash.c utf8proc.c md.c \
-                 zstd.c zstd_slow.c)
+                 zstd.c)
 libraries     := $(library_units:=.o)
 theirs        := -w $(addprefix -I$(tools)/sources/,. capnproto/src abseil libmd/include) -I$(out)/libraries \
                  -isystem $(tools)/include
