@@ -101,7 +101,7 @@ void RulesExchange::handle(std::string_view body) {
 
 void RulesExchange::handle_first_list(const Keyspaces& list) {
   if (!is_believed_hub(link_) || hub().gave_terms || link_.peer.serves(Feature::rules)) return;
-  // A hub that would judge this replica has no rules for it.
+  // A hub that would check this replica has no rules for it.
   const bool is_above = link_.options.attached || !list.access.empty();
   if (!is_above || write_rules_.terms_json().empty()) return;
   write_rules_.assume_terms({});

@@ -23,7 +23,7 @@ void KnownRules::assume_terms(std::string_view json) {
   if (std::ranges::none_of(hubs_, &Hub::gave_terms)) set_terms(json);
 }
 
-// A newer hub may send keywords that this release can't read. Then only the hub judges.
+// A newer hub may send keywords that this release can't read. Then only the hub checks.
 const WriteTerms& KnownRules::terms() {
   if (std::exchange(parsed_revision_, told_.revision()) != told_.revision())
     terms_ = WriteTerms::from_json(terms_json()).value_or(WriteTerms());

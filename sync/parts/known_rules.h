@@ -33,7 +33,7 @@ class SYNCLINE_EXPORT KnownRules {
       : told_(told), names_(names), edits_(edits) {}
 
   // ---- the terms of this replica ----
-  // Returns what judges this replica's own changes, or null. It is valid until the terms change.
+  // Returns what checks this replica's own changes, or null. It is valid until the terms change.
   const WriteCheck* check_for(const KeyspaceState& state) {
     const OpenKeyspace& keyspace = opened(state);
     if (keyspace.rules_revision_ != told_.revision()) bind(keyspace);

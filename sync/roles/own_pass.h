@@ -24,7 +24,7 @@ enum class OwnChunk : std::uint8_t {
   forged,    // It gives a dot of another name a second value or leaf.
 };
 
-// Judges a chunk before it joins the pass. Fails if the keyspace's leaves can't be read.
+// Checks a chunk before it joins the pass. Fails if the keyspace's leaves can't be read.
 Result<OwnChunk> check_own_chunk(const LinkedKeyspace& keyspace, const StagedPass& pass,
                                  const StagedChunk& chunk, Time now);
 

@@ -1,4 +1,4 @@
-// Judges what a peer without `carry` brings to one keyspace, and remembers why its work is held up.
+// Checks what a peer without `carry` brings to one keyspace, and remembers why its work is held up.
 //
 // A forbidden change isn't applied, and the link stays. Dots have no gaps, so the changes behind it wait,
 // too.
@@ -43,7 +43,7 @@ class RulesBorder {
 
   LinkContext& link_;
   const KeyspaceState& keyspace_;
-  // Most keyspaces that wake up only send, so the judge is made on demand.
+  // Most keyspaces that wake up only send, so the check is made on demand.
   mutable std::shared_ptr<const WriteCheck> write_check_;
   mutable bool is_bound_;
   std::optional<Dot> refused_;

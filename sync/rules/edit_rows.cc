@@ -1,4 +1,4 @@
-// Judges the rows under the reserved keys of a judged keyspace, so that a forged edit record gains nothing.
+// Checks the rows under the reserved keys of a judged keyspace, so that a forged edit record gains nothing.
 #include <algorithm>
 
 #include "crdt/document/json_scalars.h"

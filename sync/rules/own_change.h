@@ -1,4 +1,4 @@
-// Judges the changes that this replica makes itself.
+// Checks the changes that this replica makes itself.
 //
 // Internal to sync/.
 #pragma once

@@ -1,4 +1,4 @@
-// Judges a writer's own pass (sync/roles/own_pass.h), which has leaves instead of rows.
+// Checks a writer's own pass (sync/roles/own_pass.h), which has leaves instead of rows.
 //
 // The payloads that this hub lacks count as one change for each key, and are judged as their chunks arrive.
 // What a pass removes depends on the state that it meets, so the merge asks about each leaf that it changes.
@@ -23,7 +23,7 @@ class PassCheck {
   // The new values of one key with a schema wait in memory, up to this size.
   static constexpr std::size_t held_bytes_max = std::size_t{256} << 20;
 
-  // Judges a chunk before it joins the pass. Fails if the keyspace's leaves can't be read.
+  // Checks a chunk before it joins the pass. Fails if the keyspace's leaves can't be read.
   Result<std::optional<Breach>> add(std::shared_ptr<const WriteCheck> write_check,
                                     const KeyspaceState& keyspace, const StagedPass& pass,
                                     const StagedChunk& chunk, bool is_closing);

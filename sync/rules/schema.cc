@@ -145,7 +145,7 @@ std::string Schema::read_choices(const JsonNode& json) {
 // ---- checking ----
 
 const Schema& Schema::anything() {
-  static const Schema* const schema = new Schema();  // Other threads may judge while the program exits.
+  static const Schema* const schema = new Schema();  // Other threads may use it while the program exits.
   return *schema;
 }
 

@@ -52,7 +52,7 @@ class SYNCLINE_EXPORT WriteCheck {
   // then the rules also apply to the rows of edit records (edit_rows.cc).
   static std::shared_ptr<const WriteCheck> of(const WriteTerms& terms, std::string_view keyspace,
                                               bool takes_edits = false);
-  // Returns the judge for a judged keyspace without "keys". It guards only edit records and rejections.
+  // Returns the check for a judged keyspace without "keys". It guards only edit records and rejections.
   static std::shared_ptr<const WriteCheck> of_edits_alone();
 
   // Returns why the first forbidden row is so. Checks `required` only with an `outcome`. O(bytes · rules).
