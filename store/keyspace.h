@@ -399,8 +399,8 @@ class SYNCLINE_EXPORT Keyspace {
   // `invalid_argument` if there is no such rejection, and otherwise like update().
   Result<Version> dismiss_rejection(std::string_view id);
   // Waits until the update that returned `written` is judged. Returns its rejection, or nothing if it was
-  // accepted. Ask before the rejection is dismissed, because the update counts as accepted from then on. An
-  // update that writes nothing returns the version of the previous one, and so gets its verdict.
+  // accepted. A dismissed rejection keeps only its code. An update that writes nothing counts as accepted,
+  // but while an earlier update of this replica waits, it gets the verdict of the last one.
   //
   // Fails with `timeout`; the edit still waits then. Fails with `invalid_argument` if the version has several
   // writers, as that of a repeated token may. Otherwise like wait_for().

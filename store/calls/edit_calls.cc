@@ -72,7 +72,7 @@ Result<std::vector<Rejection>> Keyspace::rejections() const { return read_if_jud
 Result<Version> Keyspace::dismiss_rejection(std::string_view id) {
   if (!is_judged()) return not_judged(name());
   return update([&](Update& tx) {
-    if (tx.erase(std::string(rejection_prefix).append(id))) return;
+    if (tx.doc(std::string(rejection_prefix).append(id)).erase()) return;
     tx.fail({Errc::invalid_argument,
              fmt::format("keyspace \"{}\" has no rejection \"{}\": list the rejections again", name(), id)});
   });

@@ -133,7 +133,14 @@ VerdictSearch::State VerdictSearch::look(Reader& reader) {
     if (each.dot == last_) rejection_ = std::move(each);
     return !rejection_;
   });
-  return rejection_ ? State::rejected : State::accepted;
+  if (rejection_) return State::rejected;
+  const std::optional<Value> code = reader.map(rejection_codes_key).find(rejection_code_field(last_));
+  if (!code) return State::accepted;
+  Rejection& dismissed = rejection_.emplace();
+  if (code->text() != nullptr) dismissed.code = *code->text();
+  dismissed.reason = "the rejection was dismissed";
+  dismissed.dot = last_;
+  return State::rejected;
 }
 
 bool VerdictSearch::has_record(Reader& reader) {

@@ -16,6 +16,13 @@
 
 namespace syncline {
 
+// The key of a map with the code of each rejection. It outlasts the rejections, which apps dismiss.
+inline constexpr std::string_view rejection_codes_key = "$rejected/$codes";
+// Returns the field of that map for the edit that ends with this dot.
+inline std::string rejection_code_field(const Dot& last) {
+  return to_string(last.actor) + '-' + std::to_string(last.counter);
+}
+
 // An edit record as the keyspace has it. Its text isn't checked.
 struct StoredEdit {
   std::string key;

@@ -261,9 +261,11 @@ Result<void> Engine::check_limits(bool is_writer) const {
   return true;
 }
 
-[[gnu::noinline]] void Engine::Impl::record_if_judged(const OpenKeyspace& keyspace, Transaction& open) {
-  if (!scratch.error && !scratch.is_unrecorded && edits.covers(keyspace.name()))
-    record_edit(open, keyspace, scratch, edits.writer(), ids.draw());
+// Returns whether the update must return an empty version, because the present one names a judged edit.
+[[gnu::noinline]] bool Engine::Impl::record_if_judged(const OpenKeyspace& keyspace, Transaction& open) {
+  if (scratch.error || scratch.is_unrecorded || !edits.covers(keyspace.name())) return false;
+  record_edit(open, keyspace, scratch, edits.writer(), ids.draw());
+  return needs_no_verdict(open, scratch);
 }
 
 // `flatten` inlines all that a change of one row needs. Calls took a twentieth of its time. Without `hot`,
@@ -271,7 +273,8 @@ Result<void> Engine::check_limits(bool is_writer) const {
 [[gnu::flatten, gnu::hot]] Result<Version> Engine::commit(Transaction&& transaction) {
   if (transaction.scratch_ != &impl_->scratch) return refuse_stray(transaction.scratch_);
   const OpenKeyspace& keyspace = opened(*transaction.keyspace_);
-  if (!impl_->edits.prefixes().empty()) impl_->record_if_judged(keyspace, transaction);
+  const bool names_no_edit =
+      !impl_->edits.prefixes().empty() && impl_->record_if_judged(keyspace, transaction);
   RowView row;
   const Op* const only = only_write(impl_->scratch.ops);
   const bool is_one_row =
@@ -280,6 +283,7 @@ Result<void> Engine::check_limits(bool is_writer) const {
       (!impl_->has_rules(keyspace) || impl_->obeys_rules(keyspace, transaction, {&row, 1}));
   Result<Version> committed =
       is_one_row ? commit_row(transaction, row, only->known) : commit_rows(transaction);
+  if (names_no_edit && committed) *committed = Version();
   transaction.end();
   return committed;
 }

@@ -47,7 +47,7 @@ struct Engine::Impl : EngineParts {
   // Returns false if these rules forbid a row. The transaction then has the error.
   bool obeys_rules(const OpenKeyspace& keyspace, const Transaction& open, std::span<const RowView> rows);
   // Adds the edit record to the open transaction if its keyspace is judged.
-  void record_if_judged(const OpenKeyspace& keyspace, Transaction& open);
+  bool record_if_judged(const OpenKeyspace& keyspace, Transaction& open);
 
   LeafSource* source;
   struct Trial {

@@ -223,4 +223,16 @@ void record_edit(Transaction& open, const KeyspaceState& keyspace, TransactionSc
   recorder.write(record, random);
 }
 
+bool needs_no_verdict(Transaction& open, const TransactionScratch& scratch) {
+  for (const TransactionScratch::Op& op : scratch.ops)
+    if (op.write != TransactionScratch::Write::none) return false;
+  bool waits = false;
+  document::SourceOf(open).scan_from(edit_prefix, edit_prefix,
+                                     [&](std::string_view, std::span<const LiveDotView> live) {
+                                       waits = !live.empty() && live.front().dot.actor == open.self();
+                                       return !waits;
+                                     });
+  return !waits;
+}
+
 }  // namespace syncline

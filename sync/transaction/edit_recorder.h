@@ -16,4 +16,7 @@ namespace syncline {
 void record_edit(Transaction& open, const KeyspaceState& keyspace, TransactionScratch& scratch,
                  std::string_view by, const ActorId& random);
 
+// Returns whether the transaction writes nothing, and each earlier edit of its actor has a verdict.
+bool needs_no_verdict(Transaction& open, const TransactionScratch& scratch);
+
 }  // namespace syncline
