@@ -130,7 +130,7 @@ Version Machine::promised_version(const std::string& name) const {
       if (part.name != name) continue;
       for (const IndexedDot& lowered : part.lowered)
         for (auto& [actor, counter] : promised)
-          if (actor == keyspace.actors[lowered.actor]) counter = std::min(counter, lowered.counter);
+          if (actor == keyspace.actors()[lowered.actor]) counter = std::min(counter, lowered.counter);
     }
   return Version::of(std::move(promised));
 }

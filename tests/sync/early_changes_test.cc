@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "sync/engine.h"
-#include "sync/state/keyspace_state.h"
+#include "sync/keyspace/open_keyspace.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
 
