@@ -156,7 +156,7 @@ class SessionRoles : public testing::Test {
   }
 
   Engine engine{EngineOptions{}};
-  OpenKeyspace& shop = **engine.open_keyspace("shop");
+  KeyspaceState& shop = **engine.open_keyspace("shop");
   Roles roles{engine, shop};
 };
 
