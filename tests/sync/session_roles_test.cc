@@ -156,7 +156,7 @@ class SessionRoles : public testing::Test {
   }
 
   Engine engine{EngineOptions{}};
-  KeyspaceState& shop = **engine.open_keyspace("shop");
+  OpenKeyspace& shop = opened(**engine.open_keyspace("shop"));
   Roles roles{engine, shop};
 };
 
