@@ -88,6 +88,13 @@ class Lint(ScratchCase):
         self.assertEqual(status, 1)
         self.assertRegex(output, "net/d.cc:2:.*modernize-use-using")
 
+    def test_a_source_keeps_its_definitions_beside_those_of_another_target(self):
+        targets = "add_library(a net/a.cc)\nadd_library(b net/b.cc)\n"
+        self.write("CMakeLists.txt", PROJECT + targets + "target_compile_definitions(b PRIVATE WITH_B)\n")
+        self.write("net/a.cc", "int a;\n")
+        self.write("net/b.cc", f"#ifdef WITH_B\n{UNTIDY}#endif\n")
+        self.assertRegex(self.call(".ci/lint")[1], "net/b.cc:2:.*modernize-use-using")
+
     def test_checks_only_the_named_files(self):
         self.write("good.py", "NUMBER = 1\n")
         self.write("tests/bad.py", "import os\n")
