@@ -44,8 +44,7 @@ deps-test: deps
 deps-clang:
 	@cmake/install-packages build bridges clang
 deps-lint:
-	@cmake/install-packages build bridges clang lint python
-	@bindings/python/install-tools $(CURDIR)/build/ruff ruff
+	@.ci/install-linters
 
 # A build directory is configured once; afterwards Ninja runs CMake when it must.
 build/%/build.ninja: CMakePresets.json | deps
