@@ -1,9 +1,12 @@
-"""Converts the types that JSON lacks: dates, UUIDs, numpy's types, and those that a program registers."""
+"""Converts the types that JSON lacks: dates, UUIDs, records, numpy's types, and registered ones."""
 
+import dataclasses
 import datetime
+import enum
 import functools
+import json
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from decimal import Decimal
 from typing import Any, TypeVar
 
@@ -12,6 +15,10 @@ from ._errors import WrongTypeError
 T = TypeVar("T")
 CONVERSIONS_MAX = 16  # For one value, whose conversion may need another.
 _NATIVE = (type(None), int, float, str, dict, list, tuple)
+
+
+class Opaque:
+    """A dataclass of this package that doesn't stand for an object with its fields."""
 
 
 def register_type(kind: type[T], convert: Callable[[T], object]) -> None:
@@ -44,7 +51,27 @@ def _built_in(value: Any) -> object:
         return str(value)
     if (numpy := sys.modules.get("numpy")) and isinstance(value, (numpy.generic, numpy.ndarray)):
         return _from_numpy(value)
+    if isinstance(value, (*_NATIVE, Mapping, enum.Enum, type, Opaque)):
+        return value
+    if dataclasses.is_dataclass(value):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    for module in ("pydantic.main", "pydantic.v1.main"):
+        if isinstance(value, getattr(sys.modules.get(module), "BaseModel", ())):
+            return _from_pydantic(value)
     return value
+
+
+def _from_pydantic(model: Any) -> object:
+    """Returns the JSON from which the model's class can build it again."""
+    try:
+        if hasattr(model, "model_dump"):
+            return model.model_dump(mode="json", by_alias=True, round_trip=True)
+        return json.loads(model.json(by_alias=True))
+    except (TypeError, ValueError) as error:
+        raise WrongTypeError(
+            f"pydantic can't turn a {type(model).__name__} into JSON ({error}): "
+            "give it a serializer, or call syncline.register_type()"
+        ) from error
 
 
 def _from_numpy(value: Any) -> object:

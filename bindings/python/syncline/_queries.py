@@ -27,6 +27,13 @@ class Row(tuple[Any, ...]):
     """A tuple that also takes the names of its columns: row[0], row["key"], row.key and dict(row)."""
 
     _columns: Mapping[str, int] = {}
+    _fields: tuple[str, ...]  # As in a named tuple. pandas labels its columns with them.
+
+    def __new__(cls, *values: Any) -> "Row":
+        """Takes an iterable, or single values, with which dataclasses.asdict() copies a named tuple."""
+        if len(values) == 1 and isinstance(values[0], Iterable) and not isinstance(values[0], (str, bytes)):
+            return super().__new__(cls, values[0])
+        return super().__new__(cls, values)
 
     def keys(self) -> Iterable[str]:
         return self._columns.keys()
@@ -59,8 +66,8 @@ class Rows(list[Row]):
         super().__init__(map(self._row, rows))
 
     def _row(self, parsed: Iterable[Any]) -> Row:
-        row = Row(map(value_of, parsed))
-        row._columns = self._positions
+        row = tuple.__new__(Row, map(value_of, parsed))
+        row._columns, row._fields = self._positions, self.columns
         return row
 
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
-from ._conversions import converted
+from ._conversions import Opaque, converted
 from ._errors import IntegerOverflowError, InvalidArgumentError, TooLargeError, WrongTypeError
 from ._native import plain_json, plain_scalar
 
@@ -22,7 +22,7 @@ Marks = list[tuple[str, str]]
 
 
 @dataclass(frozen=True)
-class ItemId:
+class ItemId(Opaque):
     """Names an element of a list, wherever it moves."""
 
     id: str
@@ -32,7 +32,7 @@ Step = str | int | ItemId
 
 
 @dataclass(frozen=True)
-class Marked:
+class Marked(Opaque):
     kind: str
     value: str | int
 

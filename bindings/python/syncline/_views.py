@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 
 from . import _native
 from ._block import Reading
+from ._conversions import converted
 from ._editing import Editor, Origin, Stored
 from ._types import Bound
 from ._values import HasDigits, below, decode_json, encode_json
@@ -78,6 +79,7 @@ class View(HasDigits):
     def _id_of(self, value: Any) -> tuple[str, Any] | None:
         """Returns the name and the value of the member that identifies an object, if it has one."""
         ranks = {}
+        value = converted(value)
         for name in value if isinstance(value, Mapping) else ():
             if not isinstance(name, str) or value[name] is None:
                 continue

@@ -3,6 +3,7 @@
 import dataclasses
 import datetime
 import importlib.util
+import pickle
 import unittest
 import uuid
 from decimal import Decimal
@@ -51,13 +52,61 @@ class Conversions(Case):
                 self.assertEqual(self.shop.get("k"), {"n": number})
 
     def test_a_registered_class_is_converted_with_its_content(self):
-        offer = dataclasses.make_dataclass("Offer", ["until"])(datetime.date(2030, 1, 2))
+        offer = type("Offer", (), {})()
+        offer.until = datetime.date(2030, 1, 2)
         self.assertRaisesRegex(TypeError, "register_type", self.shop.__setitem__, "k", offer)
         syncline.register_type(type(offer), vars)
         self.shop["k"] = [offer]
         self.assertEqual(self.shop["k"], [{"until": "2030-01-02"}])
         syncline.register_type(type(offer), lambda each: [each])
         self.assertRaisesRegex(syncline.TooLargeError, "itself", self.shop.__setitem__, "k", offer)
+
+    def test_dataclasses_are_objects_unless_they_are_registered(self):
+        line = dataclasses.make_dataclass("Line", ["id", "n"], slots=True)
+        self.shop["k"] = line(datetime.date(2030, 1, 2), [line(1, syncline.counter(2))])
+        for view in [self.shop["k"], self.shop["k"]]:
+            view["n"][0]["n"] += 1
+        view["n"].append(line(2, 0))
+        view["n"][1]["n"] = 5
+        self.assertEqual(self.shop["k"], {"id": "2030-01-02", "n": [{"id": 1, "n": 4}, {"id": 2, "n": 5}]})
+        for refused in (line, line(1, object()), syncline.ItemId("a")):
+            self.assertRaisesRegex(TypeError, "register_type", self.shop.__setitem__, "k", refused)
+        syncline.register_type(line, lambda each: each.id)
+        self.check(line(7, 0), 7)
+
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "pydantic isn't installed")
+    def test_a_pydantic_model_can_be_built_again_from_its_document(self):
+        import pydantic.v1
+
+        for module in (pydantic, pydantic.v1):
+
+            class Offer(module.BaseModel):
+                begins: datetime.date = module.Field(alias="from")
+                tags: set[str]
+                more: object = None
+
+            stored = {"from": "2030-01-02", "tags": ["tea"], "more": None}
+            self.shop["k"] = [offer := Offer(**stored)]
+            self.assertEqual((self.shop["k"], Offer(**self.shop["k"][0])), ([stored], offer))
+            offer.more = object()
+            self.assertRaisesRegex(syncline.WrongTypeError, "Offer", self.shop["k"].append, offer)
+
+    def query(self, sql):
+        with self.db.tables("t", {"keyspaces": "shop", "tables": {"t": {"columns": ["a"]}}}) as tables:
+            return tables.query(sql)
+
+    def test_rows_are_named_and_copied_like_named_tuples(self):
+        box = dataclasses.make_dataclass("Box", ["row"])
+        for sql, names in [("SELECT 'tea' AS a", ("a",)), ("SELECT 1 AS a, 2 AS a", ("a", "a"))]:
+            row = pickle.loads(pickle.dumps(self.query(sql)[0]))
+            self.assertEqual((row._fields, dataclasses.asdict(box(row))), (names, {"row": row}))
+
+    @unittest.skipUnless(importlib.util.find_spec("pandas"), "pandas isn't installed")
+    def test_rows_make_a_data_frame_with_names(self):
+        import pandas
+
+        frame = pandas.DataFrame(self.query("SELECT '01067' AS code, count(*) FROM t"))
+        self.assertEqual(frame.to_dict("records"), [{"code": "01067", "count(*)": 0}])
 
     def test_queries_convert_parameters_and_name_each_column(self):
         day, price = datetime.date(2030, 1, 2), Decimal("10.10")
