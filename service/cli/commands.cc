@@ -46,12 +46,12 @@ std::span<const Command> all_commands() {
       {"watch", "KEYSPACE [PREFIX]", "Print the data and each change, across restarts", "from exec" + asks,
        run_watch, prints_lines},
       {"query", "SOURCE [SQL] [VALUE...]", "Run SQL on declared tables, or on the table keys of a keyspace",
-       "live explain csv parameter name keyspace file" + reads, run_query,
+       "live explain csv guard-text parameter name keyspace file" + reads, run_query,
        "With --live, --json prints lines: one JSON document for each event, and one for an error"},
       {"export", "KEYSPACE [PREFIX]", "Print all keys as JSON", "fresh" + reads, run_export},
       {"import", "KEYSPACE [FILE]", "Put the keys of an export, or JSON or CSV as documents",
        "dry-run show key-member generate-keys key-prefix format records encoding separator decimal "
-       "header-line last-line columns text-columns null pad-rows no-quotes confirm timeout" +
+       "header-line last-line columns text-columns null pad-rows no-quotes guard-text confirm timeout" +
            asks,
        run_import},
       {"file attach", "KEYSPACE FILE", "Store a file, or standard input for -, and print its reference",
@@ -225,6 +225,7 @@ std::span<const Option> all_options() {
       {"live", "", "Show the result again whenever it changes, across restarts"},
       {"explain", "", "Show how the query would run, and which indexes it uses"},
       {"csv", "", "Print the result as CSV, for spreadsheets"},
+      {"guard-text", "", "In CSV, an apostrophe in front keeps cells like 01067 as text"},
       {"parameter", "NAME=VALUE", "The value of :NAME in the query, as JSON or text; repeat it for more"},
       {"name", "NAME", "Run this query of the declaration, instead of SQL"},
       {"keyspace", "KEYSPACE", "The value of :keyspace, which a named query is limited to"},

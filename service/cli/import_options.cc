@@ -66,7 +66,8 @@ ImportOptions import_options_of(const CommandLine& line) {
                   .text_columns = line.list("text-columns"),
                   .nulls = line.list("null"),
                   .has_quotes = !line.has("no-quotes"),
-                  .pads_rows = line.has("pad-rows")}};
+                  .pads_rows = line.has("pad-rows"),
+                  .has_guards = line.has("guard-text")}};
 }
 
 }  // namespace syncline::service

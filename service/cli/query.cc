@@ -42,6 +42,7 @@ Json parameters_of(const CommandLine& line, std::size_t first_value) {
 Client::Ask query_request(const CommandLine& line) {
   if (line.has("csv") && (line.has("json") || line.has("explain")))
     throw invalid("--csv doesn't go with --json or --explain: choose one");
+  if (line.has("guard-text") && !line.has("csv")) throw line.wrong("guard-text", "needs --csv");
   if (line.has("name") && line.has("file")) throw invalid("give either --name or --file");
   // Otherwise the command would wait for SQL on standard input.
   if (line.arguments().size() == 1 && absl::StartsWithIgnoreCase(line.argument(0), "select "))
@@ -73,6 +74,8 @@ void print_now(const std::string& text) {
 
 bool prints_to_terminal() { return ::isatty(STDOUT_FILENO) != 0; }
 
+CsvStyle csv_style_of(const CommandLine& line) { return {prints_to_terminal(), line.has("guard-text")}; }
+
 // A result looks empty if it has no row, or if its first row has a NULL or a count of 0.
 void warn_if_empty(const CommandLine& line, Client& client, const Json& answer) {
   if (!answer.contains("rows")) return;
@@ -92,17 +95,16 @@ void warn_if_empty(const CommandLine& line, Client& client, const Json& answer) 
 std::string result_as_asked(const CommandLine& line, const Json& answer) {
   if (line.has("json")) return result_json(answer);
   if (line.has("explain")) return plan_text(answer.at("plan").get<std::string>());
-  return line.has("csv") ? result_csv(answer, prints_to_terminal()) : result_table(answer);
+  return line.has("csv") ? result_csv(answer, csv_style_of(line)) : result_table(answer);
 }
 
-void stream_csv(Client& client, Client::Ask ask) {
+void stream_csv(Client& client, Client::Ask ask, CsvStyle style) {
   ask.query["lines"] = "";
-  const bool is_for_terminal = prints_to_terminal();
   std::string row;
   client.stream(ask, [&](std::string_view bytes) {
     std::string text;
     for (std::size_t end = 0; (end = bytes.find('\n')) != std::string_view::npos; row.clear()) {
-      text += csv_line(parse_exact(row.append(bytes.substr(0, end))), is_for_terminal);
+      text += csv_line(parse_exact(row.append(bytes.substr(0, end))), style);
       bytes.remove_prefix(end + 1);
     }
     row += bytes;
@@ -113,10 +115,10 @@ void stream_csv(Client& client, Client::Ask ask) {
 
 // Returns false if lines can't help with the failure of an ordinary query. That query comes first, because it
 // also works for users, on a full disk, and with older daemons.
-bool streams_csv_after(const Failure& first, Client& client, const Client::Ask& ask) {
+bool streams_csv_after(const Failure& first, Client& client, const Client::Ask& ask, CsvStyle style) {
   if (first.error != "too_large" && first.error != "timeout") return false;
   try {
-    stream_csv(client, ask);
+    stream_csv(client, ask, style);
     return true;
   } catch (const Failure& failure) {
     if (failure.error == "denied" || absl::StrContains(failure.what(), "no parameter \"lines\""))
@@ -131,7 +133,7 @@ void print_result(const CommandLine& line, Client& client, const Client::Ask& as
     print_now(result_as_asked(line, answer));
     warn_if_empty(line, client, answer);
   } catch (const Failure& failure) {
-    if (!line.has("csv") || !streams_csv_after(failure, client, ask)) throw;
+    if (!line.has("csv") || !streams_csv_after(failure, client, ask, csv_style_of(line))) throw;
   }
 }
 

@@ -1,5 +1,7 @@
 #include "service/cli/result_text.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
 #include <fmt/core.h>
 #include <utf8proc.h>
@@ -46,15 +48,27 @@ std::string cell_text(const Json& value) {
   return wrapped ? to_string(*wrapped) : json_text(value);
 }
 
-std::string csv_field(const Json& value, bool is_for_terminal) {
+// Each language has its own forms of dates and amounts, so any digit counts. Errors begin with #.
+bool may_be_converted(std::string_view text) {
+  const std::string word(absl::StripAsciiWhitespace({text.data(), text.size()}));
+  if (word.starts_with('\'') || word.starts_with('#')) return true;
+  if (absl::EqualsIgnoreCase(word, "true") || absl::EqualsIgnoreCase(word, "false")) return true;
+  while (!text.empty())
+    if (utf8proc_category(take_character(text).point) == UTF8PROC_CATEGORY_ND) return true;
+  return false;
+}
+
+std::string csv_field(const Json& value, CsvStyle style) {
   if (value.is_null()) return {};
   std::string text = cell_text(value);
   if (is_plain_number(value)) return text;
   // Some spreadsheets drop the spaces before they look for a formula.
   const std::size_t first = text.find_first_not_of(' ');
-  if (first != std::string::npos && text.find_first_of("=+-@\t\r\n") == first) text.insert(0, 1, '\'');
+  const bool is_formula = first != std::string::npos && text.find_first_of("=+-@\t\r\n") == first;
+  if (is_formula || (style.guards_text && value.is_string() && may_be_converted(text)))
+    text.insert(0, 1, '\'');
   // Text in Arabic or Hebrew needs the three marks for its direction, and they override nothing.
-  text = printable(text, {.kept = is_for_terminal ? "" : "\t\r\n\u061c\u200e\u200f"});
+  text = printable(text, {.kept = style.is_for_terminal ? "" : "\t\r\n\u061c\u200e\u200f"});
   // In many countries, spreadsheets also split at semicolons. The quotes tell an empty text from NULL.
   if (!text.empty() && text.find_first_of(",;\"\t\r\n") == std::string::npos) return text;
   return '"' + absl::StrReplaceAll(text, {{"\"", "\"\""}}) + '"';
@@ -99,16 +113,15 @@ std::string result_table(const Json& result) {
   return text + fmt::format("({} row{})\n", rows.size(), rows.size() == 1 ? "" : "s");
 }
 
-std::string csv_line(const Json& row, bool is_for_terminal) {
+std::string csv_line(const Json& row, CsvStyle style) {
   std::string line;
-  for (std::size_t i = 0; i < row.size(); ++i)
-    line += (i == 0 ? "" : ",") + csv_field(row[i], is_for_terminal);
+  for (std::size_t i = 0; i < row.size(); ++i) line += (i == 0 ? "" : ",") + csv_field(row[i], style);
   return line.empty() ? "\"\"\n" : line + "\n";  // Readers skip an empty line.
 }
 
-std::string result_csv(const Json& result, bool is_for_terminal) {
-  std::string text = csv_line(result.at("columns"), is_for_terminal);
-  for (const Json& row : result.at("rows")) text += csv_line(row, is_for_terminal);
+std::string result_csv(const Json& result, CsvStyle style) {
+  std::string text = csv_line(result.at("columns"), style);
+  for (const Json& row : result.at("rows")) text += csv_line(row, style);
   return text;
 }
 

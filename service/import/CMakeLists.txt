@@ -3,6 +3,7 @@ find_package(Iconv REQUIRED)
 
 add_library(syncline_import STATIC
   csv_column.cc csv_column.h
+  csv_header.cc csv_header.h
   csv_layout.cc csv_layout.h
   csv_records.cc csv_records.h
   csv_rows.cc csv_rows.h

@@ -62,7 +62,7 @@ std::optional<CellNumber> number_in_cell(std::string_view cell, char decimal_mar
                    : !whole.empty() && whole.size() <= exact_digits_max && sign != "+" && gap != " ";
   if (!is_number || (whole.size() > 1 && whole.front() == '0')) return std::nullopt;
   if (!cell.empty() && (!gap.empty() || !is_exponent(cell, !has_fraction))) return std::nullopt;
-  CellNumber number{sign.empty() || sign == "+" ? "" : "-", has_fraction, !gap.empty()};
+  CellNumber number{sign.empty() || sign == "+" ? "" : "-", fraction, !gap.empty()};
   number.json.append(whole.empty() ? "0" : whole)
       .append(has_fraction ? "." : "")
       .append(fraction)
@@ -84,8 +84,13 @@ void CsvColumn::see(std::string_view cell, std::size_t line) {
       continue;
     }
     ++seen.numbers;
-    if (number->has_fraction) keep_first(seen.fraction);
     if (number->has_groups) keep_first(seen.grouped);
+    const std::size_t digits = number->fraction.size();
+    if (digits == 0) continue;
+    keep_first(seen.fraction);
+    if (digits > 1 && number->fraction.ends_with('0')) keep_first(seen.final_zero);
+    seen.fraction_digits_min = std::min(seen.fraction_digits_min, digits);
+    seen.fraction_digits_max = std::max(seen.fraction_digits_max, digits);
   }
 }
 
@@ -124,7 +129,7 @@ void CsvColumn::settle(const Marks& marks, ImportNotes& notes) {
                           what));
   };
   if (!fits(mark_)) {
-    const bool is_code = chosen.misfit.cell.find_first_not_of("0123456789") == std::string::npos;
+    const bool is_code = has_only(chosen.misfit.cell, ascii_digits);
     if (!is_code && 2 * std::max(with_point_.numbers, with_comma_.numbers) >= cells_)
       note(chosen.misfit, "isn't read as a number, so the whole column stays text; see --null and --decimal");
     return;
@@ -133,9 +138,14 @@ void CsvColumn::settle(const Marks& marks, ImportNotes& notes) {
   if (mark_ == ',' && chosen.fraction.line == 0 && !marks.given && marks.shown != ',')
     return note(chosen.grouped, "stays text; if its points group thousands, pass --decimal comma");
   type_ = Type::number;
-  const Example& changed =
-      mark_ == ',' && marks.separator == ',' && chosen.grouped.line == 0 ? chosen.fraction : chosen.grouped;
-  if (changed.line != 0 && !marks.given)
+  if (marks.given) return;
+  // Prices have equally many digits behind the point, but the versions 3.1 and 3.10 don't.
+  if (mark_ == '.' && chosen.final_zero.line != 0 && chosen.fraction_digits_min != chosen.fraction_digits_max)
+    note(chosen.final_zero,
+         "is read as a number; if its last zero matters, as in a version, pass --text-columns");
+  const bool is_mark_guessed = marks.separator == ',' ? mark_ == ',' : fits('.') && fits(',');
+  const Example& changed = is_mark_guessed && chosen.grouped.line == 0 ? chosen.fraction : chosen.grouped;
+  if (changed.line != 0)
     note(changed, fmt::format("is read as {}; if that is wrong, pass --decimal or --text-columns",
                               json_of(changed.cell)));
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,9 +12,9 @@
 namespace syncline::service {
 
 struct CellNumber {
-  std::string json;  // It has all digits of the cell.
-  bool has_fraction = false;
-  bool has_groups = false;  // Of thousands.
+  std::string json;           // It has all digits of the cell.
+  std::string_view fraction;  // The digits behind the decimal mark. They refer to the cell.
+  bool has_groups = false;    // Of thousands.
 };
 
 // Reads a number with this decimal mark. Returns nothing for other text, and for digits that are rather a
@@ -52,7 +53,8 @@ class CsvColumn {
   // What the cells are with one decimal mark.
   struct Reading {
     std::size_t numbers = 0;
-    Example misfit, fraction, grouped;  // The first of each kind.
+    Example misfit, fraction, grouped, final_zero;  // The first of each kind.
+    std::size_t fraction_digits_min = SIZE_MAX, fraction_digits_max = 0;
   };
 
   const Reading& reading(char mark) const { return mark == '.' ? with_point_ : with_comma_; }

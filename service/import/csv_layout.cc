@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "service/import/csv_column.h"
+#include "service/import/csv_header.h"
 #include "service/import/csv_rows.h"
 #include "service/import/letters.h"
 
@@ -17,7 +17,7 @@ using CsvSample = std::vector<CsvRow>;
 CsvSample sample_rows(ImportText& text, char separator, const CsvOptions& options, std::size_t first_line) {
   constexpr std::size_t rows_max = 200;
   CsvSample sample;
-  CsvRows rows(text, separator, options.has_quotes);
+  CsvRows rows(text, separator, options.has_quotes, first_line);
   for (std::size_t bytes = 0; sample.size() < rows_max && bytes < CsvRows::row_bytes_max;) {
     std::optional<CsvRow> row = rows.next();
     if (!row || row->line > options.last_line.value_or(SIZE_MAX)) break;
@@ -30,44 +30,80 @@ CsvSample sample_rows(ImportText& text, char separator, const CsvOptions& option
 
 // How well a separator cuts the rows.
 struct SeparatorFit {
-  std::size_t cut_rows = 0;
-  std::size_t usual_rows = 0;  // They have the usual width.
+  bool is_regular = false;  // All rows have one width, and their quotes follow RFC 4180.
+  // Counts the lines that it cuts, and those of the usual width twice. Rows would mislead, because a wrong
+  // separator makes many rows of one quoted cell.
+  std::size_t score = 0;
   std::size_t usual_width = 1;
 };
 
 SeparatorFit fit_of_sample(const CsvSample& sample) {
-  SeparatorFit fit;
-  std::map<std::size_t, std::size_t> rows_by_width;
+  std::map<std::size_t, std::size_t> lines_by_width;
+  std::size_t cut_rows = 0, cut_lines = 0;
   std::size_t uncut_rows = 0;  // Titles don't count.
   for (const CsvRow& row : sample) {
     if (row.cells.size() > 1 && row.flaw.empty()) {
-      ++fit.cut_rows;
-      ++rows_by_width[row.cells.size()];
-    } else if (fit.cut_rows > 0) {
+      const std::size_t lines = row.last_line - row.line + 1;
+      ++cut_rows;
+      cut_lines += lines;
+      lines_by_width[row.cells.size()] += lines;
+    } else if (cut_rows > 0) {
       ++uncut_rows;
     }
   }
   // A single column may have the character in some of its cells.
-  if (fit.cut_rows == 0 || (sample.front().cells.size() == 1 && fit.cut_rows <= uncut_rows + 1)) return {};
-  for (const auto& [width, rows] : rows_by_width)
-    if (rows >= fit.usual_rows) fit = {fit.cut_rows, rows, width};
+  if (cut_rows == 0 || (sample.front().cells.size() == 1 && cut_rows <= uncut_rows + 1)) return {};
+  SeparatorFit fit{.is_regular = cut_rows == sample.size() && lines_by_width.size() == 1 &&
+                                 std::ranges::none_of(sample, &CsvRow::has_stray_quote)};
+  for (const auto& [width, lines] : lines_by_width)
+    if (cut_lines + lines >= fit.score) fit = {fit.is_regular, cut_lines + lines, width};
   return fit;
 }
 
-char likely_separator(ImportText& text, const CsvOptions& options, std::size_t first_line) {
-  std::tuple<std::size_t, bool, std::size_t> best;
-  std::string winners;
-  for (const char separator : {',', ';', '\t', '|'}) {
-    const SeparatorFit fit = fit_of_sample(sample_rows(text, separator, options, first_line));
-    const std::tuple rank(fit.cut_rows + fit.usual_rows, separator == '\t', fit.usual_width);
-    if (fit.cut_rows == 0 || rank < best) continue;
-    if (std::exchange(best, rank) != rank) winners.clear();
-    winners += separator;
+// Returns whether each cut of the row lies before a space or between digits, as in "Tea, green" and "1,50".
+bool cuts_phrases_or_numbers(const CsvRow& row) {
+  for (std::size_t i = 1; i < row.cells.size(); ++i) {
+    const std::string &before = row.cells[i - 1].text, &after = row.cells[i].text;
+    if (before.empty() || after.empty()) return false;
+    if (after.front() != ' ' && !has_only(std::string{before.back(), after.front()}, ascii_digits))
+      return false;
   }
-  if (winners.size() > 1)
-    throw invalid(fmt::format("both '{}' and '{}' may separate the cells: choose one with --separator",
-                              winners[0], winners[1]));
-  return winners.empty() ? ',' : winners.front();
+  return true;
+}
+
+struct SeparatorChoice {
+  char separator;
+  std::pair<bool, std::size_t> fit;
+  std::tuple<bool, bool, std::size_t> preference;  // Decides between equal fits.
+
+  std::string name() const { return separator == '\t' ? "tab" : fmt::format("'{}'", separator); }
+};
+
+char likely_separator(ImportText& text, const CsvOptions& options, std::size_t first_line, bool is_called_csv,
+                      ImportNotes& notes) {
+  std::vector<SeparatorChoice> choices;
+  for (const char separator : {',', ';', '\t', '|'}) {
+    const CsvSample sample = sample_rows(text, separator, options, first_line);
+    const SeparatorFit fit = fit_of_sample(sample);
+    if (fit.score == 0 ||
+        (options.header_line && options.columns.empty() && sample.front().cells.size() == 1))
+      continue;
+    const bool is_standard =
+        is_called_csv && separator == ',' && fit.is_regular && !cuts_phrases_or_numbers(sample.back());
+    choices.push_back(
+        {separator, {fit.is_regular, fit.score}, {is_standard, separator == '\t', fit.usual_width}});
+  }
+  if (choices.empty()) return ',';
+  std::stable_sort(choices.begin(), choices.end(), [](const SeparatorChoice& a, const SeparatorChoice& b) {
+    return std::tie(a.fit, a.preference) > std::tie(b.fit, b.preference);
+  });
+  const SeparatorChoice& best = choices.front();
+  if (choices.size() == 1 || choices[1].fit != best.fit) return best.separator;
+  const std::string doubt =
+      fmt::format("both {} and {} may separate the cells", best.name(), choices[1].name());
+  if (choices[1].preference == best.preference) throw invalid(doubt + ": choose one with --separator");
+  notes.add(fmt::format("{}, and {} is taken; if that is wrong, pass --separator", doubt, best.name()));
+  return best.separator;
 }
 
 // Reads the line "sep=;", with which a file tells Excel its separator.
@@ -78,65 +114,21 @@ std::optional<char> declared_separator(ImportText& text) {
   return line.size() == 5 && line.starts_with("sep=") ? std::optional(line.back()) : std::nullopt;
 }
 
-// Returns how many rows stand above the header. They fill clearly fewer cells than the table.
-std::size_t count_titles(const CsvSample& sample) {
-  const std::size_t width = fit_of_sample(sample).usual_width;
-  std::size_t full = 0;
-  for (const CsvRow& row : sample) full = std::max(full, std::min(width, row.filled()));
-  std::size_t titles = 0;
-  for (std::size_t i = 0; i + 1 < sample.size(); ++i) {
-    const CsvRow& row = sample[i];
-    const std::size_t filled = row.filled();
-    const bool is_comment = row.cells.front().text.starts_with("# ") && row.cells.size() != width;
-    // A column of row numbers often has no name.
-    if (!is_comment && filled + (row.cells.front().text.empty() ? 1 : 0) >= full) break;
-    const bool is_sparse = filled == 1 || (row.cells.size() >= width && 2 * filled <= full);
-    const bool is_set_apart = filled <= 2 && sample[i + 1].line > row.line + 1;
-    if (is_set_apart || (titles == i && (is_comment || is_sparse))) titles = i + 1;
-    if (titles <= i && filled > 2) break;
-  }
-  return titles;
-}
-
-// Years are the only numbers that commonly name columns.
-void check_is_header(const CsvRow& row) {
-  for (const CsvCell& cell : row.cells) {
-    const std::string_view name = without_padding(cell.text);
-    const bool has_only_digits =
-        !name.empty() && name.find_first_not_of("0123456789") == std::string_view::npos;
-    if (has_only_digits && name.size() == 4 && name >= "1700" && name <= "2200") continue;
-    if (has_only_digits || number_in_cell(name, '.') || number_in_cell(name, ','))
-      throw wrong_line(row.line,
-                       fmt::format("{} looks like data, and not like the name of a column: name the "
-                                   "columns with --columns, or the header with --header-line",
-                                   cited(name)));
-  }
-}
-
 const CsvRow& header_in(const CsvSample& sample, const CsvOptions& options, ImportNotes& notes) {
-  if (options.header_line) {
-    if (!sample.empty() && sample.front().line == *options.header_line) return sample.front();
-    throw wrong_line(*options.header_line, "no row begins here: check --header-line");
-  }
-  if (sample.empty()) throw invalid("the file is empty: check the program that wrote it");
-  const std::size_t titles = count_titles(sample);
-  const CsvRow& header = sample[titles];
-  check_is_header(header);
-  if (titles > 0)
-    notes.add_once(header.line,
-                   "this is read as the header, and the lines above it are left out; if that is wrong, pass "
-                   "--header-line");
-  return header;
+  if (!options.header_line) return find_csv_header(sample, fit_of_sample(sample).usual_width, notes);
+  if (!sample.empty() && sample.front().line == *options.header_line) return sample.front();
+  throw wrong_line(*options.header_line, "no row begins here: check --header-line");
 }
 
 }  // namespace
 
-CsvLayout find_csv_layout(ImportText& text, const CsvOptions& options, ImportNotes& notes) {
+CsvLayout find_csv_layout(ImportText& text, const CsvOptions& options, bool is_called_csv,
+                          ImportNotes& notes) {
   const std::optional<char> declared = declared_separator(text);
   const std::size_t first_line = options.header_line.value_or(declared ? 2 : 1);
   const char separator = options.separator ? *options.separator
                          : declared        ? *declared
-                                           : likely_separator(text, options, first_line);
+                                    : likely_separator(text, options, first_line, is_called_csv, notes);
   if (!options.columns.empty())
     return {separator, options.header_line.value_or(first_line - 1), options.columns, false};
   const CsvSample sample = sample_rows(text, separator, options, first_line);
@@ -144,9 +136,15 @@ CsvLayout find_csv_layout(ImportText& text, const CsvOptions& options, ImportNot
   if (!header.flaw.empty()) throw wrong_line(header.line, header.flaw, Errc::malformed);
   CsvLayout layout{separator, header.line, {}, header.cells.size() > 1};
   for (const CsvCell& cell : header.cells) {
-    if (!layout.names.empty() && !cell.text.starts_with(' ')) layout.is_spaced = false;
+    if (!layout.names.empty() && (cell.is_quoted || !cell.text.starts_with(' '))) layout.is_spaced = false;
     layout.names.emplace_back(without_padding(cell.text));
+    if (layout.names.back() != cell.text)
+      notes.add_once(header.line, "the spaces around the names of columns are left out");
   }
+  if (layout.is_spaced)
+    notes.add_once(header.line,
+                   "a space follows each separator, so the spaces around all cells are left out; to keep "
+                   "them, pass --header-line and --columns");
   return layout;
 }
 

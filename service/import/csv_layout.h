@@ -17,7 +17,8 @@ struct CsvLayout {
   bool is_spaced = false;          // Spaces follow each separator, and are no part of the cells.
 };
 
-// Throws a Refusal that names an option if the file is ambiguous.
-CsvLayout find_csv_layout(ImportText& text, const CsvOptions& options, ImportNotes& notes);
+// Throws a Refusal that names an option if the file is ambiguous. `is_called_csv` favours commas.
+CsvLayout find_csv_layout(ImportText& text, const CsvOptions& options, bool is_called_csv,
+                          ImportNotes& notes);
 
 }  // namespace syncline::service

@@ -1,5 +1,6 @@
 #include "service/import/csv_records.h"
 
+#include <map>
 #include <set>
 #include <utility>
 
@@ -20,6 +21,20 @@ bool looks_like_totals(const CsvRow& row) {
   return false;
 }
 
+// Returns whether each line of a cell would be a whole row if its quotes were ordinary characters.
+bool encloses_rows(const CsvRow& row, std::size_t column, char separator) {
+  if (row.line == row.last_line || row.cells.size() == 1) return false;
+  std::size_t at = column, breaks = 0;
+  for (const char c : row.cells[column].text) {
+    if (c == separator) ++at;
+    if ((c != '\r' && c != '\n') || (at == 0 && breaks > 0)) continue;
+    if (std::exchange(at, 0) + 1 != row.cells.size()) return false;
+    ++breaks;
+  }
+  // Two lines with a comma are ordinary, as in an address.
+  return at == column && breaks > (separator == ',' ? 1U : 0U);
+}
+
 }  // namespace
 
 CsvRecords::CsvRecords(ImportText& text, CsvLayout layout, const CsvOptions& options, ImportNotes& notes)
@@ -31,12 +46,20 @@ CsvRecords::CsvRecords(ImportText& text, CsvLayout layout, const CsvOptions& opt
 
 void CsvRecords::name_columns() {
   std::set<std::string> names;
+  for (const std::string& given : layout_.names)
+    if (!given.empty()) names.emplace(unguarded(given));
+  std::map<std::string, std::size_t> uses;
   for (const std::string& given : layout_.names) {
-    const std::string name = given.empty() ? fmt::format("column{}", columns_.size() + 1) : given;
-    if (!names.insert(name).second)
-      throw invalid(fmt::format(
-          "two columns have the name {}: rename one, or replace the header with --header-line and --columns",
-          cited(name)));
+    const std::string wanted =
+        given.empty() ? fmt::format("column{}", columns_.size() + 1) : std::string(unguarded(given));
+    std::string name = wanted;
+    if (given.empty()) {
+      while (!names.insert(name).second) name += '_';
+    } else if (std::size_t& number = uses[wanted]; number++ > 0) {
+      while (!names.insert(name = fmt::format("{}_{}", wanted, number)).second) ++number;
+      notes_.add(fmt::format("column {} repeats the name {}, and is called {}", columns_.size() + 1,
+                             cited(wanted), cited(name)));
+    }
     columns_.emplace_back(name);
   }
   for (const std::string& name : options_.text_columns)
@@ -45,22 +68,45 @@ void CsvRecords::name_columns() {
                                 cited_list(layout_.names)));
 }
 
+void CsvRecords::start_rows() {
+  rows_.emplace(text_, layout_.separator, options_.has_quotes, layout_.header_line);
+}
+
+void CsvRecords::see_cell(const CsvRow& row, std::size_t column) {
+  const std::string_view cell = without_padding(row.cells[column].text);
+  if (cell.empty() || means_null(cell)) return;
+  CsvColumn& seen = columns_[column];
+  if (layout_.names[column].empty() && seen.is_empty())
+    notes_.add_once(row.line, fmt::format("the column of {} has no name, and is called {}", cited(cell),
+                                          cited(seen.name())));
+  if (encloses_rows(row, column, layout_.separator))
+    notes_.add_once(row.line,
+                    "quotes make one cell of lines that look like rows; if they are rows, pass --no-quotes");
+  if (!options_.has_guards && cell.starts_with('\'') &&
+      has_only(without_padding(cell.substr(1)).substr(0, 1), "=+-@\r\n0123456789"))
+    notes_.add_once(row.line, fmt::format("cells in the column {} keep the apostrophe at their front; if it "
+                                          "only guards text in spreadsheets, pass --guard-text",
+                                          cited(seen.name())));
+  seen.see(cell, row.line);
+}
+
 void CsvRecords::see_rows() {
-  rows_.emplace(text_, layout_.separator, options_.has_quotes);
+  start_rows();
+  bool has_stray_quotes = false;
+  std::size_t quoted_line = 0;  // The first.
   std::size_t last_line = 0;
   std::size_t totals_line = 0;  // The first. If there are several, "Total" is rather a value.
   while (const std::optional<CsvRow> row = next_row()) {
     last_line = row->line;
     if (totals_line == 0 && looks_like_totals(*row)) totals_line = row->line;
-    for (std::size_t i = 0; i < columns_.size(); ++i) {
-      const std::string_view cell = without_padding(row->cells[i].text);
-      if (cell.empty() || means_null(cell)) continue;
-      if (layout_.names[i].empty() && columns_[i].is_empty())
-        notes_.add_once(row->line, fmt::format("the column of {} has no name, and is called {}", cited(cell),
-                                               cited(columns_[i].name())));
-      columns_[i].see(cell, row->line);
-    }
+    has_stray_quotes = has_stray_quotes || row->has_stray_quote();
+    if (quoted_line == 0 && std::ranges::any_of(row->cells, &CsvCell::is_quoted)) quoted_line = row->line;
+    for (std::size_t i = 0; i < columns_.size(); ++i) see_cell(*row, i);
   }
+  if (has_stray_quotes && quoted_line != 0)
+    notes_.add_once(quoted_line,
+                    "the quotes around cells are removed, although other cells have quotes as text; to keep "
+                    "all, pass --no-quotes");
   if (totals_line != 0 && totals_line == last_line && !options_.last_line)
     throw wrong_line(last_line, fmt::format("this looks like a row of totals: leave it out with --last-line "
                                             "{}, or import it with --last-line {}",
@@ -82,6 +128,10 @@ void CsvRecords::settle_types() {
 
 bool CsvRecords::means_null(std::string_view cell) const {
   return std::find(options_.nulls.begin(), options_.nulls.end(), cell) != options_.nulls.end();
+}
+
+std::string_view CsvRecords::unguarded(std::string_view cell) const {
+  return cell.substr(options_.has_guards && cell.starts_with('\'') ? 1 : 0);
 }
 
 // Even an empty cell too many may come from a separator inside a text, unless all rows have it.
@@ -112,8 +162,12 @@ std::optional<CsvRow> CsvRecords::next_row() {
   const auto is_name = [](const CsvCell& cell, const std::string& name) {
     return without_padding(cell.text) == name;
   };
-  while (std::optional<CsvRow> row = rows_->next()) {
-    if (row->line > options_.last_line.value_or(SIZE_MAX)) break;
+  const std::size_t last_line = options_.last_line.value_or(SIZE_MAX);
+  for (;;) {
+    std::optional<CsvRow> row = rows_->next();
+    if (const std::size_t line = rows_->skipped_line(); line > layout_.header_line && line <= last_line)
+      notes_.add_once(line, "rows with only empty cells are left out");
+    if (!row || row->line > last_line) return std::nullopt;
     if (!row->flaw.empty()) throw wrong_line(row->line, row->flaw, Errc::malformed);
     if (row->line <= layout_.header_line) continue;
     if (columns_.size() > 1 && std::equal(row->cells.begin(), row->cells.end(), layout_.names.begin(),
@@ -125,10 +179,9 @@ std::optional<CsvRow> CsvRecords::next_row() {
     row->cells.resize(columns_.size());
     return row;
   }
-  return std::nullopt;
 }
 
-void CsvRecords::rewind(bool /*is_last*/) { rows_.emplace(text_, layout_.separator, options_.has_quotes); }
+void CsvRecords::rewind(bool /*is_last*/) { start_rows(); }
 
 std::optional<SourceRecord> CsvRecords::next() {
   const std::optional<CsvRow> row = next_row();
@@ -144,7 +197,7 @@ std::optional<SourceRecord> CsvRecords::next() {
         column.type() == CsvColumn::Type::text ? text.empty() && !cell.is_quoted : bare.empty();
     if (json.size() > 1) json += ',';
     document::append_string(json, column.name());
-    json.append(":").append(is_absent || means_null(bare) ? "null" : column.json_of(text));
+    json.append(":").append(is_absent || means_null(bare) ? "null" : column.json_of(unguarded(text)));
   }
   auto tree = document::JsonTree::parse(json += '}');
   if (!tree)

@@ -22,11 +22,14 @@ class CsvRecords final : public RecordSource {
 
  private:
   void name_columns();
+  void start_rows();
   void see_rows();
+  void see_cell(const CsvRow& row, std::size_t column);
   void settle_types();
   std::optional<CsvRow> next_row();
   void check_width(const CsvRow& row);
   bool means_null(std::string_view cell) const;
+  std::string_view unguarded(std::string_view cell) const;
 
   ImportText& text_;
   const CsvLayout layout_;

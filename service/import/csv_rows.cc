@@ -9,8 +9,14 @@ std::size_t CsvRow::filled() const {
       cells.begin(), cells.end(), [](const CsvCell& cell) { return !without_padding(cell.text).empty(); }));
 }
 
-CsvRows::CsvRows(ImportText& text, char separator, bool has_quotes)
-    : text_(text), separator_(separator), has_quotes_(has_quotes) {
+bool CsvRow::has_stray_quote() const {
+  return std::any_of(cells.begin(), cells.end(), [](const CsvCell& cell) {
+    return !cell.is_quoted && cell.text.find('"') != std::string::npos;
+  });
+}
+
+CsvRows::CsvRows(ImportText& text, char separator, bool has_quotes, std::size_t first_line)
+    : text_(text), separator_(separator), has_quotes_(has_quotes), first_line_(first_line) {
   text_.rewind();
 }
 
@@ -29,7 +35,7 @@ std::optional<char> CsvRows::take() {
 CsvRows::State CsvRows::add(char c, State state, CsvRow& row) const {
   CsvCell& cell = row.cells.back();
   if (c == '"' && state == State::quoted) return State::closed;
-  if (c == '"' && state == State::opening && has_quotes_) {
+  if (c == '"' && state == State::opening && has_quotes_ && row.line >= first_line_) {
     cell = {"", true};
     return State::quoted;
   }
@@ -45,10 +51,11 @@ CsvRows::State CsvRows::add(char c, State state, CsvRow& row) const {
 }
 
 CsvRow CsvRows::take_row() {
-  CsvRow row{std::vector<CsvCell>(1), line_, {}};
+  CsvRow row{std::vector<CsvCell>(1), line_, line_, {}};
   State state = State::opening;
   for (std::size_t bytes = 0; const std::optional<char> c = take(); ++bytes) {
     if (state != State::quoted && (*c == '\r' || *c == '\n')) return row;
+    row.last_line = line_;
     const bool separates = state != State::quoted && *c == separator_;
     if (*c == '\0' || bytes == row_bytes_max || (separates && row.cells.size() == cells_max)) {
       row.flaw =
@@ -70,8 +77,12 @@ CsvRow CsvRows::take_row() {
 }
 
 std::optional<CsvRow> CsvRows::next() {
-  while (!has_ended_)
-    if (CsvRow row = take_row(); !row.flaw.empty() || row.filled() > 0) return row;
+  while (!has_ended_) {
+    CsvRow row = take_row();
+    if (!row.flaw.empty() || row.filled() > 0) return row;
+    const CsvCell& first = row.cells.front();
+    if (row.cells.size() > 1 || first.is_quoted || !first.text.empty()) skipped_line_ = row.line;
+  }
   return std::nullopt;
 }
 

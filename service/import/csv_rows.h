@@ -19,10 +19,13 @@ struct CsvCell {
 struct CsvRow {
   std::vector<CsvCell> cells;  // At least one.
   std::size_t line = 0;        // Where it begins, from 1 on.
+  std::size_t last_line = 0;   // Where it ends.
   std::string_view flaw;       // What is wrong with it, and what to do. Empty for a sound row.
 
   // Returns how many cells have more than spaces.
   std::size_t filled() const;
+  // Returns whether a cell has a quote, but no quotes around it. RFC 4180 forbids that.
+  bool has_stray_quote() const;
 };
 
 class CsvRows {
@@ -30,12 +33,14 @@ class CsvRows {
   static constexpr std::size_t row_bytes_max = std::size_t{16} << 20;
   static constexpr std::size_t cells_max = 16'384;
 
-  // Rewinds `text`, which must outlive the rows.
-  CsvRows(ImportText& text, char separator, bool has_quotes);
+  // Rewinds `text`, which must outlive the rows. Above `first_line`, quotes are ordinary characters.
+  CsvRows(ImportText& text, char separator, bool has_quotes, std::size_t first_line = 1);
 
   // Returns the next row that isn't empty, or nothing at the end. A row beyond a limit has a flaw, and is the
   // last. Throws what the text throws.
   std::optional<CsvRow> next();
+  // Returns the line of the last empty row that next() has skipped, or 0. A line without any text is no row.
+  std::size_t skipped_line() const { return skipped_line_; }
 
  private:
   // Where the reader is in a cell. Each cell begins at `opening`.
@@ -54,6 +59,8 @@ class CsvRows {
   ImportText& text_;
   char separator_;
   bool has_quotes_;
+  std::size_t first_line_;
+  std::size_t skipped_line_ = 0;
   std::string_view rest_;  // Of the text's last part.
   std::size_t line_ = 1;
   char last_ = '\0';

@@ -12,8 +12,11 @@
 namespace syncline::service {
 namespace {
 
-std::string ending_of_file(std::string_view name) {
-  return ascii_lower(name.substr(std::min(name.size(), name.rfind('.'))));
+// Tells a cell like {name} from the beginning of a JSON object.
+bool begins_with_word_in_braces(ImportText& text) {
+  const std::optional<CsvRow> row = CsvRows(text, '}', false).next();
+  return row && row->cells.size() > 1 && row->cells.front().text.find('"') == std::string::npos &&
+         without_padding(row->cells.front().text) != "{";
 }
 
 }  // namespace
@@ -55,13 +58,16 @@ bool ImportReader::is_table() {
         "this isn't JSON or CSV, but begins like a code fence of Markdown: remove that, or pass --format "
         "csv");
   if (first == '[') return has_table_name() && !is_any_of(reader.peek_opening(), {"[{", "[]"});
-  return first && first != '{' && !options_.records &&
+  if (first == '{') return has_table_name() && begins_with_word_in_braces(text_);
+  return first && !options_.records &&
          !is_any_of(ending_of_file(options_.file_name), {".geojson", ".json", ".jsonl", ".ndjson"});
 }
 
 void ImportReader::open_table() {
   text_.settle_encoding(notes_);
-  CsvLayout layout = find_csv_layout(text_, options_.csv, notes_);
+  const bool is_called_csv =
+      options_.format == ImportFormat::csv || ending_of_file(options_.file_name) == ".csv";
+  CsvLayout layout = find_csv_layout(text_, options_.csv, is_called_csv, notes_);
   const bool is_declared = options_.format == ImportFormat::csv || has_table_name() ||
                            std::count(layout.names.begin(), layout.names.end(), options_.key_member) > 0;
   // Any text would pass for a table with one column or without rows, such as the error of another program.

@@ -28,8 +28,11 @@ class EncodingSigns {
     if (c == '\r' || (c == '\n' && last_ != '\r')) ++line_;
     last_ = c;
   }
-  // These two describe the first word that isn't UTF-8. It is empty if there is none.
-  const std::string& example() const { return example_; }
+  // Returns the bytes beyond ASCII of the words that aren't UTF-8, each once.
+  const std::string& letters() const { return letters_; }
+  // Returns the first word with each of these bytes.
+  const std::vector<std::string>& examples() const { return examples_; }
+  // Returns the line of the first example.
   std::size_t example_line() const { return example_line_; }
   bool is_western() const { return is_western_; }
 
@@ -56,15 +59,20 @@ class EncodingSigns {
     return true;
   }
 
+  void keep_new_letters() {
+    const std::size_t known = letters_.size();
+    for (const char c : word_)
+      if (is_high(c) && letters_.find(c) == std::string::npos) letters_ += c;
+    if (known == 0) example_line_ = line_;
+    if (letters_.size() > known) examples_.push_back(word_);
+  }
+
   void end_word() {
     if (std::any_of(word_.begin(), word_.end(), is_high)) {
       std::string_view rest = word_;
       while (const std::size_t size = character_size(rest)) rest.remove_prefix(size);
       is_western_ = is_western_ && !rest.empty() && is_western_word(word_);
-      if (!rest.empty() && example_.empty()) {
-        example_ = word_;
-        example_line_ = line_;
-      }
+      if (!rest.empty()) keep_new_letters();
     }
     word_.clear();
   }
@@ -72,7 +80,8 @@ class EncodingSigns {
   std::string word_;
   char last_ = '\0';
   std::size_t line_ = 1;
-  std::string example_;
+  std::string letters_;
+  std::vector<std::string> examples_;
   std::size_t example_line_ = 0;
   bool is_western_ = true;
 };
@@ -143,20 +152,26 @@ void ImportText::settle_encoding(ImportNotes& notes) {
   if (converter_) return;
   rewind();
   EncodingSigns signs;
-  for (std::string_view part; !(part = read()).empty();)
-    for (const char c : part) signs.see(c);
+  for (std::string_view part; !(part = read()).empty();) {
+    const std::size_t zero = part.find('\0');  // No reader gets past it.
+    for (const char c : part.substr(0, zero)) signs.see(c);
+    if (zero != std::string_view::npos || (!signs.is_western() && !signs.examples().empty())) break;
+  }
   signs.see('\n');
-  if (signs.example().empty()) return;
+  if (signs.examples().empty()) return;
   if (!signs.is_western())
     throw wrong_line(signs.example_line(),
                      fmt::format("{} isn't UTF-8: save the whole file as UTF-8, or name its encoding, like "
                                  "--encoding windows-1252, windows-1251, macintosh, cp932 or gb18030",
-                                 cited(signs.example())),
+                                 cited(signs.examples().front())),
                      Errc::malformed);
   convert_from("WINDOWS-1252");
-  notes.add(fmt::format(
-      "line {}: the file is read as windows-1252, which gives {}; if that is wrong, pass --encoding",
-      signs.example_line(), cited(converted(signs.example()))));
+  std::vector<std::string> words;
+  for (const std::string& example : signs.examples()) words.push_back(converted(example));
+  notes.add(
+      fmt::format("line {}: the file is read as windows-1252, which gives the characters {}, as in {}; if "
+                  "one is wrong, pass --encoding",
+                  signs.example_line(), printable(converted(signs.letters())), cited_list(words)));
 }
 
 }  // namespace syncline::service

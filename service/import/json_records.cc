@@ -93,6 +93,10 @@ void JsonRecords::recognise(const ImportOptions& options) {
   if (reader.peek_token() != '{') return;
   const std::optional<JsonOutline> outline = reader.outline();
   is_export_ = !wants_records && (!outline || has_only_forms(*outline));
+  const bool has_lines = options.format == ImportFormat::unknown &&
+                         is_any_of(ending_of_file(options.file_name), {".jsonl", ".ndjson"});
+  if (is_export_ && outline && has_lines)
+    notes_.add("the file is read as an export; if it has records, pass --format jsonl");
   if (is_export_ || !outline) return;
   const bool is_geojson =
       outline_has(*outline, {"type"}) &&
@@ -108,6 +112,11 @@ void JsonRecords::recognise(const ImportOptions& options) {
     return;
   }
   if (reader.peek_token()) return;
+  if (has_lines && !outline_has(*outline, {"$error"})) {
+    if (std::ranges::any_of(*outline, [](const auto& member) { return member.opening == "[{"; }))
+      notes_.add("the file's only object is one record; for the records inside it, pass --records");
+    return;
+  }
   wrapper_ = is_geojson ? MemberNames{"features"} : records_in_outline(*outline);
   if (wrapper_) notes_.add(note_on_wrapper(*outline, *wrapper_));
   is_export_ = !wrapper_ && !wants_records;

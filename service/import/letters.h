@@ -8,11 +8,22 @@
 
 namespace syncline::service {
 
+inline constexpr std::string_view ascii_digits = "0123456789";
+
+// Returns false for an empty text.
+inline bool has_only(std::string_view text, std::string_view characters) {
+  return !text.empty() && text.find_first_not_of(characters) == std::string_view::npos;
+}
+
 inline std::string ascii_lower(std::string_view text) {
   std::string lower(text);
   for (char& c : lower)
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
   return lower;
+}
+
+inline std::string ending_of_file(std::string_view name) {
+  return ascii_lower(name.substr(std::min(name.size(), name.rfind('.'))));
 }
 
 inline std::string_view without_padding(std::string_view text) {

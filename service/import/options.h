@@ -20,6 +20,7 @@ struct CsvOptions {
   std::vector<std::string> nulls{};         // Cells that mean null, such as "NA".
   bool has_quotes = true;
   bool pads_rows = false;
+  bool has_guards = false;  // An apostrophe at the front of a cell only says that the rest is text.
 };
 
 struct ImportOptions {

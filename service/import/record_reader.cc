@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <new>
 #include <utility>
 
 #include "service/import/messages.h"
@@ -307,7 +308,14 @@ RecordReader::Record RecordReader::parse_record() {
 }
 
 std::optional<RecordReader::Record> RecordReader::next() {
-  return find_record() ? std::optional(parse_record()) : std::nullopt;
+  if (!find_record()) return std::nullopt;
+  const std::size_t line = line_;
+  try {
+    return parse_record();
+  } catch (const std::bad_alloc&) {
+    throw wrong_line(line, "this record needs more memory than the command may take: split it",
+                     Errc::too_large);
+  }
 }
 
 }  // namespace syncline::service

@@ -4,10 +4,11 @@ import csv
 import io
 import json
 import random
+import subprocess
 import unittest
 from pathlib import Path
 
-from harness import Case, Daemon, syncline
+from harness import IS_SMALL, PATIENCE, Case, Daemon, syncline
 
 
 class Files(Case):
@@ -111,7 +112,8 @@ class Tables(Files):
         self.assertStops("a,b\nx,y\nSmith, J,", "line 3: .* has 3")
         self.assertStops("a,b\nw,x,y,z\ns,t,u,v", "line 2: .* has 4")
         self.assertStops('a,b\nx,"y\nz,z\n', "line 2: a quote never closes")
-        self.assertStops("a,a\nx,y", 'two columns have the name "a"')
+        numbered = {"id": 1, "a": "x", "a_3": "y", "a_2": "z"}
+        self.assertEqual(self.read("id,a,a,a_2\n1,x,y,z", note='column 3 .* "a_3"'), {"1": numbered})
         self.assertEqual(self.read(",id\n0,x", note="no name"), {"x": {"column1": 0, "id": "x"}})
 
     def test_other_files_and_wrong_options_are_named(self):
@@ -121,6 +123,105 @@ class Tables(Files):
         self.assertStops("a,b\n" + "," * 20_000, "16,384 cells")
         for option in "format", "encoding", "separator", "decimal", "last-line", "text-columns":
             self.assertStops("a,b\nx,y", "--" + option, f"--{option}=odd")
+
+
+class Guesses(Files):
+    def records(self, text, *options, name="table.csv", **more):
+        return list(self.read(text, *options, name=name, **more).values())
+
+    def test_generated_tables_read_as_python_reads_them(self):
+        rng = random.Random(2)
+        pieces = [*',;|\t"\n', "\r\n", " ", "é", "\n\tat f()" * 9, "\na|b" * 9, "\nc;d;e" * 9, "\nf,g" * 9]
+
+        def cell():
+            return "x" + "".join(rng.choices(pieces, k=rng.randrange(4)))
+
+        for _ in range(60 if IS_SMALL else 1000):
+            separator, width = rng.choice(",,,;\t|"), rng.randint(2, 5)
+            names = [f"n{'abcde'[i]}{cell() if separator == ',' else ''}_" for i in range(width)]
+            rows = [[cell(), *(rng.choice(["", cell()]) for _ in names[1:])] for _ in range(rng.randint(1, 9))]
+            file = io.StringIO(newline="")
+            quoting = rng.choice([csv.QUOTE_MINIMAL, csv.QUOTE_ALL])
+            csv.writer(file, delimiter=separator, quoting=quoting).writerows([names, *rows])
+            file.seek(0)
+            got = [{name: each[name] or "" for name in each} for each in self.records(file.getvalue())]
+            self.assertEqual(got, list(csv.DictReader(file, delimiter=separator)), repr(file.getvalue()))
+
+    def test_an_ordinary_table_gets_no_note(self):
+        text = 'id,2020,q1,day,price,to\r\n1,5,7,2024-03-01,1.50,"Shop\nHall, top"\r\n\r\n2,6,8,,2.25,\r\n'
+        done = self.dry_run(text)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+    def test_each_guess_gets_a_note(self):
+        for text, note, first in [
+            ("a@b.org\nc.d@e.org", "like the cells.*--columns", {"a@b.org": "c.d@e.org"}),
+            ("1/2/24\n11/12/24", "like the cells", {"1/2/24": "11/12/24"}),
+            ("tea,TRUE\njam,false", "like the cells", {"tea": "jam", "TRUE": False}),
+            ("tea,open\njam,open", "like the cells", {"tea": "jam", "open": "open"}),
+            ("a,b|c|d\nw,x|y|z", "both.*--separator", {"a": "w", "b|c|d": "x|y|z"}),
+            ("a,b\tc\nx,y\tz", "both.*--separator", {"a": "x", "b\tc": "y\tz"}),
+            ("a;b, c;d\nx;1,5;z", "both.*--separator", {"a": "x", "b, c": 1.5, "d": "z"}),
+            ('a\tb\n1\t"x\n2\ty"', "line 2: .*--no-quotes", {"a": 1, "b": "x\n2\ty"}),
+            ('a\tb\n"x"\t12"', "line 2: .*--no-quotes", {"a": "x", "b": '12"'}),
+            ("a;b\n12.500;5.2", '"12.500".*--decimal', {"a": 12.5, "b": 5.2}),
+            ("a;b\n12,500;5,2", '"12,500".*--decimal', {"a": 12.5, "b": 5.2}),
+            ("a\n3.10\n3.9", '"3.10".*--text-columns', {"a": 3.1}),
+            ("a\n'+44", '"a".*--guard-text', {"a": "'+44"}),
+            ("a, b\nx, y", "spaces around all cells", {"a": "x", "b": "y"}),
+            ("a ,b\nx ,y", "spaces around the names", {"a": "x ", "b": "y"}),
+            ("a,b\nx,y\n,", "line 3: .*empty", {"a": "x", "b": "y"}),
+            ("a\nGül\nIşık".encode("cp1254"), "üþý.*Iþýk.*--encoding", {"a": "Gül"}),
+        ]:
+            with self.subTest(text):
+                self.assertEqual(self.records(text, note=note)[0], first)
+
+    def test_remarks_beside_a_table_do_not_move_its_header(self):
+        for title in "", "Stock,,,\n":
+            for remarked in "xyz":
+                rows = [f"{item},top,{'order,now' if item == remarked else ','}\n" for item in "xyz"]
+                records = self.records(title + "item,shelf,,\n" + "".join(rows), note="no name")
+                self.assertEqual([each.get("item") for each in records], list("xyz"))
+
+    def test_titles_may_have_any_quotes_and_cells_many_lines(self):
+        for title in '"Stock" in May', '"Stock':
+            self.assertEqual(self.records(title + '\na,b\n1,"x"', "--header-line=2"), [{"a": 1, "b": "x"}])
+        cell = "x" + "\n\ty" * 9
+        self.assertEqual(self.records(f'Report\na,b\n1,"{cell}"'), [{"a": 1, "b": cell}])
+
+    def test_the_ending_of_a_file_decides_its_format(self):
+        order = {"order": 7, "lines": [{"item": "tea"}]}
+        self.assertEqual(self.records(json.dumps(order), name="a.jsonl", note="--records"), [order])
+        self.assertEqual(self.records('{"a":1}', name="a.ndjson"), [{"a": 1}])
+        self.assertEqual(self.records("{a},b\nx,y"), [{"{a}": "x", "b": "y"}])
+
+    def test_guarded_texts_of_a_query_come_back(self):
+        texts = ["01067", "12E3", "3.10", "May 1", "TRUE", "#N/A", "'tis", "+44 20", "=1"]
+        record = {f"c{i}": each for i, each in enumerate([*texts, "tea", "", None, -1.5])}
+        daemon = Daemon(self, "a")
+        daemon.cli("doc", "put", "shop", "k", json.dumps(record))
+        sql = "SELECT " + ", ".join(f"value ->> '{name}' AS {name}" for name in record) + " FROM keys"
+        self.assertIn("\n01067,12E3,3.10,May 1,TRUE,#N/A,'tis,'+44", daemon.cli("query", "shop", sql, "--csv"))
+        printed = daemon.cli("query", "shop", sql, "--csv", "--guard-text")
+        self.assertEqual(printed.splitlines()[1], "".join(f"'{each}," for each in texts) + 'tea,"",,-1.5')
+        self.assertEqual(self.records(printed, "--guard-text"), [record])
+        daemon.cli("query", "shop", sql, "--guard-text", status=2)
+
+
+class Limits(Files):
+    def test_a_file_of_zeros_is_not_read_to_its_end(self):
+        with open("zeros.csv", "w") as file:
+            file.truncate(1 << 38)
+        self.assertRegex(syncline("import", "shop", "zeros.csv", "--dry-run").stderr, "line 1: .*zero byte")
+
+    def test_a_record_beyond_the_memory_is_named(self):
+        def limited(*words):
+            command = ["sh", "-c", 'ulimit -d 100000 && exec syncline "$@"', "-", *words]
+            return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE)
+
+        if limited("--version").returncode != 0:
+            self.skipTest("a sanitizer needs more memory")
+        Path("a.json").write_text('{"id":1}\n{"id":2,"a":[' + "0," * 3_000_000 + "0]}")
+        self.assertRegex(limited("import", "shop", "a.json", "--dry-run").stderr, "line 2: .*memory.*split it")
 
 
 class Wrappers(Files):
