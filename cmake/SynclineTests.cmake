@@ -215,6 +215,13 @@ function(syncline_python_test name script)
     TIMEOUT 600 LABELS "${labels}" SKIP_RETURN_CODE 77 ENVIRONMENT "SYNCLINE_BUILD=${PROJECT_BINARY_DIR}")
 endfunction()
 
+# syncline_java_server_test(<name> <command...>): a test that only `make test-java-servers` runs.
+function(syncline_java_server_test name)
+  add_test(NAME ${name} COMMAND "${SYNCLINE_MAY_SKIP}" ${ARGN} CONFIGURATIONS java)
+  set_tests_properties(${name} PROPERTIES
+    TIMEOUT 1200 LABELS java SKIP_RETURN_CODE 77 ENVIRONMENT "SYNCLINE_BUILD=${PROJECT_BINARY_DIR}")
+endfunction()
+
 # syncline_depend_on_all_but_full(<target> <folder>): lets the target build what `all` builds in the folder and
 # below, except the programs of tests with the label `full`.
 function(syncline_depend_on_all_but_full target folder)

@@ -11,6 +11,8 @@ namespace {
 // Attempts are short, so that they don't delay a stop. They grow, because distant brokers need longer.
 constexpr std::chrono::milliseconds first_attempt_time{200};
 constexpr std::chrono::milliseconds longest_attempt_time{2'000};
+// Before this version, librdkafka sends a wrong nonce, which Kafka 4 reports like a wrong password.
+constexpr int first_version_with_right_scram = 0x02060100;
 
 struct FreeConfiguration {
   void operator()(rd_kafka_conf_t* configuration) const { rd_kafka_conf_destroy(configuration); }
@@ -89,6 +91,12 @@ rd_kafka_error_t* error_from(rd_kafka_resp_err_t code) {
 Error Client::failure(std::string_view what, std::string_view reason) const {
   std::string text = "Kafka at " + servers_ + ": " + std::string(what) + ": " + secrets_.hide(reason);
   if (!last_reason_.empty()) text += " (" + secrets_.hide(last_reason_) + ")";
+  if (rd_kafka_version() < first_version_with_right_scram &&
+      last_reason_.find("invalid credentials with SASL mechanism SCRAM") != std::string::npos) {
+    text.append("; even with the right password, SCRAM with Kafka 4 needs librdkafka 2.6.1, and this is ")
+        .append(rd_kafka_version_str())
+        .append(": upgrade it, or use PLAIN over TLS");
+  }
   return {Errc::network, std::move(text)};
 }
 

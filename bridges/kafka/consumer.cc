@@ -63,6 +63,8 @@ Result<void> Consumer::read_from(const std::map<std::int32_t, std::int64_t>& off
 Result<MessagePtr> Consumer::next(std::chrono::milliseconds time) {
   MessagePtr message(rd_kafka_consumer_poll(client_->get(), static_cast<int>(time.count())));
   rd_kafka_poll(client_->get(), 0);  // Otherwise reports of lost connections would pile up.
+  // librdkafka looks for the group's coordinator, although this consumer never needs it.
+  if (message && message->err == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED) return MessagePtr();
   if (message && message->err != 0 && message->err != RD_KAFKA_RESP_ERR__PARTITION_EOF)
     return tl::unexpected(
         client_->failure("reading topic " + topic_, rd_kafka_message_errstr(message.get())));

@@ -1,9 +1,16 @@
 # Tests of bridges/. Each runs against the real system, or against brokers that come with its client.
 if(kafka IN_LIST SYNCLINE_BRIDGES)
   syncline_test(kafka_test
-    SOURCES kafka_example_test.cc kafka_mock.h kafka_relay.h kafka_stops_test.cc kafka_test.cc
+    SOURCES kafka_example_test.cc kafka_fixture.h kafka_mock.h kafka_stops_test.cc kafka_test.cc
       kafka_trouble_test.cc log_lines.h
     LINKS syncline::kafka syncline_dep::rdkafka)
+  syncline_test(kafka_broker_test SOURCES kafka_broker.h kafka_broker_test.cc kafka_fixture.h
+    LINKS syncline::kafka syncline_dep::rdkafka LABELS full MAY_SKIP)
+  set_property(TEST kafka_broker_test APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-Slow*)
+  foreach(server IN ITEMS kafka kafka3)
+    syncline_java_server_test(kafka_broker_test.${server}
+      env KAFKA_RIG_SERVER=${server} $<TARGET_FILE:kafka_broker_test>)
+  endforeach()
 endif()
 if(TARGET syncline_mirror)
   syncline_test(mirrored_keyspace_test SOURCES mirrored_keyspace_test.cc LINKS syncline::mirror)

@@ -42,11 +42,6 @@ class MockKafka {
     rd_kafka_mock_broker_push_request_error_rtts(brokers_, 1, api, 1, RD_KAFKA_RESP_ERR_NO_ERROR,
                                                  milliseconds);
   }
-  // Makes the brokers answer with this error when they are asked about the topic.
-  void set_topic_error(rd_kafka_resp_err_t error) { rd_kafka_mock_topic_set_error(brokers_, topic, error); }
-  void limit_version(std::int16_t api, std::int16_t version) {
-    rd_kafka_mock_set_apiversion(brokers_, api, 0, version);
-  }
 
   void send(const std::string& key, const std::string& value,
             std::int32_t partition = RD_KAFKA_PARTITION_UA) {

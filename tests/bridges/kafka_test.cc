@@ -21,8 +21,7 @@ using ::testing::HasSubstr;
 using ::testing::Pair;
 using ::testing::UnorderedElementsAre;
 
-constexpr auto soon = 60s;                    // For what must happen, however slow the machine is.
-constexpr std::int16_t end_transaction = 26;  // The number of this request in Kafka's protocol.
+constexpr auto soon = 60s;  // For what must happen, however slow the machine is.
 
 class Kafka : public ::testing::Test {
  protected:
@@ -172,16 +171,6 @@ TEST_F(Kafka, AnExportGoesOnAfterTheBrokersWereGone) {
   kafka.start();
   ASSERT_TRUE(exporter->wait_for(*written, soon));
   EXPECT_THAT(kafka.table().values, UnorderedElementsAre(Pair("apples", "4")));
-}
-
-TEST_F(Kafka, AnExportEndsWhenAnotherOneTakesOver) {
-  const auto exporter = start_export();
-  ASSERT_TRUE(exporter->wait_for(*shop.update([](Update& tx) { tx.counter("apples").add(3); }), soon));
-  kafka.refuse(end_transaction, RD_KAFKA_RESP_ERR_INVALID_PRODUCER_EPOCH);
-  const auto ended = exporter->wait_for(*shop.update([](Update& tx) { tx.counter("apples").add(1); }), soon);
-  ASSERT_FALSE(ended);
-  EXPECT_EQ(ended.error().code, Errc::closed) << to_string(ended.error());
-  EXPECT_EQ(exporter->error()->code, Errc::closed);
 }
 
 TEST_F(Kafka, AnErrorNamesTheServersAndTheNextAttempt) {

@@ -44,6 +44,12 @@ program_test(service_disk_test disk_test.py)
 program_test(service_standards_test standards_test.py)
 program_test(service_login_test login_test.py)
 program_test(service_providers_test providers_test.py)
+foreach(server IN ITEMS kafka kafka3)
+  syncline_java_server_test(service_kafka_test.${server}
+    env KAFKA_RIG_SERVER=${server} "${SYNCLINE_SYSTEM_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/kafka_test.py" -v)
+endforeach()
+syncline_java_server_test(service_keycloak_test
+  "${SYNCLINE_SYSTEM_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/keycloak_test.py" -v)
 program_test(service_dev_test dev_test.py)
 program_test(service_grants_test grants_test.py slow)
 add_library(full_disk MODULE full_disk.cc)

@@ -103,14 +103,18 @@ class ZooKeeper(Server):
         main = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
         return ["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/*", main, "zoo.cfg"]
 
-    def put(self, key, value):
-        """Creates a node below the root, with ZooKeeper's client for C."""
+    def put(self, key, value, login=b""):
+        """Creates a node with ZooKeeper's client for C. With b"USER:PASSWORD", only that user has rights."""
         socket.create_connection(("127.0.0.1", self.ports[0])).close()
         client = ctypes.CDLL("libzookeeper_mt.so.2")
         client.zoo_set_debug_level(0)
         client.zookeeper_init.restype = ctypes.c_void_p
         handle = ctypes.c_void_p(client.zookeeper_init(self.address.encode(), None, 10_000, None, None, 0))
-        acl = ctypes.byref(ctypes.c_int.in_dll(client, "ZOO_OPEN_ACL_UNSAFE"))
+        if login:
+            client.zoo_exists(handle, b"/", 0, None)  # Waits for the session.
+            client.zoo_add_auth(handle, b"digest", login, len(login), None, None)
+        rights = "ZOO_CREATOR_ALL_ACL" if login else "ZOO_OPEN_ACL_UNSAFE"
+        acl = ctypes.byref(ctypes.c_int.in_dll(client, rights))
         code = client.zoo_create(handle, f"/{key}".encode(), value.encode(), len(value), acl, 0, None, 0)
         client.zookeeper_close(handle)
         if code not in (0, -110):  # The second means that the node exists.

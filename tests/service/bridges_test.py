@@ -76,6 +76,12 @@ class BridgeCase(Case):
     def closed_url(self):
         return f"http://127.0.0.1:{own_ports(self, 1)[0]}"
 
+    def await_voters(self, hubs):
+        """Waits until all hubs vote, and have decided a read together."""
+        for hub in hubs:
+            eventually(lambda: len(hub.voters()) == len(hubs))
+            eventually(lambda: hub.ask("GET", "/v1/data", keyspace=ELECTION, fresh="5s").status == 200)
+
     def found_and_write(self, hub):
         hub.reaches("agreed/names", "unfounded")
         self.assertIn("syncline voters agreed/names --found", hub.doctor())
@@ -135,12 +141,6 @@ class Configuration(BridgeCase):
 
 
 class Elections(BridgeCase):
-    def await_voters(self, hubs):
-        """Waits until all hubs vote, and have decided a read together."""
-        for hub in hubs:
-            eventually(lambda: len(hub.voters()) == len(hubs))
-            eventually(lambda: hub.ask("GET", "/v1/data", keyspace=ELECTION, fresh="5s").status == 200)
-
     def only_runner(self, hubs):
         """Returns the hub that runs the mirror, or nothing while the job moves."""
         runners = [hub for hub in hubs if hub.bridge("config")["here"]]
@@ -331,6 +331,25 @@ class Systems(BridgeCase):
         Path("hub.toml").write_text(table("zookeeper-mirror", "config", "127.0.0.1:1"))
         self.check("hub.toml")
         self.mirror_and_order(ZooKeeper(self).start(), "zookeeper", 'path = "/currency"', "/currency")
+
+    @needs("java")
+    @unittest.skipUnless(ZOOKEEPER_JAR.exists(), "ZooKeeper isn't installed")
+    def test_a_login_opens_the_nodes_of_zookeeper_and_protects_the_order(self):
+        server = ZooKeeper(self)
+        Path("password").write_text(f"{SECRET}-wrong\n")
+        login = 'user = "hub"\npassword-file = "password"\n'
+        tables = table("zookeeper-mirror", "config", server.address, login + 'path = "/currency"')
+        hub = Hub(self, "a", tables + table("zookeeper-order", "agreed/names", server.address, login))
+        server.start().put("currency", "EUR", f"hub:{SECRET}".encode())
+        eventually(lambda: "the ACL forbids" in (hub.bridge("config").get("error") or ""))
+        self.assertIsNone(hub.value("/currency", keyspace="config"))
+        Path("password").write_text(f"{SECRET}\n")
+        hub.cli("reload")
+        eventually(lambda: hub.value("/currency", keyspace="config") == "EUR")
+        self.found_and_write(hub)
+        self.assertRaisesRegex(OSError, "-102", server.put, "syncline/other", "")  # Not authenticated.
+        server.put("syncline/other", "", f"hub:{SECRET}".encode())
+        self.assertNotIn(SECRET, hub.everything_said())
 
     def test_kafka_carries_keys_out_and_in(self):
         Path("hub.toml").write_text(table("kafka-import", "copy", "127.0.0.1:1", 'topic = "shop"'))
