@@ -139,7 +139,8 @@ class Broker(BridgeCase):
         # Kafka 4 refuses the SCRAM of Debian's librdkafka.
         mechanism = "SCRAM-SHA-512" if self.kafka("version")[0].startswith("3.") else "PLAIN"
         login += f'settings = {{ "security.protocol" = "sasl_ssl", "sasl.mechanism" = "{mechanism}", '
-        hub = Hub(self, "a", self.there_and_back(login + f'"ssl.ca.location" = "{self.folder}/broker.pem" }}'))
+        login += f'"ssl.ca.location" = "{self.folder}/broker.pem" }}'
+        hub = Hub(self, "a", self.there_and_back(login))
         hub.update({"reg": "k", "set": 1})
         for name in ("shop", "copy"):
             eventually(lambda: "Authentication failed" in hub.reaches(name, "failing")["error"])
