@@ -211,6 +211,14 @@ TEST_F(JudgedEdits, GetTheirOwnVerdicts) {
               ElementsAre(EditRow{"$rejected/r1", "{}", std::nullopt}));
 }
 
+TEST_F(JudgedEdits, ThatWriteNothingShareOnlyAVerdictThatIsStillToCome) {
+  connect();
+  const Version first = must(shop().update([](Update& tx) { tx.doc("a").put(R"({"n":-1})"); }));
+  EXPECT_EQ(must(shop().update([](Update&) {})), first);
+  judge("23514");
+  EXPECT_EQ(must(shop().judged(must(shop().update([](Update&) {})), 0ms)), std::nullopt);
+}
+
 TEST_F(JudgedEdits, ShowMalformedRejectionsWithEmptyMembers) {
   write_unrecorded(shop(), [](Update& tx) {
     tx.doc("$rejected/1").put(R"({"code":7,"actor":"zz","counter":"-1","edit":"{"})");
