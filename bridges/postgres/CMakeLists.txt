@@ -4,6 +4,8 @@ syncline_library(postgres UMBRELLA
   HEADERS
     postgres.h
   SOURCES
+    binding/binding.cc binding/binding.h
+    binding/foreign_documents.cc binding/foreign_documents.h
     failure.h
     postgres.cc
     progress.h
@@ -14,12 +16,17 @@ syncline_library(postgres UMBRELLA
     database/connection.cc database/connection.h
     database/layout.cc database/layout.h
     database/quoting.h
+    database/references.cc database/references.h
     database/row_keys.cc database/row_keys.h
     database/setup.cc database/setup.h
-    database/table.h
+    database/table.cc database/table.h
     edits/backlog.cc edits/backlog.h
     edits/edit_plan.cc edits/edit_plan.h
+    edits/edit_run.cc edits/edit_run.h
     edits/judge.cc edits/judge.h
+    edits/notes.cc edits/notes.h
+    edits/step_order.cc edits/step_order.h
+    edits/verdict.cc edits/verdict.h
     rows/change_stream.cc rows/change_stream.h
     rows/document_changes.cc rows/document_changes.h
     rows/keyspace_update.cc rows/keyspace_update.h

@@ -10,7 +10,7 @@
 
 namespace syncline::postgres {
 
-// The bridge stores no state, so it has one answer to each failure of the database or the disk: it closes its
+// The bridge has one answer to each failure of the database or the disk: it closes its
 // connections, and begins again. The parts throw this for it, and only postgres.cc catches it.
 struct Failure {
   Error error;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "bridges/postgres/database/checks.h"
+#include "bridges/postgres/database/references.h"
 #include "bridges/postgres/database/setup.h"
 #include "bridges/postgres/failure.h"
 #include "bridges/postgres/session.h"
@@ -71,9 +72,21 @@ Result<std::vector<PostgresProblem>> PostgresBridge::check(const PostgresOptions
     postgres::Problems problems;
     if (!postgres::check_server(connection, options, problems)) return problems;
     connection.ask({"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"});
-    postgres::read_checked_catalog(connection, options, problems);
+    if (const auto catalog = postgres::read_checked_catalog(connection, options, problems))
+      postgres::demand_rules(*catalog, problems);
     if (problems.empty()) connection.sibling(postgres::Connection::Kind::stream);
     return problems;
+  } catch (postgres::Failure& failure) {
+    return tl::unexpected(std::move(failure.error));
+  }
+}
+
+Result<std::vector<PostgresProblem>> PostgresBridge::warnings(const PostgresOptions& options) {
+  try {
+    postgres::or_give_up(Layout::of(options));
+    postgres::Alarm alarm;
+    auto connection = postgres::Connection::open(options, alarm);
+    return postgres::find_warnings(connection, options);
   } catch (postgres::Failure& failure) {
     return tl::unexpected(std::move(failure.error));
   }

@@ -17,6 +17,13 @@
 
 namespace syncline {
 
+// Which rows an edit may newly reference through a foreign key.
+enum class PostgresReference {
+  same,     // Those in the edit's keyspace, or in a fixed one.
+  visible,  // Also those that PostgresOptions::write_role could select for the writer before the edit.
+  any,
+};
+
 struct PostgresTable {
   // The table's name as the catalog has it, perhaps after a schema and a dot. It begins the keys of its rows.
   std::string name{};
@@ -29,6 +36,13 @@ struct PostgresTable {
   bool allows_insert = false, allows_update = false, allows_delete = false;
   std::vector<std::string> guarded{};   // An edit is rejected if such a column has changed in between.
   std::vector<std::string> counters{};  // An edit adds its difference to such a column.
+  // The rules of foreign keys, by one of their columns. A key to a table outside of the bridge needs one.
+  // Other keys have `same`, and also reach the keyspace "user/ID" of the writer.
+  std::map<std::string, PostgresReference> references{};
+  // The present names of columns by their former ones. Edits skip a member whose present name is empty.
+  std::map<std::string, std::string> renamed{};
+  std::uint32_t lease_ids = 0;  // How many ids of the key's sequence a device gets with one lease.
+  bool is_mirrored = true;  // Otherwise its rows stay off the devices, and only references use `keyspace`.
 };
 
 struct PostgresOptions {
@@ -45,6 +59,10 @@ struct PostgresOptions {
   std::chrono::milliseconds timeout = std::chrono::seconds(10);     // For connecting, and for each statement.
   std::chrono::milliseconds check_period = std::chrono::hours(24);  // How often to compare all rows.
   std::chrono::milliseconds retry_max = std::chrono::seconds(30);   // The longest rest after a failure.
+  // A function that begins each edit, perhaps after a schema and a dot. It gets the id of the proven user or
+  // NULL, and the keyspace. It must only change settings.
+  std::string before_edit{};
+  std::string confirm{};  // The word that the error `wrong_cluster` has named, to bind the keyspaces anew.
 };
 
 // A setting, right, key or column that the bridge needs and the database lacks.
@@ -90,6 +108,9 @@ struct PostgresStatus {
 // replica has ReplicaOptions::hold, it serves only the keyspaces that this covers. Several replicas may run
 // the same bridge at once; each edit still gets one verdict. Any thread may call it.
 //
+// The keyspaces are bound to their database and tables. If these differ, or if the keyspaces had other
+// documents before, the bridge changes nothing and reports `wrong_cluster`.
+//
 // It may move, and end anywhere. The end of its replica stops it. Then, after a move, and in a forked child,
 // it reports `closed`.
 class SYNCLINE_EXPORT PostgresBridge {
@@ -101,6 +122,8 @@ class SYNCLINE_EXPORT PostgresBridge {
   // Connects, and returns all that would keep the bridge from working. Changes nothing. Fails like start(),
   // with `network` or `timeout` if no server answers, and with `denied` if the login is refused.
   static Result<std::vector<PostgresProblem>> check(const PostgresOptions& options);
+  // Like check(), but returns what works and may let edits reach further than intended.
+  static Result<std::vector<PostgresProblem>> warnings(const PostgresOptions& options);
 
   // Starts the bridge on a thread of its own. Doesn't wait for PostgreSQL: until it can be reached, status()
   // has the reason. Fails with `invalid_argument` for wrong options.

@@ -1,13 +1,10 @@
 #include "bridges/postgres/session.h"
 
 #include <algorithm>
-#include <array>
-#include <span>
 #include <utility>
 
 #include "bridges/postgres/database/checks.h"
 #include "bridges/postgres/database/quoting.h"
-#include "bridges/postgres/edits/judge.h"
 #include "bridges/postgres/failure.h"
 
 namespace syncline::postgres {
@@ -34,10 +31,12 @@ BridgeSession::BridgeSession(Replica& replica, const PostgresOptions& options, c
       alarm_(alarm),
       progress_(progress),
       reader_(Connection::open(options, alarm)),
-      writer_(reader_.sibling(Connection::Kind::sql)),
+      writer_(reader_.sibling(Connection::Kind::edits)),
       catalog_(open_catalog()),
       scratch_(CompanionHost(replica).store_path()),
+      binding_(replica, options, reader_, catalog_, {replica, reader_, catalog_, layout, marks_}),
       stream_(open_stream()) {
+  recall_column_names(writer_, binding_.database(), catalog_);
   stream_.use(catalog_);
   sweep_all();
 }
@@ -68,6 +67,7 @@ void BridgeSession::show_obstacle(std::string obstacle) {
 bool BridgeSession::run_round() {
   const Clock::time_point began = Clock::now();
   changes_.follow();
+  binding_.verify();
   Judged judged = locked_since_ ? Judged() : judge_waiting_edits();
   if (!begin_snapshot()) return false;
   stream_.catch_up(writer_);
@@ -79,6 +79,7 @@ bool BridgeSession::run_round() {
   reader_.ask({"COMMIT"});
   sweep_.fit_page_to(source);
 
+  binding_.verify();
   const RowWriter::Tally tally = rows_.write(source.rows(), std::move(judged));
   for (const std::string& key : source.odd_keys()) rows_.skip(key, "a key can't have its primary key");
   if (sweep_.is_done() && !changes_.is_scanning() && scratch_.has_doubtful()) scratch_.queue_doubtful();
@@ -105,18 +106,21 @@ BridgeSession::Judged BridgeSession::judge_waiting_edits() {
   // After a change of the catalog, the plans of edits could lack a check.
   if (names.empty() || Catalog::shapes_from(reader_.ask(catalog_.shapes_statement())) != shapes_) return {};
   Judged judged;
+  Judge judge({writer_, reader_, options_, catalog_}, shapes_, backlog_);
   const Clock::time_point until = Clock::now() + judging_time;
   for (const std::string& name : names) {
     JudgedRecords& records = judged[name];
-    if (!backlog_.is_delayed(name)) judge_keyspace(name, until, records);
+    if (!backlog_.is_delayed(name)) judge_keyspace(judge, name, until, records);
     if (Clock::now() < until) continue;
     backlog_.continue_after(name);
     break;
   }
+  judge.flush();
   return judged;
 }
 
-void BridgeSession::judge_keyspace(const std::string& name, Clock::time_point until, JudgedRecords& judged) {
+void BridgeSession::judge_keyspace(Judge& judge, const std::string& name, Clock::time_point until,
+                                   JudgedRecords& judged) {
   std::optional<Keyspace> keyspace = replica_.find_keyspace(name);
   if (!keyspace) return;
   std::vector<StoredEdit> edits;
@@ -128,34 +132,60 @@ void BridgeSession::judge_keyspace(const std::string& name, Clock::time_point un
     scratch_.add_place(key, name);
     marks_.add(key);
   };
-  Judge judge(writer_, options_, catalog_, shapes_, backlog_);
-  for (std::span<const StoredEdit> rest = edits; !rest.empty() && !backlog_.is_delayed(name);) {
-    const Judge::Tally tally = judge.judge(name, rest);
-    progress_.change([&](Progress& progress) {
-      progress.status.edits_accepted += tally.accepted;
-      progress.status.edits_rejected += tally.rejected;
-    });
-    for (const StoredEdit& edit : rest.first(tally.done)) {
-      judged.emplace(edit.key, Dot{edit.actor, edit.counter});
-      marks_.insist(rejection_key(name, edit));
-      for (const EditRow& row : parse_edit_record(edit.text).value_or(EditRecord()).rows) mark(row.key);
+  for (const StoredEdit& edit : edits) {
+    const std::variant<Judge::Verdict, Later> outcome = judge.judge(name, edit);
+    if (const Later* const later = std::get_if<Later>(&outcome)) {
+      if (backlog_.delay(name, later->reason))
+        replica_.log(LogLevel::warning, "edits wait for PostgreSQL",
+                     {{"keyspace", shortened(name)}, {"reason", later->reason}});
+      break;
     }
-    rest = rest.subspan(tally.done);
+    const auto& verdict = std::get<Judge::Verdict>(outcome);
+    backlog_.note_progress(name);
+    progress_.change([&](Progress& progress) {
+      if (verdict.is_new)
+        ++(verdict.code.empty() ? progress.status.edits_accepted : progress.status.edits_rejected);
+    });
+    judged.emplace(edit.key, JudgedRecord{{edit.actor, edit.counter}, verdict.code});
+    marks_.insist(rejection_key(name, edit));
+    for (const EditRow& row : parse_edit_record(edit.text).value_or(EditRecord()).rows) mark(row.key);
     if (Clock::now() >= until) break;
   }
+  judge.release_locks();  // The next keyspace may wait for the hub's disk.
 }
 
 // ---- reading ----
 
 // The locks come before the snapshot. Otherwise a table that ALTER has just rewritten would read as empty.
-bool BridgeSession::begin_snapshot() {
+//
+// LOCK needs a right on the whole table. A query locks with a right on any column, but it takes the snapshot.
+// So the other connection holds those tables until this one has them.
+Answers BridgeSession::lock_and_look() {
   std::string tables;
-  for (const Table& table : catalog_.tables()) append_item(tables, table.sql);
-  const std::array<Statement, 4> statements{{{begin_reading_sql},
-                                             {"LOCK " + tables + " IN ACCESS SHARE MODE NOWAIT"},
-                                             {snapshot_sql},
-                                             catalog_.shapes_statement()}};
-  const Answers answers = reader_.attempt(statements);
+  std::vector<Statement> queries;
+  for (const Table& table : catalog_.tables()) {
+    if (!table.is_mirrored()) continue;
+    if (table.is_lockable) {
+      append_item(tables, table.sql);
+    } else {
+      queries.push_back({"SELECT FROM " + table.sql + " LIMIT 0"});
+    }
+  }
+  std::vector<Statement> statements{{begin_reading_sql},
+                                    {"LOCK " + tables + " IN ACCESS SHARE MODE NOWAIT"},
+                                    {snapshot_sql},
+                                    catalog_.shapes_statement()};
+  if (queries.empty()) return reader_.attempt(statements);
+  statements.insert(statements.end(), queries.begin(), queries.end());
+  queries.insert(queries.begin(), {"BEGIN"});
+  Answers answers = writer_.attempt(queries);
+  if (!answers.error) answers = reader_.attempt(statements);
+  writer_.ask({"ROLLBACK"});
+  return answers;
+}
+
+bool BridgeSession::begin_snapshot() {
+  const Answers answers = lock_and_look();
   if (!answers.error) {
     if (std::exchange(locked_since_, std::nullopt)) show_obstacle({});
     take_snapshot(answers.rows[2]);
@@ -188,6 +218,7 @@ void BridgeSession::follow_catalog(const Rows& shapes) {
   if (catalog.value().shapes_statement().values != catalog_.shapes_statement().values)
     give_up(Errc::aborted, "a table's name now means one in another schema");
   const Catalog older = std::exchange(catalog_, std::move(catalog.value()));
+  recall_column_names(writer_, binding_.database(), catalog_);
   stream_.use(catalog_);
   for (const Table& table : catalog_.tables()) {
     const std::size_t place = catalog_.place_of(table);

@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "bridges/postgres/binding/binding.h"
+#include "bridges/postgres/edits/judge.h"
 #include "bridges/postgres/progress.h"
 #include "bridges/postgres/rows/change_stream.h"
 #include "bridges/postgres/rows/row_writer.h"
@@ -36,7 +38,8 @@ class BridgeSession {
   Catalog open_catalog();
   ChangeStream open_stream();
   Judged judge_waiting_edits();
-  void judge_keyspace(const std::string& name, Clock::time_point until, JudgedRecords& judged);
+  void judge_keyspace(Judge& judge, const std::string& name, Clock::time_point until, JudgedRecords& judged);
+  Answers lock_and_look();
   bool begin_snapshot();
   void take_snapshot(const Rows& text);
   void follow_catalog(const Rows& shapes);
@@ -59,6 +62,7 @@ class BridgeSession {
   Catalog catalog_;
   Scratch scratch_;
   Marks marks_{scratch_};
+  Binding binding_;
   ChangeStream stream_;
   Backlog backlog_;
   DocumentChanges changes_{replica_, layout_, alarm_, scratch_, marks_, backlog_};

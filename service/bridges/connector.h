@@ -44,6 +44,8 @@ Result<std::vector<std::string>> judged_prefixes_of(const PostgresOptions& optio
 Result<std::string> postgres_setup_sql(const PostgresOptions& options);
 Result<std::vector<PostgresProblem>> check_postgres(const BridgeSettings& bridge,
                                                     const Credentials& credentials);
+Result<std::vector<PostgresProblem>> postgres_warnings(const BridgeSettings& bridge,
+                                                       const Credentials& credentials);
 
 // Fails if librdkafka refuses the property. The error continues a sentence that begins with the name.
 Result<void> check_property(const std::string& name, const std::string& value);

@@ -78,12 +78,13 @@ void Job::serve(const Lease* lease) {
   replica_.log(LogLevel::info, "this daemon runs a bridge", {{"bridge", bridge_.name}});
   Instant well_at = std::chrono::steady_clock::now();
   std::optional<Version> wanted_keys, wanted_places;
-  // A bridge to PostgreSQL corrects whatever arrives later, so it waits for no data.
-  for (bool has_data = bridge_.kind.role == BridgeRole::tables; !worker_.stopping() && may_run();
-       worker_.wait(job_period)) {
+  std::map<std::string, std::optional<Version>> wanted_documents;
+  for (bool has_data = false; !worker_.stopping() && may_run(); worker_.wait(job_period)) {
     const Instant now = std::chrono::steady_clock::now();
-    has_data = has_data || (has_caught_up(bridge_.keyspace, wanted_keys) &&
-                            (!is_export || has_caught_up(bridge_.places, wanted_places)));
+    has_data = has_data || (bridge_.kind.role == BridgeRole::tables
+                                ? may_bind(wanted_documents)
+                                : has_caught_up(bridge_.keyspace, wanted_keys) &&
+                                      (!is_export || has_caught_up(bridge_.places, wanted_places)));
     const FlowHealth health = has_data ? tend() : FlowHealth();
     const Duty duty = health.error ? Duty::failing : health.has_worked ? Duty::running : Duty::starting;
     show(duty, health.error, !has_data && now > well_at + term);
@@ -112,6 +113,20 @@ bool Job::has_caught_up(const std::string& name, std::optional<Version>& wanted)
   }
   wanted = elsewhere;
   return here.includes(elsewhere);
+}
+
+// A bridge to PostgreSQL must know what its keyspaces are bound to. Before the first binding, it must see the
+// documents that it would erase. Afterwards it corrects whatever arrives later.
+bool Job::may_bind(std::map<std::string, std::optional<Version>>& wanted) const {
+  const std::string roll(roll_keyspace);
+  if (!has_caught_up(roll, wanted[roll])) return false;
+  bool is_bound = false;
+  const auto note_binding = [&](std::string_view, Type) { return is_bound = true; };
+  if (replica_.keyspace(roll).for_each_key("postgres/", note_binding) && is_bound) return true;
+  bool has_all = true;
+  for (const std::string& name : replica_.keyspaces())
+    if (bridge_.judges(name) && !has_caught_up(name, wanted[name])) has_all = false;
+  return has_all;
 }
 
 // Starts the bridge if there is none, if it has ended, or if it should use new credentials.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,6 +41,7 @@ class Job {
   void contend();
   void serve(const Lease* lease);
   bool has_caught_up(const std::string& name, std::optional<Version>& wanted) const;
+  bool may_bind(std::map<std::string, std::optional<Version>>& wanted) const;
   FlowHealth tend();
   void end_flow();
   void show(Duty duty, std::optional<Error> error, bool lacks_data = false);

@@ -46,7 +46,9 @@ std::vector<Finding> postgres_remarks(const std::string& name, const PostgresSta
   }
   for (const auto& [keyspace, reason] : status.delayed)
     remark(LogLevel::warning, fmt::format("holds back the edits of \"{}\": {}", keyspace, reason),
-           find_blocker);
+           reason.starts_with("the database isn't ready")
+               ? "Repair that, and the edits go on. This may name the remedy: syncline postgres check FILE"
+               : find_blocker);
   for (const auto& [key, reason] : status.skipped) {
     remark(LogLevel::warning,
            fmt::format("leaves out the row {}, of {} in all: {}", key, status.rows_skipped, reason),

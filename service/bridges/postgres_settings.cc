@@ -11,15 +11,30 @@ namespace syncline::service {
 namespace {
 
 PostgresTable postgres_table_in(const ConfigTable& table) {
-  table.allow_only({"name", "keyspace", "via", "columns", "allow", "guarded", "counters"});
-  table.require({"name", "columns"});
+  table.allow_only({"name", "keyspace", "via", "columns", "allow", "guarded", "counters", "references",
+                    "renamed", "lease-ids", "mirror"});
+  const bool is_mirrored = table.flag("mirror").value_or(true);
+  table.require({"name"});
+  if (is_mirrored) table.require({"columns"});
   const auto list = [&](const char* key) { return table.texts(key).value_or(std::vector<std::string>()); };
-  PostgresTable read{.name = table.text("name").value_or(""),
-                     .keyspace = table.text("keyspace").value_or(""),
-                     .via = table.text("via").value_or(""),
-                     .columns = list("columns"),
-                     .guarded = list("guarded"),
-                     .counters = list("counters")};
+  PostgresTable read{
+      .name = table.text("name").value_or(""),
+      .keyspace = table.text("keyspace").value_or(""),
+      .via = table.text("via").value_or(""),
+      .columns = list("columns"),
+      .guarded = list("guarded"),
+      .counters = list("counters"),
+      .lease_ids = static_cast<std::uint32_t>(table.number("lease-ids", 1, 10'000).value_or(0)),
+      .is_mirrored = is_mirrored};
+  const ConfigTable references = table.table("references").value_or(ConfigTable());
+  for (const std::string& column : references.keys()) {
+    const auto rule = references.choice(column, {"same", "visible", "any"});
+    read.references[column] = rule == "any"       ? PostgresReference::any
+                              : rule == "visible" ? PostgresReference::visible
+                                                  : PostgresReference::same;
+  }
+  const ConfigTable renamed = table.table("renamed").value_or(ConfigTable());
+  for (const std::string& former : renamed.keys()) read.renamed[former] = renamed.text(former).value_or("");
   for (const std::string& verb : list("allow")) {
     if (verb != "insert" && verb != "update" && verb != "delete")
       throw table.wrong("allow", "takes insert, update and delete, not \"" + verb + "\"");
@@ -41,7 +56,9 @@ void read_postgres(const ConfigTable& table, BridgeSettings& bridge) {
              .authority = bridge.authority,
              .certificate = bridge.certificate,
              .key = bridge.key,
-             .write_role = table.text("write-role").value_or("")};
+             .write_role = table.text("write-role").value_or(""),
+             .before_edit = table.text("before-edit").value_or(""),
+             .confirm = table.text("confirm").value_or("")};
   options.timeout = bridge.timeout.value_or(options.timeout);
   options.check_period = bridge.check_period.value_or(options.check_period);
   options.retry_max = bridge.retry_max.value_or(options.retry_max);

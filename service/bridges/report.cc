@@ -70,6 +70,9 @@ std::string advice_about(const BridgeSettings& bridge, const Error& error) {
     return "Check the bridge's format. To go on without such messages, set skip-bad-messages = true.";
   if (error.code == Errc::invalid_argument && bridge.kind.role == BridgeRole::tables)
     return "See each problem with its remedy: syncline postgres check FILE. The daemon keeps trying.";
+  if (error.code == Errc::wrong_cluster && bridge.kind.role == BridgeRole::tables)
+    return "Compare the file with those of the other hubs, and restart the daemon. Nothing was erased, and "
+           "edits wait.";
   switch (error.code) {
     case Errc::denied:
       return "Check the bridge's credentials, and their rights on the server. The daemon notices a new "

@@ -34,17 +34,23 @@ int run_postgres_setup(const CommandLine& line) {
 
 int run_postgres_check(const CommandLine& line) {
   Json found = Json::array();
+  Json warnings = Json::array();
   std::string text;
   for (const BridgeSettings& bridge : postgres_bridges_of(line)) {
-    const auto problems = or_refuse(check_postgres(bridge, or_refuse(Credentials::read(bridge))));
+    const Credentials credentials = or_refuse(Credentials::read(bridge));
+    const auto problems = or_refuse(check_postgres(bridge, credentials));
     text += fmt::format("The database {} ready for the bridge \"{}\"{}\n", problems.empty() ? "is" : "isn't",
                         bridge.name, problems.empty() ? "." : ":");
     for (const PostgresProblem& problem : problems) {
       found.push_back({{"bridge", bridge.name}, {"what", problem.what}, {"remedy", problem.remedy}});
       text += fmt::format("- {}\n  {}\n", problem.what, problem.remedy);
     }
+    for (const PostgresProblem& warning : or_refuse(postgres_warnings(bridge, credentials))) {
+      warnings.push_back({{"bridge", bridge.name}, {"what", warning.what}, {"remedy", warning.remedy}});
+      text += fmt::format("Warning: {}\n  {}\n", warning.what, warning.remedy);
+    }
   }
-  show(line, {{"problems", found}}, text);
+  show(line, {{"problems", found}, {"warnings", warnings}}, text);
   return found.empty() ? done : answer_is_no;
 }
 

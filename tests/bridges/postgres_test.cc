@@ -44,6 +44,9 @@ TEST(PostgresKeys, AreOnlyThoseThatTheDatabasePrints) {
   EXPECT_TRUE(is_key(KeyType::int2, "-32768"));
   EXPECT_TRUE(is_key(KeyType::date, "2028-02-29"));
   EXPECT_TRUE(is_key(KeyType::timestamptz, "2026-01-31T23:59:59.25+00:00"));
+  EXPECT_TRUE(is_key(KeyType::numeric, "-0.50"));
+  for (const char* const part : {"01", "1.", ".5", "1.2.3", "1e9", "-", "NaN"})
+    EXPECT_FALSE(is_key(KeyType::numeric, part)) << part;
   for (const char* const part : {"32768", "-0", "+1", "1 ", ""})
     EXPECT_FALSE(is_key(KeyType::int2, part)) << part;
   for (const char* const part : {"2026-02-29", "0000-01-01", "today"})
@@ -111,6 +114,23 @@ syncline::Result<void> move_customer(const std::string& address) {
 }
 // clang-format on
 
+// The hash of the database differs with each server, so the golden file has none.
+void expect_golden_binding(Replica& replica) {
+  std::string key;
+  std::string generation;
+  std::string table;
+  std::ifstream(SYNCLINE_SOURCE_DIR "/tests/bridges/golden/postgres_binding_1.txt") >> key >> generation >>
+      table;
+  std::string stored;
+  EXPECT_TRUE(replica.keyspace("syncline.bridges")
+                  .map(key)
+                  .for_each({}, [&](std::string_view scope, const Value& record) {
+                    stored.append(scope).append(*record.text());
+                    return true;
+                  }));
+  EXPECT_THAT(stored, ::testing::MatchesRegex(generation + " [0-9a-f]{16} " + table));
+}
+
 TEST(PostgresBridge, RunsFromCpp) {
   const Folder folder;
   const std::string setup = folder / "setup.sql";
@@ -140,6 +160,7 @@ TEST(PostgresBridge, RunsFromCpp) {
     EXPECT_EQ(caught_up.get(60s), "ok");
   }
   EXPECT_EQ(other.keyspace("customer/1").doc("customer/1").json().value(), R"({"city":"Bremen"})");
+  expect_golden_binding(other);
 
   options.tables.front().columns = {"town"};
   const PostgresBridge wrong = PostgresBridge::start(other, options).value();

@@ -62,7 +62,7 @@ bool read_postgres_key(std::string_view input) {
   if (input.size() < 2) return false;
   std::vector<KeyType> types;
   for (const char byte : input.substr(0, 2))
-    types.push_back(static_cast<KeyType>(static_cast<unsigned char>(byte) % 10));
+    types.push_back(static_cast<KeyType>(static_cast<unsigned char>(byte) % 11));
   const auto values = postgres::parse_key_parts(input.substr(2), types);
   if (!values) return false;
   std::string key;
@@ -75,11 +75,11 @@ bool read_postgres_key(std::string_view input) {
 }
 
 std::string postgres_key_seed(sim::Rng& rng) {
-  const std::array<const char*, 4> keys = {"\1\4-98/a%20b",
+  const std::array<const char*, 5> keys = {"\1\4-98/a%20b",
                                            "\3\6a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11/2028-02-29",
                                            "\2\11"
                                            "9007199254740993/2026-01-31T23:59:59.25+00:00",
-                                           "\5\7ab/10:00:00"};
+                                           "\5\7ab/10:00:00", "\12\12-1.50/0"};
   return keys[rng.below(keys.size())];
 }
 

@@ -56,6 +56,7 @@ class Edits(PostgresCase):
         self.assertBecomes(lambda: self.sql("SELECT FROM syncline.rejected"), [])
         self.assertBecomes(lambda: (device.waiting(), device.rejections()), ([], []))
         self.assertBecomes(lambda: hub.bridge()["levels"]["open_rejections"], 0)
+        self.assertEqual(device.verdict(bad)["code"], "23514")
 
     def test_the_rows_of_an_edit_find_an_order_that_the_constraints_take(self):
         hub = self.running_hub()
@@ -72,6 +73,21 @@ class Edits(PostgresCase):
         self.judge(hub, {"invoice/-6": {"customer_id": 1, "follows": 99}}, "23503", "invoice_follows_fkey")
         self.judge(hub, {"invoice/1": None}, "23503", "line_invoice_id_fkey")
         self.judge(hub, {f"line/{-i}": {"invoice_id": 1, **LINE} for i in range(1, 700)})
+        chain = {f"invoice/{-i}": {"customer_id": 1, "replaces": -i - 1} for i in range(100, 400)}
+        self.judge(hub, chain | {"invoice/-400": {"customer_id": 1}})
+        self.judge(hub, {f"invoice/{-i}": {"note": str(i)} for i in range(100, 130)})
+        self.judge(hub, {f"invoice/{-i}": {"note": str(i + 1)} for i in range(100, 130)})
+        self.judge(hub, dict.fromkeys([*chain, "invoice/-400"]))
+
+    def test_a_counter_takes_no_difference_from_a_rejected_value(self):
+        self.sql("ALTER TABLE line ADD CHECK (quantity <= 50)")
+        hub = self.running_hub()
+        with self.verdicts_held():
+            versions = [hub.edit({"line/2": {"quantity": each}}) for each in (99, 9, 10)]
+        self.assertEqual([hub.verdict(each)["code"] for each in versions], ["23514", "changed", "changed"])
+        self.judge(hub, {"line/2": {"quantity": 9}})
+        self.assertIsNone(self.race(hub, {"line/2": {"quantity": 10}}, "UPDATE line SET quantity = 20"))
+        self.assertEqual(hub.document("line/2")["quantity"], 21)
 
     def test_each_wrong_edit_is_rejected_whole_with_a_reason_and_no_other_value(self):
         self.sql("""ALTER TABLE invoice ADD size int GENERATED ALWAYS AS (length(note)) STORED;
@@ -208,13 +224,7 @@ class Edits(PostgresCase):
         Path("app.json").write_text(json.dumps({"customer/*": {"keys": {"memo/*": {"write": ["*"]}}}}))
         hub = self.hub("--dev", "--rules", "app.json")
         hub.reaches("running")
-        devices = {}
-        for name in ("ada", "bob"):
-            Path(name + ".token").write_text(hub.ask("GET", "/v1/dev/token", user=name).body["token"])
-            login = ("--attach", hub.url.replace("http", "ws"), "--token-file", name + ".token")
-            devices[name] = Replica(self, name, *login, "--judged", "customer/")
-            devices[name].cli("load", MINE, "--timeout", "50s")
-        ada, bob = devices["ada"], devices["bob"]
+        ada, bob = self.user_device(hub, "ada"), self.user_device(hub, "bob")
         self.assertIsNone(ada.verdict(ada.edit({"memo/1": {"customer_id": 1, "body": "mine"}})))
         self.assertEqual(self.sql("SELECT author, role FROM memo"), [("user:ada", f"app{self.user}")])
         eventually(lambda: bob.document("memo/1"))

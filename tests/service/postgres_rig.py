@@ -36,9 +36,16 @@ INSERT INTO line VALUES (1, 1, 1, 1), (2, 2, 1, 2), (3, 3, 1, 3);
 """
 
 
+def toml(value):
+    if not isinstance(value, dict):
+        return json.dumps(value)
+    return "{ " + ", ".join(f"{key} = {toml(each)}" for key, each in value.items()) + " }"
+
+
 def table(name, keyspace=None, columns="*", **more):
-    options = {"name": name, "columns": columns, **({"keyspace": keyspace} if keyspace else {}), **more}
-    return "[[bridge.table]]\n" + "".join(f"{key} = {json.dumps(value)}\n" for key, value in options.items())
+    options = {"name": name, "columns": columns, "keyspace": keyspace, **more}
+    lines = [f"{key.replace('_', '-')} = {toml(each)}\n" for key, each in options.items() if each is not None]
+    return "[[bridge.table]]\n" + "".join(lines)
 
 
 BY_CUSTOMER = "customer/{customer_id}"
@@ -88,6 +95,11 @@ class Replica(Daemon):
         answer = self.ask("GET", "/v1/verdict", keyspace=keyspace, version=version, timeout="50s", **more)
         assert answer.status == 200, answer
         return answer.body["rejection"]
+
+    def code(self, rows, keyspace=MINE):
+        """Makes an edit, and returns the code of its rejection or None."""
+        rejection = self.verdict(self.edit(rows, keyspace), keyspace)
+        return rejection and rejection["code"]
 
     def waiting(self, keyspace=MINE):
         return self.ask("GET", "/v1/edits", keyspace=keyspace).body["edits"]
@@ -146,9 +158,9 @@ class PostgresCase(Case):
         connection.autocommit = True
         return connection
 
-    def session(self, server=None):
+    def session(self, server=None, database=None):
         """Returns a function that runs SQL on a connection of its own."""
-        connection = self.enterContext(contextlib.closing(self.connect(server=server)))
+        connection = self.enterContext(contextlib.closing(self.connect(database, server)))
 
         def run(text, *values):
             with connection.cursor() as cursor:
@@ -190,6 +202,17 @@ class PostgresCase(Case):
         device = Replica(self, folder, "--attach", doors, "--judged", "customer/")
         device.cli("load", keyspace, "--timeout", f"{PATIENCE - 10}s")
         return device
+
+    def user_device(self, hub, name):
+        """The hub needs --dev."""
+        Path(name + ".token").write_text(hub.ask("GET", "/v1/dev/token", user=name).body["token"])
+        login = ("--attach", hub.url.replace("http", "ws"), "--token-file", name + ".token")
+        device = Replica(self, name, *login, "--judged", "customer/")
+        device.cli("load", MINE, "--timeout", "50s")
+        return device
+
+    def check(self):
+        return syncline("postgres", "check", "hub.toml").stdout
 
     def rows(self, keyspace):
         return {key: row for its, key, row in self.sql(SHOP_ROWS) if its == keyspace}

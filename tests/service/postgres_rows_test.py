@@ -42,6 +42,9 @@ TYPES = [
     ("inet", "127.0.0.1/8", "127.0.0.1/8"),
     ("point", "(1.5,2)", "(1.5,2)"),
     ("large", "9007199254740993", "9007199254740993"),
+    ("hstore", 'a=>NULL, "b\\""=>"=>"', {"a": None, 'b"': "=>"}),
+    ("hstore[]", '{"a=>1",""}', [{"a": "1"}, {}]),
+    ("jsonb[]", '{"[1,2]","[3,4]"}', [[1, 2], [3, 4]]),
 ]
 
 
@@ -68,6 +71,7 @@ class Rows(PostgresCase):
     def test_each_type_arrives_and_goes_back_unchanged_whatever_the_database_sets(self):
         columns = ", ".join(f"c{i} {kind}" for i, (kind, _, _) in enumerate(TYPES))
         self.sql(f"""CREATE TYPE mood AS ENUM ('sad'); CREATE TYPE pair AS (a int, b text);
+            CREATE EXTENSION hstore;
             CREATE DOMAIN large bigint; CREATE TABLE kinds (id int PRIMARY KEY, {columns});
             ALTER DATABASE {self.database} SET timezone = 'Asia/Tokyo';
             ALTER DATABASE {self.database} SET datestyle = 'German';
@@ -100,6 +104,26 @@ class Rows(PostgresCase):
         self.assertBecomes(lambda: set(hub.documents(keyspace)), {first, second})
         self.assertIsNone(hub.verdict(hub.edit({first: {"r": 2}, second: None}, keyspace), keyspace))
         self.assertEqual(self.sql("""SELECT r FROM "my shop"."Odd""'s" """), [(2,)])
+
+    def test_enums_citexts_and_numerics_are_keys_and_times_are_keyspaces_in_any_zone(self):
+        self.sql(f"""CREATE EXTENSION citext; CREATE TYPE size AS ENUM ('s', 'l');
+            CREATE TABLE rate (size size, name citext, step numeric(4, 2), n int,
+              at timestamptz DEFAULT '2026-02-01 10:00+00', PRIMARY KEY (size, name, step));
+            INSERT INTO rate VALUES ('s', 'Tea', 1.5);
+            ALTER DATABASE {self.database} SET timezone = 'Asia/Tokyo';
+            ALTER DATABASE {self.database} SET datestyle = 'German'""")
+        hub = self.running_hub(table("rate", "day/{at}", ["n"], allow=ALL))
+        day = "day/2026-02-01%2010:00:00+00"
+        for key, code in [
+            ("s/Tea/1.50", None),
+            ("s/TEA/1.5", "23505"),
+            ("xl/a/1", "invalid"),
+            ("l/a/1e9", "invalid"),
+            ("l/a/2", None),
+        ]:
+            self.assertEqual(hub.code({"rate/" + key: {"n": 1}}, day), code, key)
+        self.sql("ALTER TYPE size RENAME VALUE 'l' TO 'xl'; UPDATE rate SET name = 'tea' WHERE size = 's'")
+        self.assertBecomes(lambda: sorted(hub.documents(day)), ["rate/s/tea/1.50", "rate/xl/a/2.00"])
 
     def test_changes_of_the_schema_and_of_partitions_arrive(self):
         self.sql("""CREATE TABLE visit (id int PRIMARY KEY, customer_id int, body text,

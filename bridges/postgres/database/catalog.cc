@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "bridges/postgres/database/quoting.h"
+#include "bridges/postgres/database/references.h"
 #include "bridges/postgres/failure.h"
 #include "sync/edits/edit_record.h"
 
@@ -15,7 +16,8 @@ namespace {
 // Takes the name alone as the search path finds it, or after its schema.
 constexpr const char* find_table_sql = R"(
   SELECT c.oid, format('%I.%I', n.nspname, c.relname), c.relkind IN ('r', 'p') AND c.relpersistence = 'p',
-    c.relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid), greatest(c.reltuples, 0)::int8
+    c.relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid), greatest(c.reltuples, 0)::int8,
+    has_table_privilege(c.oid, 'SELECT')
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
   WHERE (c.relname = $1::text AND pg_table_is_visible(c.oid)) OR n.nspname || '.' || c.relname = $1::text
   ORDER BY c.relname = $1::text LIMIT 1)";
@@ -31,25 +33,25 @@ constexpr const char* columns_sql = R"(
   ), base AS (SELECT DISTINCT ON (attnum) * FROM layer ORDER BY attnum, depth DESC)
   SELECT attname, format_type(atttypid, atttypmod),
     CASE WHEN typnamespace = 'pg_catalog'::regnamespace AND collisdeterministic IS NOT false THEN typname END,
-    is_array, attidentity <> '' OR coalesce(pg_get_expr(adbin, adrelid) LIKE '%nextval(%', false),
-    attidentity = 'a' OR attgenerated <> ''
+    is_array, CASE WHEN attidentity <> '' THEN format('nextval(%L)', pg_get_serial_sequence(attrelid::regclass::text, attname))
+      WHEN pg_get_expr(adbin, adrelid) LIKE '%nextval(%' THEN pg_get_expr(adbin, adrelid) END,
+    attidentity = 'a' OR attgenerated <> '', a.attnum, typname = 'hstore' AND typtype = 'b'
   FROM base JOIN pg_attribute a ON attrelid = $1::oid AND a.attnum = base.attnum
     JOIN pg_type t ON t.oid = base.type LEFT JOIN pg_collation c ON c.oid = attcollation
     LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = a.attnum
   ORDER BY attname COLLATE "C")";
 
+// Also names the type of a citext or an enum.
 constexpr const char* primary_key_sql = R"(
-  SELECT attname, attgenerated <> '' OR condeferrable
-  FROM pg_constraint, unnest(conkey) WITH ORDINALITY k(number, place), pg_attribute
-  WHERE conrelid = $1::oid AND contype = 'p' AND attrelid = conrelid AND attnum = k.number ORDER BY k.place)";
+  SELECT attname, attgenerated <> '' OR condeferrable,
+    CASE WHEN t.typtype = 'e' THEN t.oid::regtype WHEN b.typname = 'citext' THEN b.oid::regtype END, t.typtype = 'e'
+  FROM pg_constraint, unnest(conkey) WITH ORDINALITY k(number, place), pg_attribute, pg_type t, pg_type b
+  WHERE conrelid = $1::oid AND contype = 'p' AND attrelid = conrelid AND attnum = k.number AND t.oid = atttypid
+    AND b.oid = coalesce(nullif(t.typbasetype, 0), t.oid) ORDER BY k.place)";
 
-constexpr const char* references_sql = R"(
-  SELECT k.place = 1, confrelid, here.attname, there.attname
-  FROM pg_constraint c, unnest(conkey, confkey) WITH ORDINALITY k(own, other, place),
-    pg_attribute here, pg_attribute there
-  WHERE conrelid = $1::oid AND contype = 'f' AND here.attrelid = conrelid AND here.attnum = k.own
-    AND there.attrelid = confrelid AND there.attnum = k.other
-  ORDER BY cardinality(conkey), c.oid, k.place)";
+constexpr const char* labels_sql = R"(
+  SELECT enumlabel FROM pg_enum JOIN pg_attribute ON atttypid = enumtypid
+  WHERE attrelid = $1::oid AND attname = $2::name)";
 
 // A rewrite, a TRUNCATE and a new partition each change the files. `xmin` changes with its row of the
 // catalog.
@@ -60,12 +62,18 @@ constexpr const char* shapes_sql = R"(
       ARRAY(SELECT (f.relfilenode, f.relreplident) FROM pg_class f
         WHERE f.oid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)) || c.oid) ORDER BY f.oid),
       ARRAY(SELECT (oid, xmin) FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
+      ARRAY(SELECT enumlabel FROM pg_constraint JOIN pg_attribute ON attrelid = conrelid AND attnum = ANY (conkey)
+        JOIN pg_enum e ON enumtypid = atttypid WHERE conrelid = c.oid AND contype = 'p' ORDER BY e.oid),
       ARRAY(SELECT (p.xmin, r.xmin) FROM pg_publication p
         LEFT JOIN pg_publication_rel r ON prpubid = p.oid AND prrelid = c.oid WHERE pubname = $2::name),
       ARRAY(SELECT n.oid FROM pg_publication_namespace n WHERE pnnspid = c.relnamespace ORDER BY 1)),
     concat(c.relacl, c.relrowsecurity, c.relforcerowsecurity, c.relhassubclass,
-      ARRAY(SELECT xmin FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
-      ARRAY(SELECT oid FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f' ORDER BY oid))
+      ARRAY(SELECT (a.xmin, (SELECT (typname, typnamespace::regnamespace) FROM pg_type WHERE oid = atttypid))
+        FROM pg_attribute a WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
+      ARRAY(SELECT (oid, confrelid::regclass,
+          ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = confrelid AND attnum = ANY (confkey) ORDER BY 1))
+        FROM pg_constraint WHERE contype = 'f'
+          AND conrelid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)) || c.oid) ORDER BY oid))
   FROM unnest($1::text[]) WITH ORDINALITY t(name, place) LEFT JOIN pg_class c ON c.oid = to_regclass(t.name)
   ORDER BY t.place)";
 
@@ -75,6 +83,14 @@ const PostgresTable& rejections_options() {
       .name = std::string(own_name) + ".rejected",
       .columns = {"id", "keyspace", "actor", "counter", "edit_key", "code", "reason", "edit", "at"},
       .allows_delete = true};
+  return options;
+}
+
+const PostgresTable& leases_options() {
+  static const PostgresTable& options = *new PostgresTable{.name = std::string(own_name) + ".ids",
+                                                           .columns = {"table", "ids"},
+                                                           .allows_insert = true,
+                                                           .allows_delete = true};
   return options;
 }
 
@@ -88,7 +104,7 @@ class TableSurvey {
     const Rows found = connection_.ask({find_table_sql, {options_.name}});
     if (found.size() == 0) {
       return complain("doesn't exist",
-                      table_.is_rejections
+                      table_.kind != Table::Kind::team
                           ? run_setup()
                           : "Correct its name. Capitals count, and a schema may come first.");
     }
@@ -99,6 +115,7 @@ class TableSurvey {
     table_.id = static_cast<TableId>(found.number(0, 0));
     table_.sql = found.text(0, 1);
     table_.rows_expected = static_cast<std::uint64_t>(found.number(0, 4));
+    table_.is_lockable = found.flag(0, 5);
   }
 
   void read_columns() {
@@ -115,15 +132,18 @@ class TableSurvey {
                                 .base_type = std::string(base),
                                 .form = base == "int8" || base == "numeric" ? Column::Form::digits
                                         : base == "json"                    ? Column::Form::json
+                                        : rows.flag(i, 7)                   ? Column::Form::hstore
                                                                             : Column::Form::plain,
                                 .merge = lists(options_.guarded, name)    ? Column::Merge::guarded
                                          : lists(options_.counters, name) ? Column::Merge::counter
                                                                           : Column::Merge::last_wins,
                                 .is_array = rows.flag(i, 3),
                                 .is_shown = lists(options_.columns, name) || lists(options_.columns, "*"),
-                                .has_sequence = rows.flag(i, 4),
-                                .is_generated = rows.flag(i, 5)});
+                                .is_generated = rows.flag(i, 5),
+                                .number = rows.number(i, 6),
+                                .next_id_sql = std::string(rows.text(i, 4))});
     }
+    table_.renamed.insert(options_.renamed.begin(), options_.renamed.end());
     check_named_columns();
   }
 
@@ -132,35 +152,31 @@ class TableSurvey {
     if (rows.size() == 0) return complain("has no primary key", "Add one, best of the type uuid.");
     for (int i = 0; i < rows.size(); ++i) {
       const Column& column = *table_.column(rows.text(i, 0));
-      const std::optional<KeyType> type = key_type_named(column.base_type);
+      const std::optional<KeyType> type =
+          rows.is_null(i, 2) ? key_type_named(column.base_type) : KeyType::text;
       if (!type || column.is_array || rows.flag(i, 1)) {
         return complain(fmt::format("can't have \"{}\" in its primary key", column.name),
-                        "Use integers, uuids, times, or texts with a deterministic collation. The key must "
+                        "Use integers, numerics, uuids, enums, times, or texts with a deterministic "
+                        "collation. The key must "
                         "be neither deferrable nor computed.");
       }
       table_.key.push_back(column.name);
       table_.key_types.push_back(*type);
+      table_.key_casts.emplace_back(rows.is_null(i, 2) ? sql_name(*type) : rows.text(i, 2));
+      if (rows.flag(i, 3)) read_labels(column, table_.key_labels[table_.key.size() - 1]);
     }
-  }
-
-  void read_references(const Catalog& catalog) {
-    const Rows rows = ask(references_sql);
-    for (int i = 0; i < rows.size(); ++i) {
-      const Table* const parent = catalog.find(static_cast<TableId>(rows.number(i, 1)));
-      if (parent == nullptr) continue;
-      if (rows.flag(i, 0)) table_.references.push_back({catalog.place_of(*parent), {}, {}});
-      table_.references.back().columns.emplace_back(rows.text(i, 2));
-      table_.references.back().parent_columns.emplace_back(rows.text(i, 3));
-      if (!table_.via && rows.text(i, 2) == options_.via) table_.via = table_.references.size() - 1;
-    }
-    if (!options_.via.empty() && !table_.via) {
-      complain(fmt::format("has no foreign key on \"{}\" to a table of the bridge", options_.via),
-               "Add that key, add the referenced table to the bridge, or use keyspace instead of via.");
-    }
+    if (options_.lease_ids > 0 && !table_.serial_part())
+      complain("has no sequence for its primary key",
+               "Take lease-ids out, and let devices choose their keys.");
   }
 
  private:
   Rows ask(const char* sql) { return connection_.ask({sql, {std::to_string(table_.id)}}); }
+
+  void read_labels(const Column& column, std::set<std::string>& labels) {
+    const Rows rows = connection_.ask({labels_sql, {std::to_string(table_.id), column.name}});
+    for (int i = 0; i < rows.size(); ++i) labels.emplace(rows.text(i, 0));
+  }
 
   void complain(std::string_view what, std::string remedy) {
     problems_.push_back({fmt::format("the table \"{}\" {}", options_.name, what), std::move(remedy)});
@@ -172,6 +188,8 @@ class TableSurvey {
       names.insert(names.end(), more->begin(), more->end());
     if (table_.pattern)
       names.insert(names.end(), table_.pattern->columns().begin(), table_.pattern->columns().end());
+    for (const auto& [former, present] : options_.renamed)
+      if (!present.empty() && table_.column(former) == nullptr) names.push_back(present);
     std::ranges::sort(names);
     names.erase(std::unique(names.begin(), names.end()), names.end());
     for (const std::string& name : names)
@@ -196,7 +214,7 @@ class TableSurvey {
 
 // Escapes a value like escaped_part().
 std::string keyspace_part_sql(const Column& column, const std::string& row) {
-  std::string sql = fmt::format("{}.{}::text", row, column.sql);
+  std::string sql = column.text_sql(row);
   const std::optional<KeyType> type = key_type_named(column.base_type);
   if (type && !column.is_array && (is_integer(*type) || type == KeyType::uuid)) return sql;
   sql += " COLLATE \"C\"";
@@ -207,33 +225,23 @@ std::string keyspace_part_sql(const Column& column, const std::string& row) {
 
 }  // namespace
 
-std::string Reference::join_sql(std::string_view child, std::string_view parent_row) const {
-  std::string sql;
-  for (std::size_t i = 0; i < columns.size(); ++i) {
-    append_item(sql,
-                fmt::format("{}.{} = {}.{}", parent_row, quoted_name(parent_columns[i]), child,
-                            quoted_name(columns[i])),
-                " AND ");
-  }
-  return sql;
-}
-
-const Column* Table::column(std::string_view name) const {
-  const auto found = std::ranges::lower_bound(columns, name, std::less<>(), &Column::name);
-  return found != columns.end() && found->name == name ? &*found : nullptr;
-}
-
 Catalog Catalog::read(Connection& connection, const PostgresOptions& options, Problems& problems) {
   Catalog catalog;
   Table& rejections = catalog.tables_.emplace_back();
   rejections.options = &rejections_options();
   rejections.prefix = rejection_prefix.substr(0, rejection_prefix.size() - 1);
-  rejections.is_rejections = true;
+  rejections.kind = Table::Kind::rejections;
   for (const PostgresTable& its : options.tables) {
     Table& table = catalog.tables_.emplace_back();
     table.options = &its;
     table.prefix = escaped_part(its.name);
     if (!its.keyspace.empty()) table.pattern = or_give_up(KeyspacePattern::parse(its.keyspace));
+  }
+  if (std::ranges::any_of(options.tables, [](const PostgresTable& its) { return its.lease_ids > 0; })) {
+    Table& leases = catalog.tables_.emplace_back();
+    leases.options = &leases_options();
+    leases.prefix = leases_options().name;
+    leases.kind = Table::Kind::leases;
   }
   for (Table& table : catalog.tables_) {
     TableSurvey(connection, table, problems).find();
@@ -251,19 +259,19 @@ Catalog Catalog::read(Connection& connection, const PostgresOptions& options, Pr
     if (table.id == 0) continue;
     TableSurvey survey(connection, table, problems);
     survey.read_columns();
-    survey.read_key();
-    survey.read_references(catalog);
+    if (table.is_mirrored()) survey.read_key();
+    read_references(connection, catalog, table, problems);
   }
   connection.ask({set_path, {std::string(path.text(0, 0))}});
   catalog.follow_vias(problems);
+  for (Table& table : catalog.tables_) choose_rules(catalog, table);
   catalog.measure_depths();
   return catalog;
 }
 
 void Catalog::follow_vias(Problems& problems) {
   for (Table& table : tables_) {
-    const Table* root = &table;
-    for (std::size_t steps = 0; root->via && steps < tables_.size(); ++steps) root = parent_of(*root);
+    const Table* const root = &root_of(table);
     table.is_shared = root->pattern && root->pattern->columns().empty();
     if (!root->via) continue;
     problems.push_back({fmt::format("the via of the table \"{}\" leads in a circle", table.options->name),
@@ -278,7 +286,7 @@ void Catalog::measure_depths() {
     has_grown = false;
     for (Table& table : tables_) {
       for (const Reference& reference : table.references) {
-        const Table& parent = tables_[reference.parent];
+        const Table& parent = reference.parent ? tables_[*reference.parent] : table;
         if (&parent == &table || table.depth > parent.depth) continue;
         table.depth = parent.depth + 1;
         has_grown = true;
@@ -293,7 +301,13 @@ const Table* Catalog::find(TableId id) const {
 }
 
 const Table* Catalog::parent_of(const Table& table) const {
-  return table.via ? &tables_[table.references[*table.via].parent] : nullptr;
+  return table.via ? &tables_[table.references[*table.via].parent.value_or(0)] : nullptr;
+}
+
+const Table& Catalog::root_of(const Table& table) const {
+  const Table* root = &table;
+  for (std::size_t steps = 0; root->via && steps < tables_.size(); ++steps) root = parent_of(*root);
+  return *root;
 }
 
 std::vector<const Table*> Catalog::parents_first() const {
@@ -309,10 +323,19 @@ std::vector<const Table*> Catalog::parents_first() const {
 std::optional<RowKey> Catalog::parse_key(std::string_view key) const {
   const std::size_t slash = key.find('/');
   const auto table = std::ranges::find(tables_, key.substr(0, slash), &Table::prefix);
-  if (slash == std::string_view::npos || table == tables_.end()) return std::nullopt;
+  if (slash == std::string_view::npos || table == tables_.end() || !table->is_mirrored()) return std::nullopt;
   auto values = parse_key_parts(key.substr(slash + 1), table->key_types);
   if (!values) return std::nullopt;
+  for (const auto& [part, labels] : table->key_labels)
+    if (!labels.contains((*values)[part])) return std::nullopt;
   return RowKey{&*table, std::move(*values)};
+}
+
+void Catalog::add_former_name(TableId table, std::int64_t column_number, const std::string& name) {
+  const auto its = std::ranges::find(tables_, table, &Table::id);
+  if (its == tables_.end() || its->column(name) != nullptr) return;
+  const auto column = std::ranges::find(its->columns, column_number, &Column::number);
+  if (column != its->columns.end()) its->renamed.emplace(name, column->name);
 }
 
 std::string Catalog::keyspace_sql(const Table& table, const std::string& row) const {

@@ -36,15 +36,20 @@ class Catalog {
   // `options` must outlive it.
   static Catalog read(Connection& connection, const PostgresOptions& options, Problems& problems);
 
-  // The table of rejections comes first, and then the others in the order of the options.
+  // The table of rejections comes first, and then the others in the order of the options. That of leases
+  // comes last, if a table has them.
   const std::vector<Table>& tables() const { return tables_; }
   std::size_t place_of(const Table& table) const { return static_cast<std::size_t>(&table - tables_.data()); }
   const Table* find(TableId id) const;
   // Returns the table whose `via` this one follows, or null.
   const Table* parent_of(const Table& table) const;
+  // Returns the table with the pattern that this one follows, which may be itself.
+  const Table& root_of(const Table& table) const;
   // Returns the tables, each after the one that its `via` follows.
   std::vector<const Table*> parents_first() const;
   std::optional<RowKey> parse_key(std::string_view key) const;
+  // Lets edits mean a column by a name that it had. The options come first.
+  void add_former_name(TableId table, std::int64_t column_number, const std::string& name);
 
   // Returns the expression for the keyspace of the row with this name. It is NULL if the row has none.
   std::string keyspace_sql(const Table& table, const std::string& row) const;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "bridges/postgres/database/quoting.h"
+#include "bridges/postgres/database/references.h"
 #include "bridges/postgres/failure.h"
 
 namespace syncline::postgres {
@@ -23,6 +24,14 @@ constexpr const char* server_sql = R"(
     EXISTS (SELECT FROM pg_roles WHERE (rolname = current_user AND (rolsuper OR rolreplication))
       OR (rolname = 'rds_replication' AND pg_has_role(oid, 'member'))))";
 
+constexpr const char* standby_names_sql = R"sql(
+  SELECT current_setting('synchronous_standby_names') ~* '(^|[[:space:],("])([*]|syncline)($|[[:space:],)"])')sql";
+
+// Returns whether the table has row security, and whether the role is exempt from it.
+constexpr const char* row_security_sql = R"(
+  SELECT relrowsecurity, rolsuper OR rolbypassrls OR (pg_has_role(r.oid, relowner, 'USAGE') AND NOT relforcerowsecurity)
+  FROM pg_class c, pg_roles r WHERE c.oid = $1::oid AND rolname = $2::name)";
+
 constexpr const char* publication_sql = R"(
   SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot
   FROM pg_publication WHERE pubname = $1::name)";
@@ -34,7 +43,10 @@ constexpr const char* streaming_sql = R"(
     NOT EXISTS (SELECT FROM pg_class p
       WHERE p.oid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)) || c.oid) AND p.relreplident NOT IN ('d', 'f')
         AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = p.oid AND indisreplident AND indisprimary)),
-    row_security_active(c.oid)
+    current_setting('server_version_num')::int >= 180000 AND EXISTS (
+      SELECT FROM pg_class p JOIN pg_attribute ON attrelid = p.oid LEFT JOIN pg_publication u ON pubname = $2::name
+      WHERE p.oid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)) || c.oid) AND p.relreplident = 'f'
+        AND NOT attisdropped AND attgenerated::text NOT IN ('', coalesce(to_jsonb(u) ->> 'pubgencols', '')))
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = $1::oid)";
 
 // Without columns, DELETE needs the right on the table, and other rights need it on any column.
@@ -42,13 +54,18 @@ constexpr const char* right_sql = R"(
   SELECT has_schema_privilege($1::name, relnamespace, 'USAGE') AND CASE
     WHEN $3::text = 'DELETE' THEN has_table_privilege($1::name, oid, $3::text)
     WHEN cardinality($4::text[]) = 0 THEN has_any_column_privilege($1::name, oid, $3::text)
-    ELSE (SELECT bool_and(has_column_privilege($1::name, oid, name, $3::text)) FROM unnest($4::text[]) name) END
+    ELSE (SELECT bool_and(has_column_privilege($1::name, oid, name, $3::text)) FROM unnest($4::text[]) name) END,
+    has_schema_privilege($1::name, relnamespace, 'USAGE'), relnamespace::regnamespace, oid::regclass
   FROM pg_class WHERE oid = $2::oid)";
 
 constexpr const char* cursors_sql = R"(
   SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
   WHERE n.nspname = $1::name AND c.relname = 'cursors' AND has_table_privilege(c.oid, 'SELECT')
     AND has_table_privilege(c.oid, 'INSERT') AND has_table_privilege(c.oid, 'UPDATE'))";
+
+std::string setup_or(const std::string& sql) {
+  return run_setup() + ". That widens no role of your own, so for such a role consider: " + sql;
+}
 
 class AccessCheck {
  public:
@@ -65,11 +82,14 @@ class AccessCheck {
     if (connection_.ask({cursors_sql, {own}}).size() == 0)
       complain("the table \"syncline.cursors\" is missing, or the user can't write it");
     const bool has_writer = check_write_role();
+    check_before_edit();
     for (const Table& table : catalog_.tables()) {
       if (table.id == 0) continue;
-      check_streaming(table, is_published);
+      if (table.is_mirrored()) check_streaming(table, is_published);
+      check_sees_all(table.id, table.options->name);
+      check_key_operators(table);
       need(options_.user, "SELECT", table, columns_read(table));
-      if (table.is_rejections) {
+      if (table.kind != Table::Kind::team) {
         need(options_.user, "INSERT", table, table.options->columns);
         need(options_.user, "DELETE", table, {});
       } else if (has_writer) {
@@ -83,16 +103,39 @@ class AccessCheck {
     if (said_.insert(what).second) problems_.push_back({std::move(what), std::move(remedy)});
   }
 
+  bool succeeds(const Statement& statement) {
+    connection_.ask({"SAVEPOINT trial"});
+    const bool has_failed = connection_.attempt({&statement, 1}).error.has_value();
+    connection_.ask({"ROLLBACK TO trial"});
+    return !has_failed;
+  }
+
+  void check_before_edit() {
+    if (options_.before_edit.empty()) return;
+    const Statement may_run{"SELECT has_function_privilege($1::text, 'EXECUTE')",
+                            {quoted_path(options_.before_edit) + "(text, text)"}};
+    if (succeeds(may_run) && connection_.ask(may_run).flag(0, 0)) return;
+    complain(fmt::format("the user can't call the function {}(text, text)", options_.before_edit),
+             "Create it, and grant the bridge's user EXECUTE on it and USAGE on its schema.");
+  }
+
+  // Otherwise PostgreSQL would sort such a key without capitals, and compare it with them.
+  void check_key_operators(const Table& table) {
+    for (const std::string& type : table.key_casts) {
+      if (type.ends_with(".citext") && connection_.ask({"SELECT to_regtype('citext')"}).is_null(0, 0))
+        complain(fmt::format("the type {} isn't on the user's search path", type),
+                 "Add its schema to the search path of the bridge's user, and grant USAGE on it.");
+    }
+  }
+
   // Only an attempt is sure, because PostgreSQL 16 has members that may not set their role.
   bool check_write_role() {
     if (options_.write_role.empty()) return true;
-    connection_.ask({"SAVEPOINT trial"});
-    const std::array<Statement, 1> trial{
-        {{"SELECT set_config('role', $1::text, true)", {options_.write_role}}}};
-    const bool can = !connection_.attempt(trial).error;
-    connection_.ask({"ROLLBACK TO trial"});
+    const bool can = succeeds({"SELECT set_config('role', $1::text, true)", {options_.write_role}});
     if (!can)
-      complain(fmt::format("the user \"{}\" can't take the role \"{}\"", options_.user, options_.write_role));
+      complain(fmt::format("the user \"{}\" can't take the role \"{}\"", options_.user, options_.write_role),
+               setup_or(fmt::format("GRANT {} TO {}", quoted_name(options_.write_role),
+                                    quoted_name(options_.user))));
     return can;
   }
 
@@ -110,6 +153,16 @@ class AccessCheck {
           fmt::format("Run for it and each partition: ALTER TABLE {} REPLICA IDENTITY DEFAULT", table.sql));
     }
     if (found.flag(0, 2)) {
+      complain(
+          fmt::format("the table \"{}\" has a generated column and the replica identity FULL, so PostgreSQL "
+                      "refuses its updates while it is published",
+                      name),
+          fmt::format("Run for it and each partition: ALTER TABLE {} REPLICA IDENTITY DEFAULT", table.sql));
+    }
+  }
+
+  void check_sees_all(TableId table, const std::string& name) {
+    if (connection_.ask({"SELECT row_security_active($1::oid)", {std::to_string(table)}}).flag(0, 0)) {
       complain(fmt::format("row security hides rows of the table \"{}\" from the user", name),
                fmt::format("Run: ALTER ROLE {} BYPASSRLS. With write-role, it still applies to edits.",
                            quoted_name(options_.user)));
@@ -148,25 +201,45 @@ class AccessCheck {
       for (const auto* names : {&its.guarded, &its.counters})
         if (!names->empty()) need(writer, "SELECT", table, *names);
     }
-    if (!its.allows_insert && !its.allows_update) return;
     for (const Reference& reference : table.references) {
-      const Table& parent = catalog_.tables()[reference.parent];
-      if (parent.is_shared) continue;
-      need(options_.user, "SELECT", table, reference.columns);
-      need(options_.user, "SELECT", parent, reference.parent_columns);
-      need(options_.user, "UPDATE", parent, {});  // FOR SHARE demands it.
+      if (reference.rule != Reference::Rule::any) need(options_.user, "SELECT", table, reference.columns);
+      if (reference.reads_parent()) check_parent(reference);
     }
   }
 
-  void need(const std::string& role, const char* right, const Table& table,
+  void check_parent(const Reference& reference) {
+    const TableId id = reference.parent_id;
+    const std::string& name =
+        reference.parent ? catalog_.tables()[*reference.parent].options->name : reference.parent_sql;
+    need(options_.user, "SELECT", id, name, reference.parent_columns);
+    need(options_.user, "UPDATE", id, name, {});  // FOR SHARE demands it.
+    if (reference.rule != Reference::Rule::visible) return;
+    need(options_.write_role, "SELECT", id, name, reference.parent_columns);
+    check_sees_all(id, name);
+  }
+
+  void need(const std::string& role, const char* right, const Table& table, std::vector<std::string> names) {
+    std::erase_if(names, [&](const std::string& name) { return table.column(name) == nullptr; });
+    need(role, right, table.id, table.options->name, names);
+  }
+
+  void need(const std::string& role, const char* right, TableId table, const std::string& table_name,
             const std::vector<std::string>& names) {
     ArrayValue columns;
-    for (const std::string& name : names)
-      if (table.column(name) != nullptr) columns.add(name);
-    const Rows answer = connection_.ask({right_sql, {role, std::to_string(table.id), right, columns.text()}});
-    if (!answer.flag(0, 0))
-      complain(
-          fmt::format("\"{}\" lacks the right {} on the table \"{}\"", role, right, table.options->name));
+    std::string listed;
+    for (const std::string& name : std::set(names.begin(), names.end())) {
+      columns.add(name);
+      append_item(listed, quoted_name(name));
+    }
+    const Rows answer = connection_.ask({right_sql, {role, std::to_string(table), right, columns.text()}});
+    if (answer.flag(0, 0)) return;
+    const bool has_list = !listed.empty() && std::string_view(right) == "SELECT";
+    const std::string lacking =
+        answer.flag(0, 1)
+            ? fmt::format("{}{} ON {}", right, has_list ? " (" + listed + ")" : "", answer.text(0, 3))
+            : fmt::format("USAGE ON SCHEMA {}", answer.text(0, 2));
+    complain(fmt::format("\"{}\" lacks the right {} on the table \"{}\"", role, right, table_name),
+             setup_or(fmt::format("GRANT {} TO {}", lacking, quoted_name(role))));
   }
 
   Connection& connection_;
@@ -178,7 +251,58 @@ class AccessCheck {
 
 bool has_circle(const Catalog& catalog) { return catalog.parents_first().size() < catalog.tables().size(); }
 
+bool cascades_across_keyspaces(const Catalog& catalog, const Table& table, const Reference& reference) {
+  if (!reference.cascades || !reference.parent) return false;
+  const Table& parent = catalog.tables()[*reference.parent];
+  const std::optional<KeyspacePattern>& here = catalog.root_of(table).pattern;
+  const std::optional<KeyspacePattern>& there = catalog.root_of(parent).pattern;
+  if (!parent.options->allows_delete || !here || !there) return false;
+  const bool is_written = table.options->allows_insert || table.options->allows_update;
+  const bool is_open = reference.rule == Reference::Rule::any || reference.rule == Reference::Rule::visible;
+  return here->texts() != there->texts() || (is_written && is_open && !table.is_shared);
+}
+
 }  // namespace
+
+void check_standby_names(Connection& connection, Problems& problems) {
+  if (!connection.ask({standby_names_sql}).flag(0, 0)) return;
+  problems.push_back({"synchronous_standby_names would take the bridge for a standby",
+                      "Name your standbys in that setting instead of *, and call none of them syncline."});
+}
+
+Problems find_warnings(Connection& connection, const PostgresOptions& options) {
+  Problems problems;
+  if (!check_server(connection, options, problems)) return {};
+  connection.ask({"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"});
+  const std::optional<Catalog> catalog = read_checked_catalog(connection, options, problems);
+  if (!catalog) return {};
+  const auto security_of = [&](TableId table) {
+    return connection.ask(
+        {row_security_sql,
+         {std::to_string(table), options.write_role.empty() ? options.user : options.write_role}});
+  };
+  Problems warnings;
+  for (const Table& table : catalog->tables()) {
+    const PostgresTable& its = *table.options;
+    if (const Rows security = security_of(table.id);
+        security.flag(0, 0) && security.flag(0, 1) &&
+        (its.allows_insert || its.allows_update || its.allows_delete))
+      warnings.push_back({fmt::format("edits bypass the row security of the table \"{}\"", its.name),
+                          "Set write-role to a role that the policies apply to."});
+    for (const Reference& reference : table.references) {
+      if (cascades_across_keyspaces(*catalog, table, reference))
+        warnings.push_back(
+            {name_of(table, reference) + " lets a delete cascade into other keyspaces",
+             "If that is wrong, allow no delete of the referenced table, or use ON DELETE RESTRICT."});
+      if (reference.rule != Reference::Rule::visible) continue;
+      if (const Rows security = security_of(reference.parent_id); !security.flag(0, 0) || security.flag(0, 1))
+        warnings.push_back(
+            {name_of(table, reference) + " reaches all rows, because no row security hides any",
+             "Give the referenced table a policy for write-role, or write \"any\"."});
+    }
+  }
+  return warnings;
+}
 
 bool check_server(Connection& connection, const PostgresOptions& options, Problems& problems) {
   if (connection.ask({"SHOW server_version_num"}).number(0, 0) < oldest_postgres) {
@@ -190,10 +314,12 @@ bool check_server(Connection& connection, const PostgresOptions& options, Proble
        {"the database's encoding isn't UTF8", "Move the tables to a database with that encoding."},
        {"all replication slots are in use", "Raise max_replication_slots, and restart PostgreSQL."},
        {"all senders of WAL are in use", "Raise max_wal_senders, and restart PostgreSQL."},
-       {fmt::format("the user \"{}\" may not replicate", options.user), run_setup()}}};
+       {fmt::format("the user \"{}\" may not replicate", options.user),
+        setup_or(fmt::format("ALTER ROLE {} REPLICATION", quoted_name(options.user)))}}};
   const Rows facts = connection.ask({server_sql});
   for (std::size_t i = 0; i < unless.size(); ++i)
     if (!facts.flag(0, static_cast<int>(i))) problems.push_back(unless[i]);
+  check_standby_names(connection, problems);
   return true;
 }
 

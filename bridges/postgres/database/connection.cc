@@ -20,9 +20,8 @@ constexpr std::size_t prepared_statements_max = 512;
 // frozen bridge's locks and its slot. A bridge gives up a lock before PostgreSQL looks for deadlocks, so it
 // never makes the team's own transaction fail.
 std::string session_settings(const PostgresOptions& options, Connection::Kind kind) {
-  const std::string formats =
-      "-c timezone=UTC -c datestyle=ISO -c intervalstyle=iso_8601 -c extra_float_digits=1 "
-      "-c bytea_output=hex -c jit=off ";
+  std::string formats = "-c intervalstyle=iso_8601 -c extra_float_digits=1 -c bytea_output=hex -c jit=off ";
+  if (kind != Connection::Kind::edits) formats += "-c timezone=UTC -c datestyle=ISO ";
   if (kind == Connection::Kind::stream)
     return formats +
            "-c wal_sender_timeout=60s -c idle_session_timeout=60s -c statement_timeout=0 -c lock_timeout=0";
@@ -56,8 +55,12 @@ SqlError sql_error_of(const PGresult* result) {
     const char* const text = PQresultErrorField(result, code);
     return std::string(text != nullptr ? text : "");
   };
-  return {field(PG_DIAG_SQLSTATE), field(PG_DIAG_MESSAGE_PRIMARY), field(PG_DIAG_CONSTRAINT_NAME),
-          field(PG_DIAG_COLUMN_NAME), field(PG_DIAG_SOURCE_FUNCTION) == "exec_stmt_raise"};
+  return {field(PG_DIAG_SQLSTATE),
+          field(PG_DIAG_MESSAGE_PRIMARY),
+          field(PG_DIAG_CONSTRAINT_NAME),
+          field(PG_DIAG_COLUMN_NAME),
+          field(PG_DIAG_SOURCE_FUNCTION),
+          !field(PG_DIAG_STATEMENT_POSITION).empty() || !field(PG_DIAG_INTERNAL_POSITION).empty()};
 }
 
 }  // namespace
@@ -173,10 +176,13 @@ void Connection::fail(const SqlError& error) const {
                     : error.state == "57014"        ? Errc::timeout
                     : error.state.starts_with("42") ? Errc::invalid_argument
                                                     : Errc::network;
-  // The message about a wrong value quotes that value.
-  const std::string message =
-      error.state.starts_with("22") ? "a value is wrong" : secrets_.quote(error.message);
-  give_up(code, fmt::format("PostgreSQL at {} answered: {} ({})", server_, message, error.state));
+  give_up(code, fmt::format("PostgreSQL at {} answered: {}", server_, describe(error)));
+}
+
+// The message about a wrong value quotes that value.
+std::string Connection::describe(const SqlError& error) const {
+  const bool has_value = error.state.starts_with("22") && error.state != "2200H";
+  return fmt::format("{} ({})", has_value ? "a value is wrong" : secrets_.quote(error.message), error.state);
 }
 
 void Connection::fail_broken() const {

@@ -39,7 +39,11 @@ struct SqlError {
   std::string state;    // The SQLSTATE, such as "23505".
   std::string message;  // It may quote a value.
   std::string constraint, column;
-  bool is_raised = false;  // The team's own code has chosen the message, by RAISE.
+  std::string routine;        // The function of the server that has reported it.
+  bool has_position = false;  // It points into the text of a statement.
+
+  // Returns whether the team's own code has chosen the message.
+  bool is_raised() const { return routine == "exec_stmt_raise"; }
 };
 
 // What one statement returned.
@@ -71,7 +75,8 @@ struct Answers {
 
 class Connection {
  public:
-  enum class Kind { sql, stream };
+  // Only `edits` keeps the database's time zone and style of dates, which defaults and triggers use.
+  enum class Kind { sql, edits, stream };
 
   // Connects to the first of the servers that takes writes. Both arguments must outlive the connection.
   static Connection open(const PostgresOptions& options, Alarm& alarm);
@@ -85,6 +90,8 @@ class Connection {
   Rows ask(const Statement& statement) { return std::move(run({&statement, 1}).front()); }
   // Like ask(), but holds only one row at a time, as row 0.
   void for_each_row(const Statement& statement, absl::FunctionRef<void(const Rows&)> visit);
+  // Returns the error's message for operators.
+  std::string describe(const SqlError& error) const;
   // Gives up with a message for operators.
   [[noreturn]] void fail(const SqlError& error) const;
 

@@ -24,8 +24,23 @@ bool has_name(const std::vector<std::string>& names, std::string_view name) {
 }
 
 // Returns the end of a sentence about the table, or an empty text if it is right.
-std::string fault_of_table(const PostgresTable& table) {
+std::string fault_of_table(const PostgresTable& table, const PostgresOptions& options) {
   if (table.keyspace.empty() == table.via.empty()) return "needs either keyspace or via";
+  if (!table.is_mirrored) {
+    const bool is_used =
+        !table.columns.empty() || table.allows_insert || table.allows_update || table.allows_delete;
+    return is_used ? "isn't mirrored, so it takes neither columns nor allow" : "";
+  }
+  if (table.lease_ids > 0 && !table.allows_insert) return "leases ids, so it must allow insert";
+  if (table.lease_ids > Layout::lease_ids_max)
+    return fmt::format("may lease at most {} ids at once", Layout::lease_ids_max);
+  for (const auto& [name, rule] : table.references) {
+    if (!is_plain_name(name)) return "has a column whose name is empty or no plain text";
+    if (name == table.via && rule != PostgresReference::same)
+      return fmt::format("gets its keyspace via \"{}\", so that reference must stay \"same\"", name);
+    if (rule == PostgresReference::visible && options.write_role.empty())
+      return "has a \"visible\" reference, which needs write-role";
+  }
   if (table.columns.empty()) return "needs columns: name them, or write \"*\" for all";
   const bool has_all = has_name(table.columns, "*");
   if (has_all && table.columns.size() > 1) return "has \"*\" beside other columns: choose one way";
@@ -83,6 +98,8 @@ Result<Layout> Layout::of(const PostgresOptions& options, std::vector<std::strin
     return wrong("the bridge needs the names of a database and of a user");
   if (!options.write_role.empty() && !is_plain_name(options.write_role))
     return wrong("the name of the role for edits must be plain text");
+  if (!options.before_edit.empty() && !is_plain_name(options.before_edit))
+    return wrong("the name of the function before edits must be plain text");
   if (options.tables.empty() || options.tables.size() > bridged_tables_max)
     return wrong(fmt::format("the bridge needs 1 to {} tables", bridged_tables_max));
   if (options.timeout.count() <= 0 || options.check_period.count() <= 0)
@@ -93,13 +110,14 @@ Result<Layout> Layout::of(const PostgresOptions& options, std::vector<std::strin
   for (const PostgresTable& table : options.tables) {
     if (!is_plain_name(table.name) || table.name.starts_with('$'))
       return wrong("each table needs a name of plain text, which doesn't begin with $");
-    const std::string fault = names.insert(table.name).second ? fault_of_table(table) : "is named twice";
+    const std::string fault =
+        names.insert(table.name).second ? fault_of_table(table, options) : "is named twice";
     if (!fault.empty()) return wrong(fmt::format("the table \"{}\" {}", table.name, fault));
     if (table.keyspace.empty()) continue;
     auto pattern = KeyspacePattern::parse(table.keyspace);
     if (!pattern)
       return wrong(fmt::format("the keyspace of the table \"{}\" {}", table.name, pattern.error().detail));
-    layout.patterns_.push_back(std::move(*pattern));
+    if (table.is_mirrored) layout.patterns_.push_back(std::move(*pattern));
   }
   if (layout.patterns_.empty()) return wrong("at least one table needs a keyspace instead of via");
   return layout;

@@ -32,6 +32,8 @@ class KeyspacePattern {
 
 class Layout {
  public:
+  static constexpr std::uint32_t lease_ids_max = 10'000;
+
   // Checks all options, as far as that needs no database. `held` are the prefixes that the replica holds.
   static Result<Layout> of(const PostgresOptions& options, std::vector<std::string> held = {});
 

@@ -14,6 +14,23 @@ inline std::string quoted_name(std::string_view name) {
   return sql + '"';
 }
 
+// Takes a name that may follow a schema and a dot.
+inline std::string quoted_path(std::string_view path) {
+  const std::size_t dot = path.find('.');
+  if (dot == std::string_view::npos) return quoted_name(path);
+  return quoted_name(path.substr(0, dot)) + '.' + quoted_name(path.substr(dot + 1));
+}
+
+// Returns a text as it stands in the value of an array or an hstore.
+inline std::string quoted_element(std::string_view text) {
+  std::string element = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\') element += '\\';
+    element += c;
+  }
+  return element + '"';
+}
+
 // The result means the same whatever standard_conforming_strings says.
 inline std::string quoted_text(std::string_view text) {
   std::string sql = text.find('\\') == std::string_view::npos ? "'" : "E'";
@@ -25,12 +42,7 @@ inline std::string quoted_text(std::string_view text) {
 class ArrayValue {
  public:
   void add(std::string_view element) {
-    text_ += text_.empty() ? "{\"" : ",\"";
-    for (const char c : element) {
-      if (c == '"' || c == '\\') text_ += '\\';
-      text_ += c;
-    }
-    text_ += '"';
+    text_.append(text_.empty() ? "{" : ",").append(quoted_element(element));
   }
   bool empty() const { return text_.empty(); }
   std::string text() const { return text_.empty() ? "{}" : text_ + '}'; }

@@ -13,8 +13,8 @@
 namespace syncline::postgres {
 namespace {
 
-constexpr std::array<const char*, 10> key_type_names = {"int2",   "int4", "int8", "uuid",      "text",
-                                                        "bpchar", "date", "time", "timestamp", "timestamptz"};
+constexpr std::array<const char*, 11> key_type_names = {
+    "int2", "int4", "int8", "uuid", "text", "bpchar", "date", "time", "timestamp", "timestamptz", "numeric"};
 
 void append_escaped_part(std::string& out, std::string_view text) {
   constexpr std::string_view digits = "0123456789ABCDEF";
@@ -62,6 +62,18 @@ bool is_number(std::string_view text) {
   return std::to_string(number_at<Number>(text)) == text;
 }
 
+bool is_decimal(std::string_view text) {
+  constexpr std::size_t digits_max = 1'000;
+  const auto has_only_digits = [](std::string_view part) {
+    return !part.empty() && part.size() <= digits_max &&
+           part.find_first_not_of("0123456789") == std::string_view::npos;
+  };
+  if (text.starts_with('-')) text.remove_prefix(1);
+  const std::string_view whole = text.substr(0, text.find('.'));
+  return has_only_digits(whole) && (whole == "0" || whole.front() != '0') &&
+         (whole == text || has_only_digits(text.substr(whole.size() + 1)));
+}
+
 bool is_date(std::string_view text) {
   using std::chrono::day, std::chrono::month, std::chrono::year;
   return has_shape(text, "9999-99-99") && !text.starts_with("0000") &&
@@ -90,6 +102,8 @@ bool is_key_value(KeyType type, std::string_view text) {
       return is_number<std::int32_t>(text);
     case KeyType::int8:
       return is_number<std::int64_t>(text);
+    case KeyType::numeric:
+      return is_decimal(text);
     case KeyType::uuid:
       return has_shape(text, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx");
     case KeyType::text:

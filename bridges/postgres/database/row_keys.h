@@ -12,7 +12,7 @@
 namespace syncline::postgres {
 
 // The types that a column of a primary key may have.
-enum class KeyType { int2, int4, int8, uuid, text, bpchar, date, time, timestamp, timestamptz };
+enum class KeyType { int2, int4, int8, uuid, text, bpchar, date, time, timestamp, timestamptz, numeric };
 
 // Takes the name of a type in pg_catalog.
 std::optional<KeyType> key_type_named(std::string_view name);

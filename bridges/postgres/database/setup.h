@@ -9,6 +9,9 @@
 
 namespace syncline::postgres {
 
+// The comment on each role and schema that the script has made. That of release 0.4 wrote none.
+inline constexpr const char* setup_mark = "Made by syncline postgres setup";
+
 // Layout::of() must have accepted the options.
 std::string setup_script(const PostgresOptions& options);
 

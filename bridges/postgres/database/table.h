@@ -5,7 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +24,7 @@ struct Column {
     plain,
     digits,  // A bigint or numeric becomes a string, because JavaScript would round it.
     json,    // A json becomes a string with its text, because it may have duplicate names.
+    hstore,  // It becomes an object, but PostgreSQL reads only its own text.
   };
   enum class Merge { last_wins, guarded, counter };
 
@@ -33,21 +36,38 @@ struct Column {
   Merge merge = Merge::last_wins;
   bool is_array = false;
   bool is_shown = false;      // Documents have it.
-  bool has_sequence = false;  // A sequence makes its default.
   bool is_generated = false;  // Only PostgreSQL may write it.
+  std::int64_t number = 0;    // It stays when the column is renamed.
+  std::string next_id_sql{};  // Its default, if a sequence makes that.
+
+  // Returns the expression for its text in the row with this name. No setting of the session changes that.
+  std::string text_sql(std::string_view row) const;
 };
 
-// A foreign key to a table of the bridge.
+// A foreign key of a table, or of its partitions.
 struct Reference {
-  std::size_t parent = 0;                   // Its place among the bridge's tables.
-  std::vector<std::string> columns;         // Their names here.
-  std::vector<std::string> parent_columns;  // Their names there.
+  // Which rows an edit may newly reference; see PostgresReference.
+  enum class Rule { same, same_or_own, visible, any, missing };
 
+  std::optional<std::size_t> parent{};  // Its place among the bridge's tables, if it has one.
+  TableId parent_id = 0;
+  std::string parent_sql{};                   // The quoted name with its schema.
+  std::vector<std::string> columns{};         // Their names here.
+  std::vector<std::string> parent_columns{};  // Their names there.
+  std::string partitions{};  // The ids of those that have it, with commas. Empty if it applies to all rows.
+  Rule rule = Rule::same;
+  bool cascades = false;  // A delete of the parent changes or deletes the row.
+
+  // Returns whether the judge reads and locks the parent.
+  bool reads_parent() const { return rule == Rule::visible || (parent && rule != Rule::any); }
   // Returns the condition that joins two rows with these names.
   std::string join_sql(std::string_view child, std::string_view parent_row) const;
 };
 
 struct Table {
+  enum class Kind { team, rejections, leases };  // The last two are the bridge's own.
+
+  Kind kind = Kind::team;
   const PostgresTable* options = nullptr;
   TableId id = 0;
   std::string sql;               // The quoted name with its schema.
@@ -55,15 +75,25 @@ struct Table {
   std::vector<Column> columns;   // In the byte order of their names, which is that of a document's members.
   std::vector<std::string> key;  // The names of the primary key's columns.
   std::vector<KeyType> key_types;
+  std::vector<std::string> key_casts;  // The types with which a query compares the key's parts.
+  std::map<std::size_t, std::set<std::string>> key_labels;  // Of the parts that are enums, by their places.
+  std::map<std::string, std::string, std::less<>> renamed;  // The present names of columns by former ones.
   std::vector<Reference> references;
   std::optional<KeyspacePattern> pattern;  // Of options->keyspace.
   std::optional<std::size_t> via;          // The place in `references` that leads to the keyspace.
   std::size_t depth = 0;                   // It is deeper than the tables that it references.
-  bool is_rejections = false;              // It is the bridge's own table of rejections.
   bool is_shared = false;                  // All its rows are in one keyspace, so any row may reference them.
+  bool is_lockable = true;                 // The user may read the whole table, and not just some columns.
   std::uint64_t rows_expected = 0;
 
   const Column* column(std::string_view name) const;
+  // Returns the column that a member of an edit means, by its present name or a former one.
+  const Column* edited_column(std::string_view member) const;
+  // Returns whether a sequence gives out this part of the key.
+  bool is_serial(std::size_t part) const;
+  // Returns the first such part.
+  std::optional<std::size_t> serial_part() const;
+  bool is_mirrored() const { return options->is_mirrored; }
 };
 
 // The name of the publication, and of the schema with the bridge's own tables.

@@ -28,19 +28,21 @@ Backlog::Delay& Backlog::delay_of(const std::string& keyspace) {
   return *delay;
 }
 
-void Backlog::delay(const std::string& keyspace, std::string reason) {
+bool Backlog::delay(const std::string& keyspace, std::string reason) {
   Delay& delay = delay_of(keyspace);
   entries_[keyspace].has_changed = false;
+  const bool is_new = delay.reason != reason;
   delay.reason = std::move(reason);
   delay.until = Clock::now() + delay.pauses.next();
+  return is_new;
 }
 
 void Backlog::note_progress(const std::string& keyspace) { entries_[keyspace].delay.reset(); }
 
-int Backlog::count_timeout(const std::string& keyspace, const std::string& record) {
+int Backlog::count_try(const std::string& keyspace, const std::string& record) {
   Delay& delay = delay_of(keyspace);
-  if (std::exchange(delay.slow_record, record) != record) delay.timeouts = 0;
-  return ++delay.timeouts;
+  if (std::exchange(delay.tried_record, record) != record) delay.tries = 0;
+  return ++delay.tries;
 }
 
 std::vector<std::string> Backlog::settle(const std::string& keyspace, Remainder remainder) {

@@ -34,12 +34,13 @@ class Backlog {
   // Gives the next turns to the keyspaces behind this one, because the round had no time for them.
   void continue_after(const std::string& keyspace) { last_ = keyspace; }
   bool is_delayed(const std::string& keyspace) const;
-  // Notes that PostgreSQL can't take the keyspace's next edit now. The pause grows each time.
-  void delay(const std::string& keyspace, std::string reason);
+  // Notes that PostgreSQL can't take the keyspace's next edit now. The pause grows each time. Returns
+  // whether the reason is new.
+  bool delay(const std::string& keyspace, std::string reason);
   // Notes that PostgreSQL has judged edits of the keyspace.
   void note_progress(const std::string& keyspace);
-  // Counts a statement timeout of this record, and returns how many it has had.
-  int count_timeout(const std::string& keyspace, const std::string& record);
+  // Counts a failed try of this record, and returns how many it has had.
+  int count_try(const std::string& keyspace, const std::string& record);
   // Takes what is left after an update. Returns the keys that were left alone for a record that is gone.
   std::vector<std::string> settle(const std::string& keyspace, Remainder remainder);
 
@@ -55,8 +56,8 @@ class Backlog {
     std::string reason;
     Clock::time_point until;
     bridges::RetryDelay pauses{std::chrono::seconds(5)};
-    std::string slow_record;
-    int timeouts = 0;
+    std::string tried_record;
+    int tries = 0;
   };
   struct Entry {
     bool has_changed = false;

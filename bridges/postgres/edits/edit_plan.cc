@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "bridges/postgres/database/quoting.h"
+#include "crdt/document/json_scalars.h"
 #include "crdt/document/json_tree.h"
-#include "crdt/sequence/utf8.h"
 
 namespace syncline::postgres {
 namespace {
@@ -17,6 +17,45 @@ namespace {
 using document::JsonKind;
 using document::JsonNode;
 using document::JsonTree;
+
+constexpr int leases_per_keyspace = 1'000;
+constexpr std::size_t scalar_bytes_max = 256;
+
+bool is_null(const JsonNode* value) { return value == nullptr || value->kind() == JsonKind::null; }
+
+std::string plain_text(const JsonNode& value) {
+  return value.kind() == JsonKind::string ? value.string() : std::string(value.text());
+}
+
+std::string json_string(std::string_view text) {
+  std::string json;
+  document::append_string(json, text);
+  return json;
+}
+
+// Turns each object into a string with the text of an hstore.
+std::string hstore_json(const JsonNode& value) {
+  if (!value.is_array() && !value.is_object()) return std::string(value.text());
+  std::string items;
+  for (const JsonNode& each : value.children()) {
+    append_item(items, value.is_array() ? hstore_json(each)
+                                        : quoted_element(each.name()) + "=>" +
+                                              (is_null(&each) ? "NULL" : quoted_element(plain_text(each))));
+  }
+  return value.is_array() ? "[" + items + "]" : json_string(items);
+}
+
+// Returns the JSON from which json_to_record() makes the value that a document shows.
+std::string input_json(const Column& column, const JsonNode* value) {
+  if (value == nullptr) return "null";
+  if (column.form == Column::Form::hstore) return hstore_json(*value);
+  if (!column.is_array || column.base_type != "jsonb" || !value->is_array())
+    return std::string(value->text());
+  std::string elements;  // Otherwise an element that is an array would become a second dimension.
+  for (const JsonNode& each : value->children())
+    append_item(elements, is_null(&each) ? "NULL" : quoted_element(each.text()));
+  return json_string("{" + elements + "}");
+}
 
 // Some members of a row, as a table of one row in a statement. Their names there are c0, c1 and so on.
 class BoundRow {
@@ -27,7 +66,7 @@ class BoundRow {
   std::string add(const Column& column, const JsonNode* value) {
     const std::string member = fmt::format("c{}", count_++);
     const bool is_text = column.form == Column::Form::json;  // Otherwise a string would stay a string.
-    append_item(json_, fmt::format("\"{}\":{}", member, value != nullptr ? value->text() : "null"), ",");
+    append_item(json_, fmt::format("\"{}\":{}", member, input_json(column, value)), ",");
     append_item(shape_, fmt::format("{} {}", member,
                                     !is_text          ? column.type
                                     : column.is_array ? "text[]"
@@ -53,8 +92,15 @@ class StepPlanner {
  public:
   using Denial = std::optional<std::string>;
 
-  StepPlanner(const Catalog& catalog, const std::string& keyspace, const RowKey& key, Step& step)
-      : catalog_(catalog), keyspace_(keyspace), key_(key), table_(*key.table), step_(step) {}
+  StepPlanner(const Catalog& catalog, const std::string& keyspace, const Notes& rejected,
+              const std::string& name, const RowKey& key, Step& step)
+      : catalog_(catalog),
+        keyspace_(keyspace),
+        rejected_(rejected),
+        name_(name),
+        key_(key),
+        table_(*key.table),
+        step_(step) {}
 
   Denial plan(const JsonNode* before, const JsonNode* after) {
     const PostgresTable& options = *table_.options;
@@ -65,44 +111,55 @@ class StepPlanner {
     if (before == nullptr && !options.allows_insert) return "can't be inserted";
     if (after == nullptr && !options.allows_delete) return "can't be deleted";
     if (step_.verb == Step::Verb::update && !options.allows_update) return "can't be updated";
-    step_.locate.sql = fmt::format("SELECT {} FROM {} t WHERE {}", catalog_.keyspace_sql(table_, "t"),
-                                   table_.sql, key_sql(step_.locate));
+    plan_locate();
     if (after == nullptr) {
       if (before != nullptr) plan_delete(*before);
       return std::nullopt;
     }
+    if (table_.kind == Table::Kind::leases) return plan_lease(*after);
     for (const JsonNode& member : after->children())
       if (Denial denial = take_member(member)) return denial;
-    plan_parents(*after);
-    if (before == nullptr) return plan_insert();
-    plan_update(*before);
+    for (const auto& [column, value] : written_) step_.columns.push_back(column->name);
+    if (before == nullptr) {
+      plan_insert(*after);
+    } else {
+      plan_update(*before);
+    }
     return std::nullopt;
   }
 
  private:
   Denial take_member(const JsonNode& member) {
-    const Column* const column = table_.column(member.name());
-    if (column == nullptr || !column->is_shown)
+    const Column* const column = table_.edited_column(member.name());
+    if (column == nullptr) {
+      const auto present = table_.renamed.find(member.name());
+      if (present != table_.renamed.end() && present->second.empty()) return std::nullopt;
       return fmt::format("has no column \"{}\"", shortened(member.name()));
+    }
     const auto part = std::ranges::find(table_.key, column->name);
     if (part == table_.key.end()) {
       if (column->is_generated) return fmt::format("gets \"{}\" only from the database", column->name);
-      written_.emplace_back(column, &member);
+      // An app that puts a whole document with a former name erases the member with the present one.
+      const JsonNode*& value = written_[column];
+      if (!is_null(value) && !is_null(&member)) return fmt::format("has two values for \"{}\"", column->name);
+      if (is_null(value)) value = &member;
       return std::nullopt;
     }
-    std::string value = member.kind() == JsonKind::string ? member.string() : std::string(member.text());
+    std::string value = plain_text(member);
     if (column->base_type == "bpchar") value.erase(value.find_last_not_of(' ') + 1);
     if (value == key_.values[static_cast<std::size_t>(part - table_.key.begin())]) return std::nullopt;
     return fmt::format("must have the value of its key in \"{}\"", column->name);
   }
 
+  // A prepared statement keeps the types of its parameters, but a migration may replace an enum.
+  std::string bind_key(Statement& statement, std::size_t part) const {
+    return statement.bind(key_.values[part], "text::" + table_.key_casts[part]);
+  }
+
   std::string key_sql(Statement& statement) const {
     std::string sql;
     for (std::size_t i = 0; i < table_.key.size(); ++i) {
-      append_item(sql,
-                  fmt::format("t.{} = {}", quoted_name(table_.key[i]),
-                              statement.bind(key_.values[i], sql_name(table_.key_types[i]))),
-                  " AND ");
+      append_item(sql, fmt::format("t.{} = {}", quoted_name(table_.key[i]), bind_key(statement, i)), " AND ");
     }
     return sql;
   }
@@ -127,27 +184,86 @@ class StepPlanner {
                        old_.add(column, was));
   }
 
-  Denial plan_insert() {
+  // Returns the bound values as tables for `write`.
+  std::string value_tables() {
+    const auto tables_in = [this](Statement& statement) {
+      std::string tables;
+      new_.append_to(tables, statement);
+      old_.append_to(tables, statement);
+      return tables;
+    };
+    const std::string decoded = tables_in(step_.decode);
+    step_.decode.sql = decoded.empty() ? "SELECT" : "SELECT FROM " + decoded;
+    return tables_in(step_.write);
+  }
+
+  void keep_scalars(const JsonNode& row) {
+    for (const JsonNode& member : row.children())
+      if (const Column* const column = table_.edited_column(member.name());
+          column != nullptr && !is_null(&member) && member.text().size() <= scalar_bytes_max)
+        step_.scalars[column->name] = plain_text(member);
+    for (std::size_t i = 0; i < table_.key.size(); ++i) step_.scalars[table_.key[i]] = key_.values[i];
+  }
+
+  bool is_from_sequence(std::size_t part) const {
+    return table_.is_serial(part) && !key_.values[part].starts_with('-');
+  }
+
+  // The backend's next insert would fail if a device took an id that the sequence has yet to give out.
+  void demand_own_id(std::size_t part) {
+    const bool has_leases = table_.options->lease_ids > 0 && table_.serial_part() == part;
+    step_.conditions.push_back(
+        {{find_notes(keyspace_, {deletion_note(name_)})},
+         fmt::format("needs a negative number{} in \"{}\", because a sequence gives out the others",
+                     has_leases ? " or a leased id" : "", table_.key[part])});
+    if (!has_leases) return;
+    step_.conditions.back().any_of.push_back(
+        {R"(SELECT FROM syncline.ids WHERE keyspace = $1 AND "table" = $2 AND $3::numeric = ANY (ids) LIMIT 1)",
+         {keyspace_, table_.options->name, key_.values[part]}});
+  }
+
+  Denial plan_lease(const JsonNode& lease) {
+    const JsonNode* const name = lease.member("table");
+    const auto table = std::ranges::find_if(catalog_.tables(), [&](const Table& each) {
+      return name != nullptr && each.options->name == plain_text(*name) && each.options->lease_ids > 0;
+    });
+    if (table == catalog_.tables().end() || lease.children().size() > 1)
+      return "must have only the member \"table\", with the name of a table that leases ids";
+    const std::optional<KeyspacePattern>& pattern = catalog_.root_of(*table).pattern;
+    if (!pattern || !pattern->matches(keyspace_)) return "names a table whose rows go to other keyspaces";
+    step_.conditions.push_back(
+        {{{fmt::format("SELECT FROM syncline.ids WHERE keyspace = $1 HAVING count(*) < {}",
+                       leases_per_keyspace),
+           {keyspace_}}},
+         fmt::format("would exceed the {} leases of a keyspace: delete those that are used up",
+                     leases_per_keyspace)});
+    step_.decode = {"SELECT"};
+    step_.write = {
+        fmt::format(
+            "INSERT INTO syncline.ids VALUES ($1, $2, $3, ARRAY(SELECT {} FROM generate_series(1, {})))",
+            table->column(table->key[table->serial_part().value_or(0)])->next_id_sql,
+            table->options->lease_ids),
+        {key_.values.front(), keyspace_, table->options->name}};
+    return std::nullopt;
+  }
+
+  void plan_insert(const JsonNode& row) {
+    keep_scalars(row);
     Statement& write = step_.write;
     std::string names;
     std::string values;
     for (std::size_t i = 0; i < table_.key.size(); ++i) {
-      if (table_.column(table_.key[i])->has_sequence && is_integer(table_.key_types[i]) &&
-          !key_.values[i].starts_with('-'))
-        return fmt::format("needs a negative number in \"{}\", because a sequence gives out the others",
-                           table_.key[i]);
+      if (is_from_sequence(i)) demand_own_id(i);
       append_item(names, quoted_name(table_.key[i]));
-      append_item(values, write.bind(key_.values[i], sql_name(table_.key_types[i])));
+      append_item(values, bind_key(write, i));
     }
     for (const auto& [column, value] : written_) {
       append_item(names, column->sql);
       append_item(values, new_value(*column, value));
     }
-    std::string tables;
-    new_.append_to(tables, write);
+    const std::string tables = value_tables();
     write.sql = fmt::format("INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {}{}{}", table_.sql, names,
                             values, tables.empty() ? "" : " FROM ", tables);
-    return std::nullopt;
   }
 
   void plan_update(const JsonNode& before) {
@@ -155,17 +271,19 @@ class StepPlanner {
     std::string where = own_row_sql(write);
     std::string assignments;
     for (const auto& [column, value] : written_) {
-      const JsonNode* const was = before.member(column->name);
+      const JsonNode* const was = before.member(value->name());
       std::string sql = new_value(*column, value);
       if (column->merge == Column::Merge::counter)
         sql = fmt::format("coalesce(t.{}, 0) + ({} - coalesce({}, 0))", column->sql, sql,
                           old_.add(*column, was));
-      if (column->merge == Column::Merge::guarded) where += guard_sql(*column, was);
+      // A difference means nothing if it starts from a value that the row never had.
+      const bool lacks_base =
+          column->merge == Column::Merge::counter && (rejected_.contains(counter_note(name_, *column, was)) ||
+                                                      (value->name() != column->name && is_null(was)));
+      if (column->merge == Column::Merge::guarded || lacks_base) where += guard_sql(*column, was);
       append_item(assignments, fmt::format("{} = {}", column->sql, sql));
     }
-    std::string tables;
-    new_.append_to(tables, write);
-    old_.append_to(tables, write);
+    const std::string tables = value_tables();
     write.sql = assignments.empty() ? fmt::format("SELECT FROM {} t WHERE {}", table_.sql, where)
                                     : fmt::format("UPDATE {} t SET {} FROM {} WHERE {}", table_.sql,
                                                   assignments, tables, where);
@@ -174,44 +292,48 @@ class StepPlanner {
   void plan_delete(const JsonNode& before) {
     Statement& write = step_.write;
     std::string where = own_row_sql(write);
-    for (const Column& column : table_.columns)
-      if (const JsonNode* const was = before.member(column.name);
-          was != nullptr && column.merge == Column::Merge::guarded)
-        where += guard_sql(column, was);
-    std::string tables;
-    old_.append_to(tables, write);
+    for (const JsonNode& was : before.children())
+      if (const Column* const column = table_.edited_column(was.name());
+          column != nullptr && column->merge == Column::Merge::guarded)
+        where += guard_sql(*column, &was);
+    keep_scalars(before);
+    for (std::size_t i = 0; i < table_.key.size(); ++i)
+      if (table_.options->allows_insert && is_from_sequence(i)) step_.note = deletion_note(name_);
+    const std::string tables = value_tables();
     write.sql = fmt::format("DELETE FROM {} t{}{} WHERE {}", table_.sql, tables.empty() ? "" : " USING ",
                             tables, where);
   }
 
-  // A foreign key alone would let a row reference that of another tenant.
-  void plan_parents(const JsonNode& after) {
+  void plan_locate() {
+    std::string values = catalog_.keyspace_sql(table_, "t");
     for (const Reference& reference : table_.references) {
-      const Table& parent = catalog_.tables()[reference.parent];
-      const bool is_new = step_.verb == Step::Verb::insert ||
-                          std::ranges::any_of(reference.columns, [&](const std::string& name) {
-                            return after.member(name) != nullptr;
-                          });
-      if (parent.is_shared || !is_new) continue;
-      Statement& check = step_.parents.emplace_back();
-      check.sql = fmt::format("SELECT {} FROM {} t JOIN {} p ON {} WHERE {} FOR SHARE OF p",
-                              catalog_.keyspace_sql(parent, "p"), table_.sql, parent.sql,
-                              reference.join_sql("t", "p"), key_sql(check));
+      if (reference.rule == Reference::Rule::any || step_.verb == Step::Verb::remove) continue;
+      step_.references.push_back(&reference);
+      for (const std::string& name : reference.columns) {
+        const std::string text = table_.column(name)->text_sql("t");
+        append_item(values, reference.partitions.empty()
+                                ? text
+                                : fmt::format("CASE WHEN t.tableoid IN ({}) THEN {} END",
+                                              reference.partitions, text));
+      }
     }
+    step_.locate.sql = fmt::format("SELECT {} FROM {} t WHERE {}", values, table_.sql, key_sql(step_.locate));
   }
 
   const Catalog& catalog_;
   const std::string& keyspace_;
+  const Notes& rejected_;
+  const std::string& name_;  // The document's whole key.
   const RowKey& key_;
   const Table& table_;
   Step& step_;
-  std::vector<std::pair<const Column*, const JsonNode*>> written_;  // Without the primary key.
+  std::map<const Column*, const JsonNode*> written_;  // Without the primary key.
   BoundRow new_{"n"};
   BoundRow old_{"o"};
 };
 
-std::optional<Refusal> plan_row(const Catalog& catalog, const std::string& keyspace, const EditRow& row,
-                                Step& step) {
+std::optional<Refusal> plan_row(const Catalog& catalog, const std::string& keyspace, const Notes& rejected,
+                                const EditRow& row, Step& step) {
   const std::optional<RowKey> key = catalog.parse_key(row.key);
   if (!key) return Refusal{"invalid", shortened(row.key) + " isn't the key of a row"};
   const auto before = JsonTree::parse(row.before.value_or("{}"));
@@ -219,7 +341,7 @@ std::optional<Refusal> plan_row(const Catalog& catalog, const std::string& keysp
   if (!before || !after) return Refusal{"invalid", shortened(row.key) + " is nested too deeply"};
   step.key = shortened(row.key);
   const StepPlanner::Denial denial =
-      StepPlanner(catalog, keyspace, *key, step)
+      StepPlanner(catalog, keyspace, rejected, row.key, *key, step)
           .plan(row.before ? &before->root() : nullptr, row.after ? &after->root() : nullptr);
   if (!denial) return std::nullopt;
   return Refusal{"denied", step.key + " " + *denial};
@@ -228,27 +350,17 @@ std::optional<Refusal> plan_row(const Catalog& catalog, const std::string& keysp
 }  // namespace
 
 std::variant<std::vector<Step>, Refusal> plan_edit(const Catalog& catalog, const std::string& keyspace,
-                                                   const EditRecord& record) {
+                                                   const EditRecord& record, const Notes& rejected) {
   std::vector<Step> steps;
   for (const EditRow& row : record.rows)
-    if (std::optional<Refusal> refusal = plan_row(catalog, keyspace, row, steps.emplace_back()))
+    if (std::optional<Refusal> refusal = plan_row(catalog, keyspace, rejected, row, steps.emplace_back()))
       return std::move(*refusal);
-  std::ranges::stable_sort(steps, std::less<>(), [](const Step& step) {
-    const auto depth = static_cast<std::ptrdiff_t>(step.table->depth);
-    return std::pair(step.verb, step.verb == Step::Verb::insert   ? depth
-                                : step.verb == Step::Verb::remove ? -depth
-                                                                  : 0);
-  });
+  const auto is_lease = [](const Step& step) {
+    return step.table->kind == Table::Kind::leases && step.verb == Step::Verb::insert;
+  };
+  if (std::ranges::count_if(steps, is_lease) > 1)
+    return Refusal{"denied", "an edit may take only one lease of ids"};
   return steps;
-}
-
-std::string shortened(std::string_view text) {
-  constexpr std::size_t bytes_max = 200;
-  text = text.substr(0, bytes_max);
-  std::string shown(text.substr(0, sequence::measure(text).utf8));
-  std::ranges::replace_if(
-      shown, [](char c) { return static_cast<unsigned char>(c) < ' '; }, '?');
-  return shown;
 }
 
 }  // namespace syncline::postgres

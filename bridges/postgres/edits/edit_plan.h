@@ -3,40 +3,43 @@
 // Internal to bridges/postgres/.
 #pragma once
 
+#include <map>
 #include <string>
 #include <variant>
 #include <vector>
 
-#include "bridges/postgres/database/catalog.h"
-#include "sync/edits/edit_record.h"
+#include "bridges/postgres/edits/notes.h"
+#include "bridges/postgres/edits/verdict.h"
 
 namespace syncline::postgres {
-
-// Why an edit is rejected. All readers of its keyspace see this.
-struct Refusal {
-  std::string code;
-  std::string reason;
-};
 
 // What an edit does to one row.
 struct Step {
   enum class Verb { insert, update, remove };
+  // The edit is denied unless one of the statements returns a row before it writes.
+  struct Condition {
+    std::vector<Statement> any_of;
+    std::string denial;
+  };
 
   std::string key;
   const Table* table = nullptr;
   Verb verb = Verb::update;
   bool is_guarded = false;
+  std::vector<Condition> conditions{};
   Statement write{};
-  Statement locate{};                // Returns the row's keyspace.
-  std::vector<Statement> parents{};  // Each locks a row that it newly references, and returns its keyspace.
+  // Returns the row's keyspace, and then the columns of each of `references` as texts.
+  Statement locate{};
+  std::vector<const Reference*> references{};    // Those that need a check if they change.
+  Statement decode{};                            // Only reads the values of `write`.
+  std::vector<std::string> columns{};            // Those that `write` sets.
+  std::map<std::string, std::string> scalars{};  // The short values of an inserted or deleted row, by column.
+  std::string note{};                            // What to remember if `write` finds its row.
 };
 
-// Returns the steps in their order: inserts with parents first, then updates, then deletes with children
-// first. Returns a refusal instead if the bridge's options forbid a row.
+// Returns a step for each row, or a refusal if the bridge's options forbid one. `rejected` are those of
+// CounterValues::before that the keyspace has as notes.
 std::variant<std::vector<Step>, Refusal> plan_edit(const Catalog& catalog, const std::string& keyspace,
-                                                   const EditRecord& record);
-
-// Returns the beginning of a text from a device, as printable UTF-8.
-std::string shortened(std::string_view text);
+                                                   const EditRecord& record, const Notes& rejected);
 
 }  // namespace syncline::postgres

@@ -6,16 +6,13 @@
 // Internal to bridges/postgres/.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "bridges/postgres/edits/backlog.h"
-#include "bridges/postgres/edits/edit_plan.h"
+#include "bridges/postgres/edits/edit_run.h"
 #include "store/edits/judge_access.h"
 
 namespace syncline::postgres {
@@ -25,50 +22,43 @@ std::string rejection_key(const std::string& keyspace, const StoredEdit& edit);
 
 class Judge {
  public:
-  // PostgreSQL gets slower with more than 64 savepoints in a transaction.
-  static constexpr std::size_t edits_per_commit = 32;
-  static constexpr int timeouts_max = 10;       // Then the edit is rejected.
-  static constexpr std::size_t orders_max = 8;  // How many orders of its rows an edit tries.
+  static constexpr int tries_max = 10;  // For an error that may or may not pass. Then the edit is rejected.
 
-  struct Tally {
-    std::size_t done = 0;  // So many of the first edits have a verdict now.
-    std::uint64_t accepted = 0;
-    std::uint64_t rejected = 0;
+  struct Verdict {
+    std::string code;  // Of the rejection. Empty if the edit was accepted.
+    bool is_new = true;
   };
 
-  // `shapes` are those from which the catalog was read. All arguments must outlive this object.
-  Judge(Connection& connection, const PostgresOptions& options, const Catalog& catalog,
-        const std::vector<TableShape>& shapes, Backlog& backlog)
-      : connection_(connection), options_(options), catalog_(catalog), shapes_(shapes), backlog_(backlog) {}
+  // `shapes` are those from which the catalog was read. They and `backlog` must outlive this object.
+  Judge(const JudgeContext& context, const std::vector<TableShape>& shapes, Backlog& backlog)
+      : context_(context), shapes_(shapes), backlog_(backlog) {}
 
-  // Judges up to `edits_per_commit` edits in order, and commits. If one must wait, delays the keyspace.
-  Tally judge(const std::string& keyspace, std::span<const StoredEdit> edits);
+  // Judges an edit in a transaction of its own. The verdict holds only after flush().
+  std::variant<Verdict, Later> judge(const std::string& keyspace, const StoredEdit& edit);
+  // Sends the last commit, which otherwise goes with the next edit.
+  void release_locks() {
+    if (!pending_.empty()) send({});
+  }
+  // Waits until all verdicts are as safe as the backend's commits.
+  void flush();
 
  private:
-  struct Accepted {};
-  struct Later {
-    SqlError error;
-  };
-  using Verdict = std::variant<Accepted, Refusal, Later>;
-  // What one order of the steps has led to.
-  struct Trial {
-    Verdict verdict;
-    std::optional<std::size_t> step_to_postpone{};
-  };
-
-  Verdict decide(const std::string& keyspace, const StoredEdit& edit);
-  Trial attempt(const std::string& keyspace, const std::string& author, const std::vector<Step>& steps);
+  Objection apply(const std::string& keyspace, const StoredEdit& edit, const EditRecord& record,
+                  const Notes& rejected);
+  std::variant<Verdict, Later> reject(const std::string& keyspace, const StoredEdit& edit,
+                                      const Refusal& refusal, Notes notes);
+  Verdict earlier_verdict(const std::string& keyspace, const StoredEdit& edit);
+  Verdict commit(Verdict verdict);
+  Later roll_back(Later later);
   std::string author_of(const StoredEdit& edit, const std::string& claimed) const;
   // Sends `pending_` and these statements. The error of a pending one ends the session.
   Answers send(std::vector<Statement> statements);
-  void delay(const std::string& keyspace, const SqlError& error);
 
-  Connection& connection_;
-  const PostgresOptions& options_;
-  const Catalog& catalog_;
+  JudgeContext context_;
   const std::vector<TableShape>& shapes_;
   Backlog& backlog_;
   std::vector<Statement> pending_;  // They go with the next statements, which saves a round trip.
+  bool has_verdicts_ = false;
 };
 
 }  // namespace syncline::postgres

@@ -7,6 +7,7 @@
 #include <random>
 #include <utility>
 
+#include "bridges/postgres/database/checks.h"
 #include "bridges/postgres/failure.h"
 
 namespace syncline::postgres {
@@ -35,6 +36,7 @@ void ChangeStream::use(const Catalog& catalog) {
 
 void ChangeStream::match(TableId id, Relation& relation) const {
   relation.table = catalog_->find(id);
+  if (relation.table != nullptr && !relation.table->is_mirrored()) relation.table = nullptr;
   relation.key.clear();
   if (relation.table == nullptr) return;
   for (const std::string& name : relation.table->key)
@@ -59,7 +61,7 @@ void ChangeStream::catch_up(Connection& writer) {
                      connection_.silence_ends() + std::chrono::seconds(40)))
       connection_.fail_silent();
   }
-  acknowledge();
+  if (Clock::now() > released_at_ + std::chrono::seconds(1)) release_wal(writer);
 }
 
 void ChangeStream::await_change(Clock::time_point until) {
@@ -111,11 +113,22 @@ void ChangeStream::handle(const StreamMessage::Change& change) {
   }
 }
 
-// No bridge resumes a slot, so this one may confirm all that it has received.
-void ChangeStream::acknowledge() {
+// No bridge resumes a slot, so this one may confirm all that it has received. But PostgreSQL would take that
+// for the word of a standby if its setting fits, which can change at any time. It never counts a receiver
+// whose last message has no flushed position.
+void ChangeStream::release_wal(Connection& writer) {
+  Problems problems;
+  check_standby_names(writer, problems);
+  demand_no(problems);
+  acknowledge(position_);
+  acknowledge();
+  released_at_ = Clock::now();
+}
+
+void ChangeStream::acknowledge(std::uint64_t flushed) {
   std::string status = "r";
-  for (int field = 0; field < 3; ++field)  // Written, flushed and applied.
-    for (unsigned shift = 64; shift > 0; shift -= 8) status += static_cast<char>(position_ >> (shift - 8));
+  for (const std::uint64_t field : {position_, flushed, flushed})  // Written, flushed and applied.
+    for (unsigned shift = 64; shift > 0; shift -= 8) status += static_cast<char>(field >> (shift - 8));
   status.append(9, '\0');  // No clock, and no wish for an answer.
   connection_.send(status);
   acknowledged_at_ = Clock::now();

@@ -43,7 +43,8 @@ class ChangeStream {
   bool read_next();
   void handle(const StreamMessage::Change& change);
   void match(TableId id, Relation& relation) const;
-  void acknowledge();
+  void release_wal(Connection& writer);
+  void acknowledge(std::uint64_t flushed = 0);
 
   Connection connection_;
   Alarm& alarm_;
@@ -54,6 +55,7 @@ class ChangeStream {
   TransactionId transaction_ = 0;
   std::uint64_t position_ = 0;
   Clock::time_point acknowledged_at_ = Clock::now();
+  Clock::time_point released_at_;
   std::uint64_t markers_ = 0;
   std::string awaited_marker_;  // Empty once it has come.
   bool has_changed_ = false;

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "bridges/postgres/failure.h"
-#include "sync/edits/edit_record.h"
+#include "store/edits/judge_access.h"
 
 namespace syncline::postgres {
 namespace {
@@ -88,6 +88,7 @@ void DocumentChanges::read_key(Reader& reader, std::string_view path) {
   Found& found = found_.back();
   std::string key = key_in(path);
   if (key.starts_with(edit_prefix)) return backlog_.note_change(found.keyspace);
+  if (key == rejection_codes_key) return;
   ++keys_read_;
   found.changed.push_back(std::move(key));
 }
@@ -107,7 +108,7 @@ std::optional<std::string> DocumentChanges::read_from(Reader& reader, const std:
       next = path;
     } else if (key.starts_with(edit_prefix)) {
       backlog_.note_change(found.keyspace);
-    } else {
+    } else if (key != rejection_codes_key) {
       found.scanned.push_back(std::move(key));
     }
     return !next;

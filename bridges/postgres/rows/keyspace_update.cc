@@ -24,6 +24,19 @@ void erase_record(Update& tx, const std::string& key) {
   for (const std::string& leaf : leaves) change.remove(change.open(leaf));
 }
 
+void keep_code(Update& tx, const std::string& field, const std::string& code) {
+  auto codes = tx.map(rejection_codes_key);
+  if (!codes.find(field)) codes.set(field, code);
+}
+
+// A bridge of 0.4 has kept no code for the rejections that it made.
+void keep_code_of_row(Update& tx, const std::string& json) {
+  const auto row = JsonTree::parse(json);
+  if (!row) return;
+  const auto text = [&](const char* name) { return row->root().member(name)->string(); };
+  keep_code(tx, text("actor") + '-' + text("counter"), text("code"));
+}
+
 // Makes the members that aren't `kept` read as in the row. Returns whether one of them has differed.
 bool write_members(const DocumentWriter& document, const JsonNode& shown, const JsonNode& row,
                    const std::set<std::string, std::less<>>& kept) {
@@ -87,8 +100,10 @@ bool KeyspaceUpdate::was_read(const std::string& key) const {
 void KeyspaceUpdate::read_records(Update& tx) {
   for (const StoredEdit& edit : JudgeAccess::edits(tx, std::numeric_limits<std::size_t>::max())) {
     const auto judged = judged_->find(edit.key);
-    if (judged != judged_->end() && judged->second == Dot{edit.actor, edit.counter} &&
+    if (judged != judged_->end() && judged->second.last == Dot{edit.actor, edit.counter} &&
         was_read(rejection_key(*keyspace_, edit))) {
+      if (!judged->second.code.empty())
+        keep_code(tx, rejection_code_field(judged->second.last), judged->second.code);
       if (erases_records_) erase_record(tx, edit.key);
       continue;
     }
@@ -106,6 +121,7 @@ void KeyspaceUpdate::read_records(Update& tx) {
 
 void KeyspaceUpdate::write_document(Update& tx, Target target) {
   const auto& [key, row] = *target;
+  if (key.starts_with(rejection_prefix) && row.keyspace == *keyspace_) keep_code_of_row(tx, row.json);
   const auto waiting = waiting_.find(key);
   const bool is_edited = waiting != waiting_.end();
   if (is_edited) outcome_.remainder.left_alone.push_back(key);

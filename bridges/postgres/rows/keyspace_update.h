@@ -18,8 +18,12 @@
 
 namespace syncline::postgres {
 
+struct JudgedRecord {
+  Dot last;
+  std::string code;  // Of its rejection. Empty if it was accepted.
+};
 // The records of one keyspace whose verdicts the round's snapshot sees, by their keys.
-using JudgedRecords = std::map<std::string, Dot, std::less<>>;
+using JudgedRecords = std::map<std::string, JudgedRecord, std::less<>>;
 
 class KeyspaceUpdate {
  public:

@@ -30,10 +30,10 @@ std::string key_of(const Table& table, const Rows& found, int column) {
 
 std::string member_sql(const Table& table, const Column& column) {
   // An app must learn of a rejection even if no document can hold its edit.
-  if (table.is_rejections && column.name == "edit")
+  if (table.kind == Table::Kind::rejections && column.name == "edit")
     return fmt::format("CASE WHEN octet_length(t.edit) <= {} THEN t.edit END AS edit",
                        RowSource::json_bytes_max / 8);
-  if (column.form == Column::Form::plain) return "t." + column.sql;
+  if (column.form == Column::Form::plain || column.form == Column::Form::hstore) return "t." + column.sql;
   return fmt::format("t.{0}::text{1} AS {0}", column.sql, column.is_array ? "[]" : "");
 }
 
@@ -51,7 +51,7 @@ class RowSource::KeyList {
   std::string condition(const Table& table, std::string_view row, Statement& statement) const {
     std::string arrays;
     for (std::size_t i = 0; i < columns_.size(); ++i)
-      append_item(arrays, statement.bind(columns_[i].text(), sql_name(table.key_types[i])) + "[]");
+      append_item(arrays, statement.bind(columns_[i].text(), table.key_casts[i]) + "[]");
     if (columns_.size() == 1) return fmt::format("{} = ANY ({})", key_columns(table, row), arrays);
     return fmt::format("({}) IN (SELECT * FROM unnest({}))", key_columns(table, row), arrays);
   }
@@ -109,9 +109,9 @@ void RowSource::read_marked(const MarkedKeys& keys) {
 
 // A parent may have moved to another keyspace, and the stream has nothing about its children then.
 void RowSource::add_children(const Table& child, const KeyList& parents, KeyList& children) {
-  if (parents.empty()) return;
+  if (parents.empty() || !child.is_mirrored()) return;
   const Reference& via = child.references[child.via.value_or(0)];
-  const Table& parent = catalog_.tables()[via.parent];
+  const Table& parent = *catalog_.parent_of(child);
   Statement query;
   query.sql =
       fmt::format("SELECT {} FROM {} t JOIN {} p ON {} WHERE {}", key_columns(child, "t", "::text"),
@@ -143,8 +143,7 @@ RowSource::Page RowSource::read_page(const Table& table, std::vector<std::string
   Statement query;
   std::string bound;
   std::string order;
-  for (std::size_t i = 0; i < after.size(); ++i)
-    append_item(bound, query.bind(after[i], sql_name(table.key_types[i])));
+  for (std::size_t i = 0; i < after.size(); ++i) append_item(bound, query.bind(after[i], table.key_casts[i]));
   for (std::size_t i = 0; i < table.key.size(); ++i) append_item(order, fmt::format("s.k{}", i));
   const std::string key = key_columns(table, "t");
   const std::string where = after.empty() ? "" : fmt::format("WHERE ({}) > ({}) ", key, bound);

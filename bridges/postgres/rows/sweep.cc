@@ -5,6 +5,7 @@
 namespace syncline::postgres {
 
 std::size_t Sweep::add(const Catalog& catalog, const Table& table) {
+  if (!table.is_mirrored()) return 0;
   if (tables_.empty()) progress_ = {};
   const std::size_t place = catalog.place_of(table);
   if (!tables_.empty() && tables_.front() == place) has_begun_ = false;

@@ -1,0 +1,313 @@
+#include "bridges/postgres/edits/edit_run.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "bridges/postgres/database/quoting.h"
+#include "bridges/postgres/database/references.h"
+#include "net/names/users.h"
+
+namespace syncline::postgres {
+namespace {
+
+constexpr std::size_t statements_per_trip = 1'024;  // Each answer takes memory until it is read.
+
+// Policies for PostgREST and Supabase find the user there.
+constexpr const char* set_claims_sql = R"(
+  SELECT set_config('request.jwt.claims',
+    CASE $1::text WHEN '' THEN '{}' ELSE json_build_object('sub', $1::text, 'role', $2::text)::text END, true))";
+
+// The team grants some columns to keep edits from the others. Without any, the grant is missing.
+constexpr const char* withheld_column_sql = R"(
+  SELECT FROM pg_attribute WHERE attrelid = $2::oid AND attname = ANY ($4::name[])
+    AND has_any_column_privilege($1::name, attrelid, $3::text) AND NOT has_column_privilege($1::name, attrelid, attnum, $3::text))";
+
+// `place` is the answer to Step::locate after all writes.
+std::optional<Refusal> misplacement(const Step& step, bool has_written, const Rows& place,
+                                    const std::string& keyspace) {
+  const bool exists = place.size() > 0;
+  const bool is_here = exists && place.text(0, 0) == keyspace;
+  if (step.verb == Step::Verb::remove ? !exists || has_written : is_here && has_written) return std::nullopt;
+  if (is_here && step.is_guarded) return Refusal{"changed", step.key + " was changed in between"};
+  if (is_here || (step.verb == Step::Verb::insert && !has_written))
+    return Refusal{"denied", step.key + " is kept from this edit by a trigger or by row security"};
+  if (has_written) return Refusal{"denied", step.key + " wouldn't belong to this keyspace"};
+  return Refusal{"gone", step.key + " was deleted, or has left this keyspace"};
+}
+
+// Returns the values of each of Step::references in the answer to Step::locate.
+auto referenced_in(const Rows& place, const Step& step) {
+  std::vector<std::optional<std::vector<std::string>>> all(step.references.size());
+  int column = 1;
+  for (std::size_t i = 0; i < all.size() && place.size() > 0; ++i) {
+    const std::size_t count = step.references[i]->columns.size();
+    std::vector<std::string> values;
+    for (std::size_t part = 0; part < count; ++part, ++column)
+      if (!place.is_null(0, column)) values.emplace_back(place.text(0, column));
+    if (values.size() == count) all[i] = std::move(values);
+  }
+  return all;
+}
+
+Refusal reaches_outside(const Step& step, const Reference& reference) {
+  return {"denied", fmt::format("{} references a row outside of this keyspace in \"{}\"", step.key,
+                                reference.columns.back())};
+}
+
+}  // namespace
+
+EditRun::EditRun(const JudgeContext& context, const std::string& keyspace, std::string author,
+                 std::vector<Step> steps)
+    : context_(context),
+      keyspace_(keyspace),
+      author_(std::move(author)),
+      user_(author_.starts_with(user_prefix) ? author_.substr(user_prefix.size()) : "") {
+  for (Step& step : steps) rows_.push_back({std::move(step)});
+}
+
+Objection EditRun::run() {
+  queue_opening();
+  for (Progress& row : rows_) queue_write(row);
+  queue_checks();
+  Objection objection = send(context_.writer);
+  if (failed_ && failed_->step != nullptr && rows_.size() > 1 && may_depend_on_order(failed_->error))
+    objection = write_in_any_order();
+  if (!objection) objection = check_references();
+  return failed_ && failed_->runs_team_code ? blame(*failed_) : objection;
+}
+
+Notes EditRun::notes() const {
+  Notes notes;
+  for (const Progress& row : rows_)
+    if (row.has_written && !row.step.note.empty()) notes.insert(row.step.note);
+  return notes;
+}
+
+// ---- the statements ----
+
+void EditRun::queue_opening() {
+  has_write_role_ = false;
+  queue_.push_back({{"SET CONSTRAINTS ALL DEFERRED"}});
+  for (Progress& row : rows_) {
+    queue_conditions(row.step);
+    row.referenced.resize(row.step.references.size());
+    if (row.step.verb != Step::Verb::update || row.step.references.empty()) continue;
+    const auto remember = [&row](const Rows& place) {
+      row.referenced = referenced_in(place, row.step);
+      return Objection();
+    };
+    queue_.push_back({row.step.locate, remember});
+  }
+  const auto is_dismissal = [](const Progress& row) {
+    return row.step.table->kind == Table::Kind::rejections;
+  };
+  if (!std::ranges::all_of(rows_, is_dismissal)) queue_identity();
+}
+
+void EditRun::queue_conditions(const Step& step) {
+  for (const Step::Condition& condition : step.conditions) {
+    const auto count_miss = [&step, &condition,
+                             misses = std::make_shared<std::size_t>()](const Rows& found) -> Objection {
+      if (found.size() > 0 || ++*misses < condition.any_of.size()) return std::nullopt;
+      return Refusal{"denied", step.key + " " + condition.denial};
+    };
+    for (const Statement& statement : condition.any_of) queue_.push_back({statement, count_miss});
+  }
+}
+
+// The function runs as the bridge's user, so that the team needn't let the app's role call it.
+void EditRun::queue_identity() {
+  const PostgresOptions& options = context_.options;
+  queue_.push_back({{"SELECT set_config('syncline.user', $1::text, true)", {author_}}});
+  if (!options.write_role.empty()) queue_.push_back({{set_claims_sql, {user_, options.write_role}}});
+  if (options.before_edit.empty()) return;
+  const std::string call =
+      fmt::format("SELECT {}(nullif($1::text, ''), $2::text)", quoted_path(options.before_edit));
+  queue_.push_back({.statement = {call, {user_, keyspace_}}, .runs_team_code = true});
+}
+
+void EditRun::queue_role(bool is_write_role) {
+  const std::string& role = context_.options.write_role;
+  if (role.empty() || std::exchange(has_write_role_, is_write_role) == is_write_role) return;
+  queue_.push_back({{"SELECT set_config('role', $1::text, true), set_config('row_security', $2::text, true)",
+                     {is_write_role ? role : "none", is_write_role ? "on" : "off"}}});
+}
+
+void EditRun::queue_write(Progress& row) {
+  queue_role(row.step.table->kind == Table::Kind::team);
+  const auto remember = [&row](const Rows& answer) {
+    row.has_written = answer.has_effect();
+    return Objection();
+  };
+  queue_.push_back({row.step.write, remember, true, &row.step});
+}
+
+// Defaults, triggers and computed columns also set references, so the rows tell which have changed.
+void EditRun::queue_checks() {
+  queue_role(true);  // Deferred triggers run now.
+  queue_.push_back({.statement = {"SET CONSTRAINTS ALL IMMEDIATE"}, .runs_team_code = true});
+  queue_role(false);  // Row security must not hide a row from the checks.
+  for (const Progress& row : rows_) {
+    const auto check = [this, &row](const Rows& place) -> Objection {
+      std::size_t i = 0;
+      for (Values& values : referenced_in(place, row.step)) {
+        if (values && values != row.referenced[i])
+          added_.push_back({&row.step, row.step.references[i], std::move(*values)});
+        ++i;
+      }
+      return misplacement(row.step, row.has_written, place, keyspace_);
+    };
+    queue_.push_back({row.step.locate, check});
+  }
+}
+
+Objection EditRun::send(Connection& connection) {
+  failed_.reset();
+  std::vector<Line> lines = std::exchange(queue_, {});
+  for (std::size_t answered = 0; answered < lines.size();) {
+    std::vector<Statement> statements;
+    for (std::size_t i = answered; i < std::min(lines.size(), answered + statements_per_trip); ++i)
+      statements.push_back(std::move(lines[i].statement));
+    const Answers answers = connection.attempt(statements);
+    for (const Rows& rows : answers.rows) {
+      const Line& line = lines[answered++];
+      if (Objection objection = line.handle ? line.handle(rows) : std::nullopt) return objection;
+    }
+    if (!answers.error) continue;
+    failed_ = {*answers.error, lines[answered].runs_team_code, lines[answered].step};
+    return later_for(*answers.error, connection);
+  }
+  return std::nullopt;
+}
+
+// Postpones each step that fails, for as long as another one succeeds. Each pass turns around, so rows that
+// each move into the place of the next need only two.
+Objection EditRun::write_in_any_order() {
+  queue_.push_back({{"ROLLBACK TO edit"}});
+  queue_opening();
+  std::vector<Progress*> open;
+  for (Progress& row : rows_) open.push_back(&row);
+  for (std::size_t failures = 0; !open.empty();) {
+    std::vector<Progress*> postponed;
+    std::optional<Failed> cause;  // That of the earliest step, because its children fail with it.
+    for (Progress* const row : open) {
+      queue_role(row->step.table->kind == Table::Kind::team);
+      queue_.push_back({{"SAVEPOINT step"}});
+      queue_write(*row);
+      if (Objection objection = send(context_.writer)) {
+        if (!failed_ || failed_->step == nullptr || !may_depend_on_order(failed_->error)) return objection;
+        if (!cause || failed_->step < cause->step) cause = failed_;
+        postponed.push_back(row);
+        if (postponed.size() == open.size() || ++failures > rows_.size() + retries_max) {
+          failed_ = cause;
+          return objection;
+        }
+        queue_.push_back({{"ROLLBACK TO step"}});
+      }
+      queue_.push_back({{"RELEASE step"}});
+    }
+    open.assign(postponed.rbegin(), postponed.rend());
+  }
+  queue_checks();
+  return send(context_.writer);
+}
+
+// ---- references ----
+
+Statement EditRun::select_parent(const NewReference& added, const std::string& what) const {
+  const Reference& reference = *added.reference;
+  Statement select;
+  std::string where;
+  for (std::size_t i = 0; i < added.values.size(); ++i) {
+    const std::string value =
+        select.bind(added.values[i], "text::" + added.step->table->column(reference.columns[i])->type);
+    append_item(where, fmt::format("p.{} = {}", quoted_name(reference.parent_columns[i]), value), " AND ");
+  }
+  select.sql = fmt::format("SELECT {} FROM {} p WHERE {}", what, reference.parent_sql, where);
+  return select;
+}
+
+// A foreign key alone would let a row reference that of another tenant. The bridge's user takes the locks,
+// because FOR SHARE would apply the policies for updates to the author.
+Objection EditRun::check_references() {
+  std::vector<const NewReference*> outside;
+  for (const NewReference& added : added_) {
+    const Reference& reference = *added.reference;
+    if (reference.rule == Reference::Rule::missing)
+      return Later{"the database isn't ready: " + name_of(*added.step->table, reference) + " has no rule"};
+    if (!reference.reads_parent()) return reaches_outside(*added.step, reference);
+    const Catalog& catalog = context_.catalog;
+    Statement lock = select_parent(
+        added, reference.parent ? catalog.keyspace_sql(catalog.tables()[*reference.parent], "p") : "''");
+    lock.sql += " FOR SHARE OF p";
+    const auto check = [this, &added, &reference, &outside](const Rows& homes) -> Objection {
+      const bool has_own = reference.rule == Reference::Rule::same_or_own && !user_.empty();
+      bool is_inside = homes.size() > 0;
+      for (int i = 0; i < homes.size(); ++i)
+        is_inside = is_inside && (homes.text(i, 0) == keyspace_ ||
+                                  (has_own && homes.text(i, 0) == "user/" + escaped_part(user_)));
+      if (is_inside) return std::nullopt;
+      if (reference.rule != Reference::Rule::visible) return reaches_outside(*added.step, reference);
+      outside.push_back(&added);
+      return std::nullopt;
+    };
+    queue_.push_back({std::move(lock), check});
+  }
+  if (Objection objection = send(context_.writer)) return objection;
+  return outside.empty() ? std::nullopt : check_visible(outside);
+}
+
+// Looks from outside of the edit. Otherwise a new row of members would make its own project visible.
+Objection EditRun::check_visible(const std::vector<const NewReference*>& references) {
+  queue_.push_back({{"BEGIN"}});
+  queue_identity();
+  queue_role(true);
+  for (const NewReference* const added : references) {
+    const auto check = [added](const Rows& found) -> Objection {
+      if (found.size() > 0) return std::nullopt;
+      return reaches_outside(*added->step, *added->reference);
+    };
+    queue_.push_back({select_parent(*added, "1"), check, true});
+  }
+  Objection objection = send(context_.onlooker);
+  context_.onlooker.ask({"ROLLBACK"});
+  return objection;
+}
+
+// ---- errors ----
+
+Objection EditRun::blame(const Failed& failed) {
+  const SqlError& error = failed.error;
+  const Fault fault = fault_of(error);
+  const Refusal refusal = refusal_for(error, failed.step != nullptr ? failed.step->key : "");
+  Later later = later_for(error, context_.writer);
+  if (fault == Fault::moment) return later;
+  if (error.state == "57014") {
+    later.in_the_end = {"timeout", "the database has taken too long for this edit, again and again"};
+    return later;
+  }
+  if (fault == Fault::edit || (failed.step != nullptr && is_fault_of_step(error, *failed.step)))
+    return refusal;
+  if (fault == Fault::unknown) later.in_the_end = refusal;
+  return later;
+}
+
+// A type may refuse a value with any code, and a grant may leave out a column on purpose.
+bool EditRun::is_fault_of_step(const SqlError& error, const Step& step) {
+  const std::optional<SqlError> alone = context_.onlooker.attempt({&step.decode, 1}).error;
+  if (alone && alone->state == error.state && !alone->has_position) return true;
+  if (error.state != "42501") return false;
+  ArrayValue columns;
+  for (const std::string& name : step.columns) columns.add(name);
+  const PostgresOptions& options = context_.options;
+  const Statement withheld{
+      withheld_column_sql,
+      {options.write_role.empty() ? options.user : options.write_role, std::to_string(step.table->id),
+       step.verb == Step::Verb::insert ? "INSERT" : "UPDATE", columns.text()}};
+  return context_.onlooker.ask(withheld).size() > 0;
+}
+
+}  // namespace syncline::postgres

@@ -1,0 +1,176 @@
+"""What existing apps need of PostgreSQL's bridge: references, row security, sequences and migrations."""
+
+import re
+import unittest
+
+from harness import ROOT, eventually
+from postgres_rig import ALL, BY_CUSTOMER, MINE, THEIRS, PostgresCase, table
+
+CARDS = """CREATE TABLE card (id int PRIMARY KEY, customer_id int); INSERT INTO card VALUES (1, 1), (2, 2);"""
+SUBJECT = "current_setting('request.jwt.claims')::jsonb ->> 'sub'"
+
+
+class References(PostgresCase):
+    def test_one_to_a_table_outside_of_the_bridge_waits_for_its_rule(self):
+        self.sql(CARDS + "ALTER TABLE invoice ADD card_id int REFERENCES card")
+        invoices = table("invoice", BY_CUSTOMER, allow=ALL)
+        hub = self.running_hub(invoices)
+        self.assertEqual(re.findall(r'the reference "(\w+)".* has no rule', self.check()), ["card_id"])
+        self.assertIsNone(hub.code({"invoice/-1": {"customer_id": 1}}))
+        version = hub.edit({"invoice/2": {"card_id": 1}})
+        eventually(lambda: "to public.card has no rule" in hub.doctor())
+        for more, codes in [
+            (table("card", BY_CUSTOMER, None, mirror=False), ["denied", None]),
+            ('references = { card_id = "any" }', [None, None]),
+            ('references = { card_id = "same" }', ["denied"]),
+        ]:
+            hub.stop()
+            self.prepare(invoices + more)
+            hub.start()
+            self.assertIsNone(hub.verdict(version))
+            self.assertEqual([hub.code({"invoice/1": {"card_id": id}}) for id in (2, 1)[: len(codes)]], codes)
+            self.assertEqual((hub.documents(prefix="card/"), hub.code({"card/3": {}})), ({}, "invalid"))
+        self.assertEqual(self.sql("SELECT FROM pg_publication_tables WHERE tablename = 'card'"), [])
+
+    def test_those_of_partitions_and_computed_columns_are_checked_if_they_change(self):
+        self.sql(f"""{CARDS} CREATE TABLE fee (id int PRIMARY KEY, customer_id int DEFAULT 1, card_id int,
+              item int, body jsonb, spare int GENERATED ALWAYS AS ((body ->> 'card')::int) STORED
+              REFERENCES card) PARTITION BY LIST (id);
+            CREATE TABLE fee1 PARTITION OF fee
+              (FOREIGN KEY (card_id) REFERENCES card, FOREIGN KEY (item) REFERENCES card) FOR VALUES IN (1);
+            CREATE TABLE fee2 PARTITION OF fee (FOREIGN KEY (item) REFERENCES invoice) DEFAULT;
+            INSERT INTO fee VALUES (3, 1, 2)""")
+        parents = table("card", BY_CUSTOMER) + table("invoice", BY_CUSTOMER)
+        hub = self.running_hub(parents + table("fee", BY_CUSTOMER, allow=ALL))
+        for rows, code in [
+            ({"fee/1": {"card_id": 2}}, "denied"),
+            ({"fee/2": {"card_id": 2}}, "denied"),
+            ({"fee/1": {"item": 2}}, "denied"),
+            ({"fee/2": {"item": 2}}, None),
+            ({"fee/3": {"body": {"card": 2}}}, "denied"),
+            ({"fee/3": {"body": {"card": 1}}}, None),
+        ]:
+            self.assertEqual(hub.code(rows), code, rows)
+
+    def test_a_user_references_the_own_account_and_what_was_visible_before_the_edit(self):
+        self.sql(f"""CREATE TABLE account (id text PRIMARY KEY); INSERT INTO account VALUES ('ada'), ('bob');
+            CREATE TABLE project (id int PRIMARY KEY, owner text);
+            INSERT INTO project VALUES (1, 'ada'), (2, 'bob');
+            CREATE TABLE pin (id int PRIMARY KEY, customer_id int DEFAULT 1, project int REFERENCES project,
+              author text REFERENCES account ON DELETE CASCADE); INSERT INTO pin VALUES (0);
+            CREATE POLICY seen ON project FOR SELECT
+              USING (owner = {SUBJECT} OR id IN (SELECT pin.project FROM pin))""")
+        tables = table("account", "user/{id}", allow=["delete"])
+        tables += table("pin", BY_CUSTOMER, allow=ALL, references={"project": "visible"})
+        self.prepare(tables, f'write-role = "app{self.user}"')
+        self.assertRegex(self.check(), r'(?s)is ready.*"project".* reaches all rows.*"author".* cascade')
+        self.sql("ALTER TABLE project ENABLE ROW LEVEL SECURITY")
+        self.prepare(tables, f'write-role = "app{self.user}"')
+        self.assertNotIn("reaches all rows", self.check())
+        hub = self.hub("--dev")
+        hub.reaches("running")
+        ada = self.user_device(hub, "ada")
+        for writer, row, code in [
+            (ada, {"author": "bob"}, "denied"),
+            (hub, {"author": "ada"}, "denied"),
+            (ada, {"project": 2}, "denied"),
+            (hub, {"project": 1}, "denied"),
+            (ada, {"project": 1, "author": "ada"}, None),
+        ]:
+            self.assertEqual(writer.code({"pin/1": row}), code, row)
+
+
+class RowSecurity(PostgresCase):
+    def test_policies_see_each_proven_user_and_no_edit_inherits_a_setting(self):
+        self.sql(f"""CREATE TABLE memo (id int PRIMARY KEY, customer_id int DEFAULT 1,
+              owner text DEFAULT {SUBJECT}, seen text DEFAULT current_setting('app.seen', true));
+            ALTER TABLE memo ENABLE ROW LEVEL SECURITY; INSERT INTO memo VALUES (0, 1, 'bob', '');
+            CREATE POLICY own ON memo USING (owner IS NOT DISTINCT FROM {SUBJECT})""")
+        memos = table("memo", BY_CUSTOMER, allow=ALL)
+        self.prepare(memos)
+        self.assertIn('edits bypass the row security of the table "memo"', self.check())
+        self.prepare(memos, f'write-role = "app{self.user}"\nbefore-edit = "public.enter"')
+        self.assertIn("can't call the function public.enter(text, text)", self.check())
+        self.sql("""CREATE FUNCTION enter(id text, keyspace text) RETURNS void LANGUAGE plpgsql AS $$ BEGIN
+            IF keyspace = 'customer/2' THEN RAISE 'closed'; END IF;
+            IF id IS NOT NULL THEN PERFORM set_config('app.seen', id || keyspace, false); END IF; END $$""")
+        hub = self.hub("--dev")
+        hub.reaches("running")
+        ada = self.user_device(hub, "ada")
+        with self.verdicts_held():
+            ada.edit({"memo/1": {}})
+            eventually(hub.waiting)
+            version = hub.edit({"memo/2": {}})
+        self.assertIsNone(hub.verdict(version))
+        written = self.sql("SELECT owner, seen FROM memo WHERE id > 0 ORDER BY id")
+        self.assertEqual(written, [("ada", "ada" + MINE), (None, "")])
+        self.assertEqual(ada.document("memo/0")["owner"], "bob")  # Policies filter no reads.
+        self.assertEqual((ada.code({"memo/0": None}), hub.code({"memo/1": None})), ("denied", "denied"))
+        self.assertEqual(hub.code({"memo/3": {"customer_id": 2}}, THEIRS), "P0001")
+
+    def test_the_function_of_the_manual_sets_the_tenant(self):
+        more = f'write-role = "app{self.user}"\nbefore-edit = "syncline.before_edit"'
+        self.sql("""ALTER TABLE invoice ENABLE ROW LEVEL SECURITY;
+            CREATE POLICY own ON invoice USING (customer_id = current_setting('app.tenant')::int)""")
+        self.prepare(more=more)
+        self.sql(re.search(r"(?s)```sql\n(.*?)```", (ROOT / "docs/bridges/postgres-apps.md").read_text())[1])
+        hub = self.hub()
+        self.assertEqual([hub.code({"invoice/-1": {"customer_id": id}}) for id in (2, 1)], ["42501", None])
+
+
+class Migrations(PostgresCase):
+    def test_edits_that_waited_survive_renamed_and_dropped_columns(self):
+        hub = self.running_hub()
+        device = self.device(hub)
+        hub.stop()
+        versions = [device.edit({"invoice/1": {"note": "kept", "total": "5"}, "line/1": {"quantity": 3}})]
+        versions.append(device.edit({"invoice/-1": {"customer_id": 1, "note": "new"}}))
+        self.sql("""ALTER TABLE invoice RENAME note TO remark; ALTER TABLE invoice DROP total;
+            ALTER TABLE line ADD amount int DEFAULT 10, DROP quantity""")
+        counted = {"counters": ["amount"], "renamed": {"quantity": "amount"}}
+        self.configure(
+            table("customer", "customer/{id}", ["id"])
+            + table("invoice", BY_CUSTOMER, allow=ALL, renamed={"total": ""})
+            + table("line", via="invoice_id", allow=ALL, **counted)
+        )
+        hub.start()
+        self.assertEqual([device.verdict(each) for each in versions], [None, None])
+        self.assertEqual(self.sql("SELECT remark FROM invoice WHERE id < 2 ORDER BY 1"), [("kept",), ("new",)])
+        self.assertEqual(device.document("line/1")["amount"], 12)
+        self.assertNotIn("note", device.document("invoice/1"))
+        self.assertEqual(device.code({"line/1": {"quantity": 4}}), "changed")
+        self.assertEqual(device.code({"invoice/1": {"note": "a", "remark": "b"}}), "denied")
+
+
+class Sequences(PostgresCase):
+    def test_a_keyspace_inserts_only_the_ids_that_it_has_leased_or_deleted(self):
+        self.sql("""CREATE TABLE site (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY CHECK (id > 0),
+            customer_id int DEFAULT 1); INSERT INTO site DEFAULT VALUES""")
+        tables = "".join(table(name, BY_CUSTOMER, allow=ALL, lease_ids=2) for name in ("site", "invoice"))
+        hub = self.running_hub(tables, f'write-role = "app{self.user}"')
+        for name, ids in [("site", ["2", "3"]), ("invoice", ["4", "5"])]:
+            self.assertIsNone(hub.code({f"syncline.ids/{name}": {"table": name}}))
+            self.assertEqual(hub.document(f"syncline.ids/{name}"), {"table": name, "ids": ids})
+        for rows, keyspace, code in [
+            ({"site/2": {"customer_id": 2}}, THEIRS, "denied"),
+            ({"site/4": {}}, MINE, "denied"),
+            ({"syncline.ids/site": {"ids": ["4"]}}, MINE, "denied"),
+            ({"syncline.ids/a": {"table": "site", "ids": ["4"]}}, MINE, "denied"),
+            ({"syncline.ids/a": {"table": "line"}}, MINE, "denied"),
+            ({f"syncline.ids/{name}": {"table": "site"} for name in "ab"}, MINE, "denied"),
+            ({"site/2": {}, "site/1": None, "syncline.ids/site": None}, MINE, None),
+            ({"site/3": {}}, MINE, "denied"),
+            ({"site/1": {"customer_id": 2}}, THEIRS, "denied"),
+            ({"site/1": {}}, MINE, None),
+        ]:
+            self.assertEqual(hub.code(rows, keyspace), code, rows)
+        with self.verdicts_held():
+            versions = [hub.edit({"site/4": each}) for each in ({}, None, {})]
+        self.assertEqual(hub.verdict(versions[2])["code"], "denied")  # That delete has found no row.
+        self.assertEqual(self.sql("INSERT INTO site DEFAULT VALUES RETURNING id"), [(4,)])
+        self.sql("INSERT INTO syncline.ids SELECT n, %s, 'site', '{}' FROM generate_series(2, 1000) n", MINE)
+        self.assertIn("1000 leases", hub.verdict(hub.edit({"syncline.ids/a": {"table": "site"}}))["reason"])
+
+
+if __name__ == "__main__":
+    unittest.main()
