@@ -194,6 +194,8 @@ class Edits(PostgresCase):
         other = Replica(self, "other", "--join", hub.address)
         with self.verdicts_held():
             hub.edit({"invoice/1": {"note": "mine"}})
+            hub.stop()
+            hub.start()
             self.pass_a_round(hub)
             key = hub.waiting()[0]["key"]
             eventually(lambda: other.document(key))

@@ -189,6 +189,7 @@ Objection EditRun::write_in_any_order() {
   queue_.push_back({{"ROLLBACK TO edit"}});
   queue_opening();
   std::vector<Progress*> open;
+  open.reserve(rows_.size());
   for (Progress& row : rows_) open.push_back(&row);
   for (std::size_t failures = 0; !open.empty();) {
     std::vector<Progress*> postponed;
@@ -282,7 +283,7 @@ Objection EditRun::check_visible(const std::vector<const NewReference*>& referen
 Objection EditRun::blame(const Failed& failed) {
   const SqlError& error = failed.error;
   const Fault fault = fault_of(error);
-  const Refusal refusal = refusal_for(error, failed.step != nullptr ? failed.step->key : "");
+  Refusal refusal = refusal_for(error, failed.step != nullptr ? failed.step->key : "");
   Later later = later_for(error, context_.writer);
   if (fault == Fault::moment) return later;
   if (error.state == "57014") {

@@ -78,10 +78,12 @@ void recall_column_names(Connection& connection, const std::string& database, Ca
   ArrayValue tables;
   for (const Table& table : catalog.tables())
     if (table.kind == Table::Kind::team) tables.add(std::to_string(table.id));
-  const std::array<Statement, 3> statements{{{"SELECT set_config('synchronous_commit', 'local', true)"},
-                                             {note_names_sql, {keyspace, tables.text()}},
-                                             {former_names_sql, {keyspace}}}};
-  const Rows names = std::move(connection.run(statements).back());
+  const std::array<Statement, 2> noting{{{"SELECT set_config('synchronous_commit', 'local', true)"},
+                                         {note_names_sql, {keyspace, tables.text()}}}};
+  // Rows must flow even while the table is locked. The next session or migration notes the names then.
+  if (const auto error = connection.attempt(noting).error; error && error->state != "55P03")
+    connection.fail(*error);
+  const Rows names = connection.ask({former_names_sql, {keyspace}});
   for (int i = 0; i < names.size(); ++i)
     catalog.add_former_name(static_cast<TableId>(names.number(i, 0)), names.number(i, 1),
                             std::string(names.text(i, 2)));
