@@ -77,7 +77,7 @@ class References(PostgresCase):
             (hub, {"project": 1}, "denied"),
             (ada, {"project": 1, "author": "ada"}, None),
         ]:
-            self.assertEqual(writer.code({"pin/1": row}), code, row)
+            self.assertEqual(writer.code({"pin/1" if writer is ada else "pin/2": row}), code, row)
 
 
 class RowSecurity(PostgresCase):
