@@ -193,6 +193,8 @@ syncline_library(sync
     pass/pass_actors.cc
     pass/pass_actors.h
     pass/pass_basis.h
+    pass/pass_check.cc
+    pass/pass_check.h
     pass/pass_meter.h
     pass/pass_pause.h
     pass/pass_slot.cc
@@ -246,8 +248,6 @@ syncline_library(sync
     rules/name_pattern.cc
     rules/own_change.cc
     rules/own_change.h
-    rules/pass_check.cc
-    rules/pass_check.h
     rules/rules_file.cc
     rules/schema.cc
     rules/schema.h

@@ -29,8 +29,6 @@ struct PersistedReads {
   std::optional<sequence::Index> index;
 };
 
-inline bool is_keyspace_name(std::string_view name) { return !name.empty() && name.size() <= 1024; }
-
 struct Engine::Impl : EngineParts {
   Impl(const EngineOptions& chosen, LeafSource* source);
   Result<void> restore(Head head);

@@ -17,6 +17,8 @@
 
 namespace syncline {
 
+inline bool is_keyspace_name(std::string_view name) { return !name.empty() && name.size() <= 1024; }
+
 class KeyspaceTable {
  public:
   // Adds a keyspace at the end. There must be none of that name.

@@ -10,7 +10,7 @@
 
 #include "sync/pass/dot_bits.h"
 #include "sync/pass/pass_basis.h"
-#include "sync/rules/pass_check.h"
+#include "sync/pass/pass_check.h"
 #include "sync/state/dot_ranges.h"
 
 namespace syncline {

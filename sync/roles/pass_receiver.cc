@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "sync/pass/pass_check.h"
 #include "sync/roles/own_pass.h"
-#include "sync/rules/pass_check.h"
 #include "wire/column.h"
 
 namespace syncline {

@@ -35,7 +35,7 @@ void PassSender::begin(const Want& want, const WantedVersions& versions, Time no
   // log.
   constexpr std::uint64_t named_dots_max = 65'536;
   const bool is_large_first =
-      asked_.size() == 0 && state.persisted_version().since({}).size() > named_dots_max;
+      asked_.size() == 0 && to_version(state, state.persisted_version()).size() > named_dots_max;
   const bool full = want.full || want.by_digests || is_large_first || !names_all_since(state, asked_);
   pass_ = std::make_unique<OutboundPass>(state, asked_, full, want.lost);
 }

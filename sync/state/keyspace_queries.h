@@ -1,6 +1,7 @@
 // Questions about the log and the actors of a keyspace. Internal to sync/.
 #pragma once
 
+#include "crdt/version.h"
 #include "sync/access_rules.h"
 #include "sync/state/keyspace_state.h"
 

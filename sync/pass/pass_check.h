@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sync/pass/staged_pass.h"
 #include "sync/rules/write_check.h"
 #include "sync/state/keyspace_state.h"
 

@@ -1,4 +1,4 @@
-#include "sync/rules/pass_check.h"
+#include "sync/pass/pass_check.h"
 
 #include <map>
 #include <utility>
