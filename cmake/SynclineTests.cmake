@@ -101,7 +101,7 @@ endfunction()
 #   SOURCES <sources...>  LINKS <targets...>
 #   LABELS <labels...>    see above; `scaled` is added if a source reads the scale
 #   MAY_SKIP              counts as skipped if all its cases were; cmake/run-tests names each skipped case
-#   TIMEOUT <seconds>     300 unless told, more in an emulator or sanitizer; a timeout is a failure. The longest begin first
+#   TIMEOUT <seconds>     300 unless told, more in a slow build; a timeout is a failure. The longest begin first
 #   SHARDS <n>            so many tests <name>, <name>.2, <name>.3..., which share its cases and may run at once
 #   OPTIMISED             for a test that computes much; DEEP includes this
 #   DEEP, SOAK)           also runs under `make deep`, `make soak`
@@ -123,6 +123,8 @@ function(syncline_test name)
     math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 5")
   elseif(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
     math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 2")
+  elseif(CMAKE_BUILD_TYPE STREQUAL "Debug")
+    math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 3")
   endif()
   # Optimising what a test runs once costs more than it saves, and most under sanitizers.
   set(options)

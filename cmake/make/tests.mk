@@ -82,6 +82,10 @@ test-newest: deps-test
 	@JOBS=$(JOBS) cmake/test-newest $(NEWEST_TOOLS)
 test-earlier: deps-clang syncline
 	@JOBS=$(JOBS) tests/releases/earlier_daemons
+test-java-servers: syncline
+	@for server in kafka kafka3 keycloak; do cmake/install-java-server $$server; done
+	@$(BUILD) --preset release -j $(JOBS) --target kafka_broker_test
+	@cmake/run-tests --test-dir build/release -C java -L '^java$$'
 upgrade-from-0.1:
 	@$(MAKE) --no-print-directory upgrade COMMIT=3e036c1
 
@@ -101,6 +105,7 @@ fuzz: deps-clang build/fuzz/build.ninja build/fuzz-fast/build.ninja
 	@tests/fuzz/run --jobs $(JOBS) --minutes $(MINUTES) $(ARGS)
 
 mutants: deps-test deps-clang
+	@cmake/install-java-server kafka
 	@nice -n 10 tests/mutants/run --jobs $(JOBS) $(ARGS)
 
 cluster: deps build/release/build.ninja
@@ -116,6 +121,6 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
 	@$(BUILD) --preset release-clang -j $(JOBS) --target sim_run
 	@tests/sim/same_trace build/release/tests/sim/sim_run build/release-clang/tests/sim/sim_run
 
-.PHONY: test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
+.PHONY: test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
   asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.1 deep \
   soak fuzz mutants cluster upgrade same-trace
