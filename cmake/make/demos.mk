@@ -3,7 +3,7 @@ postgres-demo: syncline
 	@cmake/install-servers build/servers postgres
 	@python3 -B demos/postgres/run.py build/release/service/syncline
 
-peer pad: deps build/release/build.ninja
+peer pad notes: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS) --target $@ syncline-keys
 
-.PHONY: postgres-demo peer pad
+.PHONY: postgres-demo peer pad notes

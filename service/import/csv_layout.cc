@@ -88,6 +88,12 @@ char likely_separator(ImportText& text, const CsvOptions& options, std::size_t f
     if (fit.score == 0 ||
         (options.header_line && options.columns.empty() && sample.front().cells.size() == 1))
       continue;
+    // One column of lists such as "Action|Drama" is likelier than a title above a table of pipes.
+    if (separator != ',' && sample.front().cells.size() == 1 &&
+        (options.has_guards || (is_called_csv && separator == '|'))) {
+      notes.add("the first row has one cell, so only commas separate; if it is a title, pass --separator");
+      continue;
+    }
     const bool is_standard =
         is_called_csv && separator == ',' && fit.is_regular && !cuts_phrases_or_numbers(sample.back());
     choices.push_back(

@@ -158,6 +158,7 @@ class Guesses(Files):
             ("1/2/24\n11/12/24", "like the cells", {"1/2/24": "11/12/24"}),
             ("tea,TRUE\njam,false", "like the cells", {"tea": "jam", "TRUE": False}),
             ("tea,open\njam,open", "like the cells", {"tea": "jam", "open": "open"}),
+            ("a\nu|v\nw|x\ny|z", "one cell.*--separator", {"a": "u|v"}),
             ("a,b|c|d\nw,x|y|z", "both.*--separator", {"a": "w", "b|c|d": "x|y|z"}),
             ("a,b\tc\nx,y\tz", "both.*--separator", {"a": "x", "b\tc": "y\tz"}),
             ("a;b, c;d\nx;1,5;z", "both.*--separator", {"a": "x", "b, c": 1.5, "d": "z"}),
