@@ -11,8 +11,9 @@ BUILD = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build
 # Tests find the servers that cmake/install-servers has unpacked.
 export PATH := $(PATH):$(CURDIR)/build/servers/usr/bin
 
-# Optimising takes most of the time of a build. So the two doors use the release build only if it exists.
-PRESET ?= $(if $(wildcard build/release/net/libsyncline_net.a),release,first-run)
+# Optimising takes most of the time of a build. So the two doors use the release build only if it exists,
+# or for a demo with more peers, which needs its speed.
+PRESET ?= $(if $(wildcard build/release/net/libsyncline_net.a)$(filter --peers% --hubs% --devices%,$(ARGS)),release,first-run)
 
 help:
 	@echo "make demo       eight peers sync through a partition and a crash (ARGS=--help)"
@@ -52,9 +53,13 @@ build/%/build.ninja: CMakePresets.json | deps
 	@touch $@
 # Without optimisation, clang needs half the time of g++.
 build/first-run/build.ninja: CMakePresets.json | deps
-	@cmake/install-packages package=clang-14 || echo "syncline: going on with g++, which takes longer"
-	@cmake --preset first-run $$(echo '#include <chrono>' | clang++-14 -std=c++20 -fsyntax-only -xc++ - 2>/dev/null || \
-	  echo -DCMAKE_C_COMPILER=gcc -DCMAKE_CXX_COMPILER=g++)
+	@cmake/install-packages package=clang-14 || true
+	@if printf '#include <chrono>\nint main() {}' | clang++-14 -std=c++20 -xc++ - -o /dev/null 2>/dev/null; then \
+	  cmake --preset first-run; \
+	else \
+	  echo "syncline: clang 14 doesn't work here, so g++ compiles, which takes twice as long"; \
+	  cmake --preset first-run -DCMAKE_C_COMPILER=gcc -DCMAKE_CXX_COMPILER=g++; \
+	fi
 	@touch $@
 build/%-clang/build.ninja: CMakePresets.json | deps-clang
 	@cmake --preset $*-clang

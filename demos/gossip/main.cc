@@ -162,9 +162,6 @@ int replay(const Options& options, const Plan& plan, std::uint64_t seed, const s
   if (!report) return complain(report.error().detail, status_failed);
   report->rerun = rerun_line(program, options, seed);
   fmt::print("{}", to_text(*report));
-#ifndef __OPTIMIZE__
-  fmt::print("This build isn't optimised. For real speed, run: make syncline && make demo\n");
-#endif
   const auto written = write_report(options, *report);
   if (!written) return complain(written.error().detail, status_failed);
   return report->proven() ? status_proven : status_failed;
@@ -206,7 +203,11 @@ int run(const std::string& program, const std::vector<std::string>& arguments) {
     const auto claimed = claim_data(*options, identity_of(*options, *plan, *seed));
     if (!claimed) return complain(claimed.error().detail, status_usage);
   }
-  return replay(*options, *plan, *seed, program);
+  const int status = replay(*options, *plan, *seed, program);
+#ifndef __OPTIMIZE__
+  fmt::print("This build isn't optimised. For real speed, run: make syncline && make demo\n");
+#endif
+  return status;
 }
 
 }  // namespace
