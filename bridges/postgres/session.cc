@@ -126,6 +126,7 @@ void BridgeSession::judge_keyspace(Judge& judge, const std::string& name, Clock:
   std::vector<StoredEdit> edits;
   or_give_up(keyspace->read([&](Reader& reader) { edits = JudgeAccess::edits(reader, edits_per_keyspace); }));
   if (edits.empty()) return;
+  const Version arrived = keyspace->version();
   or_give_up(keyspace->flush());  // Otherwise a crash could give a judged counter to another edit.
 
   const auto mark = [&](const std::string& key) {
@@ -133,7 +134,7 @@ void BridgeSession::judge_keyspace(Judge& judge, const std::string& name, Clock:
     marks_.add(key);
   };
   for (const StoredEdit& edit : edits) {
-    const std::variant<Judge::Verdict, Later> outcome = judge.judge(name, edit);
+    const std::variant<Judge::Verdict, Later> outcome = judge.judge(name, edit, arrived);
     if (const Later* const later = std::get_if<Later>(&outcome)) {
       if (backlog_.delay(name, later->reason))
         replica_.log(LogLevel::warning, "edits wait for PostgreSQL",

@@ -142,8 +142,39 @@ class Migrations(PostgresCase):
         self.assertEqual(device.code({"line/1": {"quantity": 4}}), "changed")
         self.assertEqual(device.code({"invoice/1": {"note": "a", "remark": "b"}}), "denied")
 
+    def test_no_edit_overwrites_another_column_that_has_got_its_name(self):
+        self.sql("ALTER TABLE invoice ADD body text DEFAULT 'kept'")
+        hub = self.running_hub(table("invoice", BY_CUSTOMER, allow=ALL))
+        device = self.device(hub)
+        hub.stop()
+        versions = [device.edit({f"invoice/{id}": {"customer_id": 1, "note": "a"}}) for id in (1, -1)]
+        device.stop()
+        self.sql("ALTER TABLE invoice RENAME note TO remark; ALTER TABLE invoice RENAME body TO note")
+        hub.start()
+        eventually(lambda: "remark" in hub.document("invoice/2"))
+        hub.stop()
+        device.start()
+        versions.append(device.edit({"invoice/2": {"note": "later, but still offline"}}))
+        hub.start()
+        for version in versions:
+            self.assertIn('may mean another column by "note"', device.verdict(version)["reason"])
+        self.assertEqual(self.sql("SELECT DISTINCT note FROM invoice"), [("kept",)])
+        self.assertIsNone(device.code({"invoice/1": {"note": "seen"}}))
+        hub.stop()
+        version = device.edit({"invoice/1": {"note": "last"}})
+        self.sql("UPDATE invoice SET note = 'first'")
+        self.configure(table("invoice", BY_CUSTOMER, allow=ALL, renamed={"note": "note"}))
+        hub.start()
+        self.assertIsNone(device.verdict(version))
+
 
 class Sequences(PostgresCase):
+    def test_check_warns_of_a_unique_number_that_devices_can_take_from_its_sequence(self):
+        self.sql("""ALTER TABLE invoice ADD number serial UNIQUE, ADD place serial,
+            ADD fixed int GENERATED ALWAYS AS IDENTITY UNIQUE; ALTER TABLE product ADD code serial UNIQUE""")
+        self.prepare()
+        self.assertEqual(re.findall(r'future value of the sequence of "(\w+)"', self.check()), ["number"])
+
     def test_a_keyspace_inserts_only_the_ids_that_it_has_leased_or_deleted(self):
         self.sql("""CREATE TABLE site (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY CHECK (id > 0),
             customer_id int DEFAULT 1); INSERT INTO site DEFAULT VALUES""")

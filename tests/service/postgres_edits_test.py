@@ -89,6 +89,79 @@ class Edits(PostgresCase):
         self.assertIsNone(self.race(hub, {"line/2": {"quantity": 10}}, "UPDATE line SET quantity = 20"))
         self.assertEqual(hub.document("line/2")["quantity"], 21)
 
+    def test_edits_that_build_on_a_rejected_insert_leave_the_real_row_alone(self):
+        hub = self.running_hub()
+        row = {"customer_id": 1, "note": "same"}
+        with self.verdicts_held():
+            versions = [hub.edit({"invoice/-1": each}) for each in (row, {"note": "mine"}, None)]
+            retried = [row | {"total": -1}, None, {"customer_id": 1}, {"total": 1}]
+            versions += [hub.edit({"invoice/-2": each}) for each in retried]
+            self.sql("INSERT INTO invoice VALUES (-1, 1, 'same')")
+            self.pass_a_round(hub)
+        codes = [(hub.verdict(each) or {}).get("code") for each in versions]
+        self.assertEqual(codes, ["23505", "changed", "changed", "23514", None, None, None])
+        self.assertEqual(hub.document("invoice/-1")["note"], "same")
+        self.judge(hub, {"invoice/-1": {"note": "seen"}})
+        self.judge(hub, {"invoice/-1": None})
+
+    def test_they_also_do_if_the_writer_has_missed_the_verdict(self):
+        hub = self.running_hub()
+        device = self.device(hub)
+        with self.verdicts_held():
+            device.edit({"invoice/-1": {"customer_id": 1, "note": "mine"}})
+            eventually(hub.waiting)
+            device.stop()
+            self.sql("INSERT INTO invoice VALUES (-1, 1, 'real', 5)")
+        eventually(hub.rejections)
+        hub.stop()
+        device.start()
+        late = [{"note": "a"}, {"note": "b"}, {"total": 1}, None]
+        versions = [device.edit({"invoice/-1": each}) for each in late]
+        hub.start()
+        self.assertEqual([(device.verdict(each) or {}).get("code") for each in versions], ["changed"] * 4)
+        self.judge(device, {"invoice/-1": {"note": "seen"}})
+
+    def test_a_guard_takes_no_default_or_trigger_of_the_own_edit_for_a_change(self):
+        self.sql("""ALTER TABLE invoice ALTER total SET DEFAULT 0;
+            CREATE FUNCTION loud() RETURNS trigger LANGUAGE plpgsql AS
+              'BEGIN NEW.note = upper(NEW.note); RETURN NEW; END';
+            CREATE TRIGGER loud BEFORE UPDATE ON invoice FOR EACH ROW EXECUTE FUNCTION loud()""")
+        hub = self.running_hub(table("invoice", BY_CUSTOMER, allow=ALL, guarded=["total", "note"]))
+        holder = self.session()
+        holder("BEGIN; SELECT FROM invoice WHERE id = 1 FOR UPDATE")
+        with self.verdicts_held():
+            edits = [{"customer_id": 1}, {"total": 5}, {"note": "a"}, {"note": "b"}, None, {"customer_id": 1}]
+            versions = [hub.edit({"invoice/-1": each}) for each in edits]
+            late = hub.edit({"invoice/-1": {"total": 5}, "invoice/1": {"total": 5}})
+        self.assertEqual([hub.verdict(each) for each in versions], [None] * 6)
+        holder("UPDATE invoice SET total = 7 WHERE id = -1; COMMIT")
+        self.assertEqual(hub.verdict(late)["code"], "changed")
+
+    def test_a_rejection_names_the_obstacle_and_not_the_cascade_of_another_order(self):
+        self.sql("""UPDATE invoice SET note = 'x' WHERE id = 1;
+            ALTER TABLE line DROP CONSTRAINT line_invoice_id_fkey,
+              ADD FOREIGN KEY (invoice_id) REFERENCES invoice ON DELETE CASCADE""")
+        rows = {"invoice/-1": {"customer_id": 1, "note": "x"}, "line/1": {"invoice_id": -1}}
+        self.judge(self.running_hub(), rows | {"invoice/1": None}, "23505", "invoice_note_key")
+
+    def test_a_trigger_may_skip_a_write_that_row_security_and_guards_let_pass(self):
+        self.sql("""CREATE FUNCTION soft() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS
+              'BEGIN UPDATE line SET quantity = 0 WHERE id = OLD.id; RETURN NULL; END';
+            CREATE TRIGGER soft BEFORE DELETE ON line FOR EACH ROW EXECUTE FUNCTION soft();
+            CREATE TRIGGER same BEFORE UPDATE ON customer FOR EACH ROW
+              EXECUTE FUNCTION suppress_redundant_updates_trigger();
+            ALTER TABLE line ENABLE ROW LEVEL SECURITY; CREATE POLICY live ON line USING (quantity > 0);
+            CREATE POLICY cheap ON line AS RESTRICTIVE FOR DELETE
+              USING (EXISTS (SELECT FROM invoice i WHERE i.id = invoice_id AND total < 15))""")
+        hub = self.running_hub(more=f'write-role = "app{self.user}"')
+        for column, code in [("city", None), ("email", "changed")]:
+            same = f"UPDATE customer SET {column} = 'x'"
+            self.assertEqual(self.race(hub, {"customer/1": {column: "x"}}, same), code)
+        self.judge(hub, {"line/1": None, "line/2": None}, "denied", "line/2")
+        self.judge(hub, {"line/1": None})
+        self.assertEqual(self.sql("SELECT quantity FROM line ORDER BY id"), [(0,), (2,), (3,)])
+        self.judge(hub, {"line/1": {"quantity": 4}}, "denied")
+
     def test_each_wrong_edit_is_rejected_whole_with_a_reason_and_no_other_value(self):
         self.sql("""ALTER TABLE invoice ADD size int GENERATED ALWAYS AS (length(note)) STORED;
             CREATE FUNCTION guard() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN

@@ -120,6 +120,7 @@ class Binding(PostgresCase):
         self.prepare()
         new = self.hub("--join", old.address, folder="new")
         self.confirmation(old, "bound to a table that this bridge lacks")
+        self.assertIn("rejects the edits of a table that was removed or renamed", old.doctor())
         self.assertMirrors(old)
         self.assertIsNone(old.code({"line/1": {"quantity": 7}}))
         self.assertMirrors(new)

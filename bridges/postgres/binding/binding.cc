@@ -147,7 +147,8 @@ std::string Binding::confirmation() const {
 
 void Binding::stop(const std::string& reason) const {
   give_up(Errc::wrong_cluster, fmt::format("{}: correct the bridge's options, or add confirm = \"{}\" to "
-                                           "them, which replaces the documents by the rows",
+                                           "them, which replaces the documents by the rows, and rejects the "
+                                           "edits of a table that was removed or renamed",
                                            reason, confirmation()));
 }
 

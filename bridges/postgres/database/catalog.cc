@@ -331,11 +331,9 @@ std::optional<RowKey> Catalog::parse_key(std::string_view key) const {
   return RowKey{&*table, std::move(*values)};
 }
 
-void Catalog::add_former_name(TableId table, std::int64_t column_number, const std::string& name) {
-  const auto its = std::ranges::find(tables_, table, &Table::id);
-  if (its == tables_.end() || its->column(name) != nullptr) return;
-  const auto column = std::ranges::find(its->columns, column_number, &Column::number);
-  if (column != its->columns.end()) its->renamed.emplace(name, column->name);
+void Catalog::learn_names(TableId table, const std::vector<NotedName>& names) {
+  if (const auto its = std::ranges::find(tables_, table, &Table::id); its != tables_.end())
+    its->learn_names(names);
 }
 
 std::string Catalog::keyspace_sql(const Table& table, const std::string& row) const {

@@ -48,8 +48,8 @@ class Catalog {
   // Returns the tables, each after the one that its `via` follows.
   std::vector<const Table*> parents_first() const;
   std::optional<RowKey> parse_key(std::string_view key) const;
-  // Lets edits mean a column by a name that it had. The options come first.
-  void add_former_name(TableId table, std::int64_t column_number, const std::string& name);
+  // Calls Table::learn_names(), if the bridge has that table.
+  void learn_names(TableId table, const std::vector<NotedName>& names);
 
   // Returns the expression for the keyspace of the row with this name. It is NULL if the row has none.
   std::string keyspace_sql(const Table& table, const std::string& row) const;

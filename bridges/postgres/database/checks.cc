@@ -32,6 +32,11 @@ constexpr const char* row_security_sql = R"(
   SELECT relrowsecurity, rolsuper OR rolbypassrls OR (pg_has_role(r.oid, relowner, 'USAGE') AND NOT relforcerowsecurity)
   FROM pg_class c, pg_roles r WHERE c.oid = $1::oid AND rolname = $2::name)";
 
+// Returns a row if the column is in a unique index, and the role has one of these rights on it.
+constexpr const char* writes_unique_sql = R"(
+  SELECT FROM pg_index WHERE indrelid = $1::oid AND indisunique AND $2::int2 = ANY (indkey)
+    AND has_column_privilege($3::name, indrelid, $2::int2, $4::text))";
+
 constexpr const char* publication_sql = R"(
   SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot
   FROM pg_publication WHERE pubname = $1::name)";
@@ -262,6 +267,31 @@ bool cascades_across_keyspaces(const Catalog& catalog, const Table& table, const
   return here->texts() != there->texts() || (is_written && is_open && !table.is_shared);
 }
 
+// The judge guards only the sequences of keys. Apps may have to write other numbers, such as positions.
+void warn_of_sequences(Connection& connection, const std::string& writer, const Table& table,
+                       Problems& warnings) {
+  std::string rights;
+  if (table.options->allows_insert) append_item(rights, "INSERT");
+  if (table.options->allows_update) append_item(rights, "UPDATE");
+  if (rights.empty()) return;
+  for (const Column& column : table.columns) {
+    if (column.next_id_sql.empty() || !column.is_shown || column.is_generated ||
+        std::ranges::count(table.key, column.name) > 0)
+      continue;
+    if (connection
+            .ask({writes_unique_sql,
+                  {std::to_string(table.id), std::to_string(column.number), writer, rights}})
+            .size() == 0)
+      continue;
+    warnings.push_back(
+        {fmt::format(R"(an edit can take a future value of the sequence of "{}" in the table "{}", )"
+                     "so that an insert of your backend fails",
+                     column.name, table.options->name),
+         "Take it out of columns, make it GENERATED ALWAYS AS IDENTITY, or let the role for edits write only "
+         "the other columns."});
+  }
+}
+
 }  // namespace
 
 void check_standby_names(Connection& connection, Problems& problems) {
@@ -276,10 +306,9 @@ Problems find_warnings(Connection& connection, const PostgresOptions& options) {
   connection.ask({"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"});
   const std::optional<Catalog> catalog = read_checked_catalog(connection, options, problems);
   if (!catalog) return {};
+  const std::string& writer = options.write_role.empty() ? options.user : options.write_role;
   const auto security_of = [&](TableId table) {
-    return connection.ask(
-        {row_security_sql,
-         {std::to_string(table), options.write_role.empty() ? options.user : options.write_role}});
+    return connection.ask({row_security_sql, {std::to_string(table), writer}});
   };
   Problems warnings;
   for (const Table& table : catalog->tables()) {
@@ -289,6 +318,7 @@ Problems find_warnings(Connection& connection, const PostgresOptions& options) {
         (its.allows_insert || its.allows_update || its.allows_delete))
       warnings.push_back({fmt::format("edits bypass the row security of the table \"{}\"", its.name),
                           "Set write-role to a role that the policies apply to."});
+    warn_of_sequences(connection, writer, table, warnings);
     for (const Reference& reference : table.references) {
       if (cascades_across_keyspaces(*catalog, table, reference))
         warnings.push_back(

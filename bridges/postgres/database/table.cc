@@ -40,6 +40,29 @@ const Column* Table::edited_column(std::string_view member) const {
   return found != nullptr && found->is_shown ? found : nullptr;
 }
 
+void Table::learn_names(const std::vector<NotedName>& names) {
+  for (const NotedName& noted : names) {
+    const auto bearer = std::ranges::find(columns, noted.column_number, &Column::number);
+    const bool is_dropped = bearer == columns.end();
+    if (!is_dropped && column(noted.name) == nullptr) renamed.emplace(noted.name, bearer->name);
+    const Column* const meant = edited_column(noted.name);
+    if (meant == nullptr || meant->number == noted.column_number) continue;
+    if (const auto chosen = options->renamed.find(noted.name);
+        chosen != options->renamed.end() && chosen->second == meant->name)
+      continue;
+    if (is_dropped) {
+      // A column that never had another name is a plain replacement.
+      if (std::ranges::count(names, meant->number, &NotedName::column_number) > 1)
+        reused.try_emplace(noted.name);
+      continue;
+    }
+    const auto present = std::ranges::find_if(names, [&](const NotedName& each) {
+      return each.column_number == meant->number && each.name == noted.name;
+    });
+    reused[noted.name] = present != names.end() ? present->since : std::chrono::milliseconds();
+  }
+}
+
 bool Table::is_serial(std::size_t part) const {
   return (is_integer(key_types[part]) || key_types[part] == KeyType::numeric) &&
          !column(key[part])->next_id_sql.empty();

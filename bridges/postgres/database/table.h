@@ -3,6 +3,7 @@
 // Internal to bridges/postgres/.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -64,6 +65,13 @@ struct Reference {
   std::string join_sql(std::string_view child, std::string_view parent_row) const;
 };
 
+// A name that a column has or had.
+struct NotedName {
+  std::int64_t column_number = 0;
+  std::string name;
+  std::chrono::milliseconds since{};  // When a bridge first saw it, since 1970.
+};
+
 struct Table {
   enum class Kind { team, rejections, leases };  // The last two are the bridge's own.
 
@@ -78,6 +86,8 @@ struct Table {
   std::vector<std::string> key_casts;  // The types with which a query compares the key's parts.
   std::map<std::size_t, std::set<std::string>> key_labels;  // Of the parts that are enums, by their places.
   std::map<std::string, std::string, std::less<>> renamed;  // The present names of columns by former ones.
+  // The names that have meant another column, each with the time up to which an edit surely means that.
+  std::map<std::string, std::chrono::milliseconds, std::less<>> reused;
   std::vector<Reference> references;
   std::optional<KeyspacePattern> pattern;  // Of options->keyspace.
   std::optional<std::size_t> via;          // The place in `references` that leads to the keyspace.
@@ -89,6 +99,8 @@ struct Table {
   const Column* column(std::string_view name) const;
   // Returns the column that a member of an edit means, by its present name or a former one.
   const Column* edited_column(std::string_view member) const;
+  // Adds to `renamed` and `reused`, unless the options explain a name. The latest name must come first.
+  void learn_names(const std::vector<NotedName>& names);
   // Returns whether a sequence gives out this part of the key.
   bool is_serial(std::size_t part) const;
   // Returns the first such part.

@@ -20,6 +20,11 @@ using document::JsonTree;
 
 constexpr int leases_per_keyspace = 1'000;
 constexpr std::size_t scalar_bytes_max = 256;
+constexpr const char* other_row = "isn't the row that this edit has seen, whose insert was rejected";
+
+std::string reuse_denial(std::string_view name) {
+  return fmt::format("may mean another column by \"{}\", because a migration has reused that name", name);
+}
 
 bool is_null(const JsonNode* value) { return value == nullptr || value->kind() == JsonKind::null; }
 
@@ -87,16 +92,34 @@ class BoundRow {
   std::size_t count_ = 0;
 };
 
+// Returns the column of the row `t`. Some types have no equality, but each has JSON.
+std::string stored_json_sql(const Column& column) {
+  const char* const cast = column.form != Column::Form::json ? "" : column.is_array ? "::text[]" : "::text";
+  return fmt::format("coalesce(to_jsonb(t.{}{}), 'null')", column.sql, cast);
+}
+
+// A domain may refuse a NULL, so that isn't bound.
+std::string has_value_sql(const Column& column, const JsonNode* value, BoundRow& bound) {
+  return fmt::format("{} = {}", stored_json_sql(column),
+                     is_null(value) ? "'null'" : "to_jsonb(" + bound.add(column, value) + ")");
+}
+
+// Returns one hash of both a writer's value and the stored one.
+std::string rewrite_hash_sql(const Column& column, const JsonNode* value, Statement& statement) {
+  return fmt::format("hashtextextended({}::text COLLATE \"C\", {})", stored_json_sql(column),
+                     statement.bind(std::to_string(json_hash(value)), "int8"));
+}
+
 // Plans one row of an edit. Its functions return a reason if the row is denied.
 class StepPlanner {
  public:
   using Denial = std::optional<std::string>;
 
-  StepPlanner(const Catalog& catalog, const std::string& keyspace, const Notes& rejected,
+  StepPlanner(const Catalog& catalog, const std::string& keyspace, const Premises& premises,
               const std::string& name, const RowKey& key, Step& step)
       : catalog_(catalog),
         keyspace_(keyspace),
-        rejected_(rejected),
+        premises_(premises),
         name_(name),
         key_(key),
         table_(*key.table),
@@ -112,6 +135,12 @@ class StepPlanner {
     if (after == nullptr && !options.allows_delete) return "can't be deleted";
     if (step_.verb == Step::Verb::update && !options.allows_update) return "can't be updated";
     plan_locate();
+    if (before != nullptr && premises_.follows_rejected_insert(name_)) {
+      Statement absent;
+      absent.sql =
+          fmt::format("SELECT WHERE NOT EXISTS (SELECT FROM {} t WHERE {})", table_.sql, own_row_sql(absent));
+      step_.conditions.push_back({{std::move(absent)}, other_row, "changed"});
+    }
     if (after == nullptr) {
       if (before != nullptr) plan_delete(*before);
       return std::nullopt;
@@ -125,6 +154,7 @@ class StepPlanner {
     } else {
       plan_update(*before);
     }
+    plan_rewrites();
     return std::nullopt;
   }
 
@@ -139,6 +169,9 @@ class StepPlanner {
     const auto part = std::ranges::find(table_.key, column->name);
     if (part == table_.key.end()) {
       if (column->is_generated) return fmt::format("gets \"{}\" only from the database", column->name);
+      if (const auto reuse = table_.reused.find(member.name());
+          reuse != table_.reused.end() && premises_.time() < reuse->second)
+        return reuse_denial(member.name());
       // An app that puts a whole document with a former name erases the member with the present one.
       const JsonNode*& value = written_[column];
       if (!is_null(value) && !is_null(&member)) return fmt::format("has two values for \"{}\"", column->name);
@@ -176,12 +209,62 @@ class StepPlanner {
     return column.form == Column::Form::json ? fmt::format("{}::{}", sql, column.type) : sql;
   }
 
-  // Some types have no equality, but each has JSON.
+  // A column is also unchanged if it has what the database has made of the writer's value.
   std::string guard_sql(const Column& column, const JsonNode* was) {
     step_.is_guarded = true;
-    const char* const cast = column.form != Column::Form::json ? "" : column.is_array ? "::text[]" : "::text";
-    return fmt::format(" AND to_jsonb(t.{}{}) IS NOT DISTINCT FROM to_jsonb({})", column.sql, cast,
-                       old_.add(column, was));
+    std::string sql = has_value_sql(column, was, old_);
+    if (const auto hash = premises_.number_of(premises_.rewrite_note(name_, column))) {
+      sql += " OR " + rewrite_hash_sql(column, was, step_.write);
+      sql += " = " + step_.write.bind(std::to_string(*hash), "int8");
+    }
+    return " AND (" + sql + ")";
+  }
+
+  void plan_rewrites() {
+    for (const std::string& name : table_.options->guarded) {
+      const Column& column = *table_.column(name);
+      const auto written = written_.find(&column);
+      const JsonNode* const value = written != written_.end() ? written->second : nullptr;
+      if (value == nullptr && step_.verb == Step::Verb::update) continue;
+      const std::string note = premises_.rewrite_note(name_, column);
+      Statement hash;
+      std::string where = key_sql(hash);
+      if (!premises_.number_of(note)) {
+        const std::string text = value == nullptr                      ? "null"
+                                 : column.form == Column::Form::digits ? plain_text(*value)
+                                                                       : std::string(value->text());
+        where += fmt::format(" AND {}::text <> {} COLLATE \"C\"", stored_json_sql(column),
+                             hash.bind(text, "text"));
+      }
+      hash.sql = fmt::format("SELECT {} FROM {} t WHERE {}", rewrite_hash_sql(column, value, hash),
+                             table_.sql, where);
+      step_.rewrites.push_back(add_note_from(std::move(hash), keyspace_, note));
+    }
+  }
+
+  // Unlike a guard, this needs no right of the role for edits. It reads the value only if the row exists.
+  void demand_value(const Column& column, const JsonNode* was, std::string denial, const char* code) {
+    Statement check;
+    BoundRow bound("o");
+    const std::string test = has_value_sql(column, was, bound);
+    std::string tables;
+    bound.append_to(tables, check);
+    check.sql = fmt::format("SELECT WHERE (SELECT (SELECT {}{}{}) FROM {} t WHERE {}) IS NOT false", test,
+                            tables.empty() ? "" : " FROM ", tables, table_.sql, own_row_sql(check));
+    step_.conditions.push_back({{std::move(check)}, std::move(denial), code, true});
+  }
+
+  // PostgreSQL applies row security before a function that gets a column.
+  void plan_tracer(const std::string& where) {
+    step_.tracer_sql =
+        fmt::format(" AND CASE WHEN {} THEN set_config('{}', 'at ' || t.{}::text, true) IS NOT NULL END",
+                    where, reached_setting, quoted_name(table_.key.front()));
+    // Only a right on the whole table covers xmin.
+    std::string parts = table_.is_lockable ? "t.xmin" : catalog_.keyspace_sql(table_, "t");
+    for (const Column& column : table_.columns)
+      if (!table_.is_lockable && column.is_shown) append_item(parts, "t." + column.sql);
+    step_.version.sql = fmt::format("SELECT (SELECT hashtextextended(ROW({})::text, 0) FROM {} t WHERE {})",
+                                    parts, table_.sql, key_sql(step_.version));
   }
 
   // Returns the bound values as tables for `write`.
@@ -276,10 +359,13 @@ class StepPlanner {
       if (column->merge == Column::Merge::counter)
         sql = fmt::format("coalesce(t.{}, 0) + ({} - coalesce({}, 0))", column->sql, sql,
                           old_.add(*column, was));
+      const bool is_rejected = premises_.is_rejected(name_, *column, was);
       // A difference means nothing if it starts from a value that the row never had.
-      const bool lacks_base =
-          column->merge == Column::Merge::counter && (rejected_.contains(counter_note(name_, *column, was)) ||
-                                                      (value->name() != column->name && is_null(was)));
+      const bool lacks_base = column->merge == Column::Merge::counter &&
+                              (is_rejected || (value->name() != column->name && is_null(was)));
+      if (is_rejected && !lacks_base) demand_value(*column, was, other_row, "changed");
+      if (table_.reused.contains(value->name()))
+        demand_value(*column, was, reuse_denial(value->name()), "denied");
       if (column->merge == Column::Merge::guarded || lacks_base) where += guard_sql(*column, was);
       append_item(assignments, fmt::format("{} = {}", column->sql, sql));
     }
@@ -287,15 +373,20 @@ class StepPlanner {
     write.sql = assignments.empty() ? fmt::format("SELECT FROM {} t WHERE {}", table_.sql, where)
                                     : fmt::format("UPDATE {} t SET {} FROM {} WHERE {}", table_.sql,
                                                   assignments, tables, where);
+    plan_tracer(where);
   }
 
   void plan_delete(const JsonNode& before) {
     Statement& write = step_.write;
     std::string where = own_row_sql(write);
-    for (const JsonNode& was : before.children())
-      if (const Column* const column = table_.edited_column(was.name());
-          column != nullptr && column->merge == Column::Merge::guarded)
-        where += guard_sql(*column, &was);
+    std::map<const Column*, const JsonNode*> seen;
+    for (const JsonNode& was : before.children()) seen[table_.edited_column(was.name())] = &was;
+    for (const Column& column : table_.columns) {
+      const JsonNode* const was = seen[&column];
+      if (was != nullptr && column.merge == Column::Merge::guarded) where += guard_sql(column, was);
+      if (premises_.is_rejected(name_, column, was)) demand_value(column, was, other_row, "changed");
+    }
+    plan_tracer(where);
     keep_scalars(before);
     for (std::size_t i = 0; i < table_.key.size(); ++i)
       if (table_.options->allows_insert && is_from_sequence(i)) step_.note = deletion_note(name_);
@@ -322,7 +413,7 @@ class StepPlanner {
 
   const Catalog& catalog_;
   const std::string& keyspace_;
-  const Notes& rejected_;
+  const Premises& premises_;
   const std::string& name_;  // The document's whole key.
   const RowKey& key_;
   const Table& table_;
@@ -332,7 +423,7 @@ class StepPlanner {
   BoundRow old_{"o"};
 };
 
-std::optional<Refusal> plan_row(const Catalog& catalog, const std::string& keyspace, const Notes& rejected,
+std::optional<Refusal> plan_row(const Catalog& catalog, const std::string& keyspace, const Premises& premises,
                                 const EditRow& row, Step& step) {
   const std::optional<RowKey> key = catalog.parse_key(row.key);
   if (!key) return Refusal{"invalid", shortened(row.key) + " isn't the key of a row"};
@@ -341,7 +432,7 @@ std::optional<Refusal> plan_row(const Catalog& catalog, const std::string& keysp
   if (!before || !after) return Refusal{"invalid", shortened(row.key) + " is nested too deeply"};
   step.key = shortened(row.key);
   const StepPlanner::Denial denial =
-      StepPlanner(catalog, keyspace, rejected, row.key, *key, step)
+      StepPlanner(catalog, keyspace, premises, row.key, *key, step)
           .plan(row.before ? &before->root() : nullptr, row.after ? &after->root() : nullptr);
   if (!denial) return std::nullopt;
   return Refusal{"denied", step.key + " " + *denial};
@@ -350,10 +441,10 @@ std::optional<Refusal> plan_row(const Catalog& catalog, const std::string& keysp
 }  // namespace
 
 std::variant<std::vector<Step>, Refusal> plan_edit(const Catalog& catalog, const std::string& keyspace,
-                                                   const EditRecord& record, const Notes& rejected) {
+                                                   const EditRecord& record, const Premises& premises) {
   std::vector<Step> steps;
   for (const EditRow& row : record.rows)
-    if (std::optional<Refusal> refusal = plan_row(catalog, keyspace, rejected, row, steps.emplace_back()))
+    if (std::optional<Refusal> refusal = plan_row(catalog, keyspace, premises, row, steps.emplace_back()))
       return std::move(*refusal);
   const auto is_lease = [](const Step& step) {
     return step.table->kind == Table::Kind::leases && step.verb == Step::Verb::insert;

@@ -8,18 +8,23 @@
 #include <variant>
 #include <vector>
 
-#include "bridges/postgres/edits/notes.h"
+#include "bridges/postgres/edits/premises.h"
 #include "bridges/postgres/edits/verdict.h"
 
 namespace syncline::postgres {
 
+// The setting by which a statement tells that it has come to its row.
+inline constexpr const char* reached_setting = "syncline.reached";
+
 // What an edit does to one row.
 struct Step {
   enum class Verb { insert, update, remove };
-  // The edit is denied unless one of the statements returns a row before it writes.
+  // The edit is rejected unless one of the statements returns a row before it writes.
   struct Condition {
     std::vector<Statement> any_of;
     std::string denial;
+    const char* code = "denied";
+    bool reads_values = false;  // Then an error may be the edit's fault.
   };
 
   std::string key;
@@ -28,6 +33,9 @@ struct Step {
   bool is_guarded = false;
   std::vector<Condition> conditions{};
   Statement write{};
+  // Appended to an update or a delete, it sets `reached_setting` if row security and the guards let it pass.
+  std::string tracer_sql{};
+  Statement version{};  // Returns a text that changes with the row.
   // Returns the row's keyspace, and then the columns of each of `references` as texts.
   Statement locate{};
   std::vector<const Reference*> references{};    // Those that need a check if they change.
@@ -35,11 +43,11 @@ struct Step {
   std::vector<std::string> columns{};            // Those that `write` sets.
   std::map<std::string, std::string> scalars{};  // The short values of an inserted or deleted row, by column.
   std::string note{};                            // What to remember if `write` finds its row.
+  std::vector<Statement> rewrites{};             // They note what has become of guarded values.
 };
 
-// Returns a step for each row, or a refusal if the bridge's options forbid one. `rejected` are those of
-// CounterValues::before that the keyspace has as notes.
+// Returns a step for each row, or a refusal if the bridge's options forbid one.
 std::variant<std::vector<Step>, Refusal> plan_edit(const Catalog& catalog, const std::string& keyspace,
-                                                   const EditRecord& record, const Notes& rejected);
+                                                   const EditRecord& record, const Premises& premises);
 
 }  // namespace syncline::postgres

@@ -69,27 +69,71 @@ EditRun::EditRun(const JudgeContext& context, const std::string& keyspace, std::
 }
 
 Objection EditRun::run() {
+  Objection objection = write();
+  if (objection && !failed_ && !missed_.empty()) objection = write_traced();
+  if (!objection) objection = check_references();
+  if (!objection) objection = write_notes();
+  return failed_ && failed_->runs_team_code ? blame(*failed_) : objection;
+}
+
+Objection EditRun::write_notes() {
+  Notes notes;
+  for (const Progress& row : rows_) {
+    if (row.has_written && !row.step.note.empty()) notes.insert(row.step.note);
+    for (const Statement& rewrite : row.step.rewrites) queue_.push_back({rewrite});
+  }
+  if (!notes.empty()) queue_.push_back({add_notes(keyspace_, notes)});
+  return send(context_.writer);
+}
+
+Objection EditRun::write() {
   queue_opening();
   for (Progress& row : rows_) queue_write(row);
   queue_checks();
   Objection objection = send(context_.writer);
-  if (failed_ && failed_->step != nullptr && rows_.size() > 1 && may_depend_on_order(failed_->error))
-    objection = write_in_any_order();
-  if (!objection) objection = check_references();
-  return failed_ && failed_->runs_team_code ? blame(*failed_) : objection;
+  if (!failed_ || failed_->step == nullptr || rows_.size() == 1 || !may_depend_on_order(failed_->error))
+    return objection;
+  const Failed obstacle = *failed_;
+  objection = write_in_any_order();
+  // If a delete has cascaded to a row while its update was postponed, that order was no way around.
+  const auto is_lost = [](const Progress* row) {
+    return row->was_postponed && row->step.verb == Step::Verb::update;
+  };
+  if (objection && !failed_ && std::ranges::any_of(missed_, is_lost)) failed_ = obstacle;
+  return objection;
 }
 
-Notes EditRun::notes() const {
-  Notes notes;
-  for (const Progress& row : rows_)
-    if (row.has_written && !row.step.note.empty()) notes.insert(row.step.note);
-  return notes;
+// A statement that counts no row has succeeded if a trigger has skipped it, as for a soft delete. A second
+// run tells that from row security and guards. A concurrent commit can still turn a statement away after its
+// trace.
+Objection EditRun::write_traced() {
+  const std::vector<Progress*> traced = missed_;
+  for (Progress* const row : traced) {
+    const auto remember = [row](const Rows& version) {
+      row->traced_version = version.text(0, 0);
+      return Objection();
+    };
+    queue_.push_back({row->step.version, remember});
+  }
+  if (Objection objection = send(context_.onlooker)) return objection;
+  queue_.push_back({{"ROLLBACK TO edit"}});
+  if (Objection objection = write()) return objection;
+  for (const Progress* const row : traced) {
+    const auto compare = [row](const Rows& version) -> Objection {
+      if (row->traced_version == version.text(0, 0)) return std::nullopt;
+      return Later{"another transaction is changing a row"};
+    };
+    queue_.push_back({row->step.version, compare});
+  }
+  return send(context_.onlooker);
 }
 
 // ---- the statements ----
 
 void EditRun::queue_opening() {
   has_write_role_ = false;
+  added_.clear();
+  missed_.clear();
   queue_.push_back({{"SET CONSTRAINTS ALL DEFERRED"}});
   for (Progress& row : rows_) {
     queue_conditions(row.step);
@@ -112,9 +156,10 @@ void EditRun::queue_conditions(const Step& step) {
     const auto count_miss = [&step, &condition,
                              misses = std::make_shared<std::size_t>()](const Rows& found) -> Objection {
       if (found.size() > 0 || ++*misses < condition.any_of.size()) return std::nullopt;
-      return Refusal{"denied", step.key + " " + condition.denial};
+      return Refusal{condition.code, step.key + " " + condition.denial};
     };
-    for (const Statement& statement : condition.any_of) queue_.push_back({statement, count_miss});
+    for (const Statement& statement : condition.any_of)
+      queue_.push_back({statement, count_miss, condition.reads_values});
   }
 }
 
@@ -138,11 +183,16 @@ void EditRun::queue_role(bool is_write_role) {
 
 void EditRun::queue_write(Progress& row) {
   queue_role(row.step.table->kind == Table::Kind::team);
-  const auto remember = [&row](const Rows& answer) {
+  const auto remember = [this, &row](const Rows& answer) {
     row.has_written = answer.has_effect();
+    if (!row.has_written && row.step.verb != Step::Verb::insert) missed_.push_back(&row);
     return Objection();
   };
-  queue_.push_back({row.step.write, remember, true, &row.step});
+  const Statement& write = row.step.write;
+  if (!row.traced_version) return queue_.push_back({write, remember, true, &row.step});
+  queue_.push_back({{"SELECT set_config($1::text, '', true)", {reached_setting}}});
+  queue_.push_back({{write.sql + row.step.tracer_sql, write.values}, {}, true, &row.step});
+  queue_.push_back({{"SELECT WHERE current_setting($1::text) <> ''", {reached_setting}}, remember});
 }
 
 // Defaults, triggers and computed columns also set references, so the rows tell which have changed.
@@ -202,6 +252,7 @@ Objection EditRun::write_in_any_order() {
         if (!failed_ || failed_->step == nullptr || !may_depend_on_order(failed_->error)) return objection;
         if (!cause || failed_->step < cause->step) cause = failed_;
         postponed.push_back(row);
+        row->was_postponed = true;
         if (postponed.size() == open.size() || ++failures > rows_.size() + retries_max) {
           failed_ = cause;
           return objection;

@@ -32,16 +32,16 @@ class EditRun {
 
   // The writer must be in a transaction with the savepoint `edit`. Roll back to that after an objection.
   Objection run();
-  // Returns what to remember about an edit that had no objection.
-  Notes notes() const;
 
  private:
   // The values of a foreign key. It references nothing if one of them is NULL.
   using Values = std::optional<std::vector<std::string>>;
   struct Progress {
     Step step;
-    bool has_written = false;
-    std::vector<Values> referenced{};  // Before the edit, for each of Step::references.
+    bool has_written = false;  // Or a trigger has taken the place of the write.
+    bool was_postponed = false;
+    std::optional<std::string> traced_version{};  // The answer to Step::version, if the write is traced.
+    std::vector<Values> referenced{};             // Before the edit, for each of Step::references.
   };
   struct NewReference {
     const Step* step;
@@ -69,6 +69,9 @@ class EditRun {
   void queue_checks();
   // Runs the queue up to its first objection or error. An error stays in `failed_`.
   Objection send(Connection& connection);
+  Objection write();
+  Objection write_traced();
+  Objection write_notes();
   Objection write_in_any_order();
   Objection check_references();
   Objection check_visible(const std::vector<const NewReference*>& references);
@@ -81,6 +84,7 @@ class EditRun {
   std::string author_;
   std::string user_;  // The author's id, if that is a user.
   std::vector<Progress> rows_;
+  std::vector<Progress*> missed_;  // The updates and deletes that have counted no row.
   std::vector<NewReference> added_;
   std::vector<Line> queue_;
   bool has_write_role_ = false;  // At the end of the queue.

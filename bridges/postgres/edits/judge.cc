@@ -61,52 +61,56 @@ Answers Judge::send(std::vector<Statement> statements) {
   return answers;
 }
 
-std::variant<Judge::Verdict, Later> Judge::judge(const std::string& keyspace, const StoredEdit& edit) {
+std::variant<Judge::Verdict, Later> Judge::judge(const std::string& keyspace, const StoredEdit& edit,
+                                                 const Version& arrived) {
   const EditRecord record = edit.sound ? parse_edit_record(edit.text).value_or(EditRecord()) : EditRecord();
-  CounterValues counters = counter_values(context_.catalog, record);
+  Premises premises(context_.catalog, keyspace, edit, record);
   std::vector<Statement> opening{
       {"BEGIN ISOLATION LEVEL READ COMMITTED"},
       {raise_cursor_sql, {keyspace, to_string(edit.actor), counter_value(edit.counter)}},
-      {"SAVEPOINT edit"}};
-  if (!counters.before.empty()) opening.push_back(find_notes(keyspace, counters.before));
+      {"SAVEPOINT edit"},
+      find_notes(keyspace, premises.row_questions())};
   const Answers opened = send(std::move(opening));
   if (opened.error) return roll_back(later_for(*opened.error, context_.writer));
   if (!opened.rows[1].has_effect()) return commit(earlier_verdict(keyspace, edit));
-  Notes rejected;
-  for (int i = 0; i < opened.rows.back().size(); ++i) rejected.emplace(opened.rows.back().text(i, 0));
+  premises.learn(opened.rows.back());
+  if (const Notes questions = premises.value_questions(); !questions.empty()) {
+    const Answers found = send({find_notes(keyspace, questions)});
+    if (found.error) return roll_back(later_for(*found.error, context_.writer));
+    premises.learn(found.rows.front());
+  }
 
-  const Objection objection = apply(keyspace, edit, record, rejected);
+  const Objection objection = apply(keyspace, edit, record, premises);
   if (!objection) {
-    rejected.merge(counters.after);  // These values have come true.
-    if (!rejected.empty()) pending_.push_back(remove_notes(keyspace, rejected));
+    if (const Notes notes = premises.disproved(); !notes.empty())
+      pending_.push_back(remove_notes(keyspace, notes));
     return commit({});
   }
   const Later* const later = std::get_if<Later>(&*objection);
   if (later == nullptr)
-    return reject(keyspace, edit, std::get<Refusal>(*objection), std::move(counters.after));
+    return reject(keyspace, edit, std::get<Refusal>(*objection), premises.note_rejection(arrived));
   if (!later->in_the_end || backlog_.count_try(keyspace, edit.key) < tries_max) return roll_back(*later);
-  return reject(keyspace, edit, *later->in_the_end, std::move(counters.after));
+  return reject(keyspace, edit, *later->in_the_end, premises.note_rejection(arrived));
 }
 
 Objection Judge::apply(const std::string& keyspace, const StoredEdit& edit, const EditRecord& record,
-                       const Notes& rejected) {
+                       const Premises& premises) {
   if (record.rows.empty()) return Refusal{"invalid", "the record of the edit is malformed"};
-  auto plan = plan_edit(context_.catalog, keyspace, record, rejected);
+  auto plan = plan_edit(context_.catalog, keyspace, record, premises);
   if (auto* const refusal = std::get_if<Refusal>(&plan)) return std::move(*refusal);
   EditRun run(context_, keyspace, author_of(edit, record.by),
               in_order_of_references(std::get<std::vector<Step>>(std::move(plan))));
-  if (Objection objection = run.run()) return objection;
-  if (const Notes notes = run.notes(); !notes.empty()) pending_.push_back(add_notes(keyspace, notes));
-  return std::nullopt;
+  return run.run();
 }
 
 std::variant<Judge::Verdict, Later> Judge::reject(const std::string& keyspace, const StoredEdit& edit,
-                                                  const Refusal& refusal, Notes notes) {
-  notes.insert(rejection_note(edit));
-  const Answers answers = send({{"ROLLBACK TO edit"},
-                                rejection_statement(keyspace, edit, refusal),
-                                add_notes(keyspace, notes),
-                                context_.catalog.shapes_statement()});
+                                                  const Refusal& refusal, std::vector<Statement> notes) {
+  std::vector<Statement> statements{{"ROLLBACK TO edit"},
+                                    rejection_statement(keyspace, edit, refusal),
+                                    add_notes(keyspace, {rejection_note(edit)})};
+  std::ranges::move(notes, std::back_inserter(statements));
+  statements.push_back(context_.catalog.shapes_statement());
+  const Answers answers = send(std::move(statements));
   if (answers.error) return roll_back(later_for(*answers.error, context_.writer));
   // A column or a right that has just been changed must stop the bridge, and not reject an edit.
   if (Catalog::shapes_from(answers.rows.back()) != shapes_) return roll_back({"a table is being altered"});

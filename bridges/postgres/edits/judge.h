@@ -33,8 +33,10 @@ class Judge {
   Judge(const JudgeContext& context, const std::vector<TableShape>& shapes, Backlog& backlog)
       : context_(context), shapes_(shapes), backlog_(backlog) {}
 
-  // Judges an edit in a transaction of its own. The verdict holds only after flush().
-  std::variant<Verdict, Later> judge(const std::string& keyspace, const StoredEdit& edit);
+  // Judges an edit in a transaction of its own. The verdict holds only after flush(). `arrived` is a
+  // version that the keyspace had before this call.
+  std::variant<Verdict, Later> judge(const std::string& keyspace, const StoredEdit& edit,
+                                     const Version& arrived);
   // Sends the last commit, which otherwise goes with the next edit.
   void release_locks() {
     if (!pending_.empty()) send({});
@@ -44,9 +46,9 @@ class Judge {
 
  private:
   Objection apply(const std::string& keyspace, const StoredEdit& edit, const EditRecord& record,
-                  const Notes& rejected);
+                  const Premises& premises);
   std::variant<Verdict, Later> reject(const std::string& keyspace, const StoredEdit& edit,
-                                      const Refusal& refusal, Notes notes);
+                                      const Refusal& refusal, std::vector<Statement> notes);
   Verdict earlier_verdict(const std::string& keyspace, const StoredEdit& edit);
   Verdict commit(Verdict verdict);
   Later roll_back(Later later);
