@@ -17,7 +17,8 @@ class Count(ScratchCase):
     def setUp(self):
         super().setUp()
         self.copy(".ci/run", "cmake/run-tests")
-        for program in ("cmake/install-packages", ".ci/install-linters", "bin/cmake", "bin/micromamba"):
+        installers = ("cmake/install-packages", "cmake/install-java-server", ".ci/install-linters")
+        for program in (*installers, "bin/cmake", "bin/micromamba"):
             self.write(program, "#!/bin/sh\n")
         for step in ("asan-core-build", "tsan-quick", "python-test", "web-test", "scenarios", "lint"):
             self.write(f"steps/{step}", "#!/bin/sh\n")
