@@ -41,6 +41,10 @@ class JsonParser {
     while (!rest_.empty() && is_space(rest_.front())) rest_.remove_prefix(1);
     return !rest_.empty();
   }
+  std::string_view read_since(const char* begin) const {
+    const auto size = static_cast<std::size_t>(rest_.data() - begin);
+    return {begin, size};
+  }
   bool take(char c) {
     if (!skip_space() || rest_.front() != c) return false;
     rest_.remove_prefix(1);
@@ -83,7 +87,7 @@ class JsonParser {
     if (!take_content(content)) return false;
     node.kind_ = JsonKind::string;
     if (content.data() == quote + 1 || as_written_) {
-      set_text(node, {quote, rest_.data()});
+      set_text(node, read_since(quote));
     } else {
       std::string canonical;
       append_string(canonical, content);
@@ -134,7 +138,7 @@ class JsonParser {
       } while (take(','));
       if (!take(end)) return expected(std::string("',' or '") + end + '\'');
     }
-    set_text(node, {begin, rest_.data()});
+    set_text(node, read_since(begin));
     close(node, std::span(open_).subspan(first));
     open_.resize(first);
     return true;
