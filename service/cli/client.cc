@@ -3,12 +3,10 @@
 #include <unistd.h>
 
 #include <cstdlib>
-#include <utility>
 
 #include "net/crypto/pem_text.h"
 #include "net/crypto/tokens.h"
 #include "net/text/words.h"
-#include "service/cli/output.h"
 #include "service/data/exact_json.h"
 
 namespace syncline::service {
@@ -130,11 +128,7 @@ void Client::stream(const Ask& ask, absl::FunctionRef<void(std::string_view)> ta
 Json Client::ask(const Ask& ask) {
   std::string body;
   stream(ask, [&](std::string_view bytes) { body += bytes; });
-  Json answer = parse_exact(body);
-  // Only a write to a judged keyspace has both.
-  if (answer.contains("repeated") && answer.contains("version") && !std::exchange(has_told_of_verdict_, true))
-    tell("note: the database may still reject this write; see syncline edits and syncline rejections");
-  return answer;
+  return parse_exact(body);
 }
 
 void Client::while_open(const Ask& ask, absl::FunctionRef<void()> work) {

@@ -54,7 +54,6 @@ class Client {
   std::chrono::steady_clock::time_point give_up_;
   bridges::Http http_;
   std::unique_ptr<BackupApi> backup_;  // If set, it answers instead of a daemon.
-  bool has_told_of_verdict_ = false;
 };
 
 // Returns `query` with those of these options that are set.

@@ -81,7 +81,8 @@ ImportReport preview_import(const CommandLine& line, ImportReader& reader) {
   return {preview.json(), preview.text("records")};
 }
 
-ImportReport write_import(const CommandLine& line, ImportReader& reader, const ImportFile& file) {
+ImportReport write_import(const CommandLine& line, ImportReader& reader, const ImportFile& file,
+                          ImportNotes& notes) {
   Importer importer(line, reader.is_export() ? Importer::Source::keys : Importer::Source::records);
   try {
     reader.is_export() ? import_export(line, reader, importer) : import_records(reader, file, importer);
@@ -92,6 +93,8 @@ ImportReport write_import(const CommandLine& line, ImportReader& reader, const I
     throw importer.stopped_by(failure);
   }
   importer.end_progress();
+  if (importer.is_judged())
+    notes.add("the database may still reject them: see syncline edits and syncline rejections");
   return {{{"keys", importer.written()}},
           fmt::format("Imported {} {}.\n", importer.written(), reader.is_export() ? "keys" : "records")};
 }
@@ -101,7 +104,7 @@ ImportReport import_file(const CommandLine& line, ImportNotes& notes) {
   ImportFile file(line.arguments().size() > 1 ? line.argument(1) : "-");
   try {
     ImportReader reader(file, std::move(options), notes);
-    return line.has("dry-run") ? preview_import(line, reader) : write_import(line, reader, file);
+    return line.has("dry-run") ? preview_import(line, reader) : write_import(line, reader, file, notes);
   } catch (const Refusal& refusal) {
     throw Failure(failed, refusal.error, fmt::format("{}; nothing was imported", refusal.what()));
   }

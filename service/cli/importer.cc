@@ -109,7 +109,7 @@ void Importer::put(std::span<const Entry> entries) {
   body.back() = ']';
   if (body.size() > import_body_bytes_max)
     throw Failure(failed, "too_large", "the key doesn't fit into a request");
-  send_update(client_, line_, std::move(body), whole_key_patience);
+  send(std::move(body));
   note_written(entries);
 }
 
@@ -129,7 +129,7 @@ bool Importer::write_in_pieces(const Entry& entry) {
 void Importer::send_pieces(const Entry& entry, std::vector<std::string> updates) {
   for (std::size_t i = 0; i < updates.size(); ++i) {
     show_progress(fmt::format(", and {} of {} pieces of a large key", i, updates.size()));
-    send_update(client_, line_, std::move(updates[i]), whole_key_patience);
+    send(std::move(updates[i]));
     partial_key_ = entry.key;
   }
 }
@@ -145,6 +145,11 @@ Json Importer::present_form(const Entry& entry) {
     if (failure.error != "not_found") throw;
   }
   return nullptr;
+}
+
+void Importer::send(std::string update) {
+  if (send_update(client_, line_, std::move(update), whole_key_patience).contains("version"))
+    is_judged_ = true;
 }
 
 void Importer::note_written(std::span<const Entry> entries) {

@@ -34,6 +34,8 @@ class Importer {
 
   // The calls below must follow flush(), or an exception of add().
   std::size_t written() const { return written_; }
+  // Returns whether a database must still accept what was written.
+  bool is_judged() const { return is_judged_; }
   // Returns the failure of the whole import, which also says what was written.
   Failure stopped_by(const Failure& failure);
   // Clears the terminal's line.
@@ -48,6 +50,7 @@ class Importer {
   bool write_in_pieces(const Entry& entry);
   void send_pieces(const Entry& entry, std::vector<std::string> updates);
   Json present_form(const Entry& entry);
+  void send(std::string update);
   void note_written(std::span<const Entry> entries);
   void show_progress(const std::string& detail);
 
@@ -62,6 +65,7 @@ class Importer {
   Client client_;
   bool may_grow_;  // Batches may exceed `import_bytes`.
   std::size_t written_ = 0;
+  bool is_judged_ = false;
   std::string last_written_;                // Describes the last entry that was written.
   std::optional<std::string> partial_key_;  // Some of its pieces were written.
   std::optional<std::size_t> percent_;

@@ -33,11 +33,11 @@ class Callers(Case):
             self.assertNotIn("$edit", self.hub.cli(*command, "shop"))
         self.assertIn("3", self.hub.cli("query", "shop", "SELECT count(*) FROM keys", "--csv"))
 
-    def test_a_command_says_that_its_write_may_be_rejected(self) -> None:
+    def test_an_import_says_that_it_may_be_rejected(self) -> None:
         Path("invoices.jsonl").write_text('{"id":2}\n')
-        for words in ("import", "shop", "invoices.jsonl"), ("doc", "put", "shop", "invoice/1", "{}"):
-            self.assertIn("may still reject", syncline("--data", self.hub.folder, *words).stderr)
-        self.assertEqual(syncline("--data", self.hub.folder, "doc", "put", "other", "k", "{}").stderr, "")
+        for keyspace, is_judged in ("shop", True), ("other", False):
+            done = syncline("--data", self.hub.folder, "import", keyspace, "invoices.jsonl")
+            self.assertEqual((done.returncode, "may still reject" in done.stderr), (0, is_judged))
 
     def test_failures_name_their_cause(self) -> None:
         written = self.hub.ask("PUT", "/v1/documents", {}, keyspace="shop", key="invoice/1").body
