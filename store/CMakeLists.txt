@@ -76,6 +76,8 @@ syncline_library(store UMBRELLA
     attachments/native/file_watch.h
     attachments/native/file_workers.cc
     attachments/native/file_workers.h
+    attachments/native/folder_owner.cc
+    attachments/native/folder_owner.h
     attachments/native/job_queue.h
     attachments/reference_search.cc
     attachments/reference_search.h

@@ -46,11 +46,17 @@ class SYNCLINE_EXPORT Attachment {
   // Returns `size` bytes from `offset` on, or fewer where the file ends. Fails with `no_peer` if the bytes
   // aren't here, and with `damaged` or `storage`.
   Result<std::string> read(std::uint64_t offset = 0, std::size_t size = SIZE_MAX) const;
+  // Hashes the bytes that are here. If they are wrong, fetches them again and fails with `damaged`. Also
+  // fails with `storage`.
+  Result<void> verify() const;
+  // Returns whether the bytes are in the replica's own folder, and weren't verified within this hour.
+  bool is_verify_due() const;
   // Fetches the file, and keeps it beside the cache, also after a restart. `false` ends that. A pin doesn't
   // keep a file that has no reference. Fails with `storage` or `disk_full`.
   Result<void> pin(bool is_pinned = true) const;
   // Deletes the bytes on this device, and ends a pin and a download. Fails with `no_peer` until two hubs, or
-  // the only one, have stored the file. Fails with `denied` on a hub.
+  // the only one, have stored the file, and while the hubs refuse work in its keyspace. An erased file can
+  // always go, and so can a refused one without a reference. Fails with `denied` on a hub.
   Result<void> evict() const;
 
  private:
@@ -91,6 +97,7 @@ struct AttachOptions {
 struct ScrubbedAttachments {
   std::uint64_t files = 0;      // How many were hashed.
   std::vector<FileId> damaged;  // Those that are damaged or gone. They are fetched again.
+  std::uint64_t lacking = 0;    // On a hub: how many referenced files aren't here.
 };
 
 // All files of a replica; see Replica::files(). It is cheap to copy.
@@ -115,7 +122,12 @@ class SYNCLINE_EXPORT Attachments {
   // Searches all keyspaces for references now, and deletes the files whose time is over. Returns their
   // number. A replica does that daily by itself. Fails like a read, and with `storage`.
   Result<std::uint64_t> collect() const;
-  // Hashes all files. Replica::scrub() calls it, too. Fails with `storage`.
+  // Searches all keyspaces for references, so that a hub misses its files even if it has lost all. Goes on
+  // after an error, and then fails like a read. O(leaves).
+  Result<void> search() const;
+  // Returns when the folder or the storage was last compared with the list of files, on the monotonic clock.
+  std::optional<std::chrono::milliseconds> surveyed_at() const;
+  // Like search(), and hashes all files. Replica::scrub() calls it, too. Fails with `storage`.
   Result<ScrubbedAttachments> scrub() const;
   // Collects no garbage until the result ends, as a backup needs it. A drop still deletes its files.
   Subscription pause_deletion() const;

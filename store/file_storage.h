@@ -38,6 +38,9 @@ class FileStorage {
   virtual Result<void> list(const Visit& visit) = 0;
   // Asks running calls to fail soon, because the replica is being closed.
   virtual void interrupt() {}
+  // Tries whether the storage reads and writes again after an error. Success ends
+  // Attachments::storage_error().
+  virtual Result<void> probe() { return failure(Errc::unsupported, "this storage has no probe"); }
 };
 
 // Returns "KEYSPACE_HASH/ab/HASH", in hexadecimal digits. It is also the file's path in the folder.

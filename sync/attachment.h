@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -30,6 +31,8 @@ struct SYNCLINE_EXPORT FileReference {
   static Result<void> check_type(std::string_view type);
   // Returns whether a browser may show a file of exactly this type, because it can run no script.
   static bool is_shown_inline(std::string_view type);
+  // Returns a type in lower case, without its parameters.
+  static std::string essence_of(std::string_view type);
   // Returns the reference. An empty type becomes `default_type`.
   std::string text() const;
   FileId in(std::string_view keyspace) const { return {std::string(keyspace), hash, size}; }
@@ -64,6 +67,8 @@ struct AttachmentStatus {
   std::size_t copies = 0;        // How many hubs are known to have a file that is here.
   bool is_readable = false;      // The bytes are here.
   bool is_pinned = false;
+  bool is_unreferenced = false;  // The last search found no value that refers to the file...
+  bool is_erased = false;  // ...although one did. A device doesn't upload it, and a hub hides it from users.
 
   friend bool operator==(const AttachmentStatus&, const AttachmentStatus&) = default;
 };
@@ -80,12 +85,16 @@ struct AttachmentReport {
   FileObstacle obstacle = FileObstacle::none;  // That of one of the files. Refusals come first.
   // Why this hub last refused an upload, unless it has stored one since.
   FileObstacle turned_away = FileObstacle::none;
+  // On a hub: referenced files that aren't here, and those that no other hub of several has confirmed.
+  std::uint64_t lacking = 0, only_here = 0;
+  // When all references were last compared with the files, on the monotonic clock.
+  std::optional<std::chrono::milliseconds> searched_at{};
 };
 
 struct FileLimits {
   std::uint64_t file_bytes_max = std::uint64_t{1} << 30;
   // What a hub takes from devices: in one keyspace, and from one name in a day. A file counts as at least
-  // 4 KiB.
+  // 4 KiB. Files without a reference may take as much again in a keyspace.
   std::uint64_t keyspace_bytes_max = std::uint64_t{10} << 30;
   std::uint64_t daily_bytes_max = std::uint64_t{2} << 30;
   // What a device keeps of files that it could evict. The file that was used last always stays.

@@ -128,6 +128,12 @@ class S3Storage final : public FileStorage {
 
   void interrupt() override { client_.interrupt(); }
 
+  Result<void> probe() override {
+    if (auto owned = claim_prefix(); !owned) return owned;
+    const std::lock_guard lock(claiming_);
+    return put_owner();
+  }
+
  private:
   std::string target_of(const std::string& name) const { return absl::StrCat("/", prefix_, name); }
 
@@ -160,6 +166,10 @@ class S3Storage final : public FileStorage {
       return client_.trouble(absl::StrCat(
           "has another hub's files under ", prefix_,
           ": give each hub its own prefix, or if that hub is gone, delete the object ", prefix_, "owner"));
+    return put_owner();
+  }
+
+  Result<void> put_owner() {
     const auto from_name = [this](std::uint64_t offset, std::span<char> out) {
       return std::optional(owner_.copy(out.data(), out.size(), static_cast<std::size_t>(offset)));
     };

@@ -30,12 +30,17 @@ void note_header(S3Client::Reply& reply, std::string_view line) {
   if (field.first == "content-range") reply.content_range = value;
 }
 
+bool is_passing(const S3Client::Reply& reply) {
+  return (reply.status >= 500 && reply.status <= 504) || reply.status == 408 || reply.status == 429 ||
+         reply.code == "RequestTimeout";
+}
+
 const char* remedy_for(const S3Client::Reply& reply) {
   if (reply.code == "NoSuchBucket") return "create the bucket, or correct its URL";
   if (reply.code == "RequestTimeTooSkewed") return "set the clock of this machine";
   if (reply.status == 401 || reply.status == 403 || reply.code == "ExpiredToken")
     return "check the credentials, their rights and the region";
-  return reply.status >= 500 ? "check its server" : "check the URL and the region";
+  return reply.status >= 500 || is_passing(reply) ? "check its server" : "check the URL and the region";
 }
 
 }  // namespace
@@ -78,7 +83,9 @@ Result<S3Client::Reply> S3Client::send(const Ask& ask) {
   idle_.pop_back();
   lock.unlock();
   Result<Reply> reply = send_over(*line, ask);
-  for (int done = 1; done < attempts_max && reply && reply->status >= 500 && reply->status <= 504; ++done) {
+  // Each request can be repeated. A connection that broke gets another try, but one that was silent doesn't.
+  const auto may_pass = [&] { return reply ? is_passing(*reply) : Clock::now() < line->give_up; };
+  for (int done = 1; done < attempts_max && !is_interrupted_ && may_pass(); ++done) {
     std::this_thread::sleep_for(done * retry_pause);
     reply = send_over(*line, ask);
   }

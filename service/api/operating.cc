@@ -144,7 +144,9 @@ Response post_reload(Call& call) {
 Response post_scrub(Call& call) {
   Json health = health_to_json(or_refuse(call.daemon.replica.scrub()));
   if (const FilesReport files(call); !files.is_empty())
-    health.update({{"files", files.total().files}, {"files_damaged", files.total().damaged}});
+    health.update({{"files", files.total().files},
+                   {"files_damaged", files.total().damaged},
+                   {"files_missing", files.total().missing}});
   return json_response(health);
 }
 

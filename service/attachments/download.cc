@@ -18,11 +18,16 @@ constexpr std::uint64_t download_part_bytes = std::uint64_t{1} << 20;  // One re
 // The replica itself checks a file that is read in one part.
 class PartReader {
  public:
-  PartReader(Attachment file, ByteRange range)
-      : file_(std::move(file)),
-        rest_(range),
-        hash_(range.size == file_.reference()->size && range.size > download_part_bytes ? Sha256::begin()
-                                                                                        : nullptr) {}
+  PartReader(Attachment file, ByteRange range) : file_(std::move(file)), rest_(range) {
+    const bool is_whole = range.size == file_.reference()->size;
+    if (is_whole && range.size <= download_part_bytes) return;
+    // A caller puts ranges together, also after a broken download. So no wrong byte should leave at all.
+    if (file_.is_verify_due()) {
+      or_refuse(file_.verify());
+    } else if (is_whole) {
+      hash_ = Sha256::begin();
+    }
+  }
 
   bool is_done() const { return rest_.size == 0; }
   Result<std::string> next() {
@@ -32,15 +37,15 @@ class PartReader {
     rest_.offset += size;
     rest_.size -= size;
     if (hash_) hash_->add(*part);
-    if (part->size() != size || (hash_ && is_done() && hash_->finish() != file_.reference()->hash))
-      return failure(Errc::damaged, "the stored file doesn't match its hash: run syncline scrub");
-    return part;
+    if (!hash_ || !is_done() || hash_->finish() == file_.reference()->hash) return part;
+    const Result<void> verified = file_.verify();  // Marks the file as damaged, so that peers repair it.
+    return tl::unexpected(verified ? file_error(FileObstacle::wrong_hash) : verified.error());
   }
 
  private:
   const Attachment file_;
   ByteRange rest_;
-  const std::unique_ptr<Sha256> hash_;
+  std::unique_ptr<Sha256> hash_;
 };
 
 // Reads each part on a worker, because a bucket may take seconds.

@@ -24,8 +24,10 @@ Response file_status_response(const Attachment& file) {
 
 Response list_files(const Call& call) {
   const std::size_t limit = call.has("limit") ? std::min(call.count_of("limit"), listed_files_max) : 100;
-  const std::vector<AttachmentStatus> all = call.daemon.replica.files().list(call.required("keyspace"));
+  std::vector<AttachmentStatus> all = call.daemon.replica.files().list(call.required("keyspace"));
   if (all.empty()) call.keyspace();
+  if (call.caller.is_user())
+    std::erase_if(all, [](const AttachmentStatus& each) { return each.is_unreferenced; });
   auto next = all.begin();
   if (call.has("after")) {
     const FileId after =
@@ -41,7 +43,7 @@ Response list_files(const Call& call) {
 
 std::string uploaded_type(const Request& request) {
   if (auto named = request.parameter("type")) return *std::move(named);
-  const std::string essence = essence_of(request.header("content-type"));
+  const std::string essence = FileReference::essence_of(request.header("content-type"));
   if (essence == "multipart/form-data") throw invalid("the body is a form: send only the bytes of the file");
   // curl claims this type for any body.
   return std::string(essence == "application/x-www-form-urlencoded" ? "" : request.header("content-type"));
@@ -94,6 +96,8 @@ Attachment file_of(const Call& call, std::string_view keyspace_parameter) {
   // The files of work that was set aside outlast their keyspace.
   if (!call.daemon.replica.find_keyspace(keyspace) && !file.status().is_readable)
     throw call.missing_keyspace(keyspace);
+  if (call.caller.is_user() && file.status().is_erased)
+    throw not_found("such file in this keyspace: no value refers to it any more");
   return file;
 }
 

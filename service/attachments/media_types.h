@@ -24,15 +24,10 @@ inline constexpr MediaType media_types[] = {
     {".html", "text/html"},    {".json", "application/json"}, {".pdf", "application/pdf"},
     {".svg", "image/svg+xml"}, {".zip", "application/zip"}};
 
-// Returns a type in lower case, without its parameters.
-inline std::string essence_of(std::string_view type) {
-  return absl::AsciiStrToLower(absl::StripAsciiWhitespace(std::string(type.substr(0, type.find(';')))));
-}
-
 // Returns the Content-Type under which a browser may show a file, or an empty text. It drops the claim's
 // parameters, because a browser reads "image/png;a=b,text/html" as HTML.
 inline std::string inline_type_for(std::string_view claim) {
-  const std::string essence = essence_of(claim);
+  const std::string essence = FileReference::essence_of(claim);
   if (essence == "text/plain") return "text/plain; charset=utf-8";
   return FileReference::is_shown_inline(essence) ? essence : "";
 }

@@ -139,7 +139,7 @@ int run_scrub(const CommandLine& line) {
   const Json health = Client(line).ask(
       {.method = Client::Method::post, .path = "/v1/scrub", .patience = whole_store_patience});
   const bool is_sound = health.at("damaged_pages") == 0 && health.at("quarantined") == 0 &&
-                        health.value("files_damaged", 0) == 0;
+                        health.value("files_damaged", 0) + health.value("files_missing", 0) == 0;
   show(line, health,
        fmt::format("Checked {} kB{}: {}.\n", health.at("bytes").get<std::uint64_t>() / 1000,
                    health.contains("files") ? " and the attached files" : "",

@@ -131,6 +131,9 @@ class GuardedStorage final : public FileStorage {
   Result<void> list(const Visit& visit) override {
     return call_part("FileStorage::list()", [&] { return storage_->list(visit); });
   }
+  Result<void> probe() override {
+    return call_part("FileStorage::probe()", [&] { return storage_->probe(); });
+  }
   // After an exception, the replica waits until the running calls end by themselves.
   void interrupt() override {
     static_cast<void>(guarded([&] { storage_->interrupt(); }));

@@ -31,7 +31,7 @@ class FileConnector::Open final : public FileSurroundings {
   // A hub that is away may hold any keyspace.
   bool is_only_hub(std::string_view keyspace) const override {
     std::set<std::string> harmless{connector_.store_};
-    for (const auto& link : connector_.links_.all()) {
+    for (const auto& link : hubs_) {
       if (!link->session || !link->session->is_to_hub()) continue;
       const Session& hub = *link->session;
       if (hub.lists_revision() == 0 || hub.peer_lists(keyspace) || hub.peer_holds(keyspace)) return false;
@@ -42,17 +42,28 @@ class FileConnector::Open final : public FileSurroundings {
                        [&](const NodeAddress& each) { return harmless.contains(each.store); });
   }
   bool is_shut_out(std::string_view keyspace) const override {
-    const KeyspaceState* const state = engine_.find_keyspace(keyspace);
-    return state != nullptr && engine_.delivery_desk().state_of(*state, now_).obstacle == Obstacle::no_access;
+    return delivery_of(keyspace).obstacle == Obstacle::no_access;
+  }
+  bool has_waiting_work(std::string_view keyspace) const override {
+    return delivery_of(keyspace).state != Delivery::State::synced;
+  }
+  bool has_refused_work(std::string_view keyspace) const override {
+    return delivery_of(keyspace).state == Delivery::State::refused;
   }
 
  private:
   friend class FileConnector;
 
+  Delivery delivery_of(std::string_view keyspace) const {
+    const KeyspaceState* const state = engine_.find_keyspace(keyspace);
+    return state != nullptr ? engine_.delivery_desk().state_of(*state, now_) : Delivery();
+  }
+
   const FileConnector& connector_;
   Engine& engine_;
   Time now_;  // Of the last tend().
   std::map<FileLinkId, std::shared_ptr<LinkState>> links_;
+  std::vector<std::shared_ptr<LinkState>> hubs_;  // Also those whose first list is still to come.
   FileLinkId last_link_ = 0;
   FileExchange exchange_;
   ReferenceSearch search_;
@@ -92,8 +103,7 @@ void FileConnector::tend(const WriteAccess& access) {
     open_->search_.restart(keyspace);
     if (driver_) driver_->handle_followed(access, keyspace);
   }
-  for (const auto& [id, link] : open_->links_)
-    if (files.has_message(id)) links_.wake_later(link);
+  for (const FileLinkId id : files.take_woken()) links_.wake_later(open_->links_.find(id)->second);
   if (driver_) driver_->handle_work(access);
 }
 
@@ -106,6 +116,13 @@ void FileConnector::run(const WriteAccess& access) {
   open_->exchange_.handle_timeout(access.now());
   if (const auto searched = open_->search_.run(access.engine(), access.now()))
     delete_garbage(access, *searched, FileExchange::Garbage::expired);
+  tend(access);
+}
+
+void FileConnector::catch_up(const WriteAccess& access) {
+  if (!open_) return;
+  open_->search_.search_changes(access.engine(), access.now());
+  run(access);
   tend(access);
 }
 
@@ -127,6 +144,7 @@ bool FileConnector::follow(const WriteAccess& access, const std::shared_ptr<Link
   if (!has_news && known.shared >= session.shared_count()) return false;
   const Time now = access.now();
   if (has_news) {
+    if (session.is_to_hub() && std::ranges::count(open_->hubs_, link) == 0) open_->hubs_.push_back(link);
     const std::optional<FilePeer> peer = session.file_peer();
     if (!peer) return false;
     if (known.id == 0) open_->links_.emplace(known.id = ++open_->last_link_, link);
@@ -162,8 +180,18 @@ bool FileConnector::send_next(const WriteAccess& access, const std::shared_ptr<L
   return message.has_value();
 }
 
+void FileConnector::handle_unshared(const WriteAccess& access, const LinkState& link,
+                                    std::span<const std::string> keyspaces) {
+  if (!open_) return;
+  for (const std::string& name : keyspaces)
+    open_->exchange_.handle_unshared(link.files.id, name, access.now());
+  tend(access);
+}
+
 void FileConnector::handle_closed(const WriteAccess& access, const LinkState& link) {
-  if (!open_ || open_->links_.erase(link.files.id) == 0) return;
+  if (!open_) return;
+  std::erase_if(open_->hubs_, [&](const auto& each) { return each.get() == &link; });
+  if (open_->links_.erase(link.files.id) == 0) return;
   open_->exchange_.handle_closed(link.files.id, access.now());
   tend(access);
 }

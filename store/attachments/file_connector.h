@@ -67,6 +67,8 @@ class FileConnector {
   void tend(const WriteAccess& access);
   std::chrono::milliseconds due() const;
   void run(const WriteAccess& access);
+  // Like run(), but first reads all changed leaves, for a caller that has just written or erased a reference.
+  void catch_up(const WriteAccess& access);
   void close();
 
   // ---- links ----
@@ -76,6 +78,8 @@ class FileConnector {
   bool send(ReplicaLock& lock, const std::shared_ptr<LinkState>& link) {
     return open_ != nullptr && send_next(lock.open_access(), link);
   }
+  void handle_unshared(const WriteAccess& access, const LinkState& link,
+                       std::span<const std::string> keyspaces);
   void handle_closed(const WriteAccess& access, const LinkState& link);
 
   // ---- garbage ----

@@ -1,6 +1,7 @@
 #include "store/attachments/reference_search.h"
 
 #include <algorithm>
+#include <span>
 
 #include "sync/attachments/references.h"
 
@@ -10,6 +11,16 @@ namespace {
 constexpr std::chrono::milliseconds reference_search_pause{50};  // Lets a burst of writes share a search.
 constexpr std::chrono::milliseconds reference_walk_period = std::chrono::hours(24);
 constexpr std::chrono::milliseconds reference_walk_retry = std::chrono::minutes(10);
+constexpr std::chrono::milliseconds rest_for_each_slice{20};
+
+std::uint64_t checksum_of(std::span<const FileId> files) {
+  std::uint64_t sum = 0;
+  for (const FileId& file : files) {
+    sum += file.size;
+    for (const auto byte : file.hash) sum = sum * 257 + byte;
+  }
+  return sum;
+}
 
 }  // namespace
 
@@ -32,8 +43,11 @@ Result<bool> ReferenceWalk::step(Engine& engine, std::string_view keyspace, std:
       return false;
     }
     --leaves_max;
+    const std::size_t before = found.size();
     find_references(keyspace, leaf, found);  // The element of a set is a part of its leaf's name.
     engine.for_each_live(*state, value, search);
+    if (holders_ != nullptr && found.size() > before)
+      holders_->try_emplace(std::string(leaf), checksum_of(std::span(found).subspan(before)));
     return true;
   });
   if (!scanned) return tl::unexpected(scanned.error());
@@ -81,7 +95,7 @@ Result<bool> ReferenceSearch::advance(Engine& engine, const std::string& keyspac
   if (known == plans_.end()) return false;
   Plan& plan = known->second;
   if (plan.state == Plan::State::asked) {
-    plan = {Plan::State::walking, ReferenceWalk(), plan.due, false, {}};
+    plan = {Plan::State::walking, ReferenceWalk({}, &plan.holders), plan.due, false, {}};
     changed_.erase(keyspace);
     exchange_.begin_search(keyspace);
   }
@@ -89,12 +103,16 @@ Result<bool> ReferenceSearch::advance(Engine& engine, const std::string& keyspac
     std::vector<FileId> found;
     const Result<bool> has_more = plan.walk.step(engine, keyspace, found);
     for (const FileId& file : found) exchange_.handle_reference(file, now);
-    if (has_more.value_or(false)) return true;
+    if (has_more.value_or(false)) {
+      plan.rests_until = std::max(plan.rests_until, now.monotonic) + rest_for_each_slice;
+      return true;
+    }
     if (!has_more) plan.outcome = tl::unexpected(has_more.error());
     plan.state = Plan::State::resting;
     const Millis rest = plan.has_gap ? reference_search_pause : reference_walk_period;
     schedule(keyspace, plan, now.monotonic + (has_more ? rest : reference_walk_retry));
     if (catch_up(engine, keyspace, now)) exchange_.end_search(keyspace, now);
+    if (plan.has_loss && has_more) schedule(keyspace, plan, std::min(plan.due, plan.rests_until));
   }
   if (!plan.outcome) return tl::unexpected(plan.outcome.error());
   return false;
@@ -107,6 +125,11 @@ bool ReferenceSearch::catch_up(Engine& engine, const std::string& keyspace, Time
          !known->second.has_gap;
 }
 
+void ReferenceSearch::search_changes(Engine& engine, Time now) {
+  while (!changed_.empty())
+    search_changed(engine, std::string(changed_.begin()->first), changed_leaves_max, now);
+}
+
 void ReferenceSearch::search_changed(Engine& engine, const std::string& keyspace, std::size_t leaves_max,
                                      Time now) {
   const auto changed = changed_.find(keyspace);
@@ -114,12 +137,22 @@ void ReferenceSearch::search_changed(Engine& engine, const std::string& keyspace
   std::set<std::string>& leaves = changed->second;
   std::vector<FileId> found;
   bool has_failed = false;
-  for (; leaves_max > 0 && !leaves.empty(); --leaves_max, leaves.erase(leaves.begin()))
-    if (!ReferenceWalk(*leaves.begin()).step(engine, keyspace, found, 2)) has_failed = true;
+  Plan& plan = plans_[keyspace];
+  const auto checksum_at = [&](const std::string& leaf) {
+    const auto holder = plan.holders.find(leaf);
+    return holder != plan.holders.end() ? holder->second : 0;
+  };
+  for (; leaves_max > 0 && !leaves.empty(); --leaves_max, leaves.erase(leaves.begin())) {
+    const std::string& leaf = *leaves.begin();
+    const std::uint64_t before = checksum_at(leaf);
+    plan.holders.erase(leaf);
+    if (!ReferenceWalk(leaf, &plan.holders).step(engine, keyspace, found, 2)) has_failed = true;
+    if (before != 0 && checksum_at(leaf) != before) plan.has_loss = true;
+  }
+  if (plan.has_loss && plan.outcome) schedule(keyspace, plan, std::min(plan.due, plan.rests_until));
   if (leaves.empty()) changed_.erase(changed);
   for (const FileId& file : found) exchange_.handle_reference(file, now);
   if (!has_failed) return;
-  Plan& plan = plans_[keyspace];
   plan.has_gap = true;
   schedule(keyspace, plan, std::min(plan.due, now.monotonic + reference_walk_retry));
 }

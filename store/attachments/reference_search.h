@@ -1,10 +1,12 @@
 // Searches keyspaces for references to files: changed leaves at once, and all leaves daily.
+// After a leaf has lost a reference, a walk finds out whether another leaf still has it.
 //
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -25,13 +27,19 @@ class ReferenceWalk {
  public:
   static constexpr std::size_t slice_leaves = 512;
 
-  explicit ReferenceWalk(std::string from = {}) : from_(std::move(from)) {}
+  // The leaves that have references, each with a checksum of those.
+  using Holders = std::map<std::string, std::uint64_t, std::less<>>;
+
+  // Adds the leaves that `holders` lacks, unless that is null.
+  explicit ReferenceWalk(std::string from = {}, Holders* holders = nullptr)
+      : from_(std::move(from)), holders_(holders) {}
   // Appends the references of the next leaves. Returns whether there are more leaves. Fails like a read.
   Result<bool> step(Engine& engine, std::string_view keyspace, std::vector<FileId>& found,
                     std::size_t leaves_max = slice_leaves);
 
  private:
   std::string from_;
+  Holders* holders_;
   std::string tail_;  // The end of the last payload, because a long value continues in the next leaf.
 };
 
@@ -54,6 +62,8 @@ class ReferenceSearch final : public LeafListener {
   Result<bool> advance(Engine& engine, const std::string& keyspace, Time now);
   // Searches the changed leaves. Returns whether the exchange then knows each reference of the keyspace.
   bool catch_up(Engine& engine, const std::string& keyspace, Time now);
+  // Searches the changed leaves of all keyspaces without the usual pause.
+  void search_changes(Engine& engine, Time now);
 
   void note_leaf(const std::string& keyspace, std::string_view leaf, View view) override;
   void note_all(const std::string& keyspace, View view) override;
@@ -67,8 +77,11 @@ class ReferenceSearch final : public LeafListener {
     State state = State::asked;
     ReferenceWalk walk;
     Millis due{0};
-    bool has_gap = false;  // Leaves have changed unseen since the last walk began.
-    Result<void> outcome;  // Of the last walk.
+    bool has_gap = false;   // Leaves have changed unseen since the last walk began.
+    Result<void> outcome;   // Of the last walk.
+    bool has_loss = false;  // A leaf may have lost a reference since the last walk began.
+    Millis rests_until{0};  // A loss waits so long, which bounds the share of time that walks take.
+    ReferenceWalk::Holders holders{};
   };
 
   void schedule(const std::string& keyspace, Plan& plan, Millis due);

@@ -18,6 +18,7 @@ FileHost::FileHost(Replica& replica, std::vector<FileRecord> records) : state_(r
 void FileHost::with(absl::FunctionRef<void(FileExchange&, Time)> use) const {
   CallTurn turn(state_);
   if (const auto access = turn.access()) {
+    turn->files.catch_up(*access);
     use(*turn->files.exchange(), access->now());
     turn->files.tend(*access);
   }

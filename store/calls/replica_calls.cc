@@ -39,14 +39,14 @@ Result<std::shared_ptr<SqliteStore>> open_file(const ReplicaOptions& options) {
 #ifndef SYNCLINE_WITHOUT_FILES
 // Fails with `unsupported` if the folder of attached files is from a newer release.
 Result<void> start_file_workers(const std::shared_ptr<ReplicaState>& state, FileOptions options,
-                                bool has_store) {
+                                bool has_store, std::chrono::milliseconds scrub_period) {
   const std::string store = store_path_of(state->file);
   if (options.folder.empty() && !store.empty()) options.folder = store + "-files";
   state->files.set_driver(std::make_unique<FileWorkers>(std::move(options), !has_store,
                                                         state->keeper.host_runs(), turns_of(state),
                                                         state->files, state->notifier, state->log));
-  FileWorkers::of(state->files).folder().claim(store);
-  return FileWorkers::of(state->files).load();
+  if (auto claimed = FileWorkers::of(state->files).folder().claim(store); !claimed) return claimed;
+  return FileWorkers::of(state->files).load(scrub_period);
 }
 #endif
 
@@ -117,7 +117,8 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     if (!done && done.error().code != Errc::disk_full) return tl::unexpected(done.error());
   }
 #ifndef SYNCLINE_WITHOUT_FILES
-  if (auto started = start_file_workers(state, std::move(options.files), has_store); !started)
+  if (auto started = start_file_workers(state, std::move(options.files), has_store, options.scrub_period);
+      !started)
     return tl::unexpected(started.error());
   {
     // An eviction must know the unsent files, to set them aside. In the npm package, a FileHost brings them

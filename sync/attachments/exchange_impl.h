@@ -7,6 +7,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -25,10 +26,13 @@ namespace attaching {
 struct Shelf {
   std::map<std::pair<FileHash, std::uint64_t>, Entry> entries;
   Line unsent;
-  Line refused;                   // Those of `unsent` that are damaged, or that a hub has refused.
-  std::uint64_t quota_bytes = 0;  // Stored and reserved.
-  std::size_t leavers = 0;        // Calls of begin_leaving() without their end.
-  bool is_announced = false;      // Linked hubs have heard that there are files.
+  Line refused;  // Those of `unsent` that are damaged, or that a hub has refused.
+  Line to_ask_writers;
+  std::uint64_t used_bytes = 0;  // Stored and reserved, without garbage.
+  std::uint64_t garbage_bytes = 0;
+  std::optional<Millis> searched_at;
+  std::size_t leavers = 0;    // Calls of begin_leaving() without their end.
+  bool is_announced = false;  // Linked hubs have heard that there are files.
   FileObstacle turned_away = FileObstacle::none;
 };
 
@@ -38,18 +42,22 @@ struct Channel {
   static constexpr std::size_t device_talks_max = 1'024;  // Offers may take as many again.
   static constexpr std::size_t device_answers_max = 4'096;
 
-  Channel(FileLinkId number, FilePeer its_peer, const Line& to_offer, const Line& to_seek)
-      : id(number), peer(std::move(its_peer)), offers(to_offer), questions(to_seek) {}
+  Channel(FileLinkId number, FilePeer its_peer, const Line& to_offer, const Line& to_seek,
+          std::set<FileLinkId>& woken)
+      : id(number), peer(std::move(its_peer)), offers(to_offer), questions(to_seek), to_wake(woken) {}
 
+  // Returns whether the file exists for the peer.
+  bool may_see(const Entry& entry) const { return entry.is_here() && !(entry.is_erased && peer.is_user()); }
   // Returns whether the peer may hear that the file is here. A reserve hub gets a new file from the active
   // one, or the device would upload it twice.
   bool may_pull(const Entry& entry) const {
-    return entry.is_here() && (peer.takes_uploads || !entry.is_unsent());
+    return may_see(entry) && (peer.takes_uploads || !entry.is_unsent());
   }
   // Only a device that asks without reading reaches the limit.
   void send(FileMessage message) {
     if (peer.reads_files && (peer.is_hub || outbox.size() < device_answers_max))
       outbox.push_back(std::move(message));
+    to_wake.insert(id);
   }
   void refuse(const FileId& file, FileObstacle why) {
     send({.kind = FileMessage::Kind::refused, .file = file, .obstacle = why});
@@ -65,12 +73,17 @@ struct Channel {
   FilePeer peer;
   std::list<FileMessage> outbox;
   Canvass offers;
-  Canvass questions;
+  Canvass questions;  // Only a hub is asked along its line.
+  // For a device: how far it was asked along Shelf::to_ask_writers of each shared keyspace, and where more
+  // waits.
+  std::map<std::string, Line::Place, std::less<>> asked_until;
+  std::set<std::string> to_ask_in;
   Line talks;    // The entries that have a Talk with this link.
   Line sources;  // Those that wait to be pulled here.
   std::list<Pull> pulls;
   Pace pace;
   Supply supply;
+  std::set<FileLinkId>& to_wake;
 };
 
 // A job that waits for its result.
@@ -118,6 +131,10 @@ class FileExchange::Impl {
   // Only this function erases entries.
   void settle();
   void settle(Entry& entry);
+  void settle_erasure(Entry& entry, const Shelf& home);
+  void settle_cache(Entry& entry);
+  void settle_quota(Entry& entry, Shelf& home);
+  bool awaits_reference(const Entry& entry) const;
   void plan_retry(Entry& entry, bool is_needed);
   void retry(Entry& entry);
   void forget_obstacle(Entry& entry);
@@ -137,6 +154,8 @@ class FileExchange::Impl {
   void refuse_offers(Entry& entry, FileObstacle why);
   bool is_asking_hubs(const Entry& entry) const;
   std::optional<FileMessage> next_question(Channel& channel);
+  const Entry* next_sought(Channel& channel);
+  void call_writers(const std::string& keyspace);
 
   // ---- pieces and jobs (file_transfers.cc) ----
   Errand& begin_job(FileJob job, FileLinkId link = 0);
@@ -162,6 +181,7 @@ class FileExchange::Impl {
   void begin_check(Entry& entry);
   void handle_checked(Entry& entry, const FileJobResult& result);
   void forget_bytes(Entry& entry);
+  void end_eviction(Entry& entry, bool is_on_hubs);
   void remove(Entry& entry);
   void handle_unremoved(Entry& entry);
   void discard_partials(Entry& entry, Millis used_until);
@@ -185,12 +205,13 @@ class FileExchange::Impl {
   Line requested_;  // By fetch().
   Line to_offer_;   // To hubs.
   Line to_ask_hubs_;
-  Line to_ask_writers_;
-  Line cache_;  // Files that may be evicted, by their last use.
+  std::set<std::string> sought_in_;  // Keyspaces whose Shelf::to_ask_writers has grown.
+  Line cache_;                       // Files that may be evicted, by their last use.
   std::uint64_t cache_bytes_ = 0;
 
   std::map<FileLinkId, Channel> channels_;
   std::set<FileLinkId> hubs_;
+  std::map<std::string, std::set<FileLinkId>, std::less<>> devices_;  // By shared keyspace.
   std::set<FileLinkId> stirred_channels_;
   std::set<FileLinkId> transferring_;  // These share the memory for pieces.
 
@@ -204,6 +225,7 @@ class FileExchange::Impl {
   std::list<FileJob> jobs_;
   std::set<FileId> unsaved_;
   std::set<FileId> changed_;
+  std::set<FileLinkId> to_wake_;
   std::vector<std::string> new_keyspaces_;
 };
 

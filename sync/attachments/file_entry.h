@@ -54,6 +54,8 @@ struct Entry {
   enum class Check : std::uint8_t { due, running, recent, failed };
   // Whom this replica has asked for a file that it lacks: hubs -> hubs_in_vain -> writers_too.
   enum class Quest : std::uint8_t { hubs, hubs_in_vain, writers_too };
+  // Which of its keyspace's two quotas includes it.
+  enum class Quota : std::uint8_t { none, in_use, garbage };
 
   const FileId& file() const { return record.file; }
   bool takes_room() const { return record.bytes != FileRecord::Bytes::none; }
@@ -63,8 +65,9 @@ struct Entry {
   bool is_proven() const {
     return record.bytes == FileRecord::Bytes::whole && check != Check::running && check != Check::failed;
   }
-  bool is_unsent() const { return takes_room() && record.copies == 0 && !record.is_dropped; }
+  bool is_unsent() const { return takes_room() && record.copies == 0 && !record.is_dropped && !is_erased; }
   bool is_referenced() const { return reference != Reference::none; }
+  bool is_counted() const { return quota != Quota::none; }
   // Returns whether the bytes are arriving, or wait for their turn.
   bool is_coming() const {
     return pulled_from != 0 || landings > 0 ||
@@ -87,7 +90,9 @@ struct Entry {
   Check check = Check::due;
   Quest quest = Quest::hubs;
   FileObstacle obstacle = FileObstacle::none;
-  bool is_counted = false;     // Its keyspace's quota includes it.
+  Quota quota = Quota::none;
+  bool is_erased = false;      // See AttachmentStatus. Only settle() sets it.
+  bool is_leaving = false;     // The cache evicts it as soon as a hub confirms it anew.
   std::uint32_t landings = 0;  // Jobs that will turn a draft or a partial file into this file.
   FileLinkId pulled_from = 0;
   std::uint64_t bytes_done = 0;

@@ -44,6 +44,8 @@ class SYNCLINE_EXPORT FileExchange {
   void handle_link(FileLinkId link, const FilePeer& peer, Time now);
   // Notes that both ends serve a keyspace from now on. Call it for each, also on a new link.
   void handle_shared(FileLinkId link, std::string_view keyspace, Time now);
+  // Notes that the peer's right in a keyspace has changed. Ends its transfers there.
+  void handle_unshared(FileLinkId link, std::string_view keyspace, Time now);
   void handle_closed(FileLinkId link, Time now);
   // Returns whether the message is a piece that was asked for.
   bool handle_message(FileLinkId link, const FileMessage& message, Time now);
@@ -51,6 +53,8 @@ class SYNCLINE_EXPORT FileExchange {
   std::optional<FileMessage> poll_message(FileLinkId link, Time now);
   // Returns whether poll_message() may have work.
   bool has_message(FileLinkId link) const;
+  // Returns the links that have got such work since the last call. Looks at no other device.
+  std::set<FileLinkId> take_woken();
 
   // ---- storage ----
   std::optional<FileJob> poll_job();
@@ -62,6 +66,8 @@ class SYNCLINE_EXPORT FileExchange {
   void handle_found(const FileId& file, Time now);
   // Hashes a stored file. If it is damaged or gone, fetches it again.
   void check(const FileId& file, Time now);
+  // Returns whether a check has found the file sound within this hour.
+  bool was_checked(const FileId& file) const;
 
   // ---- the application ----
   // Returns the limit that a new file of this size would exceed. `name` is the uploader's, or empty.
@@ -76,8 +82,8 @@ class SYNCLINE_EXPORT FileExchange {
   // Notes that the file was read, so that the cache keeps it longer.
   void note_use(const FileId& file);
   void pin(const FileId& file, bool is_pinned, Time now);
-  // Deletes the bytes here, and ends a pin and a download. Fails with `no_peer` unless enough hubs have the
-  // file, and with `denied` on a hub.
+  // Deletes the bytes here, and ends a pin and a download. Fails with `no_peer` if they may be the last copy
+  // of a file in use, and with `denied` on a hub.
   Result<void> evict(const FileId& file, Time now);
   AttachmentStatus status(const FileId& file) const;
   std::optional<FileRecord> record(const FileId& file) const;

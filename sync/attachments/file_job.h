@@ -56,6 +56,7 @@ struct FileRecord {
   bool is_dropped = false;               // Its keyspace was dropped, and nothing has used it since.
   std::chrono::milliseconds idle{0};     // Running time without a reference.
   std::chrono::milliseconds touched{0};  // When it was last stored, attached or offered, since 1970.
+  bool was_referenced = false;           // A value has referred to it since a writer last brought it.
 
   // Returns whether there is nothing to remember, so that the stored record must be deleted.
   bool is_void() const { return bytes == Bytes::none && !is_pinned; }

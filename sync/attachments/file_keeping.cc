@@ -19,8 +19,11 @@ FileObstacle FileExchange::Impl::limit_for(std::string_view keyspace, std::uint6
   if (size > std::min(limits_.file_bytes_max, FileId::size_max)) return FileObstacle::too_large;
   const std::uint64_t cost = attaching::quota_cost(size);
   const Shelf* const home = find_shelf(keyspace);
-  if (!is_counted && (home != nullptr ? home->quota_bytes : 0) + cost > limits_.keyspace_bytes_max)
-    return FileObstacle::keyspace_quota;
+  const std::uint64_t most = limits_.keyspace_bytes_max;
+  // Garbage has a quota of the same size, and only its excess counts here.
+  const std::uint64_t taken =
+      home != nullptr ? home->used_bytes + (std::max(home->garbage_bytes, most) - most) : 0;
+  if (!is_counted && taken + cost > most) return FileObstacle::keyspace_quota;
   if (!name.empty() && uploads_.of(name, now_.monotonic) + cost > limits_.daily_bytes_max)
     return FileObstacle::daily_quota;
   return FileObstacle::none;
@@ -36,13 +39,13 @@ Result<std::uint64_t> FileExchange::attach(const FileId& file, std::string_view 
                                            std::string_view name, Time now) {
   Impl& self = impl_->at(now);
   const Impl::Entry* const known = self.find(file);
-  const bool is_counted = self.role_ != Role::hub || (known != nullptr && known->is_counted);
+  const bool is_counted = self.role_ != Role::hub || (known != nullptr && known->is_counted());
   const FileObstacle limit = self.limit_for(file.keyspace, file.size, name, is_counted);
   if (limit != FileObstacle::none) return tl::unexpected(file_error(limit));
   self.uploads_.add(name, attaching::quota_cost(file.size), now.monotonic);
   Impl::Entry& entry = self.enter(file);
   entry.record.type = type;
-  entry.record.is_dropped = false;
+  entry.record.is_dropped = entry.record.was_referenced = false;
   ++entry.landings;
   // The hubs may have deleted the file since their receipts, and must restart its time otherwise.
   for (Impl::Talk& each : entry.talks) each.heard = {};
@@ -127,6 +130,11 @@ void FileExchange::check(const FileId& file, Time now) {
   self.settle();
 }
 
+bool FileExchange::was_checked(const FileId& file) const {
+  const Impl::Entry* const entry = impl_->find(file);
+  return entry != nullptr && entry->check == Impl::Entry::Check::recent;
+}
+
 void FileExchange::Impl::begin_check(Entry& entry) {
   if (!entry.takes_room() || std::exchange(entry.check, Entry::Check::running) == Entry::Check::running)
     return;
@@ -143,7 +151,10 @@ void FileExchange::Impl::handle_checked(Entry& entry, const FileJobResult& resul
     return refuse_offers(entry, result.obstacle);
   }
   // The system may clear a device's cache. That is like an eviction.
-  if (result.is_absent && cache_.has(entry)) return forget_bytes(entry);
+  const FileRecord& record = entry.record;
+  const bool is_spare =
+      record.is_safe && !record.is_on_hub && !record.is_pinned && !held_.contains(record.file);
+  if (result.is_absent && is_spare && entry.landings == 0) return forget_bytes(entry);
   const Bytes found = is_sound ? Bytes::whole : Bytes::damaged;
   if (std::exchange(entry.record.bytes, found) == found) return;
   forget_obstacle(entry);
@@ -162,6 +173,7 @@ Result<void> FileExchange::fetch(const FileId& file, std::string_view type, Time
   if (entry.record.type.empty()) entry.record.type = type;
   if (entry.record.is_dropped && !self.held_.contains(file)) self.restart_idle_time(entry);
   self.cache_.renew(entry);
+  entry.is_leaving = false;
   if (std::exchange(entry.obstacle, FileObstacle::none) != FileObstacle::none) self.retry(entry);
   self.requested_.set(entry, true);
   self.settle();
@@ -170,6 +182,20 @@ Result<void> FileExchange::fetch(const FileId& file, std::string_view type, Time
 
 void FileExchange::note_use(const FileId& file) {
   if (Impl::Entry* const entry = impl_->find(file)) impl_->cache_.renew(*entry);
+}
+
+// Takes a hub's answer about a file that leaves the cache. An earlier receipt is no proof, because the hub
+// may have been restored or purged since. A hub also takes a file for garbage while its reference waits here.
+void FileExchange::Impl::end_eviction(Entry& entry, bool is_on_hubs) {
+  const std::string& keyspace = entry.file().keyspace;
+  const bool is_unused = !entry.is_referenced() && shelf(keyspace).searched_at;
+  if (is_on_hubs || is_unused) {
+    if (!surroundings_.has_waiting_work(keyspace)) remove(entry);
+    return;
+  }
+  for (Talk& each : entry.talks) each.heard = {};
+  entry.record.is_safe = false;
+  save(entry);
 }
 
 void FileExchange::pin(const FileId& file, bool is_pinned, Time now) {
@@ -187,7 +213,11 @@ Result<void> FileExchange::evict(const FileId& file, Time now) {
   if (entry == nullptr) return {};
   if (self.held_.contains(file) && entry->takes_room())
     return failure(Errc::denied, "the file belongs to work that was set aside: dismiss that first");
-  if ((entry->is_here() && !entry->record.is_safe) || entry->landings > 0)
+  const bool is_unused = !entry->is_referenced() && self.shelf(file.keyspace).searched_at;
+  const bool is_given_up = entry->is_erased || (is_unused && attaching::is_refusal(entry->obstacle));
+  if (entry->is_here() && !is_unused && self.surroundings_.has_refused_work(file.keyspace))
+    return failure(Errc::no_peer, "refused work may need the file: deliver that work, or set it aside");
+  if ((entry->is_here() && !entry->record.is_safe && !is_given_up) || entry->landings > 0)
     return failure(Errc::no_peer,
                    "the file can't be evicted until two hubs, or the only one, have stored it");
   self.remove(*entry);
@@ -199,7 +229,7 @@ void FileExchange::Impl::forget_bytes(Entry& entry) {
   if (entry.check == Entry::Check::failed) entry.check = Entry::Check::due;
   entry.record.bytes = Bytes::none;
   entry.record.copies = 0;
-  entry.record.is_safe = entry.record.is_on_hub = false;
+  entry.record.is_safe = entry.record.is_on_hub = entry.record.was_referenced = false;
   entry.bytes_done = 0;
   save(entry);
 }
@@ -244,7 +274,10 @@ void FileExchange::begin_search(std::string_view keyspace) {
 
 void FileExchange::end_search(std::string_view keyspace, Time now) {
   Impl& self = impl_->at(now);
+  Impl::Shelf* const home = self.find_shelf(keyspace);
+  const bool is_first = home != nullptr && !std::exchange(home->searched_at, now.monotonic);
   for (Impl::Entry* const entry : self.entries_of(keyspace)) {
+    if (is_first && !entry->is_referenced()) self.stir(*entry);
     if (entry->reference != Impl::Entry::Reference::stale) continue;
     entry->reference = Impl::Entry::Reference::none;
     entry->idle_since = now.monotonic;
@@ -259,6 +292,10 @@ bool FileExchange::Impl::is_garbage(const Entry& entry, Garbage garbage) const {
   if (entry.record.is_dropped) return true;
   if (garbage >= Garbage::expired && now_.monotonic - entry.idle_since >= limits_.keep_unreferenced)
     return true;
+  // Beyond the quota for garbage, erased files go early.
+  if (garbage >= Garbage::expired && entry.is_erased && role_ == Role::hub &&
+      shelves_.find(entry.file().keyspace)->second.garbage_bytes > limits_.keyspace_bytes_max)
+    return true;
   return garbage == Garbage::older_than_an_hour && entry.takes_room() &&
          entry.record.touched <= now_.wall - std::chrono::hours(1);
 }
@@ -272,10 +309,14 @@ bool FileExchange::has_garbage(std::string_view keyspace, Garbage garbage, Time 
 std::size_t FileExchange::collect(std::string_view keyspace, Garbage garbage, Time now) {
   Impl& self = impl_->at(now);
   std::size_t count = 0;
-  for (Impl::Entry* const entry : self.entries_of(keyspace)) {
-    if (!self.is_garbage(*entry, garbage)) continue;
+  std::multimap<Impl::Millis, Impl::Entry*> by_age;
+  for (Impl::Entry* const entry : self.entries_of(keyspace))
+    if (self.is_garbage(*entry, garbage)) by_age.emplace(entry->idle_since, entry);
+  for (const auto& [since, entry] : by_age) {
+    if (!self.is_garbage(*entry, garbage)) continue;  // The older ones have made enough room.
     if (entry->takes_room()) ++count;
     self.remove(*entry);
+    self.settle_quota(*entry, self.shelf(keyspace));
   }
   self.settle();
   return count;
@@ -290,7 +331,7 @@ void FileExchange::Impl::do_hourly_work() {
       if (!entry.is_coming()) discard_partials(entry, now_.monotonic - partial_file_life);
       if (entry.record.is_void() || entry.is_referenced()) continue;
       entry.record.idle = now_.monotonic - entry.idle_since;
-      unsaved_.insert(entry.file());
+      save(entry);
     }
   }
 }
@@ -312,7 +353,7 @@ void FileExchange::handle_drop(std::string_view keyspace, bool starts_over, Time
     const bool is_held = entry->takes_room() && self.held_.contains(entry->file());
     entry->reference = Impl::Entry::Reference::none;
     entry->idle_since = now.monotonic;
-    self.stir(*entry);
+    std::exchange(entry->record.was_referenced, false) ? self.save(*entry) : self.stir(*entry);
     if (starts_over && !is_held) continue;
     if (!is_held && entry->takes_room()) self.doomed_.insert(entry->file());
     is_held ? self.save(*entry) : self.remove(*entry);

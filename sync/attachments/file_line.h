@@ -61,9 +61,9 @@ class Canvass {
 
   explicit Canvass(const Line& line) : line_(line) {}
 
+  bool has_room() const { return unanswered_.size() < unanswered_max; }
   bool has_next() const {
-    return unanswered_.size() < unanswered_max && line_.size() > 0 &&
-           (must_repeat_ || line_.all().rbegin()->first > passed_);
+    return has_room() && line_.size() > 0 && (must_repeat_ || line_.all().rbegin()->first > passed_);
   }
   // Call it only if has_next().
   Entry& next() {

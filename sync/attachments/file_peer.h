@@ -19,6 +19,8 @@ struct FilePeer {
   bool reads_files = true;     // It has announced the feature.
   bool takes_uploads = true;   // False for a device's reserve hub.
   bool serves_device = false;  // This replica is a device, and the peer is one of its hubs.
+
+  bool is_user() const { return name.starts_with("user:"); }
 };
 
 // What the peer of a link may do with the files of a keyspace. `none` unless both ends serve the keyspace.
@@ -32,6 +34,9 @@ class FileSurroundings {
   virtual bool is_only_hub(std::string_view keyspace) const = 0;
   // Returns whether the hubs give this device no access to the keyspace.
   virtual bool is_shut_out(std::string_view /*keyspace*/) const { return false; }
+  // Returns whether this device has changes in the keyspace that its hubs may lack, or that they refuse.
+  virtual bool has_waiting_work(std::string_view /*keyspace*/) const { return false; }
+  virtual bool has_refused_work(std::string_view /*keyspace*/) const { return false; }
 
  protected:
   ~FileSurroundings() = default;

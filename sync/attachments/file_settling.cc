@@ -123,7 +123,11 @@ void FileExchange::Impl::settle() {
       stirred_channels_.erase(link);
       if (Channel* const channel = find_channel(link)) advance(*channel);
     } else if (role_ == Role::device && cache_bytes_ > limits_.cache_bytes_max && cache_.size() > 1) {
-      remove(*cache_.all().begin()->second);
+      Entry& oldest = *cache_.all().begin()->second;
+      oldest.is_leaving = true;
+      stir(oldest);
+    } else if (!sought_in_.empty()) {
+      for (const std::string& keyspace : std::exchange(sought_in_, {})) call_writers(keyspace);
     } else {
       return;
     }
@@ -133,8 +137,9 @@ void FileExchange::Impl::settle() {
 void FileExchange::Impl::settle(Entry& entry) {
   const FileRecord& record = entry.record;
   Shelf& home = shelf(record.file.keyspace);
-  const std::uint64_t cost = attaching::quota_cost(record.file.size);
   changed_.insert(record.file);
+  settle_erasure(entry, home);
+  settle_cache(entry);
 
   const bool wants = is_wanted(entry);
   if (!wants) {
@@ -144,17 +149,20 @@ void FileExchange::Impl::settle(Entry& entry) {
   }
   settle_talks(entry, wants && entry.pulled_from == 0 && entry.landings == 0);
   const bool is_served = entry.is_here() && !record.is_dropped;
-  const bool offers = is_served && (!record.is_safe || home.leavers > 0);
+  const bool offers =
+      is_served && (!record.is_safe || home.leavers > 0) && (record.is_on_hub || !entry.is_erased);
   to_offer_.set(entry, offers);
-  to_ask_hubs_.set(entry, wants);
+  to_ask_hubs_.set(entry, wants || entry.is_leaving);
   // A reader's question alone must not reach the writers.
-  to_ask_writers_.set(entry, entry.quest == Entry::Quest::writers_too && role_ == Role::hub &&
-                                 (entry.is_referenced() || entry.is_damaged()));
+  const bool seeks = entry.quest == Entry::Quest::writers_too && role_ == Role::hub &&
+                     (entry.is_referenced() || entry.is_damaged());
+  if (home.to_ask_writers.set(entry, seeks) && seeks) sought_in_.insert(record.file.keyspace);
   if (!wants && !offers) entry.obstacle = FileObstacle::none;
   home.unsent.set(entry, entry.is_unsent());
   home.refused.set(entry, entry.is_unsent() && (entry.is_damaged() || attaching::is_refusal(entry.obstacle)));
   plan_retry(entry, wants ? !entry.is_coming()
-                          : entry.obstacle != FileObstacle::none || entry.check == Entry::Check::failed);
+                          : entry.obstacle != FileObstacle::none || entry.check == Entry::Check::failed ||
+                                entry.is_leaving);
 
   if (is_served && !std::exchange(home.is_announced, true)) {
     for (const FileLinkId hub : hubs_)
@@ -163,17 +171,48 @@ void FileExchange::Impl::settle(Entry& entry) {
         find_channel(hub)->confirm(record.file, {});
   }
 
-  const bool is_cached = is_served && record.is_safe && !record.is_pinned && !record.is_on_hub &&
-                         entry.landings == 0 && !held_.contains(record.file);
-  if (cache_.set(entry, is_cached)) cache_bytes_ = is_cached ? cache_bytes_ + cost : cache_bytes_ - cost;
-  const bool counts = entry.takes_room() || entry.landings > 0 || !entry.partials.empty();
-  if (std::exchange(entry.is_counted, counts) != counts)
-    home.quota_bytes = counts ? home.quota_bytes + cost : home.quota_bytes - cost;
-
+  settle_quota(entry, home);
   stirred_.set(entry, false);
-  if (!counts && !wants && entry.talks.empty() && !entry.is_referenced() &&
+  if (!entry.is_counted() && !wants && entry.talks.empty() && !entry.is_referenced() &&
       entry.check != Entry::Check::running)
     home.entries.erase({record.file.hash, record.file.size});
+}
+
+void FileExchange::Impl::settle_erasure(Entry& entry, const Shelf& home) {
+  FileRecord& record = entry.record;
+  if (entry.is_referenced() && entry.takes_room() && !std::exchange(record.was_referenced, true))
+    unsaved_.insert(record.file);
+  entry.is_erased =
+      record.was_referenced && home.searched_at && !entry.is_referenced() && !held_.contains(record.file);
+}
+
+// An app attaches a file before it writes the reference.
+bool FileExchange::Impl::awaits_reference(const Entry& entry) const {
+  return !entry.record.was_referenced && entry.record.touched > now_.wall - std::chrono::hours(1);
+}
+
+void FileExchange::Impl::settle_cache(Entry& entry) {
+  const FileRecord& record = entry.record;
+  const bool may_go = entry.is_here() && !record.is_dropped && record.is_safe && !record.is_pinned &&
+                      !record.is_on_hub && entry.landings == 0 && !held_.contains(record.file) &&
+                      !awaits_reference(entry);
+  entry.is_leaving = entry.is_leaving && may_go;
+  const bool is_cached = may_go && !entry.is_leaving;
+  const std::uint64_t cost = attaching::quota_cost(record.file.size);
+  if (cache_.set(entry, is_cached)) cache_bytes_ = is_cached ? cache_bytes_ + cost : cache_bytes_ - cost;
+}
+
+void FileExchange::Impl::settle_quota(Entry& entry, Shelf& home) {
+  using Quota = Entry::Quota;
+  const std::uint64_t cost = attaching::quota_cost(entry.file().size);
+  const auto sum = [&]() -> std::uint64_t& {
+    return entry.quota == Quota::garbage ? home.garbage_bytes : home.used_bytes;
+  };
+  if (entry.is_counted()) sum() -= cost;
+  const bool is_unused = home.searched_at && !entry.is_referenced() && !awaits_reference(entry);
+  entry.quota = !entry.takes_room() ? Quota::none : is_unused ? Quota::garbage : Quota::in_use;
+  if (entry.landings > 0 || !entry.partials.empty()) entry.quota = Quota::in_use;
+  if (entry.is_counted()) sum() += cost;
 }
 
 void FileExchange::Impl::plan_retry(Entry& entry, bool is_needed) {
@@ -201,11 +240,12 @@ void FileExchange::Impl::retry(Entry& entry) {
   stir(entry);
   if (entry.check == Entry::Check::failed) begin_check(entry);
   to_offer_.renew(entry);
+  if (entry.is_leaving) to_ask_hubs_.renew(entry);
   if (entry.is_here() || is_asking_hubs(entry)) return;
   if (role_ == Role::hub) entry.quest = Entry::Quest::writers_too;
   if (role_ == Role::hub) requested_.set(entry, false);  // Its callers can ask for any hash.
   to_ask_hubs_.renew(entry);
-  to_ask_writers_.renew(entry);
+  shelf(entry.file().keyspace).to_ask_writers.set(entry, false);  // settle() appends it again.
 }
 
 }  // namespace syncline

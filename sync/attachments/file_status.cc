@@ -27,7 +27,10 @@ AttachmentStatus FileExchange::Impl::status_of(const Entry& entry) const {
                           .bytes_done = entry.bytes_done,
                           .copies = entry.is_here() ? record.copies : std::size_t{0},
                           .is_readable = entry.is_here(),
-                          .is_pinned = record.is_pinned};
+                          .is_pinned = record.is_pinned,
+                          .is_erased = entry.is_erased};
+  const auto home = shelves_.find(record.file.keyspace);
+  status.is_unreferenced = !entry.is_referenced() && home != shelves_.end() && home->second.searched_at;
   if (status.copies > 0) {
     status.state = AttachmentState::here;
     status.bytes_done = record.file.size;
@@ -103,19 +106,27 @@ bool FileExchange::has_last_copy(std::string_view keyspace) const {
 
 AttachmentReport FileExchange::report(std::string_view keyspace) const {
   AttachmentReport report{std::string(keyspace)};
-  if (const Impl::Shelf* const home = impl_->find_shelf(keyspace)) report.turned_away = home->turned_away;
+  const Impl::Shelf* const home = impl_->find_shelf(keyspace);
+  if (home == nullptr) return report;
+  report.turned_away = home->turned_away;
+  report.searched_at = home->searched_at;
+  const bool is_hub = impl_->role_ == Role::hub;
+  const bool has_other_hubs = is_hub && !impl_->surroundings_.is_only_hub(keyspace);
   for (const Impl::Entry* const entry : impl_->entries_of(keyspace)) {
     const std::uint64_t size = entry->file().size;
     if (entry->is_here()) ++report.files, report.bytes += size;
     if (entry->is_unsent()) ++report.unsent, report.unsent_bytes += size;
     if (entry->is_damaged()) ++report.damaged;
+    if (is_hub && entry->is_referenced() && !entry->is_here()) ++report.lacking;
+    if (has_other_hubs && entry->is_referenced() && entry->is_here() && !entry->record.is_safe)
+      ++report.only_here;
     if (entry->takes_room() && !entry->is_referenced())
       ++(impl_->held_.contains(entry->file()) ? report.set_aside : report.unreferenced);
     if (!entry->is_unsent() && !impl_->is_wanted(*entry)) continue;
     const AttachmentStatus status = impl_->status_of(*entry);
     if (status.state == AttachmentState::fetching) ++report.fetching;
     // The readers of a hub can ask for any hash.
-    const bool is_owed = impl_->role_ != Role::hub || entry->is_referenced() || entry->is_damaged();
+    const bool is_owed = !is_hub || entry->is_referenced() || entry->is_damaged();
     if (status.state == AttachmentState::missing && is_owed) ++report.missing;
     if (status.state == AttachmentState::refused) ++report.refused;
     if (status.obstacle != FileObstacle::none && !attaching::is_refusal(report.obstacle))

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <list>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "sync/attachments/file_job.h"
@@ -25,6 +26,9 @@ class Supply {
   }
   void cancel(const FileId& file) {
     wants_.remove_if([&](const FileMessage& each) { return each.file == file; });
+  }
+  void cancel_all(std::string_view keyspace) {
+    wants_.remove_if([&](const FileMessage& each) { return each.file.keyspace == keyspace; });
   }
 
   // Reads only one block ahead, so a peer that takes nothing costs little memory.

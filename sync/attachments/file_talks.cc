@@ -8,9 +8,9 @@ namespace syncline {
 
 void FileExchange::handle_link(FileLinkId link, const FilePeer& peer, Time now) {
   Impl& self = impl_->at(now);
-  const Impl::Line& to_seek = peer.is_hub ? self.to_ask_hubs_ : self.to_ask_writers_;
   Impl::Channel& channel =
-      self.channels_.try_emplace(link, link, peer, self.to_offer_, to_seek).first->second;
+      self.channels_.try_emplace(link, link, peer, self.to_offer_, self.to_ask_hubs_, self.to_wake_)
+          .first->second;
   channel.peer.takes_uploads = peer.takes_uploads;
   channel.offers.repeat();
   if (!peer.is_hub) return;
@@ -22,19 +22,44 @@ void FileExchange::handle_link(FileLinkId link, const FilePeer& peer, Time now) 
 void FileExchange::handle_shared(FileLinkId link, std::string_view keyspace, Time now) {
   Impl& self = impl_->at(now);
   Impl::Channel* const channel = self.find_channel(link);
-  if (channel == nullptr || !follows(keyspace)) return;
+  if (channel == nullptr) return;
+  if (!channel->peer.is_hub) {
+    self.devices_[std::string(keyspace)].insert(link);
+    channel->asked_until[std::string(keyspace)] = 0;
+    if (follows(keyspace)) channel->to_ask_in.emplace(keyspace);
+    self.to_wake_.insert(link);
+    return;
+  }
+  if (!follows(keyspace)) return;
   channel->offers.repeat();
   channel->questions.repeat();
-  if (!channel->peer.is_hub) return;
   bool is_announced = false;
   for (Impl::Entry* const entry : self.entries_of(keyspace)) {
     // A hub only searches keyspaces in which it knows of a file, and it may have lost all.
     if (channel->may_pull(*entry) && !std::exchange(is_announced, true)) channel->confirm(entry->file(), {});
     Impl::Talk* const talk = entry->find_talk(link);
     if (talk != nullptr) talk->heard = {};  // The peer may have dropped the keyspace in between.
+    if (entry->pulled_from == link) self.end_pull(*entry);  // It begins again, with new wants.
     if (talk != nullptr || entry->is_unsent() || self.is_wanted(*entry)) self.stir(*entry);
   }
   self.shelf(keyspace).is_announced = is_announced;
+  self.settle();
+}
+
+void FileExchange::handle_unshared(FileLinkId link, std::string_view keyspace, Time now) {
+  Impl& self = impl_->at(now);
+  Impl::Channel* const channel = self.find_channel(link);
+  if (channel == nullptr) return;
+  channel->supply.cancel_all(keyspace);
+  self.stirred_channels_.insert(link);
+  for (const auto& [place, entry] : channel->talks.all()) {
+    if (entry->file().keyspace != keyspace) continue;
+    Impl::Talk& with = *entry->find_talk(link);
+    if (entry->pulled_from == link) self.end_pull(*entry);
+    if (with.has_offered) channel->refuse(entry->file(), FileObstacle::busy);
+    with = {link, with.is_hub};
+    self.stir(*entry);
+  }
   self.settle();
 }
 
@@ -46,10 +71,15 @@ void FileExchange::handle_closed(FileLinkId link, Time now) {
   while (Impl::Entry* const entry = channel->talks.take()) {
     if (entry->find_talk(link)->is_source) {
       self.to_ask_hubs_.renew(*entry);
-      self.to_ask_writers_.renew(*entry);
+      self.shelf(entry->file().keyspace).to_ask_writers.set(*entry, false);  // settle() appends it again.
     }
     std::erase_if(entry->talks, [link](const Impl::Talk& each) { return each.link == link; });
     self.stir(*entry);
+  }
+  for (const auto& [keyspace, place] : channel->asked_until) {
+    const auto sharing = self.devices_.find(keyspace);
+    sharing->second.erase(link);
+    if (sharing->second.empty()) self.devices_.erase(sharing);
   }
   self.channels_.erase(link);
   self.transferring_.erase(link);
@@ -68,6 +98,7 @@ bool FileExchange::handle_message(FileLinkId link, const FileMessage& message, T
     was_asked_for = self.handle_piece(*channel, message);
   } else if (message.kind != Kind::offer && message.kind != Kind::want) {
     channel->questions.note_answered(message.file);
+    self.to_wake_.insert(link);
     if (message.kind != Kind::lacking) channel->offers.note_answered(message.file);
     if (message.kind != Kind::stored && right != FileRight::none) self.handle_denial(*channel, message);
     if (message.kind == Kind::stored && right == FileRight::write) self.handle_stored(*channel, message);
@@ -107,18 +138,51 @@ std::optional<FileMessage> FileExchange::poll_message(FileLinkId link, Time now)
 
 bool FileExchange::has_message(FileLinkId link) const {
   const Impl::Channel* const channel = impl_->find_channel(link);
-  return channel != nullptr && channel->peer.reads_files &&
-         (!channel->outbox.empty() || channel->supply.has_piece() || channel->questions.has_next() ||
-          (channel->peer.is_hub && channel->peer.takes_uploads && channel->offers.has_next()));
+  if (channel == nullptr || !channel->peer.reads_files) return false;
+  if (!channel->outbox.empty() || channel->supply.has_piece()) return true;
+  if (!channel->peer.is_hub) return !channel->to_ask_in.empty() && channel->questions.has_room();
+  return channel->questions.has_next() || (channel->peer.takes_uploads && channel->offers.has_next());
+}
+
+std::set<FileLinkId> FileExchange::take_woken() {
+  std::set<FileLinkId> links = std::exchange(impl_->to_wake_, {});
+  std::erase_if(links, [this](FileLinkId link) { return !has_message(link); });
+  for (const FileLinkId hub : impl_->hubs_)
+    if (has_message(hub)) links.insert(hub);
+  return links;
+}
+
+void FileExchange::Impl::call_writers(const std::string& keyspace) {
+  const auto sharing = devices_.find(keyspace);
+  if (sharing == devices_.end()) return;
+  for (const FileLinkId link : sharing->second) {
+    find_channel(link)->to_ask_in.insert(keyspace);
+    to_wake_.insert(link);
+  }
+}
+
+// Returns the next file to ask the peer about, or null. A device hears only of its own keyspaces.
+const attaching::Entry* FileExchange::Impl::next_sought(Channel& channel) {
+  if (channel.peer.is_hub) return channel.questions.has_next() ? &channel.questions.next() : nullptr;
+  std::set<std::string>& keyspaces = channel.to_ask_in;
+  for (; !keyspaces.empty() && channel.questions.has_room(); keyspaces.erase(keyspaces.begin())) {
+    const Shelf* const home = find_shelf(*keyspaces.begin());
+    if (home == nullptr) continue;
+    Line::Place& passed = channel.asked_until[*keyspaces.begin()];
+    const auto next = home->to_ask_writers.all().upper_bound(passed);
+    if (next == home->to_ask_writers.all().end()) continue;
+    passed = next->first;
+    return next->second;
+  }
+  return nullptr;
 }
 
 std::optional<FileMessage> FileExchange::Impl::next_question(Channel& channel) {
-  while (channel.questions.has_next()) {
-    const Entry& entry = channel.questions.next();
-    if (entry.is_coming() || surroundings_.right_of(channel.id, entry.file().keyspace) != FileRight::write)
+  while (const Entry* const entry = next_sought(channel)) {
+    if (entry->is_coming() || surroundings_.right_of(channel.id, entry->file().keyspace) != FileRight::write)
       continue;
-    channel.questions.note_asked(entry.file());
-    return FileMessage{FileMessage::Kind::want, entry.file()};
+    channel.questions.note_asked(entry->file());
+    return FileMessage{FileMessage::Kind::want, entry->file()};
   }
   while (channel.peer.is_hub && channel.peer.takes_uploads && channel.offers.has_next()) {
     const Entry& entry = channel.offers.next();
@@ -155,7 +219,7 @@ void FileExchange::Impl::handle_offer(Channel& channel, const FileId& file, File
   if (channel.peer.is_hub && role_ != Role::hub) return channel.refuse(file, FileObstacle::no_hub);
   if (right != FileRight::write) {
     const Entry* const known = find(file);
-    if (known != nullptr && known->is_here()) return handle_question(channel, file);
+    if (known != nullptr && channel.may_see(*known)) return handle_question(channel, file);
     return channel.refuse(file, FileObstacle::no_access);
   }
   if (!channel.peer.is_hub && channel.talks.size() >= 2 * Channel::device_talks_max)
@@ -165,6 +229,7 @@ void FileExchange::Impl::handle_offer(Channel& channel, const FileId& file, File
   with.is_source = with.has_offered = true;
   with.told.reset();
   if (!entry.is_here()) return;
+  if (!channel.peer.is_hub) entry.record.was_referenced = false;  // Its new reference may follow.
   restart_idle_time(entry);
   // The device may evict its copy after the answer, so this one must be sound.
   if (!entry.is_proven() || (!channel.peer.is_hub && entry.check == Entry::Check::due)) begin_check(entry);
@@ -197,6 +262,7 @@ void FileExchange::Impl::handle_stored(Channel& channel, const FileMessage& mess
   // A hub still has to offer the file again to a third one that has refused it.
   if (role_ != Role::hub) entry->obstacle = FileObstacle::none;
   add_receipts(*entry);
+  if (entry->is_leaving && message.is_safe) end_eviction(*entry, true);
 }
 
 void FileExchange::Impl::handle_denial(Channel& channel, const FileMessage& message) {
@@ -218,6 +284,8 @@ void FileExchange::Impl::handle_denial(Channel& channel, const FileMessage& mess
     // A device can make this replica hash a file only once an hour.
     const bool may_check = channel.peer.is_hub || entry->check == Entry::Check::due;
     if (message.obstacle == FileObstacle::wrong_hash && may_check) begin_check(*entry);
+  } else if (entry->is_leaving && channel.peer.takes_uploads) {
+    end_eviction(*entry, false);
   }
 }
 
@@ -267,7 +335,7 @@ attaching::Receipt FileExchange::Impl::receipt_of(const Entry& entry) const {
 void FileExchange::Impl::settle_talks(Entry& entry, bool needs_source) {
   for (Talk& each : entry.talks) {
     Channel& channel = *find_channel(each.link);
-    if (entry.is_proven() && (each.has_offered || each.awaits_news)) {
+    if (entry.is_proven() && (each.has_offered || (each.awaits_news && channel.may_see(entry)))) {
       const Receipt receipt = receipt_of(entry);
       if (each.told != receipt) channel.confirm(entry.file(), receipt);
       each.told = receipt;

@@ -108,7 +108,7 @@ void FileExchange::Impl::begin_pull(Channel& channel, Entry& entry) {
   // What another hub has taken must reach this one, whatever its quotas are.
   const bool is_charged = !resumes && !channel.peer.is_hub;
   if (is_charged) {
-    const FileObstacle limit = limit_for(file.keyspace, file.size, channel.peer.name, entry.is_counted);
+    const FileObstacle limit = limit_for(file.keyspace, file.size, channel.peer.name, entry.is_counted());
     if (limit != FileObstacle::none) return fail_source(entry, channel.id, limit);
     uploads_.add(channel.peer.name, attaching::quota_cost(file.size), now_.monotonic);
   }
@@ -259,7 +259,8 @@ void FileExchange::Impl::end_stalled_pulls() {
 
 void FileExchange::Impl::handle_want(Channel& channel, const FileMessage& want) {
   Entry* const entry = find(want.file);
-  if (entry == nullptr || !entry->is_here()) return channel.send({FileMessage::Kind::lacking, want.file});
+  if (entry == nullptr || !channel.may_see(*entry))
+    return channel.send({FileMessage::Kind::lacking, want.file});
   if (!channel.supply.add(want)) return channel.refuse(want.file, FileObstacle::busy);
   stirred_channels_.insert(channel.id);
   if (!channel.peer.is_hub || !entry->is_unsent() || entry->obstacle == FileObstacle::none) return;
@@ -276,6 +277,7 @@ void FileExchange::Impl::handle_read(const Errand& errand, FileJobResult result)
   if (channel == nullptr) return;
   channel->supply.handle_read(errand.job, is_whole ? std::move(result.bytes) : std::string());
   stirred_channels_.insert(channel->id);
+  to_wake_.insert(channel->id);
   if (is_whole) return;
   is_lost ? channel->send({FileMessage::Kind::lacking, file}) : channel->refuse(file, FileObstacle::storage);
 }

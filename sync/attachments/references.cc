@@ -85,6 +85,14 @@ bool FileReference::is_shown_inline(std::string_view type) {
   return std::find(harmless.begin(), harmless.end(), type) != harmless.end();
 }
 
+std::string FileReference::essence_of(std::string_view type) {
+  std::string essence(type.substr(0, type.find(';')));
+  essence.erase(essence.find_last_not_of(" \t") + 1).erase(0, essence.find_first_not_of(" \t"));
+  for (char& c : essence)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return essence;
+}
+
 std::string FileReference::text() const {
   std::string out(prefix);
   out.append(hash_text(hash)).append(":").append(std::to_string(size)).append(":");

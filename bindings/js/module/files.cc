@@ -51,6 +51,8 @@ void write_record(Output& out, const FileRecord& record) {
     out.number(static_cast<double>(record.bytes)).number(record.copies);
     out.flag(record.is_safe).flag(record.is_pinned).flag(record.is_dropped);
     out.integer(record.idle.count()).integer(record.touched.count());
+    // An older package ignores a longer record, and so takes its file for unsent.
+    if (record.was_referenced && record.copies == 0) out.flag(true);
   }
   out.end();
 }
@@ -62,7 +64,8 @@ void write_file_news(Output& out, const FileExchange& exchange, const Attachment
   out.begin_object().text("name").text(stored_name(now.file));
   out.text("keyspace").text(now.file.keyspace).text("reference").text(now.reference);
   out.text("isUnsent")
-      .flag(record.bytes != FileRecord::Bytes::none && record.copies == 0 && !record.is_dropped);
+      .flag(record.bytes != FileRecord::Bytes::none && record.copies == 0 && !record.is_dropped &&
+            !now.is_erased);
   out.text("code").text(name(error.code));
   out.text("status").begin_object().text("state").text(name(now.state));
   out.text("obstacle").value(has_obstacle ? Value(name(now.obstacle)) : Value());
@@ -89,7 +92,8 @@ SYNCLINE_CALL(file_describe) int file_describe() {
   if (!parts) return fail(parts.error());
   Output& out = answer().text(stored_name(parts->in(keyspace)));
   out.number(static_cast<double>(parts->size)).text(parts->type);
-  out.text(FileReference::is_shown_inline(parts->type) ? parts->type : FileReference::default_type);
+  const std::string essence = FileReference::essence_of(parts->type);
+  out.text(FileReference::is_shown_inline(essence) ? essence : FileReference::default_type);
   return 0;
 }
 
@@ -117,7 +121,7 @@ SYNCLINE_CALL(hash_finish) void hash_finish(Sha256* hash, double size) {
 // Adds a record for the next files_open(). Input: a keyspace and a reference.
 SYNCLINE_CALL(files_restore)
 void files_restore(unsigned bytes, unsigned copies, int is_safe, int is_pinned, int is_dropped, double idle,
-                   double touched) {
+                   double touched, int was_referenced) {
   Input in;
   const std::string_view keyspace = in.bytes();
   const auto parts = FileReference::parse(in.bytes());
@@ -130,6 +134,7 @@ void files_restore(unsigned bytes, unsigned copies, int is_safe, int is_pinned, 
   record.is_safe = is_safe != 0;
   record.is_pinned = is_pinned != 0;
   record.is_dropped = is_dropped != 0;
+  record.was_referenced = was_referenced != 0;
   record.idle = std::chrono::milliseconds(static_cast<std::int64_t>(idle));
   record.touched = std::chrono::milliseconds(static_cast<std::int64_t>(touched));
 }

@@ -2,17 +2,20 @@
 
 #include <sys/stat.h>
 
+#include <exception>
 #include <filesystem>
 
 #include "service/cli/attachments/file_client.h"
 #include "service/cli/new_file.h"
-#include "service/cli/output.h"
+#include "service/cli/pages.h"
 #include "store/file/backup_reader.h"
+#include "sync/delivery/delivery_tracker.h"
 
 namespace syncline::service {
 namespace {
 
 constexpr std::uint64_t named_missing_files_max = 20;
+constexpr int storage_failures_max = 5;  // In a row. Then the whole storage counts as failed.
 constexpr std::chrono::seconds backup_fetch_patience{30};
 
 // Like `mkdir -p`, but the folders survive a power failure, and only their owner can open them.
@@ -45,21 +48,53 @@ bool add_to_backup(FileClient& client, const FileId& file, const std::filesystem
   return true;
 }
 
+// Damage may only show while the daemon sends a file, and then breaks the answer off. The second try gets the
+// copy of a peer, or the reason.
+bool add_with_second_try(FileClient& client, const FileId& file, const std::filesystem::path& path) {
+  try {
+    return add_to_backup(client, file, path);
+  } catch (const Failure& failure) {
+    if (!failure.is_unreachable() && failure.error != "damaged") throw;
+    return add_to_backup(client, file, path);
+  }
+}
+
+// If damage hides references, returns all files that the daemon has in the backup's keyspaces.
+std::vector<FileId> files_for_backup(const CommandLine& line) {
+  const Replica backup = or_refuse(open_backup(line.argument(0)));
+  Result<std::vector<FileId>> referenced = backup.files().referenced();
+  if (referenced || referenced.error().code != Errc::damaged) return or_refuse(std::move(referenced));
+  std::vector<FileId> all;
+  for (const std::string& keyspace : backup.keyspaces()) {
+    if (!has_delivery(keyspace)) continue;
+    for_each_page(line, {Client::Method::get, "/v1/files", {{"keyspace", keyspace}}}, [&](const Json& page) {
+      for (const auto& each : page.at("files").items())
+        all.push_back(or_refuse(FileReference::parse(each.key())).in(keyspace));
+    });
+  }
+  return all;
+}
+
 BackedUpFiles add_referenced_files(const CommandLine& line, const std::filesystem::path& folder) {
-  const std::vector<FileId> files = or_refuse(or_refuse(open_backup(line.argument(0))).files().referenced());
   FileClient client(line);
   BackedUpFiles counts;
-  for (const FileId& file : files) {
+  std::exception_ptr storage_failure;
+  int failures_in_row = 0;
+  for (const FileId& file : files_for_backup(line)) {
     try {
-      ++(add_to_backup(client, file, folder / storage_name(file)) ? counts.added : counts.present);
+      ++(add_with_second_try(client, file, folder / storage_name(file)) ? counts.added : counts.present);
+      failures_in_row = 0;
     } catch (const Failure& failure) {
+      const bool is_of_storage = failure.is_unreachable() || failure.error == "storage";
       // These would hold up each other file, too.
-      if (failure.is_unreachable() || failure.error == "storage" || failure.error == "no_hub") throw;
+      if (failure.error == "no_hub" || (is_of_storage && ++failures_in_row == storage_failures_max)) throw;
+      if (is_of_storage) storage_failure = std::current_exception();
       if (++counts.missing <= named_missing_files_max)
         tell(fmt::format("the backup lacks {} of \"{}\": {}", hash_text(file.hash), file.keyspace,
                          failure.what()));
     }
   }
+  if (storage_failure) std::rethrow_exception(storage_failure);
   return counts;
 }
 

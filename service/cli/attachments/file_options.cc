@@ -11,6 +11,7 @@
 #include "service/cli/new_file.h"
 #include "service/cli/serve_options.h"
 #include "service/data/duration.h"
+#include "store/system/files.h"
 
 namespace syncline::service {
 namespace {
@@ -62,7 +63,14 @@ std::shared_ptr<FileStorage> bucket_of(const CommandLine& line, [[maybe_unused]]
 #endif
 }
 
-// The id of the store wouldn't do, because it changes when the data folder is moved.
+// Returns a text that a file keeps when it is renamed, and that its copies lack.
+std::string birthmark_of(const std::string& path) {
+  const os::FileFacts facts = os::facts_of(path).value_or(os::FileFacts());
+  return facts.born ? fmt::format("t{}", facts.born->count()) : fmt::format("i{}", facts.inode);
+}
+
+// The file has a random name, and its own birthmark. A copy of the data folder gets another name, or it would
+// delete the objects of the original. The id of the store wouldn't do, because it also changes with a move.
 std::string bucket_owner_in(const std::string& path) {
   if (!std::filesystem::exists(path)) {
     std::random_device random;
@@ -70,10 +78,14 @@ std::string bucket_owner_in(const std::string& path) {
     file.write(fmt::format("{:08x}{:08x}{:08x}{:08x}\n", random(), random(), random(), random()));
     file.finish();
   }
-  std::string owner;
-  if (std::ifstream file(path); file >> owner) return owner;
-  throw invalid(path +
-                " is empty or can't be read: it needs the text of the object named owner under --s3-prefix");
+  std::string owner, noted;
+  std::ifstream(path) >> owner >> noted;
+  if (owner.empty())
+    throw invalid(
+        path + " is empty or can't be read: it needs the text of the object named owner under --s3-prefix");
+  const std::string mark = birthmark_of(path);
+  if (noted.empty()) std::ofstream(path, std::ios::app) << ' ' << mark << '\n';
+  return noted.empty() || noted == mark ? owner : fmt::format("{}-{}", owner, mark);
 }
 
 }  // namespace

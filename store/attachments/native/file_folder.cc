@@ -106,15 +106,18 @@ FileFolder::FileFolder(FileOptions options, bool may_be_temporary)
       is_temporary_(may_be_temporary && options.folder.empty()),
       root_(options.folder.empty() ? std::string() : os::absolute_path(options.folder)) {}
 
-void FileFolder::claim(const std::string& store) {
+Result<void> FileFolder::claim(const std::string& store) {
+  owner_.set_store(store);
+  if (auto taken = owner_.take(root()); !taken) return taken;
   if (exists()) watch_root();
-  if (store.empty()) return;
+  if (store.empty()) return {};
   const std::lock_guard lock(mutex_);
   // The files of a store that has moved with its folder must not stay behind at the old path.
   store_name_ =
       root_.starts_with(store)
           ? os::OwnedName(std::make_shared<os::Folder>(), store)
           : os::OwnedName(std::make_shared<os::Folder>(os::Folder::around(store)), os::name_in_folder(store));
+  return {};
 }
 
 // A folder that keeps no files for good is simply made again.
@@ -137,7 +140,7 @@ Result<void> FileFolder::check_claim() const {
     return failure(Errc::storage, fmt::format("the store of {} was moved, removed or replaced while it was "
                                               "open: make a backup, and open the store again",
                                               root_));
-  return check_root();
+  return check_root().and_then([this] { return is_temporary_ ? Result<void>() : owner_.take(root()); });
 }
 
 std::string FileFolder::root() const {
@@ -168,6 +171,7 @@ Result<std::string> FileFolder::make() {
   }
   for (const std::string& each : {path, path + "/partial"})
     if (auto made = make_durable_folder(each); !made) return tl::unexpected(made.error());
+  if (const Result<void> claimed = check_claim(); !claimed) return tl::unexpected(claimed.error());
   watch_root();
   return path;
 }
@@ -367,6 +371,7 @@ Result<void> FileFolder::remove(const FileId& file) const {
 }
 
 Result<FileFolder::Listing> FileFolder::list_folder() const {
+  if (const Result<void> taken = owner_.take(root()); !taken) return tl::unexpected(taken.error());
   Listing listing;
   if (exists())
     if (auto listed = list_below(root(), {}, 2, listing); !listed) return tl::unexpected(listed.error());
@@ -402,6 +407,7 @@ void FileFolder::interrupt() {
 }
 
 void FileFolder::close() {
+  owner_.release();
   if (is_temporary_ && exists()) os::remove_folder(root());
   const std::lock_guard lock(mutex_);
   root_name_ = store_name_ = {};

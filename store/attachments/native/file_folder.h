@@ -15,6 +15,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "store/attachments/native/folder_owner.h"
 #include "store/file_storage.h"
 #include "store/system/owned_name.h"
 #include "sync/attachments/file_job.h"
@@ -37,7 +38,8 @@ class FileFolder {
 
   // Takes the folder for the store whose database is at `store`, which is empty if there is none. Once either
   // is removed or replaced, nothing changes here any more, because another store may have their paths.
-  void claim(const std::string& store);
+  // Fails like FolderOwner::take().
+  Result<void> claim(const std::string& store);
   // Fails with `storage` if the folder with the whole files was removed or replaced.
   Result<void> check_root() const;
 
@@ -62,6 +64,7 @@ class FileFolder {
   Result<Listing> list_storage() const;
   // Moves the sound files of the folder to the storage.
   Result<void> move_to_storage();
+  Result<void> probe_storage() const { return storage_->probe(); }
   // Deletes the partial files that have been idle for this long. With `all_drafts`, also deletes each draft.
   void sweep(std::chrono::milliseconds idle, bool all_drafts);
 
@@ -80,7 +83,7 @@ class FileFolder {
   };
 
   void watch_root();
-  // Like check_root(), and also fails if the database is gone.
+  // Like check_root(), and also fails if the database is gone, or another store has the folder.
   Result<void> check_claim() const;
   Progress take_progress(const std::string& partial);
   void keep_progress(const std::string& partial, Progress progress);
@@ -100,6 +103,7 @@ class FileFolder {
   const std::uint64_t free_bytes_min_;
   const bool is_temporary_;
   std::atomic<bool> is_interrupted_ = false;
+  mutable FolderOwner owner_;
   std::mutex making_;  // Held until a new folder is durable.
 
   mutable std::mutex mutex_;  // Guards everything below.

@@ -48,7 +48,8 @@ void add_ledger_row(const Statement& row, std::vector<FileRecord>& records) {
                      .is_on_hub = count(8) == 1,
                      .is_dropped = count(9) == 1,
                      .idle = std::chrono::milliseconds(row.integer(10)),
-                     .touched = std::chrono::milliseconds(row.integer(11))});
+                     .touched = std::chrono::milliseconds(row.integer(11)),
+                     .was_referenced = count(9) == 2});
   std::memcpy(records.back().file.hash.data(), row.bytes(1).data(), sizeof(FileHash));
 }
 
@@ -89,12 +90,15 @@ Result<void> FileLedger::save(const std::string& folder) {
   for (const auto& [file, each] : unsaved_) {
     const std::string_view keyspace = file.keyspace;
     const std::string_view hash(reinterpret_cast<const char*>(file.hash.data()), file.hash.size());
-    Statement& change =
-        each.is_void() ? erase->bind(keyspace, hash, number(file.size))
-                       : put->bind(keyspace, hash, number(file.size), SqlText{each.type}, number(each.bytes),
-                                   number(each.copies), number(each.is_safe), number(each.is_pinned),
-                                   number(each.is_on_hub), number(each.is_dropped), number(each.idle.count()),
-                                   number(each.touched.count()));
+    Statement& change = each.is_void()
+                            ? erase->bind(keyspace, hash, number(file.size))
+                            : put->bind(keyspace, hash, number(file.size), SqlText{each.type},
+                                        number(each.bytes), number(each.copies), number(each.is_safe),
+                                        number(each.is_pinned), number(each.is_on_hub),
+                                        number(each.is_dropped       ? 1
+                                               : each.was_referenced ? 2
+                                                                     : 0),
+                                        number(each.idle.count()), number(each.touched.count()));
     if (auto changed = change.run(); !changed) return changed;
   }
   Result<void> committed = db->execute("COMMIT");

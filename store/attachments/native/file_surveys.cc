@@ -1,7 +1,10 @@
 // Goes through all files of a replica: at its start, to scrub them, and to collect garbage.
+#include <algorithm>
 #include <utility>
 
 #include "store/attachments/native/file_workers.h"
+#include "store/attachments/reference_search.h"
+#include "sync/delivery/delivery_tracker.h"
 
 namespace syncline {
 namespace {
@@ -10,9 +13,20 @@ constexpr std::chrono::milliseconds storage_survey_retry{10'000};
 
 FileId as_listed(const FileId& file) { return {keyspace_folder(file.keyspace), file.hash, file.size}; }
 
+// Returns the files to hash in this period. They take turns if they are large, whenever the replica restarts.
+std::vector<FileId> files_of_period(std::vector<FileId> all, std::uint64_t period) {
+  constexpr std::uint64_t period_bytes = std::uint64_t{1} << 30, periods_max = 32;
+  std::uint64_t bytes = 0;
+  for (const FileId& file : all) bytes += file.size;
+  const std::uint64_t periods = std::min(bytes / period_bytes + 1, periods_max);
+  std::erase_if(all, [&](const FileId& file) { return file.hash.front() % periods != period % periods; });
+  return all;
+}
+
 }  // namespace
 
-Result<void> FileWorkers::load() {
+Result<void> FileWorkers::load(Millis scrub_period) {
+  scrub_period_ = std::min<Millis>(scrub_period, std::chrono::hours(24 * 365));
   if (!folder_.exists() && !folder_.has_storage()) return {};
   folder_.sweep(std::chrono::hours(24), true);
   Result<std::vector<FileRecord>> records;
@@ -26,8 +40,8 @@ Result<void> FileWorkers::load() {
   if (const Result<void> surveyed = survey(false); !surveyed) report(surveyed.error());
   return with([this](FileExchange&, const WriteAccess& access) {
     sweep_at_ = access.now().monotonic + std::chrono::hours(1);
+    if (scrub_period_.count() > 0) survey_at_ = access.now().monotonic + scrub_period_;
     if (folder_.has_storage()) survey_at_ = {};
-    if (folder_.has_storage() && !host_runs_) start_thread(&FileWorkers::surveyor);
     return Result<void>();
   });
 }
@@ -60,6 +74,7 @@ Result<void> FileWorkers::survey(bool asks_storage) {
           files.record(recorded[i]).value_or(FileRecord()).bytes == FileRecord::Bytes::damaged;
       if (is_listed[i] == is_damaged) files.check(recorded[i], access.now());
     }
+    if (asks_storage || !folder_.has_storage()) surveyed_at_ = access.now().monotonic;
     strays_ = std::move(*listing);
     if (strays_.empty()) return Result<void>();
     for (const std::string& name : access.engine().keyspace_names()) handle_followed(access, name);
@@ -78,25 +93,109 @@ void FileWorkers::handle_followed(const WriteAccess& access, const std::string& 
     connector_.exchange()->handle_found({keyspace, each->hash, each->size}, access.now());
 }
 
-// Returns whether it has succeeded.
-bool FileWorkers::survey_storage() {
-  Result<void> done = survey(true);
-  if (done) done = folder_.move_to_storage();
-  static_cast<void>(with([&](FileExchange&, const WriteAccess& access) {
-    if (!done) note_error(done.error());
-    if (done && survey_at_ != Millis(0)) last_error_.reset();  // That of the last try.
-    survey_at_ = done ? Timekeeper::never : access.now().monotonic + storage_survey_retry;
+// ---- the surveyor ----
+
+FileWorkers::Millis FileWorkers::survey_due() const {
+  return to_check_.empty() ? std::min(survey_at_, probe_at_) : Millis(0);
+}
+
+// A small probe says nothing about the room for a file.
+void FileWorkers::plan_probe(const WriteAccess& access) {
+  if (last_error_ && last_error_->code != Errc::disk_full && folder_.has_storage())
+    probe_at_ = std::min(probe_at_, access.now().monotonic + storage_survey_retry);
+}
+
+void FileWorkers::probe() {
+  const Result<void> probed = folder_.probe_storage();
+  static_cast<void>(with([&](FileExchange&, const WriteAccess&) {
+    probe_at_ = Timekeeper::never;
+    if (probed && !has_survey_failed_ && last_error_ && last_error_->code != Errc::disk_full)
+      last_error_.reset();
     return Result<void>();
   }));
-  return done.has_value();
+}
+
+// Only a scrub hashes the files of a storage, because reading them may cost money.
+void FileWorkers::do_regular_survey() {
+  Result<void> done = survey(true);
+  if (done && folder_.has_storage()) done = folder_.move_to_storage();
+  static_cast<void>(with([&](FileExchange& files, const WriteAccess& access) {
+    const Time now = access.now();
+    if (!done) note_error(done.error());
+    if (std::exchange(has_survey_failed_, !done) && done) last_error_.reset();
+    survey_at_ = done ? Timekeeper::never : now.monotonic + storage_survey_retry;
+    if (!done || scrub_period_.count() <= 0) return Result<void>();
+    survey_at_ = now.monotonic + scrub_period_;
+    if (!folder_.has_storage())
+      to_check_ = files_of_period(files.stored(), static_cast<std::uint64_t>(now.wall / scrub_period_));
+    return Result<void>();
+  }));
+}
+
+void FileWorkers::do_survey_work() {
+  std::optional<FileId> file;
+  bool surveys = false, probes = false;
+  if (auto lock = gate_.lock(); lock.is_open()) {
+    const Millis now = lock.open_access().now().monotonic;
+    probes = probe_at_ <= now;
+    surveys = survey_at_ <= now && to_check_.empty();
+    if (!to_check_.empty()) file = std::move(to_check_.back()), to_check_.pop_back();
+  }
+  if (file) static_cast<void>(check(*file));  // Its job reports damage and errors.
+  if (surveys) do_regular_survey();
+  if (probes) probe();
+}
+
+// If its thread can't start, the surveyor stays busy, and storage_error() has the reason.
+void FileWorkers::call_surveyor(Millis now) {
+  if (host_runs_ || survey_due() > now) return;
+  if (std::exchange(surveyor_, Surveyor::busy) == Surveyor::absent) start_thread(&FileWorkers::surveyor);
+  surveyor_signal_.notify_all();
 }
 
 void FileWorkers::surveyor() {
-  while (!survey_storage()) {
-    auto lock = gate_.lock();
-    const auto next_try = std::chrono::steady_clock::now() + storage_survey_retry;
-    if (closed_.wait_until(lock.to_release(), next_try, [&] { return !lock.is_open(); })) return;
+  for (auto lock = gate_.lock();;) {
+    surveyor_signal_.wait(lock.to_release(), [&] { return !lock.is_open() || surveyor_ == Surveyor::busy; });
+    if (!lock.is_open()) return;
+    lock.to_release().unlock();
+    do_survey_work();
+    lock.to_release().lock();
+    surveyor_ = Surveyor::idle;
+    wake();
   }
+}
+
+// ---- on demand ----
+
+Result<void> FileWorkers::search(const std::string& keyspace) {
+  ReferenceWalk walk;
+  for (Result<bool> has_more = true; *has_more;) {
+    Turn turn(turns_.lock());
+    const auto access = turn.access();
+    if (!access) return turn.fail(access.error());
+    std::vector<FileId> found;
+    has_more = walk.step(access->engine(), keyspace, found);
+    for (const FileId& file : found) connector_.open(*access).handle_reference(file, access->now());
+    connector_.tend(*access);
+    if (!has_more) return turn.fail(has_more.error());
+    turn.finish();
+  }
+  return {};
+}
+
+Result<void> FileWorkers::search() {
+  if (gate_.is_barred()) return tl::unexpected(gate_.refusal());
+  std::vector<std::string> keyspaces;
+  {
+    auto lock = gate_.lock();
+    if (!lock.is_open()) return tl::unexpected(closed_error());
+    keyspaces = lock.open_access().engine().keyspace_names();
+  }
+  Result<void> outcome;
+  for (const std::string& keyspace : keyspaces)
+    if (auto searched = has_delivery(keyspace) ? search(keyspace) : Result<void>(); !searched)
+      outcome = std::move(searched);
+  return outcome;
 }
 
 Result<bool> FileWorkers::check(const FileId& file) {
@@ -112,6 +211,7 @@ Result<bool> FileWorkers::check(const FileId& file) {
 
 Result<ScrubbedAttachments> FileWorkers::scrub() {
   ScrubbedAttachments scrubbed;
+  static_cast<void>(search());  // The scrub of the store reports the leaves that can't be read.
   if (!is_in_use() && !folder_.exists()) return scrubbed;
   std::set<FileId> seen;
   // The survey comes second, because a file that it misses may be fetched again before it is counted.
@@ -126,6 +226,10 @@ Result<ScrubbedAttachments> FileWorkers::scrub() {
     }
   }
   scrubbed.files = seen.size();
+  const auto lock = gate_.lock();
+  if (const FileExchange* const files = connector_.exchange())
+    for (const std::string& keyspace : files->keyspaces())
+      scrubbed.lacking += files->report(keyspace).lacking;
   return scrubbed;
 }
 

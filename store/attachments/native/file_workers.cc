@@ -62,6 +62,9 @@ void FileWorkers::handle_work(const WriteAccess& access) {
   watch_.notify(files.take_changed());
   if (files.has_records() && save_at_ == Timekeeper::never)
     save_at_ = access.now().monotonic + file_save_delay;
+  if (survey_at_ == Timekeeper::never && scrub_period_.count() > 0 && files.has_records())
+    survey_at_ = access.now().monotonic + scrub_period_;
+  plan_probe(access);
   call_worker();
   if (host_runs_ || chores_due() >= clerk_wakes_at_) return;
   has_clerk_ = has_clerk_ || start_thread(&FileWorkers::clerk);
@@ -139,18 +142,18 @@ void FileWorkers::work() {
 // ---- chores ----
 
 FileWorkers::Millis FileWorkers::chores_due() const {
-  return std::min({connector_.due(), save_at_, sweep_at_});
+  return std::min({connector_.due(), save_at_, sweep_at_,
+                   surveyor_ == Surveyor::busy ? Timekeeper::never : survey_due()});
 }
 
-FileWorkers::Millis FileWorkers::due() const {
-  return jobs_.can_begin({}) ? Millis(0) : std::min(chores_due(), survey_at_);
-}
+FileWorkers::Millis FileWorkers::due() const { return jobs_.can_begin({}) ? Millis(0) : chores_due(); }
 
 void FileWorkers::do_chores() {
   bool saves = false, sweeps = false;
   static_cast<void>(with([&](FileExchange&, const WriteAccess& access) {
     connector_.run(access);
     const Millis now = access.now().monotonic;
+    call_surveyor(now);
     saves = save_at_ <= now;
     sweeps = sweep_at_ <= now;
     if (sweeps) sweep_at_ = now + file_sweep_period;
@@ -176,13 +179,8 @@ void FileWorkers::clerk() {
 
 void FileWorkers::run() {
   if (!host_runs_) return;
-  bool surveys = false;
-  {
-    auto lock = gate_.lock();
-    if (connector_.exchange() == nullptr) return;
-    surveys = survey_at_ <= lock.open_access().now().monotonic;
-  }
-  if (surveys) survey_storage();
+  if (!is_in_use()) return;
+  do_survey_work();
   while (do_job({})) continue;
   do_chores();
 }
@@ -223,6 +221,7 @@ void FileWorkers::note_error(const Error& error, bool is_of_read) {
 void FileWorkers::report(const Error& error, bool is_of_read) {
   Turn turn(turns_.lock());
   if (turn.is_open()) note_error(error, is_of_read);
+  if (turn.is_open()) connector_.tend(turn.open_access());
   turn.finish();
 }
 
@@ -230,7 +229,7 @@ void FileWorkers::report(const Error& error, bool is_of_read) {
 
 void FileWorkers::close() {
   if (FileExchange* const files = connector_.exchange()) last_records_ = files->take_records();
-  for (ReplicaSignal* const signal : {&worker_signal_, &clerk_signal_, &job_ended_, &closed_})
+  for (ReplicaSignal* const signal : {&worker_signal_, &clerk_signal_, &job_ended_, &surveyor_signal_})
     signal->notify_all();
 }
 

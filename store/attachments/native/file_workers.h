@@ -1,5 +1,5 @@
 // Drives the files of a native replica. Each thread starts with its first work: up to four for jobs, a clerk
-// for timers, searches and records, and one that compares the application's storage with the records.
+// for timers, searches and records, and a surveyor that compares the stored files with the records.
 //
 // With ReplicaOptions::host_runs, run() does all that instead. A caller that waits for jobs helps with them.
 //
@@ -42,7 +42,7 @@ class FileWorkers final : public FileDriver {
 
   // ---- without the replica's lock ----
   // Opens the connector if there is a folder or a storage already.
-  Result<void> load();
+  Result<void> load(Millis scrub_period);
   FileFolder& folder() { return folder_; }
   Result<void> check_folder() const override { return folder_.check_root(); }
   // Opens the connector, and calls `change` under the lock. Also fails with `closed`, and inside an update.
@@ -52,6 +52,8 @@ class FileWorkers final : public FileDriver {
   Result<void> perform(const FileId* file, std::optional<FileJob::Kind> kind, Change change);
   // Hashes a file. Returns whether it is sound.
   Result<bool> check(const FileId& file);
+  // See Attachments::search().
+  Result<void> search();
   // Searches the keyspaces with files, and returns how many files it has deleted.
   Result<std::uint64_t> collect(FileExchange::Garbage garbage);
   Result<void> save_records();
@@ -60,6 +62,7 @@ class FileWorkers final : public FileDriver {
   // ---- under the lock ----
   FileWatch& watch() { return watch_; }
   const std::optional<Error>& last_error() const { return last_error_; }
+  std::optional<Millis> surveyed_at() const { return surveyed_at_; }
   // Notes that a read has succeeded, which ends the error of an earlier read.
   void note_read() {
     if (std::exchange(has_read_failed_, false)) last_error_.reset();
@@ -85,12 +88,18 @@ class FileWorkers final : public FileDriver {
   void do_chores();
   void clerk();
   void note_error(const Error& error, bool is_of_read = false);
+  void plan_probe(const WriteAccess& access);
 
   // ---- file_surveys.cc ----
   bool is_in_use();
   std::vector<FileId> stored_files();
   Result<void> survey(bool asks_storage);
-  bool survey_storage();
+  Result<void> search(const std::string& keyspace);
+  Millis survey_due() const;
+  void do_survey_work();
+  void do_regular_survey();
+  void probe();
+  void call_surveyor(Millis now);
   void surveyor();
 
   const bool host_runs_;
@@ -113,9 +122,16 @@ class FileWorkers final : public FileDriver {
   std::vector<os::Thread> threads_;
   std::size_t workers_ = 0, idle_workers_ = 0;
   bool has_clerk_ = false;
+  // absent -> busy <-> idle
+  enum class Surveyor { absent, busy, idle } surveyor_ = Surveyor::absent;
+  Millis scrub_period_{0};
+  Millis probe_at_ = Timekeeper::never;
+  std::optional<Millis> surveyed_at_;
+  bool has_survey_failed_ = false;
+  std::vector<FileId> to_check_;  // What the last regular survey has left to hash.
   Millis clerk_wakes_at_ = Timekeeper::never;
   Millis save_at_ = Timekeeper::never, sweep_at_ = Timekeeper::never, survey_at_ = Timekeeper::never;
-  ReplicaSignal worker_signal_, clerk_signal_, job_ended_, closed_;
+  ReplicaSignal worker_signal_, clerk_signal_, job_ended_, surveyor_signal_;
 };
 
 }  // namespace syncline

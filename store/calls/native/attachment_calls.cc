@@ -27,6 +27,14 @@ Result<void> check_file_keyspace(const WriteAccess& access, const FileId& file) 
   return failure(Errc::closed, fmt::format("the keyspace \"{}\" isn't open: open it first", file.keyspace));
 }
 
+// Lets the states of files follow the references that the caller has just written or erased.
+void catch_up_files(const std::shared_ptr<ReplicaState>& state) {
+  if (state->gate.is_barred()) return;
+  CallTurn turn(state);
+  if (const auto access = turn.access()) turn->files.catch_up(*access);
+  turn.finish();
+}
+
 AwaitedState download_of(const FileId& file, FileConnector& connector) {
   const auto why_not = [file, &connector](const WriteAccess& access) -> std::optional<Error> {
     const AttachmentStatus now = connector.exchange()->status(file);
@@ -61,8 +69,15 @@ Attachment::Attachment(const detail::ReplicaHandle& state, std::string_view keys
 AttachmentStatus Attachment::status() const {
   AttachmentStatus status{.file = file_, .state = AttachmentState::missing};
   if (!reference_) return status;
-  if (auto lock = state_->gate.lock(); lock.is_open())
-    status = state_->files.open(lock.open_access()).status(file_);
+  const auto look = [&] {
+    if (auto lock = state_->gate.lock(); lock.is_open())
+      status = state_->files.open(lock.open_access()).status(file_);
+  };
+  look();
+  if (status.is_erased) {
+    catch_up_files(state_);
+    look();
+  }
   status.reference = reference_->text();
   return status;
 }
@@ -124,6 +139,20 @@ Result<std::string> Attachment::read(std::uint64_t offset, std::size_t size) con
   return tl::unexpected(stored ? file_error(FileObstacle::wrong_hash) : stored.error());
 }
 
+Result<void> Attachment::verify() const {
+  if (!reference_) return tl::unexpected(reference_.error());
+  const Result<bool> is_sound = FileWorkers::of(state_->files).check(file_);
+  if (is_sound.value_or(false)) return {};
+  return tl::unexpected(is_sound ? file_error(FileObstacle::wrong_hash) : is_sound.error());
+}
+
+bool Attachment::is_verify_due() const {
+  const auto lock = state_->gate.lock();
+  const FileExchange* const files = lock.is_open() ? state_->files.exchange() : nullptr;
+  return files != nullptr && files->status(file_).is_readable && !files->was_checked(file_) &&
+         !FileWorkers::of(state_->files).folder().has_storage();
+}
+
 Result<void> Attachment::pin(bool is_pinned) const {
   if (!reference_) return tl::unexpected(reference_.error());
   FileWorkers& workers = FileWorkers::of(state_->files);
@@ -140,6 +169,7 @@ Result<void> Attachment::evict() const {
   if (!reference_) return tl::unexpected(reference_.error());
   return FileWorkers::of(state_->files)
       .perform(&file_, FileJob::Kind::remove, [this](FileExchange& files, const WriteAccess& access) {
+        state_->files.catch_up(access);
         return files.evict(file_, access.now());
       });
 }
@@ -149,11 +179,18 @@ Attachment Keyspace::file(std::string_view reference) const {
 }
 
 Result<void> Keyspace::uploaded(std::chrono::milliseconds timeout) const {
+  catch_up_files(state_);
   return state_->notifier.wait(uploads_of(*slot_, state_->files), timeout);
 }
 
 PendingCall Keyspace::uploaded_async(std::chrono::milliseconds timeout, Completion<void> done) const {
-  return await_async(state_, {uploads_of(*slot_, state_->files)}, timeout, std::move(done));
+  const Keyspace self = *this;
+  const Promise<void> promise(self.state_, std::move(done));
+  promise->post([self, promise, timeout] {
+    catch_up_files(self.state_);
+    promise.await({uploads_of(*self.slot_, self.state_->files)}, timeout);
+  });
+  return promise.pending();
 }
 
 // ---- all files ----
@@ -167,6 +204,7 @@ Attachment Attachments::file(std::string_view keyspace, std::string_view referen
 }
 
 std::vector<AttachmentStatus> Attachments::list(std::string_view keyspace) const {
+  catch_up_files(state_);
   const auto lock = state_->gate.lock();
   const FileExchange* const files = lock.is_open() ? state_->files.exchange() : nullptr;
   return files != nullptr ? files->list(keyspace) : std::vector<AttachmentStatus>();
@@ -234,18 +272,16 @@ Result<std::vector<FileId>> Attachments::referenced() const {
   return std::vector<FileId>(all.begin(), all.end());
 }
 
+Result<void> Attachments::search() const { return FileWorkers::of(state_->files).search(); }
+
+std::optional<std::chrono::milliseconds> Attachments::surveyed_at() const {
+  const auto lock = state_->gate.lock();
+  return lock.is_barred() ? std::nullopt : FileWorkers::of(state_->files).surveyed_at();
+}
+
 Result<std::uint64_t> Attachments::collect() const {
-  const Result<std::vector<FileId>> found = referenced();
-  if (!found) return tl::unexpected(found.error());
-  FileWorkers& workers = FileWorkers::of(state_->files);
-  // Makes the exchange follow the keyspaces whose files are all missing.
-  const Result<void> followed = workers.with([&](FileExchange& files, const WriteAccess& access) {
-    for (const FileId& each : *found)
-      if (!files.follows(each.keyspace)) files.handle_reference(each, access.now());
-    return Result<void>();
-  });
-  if (!followed) return tl::unexpected(followed.error());
-  return workers.collect(FileExchange::Garbage::expired);
+  return search().and_then(
+      [this] { return FileWorkers::of(state_->files).collect(FileExchange::Garbage::expired); });
 }
 
 Result<ScrubbedAttachments> Attachments::scrub() const {

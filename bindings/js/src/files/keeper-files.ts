@@ -131,15 +131,15 @@ export class KeeperFiles {
         ...unknown[],
       ];
       const facts = rest.map(Number);
-      if (format !== RECORD_FORMAT || facts.length !== 7 || !facts.every(Number.isSafeInteger))
+      if (format !== RECORD_FORMAT || facts.length < 7 || !facts.every(Number.isSafeInteger))
         return undefined;
       if (describe(this.#core, keyspace, reference).name !== name) return undefined;
-      const [bytes = 0, copies = 0, isSafe = 0, isPinned = 0, wasDropped = 0, ...times] = facts;
+      const [bytes = 0, copies = 0, isSafe = 0, isPinned = 0, wasDropped = 0, ...more] = facts;
       // A crash may have come between an eviction and the removal of its files.
       const isGone = this.#keeper.isEvicted(keyspace) && !this.#keeper.keyspaces().includes(keyspace);
       const isDropped = wasDropped || Number(isGone);
       this.#core.input().text(keyspace).text(reference);
-      this.#calls.files_restore(bytes, copies, isSafe, isPinned, isDropped, ...times);
+      this.#calls.files_restore(bytes, copies, isSafe, isPinned, isDropped, ...more);
       // The journal lacks a keyspace that has nothing but files. It must be open for their transfer.
       if (copies === 0 && !isDropped) this.#keeper.openKeyspace(keyspace);
       return bytes === 0 ? undefined : { keyspace, reference };
