@@ -74,6 +74,20 @@ sl_code sl_accept(sl_replica* replica, sl_text code, uint32_t timeout_ms, sl_byt
   });
 }
 
+sl_code sl_invitations(sl_replica* replica, sl_text keyspace, uint32_t timeout_ms, sl_bytes* json) {
+  return call_and_wait([&] {
+    sl_bytes& out = required(json, "json");
+    out = copy_out(ask_for_grants(replica, timeout_ms, {GrantKind::invitations, copy_of(keyspace)}));
+  });
+}
+
+sl_code sl_revoke(sl_replica* replica, sl_text keyspace, sl_text invitation, uint32_t timeout_ms) {
+  return call_and_wait([&] {
+    ask_for_grants(replica, timeout_ms,
+                   {.kind = GrantKind::revoke, .keyspace = copy_of(keyspace), .code = copy_of(invitation)});
+  });
+}
+
 sl_code sl_delete_keyspace(sl_replica* replica, sl_text keyspace, uint32_t timeout_ms) {
   return call_and_wait([&] {
     ask_for_grants(replica, timeout_ms, {GrantKind::delete_keyspace, copy_of(keyspace)});

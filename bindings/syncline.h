@@ -415,6 +415,10 @@ sl_code sl_invite(sl_replica* replica, sl_text keyspace, sl_text role, uint64_t 
                   sl_bytes* json);
 // Accepts an invitation. Returns an object like those of sl_my_grants().
 sl_code sl_accept(sl_replica* replica, sl_text code, uint32_t timeout_ms, sl_bytes* json);
+// Returns the open "invitations", each with "id", "role", "maker" and "expires_ms".
+sl_code sl_invitations(sl_replica* replica, sl_text keyspace, uint32_t timeout_ms, sl_bytes* json);
+// Ends an open invitation, given its id or its code.
+sl_code sl_revoke(sl_replica* replica, sl_text keyspace, sl_text invitation, uint32_t timeout_ms);
 // Makes all hubs and devices drop the keyspace, and refuse its name for ever.
 sl_code sl_delete_keyspace(sl_replica* replica, sl_text keyspace, uint32_t timeout_ms);
 // Shuts a user out for ever. Returns the keyspaces that were "deleted" and "left". Only an operator may.

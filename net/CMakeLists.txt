@@ -45,10 +45,14 @@ syncline_library(net UMBRELLA
     grants/grant_service.h
     grants/hub_roles.cc
     grants/hub_roles.h
+    grants/invitation_changes.cc
+    grants/lost_roles.cc
+    grants/lost_roles.h
     grants/job_thread.h
     grants/link_requests.h
     grants/role_cache.cc
     grants/role_cache.h
+    login/claim_bindings.h
     login/claims.cc
     login/claims.h
     login/jwt.cc

@@ -54,6 +54,10 @@ class SYNCLINE_EXPORT Policy {
   Verdict check(std::string_view name, bool is_hub, std::string_view keyspace) const;
   // Returns whether one of these two hubs may write to some keyspace that the other may read.
   bool lets_hubs_exchange(std::string_view one, std::string_view other) const;
+  // Returns whether a line has this claim as a placeholder.
+  bool has_claim(std::string_view claim) const;
+  // Returns whether a line may let a device, or a user other than this one, write to the keyspace.
+  bool lets_others_write(std::string_view user, std::string_view keyspace) const;
 
  private:
   struct Line {

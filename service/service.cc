@@ -96,6 +96,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   if (const auto started = daemon.start_expiry(); !started) return tl::unexpected(started.error());
   daemon.gate.share(Entrance::of(*daemon.node).admission->credentials());
   if (const auto used = daemon.use_roles(); !used) return tl::unexpected(used.error());
+  if (daemon.grants()) static_cast<void>(daemon.waiting_workers.run([&daemon] { daemon.log_lost_roles(); }));
   daemon.bridges.start(daemon.replica, *daemon.node, daemon.options.bridges,
                        !daemon.options.node.join.empty());
 

@@ -319,6 +319,7 @@ syncline_library(store UMBRELLA
     links/known_cluster.h
     links/links.cc
     links/links.h
+    links/named_links.h
     links/waker.cc
     links/waker.h
     operations/document_actions.cc

@@ -36,9 +36,17 @@ struct Invitation {
   std::chrono::milliseconds expires{0};  // Since 1970.
 };
 
+// An invitation that can still be accepted.
+struct OpenInvitation {
+  std::string id{};  // Can revoke the invitation, but not accept it.
+  std::string role{};
+  std::string maker{};                   // Empty for an operator.
+  std::chrono::milliseconds expires{0};  // Since 1970.
+};
+
 // What the deletion of a user does to the user's keyspaces.
 struct UserDeletion {
-  std::vector<std::string> deleted{};      // No other user has a role there.
+  std::vector<std::string> deleted{};      // No other user has a role or work there.
   std::vector<std::string> left{};         // The other users keep them.
   std::vector<std::string> needs_owner{};  // Other users have roles there, but none may manage.
 };
@@ -78,8 +86,13 @@ class SYNCLINE_EXPORT Grants {
   // Returns a code that gives this role to the first user who accepts it in time.
   Result<Invitation> invite(std::string_view keyspace, std::string_view role,
                             std::chrono::milliseconds ttl = ttl_default) const;
-  // Returns the keyspace of the invitation, and the user's role there. Never lowers a role.
+  // Returns the keyspace of the invitation, and the user's role there. Never lowers a role, nor overrules a
+  // later change of it. The user may repeat the call.
   Result<Grant> accept(std::string_view code) const;
+  // Returns the open invitations, sorted by their end. Needs the right to manage, but no majority.
+  Result<std::vector<OpenInvitation>> invitations(std::string_view keyspace) const;
+  // Ends an invitation, given its id or its code. Fails with `invalid_argument` unless it is open.
+  Result<void> revoke(std::string_view keyspace, std::string_view invitation) const;
   // Returns the users with a role, sorted. Needs `read`, but no majority.
   Result<std::vector<Grantee>> of(std::string_view keyspace) const;
   // Like of(), but also returns removed users, whose writes stay; see user_of().
@@ -99,6 +112,10 @@ class SYNCLINE_EXPORT Grants {
   PendingCall invite_async(std::string_view keyspace, std::string_view role, std::chrono::milliseconds ttl,
                            Completion<Invitation> done) const;
   PendingCall accept_async(std::string_view code, Completion<Grant> done) const;
+  PendingCall invitations_async(std::string_view keyspace,
+                                Completion<std::vector<OpenInvitation>> done) const;
+  PendingCall revoke_async(std::string_view keyspace, std::string_view invitation,
+                           Completion<void> done) const;
   PendingCall of_async(std::string_view keyspace, Completion<std::vector<Grantee>> done) const;
   PendingCall writers_async(std::string_view keyspace, Completion<std::vector<Grantee>> done) const;
   PendingCall delete_keyspace_async(std::string_view keyspace, Completion<void> done) const;

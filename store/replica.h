@@ -489,6 +489,8 @@ class SYNCLINE_EXPORT Replica::Link {
   std::size_t take_file_bytes();
   // Like Session::owes_grant_answer().
   bool owes_grant_answer() const;
+  // Like Session::change_roles(). Wakes the link.
+  void change_roles(AccessRules rules);
   // Like Session::refuses().
   std::optional<Obstacle> refuses(std::string_view keyspace) const;
   // Sends the peer addresses at which other nodes can be dialled.

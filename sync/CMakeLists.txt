@@ -19,6 +19,7 @@ syncline_library(sync
     pass_staging.h
     prefix_map.h
     record.h
+    rules/claim_binding.h
     rules/name_pattern.h
     rules/rules_file.h
     rules/write_terms.h
@@ -261,6 +262,7 @@ syncline_library(sync
     session/file_messages.cc
     session/grant_exchange.cc
     session/grant_exchange.h
+    session/role_changes.cc
     session/keyspace_announcer.cc
     session/keyspace_announcer.h
     session/keyspace_lists.h

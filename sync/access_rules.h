@@ -26,6 +26,7 @@
 #include "../crdt/dot.h"
 #include "../crdt/export.h"
 #include "../wire/message.h"
+#include "rules/claim_binding.h"
 #include "rules/write_terms.h"
 
 namespace syncline {
@@ -81,15 +82,18 @@ class SYNCLINE_EXPORT AccessRules {
 
   // Adds the access that roles give (sync/grants/peer_roles.h). A rule that says `none` still wins.
   void set_roles(std::shared_ptr<const PeerRoles> roles);
+  void bind_roles(std::vector<ClaimBinding> bindings) { bindings_ = std::move(bindings); }
   // Returns null on a hub without grants.
   const std::shared_ptr<const PeerRoles>& roles() const { return roles_; }
+  // Returns how the names begin under which the user may be a creator.
+  std::vector<std::string> created_prefixes() const;
   // Returns an empty text if the peer has no role.
   std::string_view role_in(std::string_view keyspace) const;
   // Like of(), but ignores the roles.
   Access without_roles(std::string_view keyspace) const;
   // Returns the greatest access of the rules that name the keyspace without a star.
   Access by_name(std::string_view keyspace) const;
-  // Returns whether a rule says `none`.
+  // Returns whether no role counts in the keyspace: a rule says `none`, or a binding excludes it.
   bool shuts(std::string_view keyspace) const;
 
   // Returns the greatest access of all rules that match. If one of them says `none`, it wins. Every peer that
@@ -136,6 +140,7 @@ class SYNCLINE_EXPORT AccessRules {
   std::map<std::string, Access, std::less<>> answers_;  // By keyspace.
   std::vector<ActorPrefix> writers_;                    // Of its name, then of its former names.
   std::shared_ptr<const PeerRoles> roles_;
+  std::vector<ClaimBinding> bindings_;
   WriteTerms write_terms_;
 };
 

@@ -251,6 +251,10 @@ class SYNCLINE_EXPORT Session {
   bool must_answer() const;
   // Returns whether the peer waits for the answer to a request about grants.
   bool owes_grant_answer() const;
+  // Replaces the rules of limit_peer() by ones that differ only in the entries of their roles. Tells the
+  // peer, and lists each keyspace anew in which its rights have changed. Returns these keyspaces. The others
+  // go on.
+  std::vector<std::string> change_roles(AccessRules rules, Time now);
   // Returns whether this replica is a device, and the peer is a hub to which it pushes its changes.
   bool is_to_active_hub() const;
   // Asks the peer to wait for members, and returns the number of the question in counts(). Returns nothing

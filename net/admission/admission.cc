@@ -20,7 +20,13 @@ PeerAdmission::PeerAdmission(Replica& replica, const NodeOptions& options)
     const Credentials::Files files = credentials ? credentials->files() : nullptr;
     return files && files->policy().rules_for(name, false, {}).shuts(keyspace);
   };
-  grant_options_ = {options.security.grants, options.cluster, !options.join.empty(), is_stopped};
+  const auto is_open = [kept = std::weak_ptr(credentials_)](std::string_view user,
+                                                            std::string_view keyspace) {
+    const auto credentials = kept.lock();
+    const Credentials::Files files = credentials ? credentials->files() : nullptr;
+    return files && files->may_let_others_write(user, keyspace);
+  };
+  grant_options_ = {options.security.grants, options.cluster, !options.join.empty(), is_stopped, is_open};
 }
 
 Result<void> PeerAdmission::use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only) {
@@ -115,15 +121,29 @@ void PeerAdmission::Visit::end() {
 
 std::optional<Denial> PeerAdmission::Visit::check() {
   if (!peer_.proof) return std::nullopt;
+  follow_roles();
   return after_answer(admission_.credentials_->check(*peer_.proof, checked_, admission_.wall()));
 }
 
 std::optional<Denial> PeerAdmission::Visit::check_roles() {
   if (!peer_.proof || !peer_.proof->rules.roles()) return std::nullopt;
+  follow_roles();
   return after_answer(admission_.credentials_->check_roles(*peer_.proof));
 }
 
-// A request may change the roles of its own user, who must still get the answer.
+// Any user can give or take a role, so that must not end the link.
+void PeerAdmission::Visit::follow_roles() {
+  Proof& proof = *peer_.proof;
+  const auto hub = proof.rules.roles() ? admission_.credentials_->grants() : nullptr;
+  const auto newer = hub ? hub->newer_roles(proof) : nullptr;
+  if (!newer) return;
+  proof.rules.set_roles(newer);
+  if (asking_)
+    for (const Grant& each : newer->entries()) asking_->answer(proof, each.keyspace);
+  link_.change_roles(proof.rules);
+}
+
+// A user whose link must end still gets the answer to a request about grants.
 std::optional<Denial> PeerAdmission::Visit::after_answer(std::optional<Denial> denial) {
   constexpr Milliseconds patience{1'000};
   if (!denial || denial->kind != Denial::Kind::access_changed || !link_.owes_grant_answer()) return denial;

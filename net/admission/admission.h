@@ -95,7 +95,7 @@ class PeerAdmission::Visit {
   // Gives the room of a device back.
   void end();
 
-  // Returns why the peer's proof no longer holds, or nothing.
+  // Returns why the peer's proof no longer holds, or nothing. Gives the link the user's newest roles.
   std::optional<Denial> check();
   // Like check(), but also asks Security::access again.
   std::optional<Denial> check_anew();
@@ -110,6 +110,7 @@ class PeerAdmission::Visit {
   void handle_adopted(const PeerAdopted& adopted);
 
  private:
+  void follow_roles();
   std::optional<Denial> after_answer(std::optional<Denial> denial);
 
   PeerAdmission& admission_;

@@ -3,9 +3,22 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "fmt/core.h"
 
 namespace syncline::granting {
+namespace {
+
+std::optional<std::string> oldest_of(const RoleEntries& entries,
+                                     absl::FunctionRef<bool(const std::string&, const RoleEntry&)> may_go) {
+  const RoleEntries::value_type* oldest = nullptr;
+  for (const auto& each : entries)
+    if ((oldest == nullptr || each.second.serial < oldest->second.serial) && may_go(each.first, each.second))
+      oldest = &each;
+  return oldest != nullptr ? std::optional(oldest->first) : std::nullopt;
+}
+
+}  // namespace
 
 Grant grant_of(const RulesFile& rules, std::string_view keyspace, const RoleEntry& entry) {
   const std::optional<RoleRight> right = rules.right_of(keyspace, entry.role);
@@ -21,41 +34,49 @@ bool GrantChange::refuse(Errc code, std::string why) {
 bool GrantChange::check_manages(std::string_view keyspace) {
   if (book_.deleted_at(keyspace) != 0)
     return refuse(Errc::denied, fmt::format("keyspace \"{}\" was deleted: choose another name", keyspace));
+  tx_.map(key_of(unasked_roles, asker_.user)).erase(keyspace);  // The caller takes part from now on.
   return asker_.is_operator || book_.manages(keyspace, asker_.user) ||
          refuse(Errc::denied, fmt::format("this caller may not manage \"{}\": ask its owner", keyspace));
 }
 
 // ---- entries ----
 
-void GrantChange::set(std::string_view keyspace, std::string_view user, std::string_view role) {
+void GrantChange::set(std::string_view keyspace, std::string_view user, std::string_view role,
+                      Authors authors) {
   const RoleEntry before = book_.entry(keyspace, user);
   const bool leaves = role.empty() && user == asker_.user;
   if (leaves && (before.role.empty() || book_.deleted_at(keyspace) != 0)) return;
   if (!leaves && !check_manages(keyspace)) return;
-  if (book_.is_managing(keyspace, before.role) && !book_.is_managing(keyspace, role) &&
+  const bool declines = leaves && !book_.has_taken_part(keyspace, user, authors);
+  if (!declines && book_.is_managing(keyspace, before.role) && !book_.is_managing(keyspace, role) &&
       !book_.has_manager_besides(keyspace, user)) {
     refuse(Errc::aborted, fmt::format("'{}' is the last user who may manage \"{}\": first give another user "
                                       "such a role, or delete the keyspace",
                                       user, keyspace));
     return;
   }
-  change_role(keyspace, user, role, asker_.is_operator ? entries_max : unasked_entries_max);
+  change_role(keyspace, user, role);
 }
 
 // An equal role gets a new serial, too. After a restore, a device may have a newer entry than the hubs.
-void GrantChange::change_role(std::string_view keyspace, std::string_view user, std::string_view role,
-                              std::size_t limit) {
+void GrantChange::change_role(std::string_view keyspace, std::string_view user, std::string_view role) {
   if (!role.empty() && book_.user_deleted_at(user) != 0) {
     refuse(Errc::denied, fmt::format("the user '{}' was deleted, and can't get a role", user));
     return;
   }
   const RoleEntry before = book_.entry(keyspace, user);
-  const bool is_new = before.serial == 0 && before.role.empty();
   if (!note_shared(keyspace)) return;
-  if (is_new && !(make_room(by_user, user, limit) && make_room(by_keyspace, keyspace, entries_max))) return;
-  write_entry(keyspace, user, {std::max(before.serial + 1, now_), std::string(role)});
+  if (before.role.empty() && !(make_room_for_user(user, keyspace) && make_room_in_keyspace(keyspace, user)))
+    return;
+  const std::uint64_t invited_at = number_in(tx_.reg(key_of(last_invitation, keyspace)).value());
+  write_entry(keyspace, user, {std::max({before.serial + 1, invited_at + 1, now_}), std::string(role)});
+  steps_.push_back(
+      {role.empty() ? "remove" : "set", std::string(keyspace), std::string(user), std::string(role)});
+  tx_.map(key_of(accepted_by, user)).erase(keyspace);
+  if (is_unasked(user) && before.role.empty())
+    tx_.map(key_of(unasked_roles, user)).set(keyspace, asker_.user);
   if (book_.is_managing(keyspace, role)) return;
-  for (const auto& [hash, deadline] : open_invitations(invitations_by, user))
+  for (const auto& [hash, deadline] : book_.deadlines(invitations_by, user))
     if (tx_.map(key_of(invitations_to, keyspace)).find(hash)) end_invitation(hash);
 }
 
@@ -65,7 +86,6 @@ void GrantChange::write_entry(std::string_view keyspace, std::string_view user, 
   if (user == asker_.user) own_ = grant_of(rules_, keyspace, entry);
 }
 
-// The creator gets no entry for this, because that would end the creator's links.
 bool GrantChange::note_shared(std::string_view keyspace) {
   const std::string creator = creator_of(rules_, keyspace);
   const std::string key = key_of(by_creator, creator);
@@ -77,98 +97,53 @@ bool GrantChange::note_shared(std::string_view keyspace) {
   return true;
 }
 
-// A full list forgets its oldest removal, but never one that keeps a creator out.
-bool GrantChange::make_room(std::string_view kind, std::string_view name, std::size_t limit) {
-  if (tx_.map(key_of(kind, name)).size() < limit) return true;
-  std::pair<std::string, std::string> oldest;
-  std::uint64_t least = UINT64_MAX;
-  for (const auto& [other, entry] : book_.entries(kind, name)) {
-    const std::string_view keyspace = kind == by_user ? other : name;
-    const std::string_view user = kind == by_user ? name : other;
-    if (entry.serial >= least) continue;
-    const bool is_removal = entry.role.empty() && creator_of(rules_, keyspace) != user;
-    if (!is_removal && (kind != by_user || book_.deleted_at(keyspace) == 0)) continue;
-    oldest = {std::string(keyspace), std::string(user)};
-    least = entry.serial;
-  }
-  if (least == UINT64_MAX)
-    return refuse(Errc::limit, fmt::format("'{}' has {} roles already: {}", name, limit,
-                                           limit < entries_max ? "send an invitation" : "remove some first"));
-  tx_.map(key_of(by_keyspace, oldest.first)).erase(oldest.second);
-  tx_.map(key_of(by_user, oldest.second)).erase(oldest.first);
+std::size_t GrantChange::limit_of(std::string_view user) const {
+  if (!is_unasked(user)) return entries_max;
+  std::size_t given = 0;
+  tx_.map(key_of(unasked_roles, user)).for_each({}, [&](std::string_view, const Value& giver) {
+    if (text_in(giver) == asker_.user) ++given;
+    return given < crowded_entries_of_giver_max;
+  });
+  return given < crowded_entries_of_giver_max ? unasked_entries_max : crowded_entries;
+}
+
+// A full list forgets its oldest removal, but never one that keeps a creator out. Another user can only push
+// out entries that this user has made.
+bool GrantChange::make_room_for_user(std::string_view user, std::string_view keyspace) {
+  const std::size_t size = tx_.map(key_of(by_user, user)).size();
+  if (size < crowded_entries || tx_.map(key_of(by_user, user)).find(keyspace) || size < limit_of(user))
+    return true;
+  const auto oldest =
+      oldest_of(book_.entries(by_user, user), [&](const std::string& name, const RoleEntry& entry) {
+        if (is_unasked(user) && book_.giver_of(name, user) != asker_.user) return false;
+        return (entry.role.empty() && creator_of(rules_, name) != user) || book_.deleted_at(name) != 0;
+      });
+  if (oldest) forget_entry_of(user, *oldest);
+  return oldest ||
+         refuse(Errc::limit, fmt::format("'{}' has {} roles already: {}", user, size,
+                                         is_unasked(user) ? "send an invitation" : "remove some first"));
+}
+
+bool GrantChange::make_room_in_keyspace(std::string_view keyspace, std::string_view user) {
+  const std::string key = key_of(by_keyspace, keyspace), creator = creator_of(rules_, keyspace);
+  if (tx_.map(key).find(user) || tx_.map(key).size() < entries_max) return true;
+  const auto oldest = oldest_of(
+      book_.entries(by_keyspace, keyspace),
+      [&](const std::string& name, const RoleEntry& entry) { return entry.role.empty() && name != creator; });
+  if (!oldest)
+    return refuse(Errc::limit,
+                  fmt::format("'{}' has {} roles already: remove some first", keyspace, entries_max));
+  const std::uint64_t removed_at = book_.entry(keyspace, *oldest).serial;
+  for (const auto& [hash, deadline] : book_.deadlines(invitations_to, keyspace))
+    if (book_.invitation(hash).serial < removed_at) end_invitation(hash);  // It would let that user back in.
+  tx_.map(key).erase(*oldest);
+  forget_entry_of(*oldest, keyspace);
   return true;
 }
 
-// ---- invitations ----
-
-void GrantChange::invite(std::string_view keyspace, std::string_view role, std::string_view hash,
-                         std::chrono::milliseconds expires) {
-  const std::string maker = asker_.is_operator ? std::string() : asker_.user;
-  if (!check_manages(keyspace) || !make_room_to_invite(invitations_to, keyspace)) return;
-  if (!maker.empty() && !make_room_to_invite(invitations_by, maker)) return;
-  const std::string key = key_of(invitations, hash);
-  tx_.map(key).set("keyspace", keyspace);
-  tx_.map(key).set("role", role);
-  tx_.map(key).set("maker", maker);
-  tx_.map(key_of(invitations_to, keyspace)).set(hash, expires.count());
-  if (!maker.empty()) tx_.map(key_of(invitations_by, maker)).set(hash, expires.count());
-}
-
-void GrantChange::accept(std::string_view hash) {
-  const auto field = [&](std::string_view name) {
-    return text_in(tx_.map(key_of(invitations, hash)).find(name));
-  };
-  const std::string keyspace = field("keyspace");
-  const std::string role = field("role");
-  const std::string maker = field("maker");
-  const bool is_open =
-      number_in(tx_.map(key_of(invitations_to, keyspace)).find(hash)) > now_ &&
-      book_.deleted_at(keyspace) == 0 && rules_.right_of(keyspace, role) &&
-      (maker.empty() || (book_.manages(keyspace, maker) && !asker_.is_stopped(maker, keyspace)));
-  if (!is_open || asker_.is_stopped(asker_.user, keyspace)) {
-    refuse(Errc::denied, is_open ? "the policy shuts this user out of the invitation's keyspace"
-                                 : "the invitation is unknown, was used or has ended: ask for a new one");
-    return;
-  }
-  const RoleEntry before = book_.entry(keyspace, asker_.user);
-  if (maker == asker_.user) {  // The maker only tries the link.
-    own_ = grant_of(rules_, keyspace, before);
-    return;
-  }
-  end_invitation(hash);
-  const bool has_more = rules_.right_of(keyspace, before.role) > rules_.right_of(keyspace, role);
-  change_role(keyspace, asker_.user, has_more ? before.role : role, entries_max);
-}
-
-std::map<std::string, std::uint64_t> GrantChange::open_invitations(std::string_view kind,
-                                                                   std::string_view name) {
-  std::map<std::string, std::uint64_t> all;
-  tx_.map(key_of(kind, name)).for_each({}, [&](std::string_view hash, const Value& deadline) {
-    all.emplace(hash, number_in(deadline));
-    return true;
-  });
-  return all;
-}
-
-bool GrantChange::make_room_to_invite(std::string_view kind, std::string_view name) {
-  constexpr std::size_t ended_max = 64;  // Keeps the change small.
-  const auto all = open_invitations(kind, name);
-  std::size_t ended = 0;
-  for (const auto& [hash, deadline] : all) {
-    if (deadline > now_ || ended == ended_max) continue;
-    end_invitation(hash);
-    ++ended;
-  }
-  return all.size() - ended < invitations_max ||
-         refuse(Errc::limit,
-                fmt::format("'{}' has {} open invitations: wait until some end", name, invitations_max));
-}
-
-void GrantChange::end_invitation(std::string_view hash) {
-  const std::string key = key_of(invitations, hash);
-  tx_.map(key_of(invitations_to, text_in(tx_.map(key).find("keyspace")))).erase(hash);
-  tx_.map(key_of(invitations_by, text_in(tx_.map(key).find("maker")))).erase(hash);
-  for (const char* const field : {"keyspace", "role", "maker"}) tx_.map(key).erase(field);
+void GrantChange::forget_entry_of(std::string_view user, std::string_view keyspace) {
+  for (const std::string_view kind : {by_user, unasked_roles, accepted_by, codes_used_by})
+    tx_.map(key_of(kind, user)).erase(keyspace);
 }
 
 // ---- deleting ----
@@ -184,20 +159,22 @@ void GrantChange::delete_keyspace(std::string_view keyspace) {
   for (const auto& [user, entry] : members) serial = std::max(serial, entry.serial + 1);
   tx_.reg(key_of(deleted_keyspaces, keyspace)).set(static_cast<std::int64_t>(serial));
   if (!creator.empty()) write_entry(keyspace, creator, {serial, members.at(creator).role});
+  steps_.push_back({"delete keyspace", std::string(keyspace)});
   if (members.contains(asker_.user)) own_ = grant_of(rules_, keyspace, {serial});
-  for (const auto& [hash, deadline] : open_invitations(invitations_to, keyspace)) end_invitation(hash);
+  for (const auto& [hash, deadline] : book_.deadlines(invitations_to, keyspace)) end_invitation(hash);
 }
 
 void GrantChange::shut_out(std::string_view user) {
+  steps_.push_back({"delete user", {}, std::string(user)});
   if (book_.user_deleted_at(user) == 0)
     tx_.reg(key_of(deleted_users, user)).set(std::max<std::uint64_t>(now_, 1));
-  for (const auto& [hash, deadline] : open_invitations(invitations_by, user)) end_invitation(hash);
+  for (const auto& [hash, deadline] : book_.deadlines(invitations_by, user)) end_invitation(hash);
 }
 
-Legacy GrantChange::release(std::string_view keyspace, std::string_view user) {
-  const Legacy legacy = book_.legacy_of(keyspace, user);
+Legacy GrantChange::release(std::string_view keyspace, std::string_view user, Authors authors) {
+  const Legacy legacy = book_.legacy_of(keyspace, user, authors);
   if (legacy == Legacy::deleted) delete_keyspace(keyspace);
-  if (legacy == Legacy::left) change_role(keyspace, user, {}, entries_max);
+  if (legacy == Legacy::left) change_role(keyspace, user, {});
   return legacy;
 }
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "net/grants/grant_reader.h"
 #include "store/update.h"
@@ -17,7 +18,10 @@ namespace syncline::granting {
 // Of one user, of one keyspace, and keyspaces that one creator has shared or deleted.
 inline constexpr std::size_t entries_max = 10'000;
 // Other users can fill only so much of a user's list, so that invitations always find room.
-inline constexpr std::size_t unasked_entries_max = 5'000;
+inline constexpr std::size_t unasked_entries_max = 7'500;
+// From this length on, one giver may have only a few entries there, so that other givers still find room.
+inline constexpr std::size_t crowded_entries = 5'000;
+inline constexpr std::size_t crowded_entries_of_giver_max = 100;
 // Open ones of one user, and to one keyspace.
 inline constexpr std::size_t invitations_max = 1'000;
 
@@ -31,6 +35,12 @@ class SYNCLINE_EXPORT GrantChange {
     bool is_operator = false;
     // Returns whether the policy shuts a user out of a keyspace.
     std::function<bool(std::string_view user, std::string_view keyspace)> is_stopped;
+    std::string name{};  // As the caller has proved it.
+  };
+  // One step of the change, for the log.
+  struct Step {
+    const char* what = "";
+    std::string keyspace{}, user{}, role{}, invitation{};
   };
 
   // All arguments must outlive the change. `now` counts from 1970.
@@ -41,33 +51,41 @@ class SYNCLINE_EXPORT GrantChange {
         asker_(asker),
         now_(static_cast<std::uint64_t>(now.count())) {}
 
-  // An empty role removes the user.
-  void set(std::string_view keyspace, std::string_view user, std::string_view role);
+  // An empty role removes the user. `authors` is as that user sees it.
+  void set(std::string_view keyspace, std::string_view user, std::string_view role, Authors authors = {});
   void invite(std::string_view keyspace, std::string_view role, std::string_view hash,
               std::chrono::milliseconds expires);
   void accept(std::string_view hash);
+  void revoke(std::string_view keyspace, std::string_view id);
   void delete_keyspace(std::string_view keyspace);
   // The steps of deleting a user. They check no right.
+  void spare(std::string_view keyspace) { note_shared(keyspace); }
   void shut_out(std::string_view user);
-  Legacy release(std::string_view keyspace, std::string_view user);
+  Legacy release(std::string_view keyspace, std::string_view user, Authors authors);
 
   // Returns the caller's entry, if the change was about it.
   const std::optional<Grant>& own() const { return own_; }
+  const std::vector<Step>& steps() const { return steps_; }
 
  private:
   // These return false after they have failed the update.
   bool refuse(Errc code, std::string why);
   bool check_manages(std::string_view keyspace);
   bool note_shared(std::string_view keyspace);
-  bool make_room(std::string_view kind, std::string_view name, std::size_t limit);
+  bool make_room_for_user(std::string_view user, std::string_view keyspace);
+  bool make_room_in_keyspace(std::string_view keyspace, std::string_view user);
   bool make_room_to_invite(std::string_view kind, std::string_view name);
 
-  // `limit` is that of the user's list.
-  void change_role(std::string_view keyspace, std::string_view user, std::string_view role,
-                   std::size_t limit);
+  bool is_unasked(std::string_view user) const { return !asker_.is_operator && user != asker_.user; }
+  std::size_t limit_of(std::string_view user) const;
+  void forget_entry_of(std::string_view user, std::string_view keyspace);
+  void change_role(std::string_view keyspace, std::string_view user, std::string_view role);
   void write_entry(std::string_view keyspace, std::string_view user, const RoleEntry& entry);
-  // Returns the deadlines by hash.
-  std::map<std::string, std::uint64_t> open_invitations(std::string_view kind, std::string_view name);
+
+  // ---- invitation_changes.cc ----
+  bool is_open(const StoredInvitation& invitation) const;
+  void accept_again(std::string_view hash);
+  void take_role(const StoredInvitation& invitation, std::string_view hash);
   void end_invitation(std::string_view hash);
 
   Update& tx_;
@@ -76,6 +94,7 @@ class SYNCLINE_EXPORT GrantChange {
   const Asker& asker_;
   const std::uint64_t now_;
   std::optional<Grant> own_;
+  std::vector<Step> steps_;
 };
 
 }  // namespace syncline::granting

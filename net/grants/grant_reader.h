@@ -25,6 +25,12 @@ inline constexpr std::string_view deleted_users = "shut/";
 inline constexpr std::string_view invitations = "invitation/";
 inline constexpr std::string_view invitations_to = "invited-to/";
 inline constexpr std::string_view invitations_by = "invited-by/";
+inline constexpr std::string_view last_invitation = "invited-at/";
+inline constexpr std::string_view accepted_by = "accepted/";
+inline constexpr std::string_view codes_used_by = "used/";
+inline constexpr std::string_view unasked_roles = "unasked/";
+
+inline constexpr std::size_t invitation_id_digits = 16;  // The first ones of its hash.
 
 inline std::string key_of(std::string_view kind, std::string_view name) {
   return std::string(kind).append(name);
@@ -60,6 +66,18 @@ inline std::string creator_of(const RulesFile& rules, std::string_view keyspace)
 
 // What the deletion of a user does to one keyspace; see UserDeletion.
 enum class Legacy { nothing, deleted, left, needs_owner };
+
+// Whose work a keyspace has, as one user sees it.
+struct Authors {
+  bool has_user = false;
+  bool has_colleagues = false;  // Others who need no role for it.
+};
+
+struct StoredInvitation {
+  std::string keyspace, role, maker;
+  std::uint64_t serial = 0;    // Orders it among the entries and invitations of its keyspace.
+  std::uint64_t deadline = 0;  // 0 if there is no such invitation.
+};
 
 // `Source` is a Reader or an Update.
 template <class Source>
@@ -113,7 +131,34 @@ class GrantReader {
       if (other != user && is_managing(keyspace, its.role) && user_deleted_at(other) == 0) return true;
     return false;
   }
-  Legacy legacy_of(std::string_view keyspace, std::string_view user) const {
+  // Returns the user who gave or took this role unasked, or an empty text.
+  std::string giver_of(std::string_view keyspace, std::string_view user) const {
+    return text_in(source_.map(key_of(unasked_roles, user)).find(keyspace));
+  }
+  // Any user can make another one a manager. That binds only after the latter has taken part.
+  bool has_taken_part(std::string_view keyspace, std::string_view user, Authors authors) const {
+    return authors.has_user || giver_of(keyspace, user).empty();
+  }
+
+  StoredInvitation invitation(std::string_view hash) const {
+    const auto field = [&](std::string_view name) {
+      return source_.map(key_of(invitations, hash)).find(name);
+    };
+    const std::string keyspace = text_in(field("keyspace"));
+    return {keyspace, text_in(field("role")), text_in(field("maker")), number_in(field("serial")),
+            number_in(source_.map(key_of(invitations_to, keyspace)).find(hash))};
+  }
+  // Returns the deadlines of a keyspace's or a maker's invitations, by hash.
+  std::map<std::string, std::uint64_t> deadlines(std::string_view kind, std::string_view name) const {
+    std::map<std::string, std::uint64_t> all;
+    source_.map(key_of(kind, name)).for_each({}, [&](std::string_view hash, const Value& deadline) {
+      all.emplace(hash, number_in(deadline));
+      return true;
+    });
+    return all;
+  }
+
+  Legacy legacy_of(std::string_view keyspace, std::string_view user, Authors authors) const {
     const std::string role = entry(keyspace, user).role;
     if (role.empty() || deleted_at(keyspace) != 0) return Legacy::nothing;
     // An operator looks after a keyspace without managers, and its last reader doesn't take it along.
@@ -121,8 +166,9 @@ class GrantReader {
     if (has_manager_besides(keyspace, user)) return Legacy::left;
     for (const auto& [other, its] : members(keyspace))
       if (other != user && !its.role.empty())
-        return is_managing(keyspace, role) ? Legacy::needs_owner : Legacy::left;
-    return Legacy::deleted;
+        return is_managing(keyspace, role) && has_taken_part(keyspace, user, authors) ? Legacy::needs_owner
+                                                                                      : Legacy::left;
+    return authors.has_colleagues ? Legacy::left : Legacy::deleted;
   }
 
  private:

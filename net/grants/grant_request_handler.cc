@@ -1,5 +1,6 @@
 #include "net/grants/grant_request_handler.h"
 
+#include <algorithm>
 #include <array>
 
 #include "fmt/format.h"
@@ -7,6 +8,7 @@
 #include "net/crypto/tokens.h"
 #include "net/names/users.h"
 #include "net/system/system.h"
+#include "sync/names/seed_id.h"
 
 namespace syncline::granting {
 namespace {
@@ -60,11 +62,15 @@ Result<GrantAnswer> GrantRequestHandler::answer(const GrantRequest& request) {
     case RequestKind::set:
       return agree([&](GrantChange& change) { change.set(request.keyspace, request.user, request.role); });
     case RequestKind::remove:
-      return agree([&](GrantChange& change) { change.set(request.keyspace, request.user, {}); });
+      return remove(request);
     case RequestKind::invite:
       return invite(request);
     case RequestKind::accept:
       return agree([&](GrantChange& change) { change.accept(hash_of_token(request.code)); });
+    case RequestKind::invitations:
+      return open_invitations(request.keyspace);
+    case RequestKind::revoke:
+      return revoke(request);
     case RequestKind::members:
       return members(request.keyspace);
     case RequestKind::delete_keyspace:
@@ -111,15 +117,80 @@ Result<GrantAnswer> GrantRequestHandler::agree(absl::FunctionRef<void(GrantChang
     return tl::unexpected(prepared.error());
   const std::chrono::milliseconds now = office_.replica.now().wall;
   GrantAnswer made;
+  std::vector<GrantChange::Step> steps;
   const auto write = [&](Update& tx) {
     GrantChange one(tx, rules_, asker_, now);
     change(one);
+    steps = one.steps();
     made.grants.clear();
     if (one.own()) made.grants.push_back(*one.own());
   };
-  if (const auto decided = grants_.agree(write, timeout_); !decided) return tl::unexpected(decided.error());
+  const auto decided = grants_.agree(write, timeout_);
+  if (decided || decided.error().code == Errc::timeout)
+    for (const GrantChange::Step& step : steps)
+      log(decided ? "a grant has changed" : "a grant may have changed", step);
+  if (!decided) return tl::unexpected(decided.error());
   office_.freshness.note_decided();
   return made;
+}
+
+void GrantRequestHandler::log(const char* text, const GrantChange::Step& step) const {
+  std::vector<std::pair<std::string, std::string>> fields{
+      {"by", asker_.name.empty() ? "an operator" : asker_.name},
+      {"change", step.what},
+      {"keyspace", step.keyspace},
+      {"user", step.user},
+      {"role", step.role},
+      {"invitation", step.invitation}};
+  std::erase_if(fields, [](const auto& each) { return each.second.empty(); });
+  office_.replica.log(LogLevel::info, text, fields);
+}
+
+// A write over HTTP shows only the hub, and a keyspace of another group shows nothing. Both may be a
+// colleague's.
+Authors GrantRequestHandler::authors_of(const std::string& keyspace, const std::string& user) const {
+  const bool is_open = !setting_->roles_only && office_.is_open && office_.is_open(user, keyspace);
+  const auto here = office_.replica.find_keyspace(keyspace);
+  if (!here) return {.has_colleagues = is_open};
+  const ActorPrefix own = actors_of(office_.cluster, name_of_user(user));
+  Authors authors;
+  for (const auto& [actor, counter] : here->version().entries()) {
+    if (own.begins(actor)) authors.has_user = true;
+    if (!own.begins(actor) && !has_seed_mark(actor)) authors.has_colleagues = is_open;
+  }
+  return authors;
+}
+
+Result<GrantAnswer> GrantRequestHandler::remove(const GrantRequest& request) {
+  const Authors authors = authors_of(request.keyspace, request.user);
+  return agree([&](GrantChange& change) { change.set(request.keyspace, request.user, {}, authors); });
+}
+
+Result<GrantAnswer> GrantRequestHandler::revoke(const GrantRequest& request) {
+  const bool is_id = request.code.size() == invitation_id_digits;
+  const std::string id = is_id ? request.code : hash_of_token(request.code).substr(0, invitation_id_digits);
+  return agree([&](GrantChange& change) { change.revoke(request.keyspace, id); });
+}
+
+Result<GrantAnswer> GrantRequestHandler::open_invitations(const std::string& keyspace) const {
+  const std::chrono::milliseconds now = office_.replica.now().wall;
+  std::optional<GrantAnswer> found;
+  const auto read = grants_.read([&](Reader& reader) {
+    const GrantReader<Reader> book(reader, rules_);
+    if (!asker_.is_operator && !book.manages(keyspace, asker_.user)) return;
+    found.emplace();
+    for (const auto& [hash, deadline] : book.deadlines(invitations_to, keyspace)) {
+      const StoredInvitation each = book.invitation(hash);
+      const std::chrono::milliseconds expires(static_cast<std::int64_t>(deadline));
+      if (expires > now)
+        found->invitations.push_back({hash.substr(0, invitation_id_digits), each.role, each.maker, expires});
+    }
+  });
+  if (!read) return tl::unexpected(read.error());
+  if (!found)
+    return failure(Errc::denied, fmt::format("this caller may not manage \"{}\": ask its owner", keyspace));
+  std::ranges::sort(found->invitations, {}, &OpenInvitation::expires);
+  return *std::move(found);
 }
 
 Result<GrantAnswer> GrantRequestHandler::invite(const GrantRequest& request) {
@@ -152,11 +223,14 @@ Result<GrantAnswer> GrantRequestHandler::members(const std::string& keyspace) co
   return found;
 }
 
-Result<std::set<std::string>> GrantRequestHandler::created_by(const std::string& user) const {
+Result<std::set<std::string>> GrantRequestHandler::created_by(
+    const std::string& user, const std::vector<std::string>& prefixes) const {
   std::set<std::string> names;
   const std::string spelled = spelled_id(user);
-  for (std::string& name : office_.replica.keyspaces())
-    if (rules_.owner_of(name) == spelled) names.insert(std::move(name));
+  const ReplicaGrants host{Grants(office_.replica)};
+  for (const std::string& prefix : prefixes)
+    for (std::string& name : host.keyspaces_under(prefix))
+      if (rules_.owner_of(name) == spelled) names.insert(std::move(name));
   const auto read =
       grants_.map(key_of(by_creator, user)).for_each({}, [&](std::string_view name, const Value&) {
         names.emplace(name);
@@ -167,9 +241,11 @@ Result<std::set<std::string>> GrantRequestHandler::created_by(const std::string&
 }
 
 Result<GrantAnswer> GrantRequestHandler::roles(const std::string& user) const {
-  auto names = created_by(user);
-  if (!names) return tl::unexpected(names.error());
   const std::shared_ptr<const HubRoles> known = office_.cache.roles_of(user);
+  AccessRules of_user = user == asker_.user ? access_ : AccessRules();
+  of_user.set_roles(known);
+  auto names = created_by(user, of_user.created_prefixes());
+  if (!names) return tl::unexpected(names.error());
   for (const Grant& each : known->entries()) names->insert(each.keyspace);
   GrantAnswer found;
   for (const std::string& name : *names) {
@@ -181,14 +257,20 @@ Result<GrantAnswer> GrantRequestHandler::roles(const std::string& user) const {
 }
 
 Result<GrantAnswer> GrantRequestHandler::preview(const std::string& user) const {
-  auto names = created_by(user);
+  auto names = created_by(user, {""});
   if (!names) return tl::unexpected(names.error());
   GrantAnswer found;
-  const auto read = grants_.read([&](Reader& reader) {
-    const GrantReader<Reader> book(reader, rules_);
-    for (const auto& [name, entry] : book.entries(by_user, user)) names->insert(name);
-    for (const std::string& name : *names) add_legacy(found.deletion, book.legacy_of(name, user), name);
+  Result<void> read = grants_.read([&](Reader& reader) {
+    for (const auto& [name, entry] : GrantReader<Reader>(reader, rules_).entries(by_user, user))
+      names->insert(name);
   });
+  for (const std::string& name : *names) {
+    if (!read) break;
+    const Authors authors = authors_of(name, user);
+    read = grants_.read([&](Reader& reader) {
+      add_legacy(found.deletion, GrantReader<Reader>(reader, rules_).legacy_of(name, user, authors), name);
+    });
+  }
   if (!read) return tl::unexpected(read.error());
   for (const std::string& name : *names)
     if (access_.shuts(name))
@@ -204,6 +286,10 @@ Result<GrantAnswer> GrantRequestHandler::delete_user(const std::string& user) {
   auto before = preview_after([](GrantChange&) {});
   if (!before) return before;
   if (!before->deletion.needs_owner.empty()) return lack_of_owners(before->deletion.needs_owner);
+  // A keyspace that never had an entry would go with its creator.
+  for (const std::string& name : before->deletion.left)
+    if (creator_of(rules_, name) == user)
+      if (auto spared = agree([&](GrantChange& change) { change.spare(name); }); !spared) return spared;
   // The user may have got further roles meanwhile, but can get none from here on.
   auto rest = preview_after([&](GrantChange& change) { change.shut_out(user); });
   if (!rest) return rest;
@@ -212,7 +298,9 @@ Result<GrantAnswer> GrantRequestHandler::delete_user(const std::string& user) {
   for (const auto* const names :
        {&rest->deletion.deleted, &rest->deletion.left, &rest->deletion.needs_owner}) {
     for (const std::string& name : *names) {
-      auto released = agree([&](GrantChange& change) { legacies[name] = change.release(name, user); });
+      const Authors authors = authors_of(name, user);
+      auto released =
+          agree([&](GrantChange& change) { legacies[name] = change.release(name, user, authors); });
       if (!released) return released;
     }
   }

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "net/grants/grant_change.h"
 #include "net/grants/grant_freshness.h"
@@ -20,6 +22,7 @@ class GrantRequestHandler {
     const std::string& cluster;
     GrantFreshness& freshness;
     RoleCache& cache;
+    const std::function<bool(std::string_view, std::string_view)>& is_open;  // See GrantService::Options.
   };
 
   // All arguments must outlive the handler. `timeout` holds for each agreed change.
@@ -33,12 +36,18 @@ class GrantRequestHandler {
   Result<void> check(const GrantRequest& request) const;
   Result<GrantAnswer> agree(absl::FunctionRef<void(GrantChange&)> change);
   Result<GrantAnswer> invite(const GrantRequest& request);
+  void log(const char* text, const GrantChange::Step& step) const;
+  Result<GrantAnswer> remove(const GrantRequest& request);
+  Result<GrantAnswer> revoke(const GrantRequest& request);
+  Result<GrantAnswer> open_invitations(const std::string& keyspace) const;
+  Authors authors_of(const std::string& keyspace, const std::string& user) const;
   Result<GrantAnswer> members(const std::string& keyspace) const;
   Result<GrantAnswer> roles(const std::string& user) const;
   Result<GrantAnswer> preview(const std::string& user) const;
   Result<GrantAnswer> delete_user(const std::string& user);
-  // Returns the keyspaces of a creator that this hub has, or that were shared.
-  Result<std::set<std::string>> created_by(const std::string& user) const;
+  // Returns the keyspaces of a creator that this hub has under these prefixes, or that were shared.
+  Result<std::set<std::string>> created_by(const std::string& user,
+                                           const std::vector<std::string>& prefixes) const;
 
   const Office office_;
   const GrantChange::Asker& asker_;

@@ -9,6 +9,7 @@
 #include "net/grants/grant_request_handler.h"
 #include "net/grants/job_thread.h"
 #include "net/grants/link_requests.h"
+#include "net/grants/lost_roles.h"
 #include "net/names/users.h"
 #include "store/async/shared_replica.h"
 
@@ -60,7 +61,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
         {}, [this](const EventBatch& batch) { follow(batch); }, only_keys));
     watches_.push_back(grants_.watch_drop([this] {
       freshness_.note_dropped();
-      cache_.forget_all();
+      renew_all();
       follow_footing();
       chores_.ring();
     }));
@@ -85,6 +86,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     const auto setting = std::make_shared<const RoleSetting>(options_.keyspace, std::move(rules), roles_only);
     cache_.use(setting);
     host_.serve(std::make_shared<StoredGrants>(setting), weak_from_this());
+    host_.wake_links();
     copies_.suspect_all();
     chores_.ring();
   }
@@ -102,7 +104,18 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   bool confirms(const Proof& proof) override {
     const HubRoles* const roles = roles_in(proof.rules);
     if (roles == nullptr) return !proof.rules.is_limited();
-    return roles->user().empty() || cache_.roles_of(roles->user())->print() == roles->print();
+    return roles->user().empty() || cache_.roles_of(roles->user())->is_like(*roles);
+  }
+
+  std::shared_ptr<const PeerRoles> newer_roles(const Proof& proof) override {
+    const HubRoles* const roles = roles_in(proof.rules);
+    if (roles == nullptr || roles->user().empty()) return nullptr;
+    const std::shared_ptr<const HubRoles> now = cache_.roles_of(roles->user());
+    return now->print() != roles->print() && now->is_like(*roles) ? now : nullptr;
+  }
+
+  std::vector<std::string> roles_lost_by(const RulesFile& rules) override {
+    return lost_roles(grants_, replica_->keyspaces(), *cache_.setting()->rules, rules);
   }
 
   Result<GrantAnswer> operate(const GrantRequest& request, std::chrono::milliseconds timeout) override {
@@ -118,10 +131,10 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
       return name_of_user(user) == name ? access.shuts(keyspace)
                                         : options_.is_stopped(name_of_user(user), keyspace);
     };
-    const GrantChange::Asker asker{user_named(name), is_operator, is_stopped};
-    auto result =
-        GrantRequestHandler({*replica_, options_.cluster, freshness_, cache_}, asker, access, timeout)
-            .answer(request);
+    const GrantChange::Asker asker{user_named(name), is_operator, is_stopped, std::string(name)};
+    auto result = GrantRequestHandler({*replica_, options_.cluster, freshness_, cache_, options_.is_open},
+                                      asker, access, timeout)
+                      .answer(request);
     if (request.only_reads()) return result;
     ++(result ? changes_ : refusals_);
     if (result) apply_at_once(request, asker.user);
@@ -152,24 +165,43 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     cache_.forget(asker);
     const bool deletes_user = request.kind == GrantRequest::Kind::delete_user;
     if (!deletes_user && request.kind != GrantRequest::Kind::delete_keyspace) return;
-    cache_.forget_all();
-    deletes_user ? copies_.suspect_all() : copies_.suspect(request.keyspace);
+    deletes_user ? copies_.suspect_all() : follow_deletion(request.keyspace);
     if (!copies_.drop()) chores_.ring();
   }
 
   void follow(const EventBatch& batch) {
     bool deletes = batch.is_too_large;
     if (deletes) copies_.suspect_all();
+    if (deletes) renew_all();
     for (const Event& event : batch.events) {
       const std::string name = event.key.substr(event.key.find('/') + 1);
-      if (event.key.starts_with(by_user)) cache_.forget(name);
-      if (event.key.starts_with(deleted_keyspaces)) copies_.suspect(name);
+      if (event.key.starts_with(by_user) || event.key.starts_with(deleted_users)) renew(name);
+      if (event.key.starts_with(deleted_keyspaces)) follow_deletion(name);
       if (event.key.starts_with(deleted_users)) copies_.suspect_all();
       deletes = deletes || event.key.starts_with(deleted_keyspaces) || event.key.starts_with(deleted_users);
     }
-    if (deletes) cache_.forget_all();
     if (deletes) chores_.ring();
-    host_.wake_links();  // Each looks whether its roles still hold.
+  }
+
+  void follow_deletion(const std::string& keyspace) {
+    copies_.suspect(keyspace);
+    const auto setting = cache_.setting();
+    RoleEntries members;
+    if (!grants_.read([&](Reader& reader) {
+          members = GrantReader<Reader>(reader, *setting->rules).members(keyspace);
+        }))
+      return renew_all();
+    for (const auto& [user, entry] : members) renew(user);
+  }
+
+  // A link that is woken looks for newer roles.
+  void renew(const std::string& user) {
+    cache_.forget(user);
+    host_.wake_links_of(name_of_user(user));
+  }
+  void renew_all() {
+    cache_.forget_all();
+    host_.wake_links();
   }
 
   void follow_footing() {

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "net/names/proof.h"
 #include "store/grants/replica_grants.h"
@@ -48,6 +49,9 @@ class SYNCLINE_EXPORT GrantService : public GrantAuthority {
     bool joins = false;  // The hub was told of other hubs.
     // Returns whether the policy shuts a name out of a keyspace. Must not call the replica.
     std::function<bool(std::string_view name, std::string_view keyspace)> is_stopped{};
+    // Returns whether others than this user may write to a keyspace without a role. Must not call the
+    // replica.
+    std::function<bool(std::string_view user, std::string_view keyspace)> is_open{};
   };
 
   // The hub runs until stop(). For the last arguments, see use().
@@ -61,8 +65,12 @@ class SYNCLINE_EXPORT GrantService : public GrantAuthority {
 
   // Adds the roles to what the policy and the token allow, and takes the access to the grants away.
   virtual void add_roles(Proof& proof) = 0;
-  // Returns whether add_roles() would still give the same. O(1).
+  // Returns whether add_roles() would still give the same, apart from the entries. O(1).
   virtual bool confirms(const Proof& proof) = 0;
+  // Returns the user's roles if only their entries have changed since the proof, or else null. O(1).
+  virtual std::shared_ptr<const PeerRoles> newer_roles(const Proof& proof) = 0;
+  // Returns a sentence about each role that users have, and that these rules lack. O(all entries).
+  virtual std::vector<std::string> roles_lost_by(const RulesFile& rules) = 0;
   static bool is_deleted_user(const Proof& proof);
 
   // Answers the caller with this name and access. Fails like the calls of Grants.

@@ -48,6 +48,10 @@ class HubRoles final : public PeerRoles {
   HubRoles(std::shared_ptr<const RoleSetting> setting, Content content);
 
   Kind kind() const { return kind_; }
+  // Returns whether both differ at most in their entries.
+  bool is_like(const HubRoles& other) const {
+    return kind_ == other.kind_ && setting_->print == other.setting_->print;
+  }
   // Is equal if the user's roles are.
   const std::string& print() const { return print_; }
 

@@ -178,4 +178,24 @@ Policy::Verdict Policy::check(std::string_view name, bool is_hub, std::string_vi
   return {ruling.access, ruling.rule ? numbers[*ruling.rule] : 0};
 }
 
+bool Policy::has_claim(std::string_view claim) const {
+  const std::string placeholder = fmt::format("{{{}}}", claim);
+  return std::ranges::any_of(
+      lines_, [&](const Line& line) { return line.rule.keyspaces.find(placeholder) != std::string::npos; });
+}
+
+bool Policy::lets_others_write(std::string_view user, std::string_view keyspace) const {
+  return std::ranges::any_of(lines_, [&](const Line& line) {
+    const bool is_about_users = line.names == "*" || line.names.starts_with(user_prefix);
+    const bool writes =
+        is_about_users ? line.rule.access >= Access::write : line.rule.access == Access::write;
+    if (!writes || line.names == spelled_in_policy(name_of_user(user))) return false;
+    const std::string& text = line.rule.keyspaces;
+    const auto pattern = NamePattern::parse(text);
+    if (!pattern) return keyspace.starts_with(text.substr(0, text.find_first_of("{*")));
+    const auto parts = pattern->match(keyspace);
+    return parts && parts->user != spelled_id(user);
+  });
+}
+
 }  // namespace syncline

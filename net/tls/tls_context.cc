@@ -12,6 +12,7 @@
 #include "net/crypto/openssl.h"
 #include "net/crypto/system_authorities.h"
 #include "net/grants/grant_service.h"
+#include "net/login/claim_bindings.h"
 #include "net/login/claims.h"
 #include "net/login/own_token.h"
 #include "net/text/saved_text.h"
@@ -335,7 +336,13 @@ void TlsContext::set_rules(Proof& proof) const {
   const std::string_view name = proof.name;
   proof.rules.write_terms() =
       WriteTerms(rules_, name.starts_with(user_prefix) ? name.substr(user_prefix.size()) : "");
+  if (rules_ && name.starts_with(user_prefix))
+    proof.rules.bind_roles(claim_bindings(*rules_, policy_, name.substr(user_prefix.size()), values_of));
   for (const std::string& former : proof.former) proof.rules.add_former_name(actors_of(cluster_, former));
+}
+
+bool TlsContext::may_let_others_write(std::string_view user, std::string_view keyspace) const {
+  return access_ || (logins_ && logins_->may_grant()) || policy_.lets_others_write(user, keyspace);
 }
 
 void TlsContext::answer(Proof& proof, const std::string& keyspace) const {

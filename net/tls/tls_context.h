@@ -66,6 +66,8 @@ class TlsContext {
   void set_rules(Proof& proof) const;
   // Returns whether the application decides what the peer may do.
   bool asks_about(const Proof& proof) const { return access_ && !proof.is_hub; }
+  // Like Policy::lets_others_write(), and true if tokens or the application decide.
+  bool may_let_others_write(std::string_view user, std::string_view keyspace) const;
   // Lets the application say what the peer may do in this keyspace, if the rules need that. Call it on the
   // node's thread.
   void answer(Proof& proof, const std::string& keyspace) const;

@@ -9,8 +9,30 @@
 #include "net/names/address.h"
 #include "service/access/dev_login.h"
 #include "service/data/refusal.h"
+#include "sync/grants/peer_roles.h"
 
 namespace syncline::service {
+namespace {
+
+// Gives the caller its newest roles, unless they take something away that its request uses.
+bool follow_roles(GrantService& hub, Caller& caller) {
+  Proof& proof = caller.proof;
+  const bool only_reads = caller.only_reads;
+  auto newer = hub.newer_roles(proof);
+  if (!newer) return true;
+  AccessRules now = proof.rules;
+  now.set_roles(std::move(newer));
+  for (const std::string& each : caller.keyspaces) {
+    if (now.of(each) < std::min(proof.rules.of(each), only_reads ? Access::read : Access::carry))
+      return false;
+    if (!only_reads && now.write_terms().role_in(each) != proof.rules.write_terms().role_in(each))
+      return false;
+  }
+  proof.rules = std::move(now);
+  return true;
+}
+
+}  // namespace
 
 bool is_this_machine(const std::string& host) {
   const auto number = numeric({host, 0});
@@ -101,7 +123,18 @@ Caller Gate::identify(const Request& request) const {
   if (is_dev_ && header.empty()) return {};
   if (!absl::EqualsIgnoreCase(std::string(header.substr(0, scheme.size())), "Bearer "))
     throw Refusal(401, "denied", "this daemon needs a token: send Authorization: Bearer TOKEN");
-  return identify_token(header.substr(std::min(header.find_first_not_of(' ', scheme.size()), header.size())));
+  Caller caller =
+      identify_token(header.substr(std::min(header.find_first_not_of(' ', scheme.size()), header.size())));
+  // On a shared computer, an app may get the token of the next user.
+  if (const std::string_view meant = request.header("syncline-name");
+      !meant.empty() && unescaped(meant) != caller.proof.name)
+    throw Refusal(Errc::denied,
+                  fmt::format("the token belongs to '{}', not to the user of this database: log in again",
+                              caller.proof.name));
+  for (const char* const parameter : {"keyspace", "from", "tables"})
+    if (auto name = request.parameter(parameter)) caller.keyspaces.push_back(*std::move(name));
+  caller.only_reads = request.method == "GET";
+  return caller;
 }
 
 Caller Gate::identify_token(std::string_view token) const {
@@ -115,8 +148,9 @@ Caller Gate::identify_token(std::string_view token) const {
 
 std::function<bool()> Gate::watch(const Caller& caller) const {
   if (caller.proof.name.empty()) return [] { return true; };
-  return [this, proof = caller.proof, checked = Credentials::Files()]() mutable {
-    return !credentials_->check(proof, checked, now());
+  return [this, known = caller, checked = Credentials::Files()]() mutable {
+    const auto hub = credentials_->grants();
+    return (!hub || follow_roles(*hub, known)) && !credentials_->check(known.proof, checked, now());
   };
 }
 

@@ -17,7 +17,9 @@ namespace syncline::service {
 struct Caller {
   // What its token proves. A caller that needs no token has no name, and may read and write all data.
   Proof proof;
-  bool is_operator = false;  // May change members, voters and addresses.
+  bool is_operator = false;              // May change members, voters and addresses.
+  std::vector<std::string> keyspaces{};  // Those that its request uses; see Gate::watch().
+  bool only_reads = false;
 
   // Returns whether the caller has only logged in. Anybody may be able to sign up, so reports show a user no
   // other users, no addresses and nothing about the disk.
@@ -60,8 +62,8 @@ class Gate {
   // These throw a Refusal unless the caller may do something.
   Caller identify(const Request& request) const;
   Caller identify_token(std::string_view token) const;
-  // Returns a function that tells whether the caller's token and access are still as they were. One thread
-  // may call it, while the gate lives.
+  // Returns a function that tells whether the caller's token and access are still as they were. Of its roles,
+  // only those in Caller::keyspaces count. One thread may call it, while the gate lives.
   std::function<bool()> watch(const Caller& caller) const;
 
   static Refusal refusal_of(const Denial& denial);

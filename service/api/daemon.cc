@@ -80,6 +80,7 @@ Result<void> Daemon::reload() {
   if (auto checked = bridges.check_files(); !checked) return checked;
   const auto file = write_rules.read();
   if (!file) return tl::unexpected(file.error());
+  log_lost_roles();
   bridges.reload();
   if (!options.node.security.enabled() && !gate.needs_tokens()) {
     write_rules.use(*file);
@@ -94,6 +95,17 @@ Result<void> Daemon::reload() {
     if (reloaded) write_rules.use(*file);
     return reloaded;
   });
+}
+
+Result<std::vector<std::string>> Daemon::lost_roles() const {
+  return write_rules.read().map([hub = grants()](const RulesInUse::File& file) {
+    return hub && file ? hub->roles_lost_by(*file) : std::vector<std::string>();
+  });
+}
+
+void Daemon::log_lost_roles() const {
+  for (const std::string& each : lost_roles().value_or(std::vector<std::string>()))
+    replica.log(LogLevel::warning, each, {});
 }
 
 NodeOptions Daemon::node_options() const {

@@ -137,8 +137,9 @@ Response post_hand_over(Call& call) {
 }
 
 Response post_reload(Call& call) {
-  or_refuse(call.daemon.reload());
-  return json_response(Json::object());
+  const auto lost = call.daemon.lost_roles();
+  if (!call.has("dry_run")) or_refuse(call.daemon.reload());
+  return json_response(or_refuse(lost).empty() ? Json::object() : Json{{"warnings", *lost}});
 }
 
 Response post_scrub(Call& call) {

@@ -167,6 +167,9 @@ Response post_query(Call& call) {
   if (!query.sql.empty()) check_may_send_sql(call);
   const TableCatalog::Handle handle = tables_for(call, query);
   Tables& tables = handle->value();
+  for (const std::string& each : tables.declaration().keyspaces()) call.caller.keyspaces.push_back(each);
+  if (query.keyspace) call.caller.keyspaces.push_back(*query.keyspace);
+  call.caller.only_reads = true;
   if (call.has("explain"))
     return json_response({{"plan", or_refuse_query(call, tables, tables.explain(query))}});
   const ResultReader reader{call.daemon.query_allowances, call.caller.proof.name,

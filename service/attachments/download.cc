@@ -39,7 +39,7 @@ class PartReader {
     if (hash_) hash_->add(*part);
     if (!hash_ || !is_done() || hash_->finish() == file_.reference()->hash) return part;
     const Result<void> verified = file_.verify();  // Marks the file as damaged, so that peers repair it.
-    return tl::unexpected(verified ? file_error(FileObstacle::wrong_hash) : verified.error());
+    return tl::unexpected<Error>(verified ? file_error(FileObstacle::wrong_hash) : verified.error());
   }
 
  private:

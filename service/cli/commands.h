@@ -95,6 +95,8 @@ int run_grant(const CommandLine& line);
 int run_grants(const CommandLine& line);
 int run_invite(const CommandLine& line);
 int run_accept(const CommandLine& line);
+int run_invitations(const CommandLine& line);
+int run_revoke_invitation(const CommandLine& line);
 int run_delete_keyspace(const CommandLine& line);
 int run_delete_user(const CommandLine& line);
 // Returns the peers and keyspaces with the worst trouble, for a cluster whose whole status is too long.

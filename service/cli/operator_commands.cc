@@ -163,7 +163,15 @@ int run_hand_over(const CommandLine& line) {
 }
 
 int run_reload(const CommandLine& line) {
-  return show(line, Client(line).ask({Client::Method::post, "/v1/reload"}));
+  Client::Ask ask{Client::Method::post, "/v1/reload"};
+  if (line.has("dry-run")) ask.query["dry_run"];
+  const Json answer = Client(line).ask(ask);
+  for (const Json& each : answer.value("warnings", Json::array()))
+    tell("warning: " + each.get<std::string>());
+  if (!line.has("dry-run")) return show(line, answer);
+  show(line, answer,
+       answer.contains("warnings") ? "Nothing has changed.\n" : "The rules have each role in use.\n");
+  return answer.contains("warnings") ? answer_is_no : done;
 }
 
 }  // namespace syncline::service

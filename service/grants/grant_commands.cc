@@ -1,4 +1,6 @@
 // The commands for roles, invitations and deletions.
+#include <fmt/chrono.h>
+
 #include <string>
 
 #include "service/cli/output.h"
@@ -49,6 +51,27 @@ int run_accept(const CommandLine& line) {
               printable(fmt::format("You have the role {} in {}.", answer.value("role", ""),
                                     answer.value("keyspace", ""))) +
                   "\n");
+}
+
+int run_invitations(const CommandLine& line) {
+  const Json answer =
+      Client(line).ask({Client::Method::get, "/v1/grants/invitations", {{"keyspace", line.argument(0)}}});
+  Table table = {{"ID", "ROLE", "MAKER", "ENDS"}};
+  for (const Json& row : answer.at("invitations")) {
+    const std::tm end =
+        fmt::gmtime(static_cast<std::time_t>(row.at("expires_ms").get<std::int64_t>() / 1'000));
+    table.push_back({row.at("id"), row.at("role"),
+                     row.at("maker").is_null() ? "an operator" : row.value("maker", ""),
+                     fmt::format("{:%Y-%m-%d %H:%M} UTC", end)});
+  }
+  return show(line, answer, table.size() > 1 ? table_text(table) : "There are no open invitations.\n");
+}
+
+int run_revoke_invitation(const CommandLine& line) {
+  const Fields query =
+      with_options({{"keyspace", line.argument(0)}, {"id", line.argument(1)}}, line, {"timeout"});
+  return show(line, Client(line).ask({Client::Method::remove, "/v1/grants/invitations", query}),
+              "The invitation is revoked.\n");
 }
 
 int run_delete_keyspace(const CommandLine& line) {

@@ -84,6 +84,15 @@ Response post_accept(Call& call) {
   return grant_response(call, {.kind = GrantKind::accept, .code = body.at("code").get<std::string>()});
 }
 
+Response get_invitations(Call& call) {
+  return grant_response(call, {GrantKind::invitations, call.required("keyspace")});
+}
+
+Response delete_invitation(Call& call) {
+  return grant_response(
+      call, {.kind = GrantKind::revoke, .keyspace = call.required("keyspace"), .code = call.required("id")});
+}
+
 Response delete_granted_keyspace(Call& call) {
   return grant_response(call, {GrantKind::delete_keyspace, call.required("keyspace")});
 }

@@ -16,6 +16,8 @@ std::string_view take_until(std::string_view& text, char mark) {
   return taken;
 }
 
+}  // namespace
+
 std::optional<std::string> unescaped(std::string_view text) {
   const auto is_plain = [](char c) { return c != '%' && c != '+'; };
   if (std::all_of(text.begin(), text.end(), is_plain)) return std::string(text);
@@ -34,8 +36,6 @@ std::optional<std::string> unescaped(std::string_view text) {
   }
   return bytes;
 }
-
-}  // namespace
 
 std::string_view Request::header(std::string_view name) const {
   const auto found = headers.find(name);

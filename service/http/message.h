@@ -23,9 +23,9 @@ struct Request {
   Fields query;    // Decoded. A parameter without a value has an empty one.
   Fields headers;  // By their names in lower case.
   std::string body;
-  bool has_body = false;  // Known before the body has arrived.
-  bool is_local = false;  // The request came over the local socket.
-  bool is_head = false;   // `method` is GET, but the server sends no body.
+  bool has_body = false;                  // Known before the body has arrived.
+  bool is_local = false;                  // The request came over the local socket.
+  bool is_head = false;                   // `method` is GET, but the server sends no body.
   std::optional<std::uint64_t> length{};  // Of the body, unless it comes in chunks.
 
   // Returns the value of a header, or an empty text if there is none.
@@ -76,8 +76,11 @@ struct Response {
   std::string body;
   std::string type = "application/json";
   std::vector<std::pair<std::string, std::string>> headers;
-  std::shared_ptr<Stream> stream;  // If set, it takes the place of `body`.
+  std::shared_ptr<Stream> stream;         // If set, it takes the place of `body`.
   std::optional<std::uint64_t> length{};  // Of the stream, or of the body that a response to HEAD leaves out.
 };
+
+// Undoes the escapes of a query. Returns nothing if one is malformed.
+std::optional<std::string> unescaped(std::string_view text);
 
 }  // namespace syncline::service

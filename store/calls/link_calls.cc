@@ -90,6 +90,7 @@ Replica::Link::~Link() {
 void Replica::Link::Impl::close() const {
   CallTurn turn(state, link.get());
   turn->links.remove(link);
+  turn->named_links.remove(*link);
   if (link->session) link->end_session({Errc::closed, "the link was closed"});
   if (const auto access = turn.access()) turn->quorums.tend_devices(*access, link.get());
   if (const auto access = turn.access()) turn->files.handle_closed(*access, *link);
@@ -210,7 +211,26 @@ void Replica::Link::limit_peer(AccessRules rules) {
 }
 
 void Replica::Link::name_peer(std::string name) {
-  impl_->tell([&](Session& s) { s.name_peer(std::move(name)); });
+  impl_->tell([&](Session& s) {
+    impl_->state->named_links.add(name, impl_->link);
+    s.name_peer(std::move(name));
+  });
+}
+
+void Replica::Link::change_roles(AccessRules rules) {
+  CallTurn turn(impl_->state);
+  if (auto access = turn.access(); access && impl_->link->session) {
+    const std::uint64_t news_before = access->engine().news();
+    const auto changed = impl_->link->session->change_roles(std::move(rules), access->now());
+    turn->files.handle_unshared(*access, *impl_->link, changed);
+    if (!changed.empty() && !impl_->link->session->established())
+      impl_->link->end_session({Errc::closed, "the access has changed: connect again"});
+    turn->links.wake_later(impl_->link);
+    // A keyspace may have been opened. If the store fails, the link's next call reports it.
+    const Committed done = turn->committer.commit(std::move(*access), Need::soon);
+    if (done.access) turn->links.wake_for_news(done.access->engine(), news_before);
+  }
+  turn.finish();
 }
 
 std::vector<std::string> Replica::Link::take_questions() {

@@ -24,6 +24,7 @@
 #include "store/keyspaces/rights_giver.h"
 #include "store/keyspaces/turn.h"
 #include "store/keyspaces/updater.h"
+#include "store/links/named_links.h"
 #include "store/quorum/quorums.h"
 #include "store/replica.h"
 #include "store/slots/slot_table.h"
@@ -74,6 +75,7 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   Evictions evictions{setting_aside, committer, keyspaces, links, log};
   CloseWatch before_close{log};
   std::weak_ptr<GrantAuthority> grant_authority;  // Empty unless this is a hub with grants.
+  NamedLinks named_links;
 
  private:
   std::function<Time()> guard_clock(std::function<Time()> clock);

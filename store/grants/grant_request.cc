@@ -12,7 +12,17 @@ namespace syncline {
 namespace {
 
 // An answer is a series of items, each of which begins with one of these.
-enum class AnswerItem : char { success = 1, error, grant, member, invitation, deleted, left, needs_owner };
+enum class AnswerItem : char {
+  success = 1,
+  error,
+  grant,
+  member,
+  invitation,
+  deleted,
+  left,
+  needs_owner,
+  open_invitation
+};
 constexpr std::size_t answer_items_max = 65'536;
 
 std::chrono::milliseconds clamped_ms(std::uint64_t count) {
@@ -25,6 +35,13 @@ bool take_grantee(ByteReader& in, Grantee& member) {
     return false;
   std::memcpy(prefix.data(), in.take(prefix.size())->data(), prefix.size());
   return true;
+}
+
+bool take_open_invitation(ByteReader& in, OpenInvitation& open) {
+  const auto expires = in.varint();
+  open.expires = clamped_ms(expires.value_or(0));
+  return expires && take_grant_text(in, open.id) && take_grant_text(in, open.role) &&
+         take_grant_text(in, open.maker);
 }
 
 bool take_answer_item(ByteReader& in, GrantAnswer& answer) {
@@ -48,6 +65,8 @@ bool take_answer_item(ByteReader& in, GrantAnswer& answer) {
       return take_grant_text(in, answer.deletion.left.emplace_back());
     case AnswerItem::needs_owner:
       return take_grant_text(in, answer.deletion.needs_owner.emplace_back());
+    case AnswerItem::open_invitation:
+      return take_open_invitation(in, answer.invitations.emplace_back());
     default:
       return false;
   }
@@ -57,6 +76,16 @@ bool take_answer_item(ByteReader& in, GrantAnswer& answer) {
 constexpr Errc answer_errors[] = {Errc::storage, Errc::denied,    Errc::invalid_argument,
                                   Errc::aborted, Errc::limit,     Errc::no_peer,
                                   Errc::timeout, Errc::disk_full, Errc::unsupported};
+
+Json invitations_json(const std::vector<OpenInvitation>& invitations) {
+  Json all = Json::array();
+  for (const OpenInvitation& each : invitations)
+    all.push_back({{"id", each.id},
+                   {"role", each.role},
+                   {"maker", each.maker.empty() ? Json() : Json(each.maker)},
+                   {"expires_ms", each.expires.count()}});
+  return {{"invitations", std::move(all)}};
+}
 
 Json members_json(const std::vector<Grantee>& members) {
   Json json = {{"members", Json::array()}, {"former", Json::array()}};
@@ -87,7 +116,7 @@ Result<GrantRequest> read_grant_request(std::string_view bytes) {
   const auto id = in.varint();
   const auto ttl = in.varint();
   if (!kind || !id || !ttl) return failure(Errc::malformed, "grants: a request is cut short");
-  if (*kind == 0 || *kind > static_cast<std::uint64_t>(GrantRequest::Kind::roles))
+  if (*kind == 0 || *kind > static_cast<std::uint64_t>(GrantRequest::Kind::revoke))
     return failure(Errc::unsupported, "the hub doesn't know this request about grants: upgrade it");
   GrantRequest request{.kind = static_cast<GrantRequest::Kind>(*kind), .ttl = clamped_ms(*ttl), .id = *id};
   for (std::string* const text : {&request.keyspace, &request.user, &request.role, &request.code})
@@ -120,6 +149,10 @@ std::string answer_bytes(const Result<GrantAnswer>& answer) {
   for (const std::string& name : answer->deletion.left) put_grant_text(item(AnswerItem::left), name);
   for (const std::string& name : answer->deletion.needs_owner)
     put_grant_text(item(AnswerItem::needs_owner), name);
+  for (const OpenInvitation& each : answer->invitations) {
+    put_varint(item(AnswerItem::open_invitation), static_cast<std::uint64_t>(each.expires.count()));
+    for (const std::string* const text : {&each.id, &each.role, &each.maker}) put_grant_text(bytes, *text);
+  }
   return bytes;
 }
 
@@ -162,6 +195,10 @@ std::string answer_json(const GrantRequest& request, const GrantAnswer& answer) 
       return dump_json({{"deleted", answer.deletion.deleted},
                         {"left", answer.deletion.left},
                         {"needs_owner", answer.deletion.needs_owner}});
+    case Kind::invitations:
+      return dump_json(invitations_json(answer.invitations));
+    case Kind::revoke:
+      return dump_json({{"revoked", true}});
     case Kind::roles:
       break;
   }

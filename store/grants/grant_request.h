@@ -24,7 +24,9 @@ struct GrantRequest {
     delete_keyspace,
     delete_user,
     preview_user,
-    roles
+    roles,
+    invitations,
+    revoke
   };
 
   Kind kind = Kind::members;
@@ -36,7 +38,8 @@ struct GrantRequest {
   std::uint64_t id = 0;  // Random. A hub recognises by it that a device repeats a request.
 
   bool only_reads() const {
-    return kind == Kind::members || kind == Kind::preview_user || kind == Kind::roles;
+    return kind == Kind::members || kind == Kind::preview_user || kind == Kind::roles ||
+           kind == Kind::invitations;
   }
 };
 
@@ -45,6 +48,7 @@ struct GrantAnswer {
   std::vector<Grantee> members{};
   Invitation invitation{};
   UserDeletion deletion{};
+  std::vector<OpenInvitation> invitations{};
 };
 
 // Convert to and from the bytes on a link. Reading fails with `malformed`, or with the answer's own error.

@@ -34,7 +34,9 @@ class SYNCLINE_EXPORT ReplicaGrants {
   std::shared_ptr<GrantCall> take_call() const;
   void answer(GrantCall& call, std::string bytes) const;
   void wake_links() const;
+  void wake_links_of(const std::string& name) const;
   bool has_link_to_hub() const;
+  std::vector<std::string> keyspaces_under(std::string_view prefix) const;
   // Drops the keyspace if it is here and was deleted. Returns whether it did.
   Result<bool> drop_if_deleted(const std::string& keyspace) const;
   // Read and store one of the ToldFacts.

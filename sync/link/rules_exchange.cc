@@ -57,6 +57,15 @@ void RulesExchange::begin(const Hello& hello) {
   send();
 }
 
+// The device takes its roles from its entries, so the message doesn't grow with their number.
+void RulesExchange::renew_terms() {
+  const AccessRules& access = link_.peer.rules();
+  const WriteTerms bare(access.write_terms().file(), access.roles()->user());
+  const std::string terms = bare.to_json(access);
+  if (!terms.empty() && terms.size() <= link_.options.limits.message_bytes_max / 2)
+    send_word(link_, RulesWord::terms, terms);
+}
+
 bool RulesExchange::send() {
   if (!link_.peer.reads(Hello::reads_features)) return false;
   const KnownRules& desk = write_rules_;

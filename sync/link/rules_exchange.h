@@ -27,6 +27,8 @@ class RulesExchange {
 
   // Sends the peer its terms. Call it after the peer's greeting, and before the first list of keyspaces.
   void begin(const Hello& hello);
+  // Sends the terms again, after the entries of changed roles.
+  void renew_terms();
   void handle(std::string_view body);
   // Notes that the peer has sent all that it says at the beginning.
   void handle_first_list(const Keyspaces& list);

@@ -20,6 +20,17 @@ Access hub_access_to(std::string_view system, const AccessRules& rules) {
   return carries("agreed/" + std::string(system)) ? Access::carry : Access::read;
 }
 
+// Fills {owner} in, and {user} if there is a value. Stops at any other placeholder, and at the star.
+std::string filled_prefix(std::string text, const std::string& owner, const std::string& value = {}) {
+  for (std::size_t at = 0; (at = text.find_first_of("{*", at)) != std::string::npos;) {
+    const std::string hole = text.substr(at, text.find('}', at) - at + 1);
+    const std::string part = hole == "{owner}" ? owner : hole == "{user}" ? value : "";
+    text.replace(at, part.empty() ? text.size() : hole.size(), part);
+    at += part.size();
+  }
+  return text;
+}
+
 }  // namespace
 
 bool AccessRules::Rule::matches(std::string_view keyspace) const {
@@ -49,10 +60,31 @@ bool AccessRules::needs_answer(std::string_view keyspace) const {
 }
 
 void AccessRules::set_roles(std::shared_ptr<const PeerRoles> roles) {
+  if (roles_) write_terms_.forget_roles();
   roles_ = std::move(roles);
   if (!roles_ || !write_terms_.file()) return;
   for (const Grant& each : roles_->entries())
     write_terms_.set_role(each.keyspace, each.role.empty() ? std::string_view("none") : each.role);
+}
+
+std::vector<std::string> AccessRules::created_prefixes() const {
+  std::vector<std::string> prefixes;
+  if (!roles_) return prefixes;
+  const std::string user = spelled_id(roles_->user());
+  for (const Grant& each : roles_->owned()) {
+    // A pattern stands for its names here.
+    const auto bound = std::ranges::find_if(bindings_, [&](const ClaimBinding& binding) {
+      const auto parts = binding.keyspaces.match(each.keyspace);
+      return parts && parts->owner == "{owner}";
+    });
+    if (bound == bindings_.end()) {
+      prefixes.push_back(filled_prefix(each.keyspace, user));
+    } else {
+      for (const std::string& value : bound->values)
+        prefixes.push_back(filled_prefix(bound->keyspaces.text(), user, value));
+    }
+  }
+  return prefixes;
 }
 
 std::string_view AccessRules::role_in(std::string_view keyspace) const {
@@ -69,7 +101,8 @@ Access AccessRules::by_name(std::string_view keyspace) const {
 
 bool AccessRules::shuts(std::string_view keyspace) const {
   const Ruling found = ruling(keyspace);
-  return found.rule && found.access == Access::none;
+  return (found.rule && found.access == Access::none) ||
+         std::ranges::any_of(bindings_, [&](const ClaimBinding& each) { return each.excludes(keyspace); });
 }
 
 Access AccessRules::of(std::string_view keyspace) const {

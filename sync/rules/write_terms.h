@@ -27,6 +27,7 @@ class SYNCLINE_EXPORT WriteTerms {
 
   // Gives the writer a role, or "none". Without this call, the user in the place of {owner} is the owner.
   void set_role(std::string_view keyspace, std::string_view role);
+  void forget_roles() { roles_.clear(); }
   // Returns "none" if the writer has no role.
   std::string_view role_in(std::string_view keyspace) const;
   // Returns null unless there are rules for keys.

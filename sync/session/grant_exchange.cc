@@ -51,6 +51,13 @@ void GrantExchange::tell_created(std::span<OpenKeyspace* const> announced) {
   say(GrantMessage::entries, entries);
 }
 
+void GrantExchange::tell_entries(std::span<const std::string> keyspaces) {
+  std::string entries;
+  for (const std::string& name : keyspaces)
+    if (const Grant* const grant = link_.peer.rules().roles()->entry(name)) add_entry(entries, *grant);
+  say(GrantMessage::entries, entries);
+}
+
 void GrantExchange::tell_deleted(std::span<const std::string> listed) {
   const GrantSource* const source = grants_.source();
   if (source == nullptr || !link_.peer.is_attached()) return;

@@ -32,6 +32,8 @@ class GrantExchange {
   // Tell the device which of the hub's keyspaces its user has created, and which of its own were deleted.
   void tell_created(std::span<OpenKeyspace* const> announced);
   void tell_deleted(std::span<const std::string> listed);
+  // Sends the entries of these keyspaces again.
+  void tell_entries(std::span<const std::string> keyspaces);
   bool owes_answer() const { return heard_ != nullptr; }
 
  private:

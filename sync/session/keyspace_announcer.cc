@@ -126,11 +126,30 @@ bool KeyspaceAnnouncer::withdraw(const OpenKeyspace& dropped) {
   shared_.move_last(last.place, dropped.place);
   if (last.place >= keyspaces_seen_ && dropped.place < keyspaces_seen_) skipped_.insert(last.name());
   keyspaces_seen_ = std::min<std::size_t>(keyspaces_seen_, last.place);
-  if (index == KeyspaceLists::none) return true;
+  return index == KeyspaceLists::none || tell_withdrawal(index, dropped.name());
+}
+
+bool KeyspaceAnnouncer::tell_withdrawal(std::uint32_t index, const std::string& name) {
   if (!link_.peer.reads(Hello::reads_drops)) return false;
-  unanswered_.push_back(dropped.name());
-  withdrawn_.insert(dropped.name());
-  link_.outbox.send(Keyspaces{.withdrawn = {{index, dropped.name()}}});
+  unanswered_.push_back(name);
+  withdrawn_.insert(name);
+  link_.outbox.send(Keyspaces{.withdrawn = {{index, name}}});
+  return true;
+}
+
+// The peer's answer to the withdrawal leads to the next look at the keyspace.
+bool KeyspaceAnnouncer::relist(const std::string& name, Time now) {
+  const OpenKeyspace* const here = link_.keyspaces.find(name);
+  if (here != nullptr && shared_.lists().has_announced(here->place)) {
+    const std::uint32_t index = shared_.unlist_here(*here);
+    link_.obstacles.forget(name);
+    return tell_withdrawal(index, name);
+  }
+  if (withdrawn_.contains(name)) return true;
+  if (here == nullptr && shared_.lists().offers().contains(name) && !take_offer(name, now))
+    link_.reports.events().add(KeyspacesOffered{{name}});
+  skipped_.insert(name);
+  explain(name, now);
   return true;
 }
 

@@ -48,6 +48,8 @@ class KeyspaceAnnouncer {
   // Takes a keyspace off the list before the engine destroys it. Returns false if the peer must hear of that
   // and can't read the message.
   [[nodiscard]] bool withdraw(const OpenKeyspace& dropped);
+  // Follows a change of the peer's rights in a keyspace. Returns false like withdraw().
+  [[nodiscard]] bool relist(const std::string& name, Time now);
   // Returns whether the peer hasn't answered a withdrawal yet.
   bool awaits_answer() const { return !unanswered_.empty(); }
   // Returns whether this replica is a device, and its hub is about to create a keyspace from our list.
@@ -73,6 +75,7 @@ class KeyspaceAnnouncer {
 
  private:
   void announce(std::vector<OpenKeyspace*> fresh);
+  bool tell_withdrawal(std::uint32_t index, const std::string& name);
   HeldPrefixes own_prefixes() const;
   void add_name(const OpenKeyspace& keyspace, Keyspaces& message) const;
   Result<void> handle_drop(const Keyspaces::Withdrawn& withdrawn);

@@ -247,6 +247,8 @@ std::array module_methods = {
     OFFER(sl_grants_of),
     OFFER(sl_invite),
     OFFER(sl_accept),
+    OFFER(sl_invitations),
+    OFFER(sl_revoke),
     OFFER(sl_delete_keyspace),
     OFFER(sl_delete_user),
     OFFER(sl_preview_delete_user),

@@ -33,7 +33,7 @@ from ._errors import (
 from ._events import Batch, Event
 from ._expiry import Expiry, ExpiryReport
 from ._files import File, FileStatus
-from ._grants import Grant, Grantee, Grants, UserDeletion
+from ._grants import Grant, Grantee, Grants, OpenInvitation, UserDeletion
 from ._keyspace import Keyspace, Other, Transaction
 from ._network import Link, Node
 from ._queries import Row, RowChanges, Rows, Tables
@@ -82,6 +82,7 @@ __all__ = [
     "NoPeerError",
     "NoRightsError",
     "Node",
+    "OpenInvitation",
     "Other",
     "Progress",
     "RefusedWork",

@@ -24,6 +24,15 @@ class Grantee(NamedTuple):
     writes_as: str  # Begins the user's `writer` in events, conflicts and writes.
 
 
+class OpenInvitation(NamedTuple):
+    """An invitation that can still be accepted."""
+
+    id: str
+    role: str
+    maker: str | None  # None for an operator.
+    expires_ms: int  # Since 1970.
+
+
 class UserDeletion(NamedTuple):
     """What the deletion of a user does to the user's keyspaces."""
 
@@ -65,6 +74,16 @@ class Grants:
 
     def accept(self, code: str, *, timeout: float = 10) -> Grant:
         return _grant_of(decode_json(_native.sl_accept(self._replica, code, milliseconds(timeout))))
+
+    def invitations(self, keyspace: str, *, timeout: float = 10) -> list[OpenInvitation]:
+        """Returns the open invitations, sorted by their end. Needs the right to manage."""
+        parsed = decode_json(_native.sl_invitations(self._replica, keyspace, milliseconds(timeout)))
+        fields = OpenInvitation._fields
+        return [OpenInvitation(*(each[name] for name in fields)) for each in parsed["invitations"]]
+
+    def revoke(self, keyspace: str, invitation: str, *, timeout: float = 10) -> None:
+        """Ends an open invitation, given its id or its code."""
+        _native.sl_revoke(self._replica, keyspace, invitation, milliseconds(timeout))
 
     def of(self, keyspace: str, *, timeout: float = 10) -> list[Grantee]:
         """Returns the users with a role."""

@@ -15,6 +15,10 @@ class Grants(Case):
         grants = self.db.grants
         grants.set("p/ada", "bob", "viewer")
         self.assertRegex(grants.invite("p/ada", "viewer", days=90), "^[0-9a-f]{32}$")
+        (invitation,) = grants.invitations("p/ada")
+        self.assertEqual((invitation.role, invitation.maker), ("viewer", None))
+        grants.revoke("p/ada", invitation.id)
+        self.assertEqual(grants.invitations("p/ada"), [])
         self.assertEqual(grants.delete_user("ada", dry_run=True).needs_owner, ["p/ada"])
         self.assertRaises(syncline.AbortedError, grants.set, "p/ada", "ada", None)
         self.assertRaises(ValueError, grants.set, "p/ada", "bob", "")

@@ -143,7 +143,7 @@ Result<void> Attachment::verify() const {
   if (!reference_) return tl::unexpected(reference_.error());
   const Result<bool> is_sound = FileWorkers::of(state_->files).check(file_);
   if (is_sound.value_or(false)) return {};
-  return tl::unexpected(is_sound ? file_error(FileObstacle::wrong_hash) : is_sound.error());
+  return tl::unexpected<Error>(is_sound ? file_error(FileObstacle::wrong_hash) : is_sound.error());
 }
 
 bool Attachment::is_verify_due() const {

@@ -68,6 +68,17 @@ PendingCall Grants::invite_async(std::string_view keyspace, std::string_view rol
                          std::string(role), ttl);
 }
 
+PendingCall Grants::invitations_async(std::string_view keyspace,
+                                      Completion<std::vector<OpenInvitation>> done) const {
+  return block_on_grants(state_, timeout_, std::move(done), &Grants::invitations, std::string(keyspace));
+}
+
+PendingCall Grants::revoke_async(std::string_view keyspace, std::string_view invitation,
+                                 Completion<void> done) const {
+  return block_on_grants(state_, timeout_, std::move(done), &Grants::revoke, std::string(keyspace),
+                         std::string(invitation));
+}
+
 PendingCall Grants::accept_async(std::string_view code, Completion<Grant> done) const {
   return block_on_grants(state_, timeout_, std::move(done), &Grants::accept, std::string(code));
 }

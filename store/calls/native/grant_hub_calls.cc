@@ -26,7 +26,13 @@ void ReplicaGrants::answer(GrantCall& call, std::string bytes) const {
     const auto lock = state_->gate.lock();
     call.answer = std::move(bytes);
   }
-  wake_links();
+  call.name.empty() ? wake_links() : wake_links_of(call.name);
+}
+
+void ReplicaGrants::wake_links_of(const std::string& name) const {
+  auto lock = state_->gate.lock();
+  state_->named_links.wake_later(name, state_->links);
+  state_->notifier.wake_links(lock);
 }
 
 void ReplicaGrants::wake_links() const {
@@ -39,6 +45,14 @@ bool ReplicaGrants::has_link_to_hub() const {
   const auto lock = state_->gate.lock();
   return std::ranges::any_of(state_->links.all(),
                              [](const auto& link) { return link->session && link->session->is_to_hub(); });
+}
+
+std::vector<std::string> ReplicaGrants::keyspaces_under(std::string_view prefix) const {
+  auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
+  std::vector<std::string> names = lock.open_access().engine().keyspace_names();
+  std::erase_if(names, [&](const std::string& each) { return !each.starts_with(prefix); });
+  return names;
 }
 
 Result<bool> ReplicaGrants::drop_if_deleted(const std::string& keyspace) const {

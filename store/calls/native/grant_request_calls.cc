@@ -73,7 +73,7 @@ Result<GrantAnswer> ReplicaGrants::ask_hub(const GrantRequest& request) const {
   if (answer && request.kind == GrantRequest::Kind::accept && answer->grants.size() != 1)
     return failure(Errc::malformed, "the hub's answer names no keyspace");
   if (!answer || request.only_reads() || answer->grants.empty()) return answer;
-  // The next link brings the user's new entry. The caller's next step usually needs it.
+  // The hub also sends the user's new entry. The caller's next step usually needs it.
   const Grant& changed = answer->grants.front();
   wait_until([&] {
     return desk.entry(changed.keyspace).value_or(Grant()).serial >= changed.serial &&
@@ -103,6 +103,17 @@ Result<Grant> Grants::accept(std::string_view code) const {
       ReplicaGrants(*this).ask({.kind = GrantRequest::Kind::accept, .code = std::string(code)});
   if (!answer) return tl::unexpected(answer.error());
   return answer->grants.front();
+}
+
+Result<std::vector<OpenInvitation>> Grants::invitations(std::string_view keyspace) const {
+  return part_of_answer(ReplicaGrants(*this).ask(grant_request(GrantRequest::Kind::invitations, keyspace)),
+                        &GrantAnswer::invitations);
+}
+
+Result<void> Grants::revoke(std::string_view keyspace, std::string_view invitation) const {
+  GrantRequest request = grant_request(GrantRequest::Kind::revoke, keyspace);
+  request.code = invitation;
+  return without_answer(ReplicaGrants(*this).ask(std::move(request)));
 }
 
 Result<std::vector<Grantee>> Grants::of(std::string_view keyspace) const {

@@ -151,7 +151,8 @@ export class Attachment {
 
   /**
    * Deletes the bytes on this device, and ends a pin and a download. Rejects with `no_peer` until two hubs, or the
-   * only one, have stored the file. An erased file can always go, and so can a refused one without a reference.
+   * only one, have stored the file. An erased file can always go, and so can a refused one without a
+   * reference.
    */
   evict(): Promise<void> {
     return this.#run('evict');

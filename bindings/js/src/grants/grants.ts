@@ -23,6 +23,16 @@ export interface Member {
   readonly writesAs: string;
 }
 
+/** An invitation that can still be accepted. */
+export interface OpenInvitation {
+  /** Can revoke the invitation, but not accept it. */
+  readonly id: string;
+  readonly role: string;
+  /** The inviting user, or null for an operator. */
+  readonly maker: string | null;
+  readonly expires: Date;
+}
+
 export interface GrantOptions {
   /** Ends the wait early. The change may still take effect. */
   signal?: AbortSignal | undefined;
@@ -30,6 +40,7 @@ export interface GrantOptions {
 
 type Entry = Readonly<{ user: string; role: string; writes_as: string }>;
 type Entries = Readonly<Record<'members' | 'former', readonly Entry[]>>;
+type Invitations = Record<'invitations', (Omit<OpenInvitation, 'expires'> & { expires_ms: number })[]>;
 
 const CODES = [
   'denied',
@@ -116,6 +127,18 @@ export class Grants {
     };
     await until(arrival, { timeout: ARRIVAL_MS, signal }).catch(() => undefined); // The user has the role anyway.
     return { keyspace, role };
+  }
+
+  /** Returns the open invitations, sorted by their end. Needs the right to manage. */
+  async invitations(keyspace: string, { signal }: GrantOptions = {}): Promise<OpenInvitation[]> {
+    const request = { path: 'grants/invitations', query: { keyspace }, signal };
+    const { invitations } = (await this.#ask(request)) as Invitations;
+    return invitations.map(({ expires_ms: end, ...rest }) => ({ ...rest, expires: new Date(end) }));
+  }
+
+  /** Ends an invitation, given its id or its code. Rejects with `invalid_argument` unless it is open. */
+  async revoke(keyspace: string, id: string, { signal }: GrantOptions = {}): Promise<void> {
+    await this.#ask({ method: 'DELETE', path: 'grants/invitations', query: { keyspace, id }, signal });
   }
 
   /** Returns the users with a role in the keyspace, sorted by name. */

@@ -17,7 +17,7 @@ export interface HubRequest {
 }
 
 export async function askHub(
-  { identity: { hub }, fetchToken }: HubLogin,
+  { identity: { hub, name: own }, fetchToken }: HubLogin,
   request: HubRequest,
 ): Promise<unknown> {
   if (hub === undefined) throw errorOf(NO_HUB);
@@ -30,6 +30,8 @@ export async function askHub(
   try {
     const token = await fetchToken();
     const headers: Record<string, string> = token ? { authorization: `Bearer ${token}` } : {};
+    // The hub then refuses the token of another user, who may have logged in on this computer meanwhile.
+    if (token && own) headers['syncline-name'] = encodeURIComponent(own);
     const answer = await fetch(url.href, { method, signal, headers, body: JSON.stringify(body) });
     ({ status } = answer);
     if (answer.ok) return await answer.json();
