@@ -70,6 +70,8 @@ TEST(CSyncing, AHubGivesRolesAndDeletes) {
       Json::parse(fetch(sl_invite, hub.replica, "p/ada"_t, "viewer"_t, wait, wait))["code"];
   sl_bytes unused{};
   EXPECT_EQ(sl_accept(hub.replica, sl_str(code.c_str()), wait, &unused), sl_denied);  // A hub is no user.
+  EXPECT_EQ(sl_revoke(hub.replica, sl_str("none"), sl_str(code.c_str()), wait), sl_invalid_argument);
+  EXPECT_EQ(sl_invitations(hub.replica, sl_str("none"), wait, &unused), sl_invalid_argument);
   EXPECT_EQ(fetch(sl_my_grants, hub.replica), "[]");
   EXPECT_EQ(Json::parse(fetch(sl_preview_delete_user, hub.replica, "ada"_t, wait))["needs_owner"][0],
             "p/ada");

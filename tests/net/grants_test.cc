@@ -94,7 +94,7 @@ TEST_F(NodeGrants, UsersShareAKeyspaceUntilItIsDeleted) {
   EXPECT_TRUE(eventually([&] { return !carls.find_keyspace(plans); }));
 }
 
-TEST_F(NodeGrants, ASeriesOfChangesDoesNotLengthenTheDevicesPauses) {
+TEST_F(NodeGrants, ASeriesOfChangesEndsNoLink) {
   start(hub_options(""));
   const Grants bobs(device("bob"));
   for (std::size_t count = 1; count <= 16; ++count) {
@@ -102,6 +102,33 @@ TEST_F(NodeGrants, ASeriesOfChangesDoesNotLengthenTheDevicesPauses) {
     ASSERT_TRUE(bobs.accept(invitation.value().code));
     ASSERT_EQ(bobs.mine().size(), count);
   }
+  EXPECT_EQ(peers.back().node->metrics().links.lost, 0U);
+}
+
+TEST_F(NodeGrants, AKeyspaceThatWasRefusedSyncsOnceItsRoleComes) {
+  hub.replica = Replica::open({.hold = {""}}).value();
+  start(hub_options(""));
+  Replica& bobs = device("bob");
+  for (const char* const keyspace : {plans, "project/ada/new"}) {
+    ASSERT_TRUE(
+        eventually([&] { return bobs.keyspace(keyspace).delivery().obstacle == Obstacle::no_access; }));
+    for (const char* const role : {"viewer", "editor", "viewer", "editor"})
+      ASSERT_TRUE(Grants(hub.replica).set(keyspace, "bob", role));
+    EXPECT_TRUE(eventually([&] {
+      const Delivery now = bobs.keyspace(keyspace).delivery();
+      return now.state == Delivery::State::synced && now.access == Access::write;
+    }));
+  }
+  EXPECT_EQ(peers.back().node->metrics().links.lost, 0U);
+}
+
+TEST_F(NodeGrants, ARemovalLowersTheAccessOnAnOpenLink) {
+  start(hub_options("user:* project/* read"));
+  ASSERT_TRUE(Grants(hub.replica).set(plans, "bob", "editor"));
+  const Keyspace bobs = device("bob").keyspace(plans);
+  ASSERT_TRUE(eventually([&] { return bobs.delivery().access == Access::write; }));
+  ASSERT_TRUE(Grants(hub.replica).remove(plans, "bob"));
+  EXPECT_TRUE(eventually([&] { return bobs.delivery().access == Access::read; }));
 }
 
 TEST_F(NodeGrants, OnlyAHubWithItsOwnLineGetsTheGrants) {
@@ -151,8 +178,8 @@ class GrantChanges : public ::testing::Test {
                   const char* keyspace = plans) {
     return as(caller, [&](auto& change) { change.set(keyspace, user, role); });
   }
-  std::string invite(const char* hash, const char* keyspace = plans) {
-    return as("ada", [&](auto& change) { change.invite(keyspace, "viewer", hash, now + milliseconds(10)); });
+  std::string invite(const char* hash, const char* keyspace = plans, const char* role = "viewer") {
+    return as("ada", [&](auto& change) { change.invite(keyspace, role, hash, now + milliseconds(10)); });
   }
   std::string accept(const std::string& user, const char* hash) {
     return as(user, [&](auto& change) { change.accept(hash); });
@@ -167,7 +194,7 @@ class GrantChanges : public ::testing::Test {
   }
 
   Peer peer;
-  const std::shared_ptr<const RulesFile> roles = RulesFile::parse(project_roles).value();
+  std::shared_ptr<const RulesFile> roles = RulesFile::parse(project_roles).value();
   milliseconds now{500};
 };
 
@@ -200,7 +227,57 @@ TEST_F(GrantChanges, AnInvitationLowersNoRoleAndItsMakerDoesNotUseItUp) {
   EXPECT_EQ(accept("carl", "code"), "denied");
 }
 
-TEST_F(GrantChanges, StrangersCanFillOnlyHalfOfAUsersList) {
+TEST_F(GrantChanges, AnInvitationOverrulesNoLaterDecisionWhateverTheClocksSay) {
+  invite("first", plans, "owner");
+  invite("second", plans, "owner");
+  now = milliseconds(3);
+  set("ada", "bob", "viewer");
+  EXPECT_EQ(accept("bob", "first"), "ok");
+  EXPECT_EQ(entry("bob"), "502 viewer");
+  set("ada", "bob", "");
+  EXPECT_EQ(accept("bob", "first") + accept("bob", "second"), "denieddenied");
+  invite("third");
+  EXPECT_EQ(accept("bob", "third") + accept("bob", "third"), "okok");
+  EXPECT_EQ(accept("carl", "third"), "denied");
+}
+
+TEST_F(GrantChanges, AmongEqualRightsAnInvitationOnlyAddsKeys) {
+  roles = RulesFile::parse(R"({"project/{owner}/*": {"keys": {"*": {"write": ["editor"]},
+      "bill": {"write": ["clerk"]}},
+      "roles": {"owner": "manage", "editor": "write", "guest": "write", "clerk": "write", "viewer": "read"}}})")
+              .value();
+  invite("first", plans, "guest");
+  invite("second", plans, "editor");
+  invite("third", plans, "guest");
+  invite("fourth", plans, "clerk");
+  invite("fifth");
+  for (const char* const code : {"first", "second", "third", "fourth", "fifth"})
+    EXPECT_EQ(accept("bob", code), "ok");
+  EXPECT_TRUE(entry("bob").ends_with("editor"));
+}
+
+TEST_F(GrantChanges, TheLastOwnerIsBoundOnlyAfterTakingPart) {
+  for (const char* const keyspace : {plans, "project/ada/used"}) {
+    set("ada", "bob", "owner", keyspace);
+    EXPECT_EQ(set("ada", "ada", "viewer", keyspace), "ok");
+  }
+  as("", [](auto& change) {
+    EXPECT_EQ(change.release(plans, "bob", {.has_user = true}), granting::Legacy::needs_owner);
+  });
+  EXPECT_EQ(set("bob", "bob", ""), "ok");
+  set("bob", "carl", "viewer", "project/ada/used");
+  EXPECT_EQ(set("bob", "bob", "", "project/ada/used"), "aborted");
+}
+
+TEST_F(GrantChanges, OneStrangerTakesNoRoomFromOtherGivers) {
+  fill("user/bob", granting::crowded_entries, "1 viewer");
+  fill("unasked/bob", granting::crowded_entries_of_giver_max, "zed");
+  EXPECT_EQ(set("ada", "bob", ""), "ok");
+  EXPECT_EQ(set("zed", "bob", "viewer", "project/zed/1"), "limit");
+  EXPECT_EQ(entry("bob"), "500 none");
+}
+
+TEST_F(GrantChanges, StrangersCanFillOnlyAPartOfAUsersList) {
   fill("user/bob", granting::unasked_entries_max, "1 viewer");
   EXPECT_EQ(set("ada", "bob", "viewer"), "limit");
   invite("code");
@@ -212,9 +289,11 @@ TEST_F(GrantChanges, AFullKeyspaceForgetsARemovalButNotThatOfItsCreator) {
   set("bob", "ada", "");
   fill(std::string("keyspace/") + plans, granting::entries_max - 2, "1 viewer");
   EXPECT_EQ(set("bob", "carl", "viewer"), "limit");
+  as("bob", [&](auto& change) { change.invite(plans, "viewer", "old", 2 * now); });
   EXPECT_EQ(set("bob", "7", ""), "ok");
   EXPECT_EQ(set("bob", "carl", "viewer"), "ok");
   EXPECT_EQ(entry("7") + entry("ada"), "500 none");
+  EXPECT_EQ(accept("7", "old"), "denied");
 }
 
 TEST_F(GrantChanges, InvitationsAndSharedKeyspacesHaveLimits) {

@@ -52,6 +52,7 @@ syncline_java_server_test(service_keycloak_test
   "${SYNCLINE_SYSTEM_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/keycloak_test.py" -v)
 program_test(service_dev_test dev_test.py)
 program_test(service_grants_test grants_test.py slow)
+program_test(service_sharing_test sharing_test.py)
 add_library(full_disk MODULE full_disk.cc)
 target_link_libraries(full_disk PRIVATE ${CMAKE_DL_LIBS})
 syncline_private_flags(full_disk)

@@ -143,14 +143,18 @@ class Http(Case):
     def test_damaged_bytes_are_never_a_complete_answer(self) -> None:
         hub = Daemon(self, "a", "--files-folder", "large")
         small, large = keep(hub, b"tea", "note"), keep(hub, PHOTO)
+        video = keep(hub, PHOTO + b"!", "video")
+        self.assertEqual(get(hub, large).status, 200)
         for path in files_in("large"):
             path.write_bytes(b"!" + path.read_bytes()[1:])
         self.assertEqual(get(hub, small).status, 503)
         self.assertRaises(http.client.IncompleteRead, get, hub, large)
-        hub.cli("file", "fetch", "shop", large, "copy", status=2)
+        self.assertEqual(get(hub, large, headers={"Range": "bytes=7-"}).status, 404)
+        self.assertEqual(get(hub, video, headers={"Range": "bytes=0-7"}).status, 503)
+        hub.cli("file", "fetch", "shop", large, "copy", status=1)
         self.assertFalse(Path("copy").exists())
-        self.assertEqual(json.loads(hub.cli("scrub", "--json", status=1))["files_damaged"], 2)
-        self.assertIn("damaged or lost 2 files", findings(hub))
+        self.assertEqual(json.loads(hub.cli("scrub", "--json", status=1))["files_damaged"], 3)
+        self.assertIn("damaged or lost 3 files", findings(hub))
         self.assertEqual(get(hub, keep(hub, b"tea", "note")).body, b"tea")
 
 
@@ -239,6 +243,16 @@ class Backups(Case):
         self.assertTrue(get(restored, photo).body == PHOTO)
         self.assertEqual(get(restored, empty, keyspace="other")[:2], (200, b""))
         restored.cli("scrub")
+
+    def test_a_backup_goes_on_past_damage_and_a_scrub_misses_all_files(self) -> None:
+        hub = Daemon(self, "a")
+        for name in "abc":
+            get(hub, keep(hub, PHOTO + name.encode(), name))
+        files_in("a/replica.db-files")[0].write_bytes(PHOTO + b"!")
+        self.assertEqual(self.back_up(hub, "1.db", status=1), [2, 0, 1])
+        os.mkdir("b")
+        shutil.copy("1.db", "b/replica.db")
+        self.assertEqual(json.loads(Daemon(self, "b").cli("scrub", "--json", status=1))["files_missing"], 3)
 
     def test_deletion_pauses_until_the_caller_leaves(self) -> None:
         hub = Daemon(self, "a")

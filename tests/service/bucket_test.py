@@ -166,7 +166,8 @@ class Faulty(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(b"" if self.command == "HEAD" else body)
+        self.close_connection = body == b"cut short"
+        self.wfile.write(b"" if self.command == "HEAD" or self.close_connection else body)
 
     do_PUT = do_HEAD = do_GET
 
@@ -195,6 +196,25 @@ class FaultyServer(BucketCase):
         self.assertRefused(post(hub, b"tea"), 503, "disk_full")
         faults["PUT"] = [(403, f"<Message>{SECRET} is wrong</Message>".encode())]
         self.assertIn("(hidden) is wrong", post(hub, b"tea").body["detail"])
+
+    def test_a_passing_fault_is_repeated_and_an_alarm_ends_by_itself(self) -> None:
+        hub, faults = self.hub("a"), self.server.faults
+        file = keep(hub, b"tea")
+        for fault in (200, b"cut short"), (429, b""), (400, b"<Code>RequestTimeout</Code>"):
+            faults["GET"] = [fault]
+            self.assertEqual(get(hub, file).body, b"tea")
+        faults["PUT"] = [(403, b"")]
+        self.assertRefused(post(hub, b"jam"), 503, "storage")
+        eventually(lambda: "syncline_files_storage_up 1\n" in hub.ask("GET", "/metrics").body)
+
+    def test_a_data_folder_keeps_its_prefix_when_it_is_moved_but_not_when_it_is_copied(self) -> None:
+        hub = self.hub("a")
+        keep(hub, b"tea")
+        hub.stop()
+        shutil.copytree("a", "copied")
+        os.rename("a", "moved")
+        self.assertIn("give each hub its own prefix", post(self.hub("copied"), b"jam").body["detail"])
+        self.assertEqual(post(self.hub("moved"), b"jam").status, 200)
 
     def test_a_hub_without_its_side_database_reads_all_pages(self) -> None:
         hub = self.hub("a")

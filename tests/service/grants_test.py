@@ -129,7 +129,7 @@ class OneHub(Case):
         self.assertEqual(hub.call("bob", "POST", "grants/accept", code=code).status, 403)
         self.assertEqual(Page(hub).log_in(token_of(hub, "eve")), 4403)
 
-    def test_a_change_ends_only_the_links_and_streams_of_its_user(self) -> None:
+    def test_a_removal_ends_only_the_streams_of_its_user(self) -> None:
         hub = Hub(self, "hub")
         hub.write("ada")
         hub.cli("grant", PLANS, "bob", "viewer")
@@ -140,9 +140,9 @@ class OneHub(Case):
             next(streams[user])
         hub.cli("grant", PLANS, "bob", "none")
         hub.cli("put", PLANS, "later", "1")
-        self.assertEqual(pages["bob"].next(), 4409)
         self.assertNotIn("later", str(list(streams["bob"])))
-        self.assertEqual(pages["ada"].log_in(token_of(hub, "ada"))["name"], "user:ada")
+        for user, page in pages.items():
+            self.assertEqual(page.log_in(token_of(hub, user))["name"], "user:" + user)
         self.assertTrue(any("later" in str(event) for event in streams["ada"]))
 
     def test_a_reload_changes_what_a_role_allows(self) -> None:
@@ -263,12 +263,24 @@ class OneHub(Case):
             rows = hub.ask("POST", "/v1/query", {"sql": "SELECT 1"}, token=tokens[name], keyspace=GRANTS)
             self.assertEqual(rows.status, 403)
 
-    def test_the_golden_entries_still_count(self) -> None:
+    def hub_with_golden(self, name: str) -> Hub:
         hub = Hub(self, "hub")
         hub.cli("voters", GRANTS, "--found")
-        for key, value in json.loads((ROOT / "tests/service/golden/grants_1.json").read_text()).items():
+        for key, value in json.loads((ROOT / "tests/service/golden" / name).read_text()).items():
             kind = "lww_map" if isinstance(value, dict) else "lww_register"
             hub.update({"put": key, "type": kind, "value": value}, keyspace=GRANTS)
+        return hub
+
+    def test_the_golden_invitations_still_count(self) -> None:
+        hub = self.hub_with_golden("grants_2.json")
+        answers = [
+            hub.call(user, "POST", "grants/accept", code=code).body.get("role")
+            for user, code in (("bob", "used"), ("eve", "open"), ("bob", "open"))
+        ]
+        self.assertEqual(answers, ["viewer", None, "editor"])
+
+    def test_the_golden_entries_still_count(self) -> None:
+        hub = self.hub_with_golden("grants_1.json")
         self.assertEqual([hub.write("bob"), hub.write("eve", "shop")], [200, 403])
         self.assertEqual(hub.write("ada", "project/ada/2"), 403)
         accepted = hub.call("carl", "POST", "grants/accept", code="0123456789abcdef" * 2)

@@ -298,6 +298,9 @@ class Answers(Case):
         self.call(hub, "PUT /v1/grants", None, ada, user="eve", role="editor", **plans)
         code = self.call(hub, "POST /v1/grants/invite", None, ada, role="editor", **plans)["code"]
         self.call(hub, "POST /v1/grants/accept", {"code": code}, bob)
+        spare = self.call(hub, "POST /v1/grants/invite", None, ada, role="editor", **plans)["code"]
+        self.call(hub, "GET /v1/grants/invitations", None, ada, keyspace=plans["keyspace"])
+        self.call(hub, "DELETE /v1/grants/invitations", None, ada, id=spare, **plans)
         self.call(hub, "DELETE /v1/grants", None, ada, user="eve", **plans)
         self.call(hub, "GET /v1/grants", None, bob)
         self.call(hub, "GET /v1/grants", None, ada, keyspace=plans["keyspace"])

@@ -175,6 +175,7 @@ TEST_F(FileRules, TheCacheKeepsPinsAndWhatOnlyOneOfTwoHubsHas) {
   Site &a = hub(), &b = hub(), &carl = device("carl", {.cache_bytes_max = 0});
   link(carl, a);
   const FileId pinned = attach(carl, "pinned"), other = attach(carl, "other");
+  for (const FileId& file : {other, file_of("k", photo)}) refer_to(file);
   carl->pin(pinned, true, now());
   EXPECT_EQ(upload(carl, photo), "here");
   EXPECT_FALSE(carl->evict(other, now()));
@@ -183,6 +184,95 @@ TEST_F(FileRules, TheCacheKeepsPinsAndWhatOnlyOneOfTwoHubsHas) {
   run(1s);
   EXPECT_EQ(words_of(carl->status(other)), "elsewhere");
   EXPECT_EQ(carl.disk.files.size(), 2U);
+}
+
+TEST_F(FileRules, TheCacheKeepsFilesWhoseReferencesAreUnwrittenOrWait) {
+  Site& carl = device("carl", {.cache_bytes_max = 0});
+  link(carl, hub());
+  const FileId tea = attach(carl, "tea"), jam = attach(carl, "jam");
+  run(1min);
+  work_waits = true;
+  for (const FileId& file : {tea, jam}) refer_to(file);
+  run(2h);
+  EXPECT_EQ(carl.disk.files.size(), 2U);
+  EXPECT_FALSE(carl->evict(tea, now()));
+  work_waits = false;
+  run(1h);
+  EXPECT_EQ(carl.disk.files.size(), 1U);
+}
+
+TEST_F(FileRules, TheCacheTrustsNoReceiptFromBeforeARestore) {
+  Site &a = hub(), &carl = device("carl", {.cache_bytes_max = 0});
+  link(carl, a);
+  const FileId tea = attach(carl, "tea");
+  run(1s);
+  carl->handle_reference(tea, now());
+  a.disk = {};
+  restart(a);
+  link(carl, a);
+  refer_to(attach(carl, "jam"));
+  run(5s);
+  EXPECT_TRUE(a.disk.files.contains(tea));
+  EXPECT_EQ(carl.disk.files.size(), 1U);
+}
+
+TEST_F(FileRules, AnErasedFileNeitherLeavesADeviceNorReachesAUser) {
+  Site &a = hub(), &eve = device("user:eve");
+  const FileId unsent = attach(ada, "unsent"), stored = attach(a, "stored");
+  for (const FileId& file : {unsent, stored}) refer_to(file);
+  references.clear();
+  run(1s);
+  link(ada, a);
+  a->handle_message(link(eve, a), {FileMessage::Kind::want, stored, 0, 6}, now());
+  ASSERT_TRUE(eve->fetch(stored, {}, now()));
+  run(1min);
+  EXPECT_EQ(ada.bytes_sent + a.bytes_sent, 0U);
+  EXPECT_TRUE(ada->unsent("k").empty());
+  for (const FileId& file : {unsent, stored}) refer_to(file);
+  run(1s);
+  EXPECT_TRUE(a->status(unsent).is_readable && eve->status(stored).is_readable);
+}
+
+TEST_F(FileRules, FilesThatNeverGetAReferenceTakeAtMostASecondQuota) {
+  link(ada, hub({.keyspace_bytes_max = 10'000}));
+  for (const char* const outcome : {"here", "here", "refused keyspace_quota"}) {
+    EXPECT_EQ(upload(ada, file_bytes(10'000, rng.next())), outcome);
+    run(2h);
+  }
+}
+
+TEST_F(FileRules, AChangedRightEndsAnUpload) {
+  Site& a = hub();
+  const FileId file = attach(ada, photo);
+  const FileLinkId from = link(ada, a);
+  run(100ms);
+  ada.right = FileRight::read;
+  a->handle_unshared(from, "k", now());
+  run(5s);
+  EXPECT_EQ(words_of(ada->status(file)), "refused no_access");
+}
+
+TEST_F(FileRules, AMissingFileWakesOnlyTheDevicesOfItsKeyspace) {
+  Site& a = hub();
+  for (const FileLinkId each : {1U, 2U, 3U}) {
+    a->handle_link(each, ada.self, now());
+    a->handle_shared(each, std::to_string(each), now());
+  }
+  a->handle_reference(file_of("2", "tea"), now());
+  a->handle_timeout({1s, 1s});
+  EXPECT_EQ(a->take_woken(), std::set<FileLinkId>{2});
+}
+
+TEST_F(FileRules, HubsCountWhatOnlyOneOfThemHas) {
+  Site &a = hub(), &b = hub();
+  refer_to(attach(a, "tea"));
+  link(a, b);
+  for (const std::uint64_t count : {1U, 0U}) {
+    b.disk.is_full = count == 1;
+    run(2min);
+    EXPECT_EQ(a->report("k").only_here, count);
+    EXPECT_EQ(b->report("k").lacking, count);
+  }
 }
 
 TEST_F(FileRules, AHubThatLostItsFilesAsksHubsAndThenWriters) {

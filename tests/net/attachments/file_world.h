@@ -124,7 +124,9 @@ class FileWorld : public FileSurroundings {
         if (rng.one_in(2)) site.disk.save(site->take_records());
       }
       for (auto& [id, wire] : wires_) {
-        send(id, wire);
+        woken.merge((*wire.from)->take_woken());
+        if (woken.erase(id) > 0) send(id, wire);
+        EXPECT_FALSE((*wire.from)->has_message(id)) << "a link with work wasn't woken";
         if (!wire.under_way.empty()) next = std::min(next, wire.under_way.front().first);
       }
       for (Site& site : sites)
@@ -138,10 +140,14 @@ class FileWorld : public FileSurroundings {
     return keyspace == "k" && wires_.contains(link) ? wires_.at(link).to->right : FileRight::none;
   }
   bool is_only_hub(std::string_view /*keyspace*/) const override { return hubs_ == 1; }
+  bool has_waiting_work(std::string_view /*keyspace*/) const override { return work_waits; }
+  bool has_refused_work(std::string_view /*keyspace*/) const override { return work_waits; }
 
   sim::Rng rng;
   std::deque<Site> sites;
   std::set<FileId> references;
+  std::set<FileLinkId> woken;
+  bool work_waits = false;
   std::int64_t bytes_per_second = 1'000'000;
   Millis latency{10};
   Millis longest_queue{0};  // How long a change would have waited in a socket.

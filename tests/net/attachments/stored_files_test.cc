@@ -24,7 +24,7 @@ class StoredFiles : public ::testing::Test {
     replica.reset();
     replica.emplace(Replica::open({.path = folder / "shop.db",
                                    .durability = Durability::relaxed,
-                                   .scrub_period = 0ms,
+                                   .scrub_period = scrub_period,
                                    .clock =
                                        [this] {
                                          return Time{now, now};
@@ -49,6 +49,7 @@ class StoredFiles : public ::testing::Test {
 
   Folder folder;
   std::chrono::milliseconds now = 500'000h;
+  std::chrono::milliseconds scrub_period = 0ms;
   FileLimits limits{.file_bytes_max = 100, .disk_free_bytes_min = 0};
   std::optional<Replica> replica;
 };
@@ -129,6 +130,50 @@ TEST_F(StoredFiles, ADamagedFileIsNotShownUntilItIsAttachedAgain) {
   EXPECT_TRUE(has("tea"));
   attach("tea");
   EXPECT_EQ(file.read().value(), "tea");
+}
+
+TEST_F(StoredFiles, TheRegularScrubFindsDamagedAndLostFiles) {
+  scrub_period = 24h;
+  reopen();
+  for (const char* const bytes : {"tea", "jam", "ham"}) attach(bytes);
+  std::ofstream(path_of("tea")) << "sea";
+  std::filesystem::remove(path_of("jam"));
+  now += 24h;
+  run();
+  EXPECT_EQ(replica->files().reports().at(0).damaged, 2U);
+  EXPECT_EQ(replica->files().surveyed_at(), now);
+}
+
+TEST_F(StoredFiles, AFileIsErasedWithItsLastReferenceAndCanBeEvictedThen) {
+  const std::string reference = attach("tea");
+  ASSERT_TRUE(shop().update([&](Update& tx) { tx.reg("a").set(reference), tx.reg("b").set(reference); }));
+  for (const char* const key : {"a", "b"}) {
+    EXPECT_EQ(code_of(shop().file(reference).evict()), "no_peer");
+    ASSERT_TRUE(shop().update([&](Update& tx) { tx.erase(key); }));
+  }
+  EXPECT_TRUE(shop().uploaded(0ms));
+  reopen();
+  EXPECT_TRUE(shop().file(reference).evict());
+  EXPECT_FALSE(has("tea"));
+}
+
+TEST_F(StoredFiles, AFolderBelongsToOneStoreUntilThatIsGone) {
+  const auto open = [&](const char* store, const char* files = "files") {
+    return Replica::open({.path = folder / store, .files = {.folder = folder / files, .limits = limits}});
+  };
+  attach("tea");
+  EXPECT_EQ(code_of(open("b.db", "shop.db-files")), "storage");
+  {
+    Replica a = open("a.db").value(), b = open("b.db").value();
+    ASSERT_TRUE(a.keyspace("shop").attach("tea", ""));
+    EXPECT_EQ(code_of(b.keyspace("shop").attach("tea", "")), "storage");
+    EXPECT_EQ(code_of(Replica::open({.files = {.folder = folder / "files"}})), "storage");
+  }
+  EXPECT_EQ(code_of(open("b.db")), "storage");
+  std::filesystem::copy(folder / "files", folder / "copy", std::filesystem::copy_options::recursive);
+  EXPECT_EQ(code_of(open("b.db", "copy")), "ok");
+  std::filesystem::rename(folder / "a.db", folder / "moved.db");
+  EXPECT_EQ(code_of(open("moved.db")), "ok");
 }
 
 TEST_F(StoredFiles, ReferencesCountInEachTypeAndAcrossThePiecesOfALongValue) {

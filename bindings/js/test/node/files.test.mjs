@@ -114,6 +114,22 @@ test('a file that the hub refuses has a clear state, and the device keeps it', a
   await assert.rejects(data.uploaded(), { code: 'too_large' });
   const { state, obstacle, readable } = file.status();
   assert.deepEqual([state, obstacle, readable], ['refused', 'too_large', true]);
+  await file.evict();
+  await data.uploaded();
+});
+
+test('a file that was erased offline waits for no upload, also after a restart', async (t) => {
+  const first = await device(t, 'erased', { online: false });
+  const reference = await first.data.attach(new Blob(['voice']), 'Audio/WebM; codecs=opus');
+  await first.data.register('note').set(reference).saved();
+  assert.equal((await first.data.file(reference).blob()).type, 'audio/webm');
+  first.data.register('note').set('');
+  await until(() => first.db.status.unsentFiles, 0);
+  await first.db.close();
+  const { db, data } = await device(t, 'erased', { directory: first.directory, online: false });
+  await until(() => db.status.unsentFiles, 0);
+  data.register('note').set(reference);
+  await until(() => db.status.unsentFiles, 1);
 });
 
 test('changed bytes are never uploaded, and lost ones come again', async (t) => {

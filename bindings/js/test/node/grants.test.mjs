@@ -53,6 +53,22 @@ test('an invitation works once, downloads nothing, and its role is known offline
   assert.deepEqual(offline.status.keyspaces, []);
 });
 
+test('an invitation is listed until it is revoked', async (t) => {
+  const { name, ada, bob } = await share(t, 'revoked');
+  const code = await ada.grants.invite(name, 'owner');
+  const [{ id, role, maker, expires }] = await ada.grants.invitations(name);
+  assert.deepEqual([role, maker, expires > new Date()], ['owner', 'ada', true]);
+  await ada.grants.revoke(name, id);
+  await assert.rejects(bob.grants.accept(code), { code: 'denied' });
+});
+
+test('a database never acts with the token of another user', async (t) => {
+  const { name, ada } = await share(t, 'computer');
+  const carl = await openDevice(t, site, 'carl', { token: () => site.hub.token('dan'), online: false });
+  const code = await ada.grants.invite(name, 'viewer');
+  await assert.rejects(carl.grants.accept(code), { code: 'denied', message: /user:dan/ });
+});
+
 test('each failure of a call has its code', async (t) => {
   const { name, ada, bob } = await share(t, 'failures');
   await assert.rejects(bob.grants.set(name, 'bob', 'owner'), { code: 'denied' });
@@ -146,8 +162,8 @@ test('a forbidden write fails at once, also offline after a restart, and names i
   assert.deepEqual([bobs.get('card/1'), bobs.delivery.waiting], [{ title: 'Secret plan' }, 0]);
 });
 
-test('the pause before a new connection stays short, however often the role changes', async (t) => {
-  const { name, ada, bob } = await share(t, 'often');
+test('the link stays open, however often the role changes', async (t) => {
+  const { name, ada, bob, bobs } = await share(t, 'often');
   const timers = t.mock.method(globalThis, 'setTimeout');
   for (let round = 0; round < 9; ++round) {
     const role = round % 2 ? 'editor' : 'viewer';
@@ -157,7 +173,10 @@ test('the pause before a new connection stays short, however often the role chan
   const pauses = timers.mock.calls
     .map((call) => call.arguments)
     .filter(([run]) => run.name === 'bound #connect');
-  assert.ok(pauses.length >= 9 && pauses.every(([, ms]) => ms <= 250));
+  assert.deepEqual(pauses, []);
+  await ada.grants.set(name, 'bob', 'editor');
+  await until(() => bobs.mayWrite('card/2'), true);
+  await bobs.doc('card/2').put({ title: 'Back' }).synced();
 });
 
 test('a demoted member starts over, and can neither write nor attach', async (t) => {
