@@ -916,6 +916,57 @@ paths:
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
+  /v1/grants/invitations:
+    get:
+      operationId: listInvitations
+      tags: [Access]
+      x-needs: name
+      summary: List the open invitations
+      parameters:
+        - $ref: '#/components/parameters/keyspace'
+      responses:
+        '200':
+          description: The invitations, sorted by their end. An operator's have no maker.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [invitations]
+                properties:
+                  invitations:
+                    type: array
+                    items:
+                      type: object
+                      required: [id, role, maker, expires_ms]
+                      properties:
+                        id: {type: string}
+                        role: {type: string}
+                        maker: {type: [string, 'null']}
+                        expires_ms: {$ref: '#/components/schemas/Time'}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+    delete:
+      operationId: revokeInvitation
+      tags: [Access]
+      x-needs: name
+      summary: Revoke an invitation
+      parameters:
+        - $ref: '#/components/parameters/keyspace'
+        - name: id
+          in: query
+          required: true
+          description: Gives the invitation's id or its code.
+          schema: {type: string}
+        - $ref: '#/components/parameters/timeout'
+      responses:
+        '200':
+          description: The invitation has ended.
+          content:
+            application/json:
+              schema: {type: object, required: [revoked], properties: {revoked: {type: boolean}}}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
   /v1/grants/keyspace:
     delete:
       operationId: deleteGrantedKeyspace
@@ -1568,8 +1619,14 @@ paths:
       tags: [Operating]
       x-needs: operating
       summary: Read the files for security and rules again
+      parameters:
+        - $ref: '#/components/parameters/dryRun'
       responses:
-        '200': {$ref: '#/components/responses/Done'}
+        '200':
+          description: A warning for each role that users have and the rules lack.
+          content:
+            application/json:
+              schema: {type: object, properties: {warnings: {type: array, items: {type: string}}}}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
@@ -2666,6 +2723,7 @@ components:
         migrated_percent: {type: integer}
         files: {type: integer}
         files_damaged: {type: integer}
+        files_missing: {type: integer}
     Finding:
       type: object
       description: Something that an operator should know. A notice also has `time` and `keyspace`.
