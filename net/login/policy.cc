@@ -55,6 +55,8 @@ std::vector<std::string> filled_in(const AccessRules::Rule& rule, const std::str
     if (claims && !placeholder->is_user()) values = claims(placeholder->name);
     for (std::string& value : values) value = percent_escaped(value, "%*# /");
     if (placeholder->is_user()) values.push_back(id);
+    if (values.empty() && !placeholder->is_surely_claim())
+      values.push_back(fmt::format("{{{}}}", placeholder->name));
     if (heads.size() * values.size() > combinations_max) {
       if (rule.access != Access::none) return {};
       rest = std::string(placeholder->before) + '*';  // Shuts too much rather than too little.
@@ -179,9 +181,12 @@ Policy::Verdict Policy::check(std::string_view name, bool is_hub, std::string_vi
 }
 
 bool Policy::has_claim(std::string_view claim) const {
-  const std::string placeholder = fmt::format("{{{}}}", claim);
-  return std::ranges::any_of(
-      lines_, [&](const Line& line) { return line.rule.keyspaces.find(placeholder) != std::string::npos; });
+  return std::ranges::any_of(lines_, [&](const Line& line) {
+    const auto has = [&](const std::string& text) {
+      return line.rule.keyspaces.find(text) != std::string::npos;
+    };
+    return has(fmt::format("{{{}}}", claim)) || has(fmt::format("{{/{}}}", claim));
+  });
 }
 
 bool Policy::lets_others_write(std::string_view user, std::string_view keyspace) const {

@@ -65,6 +65,9 @@ std::optional<std::string_view> doubt_about_placeholder(const Placeholder& place
                                  : "also matches those of longer values: put a slash behind the claim";
   if (is_edited_by_users(placeholder.name) || placeholder.name == "name" || placeholder.name == "nickname")
     return "has a claim that users can edit: choose another one, or {user}";
+  if (!placeholder.is_surely_claim())
+    return "has a word in braces, which stands for itself if a token has no such claim: for a claim, write "
+           "{/word}";
   return std::nullopt;
 }
 

@@ -245,6 +245,17 @@ TEST(UserPolicy, NeverTakesTheValueOfAClaimAsAPattern) {
     EXPECT_EQ(rules.ruling(foreign).access, Access::none) << foreign;
 }
 
+TEST(UserPolicy, TakesAWordInBracesForItselfUnlessItIsSurelyAClaim) {
+  for (const std::string word : {"6f9619ff-8b86", "acme", "org_id", "groups", "/acme"}) {
+    const std::string keyspace = "tenant/{" + word + "}";
+    const Policy policy = *Policy::parse("user:* " + keyspace + " write");
+    const bool is_literal = word == "6f9619ff-8b86" || word == "acme";
+    EXPECT_EQ(policy.check("user:ada", false, keyspace).access, is_literal ? Access::write : Access::none)
+        << word;
+    EXPECT_EQ(policy.warnings().size(), is_literal ? 1U : 0U) << word;
+  }
+}
+
 TEST(UserPolicy, GrantsNothingAndShutsMoreWithTooManyCombinations) {
   const Policy policy = *Policy::parse("user:* a/{g}/{g} write\nuser:* b/* write\nuser:* b/{g}/{g} none");
   for (const std::size_t count : {32U, 33U}) {

@@ -68,7 +68,7 @@ export async function erase(
   name: string,
   options: Pick<OpenOptions, 'user' | 'directory'> = {},
 ): Promise<void> {
-  checkOptions(options);
+  checkOptions(options, true);
   const key = storageKey(name, options.user);
   checkBrowser();
   await eraseStorage(key);

@@ -98,15 +98,21 @@ function isTypo(given: string, known: string): boolean {
   return given.length <= known.length + 1 && forms(given).some((form) => forms(known).includes(form));
 }
 
-/** Throws `invalid_argument` for a mistyped option. Only warns of other names, which may be the app's own. */
-export function checkOptions(options: unknown): void {
+/**
+ * Warns of unknown names, which may be the app's own. If the call `erases`, throws `invalid_argument` for a mistyped
+ * option that would choose other data.
+ */
+export function checkOptions(options: unknown, erases = false): void {
   if (typeof options !== 'object' || options === null)
     throw invalidArgument('an object with options', options);
-  for (const name of Object.keys(options)) {
+  for (const [name, value] of Object.entries(options)) {
     if (OPTION_NAMES.includes(name)) continue;
     const meant = OPTION_NAMES.find((known) => !(known in options) && isTypo(name, known));
-    if (meant) throw invalid(`there is no option \`${name}\`: write \`${meant}\``);
-    console.warn(`syncline: there is no option \`${name}\`, only ${OPTION_NAMES.join(', ')}`);
+    const advice = meant ? `: write \`${meant}\`` : `, only ${OPTION_NAMES.join(', ')}`;
+    const message = `there is no option \`${name}\`${advice}`;
+    if (erases && typeof value === 'string' && (meant === 'user' || meant === 'directory'))
+      throw invalid(message);
+    console.warn(`syncline: ${message}`);
   }
 }
 

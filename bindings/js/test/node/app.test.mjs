@@ -19,18 +19,14 @@ async function hubWith(t, policy) {
 
 const declaration = { keyspaces: 'shop', tables: { orders: { columns: ['status'] } } };
 
-test("a mistyped option is refused, and one of the app's own is only reported", async (t) => {
-  for (const [given, meant] of Object.entries({
-    tokn: 'token',
-    usre: 'user',
-    wasmURL: 'wasmUrl',
-    hubs: 'hub',
-  }))
-    for (const call of [open, erase])
-      await assert.rejects(call('shop', { [given]: 'x' }), new RegExp(`${given}.*write \`${meant}\``));
+test('an unknown option is reported, and refused only if erase() would take other data', async (t) => {
   const { mock } = t.mock.method(console, 'warn', () => undefined);
-  await (await open('shop', { storage: 'memory', sub: 'ada' })).close();
-  assert.match(mock.calls[0].arguments[0], /no option `sub`/);
+  const advice = { tokn: 'write `token`', users: 'write `user`', wasmURL: 'write `wasmUrl`', sub: 'only' };
+  for (const [given, words] of Object.entries(advice)) {
+    await (await open('shop', { storage: 'memory', [given]: 'x' })).close();
+    assert.match(mock.calls.at(-1).arguments[0], new RegExp(`${given}.*${words}`));
+  }
+  await assert.rejects(erase('shop', { usre: 'ada' }), /write `user`/);
 });
 
 test("no object with private fields looks plain, so Vue's reactive() wraps none", async (t) => {
