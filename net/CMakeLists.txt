@@ -73,6 +73,8 @@ syncline_library(net UMBRELLA
     login/refused_logins.h
     mesh/board.cc
     mesh/board.h
+    mesh/forgotten_hubs.cc
+    mesh/forgotten_hubs.h
     mesh/group_talk.cc
     mesh/group_talk.h
     mesh/guest_link.cc

@@ -23,8 +23,9 @@ void HubList::remove(const std::string& address) {
 }
 
 bool HubList::tend(const LinkPeers& links, std::chrono::milliseconds now) {
-  if (!is_kept_) return false;
-  const bool had_news = read(links, now);
+  const bool has_forgotten = forgotten_.tend(links, now);
+  if (!is_kept_) return has_forgotten;
+  const bool had_news = read(links, now) || has_forgotten;
   write(links);
   return read(links, now) || had_news;
 }
@@ -52,7 +53,8 @@ bool HubList::read(const LinkPeers& links, std::chrono::milliseconds now) {
     const bool is_known =
         listed_.contains(address) || (entry != nullptr && entry->reason != AddressBook::Reason::told);
     const bool is_own = address == topology_.address() || store == store_of(topology_.node());
-    if (!is_known && !is_own) book.restore({{.address = address, .store = store}}, now);
+    if (!is_known && !is_own && !forgotten_.contains(address))
+      book.restore({{.address = address, .store = store}}, now);
   }
   listed_ = std::move(found);
   read_at_ = std::move(version);
@@ -61,6 +63,8 @@ bool HubList::read(const LinkPeers& links, std::chrono::milliseconds now) {
 
 void HubList::write(const LinkPeers& links) {
   std::erase_if(removals_, [&](const std::string& address) { return !listed_.contains(address); });
+  for (const auto& [address, store] : listed_)
+    if (forgotten_.contains(address)) removals_.insert(address);
   Stores added;
   for (const auto& [_, hub] : links.hubs()) {
     if (!must_list(*hub, links)) continue;
@@ -79,6 +83,7 @@ void HubList::write(const LinkPeers& links) {
 // A hub that listens on 0.0.0.0 doesn't know its address. So its peer with the smallest id lists it.
 bool HubList::must_list(const LinkPeer& hub, const LinkPeers& links) const {
   if (!hub.admitted || hub.address.empty() || listed_.contains(hub.address)) return false;
+  if (forgotten_.contains(hub.address)) return false;
   return std::none_of(links.hubs().begin(), links.hubs().end(), [&](const auto& other) {
     const LinkPeer& peer = *other.second;
     return peer.node != hub.node && *peer.node < topology_.node() && peer.may_list_hubs();

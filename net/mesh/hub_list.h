@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "net/mesh/forgotten_hubs.h"
 #include "net/peers/topology.h"
 
 namespace syncline {
@@ -21,6 +22,9 @@ class HubList {
 
   // Takes an address off the list at the next tend().
   void remove(const std::string& address);
+  // Makes all hubs forget an address, whether it is listed or not.
+  void forget(const std::string& address) { forgotten_.forget(address); }
+  void handle_joined(const std::string& address) { forgotten_.handle_joined(address); }
   // Writes removals and the addresses of linked hubs. Tells the address book what has changed on the list.
   // Returns whether anything has. If the store fails, the next call tries again.
   bool tend(const LinkPeers& links, std::chrono::milliseconds now);
@@ -37,6 +41,7 @@ class HubList {
   const NodeOptions& options_;
   Topology& topology_;
   const bool is_kept_;
+  ForgottenHubs forgotten_{replica_, options_, topology_};
   Stores listed_;
   Version read_at_;                 // The keyspace's version when `listed_` was read.
   std::set<std::string> removals_;  // Addresses whose removal isn't written yet.

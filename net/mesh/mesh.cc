@@ -117,13 +117,14 @@ void Mesh::answer_mailbox() {
 
 void Mesh::join(const std::string& address) {
   topology_.join(*shortest_form(address), now());
+  stored_.shared.handle_joined(*shortest_form(address));
   changed_ = true;
 }
 
 void Mesh::forget(const std::string& address) {
   cancel_dial(address);
   topology_.book().forget(address);
-  stored_.shared.remove(address);
+  stored_.shared.forget(address);
   keep_addresses();
   visit_hubs();  // They have the address, too.
 }

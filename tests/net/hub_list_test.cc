@@ -11,6 +11,12 @@ namespace {
 
 using namespace test;
 
+bool keeps_address(const Peer& peer, const std::string& address) {
+  const auto kept = peer.replica.addresses();
+  return std::any_of(kept.begin(), kept.end(),
+                     [&](const NodeAddress& one) { return one.address == address; });
+}
+
 // Three hubs that all have the complete list.
 class ListedHubs : public ::testing::Test {
  protected:
@@ -30,11 +36,6 @@ class ListedHubs : public ::testing::Test {
     }));
     return found;
   }
-  static bool keeps(const Peer& peer, const std::string& address) {
-    const auto kept = peer.replica.addresses();
-    return std::any_of(kept.begin(), kept.end(),
-                       [&](const NodeAddress& one) { return one.address == address; });
-  }
   void SetUp() override {
     for (Peer* const peer : {&a, &b, &c})
       ASSERT_TRUE(eventually([&] { return listed(*peer) == Listed{a.address(), b.address(), c.address()}; }));
@@ -47,18 +48,18 @@ TEST_F(ListedHubs, ANewHubLearnsOfOneThatIsAway) {
   c.node->pause();
   ASSERT_TRUE(eventually([&] { return a.connected() == 1 && b.connected() == 1; }));
   const Peer d(hub({a.address()}));
-  EXPECT_TRUE(eventually([&] { return keeps(d, c.address()); }));
+  EXPECT_TRUE(eventually([&] { return keeps_address(d, c.address()); }));
 }
 
 TEST_F(ListedHubs, ForgettingAnAddressReachesAHubThatWasAway) {
   b.node->stop();
   c.node->stop();
-  ASSERT_TRUE(keeps(b, c.address()));
+  ASSERT_TRUE(keeps_address(b, c.address()));
   ASSERT_TRUE(eventually([&] { return a.connected() == 0; }));
   ASSERT_TRUE(a.node->forget(c.address()));
   b.start(hub());
-  EXPECT_TRUE(eventually([&] { return !keeps(b, c.address()); }));
-  EXPECT_TRUE(keeps(b, a.address()));
+  EXPECT_TRUE(eventually([&] { return !keeps_address(b, c.address()); }));
+  EXPECT_TRUE(keeps_address(b, a.address()));
 }
 
 TEST_F(ListedHubs, AHubThatLeavesIsTakenOff) {
@@ -89,6 +90,21 @@ TEST_F(ListedHubs, AFullListTakesNoMore) {
   ASSERT_TRUE(eventually([&] { return a.connected() == 1; }));
   a.node->stop();
   EXPECT_EQ(listed(a).size(), 3U);
+}
+
+// Hubs on loopback list no address, like hubs that have only just met.
+TEST(ForgottenHubs, AnAddressThatIsNotListedIsForgottenEvenWhereItWasJoined) {
+  Peer a(quick()), b(quick({a.address()})), c(quick());
+  ASSERT_TRUE(b.node->join(c.address()));
+  ASSERT_TRUE(eventually([&] { return keeps_address(b, c.address()); }));
+  c.node->pause();
+  ASSERT_TRUE(a.node->forget(c.address()));
+  ASSERT_TRUE(eventually([&] { return !keeps_address(b, c.address()); }));
+
+  c.node->resume();
+  const Keyspace shared = b.replica.keyspace(hubs_keyspace);
+  EXPECT_TRUE(eventually([&] { return !shared.map("forgotten").find(c.address()).value(); })) << "it is back";
+  EXPECT_TRUE(eventually([&] { return keeps_address(b, c.address()); }));
 }
 
 }  // namespace
