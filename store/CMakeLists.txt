@@ -268,6 +268,8 @@ syncline_library(store UMBRELLA
     grants/replica_grants.h
     grants/told_store.cc
     grants/told_store.h
+    health/stall_watch.cc
+    health/stall_watch.h
     journal/journal.cc
     journal/journal_store.cc
     journal/journal_store.h

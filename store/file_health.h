@@ -29,6 +29,7 @@ struct FileHealth {
   // The database, its log or the folder of attached files was removed or replaced while it was open.
   // Replica::check_writable() says which one, and what to do.
   bool is_removed = false;
+  bool is_from_backup = false;  // The file was a backup until this replica opened it.
 };
 
 }  // namespace syncline

@@ -473,6 +473,8 @@ class SYNCLINE_EXPORT Replica::Link {
   Result<void> set_access(std::string_view keyspace, Access access);
   // Like Session::adopt(). Call send() afterwards.
   void adopt(std::string_view keyspace);
+  // Returns the keyspaces that the peer has listed, without those that are known to be equal.
+  std::vector<std::string> unequal_keyspaces() const;
   // Lends an actor to the front of this inner link (SessionOptions::front), and serves the keyspace to it.
   // Creates the keyspace if it is new. Call it on each new link, for each keyspace of the front. Then give
   // the loan to the front's Replica::borrow(), and call send().

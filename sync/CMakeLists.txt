@@ -17,6 +17,7 @@ syncline_library(sync
     grant.h
     grants/peer_roles.h
     pass_staging.h
+    peer_gap.h
     prefix_map.h
     record.h
     rules/claim_binding.h
@@ -260,6 +261,7 @@ syncline_library(sync
     session/border.cc
     session/features.cc
     session/file_messages.cc
+    session/gaps.cc
     session/grant_exchange.cc
     session/grant_exchange.h
     session/role_changes.cc

@@ -20,7 +20,7 @@ enum class Obstacle : std::uint8_t {
   read_only,         // The device may only read.
   no_access,         // The device may not use the keyspace, or the hub doesn't let it in at all.
   not_held,          // The hub doesn't have the keyspace, and doesn't create it.
-  hub_lost_data,     // The hub lacks changes of others on which the device's changes build.
+  hub_lost_data,     // The hub lacks changes of others that the device has, and may build on.
   log_lost,          // The device's log no longer has a change that the hub lacks.
   quota,             // The device's name began too many keyspaces or writers, or the hub has too many.
   foreign_actor,     // The device wrote changes under another name, or under none.
@@ -28,6 +28,7 @@ enum class Obstacle : std::uint8_t {
   hub_too_old,       // The hub's release can't read a change.
   forbidden,         // The hub's write rules forbid a change.
   needs_judged,      // The hub judges the keyspace, and the device lacks it in ReplicaOptions::judged.
+  store_stopped,     // The device's own store takes no writes, so nothing arrives. No message has this one.
 };
 
 // Returns the name of the value, such as "read_only".
@@ -46,7 +47,7 @@ struct Delivery {
   // The first value that applies.
   enum class State : std::uint8_t {
     refused,      // Changes wait, and no hub takes them. `obstacle` says why.
-    unavailable,  // No change waits, but no hub serves the keyspace. `obstacle` says why.
+    unavailable,  // No change waits, but the keyspace can't become equal to a hub's. `obstacle` says why.
     offline,      // No hub is connected.
     loading,      // The first sync hasn't come yet.
     sending,      // Changes are on their way to a hub.

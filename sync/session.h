@@ -29,6 +29,7 @@
 #include "attachments/file_peer.h"
 #include "count_talk.h"
 #include "engine.h"
+#include "peer_gap.h"
 #include "session_metrics.h"
 #include "time.h"
 
@@ -302,6 +303,10 @@ class SYNCLINE_EXPORT Session {
   PeerLag lag() const;
   // Calls `visit` for each compared keyspace that isn't known to be equal, with the peer's lag there.
   void for_each_unequal(absl::FunctionRef<void(const std::string& keyspace, const PeerLag&)> visit) const;
+  // Returns why in_sync() is false, apart from refused work and rival orders. Looks at no equal keyspace.
+  std::vector<PeerGap> gaps() const;
+  // Returns the name of name_peer().
+  const std::string& peer_name() const;
   // Returns what is known about the peer's copy, or nothing unless both sides serve the keyspace.
   std::optional<PeerCopy> peer_copy(std::string_view keyspace) const;
   const SessionMetrics& metrics() const;

@@ -85,4 +85,18 @@ KeyspaceAdmin::Lags KeyspaceAdmin::lags() const {
   return lags;
 }
 
+void KeyspaceAdmin::for_each_session(absl::FunctionRef<void(const Session&)> visit) const {
+  const auto lock = state_->gate.lock();
+  for (const auto& link : state_->links.all())
+    if (link->session && link->session->established()) visit(*link->session);
+}
+
+Result<void> KeyspaceAdmin::await_disk() const {
+  CallTurn turn(state_);
+  const auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
+  return turn.finish(Result<void>());
+}
+
 }  // namespace syncline

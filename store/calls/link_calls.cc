@@ -249,6 +249,18 @@ Result<void> Replica::Link::set_access(std::string_view keyspace, Access access)
   return turn.finish(std::move(done.stored));
 }
 
+std::vector<std::string> Replica::Link::unequal_keyspaces() const {
+  const auto lock = impl_->state->gate.lock();
+  const auto& session = impl_->link->session;
+  if (!session || !session->established()) return {};
+  std::vector<std::string> names = session->offered();
+  for (std::uint32_t number = 0; number < session->shared_count(); ++number) {
+    const std::string_view name = session->shared_name(number);
+    if (const auto copy = session->peer_copy(name); copy && !copy->equal) names.emplace_back(name);
+  }
+  return names;
+}
+
 void Replica::Link::adopt(std::string_view keyspace) {
   CallTurn turn(impl_->state, impl_->link.get());
   if (auto access = turn.access(); access && impl_->link->session) {

@@ -96,6 +96,7 @@ Result<void> SqliteStore::load_head(Head& head) {
   scrub_.continue_after(*scrubbed);
   const auto written = load_keyspaces(*database_, numbers_, proven_, head);
   if (!written) return tl::unexpected(written.error());
+  is_from_backup_ = !*was_opened && (head.cluster || !head.keyspaces.empty());
   if (auto done = take_up_writers(head, *written, *was_opened); !done) return done;
   if (database_->options().side_files && database_->options().vfs.empty()) reserve_.open();
   if (auto swept = retry_with_reserve([this] { return sweep_dropped(); });
@@ -542,6 +543,7 @@ FileHealth SqliteStore::health() const {
   FileHealth health = counts();
   if (const auto count = database_->page_count()) health.pages = static_cast<std::uint64_t>(*count);
   health.quarantined = quarantined();
+  health.is_from_backup = is_from_backup_;
   health.is_removed = has_lost_files_ || database_name_.is_lost() || log_name_.is_lost();
   return health;
 }

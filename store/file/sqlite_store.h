@@ -181,6 +181,7 @@ class SqliteStore final : public RecordStore {
   Shortage shortage_ = Shortage::none;
   bool expects_removal_ = false;
   std::optional<std::uint64_t> unsaved_id_;  // The id of a new store, until the disk has room for it.
+  bool is_from_backup_ = false;
   std::vector<WrittenHead> unforgotten_;  // Heads whose writers must leave the file before the next record.
   State state_ = State::writing;
   Error failure_{Errc::storage, {}};  // Why the store stopped.

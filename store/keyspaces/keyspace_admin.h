@@ -69,6 +69,10 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
   // Returns the keyspaces in which a linked peer isn't known to be equal, without those that a new link
   // hasn't compared yet. O(links + what is returned), however many keyspaces are equal.
   Lags lags() const;
+  // Calls `visit` for the session of each established link, under the lock.
+  void for_each_session(absl::FunctionRef<void(const Session&)> visit) const;
+  // Like Replica::check_writable(), but first waits for the commit that is running.
+  Result<void> await_disk() const;
 
  private:
   detail::ReplicaHandle state_;

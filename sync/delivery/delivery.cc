@@ -22,7 +22,7 @@ constexpr ObstacleWords obstacle_words[] = {
      "give the device access, or drop the keyspace on the device"},
     {"not_held", "the hub doesn't hold the keyspace",
      "let a hub hold or fetch the keyspace, or drop it on the device"},
-    {"hub_lost_data", "the hub lacks earlier changes on which the device's changes build",
+    {"hub_lost_data", "the hub lacks earlier changes that the device has",
      "connect the hub that has them, adopt the device on the hub, or start over on the device"},
     {"log_lost", "the hub lacks changes that the device's log no longer has",
      "adopt the device on the hub, or start over on the device"},
@@ -36,6 +36,8 @@ constexpr ObstacleWords obstacle_words[] = {
      "change the rules or the user's role, or start over on the device"},
     {"needs_judged", "the hub judges the keyspace's edits, and the device lacks the option judged",
      "start over on the device, and open its replica with the keyspace's prefix in the option judged"},
+    {"store_stopped", "the device's own store takes no writes",
+     "make room on the device if it is full, or else close the database and open it again"},
 };
 
 const ObstacleWords& words_about(Obstacle obstacle) {

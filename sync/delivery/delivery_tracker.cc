@@ -77,7 +77,13 @@ Delivery DeliveryTracker::state_of(const KeyspaceState& state, Time now) {
   if (obstacle && (!dots.empty() || (stops_reading(*obstacle) && view.stance != HubView::Stance::serves)))
     delivery.obstacle = obstacle;
   if (delivery.obstacle) delivery.rule = view.obstacle ? view.rule : facts.rule();
+  if (!delivery.obstacle && dots.empty() && have_hubs_lost_data(keyspace))
+    delivery.obstacle = Obstacle::hub_lost_data;
   delivery.state = summary_of(delivery);
+  if (is_store_stopped_ && !delivery.obstacle) {  // Saved changes still leave, but nothing arrives.
+    delivery.obstacle = Obstacle::store_stopped;
+    if (delivery.state == Delivery::State::synced) delivery.state = Delivery::State::unavailable;
+  }
   return delivery;
 }
 
@@ -119,6 +125,10 @@ void DeliveryTracker::note_denied() {
   note_links_changed();
   for (const auto& keyspace : keyspaces_.all())
     if (has_delivery(keyspace->name())) review(*keyspace);
+}
+
+void DeliveryTracker::set_store_stopped(bool is_stopped) {
+  if (std::exchange(is_store_stopped_, is_stopped) != is_stopped) note_links_changed();
 }
 
 void DeliveryTracker::record_all() {
@@ -208,6 +218,23 @@ bool DeliveryTracker::has_active_hub(const OpenKeyspace& keyspace) const {
     const HubView view = hub->view_of(keyspace);
     return view.access >= Access::write && !view.obstacle;
   });
+}
+
+bool DeliveryTracker::have_hubs_lost_data(const OpenKeyspace& keyspace) const {
+  bool has_loss = false;
+  for (const HubViewer* const hub : hubs_) {
+    const HubView view = hub->view_of(keyspace);
+    if (view.stance == HubView::Stance::declines) {
+      // A hub creates no keyspace for a reader, so it has lost all that the reader has.
+      has_loss = has_loss || (view.obstacle == Obstacle::read_only && view.has &&
+                              !view.has->includes(keyspace.version()));
+    } else if (view.has_lost_data) {
+      has_loss = true;
+    } else if (view.stance != HubView::Stance::absent) {
+      return false;
+    }
+  }
+  return has_loss;
 }
 
 bool DeliveryTracker::has_waiting() const {

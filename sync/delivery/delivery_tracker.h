@@ -45,7 +45,8 @@ struct HubView {
   std::optional<Obstacle> obstacle{};
   std::optional<Access> access{};
   std::optional<LocalVersion> has{};
-  std::string_view rule{};  // See Delivery::rule. Valid until the link works again.
+  std::string_view rule{};     // See Delivery::rule. Valid until the link works again.
+  bool has_lost_data = false;  // The hub has long lacked a change of another writer that this device has.
 };
 
 // A link to a hub, as the tracker sees it.
@@ -77,6 +78,8 @@ class SYNCLINE_EXPORT DeliveryTracker {
   bool is_device(const KeyspaceState& state) const;
   // Notes that a hub doesn't let this device in. This holds until a hub does.
   void note_denied();
+  // Notes whether this replica's own store refuses writes.
+  void set_store_stopped(bool is_stopped);
   // Makes the next record say what hubs have acknowledged. Otherwise that waits for a keyspace's next change.
   void record_all();
   // While `on`, collects the names of keyspaces whose state may have changed. take_news() returns them once.
@@ -97,6 +100,8 @@ class SYNCLINE_EXPORT DeliveryTracker {
   void review(OpenKeyspace& keyspace);
   // Returns whether a hub that is no reserve shares the keyspace, and isn't known to refuse its changes.
   bool has_active_hub(const OpenKeyspace& keyspace) const;
+  // Returns whether all linked hubs lack changes that only an adoption can bring them.
+  bool have_hubs_lost_data(const OpenKeyspace& keyspace) const;
   // Returns whether own changes wait in any keyspace. O(keyspaces).
   bool has_waiting() const;
   // Notes that the keyspace is dropped, or that its dots were taken back.
@@ -111,6 +116,7 @@ class SYNCLINE_EXPORT DeliveryTracker {
   const bool stores_pending_;
   std::vector<const HubViewer*> hubs_;
   bool is_denied_ = false;
+  bool is_store_stopped_ = false;
   std::uint64_t revision_ = 0;
   std::map<std::string, ChangeCount, std::less<>> counts_;  // Of keyspaces in which changes waited.
 

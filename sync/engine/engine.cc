@@ -297,7 +297,10 @@ std::vector<std::string> Engine::lost_leaves(const KeyspaceState& keyspace) cons
   return keyspace.leaves().lost().list();
 }
 
-void Engine::set_read_only(bool on) { impl_->admission.set_read_only(on); }
+void Engine::set_read_only(bool on) {
+  impl_->admission.set_read_only(on);
+  impl_->delivery.set_store_stopped(on);
+}
 std::uint64_t Engine::generation() const { return impl_->sessions.generation() + impl_->sessions.drops(); }
 void Engine::hold(std::vector<std::string> prefixes, std::size_t keyspaces_max) {
   impl_->admission.holding() = HeldKeyspaces(std::move(prefixes), keyspaces_max);

@@ -40,6 +40,10 @@ class LinkObstacles {
 
     bool empty() const { return !found && !said && !heard && pass_said == OwnPass::no && !pass_heard; }
     bool is_pass_agreed() const { return pass_said == OwnPass::yes && pass_heard; }
+    // On a hub: it creates no keyspace for this reader, which has data of it from earlier.
+    bool is_lost_for_reader() const {
+      return said == Obstacle::read_only && heard == Obstacle::hub_lost_data;
+    }
   };
 
   Entry of(std::string_view keyspace) const {

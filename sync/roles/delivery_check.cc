@@ -1,6 +1,10 @@
 #include "sync/roles/delivery_check.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
+
+#include "sync/names/names.h"
 
 namespace syncline {
 
@@ -14,6 +18,7 @@ void DeliveryCheck::refresh() {
 void DeliveryCheck::check_hub() {
   OpenKeyspace& state = keyspace_.state;
   delivery_.note_news(state);
+  if (loss_ && peer_.version().known.contains(loss_->first)) loss_.reset();
   if (!gate_.is_open() || !peer_.has_version() || !(keyspace_.names.knows_peer() || peer_.was_equal()))
     return;
   const bool is_first = !std::exchange(has_compared_, true);
@@ -31,6 +36,27 @@ void DeliveryCheck::check_hub() {
 // Under steady writes, the hub may always be a little ahead. But a pass has all that it had at one moment.
 void DeliveryCheck::handle_merged_pass() {
   if (link_.peer.is_hub() && has_delivery(keyspace_.state.name())) delivery_.note_first_sync(keyspace_.state);
+}
+
+void DeliveryCheck::look_for_loss(Time now) {
+  constexpr std::chrono::seconds patience{5};
+  if (loss_) {
+    if (now.monotonic >= loss_->certain_at) loss_->certain_at = Agenda::never;
+    return;
+  }
+  if (link_.is_outdated() || !link_.options.attached || !link_.peer.is_hub() || !gate_.is_open()) return;
+  const OpenKeyspace& state = keyspace_.state;
+  if (keyspace_.terms.here == Access::carry || !peer_.has_version()) return;
+  if (!has_delivery(state.name()) || is_agreed(state.name())) return;
+  const LocalVersion& hub = peer_.version().known;
+  const std::vector<IndexedRange> own = state.delivery.own_beyond(hub);
+  for (const IndexedDot& last : state.persisted_version().since(hub)) {
+    if (std::any_of(own.begin(), own.end(),
+                    [&](const IndexedRange& each) { return each.actor == last.actor; }))
+      continue;
+    loss_ = Loss{{last.actor, hub[last.actor] + 1}, now.monotonic + patience};
+    return;
+  }
 }
 
 std::optional<Obstacle> DeliveryCheck::obstacle_at_hub() const {

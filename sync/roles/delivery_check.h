@@ -6,6 +6,7 @@
 // Internal to sync/.
 #pragma once
 
+#include <chrono>
 #include <optional>
 
 #include "sync/delivery.h"
@@ -39,6 +40,12 @@ class DeliveryCheck {
   // Returns whether the hub's version says which of our changes it has.
   bool has_compared() const { return has_compared_; }
   void handle_merged_pass();
+  // Looks for a change of another writer that the hub lacks, and that this device may not pass on.
+  void look_for_loss(Time now);
+  // Returns whether the hub has lacked such a change for too long to be getting it from another hub.
+  bool has_hub_lost_data() const { return loss_ && loss_->certain_at == Agenda::never; }
+  // Returns when to call look_for_loss() again.
+  std::chrono::milliseconds due() const { return loss_ ? loss_->certain_at : Agenda::never; }
 
   // ---- on a hub ----
   // Notes a pushed change with this last dot, after the engine has had its chance to apply it.
@@ -50,6 +57,11 @@ class DeliveryCheck {
     Dot last;
     bool is_over_quota = false;
     bool is_repeated = false;
+  };
+
+  struct Loss {
+    IndexedDot first;
+    std::chrono::milliseconds certain_at;  // Agenda::never once that time has come.
   };
 
   void check_hub();
@@ -68,6 +80,7 @@ class DeliveryCheck {
 
   bool has_compared_ = false;
   std::optional<Blocked> blocked_;
+  std::optional<Loss> loss_;
 };
 
 }  // namespace syncline

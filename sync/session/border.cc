@@ -89,7 +89,10 @@ bool LinkedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
 // Lets the receiver ask for one pass. A keyspace that isn't shared yet begins with a status anyway.
 void Session::Impl::adopt(std::string_view keyspace, Time now) {
   const AccessRules& rules = link.peer.rules();
-  const bool may_write = rules.of(keyspace) == Access::write || rules.needs_answer(keyspace);
+  // No device may write the list of members, or give it up. So only this brings back what hubs have lost of
+  // it.
+  const bool may_write =
+      rules.of(keyspace) == Access::write || rules.needs_answer(keyspace) || keyspace == members_keyspace;
   if (!may_write || link.is_inner() || has_votes(keyspace) || is_agreed(keyspace)) return;
   link.peer.adopt(keyspace);
   KeyspaceSession* const each = shared.find(keyspace);

@@ -119,6 +119,7 @@ Result<void> KeyspaceSession::handle(const Status& status, Time now) {
   if (keyspace_.believes()) own_.check_amnesia(keyspace_.state, peer_.version().known);
   if (status.has_digests) compare(now);
   evaluate(now);
+  if (status.has_digests) delivery_.look_for_loss(now);
   if (!link_.is_outdated()) pusher_.tend_deliveries(now);
   return {};
 }
@@ -313,6 +314,7 @@ void KeyspaceSession::handle_due(Time now) {
   cuts_.handle_due(now);
   receiver_.handle_due(now);
   sender_.handle_due(now);
+  delivery_.look_for_loss(now);
   pusher_.look_at_other_hubs(now);
   pusher_.tend_deliveries(now);
   keyspace_.shown_log_end(now);  // Another session may have begun to wait, and ended since.
@@ -369,7 +371,8 @@ KeyspaceSession::Millis KeyspaceSession::due() const {
   // A peer that isn't believed may see more once the wait for other hubs is over.
   const Millis shown =
       keyspace_.believes() ? Agenda::never : keyspace_.state.safe.due().value_or(Agenda::never);
-  return std::min({status_.due(), pusher_.due(), receiver_.due(is_apart()), cuts_.due(), shown});
+  return std::min(
+      {status_.due(), pusher_.due(), receiver_.due(is_apart()), cuts_.due(), delivery_.due(), shown});
 }
 
 }  // namespace syncline

@@ -117,6 +117,11 @@ class KeyspaceSession {
   // Returns whether the peer, a hub, still lacks a change that it got and didn't accept.
   bool is_stuck() const { return pusher_.is_stuck(); }
   bool has_compared() const { return delivery_.has_compared(); }
+  bool has_hub_lost_data() const { return delivery_.has_hub_lost_data(); }
+  bool is_sending_pass() const { return sender_.state() != PassSender::State::idle; }
+  bool is_receiving_pass() const { return receiver_.state() != PassReceiver::State::idle; }
+  // Returns whether the link carries no changes of this keyspace, because the peer follows a rival order.
+  bool is_apart() const;
 
  private:
   void hear_digests(const Status& status);
@@ -130,8 +135,6 @@ class KeyspaceSession {
   bool is_holding_end() const { return sender_.state() == PassSender::State::holding_end; }
 
   // ---- agreed keyspaces that were founded twice (rival_orders.cc) ----
-  // Returns whether the link carries no changes of this keyspace, because the peer follows a rival order.
-  bool is_apart() const;
   void report_rival();
 
   LinkContext& link_;

@@ -59,7 +59,12 @@ void RefusalExchange::look(Time now) {
   for (OpenKeyspace* const each : troubled) {
     delivery_.review(*each);
     const bool is_refused = each->delivery.obstacle() && !each->delivery.waiting().empty();
-    link_.obstacles.say(each->name(), is_refused ? view_of(*each).obstacle : std::nullopt);
+    std::optional<Obstacle> word = is_refused ? view_of(*each).obstacle : std::nullopt;
+    // A hub that doesn't have the keyspace can't see what this device has there.
+    if (!is_refused && view_of(*each).stance == HubView::Stance::declines &&
+        delivery_.have_hubs_lost_data(*each))
+      word = Obstacle::hub_lost_data;
+    link_.obstacles.say(each->name(), word);
   }
 }
 
@@ -81,6 +86,7 @@ HubView RefusalExchange::view_of(const OpenKeyspace& keyspace) const {
   view.stance = view.has ? HubView::Stance::serves : HubView::Stance::undecided;
   if (view.has) view.obstacle = link_.obstacles.of(keyspace.name()).found;
   view.rule = link_.obstacles.rule_of(keyspace.name(), view.obstacle);
+  view.has_lost_data = shared_.has_hub_lost_data(number);
   return view;
 }
 
@@ -102,7 +108,7 @@ HubView RefusalExchange::view_of_unshared(const std::string& keyspace) const {
 std::optional<Obstacle> RefusalExchange::refuses(std::string_view keyspace) const {
   if (link_.peer.is_hub()) return std::nullopt;
   const LinkObstacles::Entry entry = link_.obstacles.of(keyspace);
-  if (!entry.found && !entry.heard) return std::nullopt;
+  if ((!entry.found && !entry.heard) || entry.is_lost_for_reader()) return std::nullopt;
   // Only the device knows why the hub lacks earlier changes.
   return entry.said ? entry.said : entry.heard ? entry.heard : entry.found;
 }

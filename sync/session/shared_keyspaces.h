@@ -99,6 +99,9 @@ class SharedKeyspaces {
   // Returns at least what the peer, a hub, has in a shared keyspace. Returns nothing until they have
   // compared.
   std::optional<LocalVersion> compared_version(std::uint32_t number) const;
+  bool has_hub_lost_data(std::uint32_t number) const {
+    return slots_[number].session != nullptr && slots_[number].session->has_hub_lost_data();
+  }
   // Returns whether the peer follows another order of this agreed keyspace (rival_orders.cc).
   bool has_rival(const OpenKeyspace* agreed) const;
   // See Session (lag.cc).
@@ -106,6 +109,8 @@ class SharedKeyspaces {
   void for_each_unequal(absl::FunctionRef<void(const std::string&, const PeerLag&)> visit);
   Version peer_version(std::string_view name);
   std::optional<PeerCopy> peer_copy(std::string_view name);
+  // See Session::gaps() (gaps.cc). Returns whether a keyspace was compared and isn't equal.
+  bool add_gaps(std::vector<PeerGap>& gaps);
 
  private:
   friend struct SessionInspector;  // For tests.

@@ -52,11 +52,13 @@ syncline_test(sim_tabs_test
 # Does work arrive?
 syncline_test(sim_delivery_test
   SOURCES
+    delivery/audit.h
     delivery/bad_days.cc delivery/bad_days.h delivery/bad_days_test.cc
     delivery/fleet.cc delivery/fleet.h
     delivery/narrow_link_test.cc
     delivery/reserve_hub_test.cc
     delivery/small_disk.h
+    delivery/stalls_test.cc
     delivery/team_days.cc delivery/team_days.h delivery/team_days_test.cc
   LINKS syncline::sim
   TIMEOUT 900

@@ -31,7 +31,8 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 # The units are large, so that their sources share the work for templates. A browser has no
 # files, so store/file/ and passes on disk are left out, and module/without_files.cc stands in for them.
 rooms   := crdt wire sync store
-native  := store/file% store/async store/attachments/native store/calls/native store/dependents store/expiry store/leases
+native  := store/file% store/async store/attachments/native store/calls/native store/dependents store/expiry store/leases \
+  store/health
 folders := $(filter-out $(native),$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
 unused  := $(addprefix store/,chores/record_backup.cc attachments/attachment_json.cc \
            grants/grant_request.cc \

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "tests/sim/delivery/audit.h"
+
 namespace syncline::sim {
 namespace {
 
@@ -221,7 +223,8 @@ std::string BadDays::why_unexplained(Host device) {
     if (missing && !(is_blind(device) && delivery.obstacle))
       return *missing + " is at no hub, and isn't refused";
     if (delivery.waiting > 0) return "work waits for no reason";
-    return delivery.loaded || delivery.obstacle ? "" : "the first sync doesn't come";
+    return delivery.loaded || delivery.obstacle ? audit(fleet_, device, "shop")
+                                                : "the first sync doesn't come";
   }
   for (Host hub = 0; hub < fleet_.hubs(); ++hub) {
     for (const RefusedWork& work : fleet_.replica(hub).refused_work())
@@ -230,14 +233,8 @@ std::string BadDays::why_unexplained(Host device) {
   return "no hub names the same reason";
 }
 
-// A device may keep another writer's change that the hubs have lost, until its own work builds on it.
 std::string BadDays::why_unequal(Host device) {
-  const Version here = shop(device).version();
-  for (Host hub = 0; hub < fleet_.hubs(); ++hub) {
-    const Version there = shop(hub).version();
-    const bool has_more = has_lost_data_ && here != there && here.includes(there);
-    if (!has_more && shop(device).digests() != shop(hub).digests()) return "its data isn't that of the hubs";
-  }
+  if (!is_equal_to_hubs(fleet_, device, "shop")) return "its data isn't that of the hubs";
   return why_unexplained(device);
 }
 
@@ -259,6 +256,7 @@ std::optional<std::string> BadDays::missing_of(Host device) {
 // Returns whether the device says that its own disk is full. No hub can know that.
 bool BadDays::lacks_room(Host device) {
   if (!fleet_.disk(device).is_small()) return false;
+  if (shop(device).delivery().obstacle == Obstacle::store_stopped) return true;
   const std::optional<PassProgress> progress = shop(device).delivery().progress;
   return progress && progress->problem && progress->problem->code == Errc::disk_full;
 }
@@ -269,7 +267,8 @@ bool BadDays::is_blind(Host device) const { return has_lost_data_ && fleet_.acce
 Result<void> BadDays::remedy(Host device, Obstacle obstacle) {
   remedied_.insert(obstacle);
   note(device, "gets a remedy for " + std::string(cause_of(obstacle)));
-  const bool gives_up = shop(device).delivery().waiting > 0 && !is_blind(device) && rng_.one_in(3);
+  const bool has_more = shop(device).delivery().waiting > 0 || obstacle == Obstacle::hub_lost_data;
+  const bool gives_up = has_more && !is_blind(device) && rng_.one_in(3);
   if (obstacle == Obstacle::hub_cannot_write) {
     for (Host hub = 0; hub < fleet_.hubs(); ++hub) fleet_.disk(hub).make_room();
   } else if (gives_up) {
@@ -278,7 +277,7 @@ Result<void> BadDays::remedy(Host device, Obstacle obstacle) {
     if (!given_up && given_up.error().code != Errc::disk_full) return tl::unexpected(given_up.error());
     if (!given_up) fleet_.disk(device).make_room();
   } else if (obstacle == Obstacle::read_only || obstacle == Obstacle::no_access ||
-             obstacle == Obstacle::not_held) {
+             obstacle == Obstacle::not_held || fleet_.access(device) == Access::read) {
     fleet_.set_access(device, Access::write);  // Only a writer makes a hub create the keyspace.
   } else {
     fleet_.adopt(device, "shop");

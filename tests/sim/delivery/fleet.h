@@ -7,8 +7,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "sim/network.h"
+#include "store/health/stall_watch.h"
 #include "store/replica.h"
 #include "tests/sim/delivery/small_disk.h"
 
@@ -44,6 +46,8 @@ class Fleet : private Hosts {
   Network& network() { return network_; }
   // Returns whether a link of the host is in sync.
   bool is_in_sync(Host host);
+  // Returns the peers that a daemon on this host would report. run_until() looks for them.
+  std::vector<Stall> stalls(Host host) const { return machines_[host].watch.stalls(); }
   static std::string name_of(Host device) { return "device-" + std::to_string(device); }
 
   // Returns whether the host is online now. A device stays offline if it can't take its name.
@@ -69,6 +73,7 @@ class Fleet : private Hosts {
   struct Station {
     std::shared_ptr<SmallDisk> disk = std::make_shared<SmallDisk>();
     std::optional<Replica> replica;
+    StallWatch watch;
     Access access = Access::write;
     bool is_online = false;
     bool has_name = false;

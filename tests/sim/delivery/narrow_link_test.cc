@@ -1,6 +1,9 @@
 // Syncs over links of 16 kbit/s, in virtual time.
 #include <gtest/gtest.h>
 
+#include <set>
+#include <utility>
+
 #include "tests/sim/delivery/fleet.h"
 
 namespace syncline::sim {
@@ -36,7 +39,14 @@ class Outpost : public Fleet {
   std::uint64_t sync() {
     const std::uint64_t before = network().bytes_sent();
     set_online(device, true);
-    EXPECT_TRUE(run_until([&] { return is_equal(); }, 900 * second)) << finding();
+    std::set<std::pair<Host, int>> alarms;
+    const auto is_done = [&] {
+      for (Host host = 0; host < size(); ++host)
+        for (const Stall& each : stalls(host)) alarms.emplace(host, static_cast<int>(each.kind));
+      return is_equal();
+    };
+    EXPECT_TRUE(run_until(is_done, 900 * second)) << finding();
+    EXPECT_EQ(alarms, decltype(alarms)()) << "a slow link still advances";
     set_online(device, false);
     return network().bytes_sent() - before;
   }

@@ -7,6 +7,7 @@
 #include "store/grants.h"
 #include "sync/grants/peer_roles.h"
 #include "sync/rules/rules_file.h"
+#include "tests/sim/delivery/audit.h"
 
 namespace syncline::sim {
 namespace {
@@ -232,8 +233,8 @@ std::string TeamDays::why_unsettled(Host device) {
   } else {
     const Delivery delivery = board(device).delivery();
     if (delivery.state != Delivery::State::synced) return "it isn't synced: " + delivery_json(delivery);
-    for (Host hub = 0; hub < fleet_.hubs(); ++hub)
-      if (board(device).digests() != board(hub).digests()) return "its data isn't that of the hubs";
+    if (!is_equal_to_hubs(fleet_, device, "board")) return "its data isn't that of the hubs";
+    if (std::string found = audit(fleet_, device, "board"); !found.empty()) return found;
   }
   for (const Work& work : saved_[device])
     if (const std::string found = why_lost(device, work); !found.empty()) return work.key + found;

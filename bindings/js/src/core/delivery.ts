@@ -13,6 +13,7 @@ export type Cause =
   | 'quota'
   | 'foreign_actor'
   | 'hub_cannot_write'
+  | 'store_stopped'
   | 'hub_too_old'
   | 'forbidden'
   | 'needs_judged';
@@ -23,7 +24,7 @@ export interface Delivery {
   /**
    * The first that applies:
    * - `refused`: changes wait, and the hub doesn't take them. See `cause`.
-   * - `unavailable`: no change waits, but the hub doesn't serve the keyspace. See `cause`.
+   * - `unavailable`: no change waits, but the keyspace can't become equal to the hub's. See `cause`.
    * - `offline`: no hub is connected.
    * - `loading`: the first sync hasn't come yet.
    * - `sending`: changes are on their way.

@@ -1,0 +1,87 @@
+// Proves that each linked peer is equal or advancing, and lists the others.
+//
+// It knows no causes, so it also finds faults that have no name. Only time in which a peer is heard counts
+// against it, so a sleeping device never stalls. A new link of the same process continues the count.
+//
+// Internal to store/ and service/. Use it from one thread at a time.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "crdt/export.h"
+#include "store/replica.h"
+#include "sync/peer_gap.h"
+
+namespace syncline {
+
+// A gap that doesn't close.
+struct Stall {
+  std::string peer;   // The name that it has proved. Empty if it has none.
+  std::string store;  // As Replica::member_id() returns it there.
+  std::string keyspace;
+  PeerGap::Kind kind{};
+  std::chrono::milliseconds length{0};
+  bool only_reads = false;  // See PeerGap.
+  bool is_linked = true;    // Otherwise it was `ahead` when it left, and this replica still lacks that.
+};
+
+// Measures for how long one gap hasn't advanced.
+class SYNCLINE_EXPORT GapTimer {
+ public:
+  // Takes the gap as it is `elapsed` after the last look. `is_heard` says that the peer has sent something.
+  // `backlog` counts the missing dots in all gaps of the link.
+  void look(const PeerGap& gap, std::chrono::milliseconds elapsed, bool is_heard, std::uint64_t backlog = 0);
+  // Notes that the link has ended, so its last silence proves nothing.
+  void note_unlinked() { unheard_ = {}; }
+  std::chrono::milliseconds length() const { return length_; }
+  bool is_overdue() const { return length_ >= patience_; }
+
+ private:
+  // The dots that were next at some look, and still are. So busy writers can't hide one that is stuck.
+  std::vector<Dot> awaited_;
+  std::uint64_t step_ = 0;
+  std::chrono::milliseconds length_{0};
+  std::chrono::milliseconds patience_{1};
+  std::chrono::milliseconds unheard_{0};  // Joins `length_` when the peer is heard.
+};
+
+class SYNCLINE_EXPORT StallWatch {
+ public:
+  static constexpr std::size_t unlinked_max = 65'536;  // Gaps of peers that have left.
+
+  // Looks at all links. Call it every few seconds. Returns how many links and gaps it has looked at.
+  std::size_t look(Replica& replica);
+  // Returns the result of the last look, sorted by peer.
+  std::vector<Stall> stalls() const;
+  void forget_unlinked();
+
+ private:
+  using Node = std::array<std::uint8_t, 16>;
+  using Key = std::tuple<std::string, Node, std::string, PeerGap::Kind>;  // Begins with the peer's name.
+  struct Watched {
+    GapTimer timer;
+    Version surplus;
+    bool only_reads = false;
+    std::uint64_t frames = 0;  // That the peer had sent at the last look.
+    std::uint64_t look = 0;    // The last one that found the gap.
+    std::chrono::milliseconds seen_at{0};
+  };
+
+  void look_at(const Session& session, std::chrono::milliseconds elapsed);
+  void close_gaps_of(const Session& session, std::set<Key>& closed) const;
+  bool is_worth_keeping(Replica& replica, const Key& key, const Watched& watched) const;
+
+  std::map<Key, Watched> gaps_;
+  std::uint64_t looks_ = 0;
+  std::chrono::milliseconds looked_at_{0};
+};
+
+}  // namespace syncline
