@@ -38,6 +38,8 @@ syncline_library(net UMBRELLA
     grants/grant_change.h
     grants/grant_freshness.cc
     grants/grant_freshness.h
+    grants/grant_generations.cc
+    grants/grant_generations.h
     grants/grant_reader.h
     grants/grant_request_handler.cc
     grants/grant_request_handler.h

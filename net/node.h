@@ -271,9 +271,8 @@ class SYNCLINE_EXPORT Node {
   // and with `closed` after stop().
   Result<void> join(std::string address);
   // Forgets the address of a machine that won't come back, also in the replica's file. Doesn't close a link
-  // to it. If this node is a hub with `security` or `insecure_plaintext`, all hubs forget the address,
-  // unless it is in their NodeOptions::join. A hub that the policy limits forgets by itself. Fails like
-  // join().
+  // to it. If this node is a hub, all hubs forget the address, unless it is in their NodeOptions::join. A hub
+  // that the policy limits forgets by itself. Fails like join().
   Result<void> forget(std::string_view address);
   // Reads the files of `NodeOptions::security` again. New links use them, and links that are open live on.
   // Links of devices whose access changed or whose token is gone end. Fails with `invalid_argument` if the
@@ -299,9 +298,10 @@ class SYNCLINE_EXPORT Node {
   // Keyspace::update(); then some values may be removed already. O(leaves of the keyspace).
   Result<std::size_t> erase_by(std::string_view name, std::string_view keyspace);
   // Lets this hub take back changes of others from devices that may only write. Use it after hubs have lost
-  // changes that devices had seen; see docs/operations.md. `names` is a name, or the beginning of names
-  // followed by '*'. Each such device may once bring all that it has in the keyspace, if it is connected at
-  // some time within `duration`. It could forge any data then, so name only devices that you trust.
+  // changes that devices had seen; see docs/operations.md. `names` and `keyspace` are each a name, or the
+  // beginning of names followed by '*'. Each such device may once bring all that it has in each such
+  // keyspace, if it is connected at some time within `duration`. It could forge any data then, so name only
+  // devices that you trust.
   //
   // Returns at once. The node logs a line for each device, and forgets the call when it stops. Fails with
   // `invalid_argument` on a device, on a hub without `security` or a login, and for a keyspace that isn't

@@ -180,18 +180,26 @@ PeerAdmission::Milliseconds PeerAdmission::Visit::charge(std::size_t bytes) {
 }
 
 void PeerAdmission::Visit::start_adoptions() {
-  if (!peer_.admitted || adoption_calls_ == admission_.adoption_calls_) return;
+  if (!peer_.admitted) return;
+  const bool has_new_lists = adopted_lists_ && adopted_lists_ != link_.lists_revision();
+  if (!has_new_lists && adoption_calls_ == admission_.adoption_calls_) return;
   const Milliseconds now = admission_.now();
   std::unique_lock lock(admission_.mutex_);
   adoption_calls_ = admission_.adoption_calls_;
-  const std::vector<std::string> keyspaces = admission_.adoptions_.keyspaces_of(peer_, now);
+  const bool has_pattern = admission_.adoptions_.has_pattern_for(peer_, now);
+  lock.unlock();
+  adopted_lists_ = has_pattern ? std::optional(link_.lists_revision()) : std::nullopt;
+  const std::vector<std::string> listed =
+      has_pattern ? link_.unequal_keyspaces() : std::vector<std::string>();
+  lock.lock();
+  const std::vector<std::string> keyspaces = admission_.adoptions_.keyspaces_of(peer_, now, listed);
   lock.unlock();
   for (const std::string& keyspace : keyspaces) link_.adopt(keyspace);
 }
 
 void PeerAdmission::Visit::handle_adopted(const PeerAdopted& adopted) {
   const std::lock_guard lock(admission_.mutex_);
-  admission_.adoptions_.handle_adopted(peer_, adopted.keyspace);
+  admission_.adoptions_.handle_adopted(peer_, adopted.keyspace, adopted.took_pass);
 }
 
 }  // namespace syncline

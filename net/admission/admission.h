@@ -105,7 +105,7 @@ class PeerAdmission::Visit {
   // Counts bytes that the session got, and the changes in them. Returns how long to read nothing.
   Milliseconds charge(std::size_t bytes);
 
-  // Asks the peer for the passes that new calls of adopt() allow.
+  // Asks the peer for the passes that new calls of adopt() or new keyspaces allow. Call it before sending.
   void start_adoptions();
   void handle_adopted(const PeerAdopted& adopted);
 
@@ -116,9 +116,11 @@ class PeerAdmission::Visit {
   PeerAdmission& admission_;
   LinkPeer& peer_;
   Replica::Link& link_;
-  Credentials::Files checked_;              // See Credentials::check().
-  Credentials::Files asking_;               // Null unless the application decides about this peer.
-  std::uint64_t adoption_calls_ = 0;        // How many the link has followed.
+  Credentials::Files checked_;        // See Credentials::check().
+  Credentials::Files asking_;         // Null unless the application decides about this peer.
+  std::uint64_t adoption_calls_ = 0;  // How many the link has followed.
+  // While a pattern of keyspaces covers the peer: the revision of the lists to which it was applied.
+  std::optional<std::uint64_t> adopted_lists_;
   std::optional<Milliseconds> answer_due_;  // See after_answer().
   std::size_t file_credit_ = 0;             // Bytes that were charged before they turned out to be of a file.
   bool takes_room_ = false;

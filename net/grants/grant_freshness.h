@@ -26,6 +26,10 @@ class GrantFreshness {
   GrantFreshness(Replica& replica, std::string keyspace, bool joins);
 
   State state() const { return state_; }
+  // Returns the generation of the grants that is in use.
+  std::string keyspace() const;
+  // Begins again with another generation.
+  void move_to(std::string generation);
   // Finds the state, without asking a peer.
   void review();
   // Notes that the voters have just decided a request of this hub.
@@ -41,7 +45,8 @@ class GrantFreshness {
 
   Replica& replica_;
   const ReplicaGrants host_;
-  const std::string keyspace_;
+  mutable std::mutex naming_;  // Guards `keyspace_`.
+  std::string keyspace_;
   std::atomic<bool> knows_hubs_;
   std::atomic<State> state_{State::behind};
   std::mutex preparing_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "net/grants/deleted_copies.h"
+#include "net/grants/grant_generations.h"
 #include "net/grants/grant_request_handler.h"
 #include "net/grants/job_thread.h"
 #include "net/grants/link_requests.h"
@@ -48,23 +49,13 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
       : replica_(replica),
         options_(std::move(options)),
         host_(Grants(*replica_)),
-        grants_(replica_->keyspace(options_.keyspace)),
-        freshness_(*replica_, options_.keyspace, options_.joins),
-        cache_(grants_, nullptr),
+        freshness_(*replica_, newest_generation(*replica_, options_.keyspace), options_.joins),
+        cache_(in_use(), nullptr),
         copies_(*replica_),
         requests_(*replica_, *this) {}
 
   Result<void> begin() {
-    const WatchOptions only_keys{.leaves_max = 4'096,
-                                 .needs_details = [](std::string_view) { return false; }};
-    watches_.push_back(grants_.watch(
-        {}, [this](const EventBatch& batch) { follow(batch); }, only_keys));
-    watches_.push_back(grants_.watch_drop([this] {
-      freshness_.note_dropped();
-      renew_all();
-      follow_footing();
-      chores_.ring();
-    }));
+    watch_keyspace();
     watches_.push_back(Grants(*replica_).watch([this] { answering_.ring(); }));
     freshness_.review();
     follow_footing();
@@ -83,7 +74,9 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
 
   void use(std::shared_ptr<const RulesFile> rules, bool roles_only) override {
     if (!rules) rules = *RulesFile::parse("{}");
-    const auto setting = std::make_shared<const RoleSetting>(options_.keyspace, std::move(rules), roles_only);
+    const std::lock_guard lock(using_);
+    const auto setting =
+        std::make_shared<const RoleSetting>(freshness_.keyspace(), std::move(rules), roles_only);
     cache_.use(setting);
     host_.serve(std::make_shared<StoredGrants>(setting), weak_from_this());
     host_.wake_links();
@@ -115,7 +108,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   }
 
   std::vector<std::string> roles_lost_by(const RulesFile& rules) override {
-    return lost_roles(grants_, replica_->keyspaces(), *cache_.setting()->rules, rules);
+    return lost_roles(in_use(), replica_->keyspaces(), *cache_.setting()->rules, rules);
   }
 
   Result<GrantAnswer> operate(const GrantRequest& request, std::chrono::milliseconds timeout) override {
@@ -144,19 +137,64 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   GrantReport report() const override {
     using State = GrantReport::State;
     const GrantFreshness::State freshness = freshness_.state();
-    GrantReport now{options_.keyspace,
+    GrantReport now{freshness_.keyspace(),
                     freshness == GrantFreshness::State::alone ? State::alone : State::current, changes_,
                     refusals_};
     if (freshness == GrantFreshness::State::behind)
-      now.state = grants_.version().empty() ? State::unfounded : State::behind;
+      now.state = in_use().version().empty() ? State::unfounded : State::behind;
     copies_.add_to(now);
     return now;
+  }
+
+  Result<void> check_deciding(std::chrono::milliseconds timeout) override {
+    const bool is_alone = freshness_.state() == GrantFreshness::State::alone;
+    if (is_alone && in_use().version().empty()) return {};  // The first change founds them.
+    if (auto prepared = freshness_.prepare_change(); !prepared) return prepared;
+    if (auto decided = in_use().catch_up(timeout); !decided) return decided;
+    freshness_.note_decided();
+    follow_footing();
+    return {};
+  }
+
+  Result<void> recover(std::chrono::milliseconds timeout) override {
+    if (auto added = add_generation(*replica_, options_.keyspace, timeout); !added) return added;
+    follow_generations();
+    return check_deciding(timeout);
   }
 
  private:
   using Pause = std::chrono::milliseconds;
   static constexpr Pause short_pause{250};
   static constexpr Pause long_pause{60'000};
+
+  Keyspace in_use() const { return replica_->keyspace(freshness_.keyspace()); }
+
+  void watch_keyspace() {
+    const WatchOptions only_keys{.leaves_max = 4'096,
+                                 .needs_details = [](std::string_view) { return false; }};
+    watches_.push_back(in_use().watch(
+        {}, [this](const EventBatch& batch) { follow(batch); }, only_keys));
+    watches_.push_back(in_use().watch_drop([this] {
+      freshness_.note_dropped();
+      renew_all();
+      follow_footing();
+      chores_.ring();
+    }));
+  }
+
+  void follow_generations() {
+    std::unique_lock lock(using_);
+    const std::string newest = newest_generation(*replica_, options_.keyspace);
+    if (newest == freshness_.keyspace() || is_stopped_) return;
+    freshness_.move_to(newest);
+    follow_footing();
+    watch_keyspace();
+    cache_.move_to(in_use());
+    const std::shared_ptr<const RoleSetting> setting = cache_.setting();
+    use(setting->rules, setting->roles_only);
+    lock.unlock();
+    replica_->log(LogLevel::warning, "the grants were recovered, and are now in " + newest);
+  }
 
   // Another thread may still be calling the watchers, but the caller's next request must see the change.
   void apply_at_once(const GrantRequest& request, const std::string& asker) {
@@ -187,7 +225,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     copies_.suspect(keyspace);
     const auto setting = cache_.setting();
     RoleEntries members;
-    if (!grants_.read([&](Reader& reader) {
+    if (!in_use().read([&](Reader& reader) {
           members = GrantReader<Reader>(reader, *setting->rules).members(keyspace);
         }))
       return renew_all();
@@ -213,21 +251,24 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
 
   Pause do_chores() {
     constexpr std::chrono::seconds catching_up_patience(2);
+    constexpr Pause between_looks{2'000};  // No event announces a new generation.
+    follow_generations();
     freshness_.review();
     follow_footing();
-    if (freshness_.state() == GrantFreshness::State::behind && !grants_.version().empty() &&
-        grants_.catch_up(catching_up_patience))
+    if (freshness_.state() == GrantFreshness::State::behind && !in_use().version().empty() &&
+        in_use().catch_up(catching_up_patience))
       freshness_.note_decided();
     follow_footing();
-    return copies_.drop() && freshness_.state() == GrantFreshness::State::current ? long_pause : short_pause;
+    return copies_.drop() && freshness_.state() == GrantFreshness::State::current ? between_looks
+                                                                                  : short_pause;
   }
 
   const SharedReplica replica_;
   const Options options_;
   const ReplicaGrants host_;
-  Keyspace grants_;
   GrantFreshness freshness_;
-  std::mutex following_;  // Keeps an older state of `freshness_` from reaching the cache last.
+  std::mutex following_;        // Keeps an older state of `freshness_` from reaching the cache last.
+  std::recursive_mutex using_;  // Orders new rules and new generations.
   RoleCache cache_;
   DeletedCopies copies_;
   LinkRequests requests_;

@@ -78,6 +78,11 @@ class SYNCLINE_EXPORT GrantService : public GrantAuthority {
                                      const AccessRules& access, bool is_operator,
                                      std::chrono::milliseconds timeout) = 0;
   virtual GrantReport report() const = 0;
+
+  // Proves that a change can be decided, by asking the voters. A lone hub takes its vote back for that.
+  virtual Result<void> check_deciding(std::chrono::milliseconds timeout) = 0;
+  // Makes this hub's copy the grants of all hubs, with this hub as the only voter; see grant_generations.h.
+  virtual Result<void> recover(std::chrono::milliseconds timeout) = 0;
 };
 
 }  // namespace syncline

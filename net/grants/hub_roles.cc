@@ -116,6 +116,7 @@ bool HubRoles::may_add_under(std::string_view prefix) const {
 
 bool HubRoles::may_take_under(std::string_view prefix) const {
   if (setting_->keyspace.starts_with(prefix) || kind_ == Kind::deleted) return true;
+  if (setting_->is_secret(std::string(prefix) + '2')) return true;  // It begins other generations.
   return (is_behind() || (kind_ == Kind::user && setting_->roles_only)) && has_roles_under(prefix);
 }
 

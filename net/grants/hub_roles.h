@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "net/grants/grant_generations.h"
 #include "store/reader.h"
 #include "sync/grants/peer_roles.h"
 #include "sync/rules/rules_file.h"
@@ -18,7 +19,10 @@ namespace syncline::granting {
 struct RoleSetting {
   RoleSetting(std::string its_keyspace, std::shared_ptr<const RulesFile> its_rules, bool its_roles_only);
 
-  bool is_secret(std::string_view name) const { return name == keyspace || name == votes; }
+  bool is_secret(std::string_view name) const {
+    const std::string_view first = first_generation_of(name);
+    return first == first_generation_of(keyspace) || first == first_generation_of(votes);
+  }
 
   const std::string keyspace;  // Has the grants.
   const std::string votes;

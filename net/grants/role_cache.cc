@@ -13,10 +13,11 @@ std::shared_ptr<const HubRoles> RoleCache::roles_of(const std::string& user) {
   const std::shared_ptr<const RoleSetting> used = setting_;
   const std::uint64_t changes = changes_;
   const bool is_behind = is_behind_;
+  const Keyspace grants = grants_;
   lock.unlock();
   HubRoles::Content content;
   const auto read =
-      grants_.read([&](Reader& reader) { content = HubRoles::read(reader, *used->rules, user); });
+      grants.read([&](Reader& reader) { content = HubRoles::read(reader, *used->rules, user); });
   if (!read || (is_behind && content.kind != HubRoles::Kind::deleted))
     content = {HubRoles::Kind::waiting, user};
   auto roles = std::make_shared<const HubRoles>(used, std::move(content));
@@ -30,6 +31,12 @@ std::shared_ptr<const HubRoles> RoleCache::roles_of(const std::string& user) {
 void RoleCache::use(std::shared_ptr<const RoleSetting> setting) {
   const std::lock_guard lock(mutex_);
   setting_ = std::move(setting);
+  clear();
+}
+
+void RoleCache::move_to(Keyspace grants) {
+  const std::lock_guard lock(mutex_);
+  std::swap(grants_, grants);
   clear();
 }
 

@@ -24,6 +24,8 @@ class RoleCache {
   std::shared_ptr<const HubRoles> roles_of(const std::string& user);
 
   void use(std::shared_ptr<const RoleSetting> setting);
+  // Reads this generation of the grants from now on.
+  void move_to(Keyspace grants);
   // Returns whether this is news.
   bool set_behind(bool is_behind);
   void forget(const std::string& user);
@@ -34,8 +36,8 @@ class RoleCache {
 
   void clear();
 
-  const Keyspace grants_;
   mutable std::mutex mutex_;  // Guards the fields below. No call of the replica happens under it.
+  Keyspace grants_;
   std::shared_ptr<const RoleSetting> setting_;
   bool is_behind_ = true;
   std::unordered_map<std::string, std::shared_ptr<const HubRoles>> known_;

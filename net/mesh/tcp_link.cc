@@ -243,6 +243,7 @@ bool TcpLink::receive(std::string_view bytes) {
     if (!woken_->exchange(true)) shared_.mailbox->ring();
   }
   visit_.answer_questions();
+  visit_.start_adoptions();
   drain_events();
   if (ended()) return false;
   if (link_->in_sync()) gauges_->last_synced_ms = shared_.replica.now().monotonic.count();

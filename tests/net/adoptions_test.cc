@@ -40,6 +40,15 @@ TEST(Adoptions, CoverEachStoreOnceForEachCall_R_SEC_3) {
   EXPECT_EQ(adoptions.keyspaces_of(device_named("till", 1), 0s), only_shop);
 }
 
+TEST(Adoptions, APatternCoversEachListedKeyspaceOnce) {
+  Adoptions adoptions;
+  adoptions.add("till", "s*", 60s);
+  adoptions.handle_adopted(device_named("till", 1), "stock");
+  const std::vector<std::string> listed = {"menu", "shop", "stock", "syncline.members"};
+  EXPECT_EQ(adoptions.keyspaces_of(device_named("till", 1), 0s, listed), only_shop);
+  EXPECT_FALSE(adoptions.has_pattern_for(device_named("till", 1), 60s));
+}
+
 TEST(Adoptions, EndAfterTooManyDevices) {
   Adoptions adoptions;
   adoptions.add("*", "shop", 60s);
