@@ -1578,6 +1578,7 @@ paths:
       tags: [Operating]
       x-needs: operating
       summary: Let a restored hub take what trusted devices have
+      description: The keyspace may be a pattern, such as `project/*`.
       parameters:
         - name: names
           in: query
@@ -1587,6 +1588,86 @@ paths:
         - $ref: '#/components/parameters/keyspace'
       responses:
         '200': {$ref: '#/components/responses/Done'}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
+  /v1/restored:
+    get:
+      operationId: getRestore
+      tags: [Operating]
+      x-needs: operating
+      summary: Show what is left to do after a restore
+      responses:
+        '200':
+          description: Each list has at most 10,000 rows. Times are in milliseconds since 1970.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [restored, devices, devices_total]
+                properties:
+                  restored: {type: boolean, description: Whether a restore is unfinished.}
+                  time: {type: integer}
+                  devices:
+                    type: array
+                    description: The copies on devices with changes that this hub has lost.
+                    items:
+                      type: object
+                      properties:
+                        device: {type: string}
+                        store: {type: string}
+                        keyspace: {type: string}
+                        connected: {type: boolean}
+                        only_reads: {type: boolean}
+                  devices_total: {type: integer}
+                  grants:
+                    type: object
+                    description: Present if changes of grants after `last_change` may be undone.
+                    properties:
+                      last_change: {type: integer}
+                      roles:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            keyspace: {type: string}
+                            user: {type: string}
+                            role: {type: string}
+                      roles_total: {type: integer}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+    delete:
+      operationId: finishRestore
+      tags: [Operating]
+      x-needs: operating
+      summary: Finish a restore, so that the doctor no longer reports it
+      responses:
+        '200': {$ref: '#/components/responses/Done'}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
+  /v1/grants/recover:
+    post:
+      operationId: recoverGrants
+      tags: [Operating]
+      x-needs: operating
+      summary: Go on with this hub's grants after their voters are lost
+      description: '`really` must be `grants`. Fails with 409 while the voters can decide.'
+      parameters:
+        - $ref: '#/components/parameters/dryRun'
+        - $ref: '#/components/parameters/really'
+        - $ref: '#/components/parameters/timeout'
+      responses:
+        '200':
+          description: The keyspace that has the grants now.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [done, keyspace]
+                properties:
+                  done: {type: boolean}
+                  keyspace: {type: string}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
@@ -2635,6 +2716,17 @@ components:
         address: {type: string}
         ready: {type: boolean}
         equal: {type: boolean, description: Whether all peers have the same data as this daemon.}
+        healthy: {type: boolean, description: Whether no finding is a warning or an error.}
+        checks:
+          type: array
+          items:
+            type: object
+            required: [name, claim, ok]
+            properties:
+              name: {type: string}
+              claim: {type: string}
+              ok: {type: boolean}
+              checked_ms: {type: integer, description: The age of the evidence. Absent before the first.}
         summary: {type: string}
         mark_reached:
           type: boolean
@@ -2763,6 +2855,7 @@ components:
         lacks: {type: integer, description: How many changes the peer lacks.}
         since_ms: {type: integer}
         synced_ms: {type: integer}
+        stalled: {type: string, description: Why the peer is neither equal nor advancing.}
         encrypted: {type: boolean}
         queued_bytes: {type: integer}
         last_error: {type: string}

@@ -95,11 +95,18 @@ add_library(syncline_service STATIC
   events/journal_entry.cc events/journal_entry.h
   events/journals.cc events/journals.h
   events/listeners.cc events/listeners.h
+  health/check.cc health/check.h
+  health/evidence.h
+  health/health.cc health/health.h
+  health/prober.cc health/prober.h
+  health/stalls.cc health/stalls.h
   queries/allowances.cc queries/allowances.h
   queries/catalog.cc queries/catalog.h
   queries/result_streams.cc queries/result_streams.h
   queries/spooled_rows.cc queries/spooled_rows.h
   queries/turns.cc queries/turns.h
+  restore/restore_note.h
+  restore/restore_report.cc restore/restore_report.h
   rules/rules_api.cc
   rules/rules_in_use.cc rules/rules_in_use.h
   edits/edit_routes.cc
@@ -158,6 +165,7 @@ add_executable(syncline_program
   cli/status.cc
   cli/updates.cc cli/updates.h
   cli/watch.cc
+  restore/restore_commands.cc
   main.cc)
 set_target_properties(syncline_program PROPERTIES OUTPUT_NAME syncline)
 target_compile_definitions(syncline_program PRIVATE SYNCLINE_VERSION="${PROJECT_VERSION}")

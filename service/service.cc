@@ -14,6 +14,7 @@
 #include "service/api/backup_file.h"
 #include "service/api/daemon.h"
 #include "service/api/router.h"
+#include "service/restore/restore_report.h"
 
 namespace syncline::service {
 namespace {
@@ -97,9 +98,11 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   daemon.gate.share(Entrance::of(*daemon.node).admission->credentials());
   if (const auto used = daemon.use_roles(); !used) return tl::unexpected(used.error());
   if (daemon.grants()) static_cast<void>(daemon.waiting_workers.run([&daemon] { daemon.log_lost_roles(); }));
+  notice_restore(daemon);
   daemon.bridges.start(daemon.replica, *daemon.node, daemon.options.bridges,
                        !daemon.options.node.join.empty());
 
+  daemon.prober.tick();
   impl->url = (server_options->certificate.empty() ? "http://" : "https://") +
               to_string(Address{server_options->host, daemon.server->port()});
   daemon.server->start([&daemon](const Request& request) { return route(daemon, request); });

@@ -44,6 +44,7 @@ void Daemon::tick() {
   quotas.forget_unused(replica.now().monotonic);
   journals.tick();
   census.tick(*node);
+  prober.tick();
   const EngineMetrics counts = replica.metrics();
   trends.add(replica.now().monotonic, counts.changes_local + counts.changes_remote, census.lag());
   catalog.tick();
@@ -161,6 +162,7 @@ std::shared_ptr<GrantService> Daemon::grants() const {
 
 void Daemon::stop() {
   if (server) server->stop();
+  prober.stop();
   disk_workers.stop();
   read_workers.stop();
   small_writes.stop();

@@ -8,6 +8,7 @@
 #include "service/api/workers.h"
 #include "service/bridges/bridges.h"
 #include "service/events/journals.h"
+#include "service/health/prober.h"
 #include "service/http/server.h"
 #include "service/queries/allowances.h"
 #include "service/queries/catalog.h"
@@ -84,6 +85,7 @@ struct Daemon {
   Workers key_workers{256, 256};
   Workers file_workers{16, 4'096};
   QueryTurns query_turns;
+  Prober prober{*this, replica.now().monotonic};
 };
 
 }  // namespace syncline::service

@@ -75,8 +75,11 @@ void put_trouble_first(std::vector<Survey::Peer>& peers, milliseconds now) {
     // Rows must not jump around while changes are only on their way.
     const bool is_late = standing.state == Standing::State::behind && since <= now - Trouble::patience;
     const bool is_troubled = is_late || standing.state > Standing::State::behind;
-    return std::tuple(is_troubled ? -static_cast<int>(standing.state) : 0, is_late ? since : milliseconds(0),
-                      peer.link.role, std::string_view(peer.label), std::string_view(peer.link.store));
+    const Standing::State weight = !peer.stalls.empty() ? Standing::State::refused
+                                   : is_troubled        ? standing.state
+                                                        : Standing::State::absent;
+    return std::tuple(-static_cast<int>(weight), is_late ? since : milliseconds(0), peer.link.role,
+                      std::string_view(peer.label), std::string_view(peer.link.store));
   };
   std::sort(peers.begin(), peers.end(),
             [&](const Survey::Peer& a, const Survey::Peer& b) { return place_of(a) < place_of(b); });

@@ -6,6 +6,7 @@
 #include "net/text/printable.h"
 #include "service/api/call.h"
 #include "service/attachments/file_report.h"
+#include "service/health/health.h"
 #include "service/status/troubles.h"
 
 namespace syncline::service {
@@ -52,6 +53,15 @@ class Exposition {
   std::string name_;
   std::string text_;
 };
+
+void expose_checks(Exposition& out, const Health& health) {
+  out.metric("healthy", "1 if syncline doctor finds nothing wrong.").is(health.is_well() ? 1 : 0);
+  out.metric("check_ok", "1 if the check has no warning and no error.");
+  for (const Check& check : health.checks()) out.is(check.is_well() ? 1 : 0, {{"check", check.claim().name}});
+  out.metric("check_age_seconds", "Time since the check last got its evidence.");
+  for (const Check& check : health.checks())
+    if (check.age()) out.is(*check.age(), {{"check", check.claim().name}});
+}
 
 // Names only hubs. 5,000 devices with 100 keyspaces would make 500,000 series.
 void expose_peers(Exposition& out, const Survey& survey, milliseconds now) {
@@ -236,8 +246,10 @@ void expose_daemon(Exposition& out, Daemon& daemon) {
 
 Response get_metrics(Call& call) {
   Daemon& daemon = call.daemon;
-  const Survey survey = call.survey(0);
+  const Health health(call, call.survey(0));
+  const Survey& survey = health.survey();
   Exposition out;
+  expose_checks(out, health);
   expose_peers(out, survey, daemon.replica.now().monotonic);
   out.metric("stability_age_seconds", "Age of the oldest data that a member hasn't acknowledged.");
   for (const std::string& name : survey.keyspaces) {
@@ -251,13 +263,13 @@ Response get_metrics(Call& call) {
       .is(static_cast<std::uint64_t>(std::count_if(troubles.begin(), troubles.end(), [&](const auto& each) {
         return !is_reserved(each.first) && call.caller.may(Access::read, each.first);
       })));
-  expose_voters(out, call.voters());
-  expose_bridges(out, call.bridges());
+  expose_voters(out, health.voters());
+  expose_bridges(out, health.bridges());
   if (daemon.expiry) expose_expiry(out, call.expiry_reports());
   if (!call.caller.is_user()) {
     expose_node(out, daemon.node->metrics());
     expose_daemon(out, daemon);
-    expose_files(out, FilesReport(call));
+    expose_files(out, health.files());
     if (const auto hub = daemon.grants()) expose_grants(out, hub->report());
     expose_logins(out, daemon.gate.login_status());
   }

@@ -1,28 +1,21 @@
 // Handles the requests that say how the daemon and its peers are.
 #include <absl/strings/escaping.h>
 
-#include <fstream>
-#include <sstream>
+#include <filesystem>
 
+#include "net/grants/grant_generations.h"
 #include "net/grants/grant_service.h"
-#include "net/keys.h"
-#include "service/access/file_findings.h"
-#include "service/access/login_findings.h"
 #include "service/access/user_view.h"
 #include "service/api/call.h"
 #include "service/attachments/file_report.h"
 #include "service/grants/grant_status.h"
-#include "service/status/expiring.h"
-#include "service/status/groups.h"
+#include "service/health/health.h"
+#include "service/health/stalls.h"
 #include "service/status/passes.h"
-#include "service/status/refusals.h"
 #include "service/status/wording.h"
 
 namespace syncline::service {
 namespace {
-
-// A notice counts as a finding for this long.
-constexpr std::chrono::hours notice_lifetime{1};
 
 Json finding_to_json(const Finding& finding) {
   constexpr const char* levels[] = {"debug", "info", "warning", "error"};
@@ -84,17 +77,6 @@ Json agreed_to_json(const std::vector<VoterReport>& reports) {
   return agreed;
 }
 
-std::vector<PassProgress> passes_for(const Call& call) {
-  const std::string prefix = call.request.parameter("prefix").value_or("");
-  std::vector<PassProgress> passes = call.daemon.replica.passes();
-  std::erase_if(passes, [&](const PassProgress& pass) {
-    return !pass.keyspace.starts_with(prefix) || !call.caller.may(Access::read, pass.keyspace);
-  });
-  for (PassProgress& pass : passes)
-    if (pass.problem && call.caller.is_user()) pass.problem->detail = hidden_detail;
-  return passes;
-}
-
 Json passes_to_json(const std::vector<PassProgress>& passes) {
   Json all = Json::array();
   for (const PassProgress& pass : std::span(passes).first(std::min(passes.size(), Census::keyspaces_max))) {
@@ -128,16 +110,6 @@ Json bridges_to_json(const std::vector<BridgeReport>& reports) {
   return all;
 }
 
-std::optional<milliseconds> expiry_of(const Security& security) {
-  std::ostringstream text;
-  text << std::ifstream(security.token.empty() ? security.certificate : security.token).rdbuf();
-  for (const KeyContent& content : inspect_keys(text.str()).value_or(std::vector<KeyContent>())) {
-    if (content.kind == KeyContent::Kind::certificate || content.kind == KeyContent::Kind::token)
-      return std::chrono::duration_cast<milliseconds>(content.expires.time_since_epoch());
-  }
-  return std::nullopt;
-}
-
 // Returns the size of the files in a folder. The newest data is in SQLite's log, beside the database.
 std::uint64_t bytes_in(const std::string& folder) {
   std::uint64_t sum = 0;
@@ -147,115 +119,20 @@ std::uint64_t bytes_in(const std::string& folder) {
   return sum;
 }
 
-Symptoms symptoms_of(Daemon& daemon) {
-  Replica& replica = daemon.replica;
-  Symptoms symptoms{.now = replica.now().wall,
-                    .health = replica.health(),
-                    .members = replica.members().value_or(std::vector<Member>()),
-                    .expires = expiry_of(daemon.options.node.security)};
-  if (const auto writable = replica.check_writable(); !writable) symptoms.refusal = writable.error();
-  std::error_code error;
-  if (const auto space = std::filesystem::space(daemon.options.folder, error); !error)
-    symptoms.free_bytes = space.available;
-  return symptoms;
-}
-
-std::deque<RecentNotices::Dated> notices_for(const Call& call) {
-  call.daemon.take_notices();
-  auto notices = call.daemon.notices.all();
-  std::erase_if(notices,
-                [&](const auto& each) { return !call.caller.may(Access::read, each.notice.keyspace); });
-  if (!call.caller.is_user()) return notices;
-  std::erase_if(notices, [](const auto& each) { return each.notice.kind == Notice::Kind::name_limited; });
-  for (auto& each : notices) each.notice.detail = hidden_detail;
-  return notices;
-}
-
-// Lists what a user gets, so that no new kind of finding reaches users by accident.
-Json findings_for_user(const Survey& survey, const Symptoms& symptoms, const std::vector<VoterReport>& voters,
-                       const std::vector<PassProgress>& passes) {
-  Symptoms shown{.now = symptoms.now};
-  if (symptoms.refusal) shown.refusal = Error{symptoms.refusal->code, hidden_detail};
-  std::vector<Finding> found = diagnose(survey, shown);
-  diagnose_passes(passes, found);
-  for (const VoterReport& report : voters) report.diagnose(found);
+Json findings_to_json(const Health& health) {
   Json findings = Json::array();
-  for (const Finding& finding : found) findings.push_back(finding_to_json(finding));
+  for (const Finding& finding : health.findings()) findings.push_back(finding_to_json(finding));
   return findings;
 }
 
-Json findings_to_json(const Call& call, const Survey& survey, const Symptoms& symptoms,
-                      const std::vector<VoterReport>& voters, const std::vector<PassProgress>& passes,
-                      const GroupReport& groups, const FilesReport& files) {
-  if (call.caller.is_user()) return findings_for_user(survey, symptoms, voters, passes);
-  std::vector<Finding> found = diagnose(survey, symptoms);
-  groups.diagnose(found);
-  files.diagnose(found);
-  if (call.caller.is_operator || !call.caller.proof.rules.is_limited())
-    diagnose_logins(call.daemon.gate.login_status(), symptoms.now, found);
-  diagnose_deliveries(survey.undelivered, found);
-  diagnose_expiry(call.expiry_reports(), found);
-  if (call.caller.is_operator || !call.caller.proof.rules.is_limited()) {
-    const bool has_names = !call.daemon.options.node.security.certificate.empty();
-    call.daemon.write_rules.diagnose(has_names || call.daemon.gate.needs_tokens(), found);
+Json checks_to_json(const Health& health) {
+  Json checks = Json::array();
+  for (const Check& check : health.checks()) {
+    Json& json = checks.emplace_back(
+        Json{{"name", check.claim().name}, {"claim", check.claim().text}, {"ok", check.is_well()}});
+    if (check.age()) json["checked_ms"] = check.age()->count();
   }
-  diagnose_grants(call.daemon, found);
-  diagnose_refused_work(call.refused_work(), found);
-  diagnose_passes(passes, found);
-  for (const BridgeReport& report : call.bridges()) report.diagnose(found);
-  for (const VoterReport& report : voters) report.diagnose(found);
-  diagnose_stranded_votes(call.daemon.replica, *call.daemon.node, voters, found);
-  Json findings = Json::array();
-  for (const Finding& finding : found) findings.push_back(finding_to_json(finding));
-  for (const Finding& finding : file_findings(call.daemon.file_warnings(), call.caller))
-    findings.push_back(finding_to_json(finding));
-  if (call.daemon.is_joining)
-    findings.push_back(
-        finding_to_json({LogLevel::warning, "This new replica hasn't received its cluster's data yet",
-                         "Wait until it is equal to a peer."}));
-  std::set<Notice::Kind> kinds;
-  for (const PassProgress& pass : passes)  // Its own finding says more than the failed commit.
-    if (pass.problem && pass.problem->code == Errc::disk_full) kinds.insert(Notice::Kind::commit_failed);
-  for (const auto& [time, notice] : notices_for(call)) {
-    // The state of delivery says whether the refusal still holds.
-    const bool is_refusal =
-        notice.kind == Notice::Kind::change_refused || notice.kind == Notice::Kind::delivery_lost;
-    if (is_refusal && !is_reserved(notice.keyspace) && !call.daemon.options.node.attach.empty()) continue;
-    const Finding finding = explain(notice);
-    if (finding.level > LogLevel::info && time > symptoms.now - notice_lifetime &&
-        kinds.insert(notice.kind).second)
-      findings.push_back(finding_to_json(finding));
-  }
-  return findings;
-}
-
-GroupReport groups_for(const Call& call, const Survey& survey) {
-  const std::string prefix = call.request.parameter("prefix").value_or("");
-  return {
-      call.daemon.replica, *call.daemon.node, !call.daemon.options.node.attach.empty(), !survey.peers.empty(),
-      [&](std::string_view name) { return name.starts_with(prefix) && call.caller.may(Access::read, name); }};
-}
-
-// Returns whether all peers have exchanged with this daemon what existed at the request's mark.
-bool has_reached_mark(const Call& call, const Survey& survey) {
-  Daemon& daemon = call.daemon;
-  const std::string mark = call.required("mark");
-  if (mark.empty() || mark.size() > Marks::id_bytes_max) throw invalid("a mark has 1 to 64 bytes");
-  const std::string prefix = call.request.parameter("prefix").value_or("");
-  const std::string id = fmt::format("{} {} {}{}", call.caller.proof.name, mark.size(), mark, prefix);
-  const auto shows = [&](std::string_view name) {
-    return name.starts_with(prefix) && call.caller.may(Access::read, name);
-  };
-  const auto needs_hub = [&](std::string_view name) {
-    const auto keyspace = daemon.replica.find_keyspace(name);
-    return shows(name) && (!keyspace || keyspace->delivery().obstacle != Obstacle::no_access);
-  };
-  const GroupReport groups(daemon.replica, *daemon.node, !daemon.options.node.attach.empty(),
-                           !survey.peers.empty(), needs_hub);
-  const auto is_away = [](const Survey::Peer& peer) { return peer.overall.state == Standing::State::away; };
-  Marks& marks = call.caller.is_user() ? daemon.marks_of_users : daemon.marks;
-  return marks.is_reached(id, daemon.replica, *daemon.node, shows) && !daemon.is_joining &&
-         groups.is_whole() && std::none_of(survey.peers.begin(), survey.peers.end(), is_away);
+  return checks;
 }
 
 Json caller_to_json(const Caller& caller) {
@@ -280,6 +157,7 @@ Json peer_to_json(const Survey::Peer& peer, const Time& now) {
                {"last_error", for_operator(link.last_error)},
                {"keyspaces", Json::array()}});
   if (link.prefixes) json["prefixes"] = *link.prefixes;
+  if (!peer.stalls.empty()) json["stalled"] = stall_text(peer.stalls);
   if (link.last_synced.count() >= 0) json["synced_ms"] = (now.monotonic - link.last_synced).count();
   for (const Standing& standing : peer.by_keyspace)
     json["keyspaces"].push_back(standing_to_json(standing, now.wall));
@@ -289,12 +167,16 @@ Json peer_to_json(const Survey::Peer& peer, const Time& now) {
 Survey Call::survey(std::size_t devices) const {
   const std::string prefix = request.parameter("prefix").value_or("");
   const std::optional<std::string> only = request.parameter("keyspace");
-  if (prefix.empty() && !only && !caller.proof.rules.is_limited())
-    return daemon.census.take(*daemon.node, {}, devices);
   const auto shows = [&](std::string_view name) {
     return name.starts_with(prefix) && (!only || name == *only) && caller.may(Access::read, name);
   };
-  Survey survey = daemon.census.take(*daemon.node, shows, devices);
+  const bool sees_all = prefix.empty() && !only && !caller.proof.rules.is_limited();
+  Survey survey = sees_all ? daemon.census.take(*daemon.node, {}, devices)
+                           : daemon.census.take(*daemon.node, shows, devices);
+  std::vector<Stall> stalls = daemon.prober.stalls();
+  std::erase_if(stalls, [&](const Stall& each) { return !sees_all && !shows(each.keyspace); });
+  add_refusals_and_stalls(refused_work(), std::move(stalls), survey);
+  if (sees_all) return survey;
   if (!caller.is_operator) survey.refused.clear();
   for (Survey::Peer& peer : survey.peers)
     if (!caller.is_operator) peer.link.prefixes.reset();  // They may name other customers.
@@ -304,7 +186,7 @@ Survey Call::survey(std::size_t devices) const {
   if (!survey.is_partial) return survey;
   // The devices of one customer must not learn the names of another customer's devices.
   std::erase_if(survey.peers, [](const Survey::Peer& peer) {
-    return peer.link.role == PeerState::Role::device && peer.link.copies.empty();
+    return peer.link.role == PeerState::Role::device && peer.link.copies.empty() && peer.stalls.empty();
   });
   return survey;
 }
@@ -314,6 +196,10 @@ std::vector<VoterReport> Call::voters() const {
   const auto hub = daemon.grants();
   const GrantReport grants = hub ? hub->report() : GrantReport();
   return report_voters(daemon.replica, *daemon.node, [&](std::string_view name) {
+    // The voters of other generations no longer matter.
+    if (name != grants.keyspace &&
+        granting::first_generation_of(name) == granting::first_generation_of(grants.keyspace))
+      return false;
     // No token may read the grants. A lone hub takes their vote by itself.
     if (name == grants.keyspace && (caller.is_operator || grants.state == GrantReport::State::alone))
       return name.starts_with(prefix) && grants.state != GrantReport::State::alone;
@@ -361,44 +247,41 @@ Response get_status(Call& call) {
   const bool is_brief = call.has("brief");
   // A user's devices may be anywhere among all.
   const std::size_t devices = call.caller.is_user() ? daemon.options.node.devices_max : Census::devices_max;
-  const Survey survey = is_brief ? call.brief_survey() : call.survey(devices);
-  const Symptoms symptoms = symptoms_of(daemon);
-  const std::vector<VoterReport> voters = call.voters();
-  const std::vector<PassProgress> passes = passes_for(call);
-  const GroupReport groups = groups_for(call, survey);
-  const FilesReport files(call);
-  const auto is_equal = [](const Survey::Peer& peer) { return peer.overall.state == Standing::State::equal; };
+  const Health health(call, is_brief ? call.brief_survey() : call.survey(devices));
+  const Survey& survey = health.survey();
+  const Symptoms& symptoms = health.symptoms();
   Json store = health_to_json(symptoms.health);
   store["id"] = daemon.replica.member_id();
   store["bytes"] = bytes_in(daemon.options.folder);
   if (symptoms.free_bytes) store["free_bytes"] = *symptoms.free_bytes;
   if (call.caller.is_user()) store = Json{{"id", daemon.replica.member_id()}};
   const auto respond = [&](Json status) {
-    if (!files.is_empty()) status["files"] = files.json();
+    if (!health.files().is_empty()) status["files"] = health.files().json();
     if (call.caller.is_operator || !call.caller.proof.rules.is_limited())
       if (Json in_use = daemon.write_rules.status(); !in_use.is_null()) status["rules"] = std::move(in_use);
     if (Json grants = grants_status(call); !grants.is_null()) status["grants"] = std::move(grants);
-    if (call.has("mark")) status["mark_reached"] = has_reached_mark(call, survey);
+    if (call.has("mark")) status["mark_reached"] = health.has_reached_mark();
     return json_response(is_brief ? briefly(call, survey, std::move(status)) : std::move(status));
   };
   return respond({{"cluster", daemon.options.node.cluster},
                   {"address", call.caller.is_user() ? std::string() : daemon.node->address()},
                   {"caller", caller_to_json(call.caller)},
                   {"ready", is_ready},
-                  {"equal", !daemon.is_joining && groups.is_whole() &&
-                                std::all_of(survey.peers.begin(), survey.peers.end(), is_equal)},
-                  {"summary", summary_of(survey, symptoms.now) + groups.remark()},
+                  {"equal", health.is_equal()},
+                  {"healthy", health.is_well()},
+                  {"checks", checks_to_json(health)},
+                  {"summary", health.summary()},
                   {"keyspaces", is_brief ? Json() : keyspaces_to_json(daemon, survey)},
                   {"keyspaces_total", survey.keyspaces_total},
-                  {"unheld", groups.names()},
-                  {"unheld_total", groups.total()},
+                  {"unheld", health.groups().names()},
+                  {"unheld_total", health.groups().total()},
                   {"peers", is_brief ? Json() : peers_to_json(survey, daemon.replica.now())},
                   {"peers_total", survey.peers.size()},
-                  {"passes", passes_to_json(passes)},
-                  {"bridges", bridges_to_json(call.bridges())},
+                  {"passes", passes_to_json(health.passes())},
+                  {"bridges", bridges_to_json(health.bridges())},
                   {"store", store},
-                  {"agreed", agreed_to_json(voters)},
-                  {"findings", findings_to_json(call, survey, symptoms, voters, passes, groups, files)}});
+                  {"agreed", agreed_to_json(health.voters())},
+                  {"findings", findings_to_json(health)}});
 }
 
 Response get_notices(Call& call) {

@@ -10,6 +10,7 @@
 #include "service/dashboard/files.h"
 #include "service/edits/edit_routes.h"
 #include "service/grants/grant_routes.h"
+#include "service/restore/restore_report.h"
 #include "service/status/wording.h"
 #include "sync/grants/peer_roles.h"
 
@@ -142,6 +143,10 @@ constexpr Route routes[] = {
     {"POST", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
     {"DELETE", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
     {"POST", "/v1/adopt", Needs::operating, Waits::for_disk, post_adopt, "names keyspace"},
+    {"GET", "/v1/restored", Needs::operating, Waits::for_long, get_restored},
+    {"DELETE", "/v1/restored", Needs::operating, Waits::for_long, delete_restored},
+    {"POST", "/v1/grants/recover", Needs::operating, Waits::for_long, post_recover_grants,
+     "dry_run really timeout"},
     {"POST", "/v1/hand-over", Needs::operating, Waits::for_long, post_hand_over, "prefix timeout"},
     {"POST", "/v1/reload", Needs::operating, Waits::for_disk, post_reload, "dry_run"},
     {"POST", "/v1/scrub", Needs::operating, Waits::for_long, post_scrub},

@@ -65,6 +65,13 @@ FilesReport::FilesReport(const Call& call)
     storage_error_->detail = hidden_detail;
 }
 
+std::uint64_t FilesReport::unequal() const {
+  std::uint64_t sum = 0;
+  for (const AttachmentReport& each : keyspaces_)
+    sum += each.lacking - std::min(each.missing, each.lacking) + each.only_here;
+  return sum;
+}
+
 std::string FilesReport::text() const {
   std::string text =
       fmt::format("{} here, with {}", file_count_text(total_.files), file_size_text(total_.bytes));

@@ -14,6 +14,8 @@ class FilesReport {
   bool has_storage_error() const { return storage_error_.has_value(); }
   // Returns the sums of all keyspaces.
   const AttachmentReport& total() const { return total_; }
+  // Returns how many files this hub is still getting from its peers, or has as the only hub of several.
+  std::uint64_t unequal() const;
   // Returns the sums, and the first files that are under way.
   Json json() const;
   // Adds at most one finding for each cause, however many keyspaces have it.

@@ -77,7 +77,11 @@ std::span<const Command> all_commands() {
        run_vouch},
       {"rejoin", "KEYSPACE", "Give up this copy of an agreed keyspace, and get it from peers", asks,
        run_rejoin},
-      {"adopt", "NAMES KEYSPACE", "Take back from devices what the hubs have lost", asks, run_adopt},
+      {"adopt", "NAMES KEYSPACE", "Take back from devices what the hubs have lost; both may end with *", asks,
+       run_adopt},
+      {"restored", "", "Show what is left to do after a restore", "done" + asks, run_restored},
+      {"recover-grants", "", "Go on with this hub's grants if their voters are lost; needs --really",
+       "really timeout" + asks, run_recover_grants},
       {"hand-over", "PREFIX", "Drop keyspaces that have moved, once their new hubs have all changes",
        "timeout" + asks, run_hand_over},
       {"keyspaces", "[PREFIX]", "List keyspaces", "offered" + reads, run_keyspaces},
@@ -238,6 +242,7 @@ std::span<const Option> all_options() {
       {"really", "NAME", "Repeat the name to give up the data; otherwise only see what would go"},
       {"last-copy", "", "Also drop data that no connected hub has"},
       {"ttl", "DURATION", "How long a document, an invitation (7d) or a dead holder's key (10s) lasts"},
+      {"done", "", "Finish the restore, so that the doctor no longer reports it"},
       {"found", "", "Create the keyspace, with this daemon as its only voter"}};
   return options;
 }

@@ -73,6 +73,8 @@ int run_purge(const CommandLine& line);
 int run_scrub(const CommandLine& line);
 int run_rejoin(const CommandLine& line);
 int run_adopt(const CommandLine& line);
+int run_restored(const CommandLine& line);
+int run_recover_grants(const CommandLine& line);
 int run_hand_over(const CommandLine& line);
 int run_reload(const CommandLine& line);
 // keyspace_commands.cc

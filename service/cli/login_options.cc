@@ -31,7 +31,7 @@ JwtProvider provider_in_flags(const CommandLine& line) {
   return provider;
 }
 
-std::vector<JwtProvider> providers_in_flags(const CommandLine& line) {
+std::vector<JwtProvider> providers_in_flags(const CommandLine& line, std::vector<std::string>& warnings) {
   const JwtProvider common = provider_in_flags(line);
   if (line.option("jwt-issuer").empty()) {
     if (!common.keys.empty() || !line.option("jwt-audience").empty() || !common.access_claim.empty())
@@ -55,10 +55,12 @@ std::vector<JwtProvider> providers_in_flags(const CommandLine& line) {
     } else if (bare_issuer(known->issuer) == bare_issuer(next.issuer)) {
       known->issuer_aliases.push_back(next.issuer);
     } else {
-      throw line.wrong("jwt-issuer",
-                       fmt::format("has {} and {}, whose equal subs would be one user: write the new one as "
-                                   "NAME=URL, or as --jwt-issuer-alias if both have the very same users",
-                                   known->issuer, next.issuer));
+      // Equal subs of both would be one user. So the later one overrides, as a repeated option does.
+      warnings.push_back(
+          fmt::format("--jwt-issuer {} overrides {}: to accept both, write one as NAME=URL, or as "
+                      "--jwt-issuer-alias if both have the very same users",
+                      next.issuer, known->issuer));
+      *known = std::move(next);
     }
   }
   if (providers.size() > 1 && (line.values("jwt-keys").size() > 1 || !common.issuer_aliases.empty()))
@@ -85,8 +87,15 @@ JwtProvider provider_in_table(const ConfigTable& table) {
 
 }  // namespace
 
+std::vector<std::string> login_warnings_of(const CommandLine& line) {
+  std::vector<std::string> warnings;
+  providers_in_flags(line, warnings);
+  return warnings;
+}
+
 LoginOptions login_options_of(const CommandLine& line) {
-  LoginOptions options{.providers = providers_in_flags(line)};
+  std::vector<std::string> warnings;
+  LoginOptions options{.providers = providers_in_flags(line, warnings)};
   // Errors of the flags come later, and must not get the line of a table.
   const bool has_good_flags = options.providers.empty() || check_login_options(options).has_value();
   for (const ConfigTable& table : line.config().tables("login")) {

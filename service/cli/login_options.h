@@ -8,5 +8,7 @@ namespace syncline::service {
 
 // Throws a Refusal.
 LoginOptions login_options_of(const CommandLine& line);
+// Returns what is suspicious about these flags.
+std::vector<std::string> login_warnings_of(const CommandLine& line);
 
 }  // namespace syncline::service

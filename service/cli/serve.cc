@@ -11,8 +11,10 @@
 
 #include "service/cli/attachments/file_options.h"
 #include "service/cli/daemon_log.h"
+#include "service/cli/login_options.h"
 #include "service/cli/output.h"
 #include "service/cli/serve_options.h"
+#include "service/restore/restore_note.h"
 
 namespace syncline::service {
 namespace {
@@ -54,7 +56,10 @@ Replica open_replica(const CommandLine& line, const DaemonLog& log) {
                                                                        folder, error.message())});
   }
   if (line.command().run == run_serve) options.files = prepare_file_options(line);
-  return or_refuse(Replica::open(std::move(options)));
+  Replica replica = or_refuse(Replica::open(std::move(options)));
+  // Only this opening can tell, and the start may still fail.
+  if (replica.health().is_from_backup) RestoreNote(folder).write(RestoreNote::Subject::data);
+  return replica;
 }
 
 std::unique_ptr<Service> start_service(const CommandLine& line, Replica& replica, ServiceOptions options) {
@@ -99,6 +104,7 @@ int run_serve(const CommandLine& line) {
           {{"file", config.file()}});
   };
   for (const std::string& note : line.overruled()) log(LogLevel::info, note);
+  for (const std::string& warning : login_warnings_of(line)) log(LogLevel::warning, warning);
   // The replica's lock also keeps a second daemon away from the socket in this folder.
   Replica replica = open_replica(line, log);
   const auto service = start_service(line, replica, options);
@@ -140,8 +146,9 @@ int run_config_check(const CommandLine& line) {
   static_cast<void>(DaemonLog(line));
   replica_options_of(line);
   check_file_options(line);
-  const auto warnings = Service::check(service_options_of(line));
+  auto warnings = Service::check(service_options_of(line));
   if (!warnings) throw with_config_lines(line, warnings.error());
+  for (std::string& each : login_warnings_of(line)) warnings->push_back(std::move(each));
   std::string text;
   for (const std::string& note : line.overruled()) text += "info: " + printable(note) + "\n";
   for (const std::string& warning : *warnings) text += "warning: " + printable(warning) + "\n";

@@ -16,6 +16,7 @@ std::vector<std::string> peer_cells(const Json& peer, const Json& standing) {
   const std::string error = peer.at("last_error");
   std::string link =
       peer.value("role", "") + (queued == 0 ? "" : fmt::format(", {} kB queued", (queued + 999) / 1000));
+  if (peer.contains("stalled") && state != "equal") link += ", stalled";
   if (state == "away") link = error.empty() ? "dialling" : "last error: " + error;
   return {peer.value("peer", ""), state,
           lacks == 0
@@ -84,6 +85,7 @@ std::string status_text(const CommandLine& line, const Json& status) {
     if (!each.at("can_decide"))
       text +=
           "No change of " + printable(each.value("keyspace", "")) + " can be decided: see syncline doctor.\n";
+  if (!status.value("healthy", true)) text += "Something needs attention: see syncline doctor.\n";
   return text + printable(status.value("summary", "")) + ".\n";
 }
 
@@ -91,7 +93,8 @@ std::string status_text(const CommandLine& line, const Json& status) {
 Json status_at(Client& client, const CommandLine& line, std::string& mark) {
   try {
     if (!mark.empty())
-      return client.ask({Client::Method::get, "/v1/status", with_options({{"mark", mark}}, line, {"prefix"})});
+      return client.ask(
+          {Client::Method::get, "/v1/status", with_options({{"mark", mark}}, line, {"prefix"})});
   } catch (const std::runtime_error& error) {
     if (std::string_view(error.what()).find("no parameter \"mark\"") == std::string_view::npos) throw;
     mark.clear();

@@ -13,9 +13,9 @@ const LATE_MS = 2000;  // The daemon counts a younger lag as a change on its way
 const hint = (...words) => element('div', {class: 'hint'}, words);
 const badge = (word, kind = word) => element('span', {class: `badge ${kind}`}, word);
 
-function lackWords({state, lacks, since_ms: since}) {
+function lackWords({state, role, lacks, since_ms: since}) {
   if (!lacks) return '';
-  const verb = {away: 'may lack', refused: 'refuses'}[state] ?? 'lacks';
+  const verb = {away: 'may lack', refused: role?.endsWith('hub') ? 'refuses' : 'lacks'}[state] ?? 'lacks';
   return `${verb} ${count(lacks, 'change')}${since === undefined ? '' : ` since ${duration(since)}`}`;
 }
 
@@ -24,7 +24,8 @@ function lackWords({state, lacks, since_ms: since}) {
 function troubleCell(trouble) {
   if (!trouble) return element('span', {class: 'hint'}, 'none');
   const who = trouble.peers > 1 ? `${count(trouble.peers, 'peer')}; the worst` : 'a peer';
-  return [badge(trouble.state), trouble.lacks ? hint(`${who} ${lackWords(trouble)}`) : ''];
+  const kind = trouble.state === 'stalled' ? 'error' : trouble.state;
+  return [badge(trouble.state, kind), trouble.lacks ? hint(`${who} ${lackWords(trouble)}`) : ''];
 }
 
 function keyspaceRow({name, keys = 0, more_keys: hasMore, trouble}) {
@@ -63,6 +64,7 @@ function digestChip(digest, known) {
 }
 
 function standingCell(peer) {
+  if (peer.stalled) return [badge('stalled', 'error'), hint(peer.stalled)];
   const isOnItsWay = peer.state === 'comparing' || (peer.state === 'behind' && peer.since_ms < LATE_MS);
   if (isOnItsWay) return badge('syncing', 'quiet');
   if (peer.state === 'absent') return badge('doesn\'t hold it', 'quiet');
@@ -167,6 +169,15 @@ function showStore(store) {
   fill($('store'), Object.entries(facts).flatMap(([name, fact]) => [element('dt', {}, name), element('dd', {}, fact)]));
 }
 
+function showChecks(checks) {
+  const rowOf = ({claim, ok, checked_ms: age}) => [
+    claim,
+    ok ? badge(age === undefined ? 'pending' : 'yes', age === undefined ? 'quiet' : 'equal') : badge('no', 'error'),
+    age === undefined ? 'not yet' : `${duration(age)} ago`,
+  ];
+  fillTable('checks', ['Claim', 'Holds', 'Checked'], checks.map(rowOf), '');
+}
+
 function findingItem({ level, what, advice, time, keyspace }) {
   return element(
       'li', {}, time ? [...moment(time), ' ', element('bdi', {}, keyspace), ' '] : [],
@@ -205,6 +216,7 @@ export async function showCluster(status, keyspace) {
   showBridges(status.bridges);
   showGrants(status.grants);
   showStore(status.store);
+  showChecks(status.checks);
   showFiles(status.files);
   await Promise.all([keyspaces.show('v1/keyspaces?trouble_first'), showPeers(keyspace), showNotices()]);
 }

@@ -32,7 +32,8 @@ async function offerKeyspaces(view) {
 async function refreshStatus() {
   try {
     const status = await askJson('v1/status?brief');
-    showSummary(`${status.summary}.`, status.equal ? 'equal' : 'behind');
+    const caution = status.equal && !status.healthy ? ' Something else needs attention.' : '';
+    showSummary(`${status.summary}.${caution}`, status.equal && status.healthy ? 'equal' : 'behind');
     fill($('node'), `${status.cluster} · ${status.address || status.caller?.name || 'device'}`);
     const {view, keyspace} = chosenPlace();
     await (view === 'cluster' ? showCluster(status, keyspace) : offerKeyspaces(view));

@@ -82,11 +82,11 @@ export class Browser {
     }
   }
 
-  // Returns the form of a key with its writes, or with the conflicts of a document.
+  // Returns the form of a key with its writes, and with the conflicts of a document.
   async #readKey(key) {
     const query = `keyspace=${encodeURIComponent(this.#place.keyspace)}&key=${escapedKey(key)}`;
-    const form = await askJson(`v1/data?${query}`);
-    const more = await askJson(form.type === 'document' ? `v1/documents?${query}&conflicts` : `v1/data?${query}&writes`);
+    const form = await askJson(`v1/data?${query}&writes`);
+    const more = form.type === 'document' ? await askJson(`v1/documents?${query}&conflicts`) : {};
     return { ...form, ...more, query };
   }
 
@@ -129,7 +129,8 @@ function showKey(key, form) {
   fill($('key'), key);
   $('document').hidden = !isDocument;
   $('other-type').hidden = isDocument;
-  if (!isDocument) return showWrites(form);
+  showWrites(form);
+  if (!isDocument) return;
   tree.show(form.value);
   const rowOf = ({ pointer, value, writer, time }) => [pointer || '(whole)', preview(value), writer.slice(0, 8), moment(time)];
   fillTable('conflicts', ['Place', 'Lost value', 'Writer', 'Time'], (form.conflicts ?? []).map(rowOf),

@@ -1,8 +1,38 @@
 #include "service/grants/grant_status.h"
 
+#include <set>
+#include <string>
+
 #include "net/grants/grant_service.h"
 
 namespace syncline::service {
+namespace {
+
+// Counts the hubs that this one has met, and itself.
+std::size_t count_known_hubs(const Replica& replica) {
+  std::set<std::string> stores = {replica.member_id()};
+  for (const NodeAddress& each : replica.addresses()) stores.insert(each.store);
+  return stores.size();
+}
+
+void diagnose_grant_voters(const VoterReport& report, std::size_t hubs, std::vector<Finding>& found) {
+  const std::size_t voters = report.reach().size();
+  if (!report.can_decide()) {
+    found.push_back(
+        {LogLevel::error, "The grants can't be changed, so no user can be invited or removed",
+         "If most voters are lost for good or were restored, run on one hub: syncline recover-grants"});
+  } else if (voters > 0 && voters < 3 && voters < hubs) {
+    found.push_back(
+        {LogLevel::warning,
+         fmt::format("The grants have {} among {} hubs, so the loss of one hub can stop all removals",
+                     voters == 1 ? "one voter" : "two voters", hubs),
+         fmt::format("{0}Get the id of each hub with `syncline voters {1}`, and run on a voter: syncline "
+                     "voters {1} ID ID ID",
+                     hubs < 3 ? "Add a third hub. " : "", report.keyspace())});
+  }
+}
+
+}  // namespace
 
 Json grants_status(const Call& call) {
   constexpr const char* states[] = {"alone", "unfounded", "behind", "current"};
@@ -18,7 +48,8 @@ Json grants_status(const Call& call) {
   return json;
 }
 
-void diagnose_grants(const Daemon& daemon, std::vector<Finding>& found) {
+void diagnose_grants(const Daemon& daemon, const std::vector<VoterReport>& voters,
+                     std::vector<Finding>& found) {
   for (const Grant& each : Grants(daemon.replica).entries()) {
     if (!each.evicts() || !daemon.replica.find_keyspace(each.keyspace)) continue;
     found.push_back(
@@ -41,6 +72,9 @@ void diagnose_grants(const Daemon& daemon, std::vector<Finding>& found) {
         {LogLevel::error,
          "This new or restored hub hasn't caught up with the grants, so users get no keyspace with roles",
          fmt::format("Connect it to a majority of the voters of {}.", report.keyspace)});
+  for (const VoterReport& each : voters)
+    if (each.keyspace() == report.keyspace)
+      diagnose_grant_voters(each, count_known_hubs(daemon.replica), found);
   if (report.drop_error)
     found.push_back({LogLevel::warning,
                      "This hub still has a deleted keyspace: " + std::string(name(report.drop_error->code)),

@@ -9,6 +9,7 @@ namespace syncline::service {
 
 // Returns null if the daemon neither keeps grants nor has got any.
 Json grants_status(const Call& call);
-void diagnose_grants(const Daemon& daemon, std::vector<Finding>& found);
+void diagnose_grants(const Daemon& daemon, const std::vector<VoterReport>& voters,
+                     std::vector<Finding>& found);
 
 }  // namespace syncline::service

@@ -40,7 +40,9 @@ Survey Census::take(const Node& node, const std::function<bool(std::string_view)
   survey.keyspaces.resize(std::min(survey.keyspaces_total, keyspaces_max));
   if (is_device_) survey.undelivered = replica_.deliveries();
   std::erase_if(survey.undelivered, [&](const Delivery& each) {
-    return each.state != Delivery::State::refused || (shows && !shows(each.keyspace));
+    const bool is_held_up =
+        each.state == Delivery::State::refused || each.obstacle == Obstacle::hub_lost_data;
+    return !is_held_up || (shows && !shows(each.keyspace));
   });
 
   const std::lock_guard lock(mutex_);
@@ -77,7 +79,7 @@ Survey Census::take(const Node& node, const std::function<bool(std::string_view)
 void Census::tick(const Node& node) {
   if (ticks_to_skip_-- > 0) return;
   const Survey survey = take(node, {}, 0);
-  ticks_to_skip_ = (survey.keyspaces_total + survey.peers.size() * (survey.keyspaces.size() + 1)) / 2'000;
+  ticks_to_skip_ = (survey.keyspaces_total + survey.peers.size() * (survey.keyspaces.size() + 10)) / 2'000;
   const std::chrono::milliseconds now = replica_.now().wall;
   lag_ = {};
   for (const Survey::Peer& peer : survey.peers)

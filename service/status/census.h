@@ -10,6 +10,7 @@
 
 #include "net/node.h"
 #include "net/peers/surroundings.h"
+#include "store/health/stall_watch.h"
 
 namespace syncline::service {
 
@@ -20,7 +21,7 @@ struct Standing {
     equal,      // Both have the same data.
     comparing,  // The peer isn't known to lack anything, but may have more.
     behind,     // The peer lacks changes.
-    refused,    // The peer is a hub that doesn't take the changes of this device.
+    refused,    // The hub at one end doesn't take the changes of the device at the other.
     away,       // There is no link.
   };
   State state{};
@@ -36,14 +37,16 @@ struct Survey {
     Standing overall;
     std::vector<Standing>
         by_keyspace;  // In the order of `keyspaces`. Empty for the devices beyond the limit.
+    std::vector<Stall> stalls{};
   };
   std::vector<std::string> keyspaces;  // The first ones that the caller may see.
   std::size_t keyspaces_total = 0;
   bool is_partial = false;  // There are keyspaces that the caller doesn't see.
   std::vector<Peer> peers;
   std::vector<PeerState> refused;     // The last strangers that failed to connect.
-  std::vector<Delivery> undelivered;  // On a device: all keyspaces that the caller sees with refused work.
+  std::vector<Delivery> undelivered;  // On a device: the keyspaces with changes that no hub takes.
   Surroundings around;
+  std::vector<RefusedWork> refused_work{};  // On a hub.
 };
 
 class Census {

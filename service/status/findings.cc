@@ -4,6 +4,8 @@
 
 #include "crdt/deprecated.h"
 #include "service/data/duration.h"
+#include "service/health/stalls.h"
+#include "service/status/refusals.h"
 #include "service/status/wording.h"
 
 namespace syncline::service {
@@ -12,12 +14,12 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t free_bytes_min = std::uint64_t{256} << 20;
-constexpr auto lag_max = 1min;
 constexpr std::chrono::days expiry_warning{30};
 
 std::uint64_t lacking(const Survey::Peer& peer) { return peer.overall.lag ? peer.overall.lag->changes : 0; }
 
 std::string peer_text(const Survey::Peer& peer, std::chrono::milliseconds now) {
+  if (!peer.stalls.empty()) return peer.label + " " + stall_text(peer.stalls);
   if (peer.overall.state == Standing::State::refused) return peer.label + " refuses changes of this device";
   const bool is_away = peer.overall.state == Standing::State::away;
   if (lacking(peer) == 0) return peer.label + (is_away ? " is away" : " is being compared");
@@ -26,6 +28,8 @@ std::string peer_text(const Survey::Peer& peer, std::chrono::milliseconds now) {
                      lacking(peer), lacking(peer) == 1 ? "" : "s",
                      since ? " since " + duration_text(std::max(now - *since, 0ms)) : "");
 }
+
+}  // namespace
 
 void diagnose_store(const Symptoms& symptoms, std::vector<Finding>& findings) {
   if (symptoms.refusal) {
@@ -43,32 +47,27 @@ void diagnose_store(const Symptoms& symptoms, std::vector<Finding>& findings) {
                         "Make room, or the daemon will refuse new data. The store reuses the room of erased "
                         "data, and syncline purge returns that room to the disk."});
   }
-  if (symptoms.health.damaged_pages > 0) {
+}
+
+void diagnose_damage(const FileHealth& health, std::vector<Finding>& findings) {
+  if (health.damaged_pages > 0) {
     findings.push_back({LogLevel::error,
-                        fmt::format("{} pages of the store are damaged", symptoms.health.damaged_pages),
+                        fmt::format("{} pages of the store are damaged", health.damaged_pages),
                         "Replace the disk, and start with an empty data folder. Peers bring the data back."});
   }
-  if (!symptoms.health.quarantined.empty()) {
-    findings.push_back(
-        {LogLevel::error,
-         fmt::format("{} values are damaged and in quarantine", symptoms.health.quarantined.size()),
-         "Connect a peer that has them, and check the disk."});
+  if (!health.quarantined.empty()) {
+    findings.push_back({LogLevel::error,
+                        fmt::format("{} values are damaged and in quarantine", health.quarantined.size()),
+                        "Connect a peer that has them, and check the disk."});
   }
 }
 
 void diagnose_peers(const Survey& survey, std::chrono::milliseconds now, std::vector<Finding>& findings) {
   for (const Survey::Peer& peer : survey.peers) {
     const std::string& error = peer.link.last_error;
-    if (peer.link.role == PeerState::Role::device && findings.size() >= Census::devices_max) continue;
-    if (peer.overall.state == Standing::State::away) {
-      findings.push_back({LogLevel::warning, peer_text(peer, now) + (error.empty() ? "" : " (" + error + ")"),
-                          advice_for_link(error, true)});
-    } else if (peer.overall.state == Standing::State::refused) {
-      continue;  // diagnose_deliveries() names the cause.
-    } else if (lacking(peer) > 0 && peer.overall.lag->since.value_or(0ms) < now - lag_max) {
-      findings.push_back({LogLevel::warning, peer_text(peer, now),
-                          "If the number doesn't fall, check the peer's disk and the link to it."});
-    }
+    if (peer.overall.state != Standing::State::away) continue;
+    findings.push_back({LogLevel::warning, peer_text(peer, now) + (error.empty() ? "" : " (" + error + ")"),
+                        advice_for_link(error, true)});
   }
   if (survey.refused.empty()) return;
   const PeerState& last = survey.refused.back();
@@ -77,31 +76,27 @@ void diagnose_peers(const Survey& survey, std::chrono::milliseconds now, std::ve
                           advice_for_link(last.last_error, false)});
 }
 
-}  // namespace
-
-std::string summary_of(const Survey& survey, std::chrono::milliseconds now) {
-  if (!survey.undelivered.empty()) {
-    const Delivery& first = survey.undelivered.front();
-    return fmt::format("The hub refuses changes of this device in \"{}\", because {}", first.keyspace,
-                       reason_of(*first.obstacle));
-  }
+std::string summary_of(const Survey& survey, std::chrono::milliseconds now, const std::string& reservation) {
+  if (!survey.undelivered.empty()) return refusal_text(survey.undelivered.front());
+  if (!survey.refused_work.empty()) return refusal_text(survey.refused_work.front());
   if (survey.peers.empty()) return "This replica has no peers";
+  const auto weight = [](const Survey::Peer& peer) { return std::pair(!peer.stalls.empty(), lacking(peer)); };
   const Survey::Peer* worst = nullptr;
   std::size_t unequal = 0;
   for (const Survey::Peer& peer : survey.peers) {
     if (peer.overall.state == Standing::State::equal) continue;
     ++unequal;
-    if (worst == nullptr || lacking(peer) > lacking(*worst)) worst = &peer;
+    if (worst == nullptr || weight(peer) > weight(*worst)) worst = &peer;
   }
   const std::size_t replicas = survey.peers.size() + 1;
+  if (worst == nullptr && !reservation.empty())
+    return fmt::format("All {} replicas have the same changes, but {}", replicas, reservation);
   if (worst == nullptr) return fmt::format("All {} replicas are equal", replicas);
   return fmt::format("{} of {} replicas {} in sync; {}", unequal, replicas, unequal == 1 ? "isn't" : "aren't",
                      peer_text(*worst, now));
 }
 
-std::vector<Finding> diagnose(const Survey& survey, const Symptoms& symptoms) {
-  std::vector<Finding> findings;
-  diagnose_store(symptoms, findings);
+void diagnose_setup(const Symptoms& symptoms, std::vector<Finding>& findings) {
   if (symptoms.expires && *symptoms.expires < symptoms.now + expiry_warning) {
     const auto left = *symptoms.expires - symptoms.now;
     findings.push_back({left > 0ms ? LogLevel::warning : LogLevel::error,
@@ -109,13 +104,11 @@ std::vector<Finding> diagnose(const Survey& survey, const Symptoms& symptoms) {
                             (left > 0ms ? "expires in " + duration_text(left) : "has expired"),
                         "Make a new one with syncline-keys, and run: syncline reload"});
   }
-  diagnose_peers(survey, symptoms.now, findings);
   for (const Member& member : symptoms.members) {
     if (member.self || !member.incarnations.empty()) continue;
     findings.push_back({LogLevel::warning, fmt::format("The member {} has never answered", member.id),
                         "Start it. If the id is wrong, run: syncline members remove " + member.id});
   }
-  return findings;
 }
 
 SYNCLINE_DEPRECATED_USE_BEGIN

@@ -14,7 +14,7 @@ struct Finding {
   std::string advice;
 };
 
-// What diagnose() looks at, beside a survey.
+// What the checks look at, beside a survey.
 struct Symptoms {
   std::chrono::milliseconds now{0};  // On the wall clock.
   std::optional<Error> refusal;      // Why the store takes no writes.
@@ -25,9 +25,14 @@ struct Symptoms {
 };
 
 // Returns one sentence, such as "2 of 5 replicas aren't in sync; edge-3 lacks 214 changes since 3.2 s".
-std::string summary_of(const Survey& survey, std::chrono::milliseconds now);
-// Returns what is wrong now.
-std::vector<Finding> diagnose(const Survey& survey, const Symptoms& symptoms);
+// `reservation` says why equal versions aren't enough.
+std::string summary_of(const Survey& survey, std::chrono::milliseconds now,
+                       const std::string& reservation = {});
+// These append what is wrong now.
+void diagnose_store(const Symptoms& symptoms, std::vector<Finding>& findings);
+void diagnose_damage(const FileHealth& health, std::vector<Finding>& findings);
+void diagnose_peers(const Survey& survey, std::chrono::milliseconds now, std::vector<Finding>& findings);
+void diagnose_setup(const Symptoms& symptoms, std::vector<Finding>& findings);
 Finding explain(const Notice& notice);
 
 // The newest notices of the replica. Any thread may call it.

@@ -10,11 +10,23 @@ namespace {
 
 constexpr std::size_t refusals_named_max = 20;
 
+void count_further_refusals(std::size_t total, std::vector<Finding>& findings) {
+  if (total <= refusals_named_max) return;
+  findings.push_back({LogLevel::error, fmt::format("There are {} more refusals", total - refusals_named_max),
+                      "To list them, run: syncline delivery"});
+}
+
+}  // namespace
+
 // Commands have placeholders, because a device chooses the names, and operators paste commands into a shell.
-std::string advice_for_refusal(Obstacle obstacle) {
-  constexpr const char* start_over =
-      " To set the work aside instead, run on the device: syncline start-over KEYSPACE";
-  constexpr const char* drop = " To set the work aside instead, run on the device: syncline drop KEYSPACE";
+std::string advice_for_refusal(Obstacle obstacle, Reading reading) {
+  const auto set_aside = [reading](const char* deed, const char* command) {
+    return reading == Reading::on_device
+               ? fmt::format(" To set the work aside instead, run here: syncline {} KEYSPACE", command)
+               : fmt::format(" To set the work aside instead, the app on the device must {}.", deed);
+  };
+  const std::string start_over = set_aside("start over in the keyspace", "start-over");
+  const std::string drop = set_aside("drop the keyspace", "drop");
   const std::string grant =
       "Give the device write access in the hub's policy, and run there: syncline reload.";
   switch (obstacle) {
@@ -45,34 +57,32 @@ std::string advice_for_refusal(Obstacle obstacle) {
   }
 }
 
-void count_further_refusals(std::size_t total, std::vector<Finding>& findings) {
-  if (total <= refusals_named_max) return;
-  findings.push_back({LogLevel::error, fmt::format("There are {} more refusals", total - refusals_named_max),
-                      "To list them, run: syncline delivery"});
+std::string refusal_text(const Delivery& refused) {
+  if (refused.waiting == 0)
+    return fmt::format("This device has changes in \"{}\" that its hubs have lost", refused.keyspace);
+  return fmt::format("The hub refuses changes of this device in \"{}\", because {}", refused.keyspace,
+                     refused.rule.empty() ? reason_of(*refused.obstacle) : refused.rule);
 }
 
-}  // namespace
+std::string refusal_text(const RefusedWork& refused) {
+  return fmt::format("This hub refuses changes of {}{}, because {}",
+                     refused.device.empty() ? "a device without a name" : refused.device,
+                     refused.keyspace.empty() ? "" : fmt::format(" in \"{}\"", refused.keyspace),
+                     refused.rule.empty() ? reason_of(refused.obstacle) : refused.rule);
+}
 
 void diagnose_deliveries(std::span<const Delivery> refused, std::vector<Finding>& findings) {
   for (const Delivery& each : refused.first(std::min(refused.size(), refusals_named_max))) {
-    findings.push_back(
-        {LogLevel::error,
-         fmt::format("The hub refuses changes of this device in \"{}\", because {} ({})", each.keyspace,
-                     each.rule.empty() ? reason_of(*each.obstacle) : each.rule, cause_of(*each.obstacle)),
-         advice_for_refusal(*each.obstacle)});
+    findings.push_back({LogLevel::error, fmt::format("{} ({})", refusal_text(each), cause_of(*each.obstacle)),
+                        advice_for_refusal(*each.obstacle, Reading::on_device)});
   }
   count_further_refusals(refused.size(), findings);
 }
 
 void diagnose_refused_work(std::span<const RefusedWork> refused, std::vector<Finding>& findings) {
   for (const RefusedWork& each : refused.first(std::min(refused.size(), refusals_named_max))) {
-    findings.push_back(
-        {LogLevel::error,
-         fmt::format("This hub refuses changes of {}{}, because {} ({})",
-                     each.device.empty() ? "a device without a name" : each.device,
-                     each.keyspace.empty() ? "" : fmt::format(" in \"{}\"", each.keyspace),
-                     each.rule.empty() ? reason_of(each.obstacle) : each.rule, cause_of(each.obstacle)),
-         advice_for_refusal(each.obstacle)});
+    findings.push_back({LogLevel::error, fmt::format("{} ({})", refusal_text(each), cause_of(each.obstacle)),
+                        advice_for_refusal(each.obstacle, Reading::on_hub)});
   }
   count_further_refusals(refused.size(), findings);
 }

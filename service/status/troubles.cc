@@ -28,7 +28,7 @@ void add_lags(Troubles& troubles, Replica& replica) {
 }  // namespace
 
 const char* Trouble::word() const {
-  constexpr const char* words[] = {"receiving", "behind", "away", "unheld", "paused", "refused"};
+  constexpr const char* words[] = {"receiving", "behind", "away", "unheld", "stalled", "paused", "refused"};
   return words[static_cast<int>(kind)];
 }
 
@@ -45,6 +45,8 @@ Troubles find_troubles(Replica& replica, const Survey& survey) {
   add_lags(troubles, replica);
   for (const Delivery& each : survey.undelivered)
     add_trouble(troubles, each.keyspace, {Trouble::Kind::refused});
+  for (const RefusedWork& each : survey.refused_work)
+    if (!each.keyspace.empty()) add_trouble(troubles, each.keyspace, {Trouble::Kind::refused});
   if (!survey.peers.empty() || survey.around.has_parted)  // A daemon that runs alone needs no other hub.
     for (const std::string& name : unheld_keyspaces(replica, survey.around))
       add_trouble(troubles, name, {Trouble::Kind::unheld});
@@ -53,6 +55,8 @@ Troubles find_troubles(Replica& replica, const Survey& survey) {
     add_trouble(troubles, pass.keyspace, {is_paused ? Trouble::Kind::paused : Trouble::Kind::receiving});
   }
   for (const Survey::Peer& peer : survey.peers) {
+    for (const Stall& each : peer.stalls)
+      if (!each.keyspace.empty()) add_trouble(troubles, each.keyspace, {Trouble::Kind::stalled});
     for (std::size_t i = 0; i < peer.by_keyspace.size(); ++i) {
       const Standing& standing = peer.by_keyspace[i];
       if (standing.state == Standing::State::away && standing.lag && standing.lag->changes > 0)

@@ -16,8 +16,9 @@ struct Trouble {
     behind,     // A connected peer has lacked a change for `patience` or longer.
     away,       // A hub that is away may lack changes.
     unheld,     // No connected hub holds the keyspace.
+    stalled,    // A connected peer is neither equal nor advancing.
     paused,     // A peer's state can't be stored.
-    refused,    // The hubs don't accept the changes of this device.
+    refused,    // The hubs don't accept the changes of a device.
   };
   // On a busy daemon, some change is always on its way.
   static constexpr std::chrono::seconds patience{2};

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "service/health/check.h"
+#include "service/health/stalls.h"
 #include "service/status/expiring.h"
 #include "service/status/passes.h"
 
@@ -22,23 +24,46 @@ TEST(Findings, TheSummaryNamesThePeerThatLacksMost) {
 }
 
 TEST(Findings, EachTroubleHasWordsAndAdvice) {
-  const Survey survey{.peers = {lagging("busy", 3, 1h - 1s), lagging("stuck", 1, 55min)}};
+  Survey survey{.peers = {lagging("catching up", 3, 0s), lagging("stuck", 1, 55min)}};
+  survey.peers.back().stalls = {{"stuck", "", "shop", PeerGap::Kind::behind, 5min}};
   const Symptoms symptoms{.now = 1h,
                           .refusal = Error{Errc::disk_full, "no room"},
                           .free_bytes = 3 << 20,
                           .health = {.damaged_pages = 2, .quarantined = {{}, {}}},
                           .members = {{.id = "me", .self = true}, {.id = "typo"}},
                           .expires = 53h};
+  std::vector<Finding> found;
+  diagnose_store(symptoms, found);
+  diagnose_damage(symptoms.health, found);
+  diagnose_setup(symptoms, found);
+  diagnose_peers(survey, symptoms.now, found);
+  diagnose_stalls(survey, found);
   std::vector<std::string> words;
-  for (const Finding& finding : diagnose(survey, symptoms)) {
+  for (const Finding& finding : found) {
     words.push_back(finding.what);
     EXPECT_NE(finding.advice, "");
   }
-  EXPECT_THAT(words, testing::ElementsAre(
-                         "The store takes no writes: no room", "The disk has only 3 MiB left",
-                         "2 pages of the store are damaged", "2 values are damaged and in quarantine",
-                         "This node's certificate or token expires in 2 d 4 h",
-                         "stuck lacks 1 change since 5 min", "The member typo has never answered"));
+  EXPECT_THAT(words, testing::ElementsAre("The store takes no writes: no room",
+                                          "The disk has only 3 MiB left", "2 pages of the store are damaged",
+                                          "2 values are damaged and in quarantine",
+                                          "This node's certificate or token expires in 2 d 4 h",
+                                          "The member typo has never answered",
+                                          R"(stuck lacks changes in "shop", and hasn't advanced for 5 min)"));
+}
+
+TEST(Findings, AClaimWithoutNewEvidenceBecomesOne) {
+  Evidence evidence(0s);
+  const auto check_at = [&](std::chrono::milliseconds now) {
+    return Check({"store", "the store takes writes", 1min, "Check the disk."}, evidence.ages_of("store", now),
+                 {});
+  };
+  EXPECT_FALSE(check_at(61s).is_well());
+  evidence.note_verified("store", 60s);
+  EXPECT_TRUE(check_at(2min).is_well());
+  evidence.note_state("store", "half done", 2min);
+  evidence.note_state("store", "half done", 3min);
+  EXPECT_TRUE(check_at(3min).is_well());
+  EXPECT_EQ(check_at(4min).findings().at(0).what, "For 2 min, nothing has shown that the store takes writes");
 }
 
 TEST(Findings, AMemberThatHoldsUpExpiryIsNamedAfterFiveMinutes) {

@@ -212,7 +212,7 @@ class OneHub(Case):
             hub.grant("ada", "bob", role)
         eventually(lambda: not has(bob))
         hub.restore()
-        self.assertNotIn("grants", findings(hub))
+        self.assertRegex(findings(hub), "^The grants were restored[^.]* roles again$")
         self.assertEqual([hub.write("ada"), hub.grant("ada", "bob", "viewer")], [200, 200])
         eventually(lambda: mine(bob) == {PLANS: "viewer"})
         hub.cli("put", PLANS, "k", '"a secret plan"')

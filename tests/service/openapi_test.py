@@ -308,8 +308,15 @@ class Answers(Case):
         self.call(hub, "POST /v1/purge", None, ada, expect=403)
         self.call(hub, "PUT /v1/data", {"value": 1}, ada, key="k", **plans)
         self.call(hub, "POST /v1/adopt", names="user:*", keyspace=plans["keyspace"])
+        self.call(hub, "DELETE /v1/restored")
+        self.call(hub, "POST /v1/grants/recover", dry_run="", expect=409)
         self.call(hub, "DELETE /v1/grants/user", user="bob", dry_run="")
         self.call(hub, "DELETE /v1/grants/keyspace", None, ada, **plans)
+        heir = Daemon(self, "heir", *hub.options, "--join", hub.address)
+        eventually(lambda: heir.ask("GET", "/readyz").status == 200)
+        hub.stop()
+        self.call(heir, "POST /v1/grants/recover", really="grants")
+        self.call(heir, "GET /v1/restored")
 
 
 unittest.main()

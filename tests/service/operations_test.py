@@ -7,6 +7,7 @@ import threading
 import unittest
 from pathlib import Path
 
+from audit import audit
 from harness import Daemon, eventually, syncline
 from secured_cluster import SecuredCase, answer_of, await_keys, store_of, stored
 
@@ -68,6 +69,12 @@ class Procedures(SecuredCase):
         keys = self.acknowledged()
         for each in self.everybody():
             await_keys(each, *keys)
+
+    def end_with_audit(self) -> None:
+        self.check_nothing_is_lost()
+        for writer in self.writers:
+            writer.end()
+        audit(self.everybody(), {"shop": {key: int(key.split("/")[1]) for key in self.acknowledged()}})
 
     def wait_equal(self, daemon: Daemon) -> None:
         """Also checks that the success is true."""
@@ -155,8 +162,7 @@ class Procedures(SecuredCase):
         lost.kill()
 
         self.hubs[2] = new = self.hub("d", "--join", a.address)
-        for hub in (a, b):  # It had joined a moment ago, so the hubs may not share its address yet.
-            hub.cli("forget", lost.address)
+        a.cli("forget", lost.address)
         a.cli("members", "remove", lost_store)
         a.cli("members", "add", store_of(new))
         name_voters()
@@ -172,7 +178,7 @@ class Procedures(SecuredCase):
         for name in ("bob", "ada"):
             hub.cli("adopt", name, "shop")
             await_keys(hub, "lost")
-        self.check_nothing_is_lost()
+        self.end_with_audit()
 
     def test_restore_the_only_hub_and_start_over(self) -> None:
         self.restore_only_hub()
@@ -181,7 +187,7 @@ class Procedures(SecuredCase):
             given_up = json.loads(device.cli("start-over", "shop", "--really", "shop", "--json"))["given_up"]
             self.wait_equal(device)
             device.update(*({"reg": key, "set": value} for key, value in given_up.items()))
-        self.check_nothing_is_lost()
+        self.end_with_audit()
 
 
 unittest.main()

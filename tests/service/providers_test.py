@@ -151,12 +151,18 @@ class Providers(LoginCase):
             Daemon(self, folder, "--attach", door, *proof).cli("add", "notes/staff:ada", "n", "1")
         eventually(lambda: hub.value("n", token=staff, keyspace="notes/staff:ada") == 2)
 
+    def test_a_second_issuer_without_a_name_overrides_the_first_with_a_warning(self) -> None:
+        Path("hub.toml").write_text("")
+        done = syncline("config", "check", "hub.toml", "--behind-proxy", *JWT, "--jwt-issuer", "https://b")
+        self.assertIn("warning: --jwt-issuer https://b overrides", done.stdout)
+        hub = self.hub("--jwt-issuer", "https://b")
+        self.assertEqual([write(hub, self.token(iss=iss)) for iss in ("https://b", ISSUER)], [200, 401])
+
     def test_unsafe_options_are_refused(self) -> None:
         for text, options, words in [
             (self.TABLE, [], "hub.toml, line 1: equal subs"),
             (self.TABLE + 'name = "a:b"', [], "can't name a provider"),
             (self.TABLE + 'requires = "a"', [], 'did you mean "require"'),
-            ("", ["--jwt-issuer", "https://b"], "would be one user"),
             ("", ["--jwt-issuer", "b=" + ISSUER], "two providers have the issuer"),
             ("", ["--jwt-require", "a != b"], "can't be required"),
             ("", ["--jwt-refresh", "1ms"], "takes 1s to 24h"),

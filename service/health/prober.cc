@@ -1,0 +1,95 @@
+#include "service/health/prober.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "fmt/core.h"
+#include "net/grants/grant_service.h"
+#include "service/api/daemon.h"
+#include "store/keyspaces/keyspace_admin.h"
+
+namespace syncline::service {
+
+using namespace std::chrono_literals;
+
+std::chrono::milliseconds Prober::now() const { return daemon_.replica.now().monotonic; }
+
+void Prober::tick() {
+  if (now() >= peers_due_) probe_peers();
+  const auto probe_others = [this] {
+    probe_store();
+    probe_files();
+    probe_grants();
+    probe_bridges();
+  };
+  if (now() >= others_due_ && worker_.run(probe_others)) others_due_ = now() + 10s;
+}
+
+std::vector<Stall> Prober::stalls() const {
+  const std::lock_guard lock(mutex_);
+  return watch_.stalls();
+}
+
+void Prober::forget_unlinked() {
+  const std::lock_guard lock(mutex_);
+  watch_.forget_unlinked();
+}
+
+// With thousands of links, it looks less often, so that an idle hub stays idle.
+void Prober::probe_peers() {
+  const std::lock_guard lock(mutex_);
+  const auto looked_at = static_cast<std::int64_t>(watch_.look(daemon_.replica));
+  peers_due_ = now() + std::min<std::chrono::milliseconds>(looked_at * 1ms, 10s);
+  evidence_.note_verified("peers", now());
+}
+
+void Prober::probe_store() {
+  if (KeyspaceAdmin(daemon_.replica).await_disk()) evidence_.note_verified("store", now());
+  const FileHealth health = daemon_.replica.health();
+  if (std::exchange(scrubs_, health.scrubs) != health.scrubs || health.pages == 0)
+    evidence_.note_verified("data", now());
+  evidence_.note_state("data", std::to_string(health.pages_checked), now());
+}
+
+void Prober::probe_files() {
+  std::uint64_t open = 0;
+  std::uint64_t bytes = 0;
+  for (const AttachmentReport& each : daemon_.replica.files().reports()) {
+    const std::uint64_t waiting = each.unsent + each.fetching + each.lacking + each.only_here + each.damaged;
+    open += waiting;
+    if (waiting > 0) bytes += each.bytes;
+  }
+  const bool is_surveyed = now() - daemon_.replica.files().surveyed_at().value_or(now()) < 48h;
+  if (open == 0 && is_surveyed) evidence_.note_verified("files", now());
+  evidence_.note_state("files", fmt::format("{} {}", open, bytes), now());
+}
+
+// Connected voters may still be unable to decide, so this asks them.
+void Prober::probe_grants() {
+  const auto hub = daemon_.grants();
+  if (!hub || hub->report().state != GrantReport::State::current)
+    return evidence_.note_verified("voters", now());
+  if (now() < grants_due_) return;
+  const bool has_decided = hub->check_deciding(3s).has_value();
+  if (has_decided) evidence_.note_verified("voters", now());
+  grants_due_ = now() + (has_decided ? 300s : 30s);
+}
+
+void Prober::probe_bridges() {
+  for (const BridgeReport& report : daemon_.bridges.reports()) {
+    const std::string subject = "bridge " + report.bridge->name;
+    // Another hub's bridge is that hub's to prove.
+    if (!report.is_here && !report.hub.empty()) {
+      evidence_.note_verified(subject, now());
+    } else if (report.state == BridgeReport::State::running) {
+      evidence_.note_verified(subject, now() - report.age.value_or(0ms));
+    }
+    std::string work = report.age ? "" : report.activity;
+    for (const auto& [name, count] : report.counts)
+      if (name != "failures") work += fmt::format(" {}", count);
+    evidence_.note_state(subject, std::move(work), now());
+  }
+}
+
+}  // namespace syncline::service

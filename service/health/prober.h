@@ -1,0 +1,52 @@
+// Gathers a daemon's evidence in the background. A probe that fails or hangs leaves none.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <vector>
+
+#include "service/api/workers.h"
+#include "service/health/evidence.h"
+#include "store/health/stall_watch.h"
+
+namespace syncline::service {
+
+struct Daemon;
+
+class Prober {
+ public:
+  Prober(Daemon& daemon, std::chrono::milliseconds now)
+      : daemon_(daemon), evidence_(now), grants_due_(now + std::chrono::minutes(1)) {}
+
+  // Call it once a second, on one thread. Any thread may call the other functions.
+  void tick();
+  void stop() { worker_.stop(); }
+
+  const Evidence& evidence() const { return evidence_; }
+  std::vector<Stall> stalls() const;
+  // Forgets which devices had more when they left.
+  void forget_unlinked();
+
+ private:
+  std::chrono::milliseconds now() const;
+  void probe_peers();
+  // These run on the worker.
+  void probe_store();
+  void probe_files();
+  void probe_grants();
+  void probe_bridges();
+
+  Daemon& daemon_;
+  Evidence evidence_;
+  mutable std::mutex mutex_;  // Guards `watch_`.
+  StallWatch watch_;
+  std::chrono::milliseconds peers_due_{0};
+  std::chrono::milliseconds others_due_{0};
+  std::chrono::milliseconds grants_due_;
+  std::uint64_t scrubs_ = 0;
+  Workers worker_{1, 1};
+};
+
+}  // namespace syncline::service

@@ -1,0 +1,83 @@
+// The commands that follow a restore.
+#include <fmt/chrono.h>
+
+#include <cstdint>
+#include <ctime>
+#include <string>
+
+#include "service/cli/output.h"
+
+namespace syncline::service {
+namespace {
+
+std::string utc_text(const Json& time) {
+  return fmt::format("{:%Y-%m-%d %H:%M:%S} UTC",
+                     fmt::gmtime(static_cast<std::time_t>(time.get<std::int64_t>() / 1000)));
+}
+
+std::string first_rows_text(const Table& table, const Json& total) {
+  const std::size_t rows = table.size() - 1;
+  return table_text(table) + (total > rows ? fmt::format("These are {} of {}.\n", rows, total.dump()) : "");
+}
+
+std::string devices_with_more_text(const Json& answer) {
+  if (answer.at("devices").empty()) return "No device that has connected so far has more than this hub.\n";
+  Table table = {{"DEVICE", "STORE", "KEYSPACE", "LINK", "ACCESS"}};
+  for (const Json& row : answer.at("devices"))
+    table.push_back({row.at("device"), row.at("store"), row.at("keyspace"),
+                     row.at("connected") ? "connected" : "offline", row.at("only_reads") ? "read" : "write"});
+  return "These devices have changes that this hub has lost:\n" +
+         first_rows_text(table, answer.at("devices_total")) +
+         "Take them from the writers that you trust, with a star for many: syncline adopt NAMES KEYSPACE\n";
+}
+
+std::string undone_grants_text(const Json& grants) {
+  const Json& last = grants.at("last_change");
+  std::string text = fmt::format(
+      "Removals, deletions and other changes of grants{} may be undone.\n"
+      "Repeat them first. The hubs have logged each as \"a grant has changed\".\n",
+      last == 0 ? "" : " after " + utc_text(last));
+  if (grants.at("roles").empty()) return text;
+  Table table = {{"KEYSPACE", "USER", "ROLE"}};
+  for (const Json& row : grants.at("roles"))
+    table.push_back({row.at("keyspace"), row.at("user"), row.at("role")});
+  return text + "Besides those of creators, these roles come from the older copy:\n" +
+         first_rows_text(table, grants.at("roles_total"));
+}
+
+}  // namespace
+
+int run_restored(const CommandLine& line) {
+  if (line.has("done"))
+    return show(line, Client(line).ask({Client::Method::remove, "/v1/restored"}),
+                "The restore is finished.\n");
+  const Json answer = Client(line).ask({Client::Method::get, "/v1/restored", {}, {}, whole_key_patience});
+  const bool is_open = answer.at("restored");
+  std::string text = is_open ? "This hub was restored at " + utc_text(answer.at("time")) + ".\n\n"
+                             : "This daemon knows of no unfinished restore.\n";
+  if (answer.contains("grants")) text += undone_grants_text(answer["grants"]) + "\n";
+  text += devices_with_more_text(answer);
+  show(line, answer,
+       is_open ? text + "\nThen check syncline doctor, and finish with: syncline restored --done\n" : text);
+  return is_open || !answer.at("devices").empty() ? answer_is_no : done;
+}
+
+int run_recover_grants(const CommandLine& line) {
+  Fields query = with_options({}, line, {"really", "timeout"});
+  if (!line.has("really")) query["dry_run"] = "";
+  const Json answer =
+      Client(line).ask({Client::Method::post, "/v1/grants/recover", query, {}, whole_key_patience});
+  if (line.has("really"))
+    return show(
+        line, answer,
+        fmt::format(
+            "The grants are now in {}, with this hub as the only voter. Go on with: syncline doctor\n",
+            answer.value("keyspace", "")));
+  show(line, answer,
+       "The voters don't decide. This would give all hubs the grants of this one, without the changes that "
+       "only absent "
+       "hubs have.\nNothing has changed. If the voters are lost for good, add: --really grants\n");
+  return answer_is_no;
+}
+
+}  // namespace syncline::service

@@ -1,0 +1,18 @@
+// Says what a restore has left to do, and handles the requests of that procedure.
+#pragma once
+
+#include <vector>
+
+#include "service/api/call.h"
+
+namespace syncline::service {
+
+// Notes and logs a restore. Call it once, when the daemon's grants run.
+void notice_restore(Daemon& daemon);
+void diagnose_restore(const Call& call, std::vector<Finding>& found);
+
+Response get_restored(Call& call);
+Response delete_restored(Call& call);
+Response post_recover_grants(Call& call);
+
+}  // namespace syncline::service

@@ -1,0 +1,198 @@
+"""All reports show one result, a restore is one procedure, and the audit finds what they miss."""
+
+import json
+import shutil
+import unittest
+from pathlib import Path
+
+from attached import keep, post
+from audit import AuditFailure, attempt, audit, start_over
+from grants_test import GRANTS, PLANS, Hub, findings, has, with_disk_that_fills
+from harness import Case, Daemon, eventually, syncline
+from secured_cluster import SecuredCase, answer_of, await_keys
+
+
+def restore(hub: Daemon) -> None:
+    hub.kill()
+    shutil.rmtree(hub.folder)
+    Path(hub.folder).mkdir()
+    shutil.copy("backup.db", f"{hub.folder}/replica.db")
+    hub.start()
+
+
+def doctor(daemon: Daemon) -> str:
+    return str(syncline("--data", daemon.folder, "doctor").stdout)
+
+
+def cause_in(device: Daemon, keyspace: str) -> tuple[str, str]:
+    [row] = answer_of(device, "delivery", keyspace)["keyspaces"]
+    return row["state"], row["cause"]
+
+
+class Restores(SecuredCase):
+    def test_a_pattern_adopts_the_keyspaces_of_present_and_later_devices(self) -> None:
+        self.set_policy("ada a/* write\nada news read\nbob b/* write\n")
+        hub = self.hub("hub")
+        hub.cli("put", "a/1", "old", "1")
+        hub.cli("backup", "backup.db")
+        ada = self.device("ada", hub)
+        self.by_websocket = True
+        bob = self.device("bob", hub)
+        homes = {"a/1": ada, "a/2": ada, "b/1": bob, "b/2": bob, "news": ada}
+        for name, device in homes.items():
+            hub.cli("put", name, "lost", "1")
+            await_keys(device, "lost", keyspace=name)
+        restore(hub)
+
+        def with_more() -> set[str]:
+            return {row["keyspace"] for row in answer_of(hub, "restored")["devices"]}
+
+        eventually(lambda: with_more() == set(homes))
+        self.assertRegex(doctor(hub), "(?s)error: ada has changes.*adopt.*was restored")
+        self.assertNotIn("syncline start-over", doctor(hub), "a hub's device may have no shell")
+        hub.cli("status", "--wait-equal", "100ms", status=1)
+        eventually(lambda: cause_in(ada, "a/1") == cause_in(ada, "news") == ("unavailable", "hub_lost_data"))
+        bob.stop()
+        eventually(lambda: "bob is offline" in doctor(hub))
+
+        hub.cli("adopt", "*", "b/*")
+        bob.start()
+        eventually(lambda: with_more() == {"a/1", "a/2", "news"})
+        written = {name: {"lost": 1} for name in homes if name != "news"}
+        remedies = {'This device has changes in "news"': start_over}
+        self.assertTrue(audit([hub, ada, bob], written, remedies=remedies))
+
+    def test_a_device_brings_back_a_lost_change_of_the_members(self) -> None:
+        hub = self.hub("hub")
+        store = answer_of(hub, "members")["self"]
+        hub.cli("members", "add", store)
+        hub.cli("backup", "backup.db")
+        hub.cli("members", "remove", store)
+        ada = self.device("ada", hub)
+        ada.cli("status", "--wait-equal", "50s")
+        restore(hub)
+        adopt = attempt("adopt", "ada", "syncline.members")
+        audit([hub, ada], remedies={"adopt NAME syncline.members": adopt})
+        self.assertEqual(answer_of(hub, "members")["members"], [])
+
+
+class Grants(Case):
+    def test_a_restored_hub_names_the_roles_that_may_have_been_removed(self) -> None:
+        hub = Hub(self, "hub")
+        for user in ("bob", "carl"):
+            hub.cli("grant", PLANS, user, "editor")
+        hub.cli("backup", "backup.db")
+        hub.cli("grant", PLANS, "bob", "none")
+        hub.cli("restored")
+        hub.restore()
+        self.assertRegex(hub.cli("restored", status=1), PLANS + " +bob +editor")
+        self.assertIn("\nsyncline_healthy 0", hub.ask("GET", "/metrics").body)
+        hub.cli("grant", PLANS, "bob", "none")
+        hub.kill()
+        hub.start()
+        self.assertEqual([row["user"] for row in answer_of(hub, "restored")["grants"]["roles"]], ["carl"])
+        self.assertIn("removed users", str(audit([hub])))
+        self.assertIn("\nsyncline_healthy 1", hub.ask("GET", "/metrics").body)
+
+    def test_a_copy_of_the_whole_folder_counts_as_a_restore(self) -> None:
+        hub = Hub(self, "hub")
+        hub.cli("grant", PLANS, "bob", "editor")
+        hub.stop()
+        shutil.copytree("hub", "copy", ignore=shutil.ignore_patterns("socket"))
+        copy = Hub(self, "copy")
+        self.assertIn("removed users", str(audit([copy])))
+        copy.stop()
+        copy.start()
+        copy.cli("doctor")
+
+    def test_one_command_recovers_grants_whose_only_voter_is_lost(self) -> None:
+        a = Hub(self, "a")
+        a.write("ada")
+        a.cli("grant", PLANS, "bob", "editor")
+        code = a.cli("invite", PLANS, "viewer").strip()
+        b, c = Hub(self, "b", "--join", a.address), Hub(self, "c", "--join", a.address, "--keyspaces", "pro")
+        eventually(lambda: b.write("bob") == c.write("bob") == 200)
+        eventually(lambda: "one voter among 3 hubs" in findings(a))
+        self.assertIn("need no recovery", answer_of(b, "recover-grants", "--really", "grants")["detail"])
+        a.kill()
+        eventually(lambda: "syncline recover-grants" in doctor(b))
+        b.cli("recover-grants", "--timeout", "100ms", status=1)
+        self.assertFalse(has(b, GRANTS + "~2"))
+        b.cli("recover-grants", "--really", "grants", "--timeout", "2s")
+
+        eventually(lambda: c.grant("ada", "bob", "none", timeout="1s") == 200)
+        self.assertEqual(c.call("carl", "POST", "grants/accept", {"code": code}).status, 200)
+        a.start()  # It follows the others, although it could still decide alone.
+        b.kill()
+        b.start()
+        for hub in (a, b, c):
+            eventually(lambda: hub.write("bob") == 403 and hub.write("ada") == 200)
+            for secret in (GRANTS, GRANTS + "~2", GRANTS + "~3"):
+                self.assertEqual(hub.call("ada", "GET", "data", keyspace=secret).status, 403)
+        voters = [answer_of(hub, "voters", GRANTS + "~2")["self"] for hub in (a, b, c)]
+        b.cli("voters", GRANTS + "~2", *voters, "--timeout", "50s")
+        audit([a, b, c])
+
+
+class Reports(Case):
+    def test_each_report_shows_refused_work_with_advice_for_its_reader(self) -> None:
+        Path("policy").write_text("user:* shop write")
+        hub = Hub(self, "hub", "--policy", "policy")
+        hub.write("bob", "shop")
+        bob = hub.device("bob", "shop")
+        hub.stop()
+        bob.cli("put", "shop", "k", "1")
+        Path("policy").write_text("user:* shop read")
+        hub.start()
+        eventually(lambda: "refuses" in hub.ask("GET", "/v1/status", brief="").body["summary"])
+        self.assertEqual(hub.ask("GET", "/v1/keyspaces", trouble_first="").body["troubled"], 1)
+        eventually(lambda: hub.ask("GET", "/v1/peers").body["peers"][0]["state"] == "refused")
+        self.assertIn('check_ok{check="peers"} 0', hub.ask("GET", "/metrics").body)
+        [for_bob] = hub.call("bob", "GET", "status").body["findings"]
+        self.assertNotIn("syncline", for_bob["advice"])
+        self.assertNotIn("bob", json.dumps(hub.call("eve", "GET", "status").body))
+        self.assertIn("read_only", str(audit([hub, bob])))
+
+    def test_a_device_whose_store_has_stopped_is_not_synced(self) -> None:
+        hub = Daemon(self, "hub")
+        hub.cli("put", "shop", "k", "1")
+        with with_disk_that_fills("full"):
+            device = Daemon(self, "device", "--attach", hub.address)
+        device.cli("load", "shop", "--timeout", "50s")
+        Path("full").touch()
+        hub.cli("put", "shop", "k", "2")
+        eventually(lambda: cause_in(device, "shop") == ("unavailable", "store_stopped"))
+        make_room = {"Make room": lambda *_: Path("full").unlink(missing_ok=True)}
+        audit([hub, device], {"shop": {"k": 2}}, remedies=make_room)
+        self.assertEqual(cause_in(device, "shop"), ("synced", None))
+
+    def test_a_restore_without_its_files_is_reported_unasked(self) -> None:
+        hub = Daemon(self, "hub")
+        photo = keep(hub, b"a photo")
+        syncline("--data", "hub", "backup", "backup.db")
+        restore(hub)
+        eventually(lambda: "1 file" in doctor(hub))
+        attach_again = {"restore the files": lambda *_: post(hub, b"a photo")}
+        audit([hub], files={"shop": {photo: b"a photo"}}, remedies=attach_again)
+
+    def test_hubs_are_not_equal_while_one_lacks_a_file(self) -> None:
+        old = Daemon(self, "old")
+        keep(old, b"a photo")
+        Daemon(self, "full", "--join", old.address, "--files-free-mib", "1000000")
+        eventually(lambda: "a hub still lacks 1 file" in answer_of(old, "status")["summary"])
+        old.cli("status", "--wait-equal", "200ms", status=1)
+
+    def test_the_audit_finds_planted_faults(self) -> None:
+        a, b = Daemon(self, "a"), Daemon(self, "b")
+        a.cli("put", "shop", "k", "1")
+        b.cli("put", "shop", "k", "2")
+        with self.assertRaisesRegex(AuditFailure, "nothing is reported.*b differs"):
+            audit([a, b], patience=0)
+        with self.assertRaisesRegex(AuditFailure, "nothing is reported.*None for gone"):
+            audit([a], {"shop": {"gone": 1}}, patience=0)
+        a.cli("members", "add", "0123456789abcdef")
+        with self.assertRaisesRegex(AuditFailure, "no remedy"):
+            audit([a], patience=0)
+
+
+unittest.main()
