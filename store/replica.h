@@ -508,6 +508,10 @@ class SYNCLINE_EXPORT Replica::Link {
   void leave();
   // Compares data now instead of at the next tick. Call send() afterwards.
   void tick_now();
+  // Like Session::probe(), and calls `wake` if the probe is new. Returns Session::confirmed_probe().
+  std::uint64_t probe(std::uint64_t number);
+  // Says whether a silent peer is dead. Look at it after send().
+  Pace pace() const;
   // Like Session's functions. After an error, they return false or an empty version.
   bool established() const;
   // Returns whether all keyspaces that both replicas have were found equal. Keyspaces that only the peer has

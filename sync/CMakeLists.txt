@@ -98,6 +98,7 @@ syncline_library(sync
     keyspace/open_keyspace.h
     keyspace/taking_back.cc
     keyspace/taking_back.h
+    link/ack_timer.h
     link/actor_names.cc
     link/actor_names.h
     link/agenda.h
@@ -157,6 +158,8 @@ syncline_library(sync
     own/writers.h
     parts/admission.cc
     parts/admission.h
+    parts/audiences.cc
+    parts/audiences.h
     parts/engine_parts.h
     parts/engine_reports.cc
     parts/engine_reports.h
@@ -268,9 +271,13 @@ syncline_library(sync
     session/keyspace_announcer.cc
     session/keyspace_announcer.h
     session/keyspace_lists.h
+    session/keyspace_scope.cc
+    session/keyspace_scope.h
     session/keyspace_session.cc
     session/keyspace_session.h
     session/lag.cc
+    session/pace_exchange.cc
+    session/pace_exchange.h
     session/receiving.cc
     session/refusal_exchange.cc
     session/refusal_exchange.h

@@ -108,6 +108,9 @@ class SYNCLINE_EXPORT AccessRules {
   // Returns whether the peer may read some keyspace that begins with `prefix`. True if the application
   // decides, because it can only be asked about whole names.
   bool allows_any_under(std::string_view prefix) const;
+  // Returns patterns, as in a Rule, that cover all keyspaces to which the rules or the application may give
+  // access. Roles, votes and system keyspaces don't count.
+  std::vector<std::string> reach() const;
   // Like of(), but looks only at the rules, and treats system keyspaces like all others.
   Ruling ruling(std::string_view keyspace) const;
   bool is_limited() const { return is_limited_; }

@@ -51,6 +51,7 @@ namespace rules {
 class KnownRules;
 }
 
+class Audiences;
 class Beacons;
 class DeliveryTracker;
 class JudgedKeyspaces;
@@ -115,6 +116,9 @@ struct EngineOptions {
   // Stores that peers have acknowledged all own changes, so that pending() is also right after a restart.
   // This costs a commit each time. A Journal keeps it, and a file doesn't.
   bool stores_pending = false;
+  // A device's log keeps this much of what its hubs have, and 256 bytes more for each leaf of the keyspace.
+  // Has no effect if `log_bytes_max` is above its default.
+  std::size_t log_delivered_bytes = 1024 * 1024;
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -213,6 +217,8 @@ class SYNCLINE_EXPORT Engine {
   KeyspaceState* find_keyspace(std::string_view name);
   // Returns the names of all keyspaces, sorted.
   std::vector<std::string> keyspace_names() const;
+  // Like keyspace_names(), for those with this prefix. After the first call, O(log keyspaces + names).
+  std::vector<std::string> keyspace_names_under(std::string_view prefix) const;
   // Deletes this replica's copy of the keyspace. Peers keep theirs. If it is opened again, it writes under a
   // fresh actor. Sessions tell their peers and go on. A session closes instead if it has named the keyspace
   // to a peer of an older version.
@@ -472,6 +478,8 @@ class SYNCLINE_EXPORT Engine {
 
   // Returns what replicas show each other while they are connected. For store/.
   Beacons& beacons();
+  // Returns what finds the sessions that have new work. For store/.
+  Audiences& audiences();
 
   // Returns what computes the states of delivery. For store/.
   DeliveryTracker& delivery_desk();

@@ -76,8 +76,22 @@ struct SessionOptions {
   bool small_frames = false;
   // Announce that this end exchanges attached files. Replica::connect() sets it.
   bool files = false;
+  // On a device: the time between two ticks while there is nothing to do, in whole seconds, up to 18 hours.
+  // Older hubs ignore it. The transports of both ends must follow Session::pace(). With 0, `tick_interval`
+  // always counts.
+  std::chrono::milliseconds idle_interval{0};
+  // On a device without `keyspaces`: the hub names all keyspaces that the device may read, for offered().
+  // Turn it off if these are many.
+  bool wants_offers = true;
 };
 SYNCLINE_DEPRECATED_USE_END
+
+// What the silence of a peer means.
+enum class Pace : std::uint8_t {
+  steady,  // The peer ticks all the time, so a long silence means that the link is dead.
+  busy,    // Like `steady`, but only the silence since the link was last quiet counts.
+  quiet,   // The peer owes nothing. The session's next tick makes the link busy.
+};
 
 // The peer has greeted this replica. Its id and address are the peer's own claim.
 struct PeerGreeted {
@@ -119,7 +133,7 @@ struct PeerCopy {
 };
 // What a peer has sent in some period.
 struct Arrivals {
-  bool any = false;           // Bytes came.
+  bool any = false;           // Bytes came, or the link is quiet.
   std::uint64_t changes = 0;  // Changes in pushes.
   bool stood_in = false;      // The peer is a reserve hub, and brought changes that the active hub didn't.
 };
@@ -210,6 +224,15 @@ class SYNCLINE_EXPORT Session {
   void leave();
   // Compares all keyspaces with the peer now, instead of at the next tick.
   void tick_now(Time now);
+  // Asks the peer whether it is still there, and has equal data. Returns false, and does nothing, unless
+  // `number` is greater than all before.
+  bool probe(std::uint64_t number);
+  // Returns the number of the last probe after which the peer was found equal, or 0.
+  std::uint64_t confirmed_probe() const;
+  // Returns the pace, which may change with each call that takes a time.
+  Pace pace() const;
+  // Sets the number by which Engine::audiences() names this session.
+  void set_tag(std::uint64_t tag);
 
   // Asks the peer for a change that only the peer can make to an object. `leaf` is the object's leaf key with
   // an empty element. `request` has at most 64 bytes, which the object's type defines. The peer's engine

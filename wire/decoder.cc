@@ -217,6 +217,8 @@ struct Decoder::State {
     hello.reads = root.getReads();
     hello.attached = root.getAttached();
     hello.has_waiting = root.getHasWaiting();
+    hello.idle_seconds = root.getIdleSeconds();
+    hello.chooses_keyspaces = root.getChoosesKeyspaces();
     const auto node = root.getNode();
     if (node.size() != hello.node.size()) return failure(Errc::malformed, "hello: node isn't 16 bytes");
     std::copy(node.begin(), node.end(), hello.node.begin());

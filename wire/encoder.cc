@@ -181,6 +181,8 @@ struct Encoder::State {
           root.setReads(hello.reads);
           root.setAttached(hello.attached);
           root.setHasWaiting(hello.has_waiting);
+          root.setIdleSeconds(hello.idle_seconds);
+          root.setChoosesKeyspaces(hello.chooses_keyspaces);
         });
   }
 

@@ -143,6 +143,7 @@ struct Hello {
   static constexpr std::uint16_t reads_drops = 1024;         // Keyspaces that withdraw a name.
   static constexpr std::uint16_t reads_beacons = 2048;       // Beacon.
   static constexpr std::uint16_t reads_features = 4096;      // FeatureMessage.
+  static constexpr std::uint16_t reads_pace = 8192;          // FeatureMessage::pace, and `idle_seconds`.
 
   std::uint16_t protocol = 1;
   std::uint16_t reads = 0;
@@ -152,6 +153,8 @@ struct Hello {
   bool attached = false;                // The sender is a device, and the receiver is one of its hubs.
   bool has_waiting = false;             // The device has changes that no hub is known to have.
   bool guards_drops = false;            // The sender asks before a drop relies on the receiver's copy.
+  std::uint16_t idle_seconds = 0;       // The device asks for this pause between the ticks of an idle link.
+  bool chooses_keyspaces = false;       // The device needs to hear only of the keyspaces that it names.
 };
 
 // Chooses which changes are pushed on this connection. Holds until the sender's next Feed.
@@ -538,6 +541,8 @@ struct FeatureMessage {
   static constexpr std::uint8_t grants = 29;
   static constexpr std::uint8_t rules = 30;
   static constexpr std::uint8_t judged = 31;  // The prefixes under which the sender records edits.
+  static constexpr std::uint8_t pace = 40;
+  static constexpr std::uint8_t chosen = 41;  // The keyspaces that a device syncs, also those that it lacks.
   static constexpr std::uint8_t type_max = 63;
 
   std::uint8_t type = list;

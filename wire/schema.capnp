@@ -18,6 +18,8 @@ struct Hello {
   attached @5 :Bool;
   hasWaiting @6 :Bool;
   guardsDrops @7 :Bool;
+  idleSeconds @8 :UInt16;
+  choosesKeyspaces @9 :Bool;
 }
 
 struct Feed {

@@ -73,7 +73,7 @@ std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::fun
     options.files = !options.front && (turn->files.driver() != nullptr || turn->files.exchange() != nullptr);
     link->session.emplace(access.engine(), std::move(options), access.now());
   }
-  if (turn.is_open()) turn->links.add(link);
+  if (turn.is_open()) turn->links.add(link, turn.open_access().engine());
   auto impl = std::make_unique<Link::Impl>(Link::Impl{state_, std::move(link)});
   return turn.finish(std::unique_ptr<Link>(new Link(std::move(impl))));
 }
@@ -172,7 +172,9 @@ void Replica::Link::run() {
     WriteAccess access = turn.open_access();
     const std::uint64_t news_before = access.engine().news();
     static_cast<void>(turn->committer.refusal(access));  // Checks whether the disk has room again.
+    const std::uint64_t ticks_before = link.session->metrics().ticks_equal;
     link.session->handle_timeout(access.now());
+    if (link.session->metrics().ticks_equal != ticks_before) turn->notifier.waits().note_news();
     turn->evictions.save(access);
     turn->chores.collect_in_time(std::move(access));
     // On error, this session was ended like all others, and error() returns the reason.
@@ -340,6 +342,21 @@ void Replica::Link::leave() {
 
 void Replica::Link::tick_now() {
   impl_->tell([&](Session& s) { s.tick_now(impl_->state->keeper.now()); });
+}
+
+std::uint64_t Replica::Link::probe(std::uint64_t number) {
+  auto lock = impl_->state->gate.lock();
+  if (!lock.is_open() || !impl_->link->session) return 0;
+  const std::uint64_t confirmed = impl_->link->session->confirmed_probe();
+  if (impl_->link->session->probe(number)) {
+    impl_->state->links.wake_later(impl_->link);
+    impl_->state->notifier.wake_links(lock);
+  }
+  return confirmed;
+}
+
+Pace Replica::Link::pace() const {
+  return impl_->ask(Pace::steady, [](const Session& s) { return s.pace(); });
 }
 
 bool Replica::Link::established() const {

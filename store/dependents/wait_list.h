@@ -37,6 +37,15 @@ class WaitList {
     return !waits_.empty();
   }
 
+  // Returns the goal of the oldest wait that is open.
+  std::optional<Goal> oldest() {
+    if (!has_open()) return std::nullopt;
+    const std::lock_guard lock(mutex_);
+    const auto open =
+        std::find_if(waits_.begin(), waits_.end(), [](const Wait& wait) { return wait.promise.is_open(); });
+    return open == waits_.end() ? std::nullopt : std::optional(open->goal);
+  }
+
   // Gives `result` to each open wait whose goal `is_reached`.
   template <class IsReached>
   void finish_if(const IsReached& is_reached, const Result<void>& result = {}) {

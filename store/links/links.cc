@@ -12,31 +12,64 @@ void LinkState::end_session(const Error& why) {
   if (!error) error = why;
 }
 
+void Links::add(std::shared_ptr<LinkState> link, Engine& engine) {
+  link->tag = ++last_tag_;
+  if (link->session) {
+    link->session->set_tag(link->tag);
+    audiences_ = &engine.audiences();
+  }
+  all_.push_back(std::move(link));
+}
+
+std::vector<std::shared_ptr<LinkState>>::iterator Links::find(Audiences::Tag tag) {
+  const auto at =
+      std::partition_point(all_.begin(), all_.end(), [tag](const auto& each) { return each->tag < tag; });
+  return at != all_.end() && (*at)->tag == tag ? at : all_.end();
+}
+
+void Links::remove(const std::shared_ptr<LinkState>& link) {
+  if (const auto at = find(link->tag); at != all_.end()) all_.erase(at);
+  std::erase(proposing_, link);
+}
+
+void Links::take_called(bool is_for_broad) {
+  for (const Audiences::Tag tag : audiences_->take_called(is_for_broad))
+    if (const auto at = find(tag); at != all_.end()) to_wake_.push_back(*at);
+}
+
 bool Links::wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log) {
   if (!must_wake()) return false;
-  auto links = std::exchange(to_wake_, {});  // Other threads may add and remove links meanwhile.
-  if (std::exchange(must_wake_, false)) links = all_;
+  if (std::exchange(must_wake_, false) && audiences_ != nullptr) take_called(true);
+  const auto links = std::exchange(to_wake_, {});  // Other threads may add and remove links meanwhile.
   for (const auto& link : links)
     if (link.get() != caller) link->waker.call(lock, log);
   return true;
 }
 
 bool Links::propose(const std::vector<EarlyVote>& proposals) {
-  for (const auto& link : all_) {
-    link->holds_proposal = false;
+  for (const auto& link : std::exchange(proposing_, {})) link->holds_proposal = false;
+  if (audiences_ == nullptr) return false;
+  for (const Audiences::Tag tag : audiences_->broad()) {  // Devices take no proposals.
+    const auto at = find(tag);
+    if (at == all_.end()) continue;
+    LinkState& link = **at;
     for (const EarlyVote& proposal : proposals)
-      if (link->session && link->session->send_proposal(proposal)) link->holds_proposal = must_wake_ = true;
+      if (link.session->send_proposal(proposal)) link.holds_proposal = must_wake_ = true;
+    if (link.holds_proposal) proposing_.push_back(*at);
   }
   return holds_proposal();
 }
 
 bool Links::holds_proposal() const {
-  return std::any_of(all_.begin(), all_.end(), [](const auto& link) { return link->holds_proposal; });
+  return std::any_of(proposing_.begin(), proposing_.end(),
+                     [](const auto& link) { return link->holds_proposal; });
 }
 
 void Links::end_sessions(const Error& why) {
   for (const auto& link : all_) link->end_session(why);
+  audiences_ = nullptr;
   must_wake_ = true;
+  wake_all_later();
 }
 
 void Links::follow(std::uint64_t generation, const Error& why) {
@@ -45,13 +78,16 @@ void Links::follow(std::uint64_t generation, const Error& why) {
 
 Result<void> Links::drop_keyspace(Engine& engine, std::string_view name, const Error& why) {
   follow(engine.generation(), why);
-  std::vector<LinkState*> established;
+  std::vector<std::shared_ptr<LinkState>> established;
   for (const auto& link : all_)
-    if (link->session && link->session->established()) established.push_back(link.get());
+    if (link->session && link->session->established()) established.push_back(link);
   if (auto dropped = engine.drop_keyspace(name); !dropped) return dropped;
   generation_ = engine.generation();
-  for (LinkState* const link : established)
-    if (!link->session->established()) link->end_session(why);
+  for (const auto& link : established) {
+    if (link->session->established()) continue;
+    link->end_session(why);
+    wake_later(link);
+  }
   wake_later();
   return {};
 }

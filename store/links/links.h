@@ -16,6 +16,7 @@
 #include "store/access/replica_log.h"
 #include "store/access/replica_mutex.h"
 #include "store/links/waker.h"
+#include "sync/parts/audiences.h"
 #include "sync/session.h"
 #include "wire/codec.h"
 
@@ -26,6 +27,7 @@ struct LinkState {
       : splitter(std::move(frames)), waker(std::move(wake)) {}
 
   std::optional<Session> session;  // Empty after its end; see `error`.
+  Audiences::Tag tag = 0;
   FrameSplitter splitter;
   std::optional<Error> error;
   SessionMetrics last_metrics;  // The metrics of the session after its end.
@@ -48,11 +50,19 @@ struct LinkState {
 class Links {
  public:
   const std::vector<std::shared_ptr<LinkState>>& all() const { return all_; }
-  void add(std::shared_ptr<LinkState> link) { all_.push_back(std::move(link)); }
-  void remove(const std::shared_ptr<LinkState>& link) { std::erase(all_, link); }
+  void add(std::shared_ptr<LinkState> link, Engine& engine);
+  void remove(const std::shared_ptr<LinkState>& link);
 
-  // Notes that all links must hear of new work. wake() tells them.
+  // Notes that the engine has new work. wake() tells all links to hubs and fronts, and those to the devices
+  // that it concerns (sync/parts/audiences.h).
   void wake_later() { must_wake_ = !all_.empty(); }
+  // Like wake_later(), for work that may concern any device.
+  void wake_all_later() { to_wake_ = all_; }
+  // Like wake_later(), but only for devices, and only if no commit is going to do that.
+  void wake_devices_later(const Engine& engine) {
+    if (audiences_ != nullptr && !must_wake_ && audiences_->has_called() && !engine.has_record())
+      take_called(false);
+  }
   // Like wake_later(), for one link.
   void wake_later(const std::shared_ptr<LinkState>& link) { to_wake_.push_back(link); }
   // Like wake_later(), if Engine::news() has changed since `before`.
@@ -60,8 +70,8 @@ class Links {
     if (engine.news() != before) wake_later();
   }
   bool must_wake() const { return must_wake_ || !to_wake_.empty(); }
-  // If wake_later() was called, calls `wake` of all links but `caller`, which looks for work itself. Releases
-  // the lock meanwhile. Returns whether it did.
+  // If wake_later() was called, calls `wake` of these links but `caller`, which looks for work itself.
+  // Releases the lock meanwhile. Returns whether it did.
   bool wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log);
 
   // Gives proposals to all links that can use them. Returns whether there was such a link.
@@ -85,7 +95,13 @@ class Links {
   Result<void> drop_keyspace(Engine& engine, std::string_view name, const Error& why);
 
  private:
-  std::vector<std::shared_ptr<LinkState>> all_;
+  std::vector<std::shared_ptr<LinkState>>::iterator find(Audiences::Tag tag);
+  void take_called(bool is_for_broad);
+
+  std::vector<std::shared_ptr<LinkState>> all_;  // Sorted by their tags.
+  Audiences::Tag last_tag_ = 0;
+  Audiences* audiences_ = nullptr;  // Null if no link has a session, because the engine may be gone then.
+  std::vector<std::shared_ptr<LinkState>> proposing_;  // The links that got the last proposals.
   bool must_wake_ = false;
   std::vector<std::shared_ptr<LinkState>> to_wake_;
   std::uint64_t generation_ = 0;

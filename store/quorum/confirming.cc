@@ -375,7 +375,7 @@ class DeviceWaits::Wait {
     if (counted < open.question.needed) counted = count_at_hub(open.question, here);
     if (counted < open.question.needed) return;
     talk.give_answer({number_, static_cast<std::uint16_t>(counted)});
-    links.wake_later();
+    links.wake_later(device_);
   }
   void end() {
     if (hub_) hub_->withdraw();

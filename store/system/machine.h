@@ -6,6 +6,7 @@
 #include <string>
 
 #include "crdt/error.h"
+#include "crdt/export.h"
 
 #if __has_include(<sys/single_threaded.h>)
 #include <sys/single_threaded.h>
@@ -27,7 +28,7 @@ std::string process_name();
 // Returns the time since 1970 by the system's clock, which also sets the times of files.
 std::chrono::milliseconds wall_time();
 // Returns the time since the machine started. This clock goes on while the machine sleeps.
-std::chrono::milliseconds boot_time();
+SYNCLINE_EXPORT std::chrono::milliseconds boot_time();
 
 // Returns true only if the process has a single thread. A lock then needs no atomic instruction.
 inline bool is_only_thread() {

@@ -127,6 +127,7 @@ void Notifier::tell(ReplicaLock& lock, const LinkState* caller, Room room) {
       waits_.tend(lock);
       caller = nullptr;  // A wait may have a question for it.
     }
+    if (lock.is_open()) links_.wake_devices_later(lock.open_access().engine());
   }
   // Taken before the lock is released, so that the thread that committed calls the watchers.
   const bool tells_library = queue_.take_news(of_library_);

@@ -53,6 +53,7 @@ Result<KeyspaceState*> Engine::add_keyspace(std::string_view name) {
   impl_->delivery.note_news(*keyspace);
   impl_->grants.note_opened_or_dropped(name);
   OpenKeyspace& added = impl_->keyspaces.add(std::move(keyspace));
+  impl_->audiences.note_opened(added.name());
   if (const auto grant = impl_->grants.entry(name); grant && grant->access == Access::read)
     impl_->own.note_access(added, Access::read);
   return &added;
@@ -98,6 +99,10 @@ std::vector<std::string> Engine::keyspace_names() const {
   for (const auto& keyspace : impl_->keyspaces.all()) names.push_back(keyspace->name());
   std::sort(names.begin(), names.end());
   return names;
+}
+
+std::vector<std::string> Engine::keyspace_names_under(std::string_view prefix) const {
+  return impl_->keyspaces.names_under(prefix);
 }
 
 Result<void> Engine::drop_keyspace(std::string_view name) {
@@ -196,14 +201,32 @@ std::optional<std::uint64_t> Engine::made_at(const KeyspaceState& keyspace, cons
   return entry && entry->whole ? std::optional(entry->hlc) : std::nullopt;
 }
 
+namespace {
+
+Result<std::vector<std::string>> all_leaves(const Engine& engine, const KeyspaceState& keyspace) {
+  std::vector<std::string> leaves;
+  const auto scanned = engine.scan(keyspace, {}, [&](std::string_view leaf, std::string_view) {
+    leaves.emplace_back(leaf);
+    return true;
+  });
+  if (!scanned) return tl::unexpected(scanned.error());
+  return leaves;
+}
+
+}  // namespace
+
 Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keyspace,
                                                        const Version& since) const {
   const LocalVersion& last = impl_->persisted.is_on ? keyspace.persisted_version() : keyspace.version();
   std::vector<std::string> leaves;
   for (std::uint32_t actor = 0; actor < keyspace.actors().size(); ++actor) {
     const std::uint64_t from = since.counter(keyspace.actors()[actor]);
-    if (!keyspace.log().covers(actor, from + 1, last[actor]))
+    if (!keyspace.log().covers(actor, from + 1, last[actor])) {
+      // A device's first sync may bring no log. But a reader that has seen nothing needs no removals.
+      if (since.entries().empty() && opened(keyspace).delivery.has_met_hub())
+        return all_leaves(*this, keyspace);
       return failure(Errc::version_too_old, "the log doesn't reach back to that version: read all keys");
+    }
     keyspace.log().for_each_name(actor, from + 1, last[actor],
                                  [&](const RowName& name) { leaves.emplace_back(name.leaf); });
   }

@@ -8,6 +8,7 @@
 namespace syncline {
 
 EngineParts& EngineParts::of(Engine& engine) { return *engine.impl_; }
+Audiences& Engine::audiences() { return impl_->audiences; }
 Beacons& Engine::beacons() { return impl_->beacons; }
 DeliveryTracker& Engine::delivery_desk() { return impl_->delivery; }
 JudgedKeyspaces& Engine::edit_desk() { return impl_->edits; }
@@ -116,6 +117,7 @@ void Engine::set_members(MemberList members) { set_members_with_shares(std::move
 
 void Engine::set_members_with_shares(MemberList members, std::map<ActorId, MemberShare> shares) {
   if (!impl_->members.set(std::move(members), std::move(shares))) return;
+  impl_->audiences.call_all();
   for (const auto& keyspace : impl_->keyspaces.all())
     keyspace->stability.take_members(impl_->members.of(keyspace->name()));
 }

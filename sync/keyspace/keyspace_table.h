@@ -5,7 +5,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <set>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -28,12 +31,14 @@ class KeyspaceTable {
     const bool fresh = by_name_.emplace(added.name(), &added).second;
     SYNCLINE_ASSERT(fresh);
     if (added.name() == members_keyspace) members_ = &added;
+    if (sorted_) sorted_->insert(added.name());
     all_.push_back(std::move(keyspace));
     return added;
   }
   // Destroys a keyspace. The last keyspace moves to its place.
   void remove(OpenKeyspace& keyspace) {
     by_name_.erase(keyspace.name());
+    if (sorted_) sorted_->erase(keyspace.name());
     if (&keyspace == members_) members_ = nullptr;
     all_.back()->place = keyspace.place;
     std::swap(all_[keyspace.place], all_.back());
@@ -45,6 +50,17 @@ class KeyspaceTable {
     const auto it = by_name_.find(name);
     return it == by_name_.end() ? nullptr : it->second;
   }
+  // Returns the names with this prefix, sorted. The first call builds an index. O(log keyspaces + names).
+  std::vector<std::string> names_under(std::string_view prefix) const {
+    if (!sorted_) {
+      sorted_.emplace();
+      for (const auto& each : all_) sorted_->insert(each->name());
+    }
+    std::vector<std::string> names;
+    for (auto at = sorted_->lower_bound(prefix); at != sorted_->end() && at->starts_with(prefix); ++at)
+      names.emplace_back(*at);
+    return names;
+  }
   std::size_t size() const { return all_.size(); }
   // Returns all keyspaces by place. This is the order in which they were added, unless one was removed.
   std::span<const std::unique_ptr<OpenKeyspace>> all() const { return all_; }
@@ -52,7 +68,8 @@ class KeyspaceTable {
  private:
   std::vector<std::unique_ptr<OpenKeyspace>> all_;
   absl::flat_hash_map<std::string_view, OpenKeyspace*> by_name_;  // Never iterated: its order is random.
-  OpenKeyspace* members_ = nullptr;                               // Each commit looks for this one.
+  mutable std::optional<std::set<std::string_view>> sorted_;
+  OpenKeyspace* members_ = nullptr;  // Each commit looks for this one.
 };
 
 }  // namespace syncline

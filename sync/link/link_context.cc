@@ -29,6 +29,7 @@ LinkContext::LinkContext(EngineParts& parts, SessionOptions chosen, Time now)
       options(with_sorted_keyspaces(std::move(chosen))),
       generation(parts.sessions.generation()),
       began(now.monotonic),
+      listener(parts.audiences),
       outbox(sending_limits(options)),
       requests(now.monotonic),
       borrower(options.pass_timeout),

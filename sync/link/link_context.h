@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "sync/link/ack_timer.h"
 #include "sync/link/agenda.h"
 #include "sync/link/change_translator.h"
 #include "sync/link/link_obstacles.h"
@@ -16,6 +17,7 @@
 #include "sync/link/stall_probe.h"
 #include "sync/link/version_questions.h"
 #include "sync/parts/admission.h"
+#include "sync/parts/audiences.h"
 #include "sync/parts/open_sessions.h"
 #include "sync/session.h"
 
@@ -63,6 +65,7 @@ struct LinkContext {
   const std::uint64_t generation;  // The engine's, when the link began.
   const std::chrono::milliseconds began;
 
+  Audiences::Listener listener;
   SessionPeer peer;
   Outbox outbox;
   Agenda agenda;               // Which keyspaces to look at, by number.
@@ -73,6 +76,7 @@ struct LinkContext {
   PassBorrower borrower;
   StallProbe stalls{borrower, questions, peer};
   SlowStart slow_start;
+  AckTimer acks{options.ack_delay};
   ChangeTranslator translator;
   std::size_t stranger_total = 0;  // Kept by Strangers. At most SessionOptions::strangers_max.
   SessionMetrics metrics;

@@ -11,9 +11,13 @@ void Outbox::encode_for(const Hello& hello, bool may_compress) {
   if (reads(Hello::reads_runs)) encoder_.pad_pushes();
 }
 
-void Outbox::send(const Message& message) { queue(encoder_.encode(message)); }
+void Outbox::send(const Message& message) {
+  needs_answer_ = needs_answer_ || needs_answer(message);
+  queue(encoder_.encode(message));
+}
 
 void Outbox::send_feature(std::uint8_t type, std::string_view body) {
+  needs_answer_ = needs_answer_ || type != FeatureMessage::pace;
   queue(encoder_.encode_feature({type, body}));
 }
 

@@ -15,6 +15,12 @@
 
 namespace syncline {
 
+// Returns whether the sender of this message waits for a sign of life.
+inline bool needs_answer(const Message& message) {
+  const auto* const status = std::get_if<Status>(&message);
+  return status == nullptr || status->reply || status->question != 0;
+}
+
 class Outbox {
  public:
   static constexpr std::size_t events_max = 4'096;  // Beyond this, the oldest event is dropped.
@@ -32,6 +38,8 @@ class Outbox {
   void note_mistake(Error mistake) {
     if (!mistake_) mistake_ = std::move(mistake);
   }
+  // Returns whether more than acknowledgements and messages of the pace were sent since the last call.
+  bool take_needs_answer() { return std::exchange(needs_answer_, false); }
   std::size_t frames() const { return frames_.size(); }
   std::optional<std::string> poll_frame();
   // Takes back all frames after the first `count`. send_withheld() queues them again.
@@ -57,6 +65,7 @@ class Outbox {
   Encoder encoder_;
   std::optional<Error> mistake_;
   std::deque<std::string> frames_;
+  bool needs_answer_ = false;
   std::deque<SessionEvent> events_;
   Arrivals arrivals_;
   std::optional<EarlyVote> proposal_;

@@ -6,6 +6,7 @@
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/delivery/turned_away.h"
 #include "sync/own/relayed_requests.h"
+#include "sync/parts/audiences.h"
 #include "sync/parts/intake.h"
 #include "sync/parts/known_grants.h"
 #include "sync/parts/listed_members.h"
@@ -23,7 +24,7 @@ struct EngineParts {
   OwnNames names;
   FrontLinks fronts;
   KeyspaceTable keyspaces;
-  EngineReports reports{options, work};
+  EngineReports reports{options, work, names};
   OpenSessions sessions{keyspaces};
   SentRounds sent_rounds;
   RelayedRequests relayed;
@@ -31,6 +32,7 @@ struct EngineParts {
   Doubts doubts;
   Admission admission{options, keyspaces, reports};
   Beacons beacons{keyspaces, work.changes, ids};
+  Audiences audiences{work.changes, beacons.table()};
   DeliveryTracker delivery{keyspaces, work.changes, names, options.stores_pending};
   TurnedAway turned_away;
   ToldFacts told;

@@ -3,8 +3,15 @@
 #include "crdt/hlc.h"
 #include "fmt/core.h"
 #include "sync/keyspace/log_cutting.h"
+#include "sync/names/names.h"
 
 namespace syncline {
+namespace {
+
+// A device with one hub may never meet it. If it does, a pass brings what the log has dropped beyond this.
+constexpr std::size_t unshared_bytes_max = std::size_t{2} << 20;
+
+}  // namespace
 
 void EngineReports::notice(Notice::Kind kind, const KeyspaceState& keyspace, std::string detail) {
   events_.add(Notice{kind, keyspace.name(), std::move(detail)});
@@ -38,20 +45,35 @@ void EngineReports::queue_events(OpenKeyspace& keyspace) {
   } else if (keyspace.feed().size() > 0) {
     keyspace.feed().take();  // The last watch ended before these were on disk. A later one mustn't get them.
   }
+  cut_delivered(keyspace, keyspace.delivery.at_hubs());
   // Cuts a little more than needed, so that a full log isn't cut again for each change.
   const auto with_room = [](std::size_t bytes) { return bytes - bytes / 1'024; };
   if (keyspace.log().bytes() > options_.log_bytes_max)
     cut_log(keyspace, with_room(options_.log_bytes_max), with_room(options_.log_unsent_bytes_max));
 }
 
+// A cut costs a commit, so each takes an eighth.
+void EngineReports::cut_delivered(OpenKeyspace& keyspace, const LocalVersion& at_hub) {
+  constexpr std::size_t leaf_bytes = 256;
+  if (keyspace.log().bytes() <= options_.log_delivered_bytes) return;
+  const std::size_t bytes = options_.log_delivered_bytes + leaf_bytes * keyspace.leaves().count();
+  if (!keyspace.delivery.has_met_hub() || names_.is_hub || keyspace.log().bytes() <= bytes + bytes / 8)
+    return;
+  // The log tells what became of a request, and a repair or an operator may need what a hub has lost.
+  if (is_agreed(keyspace.name()) || keyspace.delivery.obstacle() ||
+      options_.log_bytes_max > EngineOptions().log_bytes_max)
+    return;
+  metrics_.log_cut += cut_log_within(keyspace, at_hub, bytes);
+}
+
 // commit() refuses changes long before those that wait for a hub reach their limit here. So only changes of
 // others can fill the log so far, while a hub refuses ours.
 void EngineReports::cut_log(OpenKeyspace& keyspace, std::size_t bytes, std::size_t unsent_bytes) {
   const std::size_t undelivered_bytes = 2 * std::min(options_.log_unsent_bytes_max, SIZE_MAX / 2);
-  // Such a device may never get a hub. If it does, a pass brings what the log has dropped.
-  constexpr std::size_t unshared_bytes_max = std::size_t{2} << 20;
-  if (options_.has_one_hub && keyspace.writers.is_unshared())
-    unsent_bytes = std::min(unsent_bytes, unshared_bytes_max);
+  if (options_.has_one_hub && keyspace.writers.is_unshared() && unsent_bytes > unshared_bytes_max) {
+    if (keyspace.log().bytes() <= unshared_bytes_max) return;
+    unsent_bytes = unshared_bytes_max - unshared_bytes_max / 8;
+  }
   metrics_.log_cut += cut_log_to(keyspace, bytes, unsent_bytes, undelivered_bytes);
   if (const std::uint64_t lost = keyspace.deliveries.take_lost(); lost > 0)
     notice(Notice::Kind::delivery_lost, keyspace, fmt::format("{} changes stay on this replica only", lost));

@@ -8,7 +8,8 @@ namespace syncline {
 
 class EngineReports {
  public:
-  EngineReports(const EngineOptions& options, const KeyspaceWork& work) : options_(options), work_(work) {}
+  EngineReports(const EngineOptions& options, const KeyspaceWork& work, const OwnNames& names)
+      : options_(options), work_(work), names_(names) {}
 
   EventQueue& events() { return events_; }
   EngineMetrics& metrics() { return metrics_; }
@@ -24,10 +25,13 @@ class EngineReports {
   void queue_events(OpenKeyspace& keyspace);
   // Like cut_log_to(). Counts and reports what was dropped.
   void cut_log(OpenKeyspace& keyspace, std::size_t bytes, std::size_t unsent_bytes);
+  // Bounds a device's log by its data. Drops only what a hub has.
+  void cut_delivered(OpenKeyspace& keyspace, const LocalVersion& at_hub);
 
  private:
   const EngineOptions& options_;
   const KeyspaceWork& work_;
+  const OwnNames& names_;
   EventQueue events_{options_.events_max};
   EngineMetrics metrics_;
   std::uint64_t news_ = 0;

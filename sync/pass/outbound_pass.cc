@@ -233,6 +233,14 @@ Result<void> OutboundPass::try_to_close(Chunk& chunk, std::size_t bytes) {
   return {};
 }
 
+// The log also names leaves that were erased. A new device must not learn of them, and for any other they
+// may be far more than all that exist.
+bool OutboundPass::prefers_all() const {
+  const std::size_t leaves = keyspace_->leaves().count();
+  if (base_.size() > 0) return named_leaves_ > 4 * leaves + 1'024;
+  return named_leaves_ > leaves || keyspace_->has_unpersisted();  // Then the count isn't that of the disk.
+}
+
 Result<void> OutboundPass::begin_round(Chunk& chunk) {
   const bool by_sketch = first_ && naming_ != nullptr;
   if (!first_) base_ = std::move(start_);
@@ -252,6 +260,10 @@ Result<void> OutboundPass::begin_round(Chunk& chunk) {
     if (names->size() != named) std::sort(names->begin(), names->end());
     keep(std::move(*names));
     besides_.clear();
+    if (first_ && avoids_erased_ && prefers_all()) {
+      from_nothing_ = full_ = true;
+      keep({});
+    }
   }
   first_ = false;
   in_round_ = true;

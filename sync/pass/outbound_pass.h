@@ -45,6 +45,9 @@ class OutboundPass {
   OutboundPass(const KeyspaceState& keyspace, LocalVersion asked, bool full,
                const std::vector<std::string>& besides = {});
 
+  // Lets the pass send all leaves if that spares the peer the names of erased ones. Call it before next().
+  void avoid_erased() { avoids_erased_ = true; }
+
   // Continues a pass after the leaf `cursor`, in the round between `base` and `start`.
   static Result<OutboundPass> resume(const KeyspaceState& keyspace, LocalVersion base, LocalVersion start,
                                      bool from_nothing, std::string cursor);
@@ -85,6 +88,7 @@ class OutboundPass {
   };
 
   Result<void> begin_round(Chunk& chunk);
+  bool prefers_all() const;
   Result<void> name_by_sketch(Chunk& chunk);
   // Returns the leaves that changed between two versions. The views live until the log changes.
   Result<Names> names_between(const LocalVersion& base, const LocalVersion& end) const;
@@ -100,6 +104,7 @@ class OutboundPass {
   std::vector<std::string> besides_;  // Extra leaves for the first round.
   bool first_ = true;                 // No round has begun.
   bool full_ = false;
+  bool avoids_erased_ = false;
   bool in_round_ = false;
   bool from_nothing_ = false;     // The current round sends all leaves.
   std::string cursor_;            // In such a round, the last leaf that was read.

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/pass/pass_check.h"
 #include "sync/roles/own_pass.h"
 #include "wire/column.h"
@@ -21,6 +22,16 @@ std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
   for (const IndexedDot& entry : entries)
     bytes += column::varint_bytes(entry.actor) + column::varint_bytes(entry.counter);
   return bytes;
+}
+
+// Returns whether this is a device that wrote a little before its first sync. The hub can't tell it from one
+// that needs the names of erased leaves.
+bool is_new_device(const LinkedKeyspace& keyspace) {
+  constexpr std::size_t own_leaves_max = 4'096;  // A full pass brings them back.
+  const OpenKeyspace& state = keyspace.state;
+  return keyspace.link.options.attached && has_delivery(state.name()) && state.delivery.awaits_first_sync() &&
+         !state.own_work.borrowed_at() && state.version().size() > 0 &&
+         state.leaves().count() <= own_leaves_max;
 }
 
 }  // namespace
@@ -116,7 +127,8 @@ void PassReceiver::begin(Time now) {
     wanted->kind = kind;
     // Any peer can continue a full pass. It is worth its cost once as many leaves have come in vain.
     if (parked != nullptr) wanted->wasted_leaves = parked->wasted_leaves + parked->meter.round_leaves();
-    wanted->full = full || wanted->wasted_leaves > keyspace_.state.leaves().count();
+    wanted->full =
+        full || is_new_device(keyspace_) || wanted->wasted_leaves > keyspace_.state.leaves().count();
   }
   if (fits_all) wanted->kind = kind;
   wanted->peer = link_.peer.node();

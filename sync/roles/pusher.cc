@@ -114,6 +114,7 @@ bool Pusher::awaits_pass(Time now) const {
 void Pusher::handle_feed() {
   // Goes back as far as this many pushes reach. A pass brings older changes with less traffic.
   constexpr std::size_t pushes_again = 4;
+  if (!peer_.was_equal() && peer_.sent().size() == 0) return;  // A new replica gets no erased data.
   const RecentLog& log = keyspace_.state.log();
   cursor_ = std::clamp(cursor_, log.begin(), log.end());
   for (std::size_t bytes = 0; cursor_ > log.begin(); --cursor_) {
@@ -125,6 +126,8 @@ void Pusher::handle_feed() {
 // ---- on a device ----
 
 void Pusher::tend_deliveries(Time now) {
+  if (link_.options.attached && gate_.is_open())
+    link_.reports.cut_delivered(keyspace_.state, peer_.version().known);
   const Access access = keyspace_.terms.here;
   const bool is_tracked =
       access < Access::carry || (link_.options.attached && keyspace_.state.deliveries.are_tracked());

@@ -54,9 +54,7 @@ class StatusSender {
 
   // ---- acknowledgements ----
   // Plans to acknowledge a change that the peer pushed.
-  void acknowledge(std::uint32_t actor, Time now) {
-    acks_.add(actor, now.monotonic + link_.options.ack_delay);
-  }
+  void acknowledge(std::uint32_t actor, Time now) { acks_.add(actor, link_.acks.plan(now.monotonic)); }
   void renumber(const MetStranger& met) { acks_.renumber(met.stranger, met.actor); }
   // Returns when to call handle_due(). After that, send() acknowledges as soon as there is room.
   Millis due() const { return acks_.due().value_or(Agenda::never); }

@@ -151,6 +151,15 @@ bool AccessRules::allows_any_under(std::string_view prefix) const {
   return std::any_of(rules_.begin(), rules_.end(), grants);
 }
 
+std::vector<std::string> AccessRules::reach() const {
+  if (!is_limited_ || asks_) return {"*"};
+  std::vector<std::string> patterns;
+  for (const Rule& rule : rules_)
+    if (rule.access > Access::none) patterns.push_back(rule.keyspaces);
+  for (const auto& [keyspace, access] : answers_) patterns.push_back(keyspace);
+  return patterns;
+}
+
 Access AccessRules::answer_about(std::string_view keyspace) const { return answers_.find(keyspace)->second; }
 
 AccessRules::Ruling AccessRules::ruling(std::string_view keyspace) const {

@@ -54,15 +54,30 @@ void BeaconExchange::look(Time now) {
   if (std::exchange(feeds_seen_, feeds) != feeds)
     for (const auto& [number, room] : rooms_) note_change(number, room.name);
   look_at_new_keyspaces();
-  table_.for_each_changed(std::exchange(revision_seen_, table_.revision()),
-                          [this](const std::string& name, bool) {
-                            const std::uint32_t number = shared_.number_of(name);
-                            if (number != KeyspaceLists::none) note_change(number, name);
-                          });
+  look_at_table();
   for (const std::uint32_t number : rounds_.take_due(now.monotonic)) {
     rooms_.at(number).state = Room::State::sending;
     rounds_.call(number);
   }
+}
+
+void BeaconExchange::look_at_table() {
+  const std::uint64_t since = std::exchange(revision_seen_, table_.revision());
+  if (since == revision_seen_) return;
+  if (link_.listener.is_narrow()) {
+    for (const std::uint32_t number : link_.listener.take_with_beacons())
+      if (const OpenKeyspace* const state = shared_.state_of(number)) note_change(number, state->name());
+    return;
+  }
+  table_.for_each_changed(since, [this](const std::string& name, bool) {
+    const std::uint32_t number = shared_.number_of(name);
+    if (number != KeyspaceLists::none) note_change(number, name);
+  });
+}
+
+bool BeaconExchange::has_any() const {
+  return std::any_of(rooms_.begin(), rooms_.end(),
+                     [this](const auto& each) { return !table_.entries(each.second.name).empty(); });
 }
 
 void BeaconExchange::forget_dropped() {
@@ -93,7 +108,7 @@ void BeaconExchange::note_change(std::uint32_t number, const std::string& name) 
 }
 
 BeaconExchange::Millis BeaconExchange::due() const {
-  return rooms_.empty() ? Agenda::never : std::min(rounds_.next_due(), table_.due());
+  return has_any() ? std::min(rounds_.next_due(), table_.due()) : rounds_.next_due();
 }
 
 // ---- to the peer ----

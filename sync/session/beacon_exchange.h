@@ -41,6 +41,8 @@ class BeaconExchange {
   void look(Time now);
   // Returns when to call look() if nothing happens before.
   Millis due() const;
+  // Returns whether a shared keyspace has a beacon.
+  bool has_any() const;
   // Sends one beacon of a round that look() began. Returns false if there is none.
   bool send(Time now);
   // Returns whether a beacon goes before other messages this time. They take turns, so that neither starves.
@@ -66,6 +68,7 @@ class BeaconExchange {
 
   Room& room_of(std::uint32_t number, const std::string& name);
   void forget_dropped();
+  void look_at_table();
   void look_at_new_keyspaces();
   void note_change(std::uint32_t number, const std::string& name);
   bool is_on_way(const BeaconEntry& entry, const KeyspaceTerms& terms) const;

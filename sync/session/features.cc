@@ -4,29 +4,42 @@
 namespace syncline {
 namespace {
 
-std::string judged_body(const std::vector<std::string>& prefixes) {
+std::string names_body(const std::vector<std::string>& names) {
   std::string body;
-  for (const std::string& prefix : prefixes) {
-    put_varint(body, prefix.size());
-    body.append(prefix);
+  for (const std::string& name : names) {
+    put_varint(body, name.size());
+    body.append(name);
   }
   return body;
 }
 
-Result<void> take_judged(SessionPeer& peer, std::string_view body) {
-  if (peer.has_told_judged()) return failure(Errc::malformed, "judged prefixes: not before the first list");
-  std::vector<std::string> prefixes;
+Result<std::vector<std::string>> names_in(std::string_view body, const std::string& what) {
+  std::vector<std::string> names;
   std::size_t bytes = 0;
   for (ByteReader in(body); in.left() > 0;) {
     const auto size = in.varint();
-    const auto prefix = size ? in.take(*size) : std::nullopt;
-    if (!prefix) return failure(Errc::malformed, "judged prefixes: cut short");
-    bytes += prefix->size();
-    if (prefixes.size() == held_prefixes_max || bytes > held_prefix_bytes_max)
-      return failure(Errc::limit, "judged prefixes: too many");
-    prefixes.emplace_back(*prefix);
+    const auto name = size ? in.take(*size) : std::nullopt;
+    if (!name) return failure(Errc::malformed, what + ": cut short");
+    bytes += name->size();
+    if (names.size() == held_prefixes_max || bytes > held_prefix_bytes_max)
+      return failure(Errc::limit, what + ": too many");
+    names.emplace_back(*name);
   }
-  peer.handle_judged(KeyspacePrefixes(std::move(prefixes)));
+  return names;
+}
+
+Result<void> take_judged(SessionPeer& peer, std::string_view body) {
+  if (peer.has_told_judged()) return failure(Errc::malformed, "judged prefixes: not before the first list");
+  auto prefixes = names_in(body, "judged prefixes");
+  if (!prefixes) return tl::unexpected(prefixes.error());
+  peer.handle_judged(KeyspacePrefixes(std::move(*prefixes)));
+  return {};
+}
+
+Result<void> take_chosen(KeyspaceScope& scope, std::string_view body) {
+  const auto names = names_in(body, "chosen keyspaces");
+  if (!names) return tl::unexpected(names.error());
+  scope.add_chosen(*names);
   return {};
 }
 
@@ -47,12 +60,18 @@ void Session::Impl::begin_features() {
   if (!served.empty()) link.outbox.send_feature(FeatureMessage::list, served.body());
   if (served.has(Feature::judged))
     link.outbox.send_feature(FeatureMessage::judged,
-                             judged_body(link.peer.shown(link.edits.prefixes().all())));
+                             names_body(link.peer.shown(link.edits.prefixes().all())));
+  if (announcer.scope().chooses() && !link.options.keyspaces.empty())
+    link.outbox.send_feature(FeatureMessage::chosen, names_body(link.options.keyspaces));
   grants.begin();
 }
 
 Result<void> Session::Impl::receive_feature(const FeatureMessage& message, Time now) {
   switch (message.type) {
+    case FeatureMessage::pace:
+      return pace.handle(message.body, now);
+    case FeatureMessage::chosen:
+      return take_chosen(announcer.scope(), message.body);
     case FeatureMessage::rules:
       write_rules.handle(message.body);
       return {};

@@ -43,20 +43,15 @@ bool KeyspaceAnnouncer::is_served(const std::string& name) const {
 
 void KeyspaceAnnouncer::announce_news() {
   if (link_.demands_records() && !link_.peer.has_told_judged()) return;  // The list has the peer's access.
+  if (scope_.is_chosen() && lists_heard_ == 0) return;
   std::vector<OpenKeyspace*> fresh;
-  const auto look_at = [&](OpenKeyspace& each) {
-    if (link_.peer.rules().needs_answer(each.name())) {
-      access_questions_.push_back(each.name());
-    } else if (is_served(each.name())) {
-      fresh.push_back(&each);
+  for (OpenKeyspace* const each : scope_.take()) {
+    if (link_.peer.rules().needs_answer(each->name())) {
+      access_questions_.push_back(each->name());
+    } else if (is_served(each->name())) {
+      fresh.push_back(each);
     }
-  };
-  for (const std::string& name : std::exchange(skipped_, {})) {
-    OpenKeyspace* const each = link_.keyspaces.find(name);
-    if (each != nullptr && each->place < keyspaces_seen_) look_at(*each);
   }
-  const auto all = link_.keyspaces.all();
-  for (; keyspaces_seen_ < all.size(); ++keyspaces_seen_) look_at(*all[keyspaces_seen_]);
   announce(std::move(fresh));
 }
 
@@ -122,14 +117,13 @@ void KeyspaceAnnouncer::add_name(const OpenKeyspace& keyspace, Keyspaces& messag
 bool KeyspaceAnnouncer::withdraw(const OpenKeyspace& dropped) {
   const std::uint32_t index = shared_.unlist_here(dropped);
   if (index != KeyspaceLists::none) link_.obstacles.forget(dropped.name());
-  const OpenKeyspace& last = *link_.keyspaces.all().back();
-  shared_.move_last(last.place, dropped.place);
-  if (last.place >= keyspaces_seen_ && dropped.place < keyspaces_seen_) skipped_.insert(last.name());
-  keyspaces_seen_ = std::min<std::size_t>(keyspaces_seen_, last.place);
+  shared_.move_last(link_.keyspaces.all().back()->place, dropped.place);
+  scope_.handle_drop(dropped);
   return index == KeyspaceLists::none || tell_withdrawal(index, dropped.name());
 }
 
 bool KeyspaceAnnouncer::tell_withdrawal(std::uint32_t index, const std::string& name) {
+  link_.listener.call();
   if (!link_.peer.reads(Hello::reads_drops)) return false;
   unanswered_.push_back(name);
   withdrawn_.insert(name);
@@ -148,7 +142,8 @@ bool KeyspaceAnnouncer::relist(const std::string& name, Time now) {
   if (withdrawn_.contains(name)) return true;
   if (here == nullptr && shared_.lists().offers().contains(name) && !take_offer(name, now))
     link_.reports.events().add(KeyspacesOffered{{name}});
-  skipped_.insert(name);
+  scope_.add_granted(name);
+  scope_.reconsider(name);
   explain(name, now);
   return true;
 }
@@ -173,7 +168,8 @@ Result<void> KeyspaceAnnouncer::handle_drop(const Keyspaces::Withdrawn& withdraw
 Result<void> KeyspaceAnnouncer::handle_answer(const Keyspaces& answer) {
   if (unanswered_.empty()) return failure(Errc::malformed, "an answer without a withdrawal");
   link_.obstacles.forget(unanswered_.front());
-  skipped_.insert(withdrawn_.extract(unanswered_.front()));
+  withdrawn_.erase(unanswered_.front());
+  scope_.reconsider(unanswered_.front());
   unanswered_.pop_front();
   return answer.withdrawn ? shared_.unlist_there(*answer.withdrawn) : Result<void>();
 }
@@ -189,6 +185,8 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
   }
   if (shared_.lists().heard() + keyspaces.names.size() > link_.options.limits.keyspaces_max)
     return failure(Errc::limit, "too many keyspaces");
+  scope_.add_chosen(keyspaces.names);
+  if (scope_.is_chosen() && (!has_sent_list_ || has_news())) announce_news();
   shared_.expect(keyspaces.names.size());
   std::vector<std::string> offered;
   for (std::size_t i = 0; i < keyspaces.names.size(); ++i) {
@@ -297,7 +295,7 @@ void KeyspaceAnnouncer::set_access(std::string_view keyspace, Access access, Tim
     OpenKeyspace* const here = link_.keyspaces.find(name);
     if (here != nullptr) {
       // Otherwise announce_news() comes to it.
-      if (here->place < keyspaces_seen_ && is_served(here->name())) announce({here});
+      if (!scope_.is_ahead(*here) && is_served(here->name())) announce({here});
     } else if (shared_.lists().offers().contains(name)) {
       if (!take_offer(name, now)) link_.reports.events().add(KeyspacesOffered{{name}});
     }

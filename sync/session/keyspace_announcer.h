@@ -24,6 +24,7 @@
 #include "sync/link/link_context.h"
 #include "sync/parts/known_grants.h"
 #include "sync/session/grant_exchange.h"
+#include "sync/session/keyspace_scope.h"
 #include "sync/session/shared_keyspaces.h"
 
 namespace syncline {
@@ -35,14 +36,15 @@ class KeyspaceAnnouncer {
       : link_(link), engine_(engine), known_grants_(known_grants), shared_(shared), grants_(grants) {}
 
   // ---- our list ----
+  KeyspaceScope& scope() { return scope_; }
   // Returns whether the peer may learn of this keyspace.
   bool is_served(const std::string& name) const;
   // Lets the front of an inner link learn of this keyspace.
   void serve_to_front(std::string_view name) {
-    if (lent_.emplace(name).second) skipped_.emplace(name);
+    if (lent_.emplace(name).second) scope_.reconsider(std::string(name));
   }
   // Returns whether keyspaces were opened since announce_news().
-  bool has_news() const { return keyspaces_seen_ != link_.keyspaces.size() || !skipped_.empty(); }
+  bool has_news() const { return scope_.has_news(); }
   // Announces these keyspaces. The first call sends a list even if it is empty.
   void announce_news();
   // Takes a keyspace off the list before the engine destroys it. Returns false if the peer must hear of that
@@ -60,6 +62,9 @@ class KeyspaceAnnouncer {
   Result<void> handle(const Keyspaces& keyspaces, Time now);
   // Looks again at the keyspaces of a device that this replica didn't open.
   void handle_timeout(Time now);
+  std::chrono::milliseconds due() const {
+    return unopened_.empty() ? Agenda::never : unopened_.begin()->first;
+  }
   // Returns how many of these messages have arrived.
   std::uint64_t lists_heard() const { return lists_heard_; }
   // Returns whether there was no room for a keyspace from the peer's list that should be held.
@@ -89,8 +94,7 @@ class KeyspaceAnnouncer {
   SharedKeyspaces& shared_;
   GrantExchange& grants_;
 
-  std::size_t keyspaces_seen_ = 0;      // How many of the engine's keyspaces were announced or skipped.
-  std::set<std::string> skipped_;       // Keyspaces among those that need another look.
+  KeyspaceScope scope_{link_};
   std::deque<std::string> unanswered_;  // Names that we withdrew, in that order...
   std::set<std::string> withdrawn_;     // ...and the same ones, sorted.
   std::set<std::string> lent_;          // The keyspaces that an inner link serves.

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "crdt/error.h"
 #include "wire/message.h"
 
@@ -43,7 +44,6 @@ class KeyspaceLists {
   // Appends a keyspace to our list. `place` is its place in the engine. Returns the match if the peer offers
   // it.
   std::optional<Match> announce(std::uint32_t place, std::string_view name) {
-    if (place >= mine_.size()) mine_.resize(places_after(place));
     mine_[place].index = announced_++;
     const auto offer = offers_.find(name);
     if (offer == offers_.end()) return std::nullopt;
@@ -59,7 +59,7 @@ class KeyspaceLists {
   Result<std::optional<Match>> offer(std::string_view name, std::uint32_t place,
                                      const std::optional<Digest>& hash, Access access = Access::carry) {
     const Offer offered{static_cast<std::uint32_t>(theirs_.size()), access, hash};
-    if (place < mine_.size() && mine_[place].index != none) {
+    if (has_announced(place)) {
       if (mine_[place].shared != none) return twice();
       theirs_.push_back(none);
       return std::optional(match(mine_[place], offered));
@@ -73,7 +73,8 @@ class KeyspaceLists {
   // Takes our keyspace at this place off our list. Returns the index that it had, or `none`. If it is shared,
   // call unmatch() first.
   std::uint32_t withdraw(std::uint32_t place) {
-    return place < mine_.size() ? std::exchange(mine_[place], {}).index : none;
+    const auto mine = mine_.extract(place);
+    return mine ? mine.mapped().index : none;
   }
   // Turns the peer's entry for a shared keyspace into an offer again.
   void unmatch(std::string_view name, const Offer& offered) {
@@ -92,22 +93,21 @@ class KeyspaceLists {
   }
   // Notes that the engine moves its last keyspace to the place of one that was withdrawn.
   void move_last(std::uint32_t last, std::uint32_t place) {
-    if (last >= mine_.size()) return;
-    mine_[place] = mine_[last];
-    mine_.resize(last);
+    if (const auto moved = mine_.extract(last)) mine_[place] = moved.mapped();
   }
 
   // Makes room for more names on the peer's list.
   void expect(std::size_t names) { theirs_.reserve(theirs_.size() + names); }
 
-  bool has_announced(std::uint32_t place) const { return place < mine_.size() && mine_[place].index != none; }
+  bool has_announced(std::uint32_t place) const { return mine_.contains(place); }
   // Return how many keyspaces are on our list, and on the peer's.
   std::size_t announced() const { return announced_; }
   std::size_t heard() const { return theirs_.size(); }
   // Return the number of a shared keyspace, by its place in the engine or its index in the peer's list.
   // Return `none` if it isn't shared.
   std::uint32_t at_place(std::uint32_t place) const {
-    return place < mine_.size() ? mine_[place].shared : none;
+    const auto mine = mine_.find(place);
+    return mine != mine_.end() ? mine->second.shared : none;
   }
   std::uint32_t at_theirs(std::uint32_t index) const {
     return index < theirs_.size() ? theirs_[index] : none;
@@ -127,16 +127,11 @@ class KeyspaceLists {
     mine.shared = theirs_[offered.index] = count_++;
     return {mine.shared, mine.index, offered.index, offered.access, offered.hash};
   }
-  // Returns the new size of the table. Reserves a quarter more, so that it seldom moves.
-  std::size_t places_after(std::uint32_t place) {
-    if (place >= mine_.capacity()) mine_.reserve(place + place / 4 + std::size_t{16});
-    return place + std::size_t{1};
-  }
   static tl::unexpected<Error> twice() {
     return failure(Errc::malformed, "the peer listed a keyspace twice");
   }
 
-  std::vector<Mine> mine_;  // By place in the engine.
+  absl::flat_hash_map<std::uint32_t, Mine> mine_;  // By place in the engine. A device may see few of these.
   std::uint32_t announced_ = 0;
   std::vector<std::uint32_t> theirs_;  // By index in the peer's list: the number on this link, or `none`.
   std::uint32_t count_ = 0;            // How many keyspaces are shared.

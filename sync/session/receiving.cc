@@ -28,6 +28,7 @@ Result<void> Session::Impl::route(const AboutKeyspace& message, Time now) {
 Result<void> Session::Impl::receive(const Message& message, Time now) {
   if (!is_open() && !std::holds_alternative<Hello>(message))
     return failure(Errc::malformed, "a message before the greeting");
+  pace.handle_other(needs_answer(message));
   return std::visit(
       [&](const auto& each) -> Result<void> {
         if constexpr (requires { each.keyspace; }) {
@@ -82,6 +83,8 @@ Result<void> Session::Impl::on(const Hello& hello, Time now) {
   decoder.accept_all();
   link.outbox.encode_for(hello, link.options.compress);
   link.outbox.emit(PeerGreeted{hello.node, hello.address, hello.attached});
+  pace.begin(hello, now);
+  announcer.scope().begin(hello);
   begin_features();
   write_rules.begin(hello);
   announcer.announce_news();
@@ -100,7 +103,7 @@ Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
 }
 
 Result<void> Session::Impl::on(const Tick& tick, Time now) {
-  shared.handle(tick, now);
+  pace.handle(tick, now);
   return {};
 }
 

@@ -19,6 +19,7 @@ bool Session::Impl::ask(std::string_view keyspace, std::string_view leaf, std::s
   OpenKeyspace& asked = each->keyspace().state;
   Ask fresh{each->keyspace().terms.mine, asked.actors()[parts.own.writer(asked)], std::string(leaf),
             std::string(request)};
+  link.listener.call();
   return link.requests.add(each->number(), std::move(fresh));
 }
 
@@ -56,7 +57,10 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) 
   const bool taken = may_ask && link.requests.admit(now.monotonic) && !link.admission.is_read_only() &&
                      link.reports.events().add(asked);
   if (!taken) ++link.metrics.asks_dropped;
-  if (taken && !parts.fronts.empty()) parts.relayed.add(link.options.front, asked);
+  if (taken && !parts.fronts.empty()) {
+    parts.relayed.add(link.options.front, asked);
+    parts.audiences.call_all();
+  }
   return {};
 }
 

@@ -17,9 +17,11 @@ Session::Impl::Impl(Engine& of, SessionOptions options, Time now)
   hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
                 Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
                 Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops | Hello::reads_beacons |
-                Hello::reads_features;
+                Hello::reads_features | Hello::reads_pace;
   hello.attached = link.options.attached;
   hello.has_waiting = hello.attached && parts.names.writes_as && parts.delivery.has_waiting();
+  hello.idle_seconds = pace.wished_seconds();
+  hello.chooses_keyspaces = announcer.scope().chooses();
   link.outbox.send(hello);
 }
 
@@ -64,7 +66,13 @@ bool Session::Impl::send_next(Time now) {
     return true;
   }
   beacons.look(now);
-  return (beacons.take_turn() && beacons.send(now)) || shared.send_next(now) || beacons.send(now);
+  return (beacons.take_turn() && beacons.send(now)) || shared.send_next(now) || beacons.send(now) ||
+         pace.send(now);
+}
+
+void Session::Impl::follow_pace(Time now) {
+  if (pace.pace() == Pace::steady || is_void()) return;
+  pace.follow(now, beacons.has_any() || announcer.awaits_answer() || announcer.awaits_creation());
 }
 
 }  // namespace syncline

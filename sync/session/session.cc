@@ -29,35 +29,42 @@ Result<void> Session::handle_frame(Time now, std::string_view frame) {
       whole.feature ? impl.receive_feature(*whole.feature, now) : impl.receive(whole.message, now);
   if (!received && !impl.is_void()) return impl.close(received.error().code, received.error().detail);
   if (established()) impl.refusals.look(now);
+  impl.follow_pace(now);
   return received;
 }
 
 void Session::handle_arrival(Time now, std::size_t bytes) {
   impl_->link.outbox.note_arrival();
+  impl_->pace.handle_bytes(now);
   impl_->link.borrower.note_bytes(bytes, now.monotonic);
 }
 
 void Session::handle_timeout(Time now) {
+  if (established()) impl_->pace.handle_timeout(now);
   if (established()) impl_->shared.handle_timeout(now);
   if (established()) impl_->beacons.look(now);
   if (established()) impl_->announcer.handle_timeout(now);
   if (established()) impl_->refusals.look(now);
+  impl_->follow_pace(now);
 }
 
 std::optional<std::string> Session::poll_frame(Time now) {
   Impl& impl = *impl_;
   if (impl.link.is_outdated()) return std::nullopt;
   const bool has_frame = impl.link.outbox.frames() > 0 || (impl.is_open() && impl.send_next(now));
+  impl.follow_pace(now);
   if (impl.close_after_mistake() && !has_frame) return std::nullopt;
   std::optional<std::string> frame = impl.link.outbox.poll_frame();
   if (!frame) return frame;
+  impl.pace.note_frame_sent();
   ++impl.link.metrics.frames_out;
   impl.link.metrics.bytes_out += frame->size();
   return frame;
 }
 
 std::chrono::milliseconds Session::poll_deadline() const {
-  return established() ? std::min(impl_->shared.due(), impl_->beacons.due()) : Agenda::never;
+  if (!established()) return Agenda::never;
+  return std::min({impl_->shared.due(), impl_->beacons.due(), impl_->announcer.due(), impl_->pace.due()});
 }
 
 std::optional<SessionEvent> Session::poll_event() { return impl_->link.outbox.poll_event(); }
@@ -92,7 +99,11 @@ void Session::choose_feed(Feed::Kind kind) {
   if (established() && impl_->link.peer.choose_feed(kind)) impl_->link.outbox.send(Feed{kind});
 }
 
-Arrivals Session::take_arrivals() { return impl_->link.outbox.take_arrivals(); }
+Arrivals Session::take_arrivals() {
+  Arrivals arrivals = impl_->link.outbox.take_arrivals();
+  arrivals.any = arrivals.any || pace() == Pace::quiet;
+  return arrivals;
+}
 
 bool Session::is_refused() const { return established() && impl_->is_refused(); }
 
@@ -131,6 +142,14 @@ void Session::tick_now(Time now) {
   if (established() && impl_->shared.is_ticking()) impl_->shared.send_tick(now);
 }
 
+bool Session::probe(std::uint64_t number) { return impl_->pace.probe(number); }
+
+std::uint64_t Session::confirmed_probe() const { return impl_->pace.confirmed(); }
+
+Pace Session::pace() const { return impl_->is_void() ? Pace::steady : impl_->pace.pace(); }
+
+void Session::set_tag(std::uint64_t tag) { impl_->link.listener.set_tag(tag); }
+
 bool Session::ask(std::string_view keyspace, std::string_view leaf, std::string_view request) {
   return established() && impl_->ask(keyspace, leaf, request);
 }
@@ -141,6 +160,7 @@ std::optional<std::uint64_t> Session::ask_version(std::string_view keyspace) {
   KeyspaceSession* const each = impl.shared.find(keyspace);
   if (each == nullptr) return std::nullopt;
   each->keyspace().wake();
+  impl.link.listener.call();
   return impl.link.questions.ask(each->number());
 }
 
@@ -165,7 +185,9 @@ std::optional<Version> Session::answer_even_in_doubt(std::string_view keyspace,
 void Session::answer_again(std::string_view keyspace) {
   if (!established()) return;
   const std::uint32_t number = impl_->shared.number_of(keyspace);
-  if (impl_->link.questions.owe_again(number)) impl_->link.agenda.call(number);
+  if (!impl_->link.questions.owe_again(number)) return;
+  impl_->link.agenda.call(number);
+  impl_->link.listener.call();
 }
 
 bool Session::peer_lists(std::string_view keyspace) const {

@@ -4,10 +4,11 @@
 //     KeyspaceAnnouncer   which keyspaces both ends serve
 //     SharedKeyspaces     which keyspaces need attention; ticks
 //       KeyspaceSession   one busy keyspace, with a part for each role
-//     BeaconExchange          presence
-//     RefusalExchange         work that the hub doesn't take
-//     GrantExchange           roles, and requests to change them
-//     RulesExchange           write rules
+//     PaceExchange        quiet links, and probes
+//     BeaconExchange      presence
+//     RefusalExchange     work that the hub doesn't take
+//     GrantExchange       roles, and requests to change them
+//     RulesExchange       write rules
 //
 // All of them work with one LinkContext, and write to its Outbox. None calls the session.
 //
@@ -25,6 +26,7 @@
 #include "sync/session/beacon_exchange.h"
 #include "sync/session/grant_exchange.h"
 #include "sync/session/keyspace_announcer.h"
+#include "sync/session/pace_exchange.h"
 #include "sync/session/refusal_exchange.h"
 #include "sync/session/shared_keyspaces.h"
 
@@ -57,6 +59,7 @@ struct Session::Impl final : KeyspaceUser {
   // ---- messages to the peer (sending.cc) ----
   // Creates the next frames. Returns false if there is nothing to send.
   bool send_next(Time now);
+  void follow_pace(Time now);
   // Tells the peer why the session ends, and returns that error.
   Result<void> close(Errc code, std::string reason);
 
@@ -106,6 +109,7 @@ struct Session::Impl final : KeyspaceUser {
   GrantExchange grants{link, engine, parts.grants, parts.own};
   SharedKeyspaces shared{link, parts};
   KeyspaceAnnouncer announcer{link, shared, grants, engine, parts.grants};
+  PaceExchange pace{link, shared};
   BeaconExchange beacons{link, shared, parts.beacons};
   RefusalExchange refusals{link, shared, announcer, parts.delivery, parts.turned_away, parts.work.changes};
   rules::RulesExchange write_rules{link, parts.write_rules, parts.grants};

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/inlined_vector.h"
 #include "sync/parts/engine_parts.h"
 
 namespace syncline {
@@ -52,6 +51,7 @@ void SharedKeyspaces::share(OpenKeyspace& state, const KeyspaceLists::Match& mat
   Slot& slot = slots_.emplace_back();
   slot.keyspace = &state;
   slot.theirs = match.theirs;
+  link_.listener.join(state.name());
   slot.terms = {match.number, match.mine, link_.access_of_peer(state.name()), match.access};
   if (slot.terms.peer < Access::carry) {
     state.safe.add_device();
@@ -103,6 +103,7 @@ void SharedKeyspaces::unshare(Slot& slot) {
   if (link_.questions.forget(number)) to_ask_again_.insert(name);
   link_.counts.forget(slot.terms.mine, name);
   link_.requests.forget(number);
+  link_.listener.leave(number);
   link_.peer.end_adoption(name);
   link_.agenda.set_due(number, Agenda::never);
 
@@ -203,6 +204,7 @@ void SharedKeyspaces::schedule(KeyspaceSession& each) {
   const bool was_equal = each.is_equal();
   each.refresh();
   if (each.is_equal() != was_equal) was_equal ? ++unequal_ : --unequal_;
+  if (!was_equal && unequal_ == 0) ++times_equal_;
   if (each.is_at_rest()) {
     restless_.erase(each.number());
   } else {
@@ -218,19 +220,26 @@ void SharedKeyspaces::look_for_changes() {
   const std::uint64_t members = parts_.members.revision();
   if (std::exchange(members_seen_, members) != members)
     for (std::uint32_t number = 0; number < slots_.size(); ++number) link_.agenda.call(number);
-  ChangeOrder& changes = parts_.work.changes;
-  if (changes_seen_ == changes.end()) return;
+  if (changes_seen_ == parts_.work.changes.end()) return;
   // Looking at a keyspace may note another change, which the next call sees.
-  absl::InlinedVector<std::uint32_t, 8> changed;
-  changes.for_each_since(std::exchange(changes_seen_, changes.end()), [&](ChangeOrder::Item& item) {
-    const std::uint32_t number = lists_.at_place(static_cast<OpenKeyspace&>(item).place);
-    if (number != KeyspaceLists::none) changed.push_back(number);
-  });
-  for (const std::uint32_t number : changed) {
+  for (const std::uint32_t number : take_changed()) {
+    if (is_dropped(number)) continue;
     look_at(open(number));
     // If a device's active hub is silent, only a tick of this reserve hub shows that a change exists.
     if (link_.peer.wants() == Feed::Kind::none) ticks_.hasten();
   }
+}
+
+std::vector<std::uint32_t> SharedKeyspaces::take_changed() {
+  ChangeOrder& changes = parts_.work.changes;
+  const std::uint64_t since = std::exchange(changes_seen_, changes.end());
+  if (link_.listener.is_narrow()) return link_.listener.take_changed();
+  std::vector<std::uint32_t> changed;
+  changes.for_each_since(since, [&](ChangeOrder::Item& item) {
+    const std::uint32_t number = lists_.at_place(static_cast<OpenKeyspace&>(item).place);
+    if (number != KeyspaceLists::none) changed.push_back(number);
+  });
+  return changed;
 }
 
 // Notes the passes that other links took from this one.

@@ -15,6 +15,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/container/btree_set.h"
 #include "sync/link/link_context.h"
@@ -87,13 +88,21 @@ class SharedKeyspaces {
   void begin_ticks(Time now);
   bool is_ticking() const { return ticks_.has_begun(); }
   void send_tick(Time now);
-  void handle(const Tick& tick, Time now);
+  // Takes the peer's hash over all keyspaces. Returns whether it equals hash().
+  bool compare(const Digest& theirs, Time now);
+  // Returns the hash over all keyspaces, as of look_for_changes().
+  const Digest& hash() const { return tick_sum_; }
+  TickTimer& ticks() { return ticks_; }
   // Notes that the peer sent a status with digests.
   void note_answer() { answers_come_ = true; }
 
   // ---- what is known of the peer ----
   // Returns whether all were equal at the last comparison, and unchanged until look_for_changes().
   bool are_equal() const { return unequal_ == 0; }
+  // Like are_equal(), but no keyspace may have work left, and the last tick must not contradict it.
+  bool are_at_rest() const { return are_equal() && restless_.empty() && silent_ticks_ == 0; }
+  // Grows whenever the peer's messages show that all are equal.
+  std::uint64_t times_equal() const { return times_equal_; }
   // Returns whether the peer, a hub, lets this replica write to the keyspace and accepts its changes.
   bool accepts_changes(const OpenKeyspace& state) const;
   // Returns at least what the peer, a hub, has in a shared keyspace. Returns nothing until they have
@@ -146,6 +155,7 @@ class SharedKeyspaces {
   void count(Slot& slot);
   void schedule(KeyspaceSession& each);
   void collect_expired();
+  std::vector<std::uint32_t> take_changed();
 
   // ---- ticks.cc ----
   void handle_equal_tick(Time now);
@@ -166,6 +176,7 @@ class SharedKeyspaces {
   std::uint64_t members_seen_;               // ListedMembers::revision when the list was last looked at.
 
   TickTimer ticks_;
+  std::uint64_t times_equal_ = 0;
   Digest tick_sum_;                 // Hash over all.
   bool tells_unmet_ = false;        // Ticks differed, so each unmet keyspace needs a status.
   std::uint32_t next_unmet_ = 0;    // All before this one were met.

@@ -8,6 +8,8 @@
 #include <optional>
 #include <utility>
 
+#include "wire/message.h"
+
 namespace syncline {
 
 class TickTimer {
@@ -20,9 +22,23 @@ class TickTimer {
   bool begin() { return !std::exchange(has_begun_, true); }
   bool has_begun() const { return has_begun_; }
   Millis due() const { return has_begun_ ? due_ : Millis::max(); }
-  void note_sent(Millis now) {
+  void note_sent(Millis now, const Digest& hash = {}) { note_told(now, hash, true); }
+  // Notes that the peer got our hash. Only a tick finds differences, so other messages may not always replace
+  // it.
+  void note_told(Millis now, const Digest& hash, bool replaces_tick) {
     sent_ = now;
-    due_ = now + interval_;
+    told_ = hash;
+    hurry(now);
+    if (replaces_tick) due_ = now + interval_;
+  }
+  // Returns the hash that was sent last.
+  const Digest& told() const { return told_; }
+  // Makes `pause` the time between ticks, until hurry() or the next tick.
+  void rest(Millis now, Millis pause) {
+    if (!std::exchange(is_resting_, true)) due_ = std::max(sent_.value_or(now) + pause, now + Millis(1));
+  }
+  void hurry(Millis now) {
+    if (std::exchange(is_resting_, false)) due_ = std::min(due_, now + interval_);
   }
   // Returns whether to answer an equal tick. A tick that just went out is answer enough.
   bool may_answer(Millis now) const { return !sent_ || *sent_ + interval_ / 2 <= now; }
@@ -36,6 +52,8 @@ class TickTimer {
  private:
   Millis interval_;
   bool has_begun_ = false;
+  bool is_resting_ = false;
+  Digest told_;
   std::optional<Millis> sent_;  // When we last sent one.
   Millis due_ = Millis::max();
 };

@@ -27,18 +27,21 @@ void SharedKeyspaces::begin_ticks(Time now) {
 void SharedKeyspaces::send_tick(Time now) {
   look_for_changes();
   link_.outbox.send(Tick{tick_sum_});
-  ticks_.note_sent(now.monotonic);
+  ticks_.note_sent(now.monotonic, tick_sum_);
 }
 
-void SharedKeyspaces::handle(const Tick& tick, Time now) {
+bool SharedKeyspaces::compare(const Digest& theirs, Time now) {
   look_for_changes();
-  if (tick.hash == tick_sum_) {
+  const bool is_equal = theirs == tick_sum_;
+  if (is_equal) {
+    ++times_equal_;
     ++link_.metrics.ticks_equal;
     handle_equal_tick(now);
   } else {
     ++link_.metrics.ticks_unequal;
     handle_unequal_tick();
   }
+  return is_equal;
 }
 
 void SharedKeyspaces::handle_equal_tick(Time now) {
@@ -59,8 +62,6 @@ void SharedKeyspaces::handle_equal_tick(Time now) {
     schedule(each);
     if (!rest(each)) link_.agenda.call(number);
   }
-  // The peer doesn't know yet that both are equal, so answer.
-  if (ticks_.may_answer(now.monotonic)) send_tick(now);
 }
 
 void SharedKeyspaces::handle_unequal_tick() {

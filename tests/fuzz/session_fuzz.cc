@@ -139,7 +139,10 @@ std::string talk(sim::Rng& rng) {
       static_cast<void>(session->handle_frame(victim.clock.now, answer));
   };
   for (std::uint64_t connections = 1 + rng.below(3); connections > 0; --connections) {
-    session.emplace(*peer.engine, SessionOptions{.node = peer.node, .chunk_bytes = 200}, victim.clock.now);
+    SessionOptions options{.node = peer.node, .chunk_bytes = 200, .idle_interval = milliseconds(2'000)};
+    options.attached = rng.one_in(2);
+    if (rng.one_in(2)) options.keyspaces = {"shop", "later"};
+    session.emplace(*peer.engine, options, victim.clock.now).probe(rng.below(2));
     send(frame_of(rng.one_in(3) ? Act::restart : Act::reconnect, rng.below(2)));
     for (std::uint64_t turns = 2 + rng.below(8); turns > 0; --turns) {
       if (rng.one_in(2)) peer.put(victim.clock, {leaf(std::to_string(rng.below(40)))}, "peer");

@@ -54,6 +54,7 @@ SessionEnd::~SessionEnd() {
 
 Result<void> SessionEnd::receive(std::string_view bytes) {
   if (run_.options.devices && rules_.is_limited()) run_.policies.admit(peer_, rules_);
+  sleeps_until_ = std::chrono::milliseconds::min();
   splitter_.feed(bytes);
   for (;;) {
     auto frame = splitter_.next();
@@ -78,7 +79,12 @@ Result<void> SessionEnd::receive(std::string_view bytes) {
 
 std::optional<std::string> SessionEnd::make_frame() {
   const UnreliableReads unreliable(machine_);
+  const bool sleeps = !SessionInspector::take_call(session_) && machine_.time().monotonic < sleeps_until_;
   auto frame = session_.poll_frame(machine_.time());
+  if (frame && sleeps)
+    run_.found("a session had a frame of type " + std::to_string(frame->at(3)) +
+               " to send, and wasn't woken");
+  sleeps_until_ = frame ? std::chrono::milliseconds::min() : session_.poll_deadline();
   Disk* const disk = machine_.disk();
   if (disk != nullptr) disk->fail_read(0);
   if (!frame) {
@@ -135,6 +141,7 @@ void SessionEnd::check_access() const {
 void SessionEnd::take_events() {
   if (rules_.is_limited()) check_access();
   while (auto event = session_.poll_event()) {
+    sleeps_until_ = std::chrono::milliseconds::min();
     if (run_.shape.has_feeds && std::holds_alternative<PeerGreeted>(*event))
       session_.choose_feed(static_cast<Feed::Kind>(mix(run_.schedule.now(), machine_.number) % 3));
     const auto* compared = std::get_if<KeyspaceCompared>(&*event);

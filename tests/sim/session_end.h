@@ -46,6 +46,8 @@ class SessionEnd : public End {
   std::unique_ptr<Tamper> tamper_;    // Alters what this side sends. Null unless a defect is planted.
   std::vector<std::string> altered_;  // Frames from `tamper_` that haven't been sent yet.
   std::vector<std::string> history_;  // The first frames that this side sent.
+  // Until this time, a transport would ask the session for frames only if it were woken.
+  std::chrono::milliseconds sleeps_until_ = std::chrono::milliseconds::min();
   std::uint64_t taken_ = 0;
   std::uint64_t silences_ = 0;  // How often the session had nothing to send.
 };

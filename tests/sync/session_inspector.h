@@ -40,6 +40,13 @@ struct SessionInspector {
     return {};
   }
 
+  // Returns whether a replica would wake the session now, and takes that call.
+  static bool take_call(Session& session) {
+    Audiences::Listener& listener = session.impl_->link.listener;
+    Audiences& all = session.impl_->parts.audiences;
+    return !listener.is_narrow() || (all.has_called() && all.called_.erase(&listener) > 0);
+  }
+
  private:
   static bool is_equal(const KeyspaceSession& each) {
     const OpenKeyspace& state = each.keyspace().state;

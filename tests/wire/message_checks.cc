@@ -95,6 +95,8 @@ class Describer {
     add("hello", hello.protocol, hello.reads, hello.attached, hello.cluster, hello.address);
     add(ActorId{hello.node}.view());
     if (hello.has_waiting) add("has waiting");
+    if (hello.idle_seconds != 0) add("idles for " + std::to_string(hello.idle_seconds));
+    if (hello.chooses_keyspaces) add("chooses keyspaces");
   }
   void operator()(const Keyspaces& keyspaces) {
     list("keyspaces", keyspaces.names);

@@ -37,7 +37,7 @@ void ReplicaGrants::wake_links_of(const std::string& name) const {
 
 void ReplicaGrants::wake_links() const {
   auto lock = state_->gate.lock();
-  state_->links.wake_later();
+  state_->links.wake_all_later();
   state_->notifier.wake_links(lock);
 }
 
@@ -50,9 +50,7 @@ bool ReplicaGrants::has_link_to_hub() const {
 std::vector<std::string> ReplicaGrants::keyspaces_under(std::string_view prefix) const {
   auto lock = state_->gate.lock();
   if (!lock.is_open()) return {};
-  std::vector<std::string> names = lock.open_access().engine().keyspace_names();
-  std::erase_if(names, [&](const std::string& each) { return !each.starts_with(prefix); });
-  return names;
+  return lock.open_access().engine().keyspace_names_under(prefix);
 }
 
 Result<bool> ReplicaGrants::drop_if_deleted(const std::string& keyspace) const {

@@ -1,0 +1,121 @@
+// Finds the sessions that an event concerns, so that a hub's work for it doesn't grow with its other devices.
+//
+// A session begins *broad*: every event concerns it, and it reads the engine's lists of changes itself. A
+// replica has few such sessions. One with a device becomes *narrow* at the greeting. From then on, it hears
+// only of the keyspaces that it shares or expects.
+//
+// Internal to sync/ and store/.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "crdt/export.h"
+#include "sync/beacons/beacon_table.h"
+#include "sync/state/change_order.h"
+
+namespace syncline {
+
+class SYNCLINE_EXPORT Audiences {
+ public:
+  class Listener;
+  using Tag = std::uint64_t;  // See Session::set_tag().
+
+  Audiences(ChangeOrder& changes, const BeaconTable& beacons) : changes_(changes), beacons_(beacons) {}
+
+  void note_opened(const std::string& keyspace);
+  // Notes an event that may concern every session.
+  void call_all();
+  // Returns whether a narrow session has got work since take_called().
+  bool has_called() {
+    if (!seats_.empty()) spread();
+    return !called_.empty();
+  }
+  // Returns these sessions, and with `is_for_broad` all broad ones, in ascending order.
+  std::vector<Tag> take_called(bool is_for_broad);
+  // Returns the broad sessions, in any order.
+  std::vector<Tag> broad() const;
+
+ private:
+  friend struct SessionInspector;  // For tests.
+
+  struct Seat {
+    Listener* listener = nullptr;
+    std::uint32_t number = 0;  // Of the keyspace on that link.
+  };
+  using Seats = std::multimap<std::string, Seat, std::less<>>;
+  using Listeners = std::set<Listener*>;
+
+  // Passes new changes and beacons on to the narrow sessions that share their keyspaces.
+  void spread();
+
+  ChangeOrder& changes_;
+  const BeaconTable& beacons_;
+  std::uint64_t changes_seen_ = 0;
+  std::uint64_t beacons_seen_ = 0;
+  Listeners broad_;
+  Listeners narrow_;
+  Listeners called_;
+  Seats seats_;     // By keyspace.
+  Seats expected_;  // By pattern.
+};
+
+// The place of one session in the audiences. It refers to shared keyspaces by their numbers on the link.
+class Audiences::Listener {
+ public:
+  // A session that expects more patterns hears of all new keyspaces.
+  static constexpr std::size_t patterns_max = 4'096;
+
+  explicit Listener(Audiences& all) : all_(all) { all_.broad_.insert(this); }
+  ~Listener();
+  Listener(const Listener&) = delete;
+  Listener& operator=(const Listener&) = delete;
+
+  void set_tag(Tag tag) { tag_ = tag; }
+  // Call it before the session shares a keyspace.
+  void narrow();
+  bool is_narrow() const { return is_narrow_; }
+  // Notes that the session has got work by a call that didn't come from its transport.
+  void call() {
+    if (is_narrow_) all_.called_.insert(this);
+  }
+
+  // Adds a shared keyspace, under the next number.
+  void join(const std::string& keyspace);
+  void leave(std::uint32_t number);
+  // Asks for the keyspaces that are opened later. A pattern is a name, or a prefix and a star.
+  void expect(std::string_view pattern);
+
+  // Return what has happened since the last call, if the session is narrow. It may have left these keyspaces.
+  std::vector<std::uint32_t> take_changed() { return take(changed_); }
+  std::vector<std::uint32_t> take_with_beacons() { return take(with_beacons_); }
+  std::set<std::string> take_opened() { return std::exchange(opened_, {}); }
+  bool has_opened() const { return !opened_.empty(); }
+
+ private:
+  friend class Audiences;
+  struct Numbers {
+    std::vector<std::uint32_t> in_order;
+    std::vector<bool> has;
+  };
+
+  void add(Numbers& numbers, std::uint32_t number);
+  std::vector<std::uint32_t> take(Numbers& numbers);
+
+  Audiences& all_;
+  Tag tag_ = 0;
+  bool is_narrow_ = false;
+  std::vector<Seats::iterator> seats_;  // By number. The end stands for a keyspace that was left.
+  std::vector<Seats::iterator> patterns_;
+  Numbers changed_;
+  Numbers with_beacons_;
+  std::set<std::string> opened_;
+};
+
+}  // namespace syncline

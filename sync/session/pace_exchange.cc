@@ -1,0 +1,151 @@
+#include "sync/session/pace_exchange.h"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <utility>
+
+#include "wire/column.h"
+
+namespace syncline {
+
+std::uint16_t PaceExchange::wished_seconds() const {
+  if (!link_.options.attached) return 0;
+  const std::int64_t seconds = std::chrono::ceil<std::chrono::seconds>(link_.options.idle_interval).count();
+  return static_cast<std::uint16_t>(
+      std::clamp<std::int64_t>(seconds, 0, std::numeric_limits<std::uint16_t>::max()));
+}
+
+void PaceExchange::begin(const Hello& hello, Time now) {
+  // The hub ticks only if the device is late, as in a tab whose timers the browser has slowed down.
+  constexpr std::chrono::seconds hub_delay{5};
+  const std::chrono::seconds wished(wished_seconds());
+  if (!link_.peer.reads(Hello::reads_pace) || (wished.count() == 0 && hello.idle_seconds == 0)) return;
+  pause_ = wished.count() > 0 ? wished : std::chrono::seconds(hello.idle_seconds) + hub_delay;
+  pace_ = Pace::busy;
+  link_.acks.be_prompt(now.monotonic);
+}
+
+// ---- from the peer ----
+
+// On a slow link, the peer's tick waits behind its data. So it needs a sign of life without asking.
+void PaceExchange::handle_bytes(Time now) {
+  if (pace_ == Pace::steady) return;
+  awaits_bytes_ = false;
+  if (!heard_since_) heard_since_ = now.monotonic;
+  if (now.monotonic - *heard_since_ >= std::chrono::seconds(1)) owes_summary_ = true;
+}
+
+void PaceExchange::handle_other(bool needs_answer) {
+  summary_.reset();
+  if (!needs_answer) heard_since_.reset();
+}
+
+void PaceExchange::handle(const Tick& tick, Time now) {
+  const bool is_equal = shared_.compare(tick.hash, now);
+  if (pace_ != Pace::steady) {
+    owes_summary_ = true;
+  } else if (is_equal && !link_.is_outdated() && shared_.ticks().may_answer(now.monotonic)) {
+    shared_.send_tick(now);  // The peer doesn't know yet that both are equal.
+  }
+}
+
+Result<void> PaceExchange::handle(std::string_view body, Time now) {
+  ByteReader in(body);
+  const auto kind = in.varint();
+  const auto number = in.varint();
+  const auto low = in.varint();
+  const auto high = in.varint();
+  if (!kind || !number || !low || !high) return failure(Errc::malformed, "pace: cut short");
+  const Digest hash{*low, *high};
+  handle_other(false);
+  if (*kind == static_cast<std::uint64_t>(Kind::probe)) {
+    owed_answer_ = *number;
+  } else if (*kind == static_cast<std::uint64_t>(Kind::answer)) {
+    if (*number > probes_.wanted) return failure(Errc::malformed, "an answer without a question");
+    const bool is_first = *number > probes_.answered;
+    note_answer(*number);
+    // Lists may have crossed the answer. Then no status follows that would show the truth.
+    if (!shared_.compare(hash, now) && is_first && shared_.are_equal()) probes_.sent = 0;
+  } else if (*kind == static_cast<std::uint64_t>(Kind::summary) && shared_.is_ticking()) {
+    summary_ = hash;
+    handle_timeout(now);
+  }
+  return {};
+}
+
+// A summary follows its changes at once, so it may fit only when these are on disk here.
+void PaceExchange::handle_timeout(Time now) {
+  if (!summary_) return;
+  shared_.look_for_changes();
+  if (summary_ != shared_.hash()) return;
+  shared_.compare(*std::exchange(summary_, std::nullopt), now);
+  if (shared_.ticks().told() != shared_.hash()) owes_summary_ = true;
+}
+
+// ---- to the peer ----
+
+void PaceExchange::say(Kind kind, std::uint64_t number, Time now) {
+  const Digest& hash = shared_.hash();
+  std::string body;
+  for (const std::uint64_t each : {static_cast<std::uint64_t>(kind), number, hash.low, hash.high})
+    put_varint(body, each);
+  link_.outbox.send_feature(FeatureMessage::pace, body);
+  if (kind == Kind::summary) shared_.ticks().note_told(now.monotonic, hash, shared_.are_at_rest());
+}
+
+// Returns whether to send a summary. Under steady changes, most are left to the next tick.
+bool PaceExchange::take_summary(Time now) {
+  const bool is_new = std::exchange(considered_, shared_.hash()) != shared_.hash() &&
+                      shared_.ticks().told() != shared_.hash();
+  return std::exchange(owes_summary_, false) || (is_new && shared_.ticks().may_answer(now.monotonic));
+}
+
+bool PaceExchange::send(Time now) {
+  if (!shared_.is_ticking()) return false;
+  if (owed_answer_ != 0) {
+    say(Kind::answer, std::exchange(owed_answer_, 0), now);
+  } else if (probes_.sent < probes_.wanted) {
+    send_probe(now);
+  } else if (pace_ != Pace::steady && take_summary(now)) {
+    say(Kind::summary, 0, now);
+  }
+  return link_.outbox.frames() > 0;
+}
+
+void PaceExchange::follow(Time now, bool needs_ticks) {
+  awaits_bytes_ = link_.outbox.take_needs_answer() || awaits_bytes_;
+  shared_.look_for_changes();
+  const bool is_quiet = !needs_ticks && !awaits_bytes_ && shared_.is_ticking() && shared_.are_at_rest() &&
+                        confirmed() == probes_.wanted;
+  pace_ = is_quiet ? Pace::quiet : Pace::busy;
+  is_quiet ? shared_.ticks().rest(now.monotonic, pause_) : shared_.ticks().hurry(now.monotonic);
+}
+
+// ---- fresh answers ----
+
+bool PaceExchange::probe(std::uint64_t number) {
+  if (number <= probes_.wanted) return false;
+  probes_.wanted = number;
+  return true;
+}
+
+void PaceExchange::send_probe(Time now) {
+  probes_.sent = probes_.wanted;
+  if (link_.peer.reads(Hello::reads_pace)) return say(Kind::probe, probes_.sent, now);
+  // The next tick of an older peer has to do.
+  note_answer(probes_.sent);
+  shared_.send_tick(now);
+}
+
+void PaceExchange::note_answer(std::uint64_t number) {
+  probes_.answered = std::max({confirmed(), probes_.answered, number});
+  probes_.times_equal = shared_.times_equal();
+}
+
+std::uint64_t PaceExchange::confirmed() {
+  if (shared_.times_equal() != probes_.times_equal) probes_.confirmed = probes_.answered;
+  return probes_.confirmed;
+}
+
+}  // namespace syncline

@@ -1,0 +1,82 @@
+// Lets an idle link fall quiet, and asks the peer for fresh answers. docs/protocol/sessions.md has the rules.
+//
+//   steady -> busy <-> quiet
+//
+// A link stays steady unless a device asks for a slower pace, and its hub knows these messages. A busy link
+// ticks like a steady one. It is quiet while all keyspaces are equal and the peer owes no answer.
+//
+// Internal to sync/.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "sync/link/link_context.h"
+#include "sync/session/shared_keyspaces.h"
+
+namespace syncline {
+
+class PaceExchange {
+ public:
+  using Millis = std::chrono::milliseconds;
+
+  PaceExchange(LinkContext& link, SharedKeyspaces& shared) : link_(link), shared_(shared) {}
+
+  // Returns Hello::idle_seconds for this side.
+  std::uint16_t wished_seconds() const;
+  void begin(const Hello& hello, Time now);
+  Pace pace() const { return pace_; }
+
+  // ---- from the peer; the link may be outdated after those that compare ----
+  void handle_bytes(Time now);
+  // Notes a message of another part.
+  void handle_other(bool needs_answer);
+  void handle(const Tick& tick, Time now);
+  Result<void> handle(std::string_view body, Time now);
+
+  // ---- to the peer ----
+  // Returns false if there is nothing to send. Call it when no other part has anything.
+  bool send(Time now);
+  void note_frame_sent() { heard_since_.reset(); }
+  void handle_timeout(Time now);
+  Millis due() const { return summary_ == shared_.hash() ? Millis(0) : Agenda::never; }
+  // Sets the pace and the next tick after an event. `needs_ticks` speaks for the other parts.
+  void follow(Time now, bool needs_ticks);
+
+  // ---- fresh answers; see Session::probe() ----
+  bool probe(std::uint64_t number);
+  std::uint64_t confirmed();
+
+ private:
+  // The first byte of a message. The numbers are part of the protocol.
+  enum class Kind : std::uint8_t { summary = 1, probe = 2, answer = 3 };
+  // The numbers of the last probes that have reached each stage.
+  struct Probes {
+    std::uint64_t wanted = 0;
+    std::uint64_t sent = 0;
+    std::uint64_t answered = 0;
+    std::uint64_t confirmed = 0;
+    std::uint64_t times_equal = 0;  // SharedKeyspaces::times_equal() before the answer.
+  };
+
+  void say(Kind kind, std::uint64_t number, Time now);
+  bool take_summary(Time now);
+  void send_probe(Time now);
+  void note_answer(std::uint64_t number);
+
+  LinkContext& link_;
+  SharedKeyspaces& shared_;
+  Pace pace_ = Pace::steady;
+  Millis pause_{0};  // Between the ticks of a quiet link.
+  bool awaits_bytes_ = false;
+  bool owes_summary_ = false;
+  std::optional<Millis> heard_since_;  // When the first bytes came that this side hasn't answered.
+  std::optional<Digest> summary_;      // The peer's hash, if that was its last message and isn't ours yet.
+  Digest considered_;                  // Our hash at the last take_summary().
+  Probes probes_;
+  std::uint64_t owed_answer_ = 0;  // The number of the peer's probe.
+};
+
+}  // namespace syncline
