@@ -26,8 +26,27 @@ bool HubList::tend(const LinkPeers& links, std::chrono::milliseconds now) {
   const bool has_forgotten = forgotten_.tend(links, now);
   if (!is_kept_) return has_forgotten;
   const bool had_news = read(links, now) || has_forgotten;
+  const bool has_guessed = try_former_addresses(now);
   write(links);
-  return read(links, now) || had_news;
+  return read(links, now) || had_news || has_guessed;
+}
+
+// A hub whose address this one has got may have got ours. Returns whether the book has grown.
+bool HubList::try_former_addresses(std::chrono::milliseconds now) {
+  AddressBook& book = topology_.book();
+  const auto displaced = std::find_if(book.entries().begin(), book.entries().end(),
+                                      [](const auto& one) { return one.second.is_displaced(); });
+  if (displaced == book.entries().end()) return false;
+  const std::optional<NodeId> missing = displaced->second.node;
+  bool has_grown = false;
+  for (const auto& [address, store] : listed_) {
+    if (store != store_of(topology_.node()) || book.find(address) != nullptr) continue;
+    if (AddressBook::Entry* const guess = book.add(address, false, now)) {
+      guess->node = missing;
+      has_grown = true;
+    }
+  }
+  return has_grown;
 }
 
 bool HubList::read(const LinkPeers& links, std::chrono::milliseconds now) {

@@ -34,6 +34,7 @@ class HubList {
 
   bool read(const LinkPeers& links, std::chrono::milliseconds now);
   void write(const LinkPeers& links);
+  bool try_former_addresses(std::chrono::milliseconds now);
   bool must_list(const LinkPeer& hub, const LinkPeers& links) const;
   void remove_former_ports(const LinkPeer& hub, const LinkPeers& links);
 

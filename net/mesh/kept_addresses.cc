@@ -8,7 +8,11 @@ namespace syncline {
 void KeptAddresses::load(AddressBook& book, std::chrono::milliseconds now) {
   const std::vector<NodeAddress> kept = replica_.addresses();
   book.restore(kept, now);
-  for (const NodeAddress& one : kept) saved_.emplace(one.address, one);
+  for (const NodeAddress& one : kept) {
+    saved_.emplace(one.address, one);
+    if (AddressBook::Entry* const entry = book.find(one.address))
+      entry->is_first_hand = entry->node.has_value();
+  }
 }
 
 Result<void> KeptAddresses::save(const AddressBook& book) {

@@ -62,7 +62,7 @@ AddressBook::Entry* AddressBook::meet(const std::string& address, const NodeId& 
   Entry* entry = find(address);
   if (entry == nullptr) entry = create(address, reason, Room::within_bounds, now);
   if (entry == nullptr) return nullptr;
-  const bool same_store = entry->node && on_same_store(*entry->node, node);
+  const bool same_store = entry->node && (on_same_store(*entry->node, node) || swap_places(*entry, node));
   // A node that only claims this address doesn't replace a node that answered there.
   if (!reached && !same_store && entry->reason == Reason::reached) return entry;
   entry->reason = same_store ? std::max(entry->reason, reason) : reason;
@@ -74,6 +74,20 @@ AddressBook::Entry* AddressBook::meet(const std::string& address, const NodeId& 
   return entry;
 }
 
+// If a known store turns up at the address of one that is away, the other must not vanish from the book. It
+// gets the newcomer's former address, which is also the best guess. Returns whether that was the case.
+bool AddressBook::swap_places(Entry& entry, const NodeId& newcomer) {
+  if (!entry.lost || entry.reason == Reason::told) return false;
+  Entry* former = nullptr;
+  for (auto& [_, other] : entries_) {
+    if (&other == &entry || other.reason == Reason::told) continue;
+    if (on_same_store(*other.node, *entry.node)) return false;
+    if (other.lost && *other.node != newcomer && on_same_store(*other.node, newcomer)) former = &other;
+  }
+  if (former != nullptr) std::swap(former->node, entry.node);
+  return former != nullptr;
+}
+
 // Returns whether the node that was met at this address has moved. It has if it was met since then on another
 // port of this host, because the system chose a new port. It also has if it was met on several other hosts.
 bool AddressBook::has_moved(const Entry& entry) const {
@@ -82,7 +96,7 @@ bool AddressBook::has_moved(const Entry& entry) const {
   for (const auto& [_, other] : entries_) {
     if (other.reason == Reason::told || other.met <= entry.met) continue;
     if (!on_same_store(*other.node, *entry.node) || *other.node == *entry.node) continue;
-    if (other.address.host == entry.address.host || ++newer > former_addresses_max) return true;
+    if (entry.self || other.address.host == entry.address.host || ++newer > former_addresses_max) return true;
   }
   return false;
 }
@@ -185,11 +199,12 @@ void AddressBook::handle_failure(const std::string& address, const std::string& 
   entry->due = now + (hopeless ? options_.backoff_max : backoff(entry->failures));
 }
 
-void AddressBook::note_self(const std::string& address) {
+void AddressBook::note_self(const std::string& address, const std::optional<NodeId>& own) {
   Entry* entry = find(address);
   if (entry == nullptr) return;
   entry->self = true;
-  entry->reason = Reason::told;
+  const bool was_others = own && entry->is_first_hand && !on_same_store(*entry->node, *own);
+  if (!was_others || has_moved(*entry)) entry->reason = Reason::told;
 }
 
 void AddressBook::handle_stranger(const std::string& address) {

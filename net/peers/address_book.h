@@ -67,6 +67,10 @@ class AddressBook {
     bool has_listed = false;                     // The hub has sent this node its keyspaces in this run.
     bool is_apart = false;                       // The hub shares nothing with this one, so it isn't missed.
     bool is_alias = false;                       // That hub tells its peers another address.
+    bool is_first_hand = false;                  // The entry is from this store's own file.
+
+    // Returns whether this node now has the address at which it met another one.
+    bool is_displaced() const { return self && reason != Reason::told; }
   };
   using Entries = std::map<std::string, Entry>;  // By address.
 
@@ -99,8 +103,9 @@ class AddressBook {
   // the cause, so the book waits for `backoff_max`. May remove the entry.
   void handle_failure(const std::string& address, const std::string& reason, bool hopeless,
                       std::chrono::milliseconds now);
-  // Records that this node itself answered there, so that it never dials the address again.
-  void note_self(const std::string& address);
+  // Records that this node itself answered there, so that it never dials the address again. If another store
+  // than that of `own` was met there, the entry stays until that store is met elsewhere.
+  void note_self(const std::string& address, const std::optional<NodeId>& own = std::nullopt);
   // Records that another cluster answered there. From now on, the book treats the address like one that a
   // peer only mentioned.
   void handle_stranger(const std::string& address);
@@ -125,6 +130,7 @@ class AddressBook {
   Entry* create(const std::string& address, Reason reason, Room room, std::chrono::milliseconds now);
   bool make_room(Reason reason, bool is_kin);
   void note_loss(Entry& entry);
+  bool swap_places(Entry& entry, const NodeId& newcomer);
   bool has_moved(const Entry& entry) const;
 
   const Options options_;

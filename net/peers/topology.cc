@@ -38,13 +38,14 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
 
 bool Topology::knows_hubs() const {
   const auto& known = book_.entries();
-  return std::any_of(known.begin(), known.end(),
-                     [](const auto& entry) { return !entry.second.self && !entry.second.is_apart; });
+  return std::any_of(known.begin(), known.end(), [](const auto& entry) {
+    return (!entry.second.self || entry.second.is_displaced()) && !entry.second.is_apart;
+  });
 }
 
 void Topology::add(const std::string& address, bool joined, Milliseconds now) {
   book_.add(address, joined, now);
-  if (address == address_) book_.note_self(address);
+  if (address == address_) book_.note_self(address, node_);
   if (joined && is_apart(address)) book_.find(address)->due = now;
 }
 
@@ -244,7 +245,7 @@ std::optional<std::string> Topology::handle_greeted(const LinkPeer& peer, Millis
     const AddressBook::Entry* const entry = book_.find(peer.dialled);
     const bool tries_again =
         entry != nullptr && !numeric(entry->address) && own_sockets_.insert(to_string(peer.remote)).second;
-    if (!tries_again) book_.note_self(peer.dialled);
+    if (!tries_again) book_.note_self(peer.dialled, node_);
     return "that is this node itself";
   }
   if (!peer.address.empty() && peer.address != address_) book_.meet(peer.address, *peer.node, false, now);
@@ -337,17 +338,35 @@ void Topology::note_failure(const std::string& address, const LinkPeer& peer, co
   }
 }
 
+// Returns whether the store that was met there has a link, or was met elsewhere since.
+bool Topology::is_former(const AddressBook::Entry& entry, const LinkPeers& links) const {
+  if (!entry.node) return false;
+  const auto is_linked_now = [&](const auto& hub) { return on_same_store(*hub.second->node, *entry.node); };
+  const auto is_newer = [&](const auto& one) {
+    const AddressBook::Entry& other = one.second;
+    return other.node && (!other.self || other.is_displaced()) && other.met > entry.met &&
+           on_same_store(*other.node, *entry.node);
+  };
+  return std::any_of(links.hubs().begin(), links.hubs().end(), is_linked_now) ||
+         std::any_of(book_.entries().begin(), book_.entries().end(), is_newer);
+}
+
 std::vector<PeerState> Topology::unlinked(const LinkPeers& links) const {
   std::vector<PeerState> states;
   for (const auto& [address, entry] : book_.entries()) {
-    if (entry.self || entry.is_apart || is_linked(address, entry, links)) continue;
+    if ((entry.self && !entry.is_displaced()) || entry.is_apart || is_linked(address, entry, links) ||
+        is_former(entry, links))
+      continue;
     states.push_back({.address = address,
                       .state = blocked_.contains(address) ? PeerState::State::blocked
                                : entry.dialling           ? PeerState::State::dialling
                                                           : PeerState::State::waiting,
                       .outbound = true,
-                      .last_error = entry.last_error,
+                      .last_error = entry.self
+                                        ? "this node now has that address: join the peer at its new one"
+                                        : entry.last_error,
                       .prefixes = entry.prefixes ? HeldPrefixes(entry.prefixes->all()) : std::nullopt});
+    if (entry.node) states.back().store = store_of(*entry.node);
   }
   return states;
 }

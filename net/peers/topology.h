@@ -116,7 +116,8 @@ class Topology {
   // Returns the IP addresses, with ports, at which this node has reached itself.
   const std::set<std::string>& own_sockets() const { return own_sockets_; }
 
-  // Returns the addresses without a link, as Node::peers() shows them.
+  // Returns the peers without a link, as Node::peers() shows them. Each store stands once, with its last
+  // address.
   std::vector<PeerState> unlinked(const LinkPeers& links) const;
   // Returns why the last dial or link to this address ended. Empty if none did.
   std::string last_error(const std::string& address) const;
@@ -128,6 +129,7 @@ class Topology {
   void add(const std::string& address, bool joined, Milliseconds now);
   // Returns whether a link to this address, or to the node behind it, exists.
   static bool is_linked(const std::string& address, const AddressBook::Entry& entry, const LinkPeers& links);
+  bool is_former(const AddressBook::Entry& entry, const LinkPeers& links) const;
   bool is_founder(const LinkPeers& links) const;
   bool is_kin(const std::optional<KeyspacePrefixes>& prefixes) const;
   bool may_dial(const std::string& address, const AddressBook::Entry& entry, const LinkPeers& links) const;

@@ -61,6 +61,38 @@ TEST_F(TopologyTest, DialsEachAddressWithoutALink) {
   EXPECT_THAT(topology_.take_due(links_, now_).due, IsEmpty()) << "It is being dialled already.";
 }
 
+TEST_F(TopologyTest, AHubWithANewAddressCountsOnce) {
+  topology_.book().restore({{.address = "10.0.0.6:1", .store = store_of(node(6))}}, now_);
+  NodeId restarted = node(6);
+  restarted.back() = 1;
+  const LinkPeer& moved = dialled("10.0.0.7:1", restarted);
+  topology_.handle_greeted(moved, now_);
+  EXPECT_THAT(topology_.unlinked(links_), IsEmpty());
+  unlink(moved);
+  EXPECT_THAT(topology_.unlinked(links_), ElementsAre(::testing::Field(&PeerState::address, "10.0.0.7:1")));
+}
+
+TEST_F(TopologyTest, AHubIsMissedAlthoughThisOneHasItsAddress) {
+  topology_.book().restore({{.address = "10.0.0.5:1", .store = store_of(node(6))}}, now_);
+  topology_.book().find("10.0.0.5:1")->is_first_hand = true;
+  topology_.join("10.0.0.5:1", now_);
+  EXPECT_THAT(topology_.unlinked(links_),
+              ElementsAre(::testing::Field(&PeerState::store, store_of(node(6)))));
+  topology_.handle_greeted(dialled("10.0.0.7:1", node(6)), now_);
+  EXPECT_THAT(topology_.unlinked(links_), IsEmpty());
+}
+
+TEST_F(TopologyTest, AHubIsMissedAlthoughAThirdOneHasItsAddress) {
+  topology_.book().restore({{.address = "10.0.0.6:1", .store = store_of(node(6))},
+                            {.address = "10.0.0.7:1", .store = store_of(node(7))}},
+                           now_);
+  NodeId restarted = node(7);
+  restarted.back() = 1;
+  topology_.handle_greeted(dialled("10.0.0.6:1", restarted), now_);
+  EXPECT_THAT(topology_.unlinked(links_),
+              ElementsAre(::testing::Field(&PeerState::store, store_of(node(6)))));
+}
+
 TEST_F(TopologyTest, WaitsAsLongAsAServerAsks) {
   topology_.join("10.0.0.6:1", now_);
   topology_.postpone("10.0.0.6:1", seconds(60), now_);
