@@ -62,6 +62,8 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("keyspaces", options.keyspaces);
   given.read("insecure_plaintext", options.insecure_plaintext);
   given.read("tick_interval_ms", options.tick_interval);
+  given.read("idle_interval_ms", options.idle_interval);
+  given.read("wants_offers", options.session.wants_offers);
   given.read("secret", options.security.secret);
   given.read("authority", options.security.authority);
   given.read("certificate", options.security.certificate);

@@ -95,6 +95,8 @@ syncline_library(net UMBRELLA
     mesh/mesh.h
     mesh/mesh_host.cc
     mesh/mesh_host.h
+    mesh/network_watch.cc
+    mesh/network_watch.h
     mesh/node.cc
     mesh/node_callbacks.h
     mesh/refusals.cc

@@ -182,7 +182,7 @@ struct NodeOptions {
   bool insecure_plaintext = false;
   [[deprecated("has no effect: where nodes can't reach each other, set `attach`")]] bool relay = false;
 
-  // The time between comparisons. Each link varies it by up to a fifth.
+  // The time between comparisons. Each link varies it by up to a fifth. See also `idle_interval`.
   std::chrono::milliseconds tick_interval{1'000};
   // Closes a link after so long without a byte from the peer, or without the peer reading. At least two
   // ticks. If two ticks take longer than this default, the default is 15 s.
@@ -199,7 +199,7 @@ struct NodeOptions {
   // Creates frames for a peer only while fewer bytes than this wait for it. At least 4 KiB. With more than
   // 256 links, each gets its share of 256 such queues, but at least a sixteenth of one.
   std::size_t write_queue_bytes_max = 1024 * 1024;
-  std::size_t devices_max = 5'000;  // Limits the connected devices.
+  std::size_t devices_max = 20'000;  // Limits the connected devices.
   // If all devices with one name send more than this and a policy limits them, the node reads more slowly.
   std::size_t device_bytes_per_second = 1024 * 1024;
   std::size_t device_changes_per_second = 100;
@@ -232,6 +232,12 @@ struct NodeOptions {
   // The slowest link. Buffers hide that a slow peer reads, so `dead_after` spares a peer that still sends
   // until it could have read all at this rate. With 0, only `dead_after` counts.
   std::size_t read_bytes_per_second_min = 500;
+  // On a device: the time between comparisons while nothing changes, in whole seconds. Changes still travel
+  // at once, and `dead_after` counts from the first message that needs an answer. 50 s suit most proxies.
+  //
+  // With 0, it is `tick_interval`. A device's `tick_interval` that is too long for the default of
+  // `dead_after` only sets this.
+  std::chrono::milliseconds idle_interval{0};
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -322,11 +328,17 @@ class SYNCLINE_EXPORT Node {
   // Fails with `timeout`, with `closed` if the node stops, and with `invalid_argument` on the node's own
   // thread. A keyspace that a peer lacks or denies doesn't count, even if changes wait in it; see
   // Keyspace::delivery().
+  //
+  // Each peer must have answered after the call. A call right after a timeout on the same thread continues
+  // that wait. Any other call without time only looks at the last answers.
   Result<void> wait_until_synced(std::chrono::milliseconds timeout);
   // Like wait_until_synced(), but returns at once and gives the result to `done`. Works on every thread.
   PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done);
   // Compares with all peers now instead of at the next tick.
   void sync_now();
+  // Tells a device that its links may be dead, because the network has changed. It probes them, and dials its
+  // hubs again meanwhile. The node also notices sleep and new local addresses itself, within five seconds.
+  void reconnect();
   // Closes all links. Until resume(), the node dials nobody and refuses incoming links. Writing goes on.
   void pause();
   void resume();

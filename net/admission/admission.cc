@@ -152,6 +152,12 @@ std::optional<Denial> PeerAdmission::Visit::after_answer(std::optional<Denial> d
   return denial;
 }
 
+PeerAdmission::Milliseconds PeerAdmission::Visit::time_left() const {
+  constexpr Milliseconds most = std::chrono::hours(1);
+  if (!peer_.proof || !peer_.proof->expires) return most;
+  return std::min(most, std::chrono::ceil<Milliseconds>(*peer_.proof->expires - admission_.wall()));
+}
+
 std::optional<Denial> PeerAdmission::Visit::check_anew() {
   checked_.reset();
   return check();

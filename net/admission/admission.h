@@ -97,6 +97,8 @@ class PeerAdmission::Visit {
 
   // Returns why the peer's proof no longer holds, or nothing. Gives the link the user's newest roles.
   std::optional<Denial> check();
+  // Returns when check() fails at the latest, because the proof expires. At most an hour.
+  Milliseconds time_left() const;
   // Like check(), but also asks Security::access again.
   std::optional<Denial> check_anew();
   // Like check(), but only looks at the roles, which is cheap enough for each frame.

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "store/system/machine.h"
+
 namespace syncline {
 
 PeerState current(const PeerRow& row) {
@@ -135,9 +137,14 @@ Surroundings Board::surroundings() const {
   return surroundings_;
 }
 
+// Returns nothing unless all links are in sync, and have confirmed this probe. Otherwise returns the last
+// probe that all have confirmed.
+//
 // Begins with the link that lagged last time, and stops at the first one that lags. So a change mostly costs
 // one look, however many links there are.
-bool Board::is_synced() const {
+std::optional<std::uint64_t> Board::synced_since(std::uint64_t probe) const {
+  const std::uint64_t last = last_probe_;
+  std::uint64_t confirmed = last;
   const std::uint64_t first = lagging_;
   bool has_link = false;
   std::unique_lock lock(mutex_);
@@ -150,9 +157,10 @@ bool Board::is_synced() const {
       // in_sync() takes the replica's lock, and so may the end of the row. Don't wait for that lock while
       // holding this one.
       lock.unlock();
-      if (!row->link->in_sync()) {
+      confirmed = std::min(confirmed, row->link->probe(probe == 0 ? 0 : last));
+      if (confirmed < probe || !row->link->in_sync()) {
         lagging_ = from;
-        return false;
+        return std::nullopt;
       }
       row.reset();
       lock.lock();
@@ -160,23 +168,34 @@ bool Board::is_synced() const {
     }
   }
   const bool needs_no_hub = surroundings_.has_parted && links_.empty() && unlinked_.empty();
-  return !closed_ && ((has_link && !is_attaching_) || needs_no_hub);
+  const bool is_synced = !closed_ && ((has_link && !is_attaching_) || needs_no_hub);
+  return is_synced ? std::optional(confirmed) : std::nullopt;
 }
 
-void Board::add_wait(const Promise<void>& promise) {
+std::uint64_t Board::begin_probe() { return ++last_probe_; }
+
+void Board::probe_all(std::uint64_t probe) const {
+  if (probe == 0) return;
+  for (const auto& [_, row] : links()) row->link->probe(probe);
+}
+
+void Board::add_wait(const Promise<void>& promise, std::uint64_t probe) {
   std::unique_lock lock(mutex_);
   const std::uint64_t now = changes_;
   lock.unlock();
-  waits_.add(promise, now);
+  waits_.add(promise, {now, probe});
 }
 
 // A wait that begins during the look may follow a write that the look has missed.
 void Board::finish_waits() {
-  if (!waits_.has_open()) return;
+  const std::optional<Start> oldest = waits_.oldest();
+  if (!oldest) return;
   std::unique_lock lock(mutex_);
   const std::uint64_t now = changes_;
   lock.unlock();
-  if (is_synced()) waits_.finish_if([now](std::uint64_t begun) { return begun < now; });
+  const std::optional<std::uint64_t> confirmed = synced_since(oldest->probe);
+  if (confirmed)
+    waits_.finish_if([&](const Start& start) { return start.changes < now && start.probe <= *confirmed; });
 }
 
 Error Board::why_late() const {
@@ -184,7 +203,20 @@ Error Board::why_late() const {
   return {Errc::timeout, why_not_synced(links_, unlinked_)};
 }
 
-Result<void> Board::wait_until_synced(std::chrono::milliseconds timeout) const {
+Result<void> Board::wait_until_synced(std::chrono::milliseconds timeout) {
+  // Callers wait in slices, which may be shorter than a round trip.
+  constexpr std::chrono::milliseconds pause_max{1'000};
+  struct Unfinished {
+    const Board* board = nullptr;
+    std::uint64_t probe = 0;
+    std::chrono::milliseconds since{0};
+  };
+  thread_local Unfinished unfinished;
+  const Unfinished before = std::exchange(unfinished, {});
+  const bool continues = before.board == this && before.probe != 0 && before.probe <= last_probe_ &&
+                         os::boot_time() - before.since <= pause_max;
+  const std::uint64_t probe = continues ? before.probe : timeout.count() > 0 ? begin_probe() : 0;
+  if (!continues) probe_all(probe);
   const auto until = std::chrono::steady_clock::now() +
                      std::min<std::chrono::milliseconds>(timeout, std::chrono::hours(24 * 365));
   std::unique_lock lock(mutex_);
@@ -192,9 +224,11 @@ Result<void> Board::wait_until_synced(std::chrono::milliseconds timeout) const {
     if (closed_) return failure(Errc::closed, "the node was stopped");
     const std::uint64_t seen = changes_;
     lock.unlock();
-    if (is_synced()) return {};
+    if (synced_since(probe)) return {};
     lock.lock();
-    if (!changed_.wait_until(lock, until, [&] { return changes_ != seen || closed_; })) {
+    const bool is_late = std::chrono::steady_clock::now() >= until && !closed_;
+    if (is_late || !changed_.wait_until(lock, until, [&] { return changes_ != seen || closed_; })) {
+      unfinished = {this, probe, os::boot_time()};
       return failure(Errc::timeout, why_not_synced(links_, unlinked_));
     }
   }

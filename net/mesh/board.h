@@ -58,17 +58,26 @@ class Board {
   NodeMetrics metrics(std::chrono::milliseconds now) const;
   bool is_attaching() const;
   Surroundings surroundings() const;
-  Result<void> wait_until_synced(std::chrono::milliseconds timeout) const;
+  Result<void> wait_until_synced(std::chrono::milliseconds timeout);
+  // Returns the number for a new probe of the links; see Replica::Link::probe().
+  std::uint64_t begin_probe();
+  void probe_all(std::uint64_t probe) const;
   // Like wait_until_synced(), but returns at once. The next post() or notify() looks at the links.
-  void add_wait(const Promise<void>& promise);
+  void add_wait(const Promise<void>& promise, std::uint64_t probe);
   // Returns the error of a wait whose time is over.
   Error why_late() const;
 
  private:
-  bool is_synced() const;
+  struct Start {
+    std::uint64_t changes = 0;  // `changes_` when the wait began.
+    std::uint64_t probe = 0;
+  };
+
+  std::optional<std::uint64_t> synced_since(std::uint64_t probe) const;
   void finish_waits();
 
-  WaitList<std::uint64_t> waits_;                   // Each has `changes_` of its start.
+  WaitList<Start> waits_;
+  std::atomic<std::uint64_t> last_probe_ = 0;
   mutable std::atomic<std::uint64_t> lagging_ = 0;  // The link that was last found out of sync.
 
   mutable std::mutex mutex_;

@@ -1,5 +1,6 @@
 #include "net/mesh/guest_link.h"
 
+#include <algorithm>
 #include <mutex>
 #include <utility>
 #include <variant>
@@ -72,20 +73,29 @@ GuestLink::Milliseconds GuestLink::receive(std::string_view bytes) {
   while (!has_ended_ && !bytes.empty()) {
     const std::string_view step = peer_.admitted ? bytes : bytes.substr(0, greeting_step_bytes);
     bytes.remove_prefix(step.size());
-    const Result<void> received = link_->receive(step);
+    const Result<bool> received = link_->hand_in(step);
+    if (received && *received && commit_ == Commit::none) commit_ = Commit::after_others;
     drain_events();
     if (!received) break;  // send() tells the peer the reason, and ends the link.
   }
-  note_verdict();
+  note_verdict(true);
   return visit_->charge(size);
 }
 
 std::optional<std::string> GuestLink::send() {
   if (!is_open() || !goes_on()) return std::nullopt;
+  if (commit_ == Commit::after_others) {
+    commit_ = Commit::due;
+    bell_->ring();
+    return std::nullopt;
+  }
   drain_events();
   visit_->start_adoptions();
-  if (now() >= link_->deadline()) link_->run();
-  if (auto frame = link_->send()) return frame;
+  if (std::exchange(commit_, Commit::none) == Commit::due || now() >= link_->deadline()) link_->run();
+  std::optional<std::string> frames = take_frames();
+  pace_ = link_->pace();
+  if (frames) return frames;
+  note_verdict(false);
   if (const auto error = link_->error()) {
     const bool is_shut_out = peer_.proof && peer_.proof->rules.is_nothing();
     is_shut_out ? deny({Denial::Kind::no_access, error->detail}) : end(*error);
@@ -94,8 +104,22 @@ std::optional<std::string> GuestLink::send() {
   return std::nullopt;
 }
 
+// A peer that knows of paces takes several small frames in one message.
+std::optional<std::string> GuestLink::take_frames() {
+  constexpr std::size_t joined_bytes_max = 4'096;
+  std::optional<std::string> frames = next_frame_ ? std::exchange(next_frame_, std::nullopt) : link_->send();
+  while (frames && pace_ != Pace::steady && frames->size() < joined_bytes_max) {
+    next_frame_ = link_->send();
+    if (!next_frame_ || next_frame_->size() > joined_bytes_max) break;
+    *frames += *std::exchange(next_frame_, std::nullopt);
+  }
+  return frames;
+}
+
 GuestLink::Milliseconds GuestLink::deadline() const {
-  return peer_.admitted ? link_->deadline() : Milliseconds::max();
+  const Milliseconds soon = now() + entrance_.session.tick_interval;
+  if (!peer_.admitted) return soon;
+  return std::min(link_->deadline(), is_quiet() && !nodes_due_ ? now() + visit_->time_left() : soon);
 }
 
 bool GuestLink::goes_on() {
@@ -141,12 +165,13 @@ void GuestLink::handle_greeting(const PeerGreeted& greeting) {
   if (greeting.node == entrance_.session.node) return end(Error{Errc::closed, "that is this node itself"});
   peer_.node = greeting.node;
   if (auto denial = visit_->admit()) return deny(std::move(*denial));
-  entrance_.post(
-      [guest = Guests::Guest{peer_, link_, gauges_}](Guests& guests) { guests.handle_admitted(guest); });
+  entrance_.post([guest = Guests::Guest{peer_, link_, gauges_, [bell = bell_] { bell->ring(); }}](
+                     Guests& guests) { guests.handle_admitted(guest); });
 }
 
-void GuestLink::note_verdict() {
-  if (!link_->in_sync()) return;
+void GuestLink::note_verdict(bool has_heard) {
+  const bool is_news = !std::exchange(was_in_sync_, link_->in_sync()) || has_heard;
+  if (!was_in_sync_ || !is_news) return;
   gauges_->last_synced_ms = now().count();
   entrance_.board->notify();
 }

@@ -38,10 +38,12 @@ class GuestLink {
 
   // Takes bytes of frames. Returns how long to read nothing.
   Milliseconds receive(std::string_view bytes);
-  // Does the work that is due, and returns the next frame or nothing.
+  // Does the work that is due, and returns the next frames or nothing.
   std::optional<std::string> send();
   // Returns when send() is due without `wake`, on the monotonic clock of Replica::now().
   Milliseconds deadline() const;
+  // Returns whether the peer owed nothing after the last send(); see Pace.
+  bool is_quiet() const { return pace_ == Pace::quiet; }
 
   // Ends the link if the peer's token or access no longer holds. Returns false once the link has ended.
   bool goes_on();
@@ -53,10 +55,14 @@ class GuestLink {
 
  private:
   class Bell;
+  // none -> after_others -> due -> none. The server first reads its other sockets, whose changes share the
+  // commit.
+  enum class Commit { none, after_others, due };
 
+  std::optional<std::string> take_frames();
   void drain_events();
   void handle_greeting(const PeerGreeted& greeting);
-  void note_verdict();
+  void note_verdict(bool has_heard);
   void tell_of_nodes();
   Milliseconds now() const { return replica_.now().monotonic; }
 
@@ -70,6 +76,10 @@ class GuestLink {
   std::optional<Denial> denial_;
   std::optional<Milliseconds> nodes_due_;    // When to tell the peer of other nodes. Nothing unless it asks.
   std::optional<std::uint64_t> nodes_told_;  // See Roster::news().
+  std::optional<std::string> next_frame_;    // It didn't fit into the last message.
+  Commit commit_ = Commit::none;
+  Pace pace_ = Pace::steady;
+  bool was_in_sync_ = false;
   bool has_ended_ = false;
 };
 

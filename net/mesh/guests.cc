@@ -7,6 +7,7 @@ namespace syncline {
 void Guests::handle_admitted(const Guest& guest) {
   admitted_.emplace(guest.peer.link, guest);
   nodes_.insert(*guest.peer.node);
+  guest.wake();  // It may have missed a call of wake().
   reporter_.handle_admitted(guest.view());
   roster_.handle_event(guest.peer, Feed{Feed::Kind::all});  // A browser has one hub, and chooses no feed.
 }

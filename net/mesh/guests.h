@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -20,6 +21,7 @@ class Guests {
     LinkPeer peer;
     std::shared_ptr<Replica::Link> link;  // Null if the peer never logged in.
     std::shared_ptr<LinkGauges> gauges;
+    std::function<void()> wake{};
 
     LinkView view() const { return {peer, link, gauges}; }
   };
@@ -31,6 +33,10 @@ class Guests {
   void handle_event(std::uint64_t link, const SessionEvent& event);
   // Also takes a guest that was never admitted.
   void handle_ended(const Guest& guest, const Error& reason);
+  // Makes all guests look at their access and at adoptions.
+  void wake() const {
+    for (const auto& [_, guest] : admitted_) guest.wake();
+  }
   // Takes all guests off the Board, because the node stops.
   void close();
 

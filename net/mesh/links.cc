@@ -16,6 +16,7 @@ SessionOptions session_of(const NodeOptions& options, const Topology& topology) 
   session.keyspaces = options.keyspaces;
   session.relay = false;  // Peers choose their feeds.
   session.attached = topology.is_device();
+  session.idle_interval = std::max(session.idle_interval, options.idle_interval);
   return session;
 }
 
@@ -68,6 +69,7 @@ TcpLink& TcpLinks::add(Connected connected, const std::string& dialled) {
   TcpLink& link = *open_.emplace(number, std::move(made)).first->second;
   peers_.add(link.peer());
   ++shared_.links;
+  shared_.to_check.insert(number);
   link.start();
   return link;
 }
@@ -75,6 +77,7 @@ TcpLink& TcpLinks::add(Connected connected, const std::string& dialled) {
 void TcpLinks::handle_ended(const TcpLink& link) {
   peers_.remove(link.peer());
   --shared_.links;
+  shared_.to_check.erase(link.peer().link);
   ended_.push_back(std::move(open_.extract(link.peer().link).mapped()));
 }
 
@@ -83,6 +86,16 @@ std::vector<TcpLink*> TcpLinks::open() const {
   open.reserve(open_.size());
   for (const auto& [_, link] : open_) open.push_back(link.get());
   return open;
+}
+
+TcpLink* TcpLinks::find(std::uint64_t number) const {
+  const auto found = open_.find(number);
+  return found == open_.end() ? nullptr : found->second.get();
+}
+
+bool TcpLinks::are_quiet() const {
+  return !open_.empty() &&
+         std::all_of(open_.begin(), open_.end(), [](const auto& each) { return each.second->is_quiet(); });
 }
 
 bool TcpLinks::log_in(const std::string& token) {
@@ -94,7 +107,8 @@ bool TcpLinks::log_in(const std::string& token) {
 void TcpLinks::check() {
   shared_.admission->forget_unused();
   const milliseconds stalled = stalls_.tick(now());
-  for (TcpLink* link : open()) link->check(stalled);
+  for (const std::uint64_t number : std::vector(shared_.to_check.begin(), shared_.to_check.end()))
+    if (TcpLink* const link = find(number)) link->check(stalled);
 }
 
 }  // namespace syncline

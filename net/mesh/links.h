@@ -39,6 +39,10 @@ class TcpLinks {
   std::vector<TcpLink*> open() const;
   // Returns the open link with this number.
   TcpLink& at(std::uint64_t number) const { return *open_.at(number); }
+  // Like at(), but returns null if the link has ended.
+  TcpLink* find(std::uint64_t number) const;
+  // Returns whether there are links, and all are quiet.
+  bool are_quiet() const;
   const LinkPeers& peers() const { return peers_; }
   const std::shared_ptr<PeerAdmission>& admission() const { return shared_.admission; }
   // Returns the options for the session of a GuestLink.
@@ -59,6 +63,8 @@ class TcpLinks {
 
   // Ends the links whose peers are dead. Call it at the start, and then once per check_interval().
   void check();
+  // Notes that check() came less often on purpose.
+  void resume_checks() { stalls_.restart(now()); }
   std::chrono::milliseconds check_interval() const { return stalls_.interval(); }
   // Returns how many sockets of ended links aren't closed yet.
   std::size_t closing() const { return *shared_.closing; }

@@ -102,16 +102,29 @@ void Mesh::start() {
   for (const std::string& address : options_.join) join(address);
   if (topology_.is_device()) topology_.attach(options_.attach, now());
   links_.check();
-  start_timer<&Mesh::handle_watch_timer>(watch_timer_, links_.check_interval(), links_.check_interval());
   roster_talk_.start();
-  start_timer<&Mesh::handle_roster_timer>(roster_timer_, options_.tick_interval, options_.tick_interval);
+  start_timers();
   changed_ = true;
   finish_event();
 }
 
+void Mesh::start_timers() {
+  start_timer<&Mesh::handle_watch_timer>(watch_timer_, links_.check_interval(), links_.check_interval());
+  start_timer<&Mesh::handle_roster_timer>(roster_timer_, options_.tick_interval, options_.tick_interval);
+}
+
+void Mesh::set_resting(bool is_resting) {
+  if (std::exchange(is_resting_, is_resting) == is_resting) return;
+  links_.resume_checks();
+  if (!is_resting) return start_timers();
+  uv_timer_stop(roster_timer_.get());
+  start_timer<&Mesh::handle_watch_timer>(watch_timer_, NetworkWatch::interval, NetworkWatch::interval);
+}
+
 void Mesh::answer_mailbox() {
   for (const auto& work : mailbox_->take()) work();
-  for (TcpLink* link : links_.open()) link->handle_wake();
+  for (const std::uint64_t number : mailbox_->take_woken())
+    if (TcpLink* const link = links_.find(number)) link->handle_wake();
   finish_event();
 }
 
@@ -146,7 +159,32 @@ void Mesh::sync_now() {
   }
 }
 
+void Mesh::reconnect() {
+  if (!topology_.is_device() || state_ != State::running) return;
+  probe_ = reporter_.begin_probe();
+  cancel_dials();
+  topology_.book().retry_all(now());
+  for (TcpLink* link : links_.open()) {
+    if (link->peer().admitted) {
+      link->replication().probe(probe_);
+      dial(link->peer().dialled);
+    } else {
+      dismiss(*link, "the network has changed");
+    }
+  }
+}
+
+void Mesh::choose_survivor(TcpLink& newer) {
+  for (TcpLink* older : links_.open()) {
+    if (!older->peer().admitted || older->peer().dialled != newer.peer().dialled) continue;
+    if (older->replication().probe(probe_) >= probe_) return dismiss(newer, "a second link to the same peer");
+    dismiss(*older, "a new link was faster, after sleep or a change of network");
+  }
+}
+
 void Mesh::check_access() {
+  files_seen_ = links_.admission()->credentials()->files();
+  guests_.wake();
   for (TcpLink* link : links_.open())
     if (const auto denial = link->visit().check_anew()) dismiss(*link, denial->reason);
 }
@@ -173,6 +211,7 @@ void Mesh::follow_files() {
   if (!token) reporter_.log(LogLevel::warning, token.error().detail);
   if (token && !token->empty()) log_in(*token);
   const Credentials::Files files = links_.admission()->credentials()->files();
+  if (files != files_seen_) check_access();
   if (!files || files->logins() == nullptr) return;
   LoginCheck& logins = *files->logins();
   for (const LoginStatus::Refusals& each : logins.refused().take_due(now())) reporter_.handle_refused(each);
@@ -187,6 +226,7 @@ void Mesh::follow_files() {
 void Mesh::adopt(std::string names, std::string keyspace, Milliseconds duration) {
   reporter_.log(LogLevel::warning, "devices named " + names + " may each bring all they have of " + keyspace);
   links_.admission()->adopt(std::move(names), std::move(keyspace), duration);
+  guests_.wake();
   for (TcpLink* link : links_.open()) {
     if (!link->peer().admitted) continue;
     link->visit().start_adoptions();
@@ -197,6 +237,7 @@ void Mesh::adopt(std::string names, std::string keyspace, Milliseconds duration)
 void Mesh::pause() {
   if (state_ == State::running) state_ = State::paused;
   links_.admission()->set_open(false);
+  guests_.wake();
   cancel_dials();
   for (TcpLink* link : links_.open()) dismiss(*link, "paused");
 }
@@ -226,6 +267,7 @@ void Mesh::drain(std::chrono::milliseconds limit) {
   keep_addresses();
   state_ = State::draining;
   links_.admission()->set_open(false);
+  guests_.wake();
   stop_listening();
   cancel_dials();
   const Milliseconds until = now() + limit;
@@ -262,14 +304,20 @@ void Mesh::handle_watch_timer() {
   reporter_.sum_up_refusals();
   reporter_.check_expiry(identity());
   keep_addresses();
+  set_resting(topology_.is_device() && links_.are_quiet());
+  if (is_resting_) review_peers();
   finish_event();
 }
 
 void Mesh::handle_roster_timer() {
+  review_peers();
+  finish_event();
+}
+
+void Mesh::review_peers() {
   if (topology_.is_device() && state_ == State::running) review_hubs();
   if (state_ == State::running) review_visits();
   roster_talk_.tell_all();
-  finish_event();
 }
 
 void Mesh::review_visits() {
@@ -298,6 +346,8 @@ void Mesh::follow_groups() {
 }
 
 void Mesh::finish_event() {
+  if (topology_.is_device() && network_.look()) reconnect();
+  if (is_resting_ && !links_.are_quiet()) set_resting(false);
   if (state_ == State::running) follow_groups();
   if (changed_) {
     if (topology_.is_device()) choose_feeds();
@@ -411,6 +461,8 @@ void Mesh::handle_greeted(TcpLink& link) {
   // Only this greeting tells the end that dialled that it has reached its own node.
   if (link.peer().node == topology_.node() && !link.peer().outbound()) link.send_frames();
   if (const auto unwanted = topology_.handle_greeted(link.peer(), now())) return dismiss(link, *unwanted);
+  if (probe_ != 0) choose_survivor(link);
+  if (link.ended()) return;
   for (const std::uint64_t duplicate : topology_.duplicates(link.peer(), links_.peers()))
     dismiss(links_.at(duplicate), "a second link to the same peer");
   if (link.ended()) return;

@@ -21,6 +21,7 @@
 #include "net/mesh/hub_visits.h"
 #include "net/mesh/kept_addresses.h"
 #include "net/mesh/links.h"
+#include "net/mesh/network_watch.h"
 #include "net/mesh/reporter.h"
 #include "net/mesh/roster_talk.h"
 #include "net/peers/topology.h"
@@ -54,6 +55,8 @@ class Mesh final : private TcpLink::Owner {
   void join(const std::string& address);
   void forget(const std::string& address);
   void sync_now();
+  // See Node::reconnect().
+  void reconnect();
   // Encrypts new links with these secrets or certificates. Dials soon where the old ones failed. Calls
   // check_access().
   void set_tls(std::shared_ptr<const TlsContext> tls);
@@ -132,6 +135,13 @@ class Mesh final : private TcpLink::Owner {
   void cancel_dials();
   void keep_addresses();
 
+  // Keeps one of two links after reconnect(): the old one only if it has answered.
+  void choose_survivor(TcpLink& newer);
+
+  // A device whose links are all quiet rests: only the watch timer runs, and less often.
+  void set_resting(bool is_resting);
+  void start_timers();
+  void review_peers();
   // Called by the timers.
   void handle_dial_timer();
   void handle_watch_timer();
@@ -156,6 +166,10 @@ class Mesh final : private TcpLink::Owner {
   const Grants grants_;
   std::uint64_t grants_seen_ = 0;                       // Their revision when the last link to a hub ended.
   std::map<std::string, std::unique_ptr<Dial>> dials_;  // The running ones, by address.
+  NetworkWatch network_;
+  std::uint64_t probe_ = 0;  // Of the last reconnect().
+  bool is_resting_ = false;
+  Credentials::Files files_seen_;  // At the last check of all links.
   State state_ = State::running;
   bool changed_ = false;  // Since the last event, addresses have changed, or which of them have a link.
   Handle<uv_timer_t> dial_timer_;

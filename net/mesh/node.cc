@@ -285,15 +285,21 @@ PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, Com
   return Dependent::with(impl_, std::move(done), [timeout](const Impl& node, Completion<void> taken) {
     const auto why_late = [board = node.board] { return board->why_late(); };
     const Promise<void> promise = node.replica().begin_wait<void>(timeout, std::move(taken), why_late);
-    promise->post([promise, board = node.board, mailbox = node.mailbox] {  // After the queued updates.
-      board->add_wait(promise);
-      mailbox->post([board] { board->notify(); });
-    });
+    promise->post(
+        [promise, timeout, board = node.board, mailbox = node.mailbox] {  // After the queued updates.
+          const std::uint64_t probe = timeout.count() > 0 ? board->begin_probe() : 0;
+          board->add_wait(promise, probe);
+          mailbox->post([board, probe] {
+            board->probe_all(probe);
+            board->notify();
+          });
+        });
     return promise.pending();
   });
 }
 
 void Node::sync_now() { Impl::tell(impl_, &Mesh::sync_now); }
+void Node::reconnect() { Impl::tell(impl_, &Mesh::reconnect); }
 void Node::pause() { Impl::tell(impl_, &Mesh::pause); }
 void Node::resume() { Impl::tell(impl_, &Mesh::resume); }
 

@@ -37,6 +37,7 @@ class Reporter {
   void handle_failed(const LinkView& link, const Error& reason);
   void handle_adopted(const LinkPeer& peer, const PeerAdopted& adopted) const;
   void handle_refused(const LoginStatus::Refusals& logins) const;
+  std::uint64_t begin_probe() { return board_->begin_probe(); }
   void handle_verdict() { board_->notify(); }
   // The addresses changed, or which of them have a link. O(addresses).
   void handle_addresses(const LinkPeers& links);

@@ -39,9 +39,9 @@ TcpLink::TcpLink(Owner& owner, Shared& shared, Socket socket, SessionOptions ses
       woken_(std::make_shared<std::atomic<bool>>(false)),
       gauges_(std::make_shared<LinkGauges>()),
       link_(shared.replica.connect(std::move(session),
-                                   [woken = woken_, mailbox = shared.mailbox] {
+                                   [woken = woken_, mailbox = shared.mailbox, number = peer.link] {
                                      // Rings only once until the loop has run, however many writes there are.
-                                     if (!woken->exchange(true)) mailbox->ring();
+                                     if (!woken->exchange(true)) mailbox->wake(number);
                                    })),
       peer_(std::move(peer)),
       visit_(*shared.admission, peer_, *link_),
@@ -81,10 +81,14 @@ void TcpLink::handle_bytes(std::string_view bytes) {
   liveness_.handle_received(now());
   // TLS shows nothing of a record before its end, which can take seconds on a slow link.
   const bool must_report =
-      (tls_ || tunnel_) && peer_.node && now() - reported_ >= 2 * shared_.options.tick_interval;
+      (tls_ || tunnel_) && peer_.node &&
+      now() - reported_ >= 2 * std::min(shared_.options.tick_interval, Milliseconds(1'000));
   if (must_report && !receive({})) return owner_.finish_event();
-  if (tunnel_ ? receive_tunnelled(bytes) : tls_ ? receive_encrypted(bytes) : receive_plain(bytes))
-    send_frames();
+  const bool goes_on = tunnel_ ? receive_tunnelled(bytes)
+                       : tls_  ? receive_encrypted(bytes)
+                               : receive_plain(bytes);
+  // After the commit, one packet carries all answers.
+  if (goes_on && (!owes_commit_ || pace_ == Pace::steady)) send_frames();
   slow_down(bytes.size());
   owner_.finish_event();
 }
@@ -240,7 +244,7 @@ bool TcpLink::receive(std::string_view bytes) {
   // The loop first reads the other sockets, so that their changes share the commit.
   if (received && *received) {
     owes_commit_ = true;
-    if (!woken_->exchange(true)) shared_.mailbox->ring();
+    if (!woken_->exchange(true)) shared_.mailbox->wake(peer_.link);
   }
   visit_.answer_questions();
   visit_.start_adoptions();
@@ -279,12 +283,17 @@ void TcpLink::send_frames() {
     }
     return end(Error{Errc::closed, "stopped"}, std::max(*finish_until_ - now(), Milliseconds(0)));
   }
-  if (const bool equal = link_->in_sync(); equal != in_sync_) {
-    in_sync_ = equal;
-    owner_.handle_verdict(*this);
-    if (ended()) return;
-  }
-  arm_timer();
+  if (std::exchange(pace_, link_->pace()) == Pace::quiet) shared_.to_check.insert(peer_.link);
+  liveness_.set_quiet(is_quiet(), now());
+  note_verdict();
+  if (!ended()) arm_timer();
+}
+
+// A link that stays in sync may have confirmed a probe.
+void TcpLink::note_verdict() {
+  const bool was_in_sync = std::exchange(in_sync_, link_->in_sync());
+  if (in_sync_ && !was_in_sync) gauges_->last_synced_ms = shared_.replica.now().monotonic.count();
+  if (in_sync_ || was_in_sync) owner_.handle_verdict(*this);
 }
 
 void TcpLink::drain_events() {
@@ -376,6 +385,7 @@ bool TcpLink::write(std::vector<std::string> bytes) {
 void TcpLink::arm_timer() {
   if (!peer_.node) return;  // Before the greeting, the session has nothing to do and check() limits the wait.
   Milliseconds wait = link_->deadline() - shared_.replica.now().monotonic;
+  if (is_quiet()) wait = std::min(wait, std::max(visit_.time_left(), shared_.options.tick_interval));
   if (paused_until_) wait = std::min(wait, *paused_until_ - now());
   start_timer<&TcpLink::run_session>(timer_, std::clamp(wait, Milliseconds(1), Milliseconds(3'600'000)));
 }
@@ -406,6 +416,7 @@ void TcpLink::check(std::chrono::milliseconds stalled) {
   if (const auto denial = visit_.check()) return end(Error{Errc::network, about_peer(denial->reason)});
   switch (liveness_.check(now(), stalled, queued)) {
     case Liveness::State::alive:
+      if (is_quiet() && queued == 0) shared_.to_check.erase(peer_.link);
       return;
     case Liveness::State::never_greeted:
       return end(too_late("no greeting within", liveness_.step_limit()));

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -41,7 +42,7 @@ class TcpLink final : private Socket::User {
     virtual void handle_greeted(TcpLink& link) = 0;
     // Everything else that the peer says to this node, and not to its replica.
     virtual void handle_event(TcpLink& link, const SessionEvent& event) = 0;
-    // The link came into sync, or is no longer in sync.
+    // The link is in sync, or no longer.
     virtual void handle_verdict(TcpLink& link) = 0;
     // The link has ended, but not because the owner closed it.
     virtual void handle_ended(TcpLink& link, const Error& reason) = 0;
@@ -61,8 +62,9 @@ class TcpLink final : private Socket::User {
     std::shared_ptr<std::size_t> closing;   // Counts sockets that linger; see Socket::linger().
     std::shared_ptr<const TlsContext> tls;  // For new links. Null if they aren't encrypted.
     std::shared_ptr<PeerAdmission> admission;
-    std::size_t links = 0;    // How many are open.
-    std::string login_token;  // The newest one, if this node is the device of a user.
+    std::set<std::uint64_t> to_check{};  // All links but those that have been quiet since their last check().
+    std::size_t links = 0;               // How many are open.
+    std::string login_token;             // The newest one, if this node is the device of a user.
     std::vector<char> read_buffer = std::vector<char>(std::size_t{64} * 1024);
     std::vector<char> decrypted = std::vector<char>(std::size_t{16} * 1024);
   };
@@ -97,6 +99,7 @@ class TcpLink final : private Socket::User {
   void leave() { leaves_ = true; }
   // Closes the link without telling the owner. Queued bytes are still delivered, for at most `linger`.
   void close(std::chrono::milliseconds linger = linger_max);
+  bool is_quiet() const { return pace_ == Pace::quiet; }
   bool ended() const { return !socket_; }
   // Returns the pause for which a web server has asked when it refused the link, or 0.
   std::chrono::seconds retry_after() const {
@@ -148,6 +151,7 @@ class TcpLink final : private Socket::User {
   bool write(std::vector<std::string> bytes);
   // Reads nothing for a moment if the device sends too fast.
   void slow_down(std::size_t bytes);
+  void note_verdict();
   void arm_timer();
   void run_session();
   std::chrono::system_clock::time_point wall() const {
@@ -172,6 +176,7 @@ class TcpLink final : private Socket::User {
   std::size_t greeting_bytes_ = 0;  // Read for the handshake of TLS, and then for the greeting.
   std::string token_;               // What has arrived of the peer's token.
   bool in_sync_ = false;
+  Pace pace_ = Pace::steady;
   bool owes_commit_ = false;                  // See Replica::Link::hand_in().
   std::optional<Milliseconds> finish_until_;  // Set by finish().
   std::optional<Milliseconds> paused_until_;  // Set by slow_down().

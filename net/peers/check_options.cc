@@ -1,5 +1,6 @@
 #include "net/peers/check_options.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "net/system/system.h"
@@ -57,6 +58,17 @@ Result<void> check_addresses(const NodeOptions& options) {
   return {};
 }
 
+constexpr std::chrono::seconds former_dead_after{15};
+
+// The hub must hear of a device's slow ticks, or it takes the device for dead.
+void choose_idle_interval(NodeOptions& options) {
+  const NodeOptions usual;
+  if (options.tick_interval <= usual.tick_interval) return;
+  options.idle_interval = std::max(options.idle_interval, options.tick_interval);
+  if (options.dead_after == usual.dead_after && 2 * options.tick_interval > former_dead_after)
+    options.tick_interval = usual.tick_interval;
+}
+
 }  // namespace
 
 Result<NodeOptions> checked(NodeOptions options) {
@@ -67,9 +79,12 @@ Result<NodeOptions> checked(NodeOptions options) {
   if (options.tick_interval <= none || options.handshake_timeout <= none || options.backoff_min <= none) {
     return bad("tick_interval, handshake_timeout and backoff_min must be above zero");
   }
+  if (options.idle_interval < none || options.idle_interval > std::chrono::hours(18))
+    return bad("idle_interval must be between zero and 18 hours");
+  if (!options.attach.empty()) choose_idle_interval(options);
   // A program may tick slowly and rely on the former default.
   if (options.dead_after == NodeOptions().dead_after && options.dead_after < 2 * options.tick_interval)
-    options.dead_after = std::chrono::seconds(15);
+    options.dead_after = former_dead_after;
   if (options.dead_after < 2 * options.tick_interval) {
     return bad("dead_after must be at least two tick_intervals, or healthy peers would seem dead");
   }

@@ -1,6 +1,7 @@
 #include "net/peers/liveness.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace syncline {
 
@@ -13,6 +14,10 @@ void Liveness::handle_step(Milliseconds now) {
   opened_ = now;
 }
 
+void Liveness::set_quiet(bool is_quiet, Milliseconds now) {
+  if (std::exchange(is_quiet_, is_quiet) && !is_quiet) received_ = now;
+}
+
 void Liveness::note_buffered(std::uint64_t bytes, Milliseconds now) {
   if (limits_.read_bytes_per_second == 0) return;
   const auto time_for = [&](std::uint64_t size) {
@@ -23,7 +28,7 @@ void Liveness::note_buffered(std::uint64_t bytes, Milliseconds now) {
 
 Liveness::State Liveness::check(Milliseconds now, Milliseconds stalled, std::size_t queued) {
   opened_ += stalled;
-  received_ += stalled;
+  received_ = std::min(received_ + stalled, now);
   progressed_ += stalled;
   const std::uint64_t flushed = written_ - queued;
   if (queued == 0 || flushed != flushed_) {
@@ -32,7 +37,7 @@ Liveness::State Liveness::check(Milliseconds now, Milliseconds stalled, std::siz
     progressed_ = now;
   }
   if (!greeted_ && now - opened_ >= step_limit()) return State::never_greeted;
-  if (now - received_ >= limits_.silence) return State::silent;
+  if (!is_quiet_ && now - received_ >= limits_.silence) return State::silent;
   if (now < drained_) return State::alive;
   if (now - progressed_ >= limits_.silence) return State::never_reads;
   return State::alive;

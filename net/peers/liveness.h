@@ -30,6 +30,8 @@ class Liveness {
   // Returns how long the peer may take for the current step.
   Milliseconds step_limit() const { return steps_ == 0 ? limits_.greeting : 2 * limits_.greeting; }
   void handle_received(Milliseconds now) { received_ = now; }
+  // While a link is quiet (Pace::quiet), its peer needn't send.
+  void set_quiet(bool is_quiet, Milliseconds now);
   // Records how many bytes were written to the socket.
   void handle_written(std::size_t bytes) { written_ += bytes; }
 
@@ -46,6 +48,7 @@ class Liveness {
   const Limits limits_;
   unsigned steps_ = 0;
   bool greeted_ = false;
+  bool is_quiet_ = false;
   Milliseconds opened_;        // When the current step of the handshake began.
   Milliseconds drained_;       // When the slowest peer has read what the kernel has taken.
   Milliseconds received_;      // When the last bytes came.

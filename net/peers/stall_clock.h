@@ -15,6 +15,8 @@ class StallClock {
   StallClock(Milliseconds interval, Milliseconds now) : interval_(interval), last_(now) {}
 
   Milliseconds interval() const { return interval_; }
+  // Begins again, because the loop has taken a pause on purpose.
+  void restart(Milliseconds now) { last_ = now; }
   // Returns how long the loop stood still since the last call. Small delays don't count.
   Milliseconds tick(Milliseconds now) {
     const Milliseconds gap = now - std::exchange(last_, now);

@@ -63,4 +63,16 @@ void Mailbox::close() {
   if (async_ != nullptr) CloseHandle()(std::exchange(async_, nullptr));
 }
 
+void Mailbox::wake(std::uint64_t link) {
+  const std::lock_guard lock(mutex_);
+  if (async_ == nullptr) return;
+  woken_.push_back(link);
+  uv_async_send(async_);
+}
+
+std::vector<std::uint64_t> Mailbox::take_woken() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(woken_, {});
+}
+
 }  // namespace syncline

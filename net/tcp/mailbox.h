@@ -3,6 +3,7 @@
 
 #include <uv.h>
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -13,8 +14,8 @@
 
 namespace syncline {
 
-// Any thread may call post(), post_last() and ring(). They do nothing once the mailbox is closed. Only the
-// loop's thread may call the other functions.
+// Any thread may call post(), post_last(), ring() and wake(). They do nothing once the mailbox is closed.
+// Only the loop's thread may call the other functions.
 class Mailbox {
  public:
   static Result<std::shared_ptr<Mailbox>> open(uv_loop_t* loop);
@@ -31,9 +32,12 @@ class Mailbox {
   // Runs `work` after the next `answer` has returned, so it may destroy the receiver and the mailbox.
   void post_last(std::function<void()> work);
   void ring();
+  // Like ring(), and leaves the number of a link for take_woken().
+  void wake(std::uint64_t link);
 
   // Returns what was posted since the last call, in order.
   std::vector<std::function<void()>> take();
+  std::vector<std::uint64_t> take_woken();
   // Makes sure that `answer` isn't called any more, and drops the work.
   void close();
 
@@ -45,6 +49,7 @@ class Mailbox {
   std::mutex mutex_;
   uv_async_t* async_ = nullptr;  // Null once closed.
   std::vector<std::function<void()>> work_;
+  std::vector<std::uint64_t> woken_;
   std::function<void()> last_;
 };
 

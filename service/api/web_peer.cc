@@ -45,6 +45,7 @@ class WebPeer final : public Stream {
   }
 
   std::optional<std::string> poll() override {
+    if (link_->is_quiet()) note_alive();
     if (now() >= dead_at_ && !link_->is_open()) refuse_token("no token came in time");
     if (now() >= dead_at_) link_->end(Error{Errc::timeout, "the peer was silent for too long"});
     sends_answer_ = answers_owed_ > 0 && link_->goes_on();
@@ -64,10 +65,9 @@ class WebPeer final : public Stream {
     return denial ? Closing{4000 + Gate::refusal_of(*denial).status, denial->reason} : Closing();
   }
 
-  // Adoptions and revocations wake no link, so each looks at least once a tick.
   milliseconds patience() const override {
-    return std::clamp(std::min(link_->deadline(), dead_at_) - now(), milliseconds(1),
-                      daemon_.options.node.tick_interval);
+    const milliseconds due = link_->is_quiet() ? link_->deadline() : std::min(link_->deadline(), dead_at_);
+    return std::max(due - now(), milliseconds(1));
   }
 
  private:

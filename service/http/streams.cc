@@ -170,10 +170,12 @@ class WebSocketPump final : public Pump {
     socket_.async_read_some(asio::buffer(input_),
                             [this, self = shared_from_this()](ErrorCode error, std::size_t bytes) {
                               if (error) return abandon();
-                              pause_.expires_after(hand_over({input_.data(), bytes}));
+                              const milliseconds pause = hand_over({input_.data(), bytes});
                               if (bytes == input_.size() && bytes < input_bytes_max) input_.resize(2 * bytes);
-                              pause_.async_wait([this, self](ErrorCode) { read(); });
                               pump();
+                              if (pause.count() <= 0) return read();
+                              pause_.expires_after(pause);
+                              pause_.async_wait([this, self](ErrorCode) { read(); });
                             });
   }
   milliseconds hand_over(std::string_view part) {

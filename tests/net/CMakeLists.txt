@@ -21,6 +21,7 @@ syncline_test(net_node_test
     mesh_test.cc
     node_test.cc
     nodes_test.cc
+    quiet_test.cc
     promptness_test.cc
     reunion_test.cc
   LINKS syncline_test_peers syncline_dep::uv)

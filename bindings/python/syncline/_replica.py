@@ -120,7 +120,7 @@ class Replica:
             if isinstance(options.get(name), str):
                 options[name] = [options[name]]
         handle = _native.sl_node_start(
-            self._handle, encode_options(options | {"cluster": cluster}, ("tick_interval",))
+            self._handle, encode_options(options | {"cluster": cluster}, ("tick_interval", "idle_interval"))
         )
         handle.keep_open()
         return Node(handle)
