@@ -25,6 +25,7 @@ add_library(syncline_c SHARED
   step.h
   syncing.cc
   texts.cc
+  version_differences.h
   writing.cc)
 add_library(syncline::c ALIAS syncline_c)
 target_sources(syncline_c PUBLIC FILE_SET HEADERS FILES syncline.h)

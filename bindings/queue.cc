@@ -15,6 +15,7 @@
 #endif
 
 #include "bindings/call.h"
+#include "bindings/version_differences.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -97,8 +98,11 @@ struct sl_queue {
                                       std::to_string(bytes_max_) + " bytes: take them sooner");
     }
     if (messages_.empty()) return failure(Errc::closed, "the queue has ended");
-    json = copy_out(messages_.front().json);
-    bytes_ -= json.size;
+    const VersionDifferences::Packed& packed = messages_.front().json;
+    std::string whole = versions_.unpack(packed);
+    json = copy_out(whole);
+    versions_.note_unpacked(packed, std::move(whole));
+    bytes_ -= packed.bytes.size();
     is_at_gap_ = messages_.front().is_before_gap;
     messages_.pop_front();
     tell();
@@ -113,18 +117,22 @@ struct sl_queue {
 
  private:
   struct Message {
-    std::string json;
+    VersionDifferences::Packed json;
     bool is_before_gap = false;  // Messages after this one were dropped.
   };
 
   bool add(std::string_view json) {
-    if (!messages_.empty() && (bytes_ > bytes_max_ || json.size() > bytes_max_ - bytes_)) return false;
     try {
-      messages_.push_back({std::string(json)});
+      VersionDifferences::Packed packed = versions_.pack(json);
+      if (!messages_.empty() && (bytes_ > bytes_max_ || packed.bytes.size() > bytes_max_ - bytes_))
+        return false;
+      std::string whole(json);
+      messages_.push_back({std::move(packed)});
+      versions_.note_packed(messages_.back().json, std::move(whole));
     } catch (const std::bad_alloc&) {
       return false;
     }
-    bytes_ += json.size();
+    bytes_ += messages_.back().json.bytes.size();
     return true;
   }
   bool is_ready() const { return !messages_.empty() || is_at_gap_ || has_ended_; }
@@ -137,6 +145,7 @@ struct sl_queue {
   std::mutex mutex_;
   std::condition_variable ready_;
   std::deque<Message> messages_;
+  VersionDifferences versions_;
   std::size_t bytes_ = 0;
   bool is_at_gap_ = false;  // Messages were dropped before the first one that waits.
   bool has_ended_ = false;

@@ -35,6 +35,16 @@ class Watches(Case):
         self.assertRaises(syncline.LimitError, next, changes)
         self.assertEqual(list(changes), [])
 
+    def test_past_writers_take_no_room_in_the_queue_of_a_watch(self):
+        for number in range(100):
+            self.shop.seed(lambda tx, number=number: tx.doc(f"visit/{number}").put(1))
+        changes = self.shop.watch("level", queue_bytes=150_000)
+        versions = []
+        for number in range(300):
+            self.shop["level"] = number
+            versions.append(self.shop.version)
+        self.assertEqual([next(changes).version for _ in versions], versions)
+
     def test_a_callback_may_write_and_raise(self):
         keys = queue.Queue()
 
