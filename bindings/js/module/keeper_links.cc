@@ -26,9 +26,11 @@ Replica::Link* open_link(Replica& replica, SessionOptions options) {
 }  // namespace
 
 // Input: the cluster.
-SYNCLINE_CALL(link_to_hub) Replica::Link* link_to_hub(Replica* keeper) {
+SYNCLINE_CALL(link_to_hub) Replica::Link* link_to_hub(Replica* keeper, std::uint32_t idle_ms) {
   SessionOptions options;
   options.cluster = Input().bytes();
+  options.idle_interval = std::chrono::milliseconds(idle_ms);
+  options.wants_offers = false;
   options.attached = true;
   return open_link(*keeper, std::move(options));
 }
@@ -97,6 +99,10 @@ SYNCLINE_CALL(link_is_established) int link_is_established(const Replica::Link* 
 }
 SYNCLINE_CALL(link_is_in_sync) int link_is_in_sync(const Replica::Link* link) {
   return link->in_sync() ? 1 : 0;
+}
+SYNCLINE_CALL(link_pace) int link_pace(const Replica::Link* link) { return static_cast<int>(link->pace()); }
+SYNCLINE_CALL(link_probe) int link_probe(Replica::Link* link, std::uint32_t number) {
+  return link->probe(number) >= number ? 1 : 0;
 }
 SYNCLINE_CALL(link_tick) void link_tick(Replica::Link* link) { link->tick_now(); }
 

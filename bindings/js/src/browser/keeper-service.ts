@@ -111,6 +111,7 @@ export class KeeperService {
     if (message.type === 'hello') this.#handleHello(message);
     else if (message.type === 'wish') this.#followWish(message.wish);
     else if (message.type === 'token') this.#tokens.handleToken(message);
+    if (message.type === 'wish') this.#uplink.probe();
   }
 
   #handleHello(hello: Hello): void {

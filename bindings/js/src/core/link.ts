@@ -11,12 +11,17 @@ interface LinkCalls {
   link_error(link: number): number;
   link_is_established(link: number): number;
   link_is_in_sync(link: number): number;
+  link_pace(link: number): number;
+  link_probe(link: number, number: number): number;
   link_tick(link: number): void;
   link_peer_has(link: number): number;
 }
 
 /** greeting -> syncing <-> synced, and from each of them -> ended. `synced` means that the digests matched. */
 export type LinkState = 'greeting' | 'syncing' | 'synced' | 'ended';
+
+const PACES = ['steady', 'busy', 'quiet'] as const;
+export const ROUND_BYTES = 2 ** 20;
 
 /** One conversation of a replica with a peer. The caller moves its frames, and keeps its timer. */
 export class Link {
@@ -54,7 +59,7 @@ export class Link {
    * Does what is due, and returns frames for the peer, up to about `bytesMax`. After each event, call it for
    * all links of the replica until it returns none.
    */
-  takeFrames(bytesMax = 2 ** 20): Uint8Array[] {
+  takeFrames(bytesMax = ROUND_BYTES): Uint8Array[] {
     if (this.#handle === 0) return [];
     const count = this.calls.link_send(this.#replica, this.#handle, bytesMax);
     if (count === 0) return [];
@@ -86,6 +91,16 @@ export class Link {
     if (this.#handle === 0) return false;
     this.core.input().text(keyspace).bytes(version);
     return this.core.check(this.calls.link_peer_has(this.#handle)) !== 0;
+  }
+
+  /** The peer of a quiet link owes nothing. A steady link never falls quiet. */
+  get pace(): (typeof PACES)[number] {
+    return PACES[this.#handle === 0 ? 0 : this.calls.link_pace(this.#handle)] ?? 'steady';
+  }
+
+  /** Asks the peer for an answer, once for each higher number. Returns whether it has shown equal data. */
+  probe(number: number): boolean {
+    return this.#handle !== 0 && this.calls.link_probe(this.#handle, number) !== 0;
   }
 
   /** Compares data with the peer now, instead of within a second. */

@@ -42,7 +42,7 @@ interface ReplicationCalls {
   device_has(device: number): number;
   device_pending(device: number): number;
   device_drop(device: number): number;
-  link_to_hub(keeper: number): number;
+  link_to_hub(keeper: number, idleMs: number): number;
   link_to_front(keeper: number, slot: number): number;
   link_to_keeper(front: number): number;
 }
@@ -218,9 +218,9 @@ export class Keeper extends Device {
     return entry;
   }
 
-  connectHub({ cluster = 'default' }: { cluster?: string } = {}): Link {
+  connectHub({ cluster = 'default', idleMs = 0 }: { cluster?: string; idleMs?: number } = {}): Link {
     this.core.input().text(cluster);
-    return this.adopt(Link, this.calls.link_to_hub(this.handle));
+    return this.adopt(Link, this.calls.link_to_hub(this.handle, idleMs));
   }
 
   /** Ends the slot's former link. The new one serves only the keyspaces that are lent on it. */

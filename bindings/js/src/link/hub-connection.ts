@@ -1,4 +1,5 @@
 // Keeps the keeper connected to its hub: one socket after the other, each with a link of its own.
+import { ROUND_BYTES } from '../core/link.js';
 import type { Keeper, Link } from '../core/replication.js';
 import type { Outbox } from './gate.js';
 import { type Ending, type HubAccess, HubSocket } from './hub-socket.js';
@@ -10,6 +11,21 @@ const RETRY_MS = { first: 250, max: 10_000, forbidden: 30_000 };
 const STABLE_MS = 3_000;
 // Sockets have no event for an empty buffer.
 const DRAIN_POLL_MS = 20;
+// Many proxies end a connection after 60 s of silence.
+const IDLE_MS = 50_000;
+// The hub must answer a probe in this time. Bytes of its first quarter may have arrived before the doubt.
+const PROBE_MS = 2_000;
+const JOINED_BYTES_MAX = 4_096;
+
+function joined(frames: Uint8Array[], size: number): Uint8Array {
+  const all = new Uint8Array(size);
+  let at = 0;
+  for (const frame of frames) {
+    all.set(frame, at);
+    at += frame.length;
+  }
+  return all;
+}
 
 export class HubConnection {
   readonly #keeper: Keeper;
@@ -23,6 +39,8 @@ export class HubConnection {
   #link: Link | undefined;
   #linkedAt = Infinity;
   #failures = 0;
+  #probes = 0;
+  #heardAt = 0;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
   /**
@@ -61,26 +79,46 @@ export class HubConnection {
     }
   }
 
+  /** Asks whether the hub still answers, and connects again soon if it doesn't. */
+  probe(): void {
+    const link = this.#link;
+    if (!link) return;
+    const [number, askedAt] = [++this.#probes, performance.now()];
+    this.#useLink(() => link.probe(number));
+    if (this.#link !== link) return;
+    const judge = (): void => {
+      if (link.probe(number) || this.#heardAt > askedAt + PROBE_MS / 4) return;
+      this.#failures = 0;
+      const message = "the hub didn't answer after sleep or a change of network";
+      this.#handleEnd({ kind: 'unreachable', problem: { code: 'network', message } });
+    };
+    clearTimeout(this.#retry);
+    this.#retry = setTimeout(this.#useLink.bind(this, judge), PROBE_MS);
+  }
+
   /** Adds the link's frames to the outbox. Returns the milliseconds until the next call is due. */
   collect(outbox: Outbox): number {
     const [socket, link] = [this.#socket, this.#link];
     if (!socket || !link) return Infinity;
     if (!socket.hasRoom) return DRAIN_POLL_MS;
     const frames = link.takeFrames();
-    const error = link.error;
+    const { error, pace } = link;
+    socket.setQuiet(pace === 'quiet');
     if (frames.length === 0 && !error) return link.dueIn();
+    const size = frames.reduce((sum, frame) => sum + frame.length, 0);
+    const joins = pace !== 'steady' && frames.length > 1 && size <= JOINED_BYTES_MAX;
     outbox.push(() => {
-      for (const frame of frames) socket.send(frame);
+      for (const message of joins ? [joined(frames, size)] : frames) socket.send(message);
       if (!error || this.#socket !== socket) return;
       if (this.#state === 'forbidden' && this.#problem)
         this.#handleEnd({ kind: 'forbidden', problem: this.#problem });
       else this.#handleEnd({ kind: 'unreachable', problem: problemOf(error, 'network') });
     });
-    return 0;
+    return size < ROUND_BYTES / 2 ? link.dueIn() : 0;
   }
 
   #connect(): void {
-    const { hub, cluster } = this.#access.identity;
+    const { hub, cluster, idleMs = IDLE_MS } = this.#access.identity;
     if (hub === undefined) return;
     clearTimeout(this.#retry);
     if (this.#state === 'offline') this.#show('connecting', null);
@@ -88,16 +126,18 @@ export class HubConnection {
       // The greeting tells the hub's operator that work waits here.
       greets: this.#state === 'forbidden',
       handleLogin: () => {
-        this.#useLink(() => (this.#link = this.#keeper.connectHub({ cluster })));
+        this.#useLink(() => (this.#link = this.#keeper.connectHub({ cluster, idleMs })));
         this.#linkedAt = performance.now();
       },
       handleBytes: (bytes) => {
+        this.#heardAt = performance.now();
         this.#useLink(() => {
           this.#link?.receive(bytes, this.#followRoles);
-          if (this.#isLetIn()) this.#show('connected', null);
+          if (this.#state !== 'connected' && this.#isLetIn()) this.#show('connected', null);
         });
       },
       handleEnd: this.#handleEnd.bind(this),
+      handleDoubt: this.probe.bind(this),
     });
   }
 

@@ -1,6 +1,7 @@
 // One WebSocket to the hub, from fetching the token to its end. It logs in, and renews the token in time.
 import type { Identity } from './options.js';
 import { messageOf, type Problem } from './problem.js';
+import { SILENT_SECONDS_MAX, SilenceWatch } from './silence-watch.js';
 
 /** The part of a WebSocket that browsers and the package `ws` share. */
 export interface Socket {
@@ -31,9 +32,10 @@ export interface SocketHost {
   handleLogin(): void;
   handleBytes(bytes: Uint8Array): void;
   handleEnd(ending: Ending): void;
+  /** Reports that the socket may have died in silence. */
+  handleDoubt(): void;
 }
 
-const SILENT_SECONDS_MAX = 20;
 const BUFFERED_BYTES_MAX = 1 << 20;
 const EARLY_MESSAGES_MAX = 64;
 const RENEWAL_MS = { min: 250, retry: 5_000, max: 3_600_000 };
@@ -61,9 +63,7 @@ export class HubSocket {
   #socket: Socket | undefined;
   // A hub without logins may send frames before its answer.
   readonly #early: Uint8Array[] = [];
-  // Counted by a timer, so that a long pause of this thread isn't taken for the hub's silence.
-  #silentSeconds = 0;
-  readonly #watchdog = setInterval(this.#checkSilence.bind(this), 1_000);
+  readonly #silence: SilenceWatch;
   #renewal: ReturnType<typeof setTimeout> | undefined;
 
   /** `prefix` begins the ids of our actors, in hexadecimal. */
@@ -72,6 +72,9 @@ export class HubSocket {
     this.#url = url;
     this.#access = access;
     this.#host = host;
+    this.#silence = new SilenceWatch(this.#handleSilence.bind(this), () => {
+      host.handleDoubt();
+    });
     access
       .fetchToken()
       .then(this.#dial.bind(this), (thrown: unknown) => {
@@ -86,6 +89,11 @@ export class HubSocket {
     return (this.#socket?.bufferedAmount ?? 0) < BUFFERED_BYTES_MAX;
   }
 
+  /** While the link is quiet, the hub needn't send anything. */
+  setQuiet(isQuiet: boolean): void {
+    if (this.#state === 'open') this.#silence.setQuiet(isQuiet);
+  }
+
   send(frame: Uint8Array): void {
     if (this.#state === 'open') this.#socket?.send(frame);
   }
@@ -93,7 +101,7 @@ export class HubSocket {
   /** Closes the socket without a call to the host. */
   close(): void {
     this.#state = 'ended';
-    clearInterval(this.#watchdog);
+    this.#silence.stop();
     clearTimeout(this.#renewal);
     this.#socket?.close();
   }
@@ -101,7 +109,7 @@ export class HubSocket {
   #dial(token: string | undefined): void {
     if (this.#state !== 'fetching') return;
     this.#state = 'greeting';
-    this.#silentSeconds = 0;
+    this.#silence.noteSign();
     const socket = (this.#socket = this.#access.dial(this.#url, 'syncline'));
     let detail = '';
     socket.binaryType = 'arraybuffer';
@@ -110,7 +118,7 @@ export class HubSocket {
     });
     socket.addEventListener('error', ({ message }) => (detail = message ?? ''));
     socket.addEventListener('message', ({ data }) => {
-      this.#silentSeconds = 0;
+      this.#silence.noteSign();
       if (this.#state === 'ended') return;
       if (typeof data === 'string') this.#handleAnswer(data);
       else this.#handleBytes(new Uint8Array(data as ArrayBuffer));
@@ -178,8 +186,7 @@ export class HubSocket {
     this.#renewal = setTimeout(renew, Math.min(Math.max(milliseconds, RENEWAL_MS.min), RENEWAL_MS.max));
   }
 
-  #checkSilence(): void {
-    if (++this.#silentSeconds < SILENT_SECONDS_MAX) return;
+  #handleSilence(): void {
     const who = this.#state === 'fetching' ? 'the token function' : this.#url;
     this.#fail(`${who} didn't answer for ${String(SILENT_SECONDS_MAX)} seconds`);
   }

@@ -34,6 +34,11 @@ export interface OpenOptions {
   workerUrl?: string | URL | undefined;
   /** In browsers: whether the browser asks before it leaves a page with unsaved changes. Default true. */
   askBeforeLeaving?: boolean | undefined;
+  /**
+   * The milliseconds between two messages while nothing changes, from 1,000 to 3,600,000. Keep it below the timeout of
+   * your proxy. The default is 50,000.
+   */
+  idleInterval?: number | undefined;
 }
 
 const OPTION_NAMES: readonly string[] = [
@@ -50,6 +55,7 @@ const OPTION_NAMES: readonly string[] = [
   'wasmUrl',
   'workerUrl',
   'askBeforeLeaving',
+  'idleInterval',
 ] satisfies (keyof OpenOptions)[];
 
 /** Who connects to which hub. It is plain data, so that a worker can receive it. */
@@ -60,6 +66,8 @@ export interface Identity {
   readonly name: string;
   /** The option `judged`. */
   readonly judged?: readonly string[];
+  /** The option `idleInterval`. */
+  readonly idleMs?: number;
 }
 
 const NAME_BYTES_MAX = 255;
@@ -123,6 +131,12 @@ export function storageKey(name: string, user: string | undefined): string {
   return `syncline/${encodeURIComponent(name)}/${encodeURIComponent(user ?? '')}`;
 }
 
+function idlePaceOf({ idleInterval: idleMs }: OpenOptions): Pick<Identity, 'idleMs'> {
+  if (idleMs === undefined) return {};
+  if (Number.isFinite(idleMs) && idleMs >= 1_000 && idleMs <= 3_600_000) return { idleMs };
+  throw invalid('the option `idleInterval` must be a number of milliseconds from 1,000 to 3,600,000');
+}
+
 /** Checks the options. `base` resolves a relative address of the hub. Throws `invalid_argument`. */
 export function identityOf(options: OpenOptions, base?: string): Identity {
   const { user, hub, token, cluster = 'default' } = options;
@@ -143,6 +157,7 @@ export function identityOf(options: OpenOptions, base?: string): Identity {
     cluster,
     name: user === undefined ? '' : isDaemonToken ? user : `user:${user}`,
     judged: [...judged],
+    ...idlePaceOf(options),
   };
 }
 

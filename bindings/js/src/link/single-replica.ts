@@ -111,7 +111,9 @@ export class SingleReplica implements Backend {
   setOnline(online: boolean): void {
     // The caller may be inside update() or a watcher, where the link must not be closed.
     queueMicrotask(() => {
-      if (!this.#stopped) this.#uplink.setOnline(online);
+      if (this.#stopped) return;
+      this.#uplink.setOnline(online);
+      this.#uplink.probe();
     });
   }
 

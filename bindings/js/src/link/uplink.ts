@@ -45,6 +45,10 @@ export class Uplink {
     this.#connection.setOnline(online);
   }
 
+  probe(): void {
+    this.#connection.probe();
+  }
+
   /** Calls `answer` once the hub has all that the keeper has now, in one keyspace or in all. */
   askHub(asker: object, keyspace: string | undefined, answer: Answer): void {
     if (!this.#hasHub) {
@@ -68,7 +72,8 @@ export class Uplink {
 
   /** Adds the frames for the hub. Returns the milliseconds until the next call is due. */
   collect(outbox: Outbox): number {
-    return this.#connection.collect(outbox);
+    // A quiet link has no ticks that would end the patience of a wait.
+    return Math.min(this.#connection.collect(outbox), this.#waits.size > 0 && this.#connection.link ? REMEDY_MS / 3 : Infinity);
   }
 
   /** Describes the present state. Like a frame, the report must pass the gate. */
