@@ -68,6 +68,10 @@ syncline_bench(huge_bench SOURCES data.h huge_bench.cc record.h LINKS syncline::
 
 syncline_bench(hub_bench SOURCES hub_bench.cc links.h record.h LINKS syncline::net syncline_dep::fmt syncline_dep::uv)
 
+syncline_bench(fleet_devices SOURCES fleet/devices.cc record.h LINKS syncline::net syncline_dep::fmt syncline_dep::uv)
+
+syncline_bench(queue_bench SOURCES fleet/queue_bench.cc links.h record.h LINKS syncline::store syncline_dep::fmt)
+
 syncline_bench(presence_bench SOURCES presence_bench.cc record.h LINKS syncline::net syncline_dep::fmt)
 
 syncline_bench(agree SOURCES agree.cc etcd_cluster.h record.h LINKS syncline::net syncline_dep::fmt)
@@ -79,5 +83,5 @@ if(SYNCLINE_SERVICE)
   syncline_bench(loop_bench SOURCES loop_bench.cc LINKS syncline::store syncline_dep::fmt)
   target_include_directories(loop_bench SYSTEM PRIVATE "${SYNCLINE_BOOST_INCLUDE_DIR}")
   syncline_bench(http_bench SOURCES http_bench.cc record.h LINKS syncline_service)
-  add_dependencies(benchmarks syncline_program)
+  add_dependencies(benchmarks syncline_program syncline-keys)
 endif()
