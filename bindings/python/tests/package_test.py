@@ -22,6 +22,11 @@ class Package(Case):
         order = json.loads(self.command("get", "shop", "order/7"))
         self.assertEqual(order, {"lines": ["tea", "jam"], "note": "Ring twice", "status": "paid"})
 
+    def test_the_sensor_of_the_manual_uploads_and_forgets(self):
+        blocks = re.findall(r"```python\n(.*?)```", (ROOT / "docs/devices.md").read_text(), re.DOTALL)
+        self.assertEqual(self.program(*blocks, HUB=self.daemon().split()[-1]), "['sensor/7/2027-03-03']\n")
+        self.assertEqual(json.loads(self.command("get", "sensor/7/2027-03-01", "23:00")), 20.5)
+
     def test_the_tag_names_the_oldest_system_with_the_symbols(self):
         needed = runpy.run_path(str(ROOT / "bindings/python/backend/bundling.py"))["glibc_needed"]
         for versions, glibc in {
