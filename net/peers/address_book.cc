@@ -101,6 +101,17 @@ bool AddressBook::has_moved(const Entry& entry) const {
   return false;
 }
 
+bool AddressBook::forget(const std::string& address) {
+  const auto gone = entries_.extract(address);
+  if (!gone || !gone.mapped().node) return !gone.empty();
+  std::erase_if(entries_, [&last = gone.mapped()](const auto& one) {
+    const Entry& entry = one.second;
+    return entry.lost && !entry.joined && entry.node && entry.met < last.met &&
+           on_same_store(*entry.node, *last.node);
+  });
+  return true;
+}
+
 std::vector<AddressBook::Entries::value_type*> AddressBook::in_turn() {
   std::vector<Entries::value_type*> all;
   all.reserve(entries_.size());

@@ -87,8 +87,8 @@ class AddressBook {
   // answered at `address`; otherwise it only claims to. Returns null if the book is full and may give up no
   // entry.
   Entry* meet(const std::string& address, const NodeId& node, bool reached, std::chrono::milliseconds now);
-  // Removes the address. Returns false if it wasn't in the book.
-  bool forget(const std::string& address) { return entries_.erase(address) != 0; }
+  // Removes the address, and the former ones of the store there. Returns false if it wasn't in the book.
+  bool forget(const std::string& address);
   Entry* find(const std::string& address);
   const Entries& entries() const { return entries_; }
   // Returns all entries, the earliest due first. This way, each gets its turn, however many there are.

@@ -70,6 +70,8 @@ TEST_F(TopologyTest, AHubWithANewAddressCountsOnce) {
   EXPECT_THAT(topology_.unlinked(links_), IsEmpty());
   unlink(moved);
   EXPECT_THAT(topology_.unlinked(links_), ElementsAre(::testing::Field(&PeerState::address, "10.0.0.7:1")));
+  topology_.book().forget("10.0.0.7:1");
+  EXPECT_THAT(topology_.unlinked(links_), IsEmpty());
 }
 
 TEST_F(TopologyTest, AHubIsMissedAlthoughThisOneHasItsAddress) {
