@@ -27,21 +27,30 @@ function prepare(folder, count) {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519');
   const encoded = (json) => Buffer.from(JSON.stringify(json)).toString('base64url');
   const tokens = Array.from({ length: count }, (_, user) => {
-    const claims = { iss: 'bench', aud: 'bench', sub: `u${user}u`, exp: Math.floor(Date.now() / 1000) + 7200 };
+    const claims = {
+      iss: 'bench',
+      aud: 'bench',
+      sub: `u${user}u`,
+      exp: Math.floor(Date.now() / 1000) + 7200,
+    };
     const signed = `${encoded({ alg: 'EdDSA' })}.${encoded(claims)}`;
     return `${signed}.${sign(null, Buffer.from(signed), privateKey).toString('base64url')}`;
   });
   fs.writeFileSync(`${folder}/tokens`, tokens.join('\n'));
   fs.writeFileSync(`${folder}/keys.json`, JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }));
   fs.writeFileSync(`${folder}/rules.json`, JSON.stringify(RULES));
-  for (const words of [['authority', 'default'], ['node', 'hub']])
+  for (const words of [
+    ['authority', 'default'],
+    ['node', 'hub'],
+  ])
     execFileSync(path.resolve(build, 'tools/syncline-keys'), words, { cwd: folder, stdio: 'pipe' });
   return tokens;
 }
 
 async function startHub(folder, ports, transport) {
   // WebSockets stay plain, as behind a proxy.
-  const tls = transport === 'tcp' ? '--authority authority.pem --certificate hub.pem --key hub.key' : '--behind-proxy';
+  const tls =
+    transport === 'tcp' ? '--authority authority.pem --certificate hub.pem --key hub.key' : '--behind-proxy';
   const words = `serve --data hub --http 127.0.0.1:${ports.websocket} --listen 127.0.0.1:${ports.tcp}
     ${tls} --rules rules.json
     --jwt-keys keys.json --jwt-issuer bench --jwt-audience bench --log-level error`;

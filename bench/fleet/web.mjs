@@ -17,7 +17,13 @@ const [script, build, role, number] = process.argv.slice(1);
 const EDITS = 20 * EDITS_A_SECOND;
 const IDLE_SECONDS = 150; // A multiple of the periods of both systems.
 const KEYS = Array.from({ length: 100 }, (_, each) => `task/${each}`);
-const RECORD = { title: 'Replace the filter of the second boiler', state: 'open', by: 'ada', due: '2027-05-01', mark: 0 };
+const RECORD = {
+  title: 'Replace the filter of the second boiler',
+  state: 'open',
+  by: 'ada',
+  due: '2027-05-01',
+  mark: 0,
+};
 
 const syncline = {
   serve(port, folder) {
@@ -25,11 +31,13 @@ const syncline = {
     return new Child(path.resolve(build, 'service/syncline'), words.split(' '), folder);
   },
   async join(port, user, team, hear) {
-    const token = async () => (await (await fetch(`http://127.0.0.1:${port}/v1/dev/token?user=${user}`)).json()).token;
+    const token = async () =>
+      (await (await fetch(`http://127.0.0.1:${port}/v1/dev/token?user=${user}`)).json()).token;
     const db = await open('fleet', { user, token, hub: `ws://127.0.0.1:${port}`, storage: 'memory' });
     const tasks = await db.keyspace(team);
     await tasks.loaded();
-    if (!tasks.get(KEYS[0])) await tasks.update((tx) => KEYS.forEach((key) => tx.doc(key).put(RECORD))).synced();
+    if (!tasks.get(KEYS[0]))
+      await tasks.update((tx) => KEYS.forEach((key) => tx.doc(key).put(RECORD))).synced();
     tasks.watch('', ({ events }) => events.forEach(({ key }) => hear(tasks.get(key).mark)));
     return (key, mark) => tasks.doc(key).merge({ mark });
   },
@@ -42,7 +50,8 @@ const hocuspocus = {
     const options = { url: `ws://127.0.0.1:${port}`, name, document, WebSocketPolyfill: WebSocket };
     await new Promise((onSynced) => new HocuspocusProvider({ ...options, onSynced }));
     const tasks = document.getMap();
-    if (tasks.size === 0) document.transact(() => KEYS.forEach((key) => tasks.set(key, new Y.Map(Object.entries(RECORD)))));
+    if (tasks.size === 0)
+      document.transact(() => KEYS.forEach((key) => tasks.set(key, new Y.Map(Object.entries(RECORD)))));
     tasks.observeDeep((events) => events.forEach(({ target }) => hear(target.get('mark'))));
     return (key, mark) => tasks.get(key).set('mark', mark);
   },
@@ -51,7 +60,9 @@ const hocuspocus = {
 function serveHocuspocus(port) {
   const onStoreDocument = ({ document, documentName }) =>
     fs.writeFile(documentName, Y.encodeStateAsUpdate(document), { flush: true });
-  new Server({ quiet: true, onStoreDocument }).httpServer.listen(port, '127.0.0.1', () => console.log('ready'));
+  new Server({ quiet: true, onStoreDocument }).httpServer.listen(port, '127.0.0.1', () =>
+    console.log('ready'),
+  );
 }
 
 async function editAll(writers, heard) {
@@ -88,7 +99,8 @@ async function measure(system, count) {
 }
 
 async function compare() {
-  const run = async (name, count) => JSON.parse(await new Child(process.execPath, [script, build, name, count]).line());
+  const run = async (name, count) =>
+    JSON.parse(await new Child(process.execPath, [script, build, name, count]).line());
   for (const count of [100, 1_200]) {
     const [ours, theirs] = [await run('syncline', count), await run('hocuspocus', count)];
     const isSmall = count === 100;

@@ -73,7 +73,10 @@ export class Uplink {
   /** Adds the frames for the hub. Returns the milliseconds until the next call is due. */
   collect(outbox: Outbox): number {
     // A quiet link has no ticks that would end the patience of a wait.
-    return Math.min(this.#connection.collect(outbox), this.#waits.size > 0 && this.#connection.link ? REMEDY_MS / 3 : Infinity);
+    return Math.min(
+      this.#connection.collect(outbox),
+      this.#waits.size > 0 && this.#connection.link ? REMEDY_MS / 3 : Infinity,
+    );
   }
 
   /** Describes the present state. Like a frame, the report must pass the gate. */
