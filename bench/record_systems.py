@@ -1,6 +1,7 @@
 """The systems that records.py compares. Each works in an empty folder, and ends its servers."""
 
 import contextlib
+import http.client
 import os
 import re
 import shutil
@@ -16,6 +17,7 @@ Rows = list[tuple[str, str]]  # Keys with their JSON.
 Figures = dict[str, float]
 
 ROWS_PER_COMMIT = 1_000
+LONE_EDITS = 3_000
 PATIENCE_SECONDS = 1_800
 WRK_SCRIPT = """
 wrk.method = "PUT"
@@ -61,6 +63,7 @@ class Daemon:
     command: list[str]
     url: str
     address: str
+    pid: int
 
     def run(self, *words: str, given: bytes = b"") -> bytes:
         return subprocess.check_output([*self.command, *words], input=given)
@@ -79,7 +82,7 @@ def serving(program: Path, folder: Path) -> Iterator[Daemon]:
             assert process.stdout
             addresses = re.findall(r"127\.0\.0\.1:\d+", process.stdout.readline())
             require(len(addresses) == 2, f"{program} starts")
-            yield Daemon(command, f"http://{addresses[0]}", addresses[1])
+            yield Daemon(command, f"http://{addresses[0]}", addresses[1], process.pid)
         finally:
             process.terminate()
 
@@ -123,12 +126,49 @@ def measure_cluster(program: Path, folder: Path, seconds: int) -> Figures:
     return figures
 
 
-def measure_sqlite(folder: Path, rows: Rows) -> Figures:
-    figures: Figures = {}
+def measure_lone_edits(pid: int, put: Callable[[str, str], object]) -> Figures:
+    """Returns what a process writes for a commit that adds one small record. That includes checkpoints."""
+
+    def written() -> int:
+        return int(Path(f"/proc/{pid}/io").read_text().partition("wchar:")[2].split()[0])
+
+    before = written()
+    for number in range(LONE_EDITS):
+        put(f"note-{number:05}", f'{{"text":"note {number}"}}')
+    return {"written, kB": (written() - before) / LONE_EDITS / 1e3}
+
+
+def measure_daemon_edits(program: Path, folder: Path) -> Figures:
+    with serving(program, folder) as daemon:
+        link = http.client.HTTPConnection(daemon.url.removeprefix("http://"))
+
+        def put(key: str, text: str) -> None:
+            link.request("PUT", f"/v1/documents?keyspace=records&key={key}", text)
+            answer = link.getresponse()
+            require(answer.read() and answer.status == 200, "an edit is written")
+
+        return measure_lone_edits(daemon.pid, put)
+
+
+def measure_sqlite_edits(folder: Path) -> Figures:
+    with open_sqlite(folder) as database:
+        database.isolation_level = None
+        insert = "INSERT INTO records VALUES (?, ?)"
+        return measure_lone_edits(os.getpid(), lambda *row: database.execute(insert, row))
+
+
+@contextlib.contextmanager
+def open_sqlite(folder: Path) -> Iterator[sqlite3.Connection]:
     with contextlib.closing(sqlite3.connect(folder / "records.db")) as database:
         database.execute("PRAGMA journal_mode = WAL")
         database.execute("PRAGMA synchronous = FULL")
         database.execute("CREATE TABLE records (id TEXT PRIMARY KEY, body TEXT)")
+        yield database
+
+
+def measure_sqlite(folder: Path, rows: Rows) -> Figures:
+    figures: Figures = {}
+    with open_sqlite(folder) as database:
         with stopwatch(figures, "import"):
             for commit in commits_of(rows):
                 with database:

@@ -19,7 +19,16 @@ import uuid
 from collections.abc import Iterator
 from pathlib import Path
 
-from record_systems import Figures, Postgres, Rows, measure_cluster, measure_daemon, measure_sqlite
+from record_systems import (
+    Figures,
+    Postgres,
+    Rows,
+    measure_cluster,
+    measure_daemon,
+    measure_daemon_edits,
+    measure_sqlite,
+    measure_sqlite_edits,
+)
 
 # Each has a figure of ours, the system and figure to divide by, and the greatest ratio that is allowed.
 RATIOS = (
@@ -32,6 +41,8 @@ RATIOS = (
     ("export, s", "earlier", "export, s", None),
     ("disk, MB", "JSON", "size, MB", 2),
     ("memory, MB", "JSON", "size, MB", None),
+    ("written, kB", "SQLite", "written, kB", 2.6),
+    ("written, kB", "earlier", "written, kB", None),
     ("writes a second", "earlier", "writes a second", None),
 )
 
@@ -124,7 +135,9 @@ def main() -> int:
     if options.earlier:
         daemons["earlier"] = options.earlier.resolve()
     library = options.build / "bench/records_bench"
-    keeps_limits = True
+    with scratch() as folder:
+        results = {name: measure_daemon_edits(program, folder / name) for name, program in daemons.items()}
+        keeps_limits = report("a lone small edit", results | {"SQLite": measure_sqlite_edits(folder)})
     for count in options.counts:
         rows = rows_of(options.records or fetch_sample(options.build / "bench/record_data"), count)
         results = measure_all(daemons, rows)

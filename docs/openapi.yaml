@@ -1726,6 +1726,40 @@ paths:
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
+  /v1/give-up:
+    post:
+      operationId: giveUp
+      tags: [Deleting]
+      x-needs: operating
+      summary: Stop waiting for the repair of damaged data
+      parameters:
+        - name: keyspace
+          in: query
+          description: Gives up the damaged data of this keyspace.
+          schema: {type: string}
+        - name: commits
+          in: query
+          allowEmptyValue: true
+          description: Ends the report of lost commits instead, and needs no `really`.
+          schema: {$ref: '#/components/schemas/Flag'}
+        - $ref: '#/components/parameters/dryRun'
+        - $ref: '#/components/parameters/really'
+      responses:
+        '200':
+          description: What was damaged.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [done]
+                properties:
+                  done: {type: boolean}
+                  keys: {type: array, items: {type: string}}
+                  unsound: {type: boolean}
+                  lost_commits: {type: boolean}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
   /v1/backup:
     post:
       operationId: backUp
@@ -1734,7 +1768,9 @@ paths:
       summary: Download a backup of the store
       responses:
         '200':
-          description: The database, without the attached files.
+          description: >-
+            The database, without the attached files. If it has damaged data, the header
+            `Syncline-Damage` has JSON like the `damage` of a scrub.
           content:
             application/vnd.sqlite3: {}
         4XX: {$ref: '#/components/responses/Refused'}
@@ -2811,6 +2847,21 @@ components:
         repaired_pages: {type: integer}
         damaged_pages: {type: integer}
         quarantined: {type: integer}
+        unsound: {type: integer, description: Keyspaces that don't match their digests.}
+        lost_commits: {type: boolean}
+        rebuilds: {type: integer}
+        damage:
+          type: object
+          description: The damaged places that a scrub has found, and the first of them.
+          properties:
+            count: {type: integer}
+            first:
+              type: array
+              items:
+                type: object
+                properties:
+                  keyspace: {type: string}
+                  key: {type: string}
         removed: {type: boolean, description: A file of the open store was removed or replaced.}
         migrated_percent: {type: integer}
         files: {type: integer}

@@ -109,6 +109,7 @@ syncline_library(store UMBRELLA
     calls/native/attachment_calls.cc
     calls/native/backup_calls.cc
     calls/native/blocking_calls.cc
+    calls/native/damage_calls.cc
     calls/native/grant_hub_calls.cc
     calls/native/grant_request_calls.cc
     calls/native/lease_calls.cc
@@ -189,6 +190,7 @@ syncline_library(store UMBRELLA
     expiry/sweeper.h
     file/backup_reader.cc
     file/backup_reader.h
+    file/cell_reader.h
     file/checked_files.cc
     file/checked_files.h
     file/compacting.cc
@@ -197,6 +199,19 @@ syncline_library(store UMBRELLA
     file/compressor.h
     file/continuation.cc
     file/continuation.h
+    file/damage/frame_sum.h
+    file/damage/log_check.cc
+    file/damage/log_check.h
+    file/damage/log_frames.h
+    file/damage/log_guard.cc
+    file/damage/log_guard.h
+    file/damage/page_sum.cc
+    file/damage/page_sum.h
+    file/damage/salvage.cc
+    file/damage/salvage.h
+    file/damage/store_damage.cc
+    file/damage/table_walk.cc
+    file/damage/table_walk.h
     file/deferred_io.cc
     file/deferred_io.h
     file/disk_reserve.cc
@@ -402,6 +417,7 @@ syncline_library(store UMBRELLA
   PRIVATE_LINKS
     syncline_dep::fmt
     syncline_dep::sqlite
+    syncline_dep::xxhash
     syncline_dep::zstd
     $<$<PLATFORM_ID:Windows>:bcrypt>
     # Header-only and used only inside, so users of the installed library don't need it.

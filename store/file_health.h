@@ -1,7 +1,9 @@
 // The health of a replica's file.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,7 +23,7 @@ struct FileHealth {
   std::uint64_t pages = 0;                   // In the file, 4,096 bytes each.
   std::uint64_t pages_checked = 0;           // By scrubs.
   std::uint64_t scrubs = 0;                  // How often all pages were checked.
-  std::uint64_t mended_pages = 0;            // Repaired, because one bit had flipped.
+  std::uint64_t mended_pages = 0;            // Repaired, because one byte was wrong.
   std::uint64_t damaged_pages = 0;           // Their content is lost, so the replica writes nothing any more.
   std::uint64_t mended_leaves = 0;           // Written again after they were quarantined.
   std::vector<QuarantinedLeaf> quarantined;  // The current ones, sorted. At most 4,096.
@@ -30,6 +32,23 @@ struct FileHealth {
   // Replica::check_writable() says which one, and what to do.
   bool is_removed = false;
   bool is_from_backup = false;  // The file was a backup until this replica opened it.
+  // Keyspaces whose data doesn't match its digest, sorted. Keys may be missing or outdated until a peer
+  // repairs them.
+  std::vector<std::string> unsound{};
+  // The write-ahead log has lost acknowledged commits. It stays set until Replica::give_up_lost_commits().
+  bool has_lost_commits = false;
+  std::uint64_t rebuilds = 0;  // How often the file was written anew because of damaged pages.
+  // When a scrub last ended that had checked the log, all pages and all digests. On the wall clock.
+  std::optional<std::chrono::milliseconds> verified_at{};
+  std::string scrub_error{};  // Why the last step of a scrub failed. Empty if it didn't.
+};
+
+// What is damaged in a backup. It is known as damaged there, too, so peers can repair a restored replica.
+struct DamagedData {
+  std::vector<QuarantinedLeaf> quarantined;  // For a lost page, the key before the lost ones.
+  std::vector<std::string> unsound;          // See FileHealth::unsound.
+
+  bool empty() const { return quarantined.empty() && unsound.empty(); }
 };
 
 }  // namespace syncline

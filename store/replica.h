@@ -342,9 +342,15 @@ class SYNCLINE_EXPORT Replica {
   // Returns the health of the file. Empty if there is none. The log gets damage as it is found.
   FileHealth health() const;
   // Checks the whole file for damage now, a little at a time, so that other threads can go on. Quarantines
-  // damaged leaves. Returns health() at the end. Fails with `unsupported` if the replica isn't in a file, and
-  // with `storage` if the file can't be read.
+  // damaged leaves, and compares each keyspace with its digest. Returns health() at the end. Fails with
+  // `unsupported` if the replica isn't in a file, and with `storage` if the file can't be read.
   Result<FileHealth> scrub();
+  // Stops waiting for a peer to repair the keyspace: takes its quarantined leaves for absent, and all others
+  // as they are. This removes nothing at peers, and one that still has the data brings it back. Fails with
+  // `invalid_argument` for an unknown keyspace, with `unsupported` for an agreed one, and like a write.
+  Result<void> give_up_damage(std::string_view keyspace);
+  // Ends the report FileHealth::has_lost_commits. Changes no data. Fails with `disk_full` or `storage`.
+  Result<void> give_up_lost_commits();
 
   // Copies the replica to a file while other threads read and write. The copy shows one moment and includes
   // everything written before the call. It has no identity, so you can open it as a separate replica with the
@@ -352,7 +358,10 @@ class SYNCLINE_EXPORT Replica {
   //
   // The copy lacks what purge() removes. If a device's changes must stay in it, the log gets a warning. Needs
   // room for two copies. Fails with `invalid_argument` if `path` exists, and with `disk_full` or `storage`.
+  // If pages of the store are lost, saves the rest, and then fails with `damaged`.
   Result<void> backup(const std::string& path);
+  // Like backup(), but first checks the whole store, and returns what is damaged in the copy.
+  Result<DamagedData> checked_backup(const std::string& path);
   // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
   // rewrites the file. Peers keep their own copies; docs/operations.md lists what else remains.
   // Afterwards, older versions are `version_too_old`, and links may have to connect again. The tables of

@@ -174,6 +174,7 @@ syncline_library(sync
     parts/known_rules.cc
     parts/known_rules.h
     parts/large_passes.cc
+    parts/replacing_lost.cc
     parts/lending.cc
     parts/listed_members.cc
     parts/listed_members.h
@@ -218,6 +219,7 @@ syncline_library(sync
     roles/cut_talk.h
     roles/delivery_check.cc
     roles/delivery_check.h
+    roles/device_copies.cc
     roles/devices.cc
     roles/digest_passes.cc
     roles/linked_keyspace.h

@@ -429,6 +429,11 @@ class SYNCLINE_EXPORT Engine {
   Result<ScrubProgress> scrub(KeyspaceState& keyspace, std::size_t leaves_max);
   // Returns the lost leaves that wait for repair, sorted.
   std::vector<std::string> lost_leaves(const KeyspaceState& keyspace) const;
+  // Returns whether the leaves were found not to match the digest, and no repair has ended that.
+  bool is_unsound(const KeyspaceState& keyspace) const;
+  // Takes the lost leaves for absent, and makes the digest match the others. This isn't a removal: a peer
+  // that still has them brings them back in a repair. Fails like scan(). O(leaves).
+  Result<void> give_up_lost(KeyspaceState& keyspace);
 
   // Returns whether poll_record() would return a record.
   bool has_record() const;

@@ -82,6 +82,8 @@ test-newest: deps-test
 	@JOBS=$(JOBS) cmake/test-newest $(NEWEST_TOOLS)
 test-earlier: deps-clang syncline
 	@JOBS=$(JOBS) tests/releases/earlier_daemons
+damage: syncline
+	@python3 -B tests/service/damage_campaign.py
 test-java-servers: syncline
 	@for server in kafka kafka3 keycloak; do cmake/install-java-server $$server; done
 	@$(BUILD) --preset release -j $(JOBS) --target kafka_broker_test
@@ -123,4 +125,4 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
 
 .PHONY: test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
   asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.1 deep \
-  soak fuzz mutants cluster upgrade same-trace
+  damage soak fuzz mutants cluster upgrade same-trace

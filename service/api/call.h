@@ -131,6 +131,7 @@ Response post_fetch(Call& call);
 Response post_drop(Call& call);
 Response post_erase_by(Call& call);
 Response post_start_over(Call& call);
+Response post_give_up(Call& call);
 // deliveries.cc
 Response get_delivery(Call& call);
 Response post_load(Call& call);

@@ -318,4 +318,28 @@ Response post_start_over(Call& call) {
   return {.body = fmt::format("{{\"done\":{},\"given_up\":{}}}\n", is_real, given_up)};
 }
 
+Response post_give_up(Call& call) {
+  Replica& replica = call.daemon.replica;
+  if (call.has("commits") == call.has("keyspace")) throw invalid("name either a keyspace or commits");
+  const FileHealth health = replica.health();
+  if (call.has("commits")) {
+    const bool is_real = !call.has("dry_run");
+    if (is_real) or_refuse(replica.give_up_lost_commits());
+    if (is_real && health.has_lost_commits) log_removal(call, "gave up lost commits", {});
+    return json_response({{"done", is_real}, {"lost_commits", health.has_lost_commits}});
+  }
+  const bool is_real = is_meant(call, call.required("keyspace"));
+  const std::string name =
+      is_reserved(call.required("keyspace")) ? call.required("keyspace") : own_keyspace(call);
+  Json keys = Json::array();
+  for (const QuarantinedLeaf& leaf : health.quarantined)
+    if (leaf.keyspace == name && (keys.empty() || keys.back() != leaf.key)) keys.push_back(leaf.key);
+  const bool is_unsound = std::binary_search(health.unsound.begin(), health.unsound.end(), name);
+  if (is_real && (is_unsound || !keys.empty())) {
+    or_refuse(replica.give_up_damage(name));
+    log_removal(call, "gave up damaged data", {{"keyspace", name}, {"keys", std::to_string(keys.size())}});
+  }
+  return json_response({{"done", is_real}, {"keys", keys}, {"unsound", is_unsound}});
+}
+
 }  // namespace syncline::service

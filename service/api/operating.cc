@@ -30,6 +30,23 @@ class FileStream final : public Stream {
   std::ifstream file_;
 };
 
+std::string ascii_text(const Json& json) { return json.dump(-1, ' ', true, Json::error_handler_t::replace); }
+
+// Names only the first keys, because proxies limit the size of a header.
+Json damage_to_json(const DamagedData& damage) {
+  constexpr std::size_t bytes_max = 3'000;
+  Json first = Json::array();
+  std::size_t bytes = 0;
+  const auto add = [&](Json place) {
+    bytes += ascii_text(place).size();
+    if (bytes <= bytes_max) first.push_back(std::move(place));
+  };
+  for (const std::string& keyspace : damage.unsound) add({{"keyspace", keyspace}});
+  for (const QuarantinedLeaf& leaf : damage.quarantined)
+    add({{"keyspace", leaf.keyspace}, {"key", leaf.key}});
+  return {{"count", damage.unsound.size() + damage.quarantined.size()}, {"first", first}};
+}
+
 std::mutex backup_mutex;  // Guards the file of backup_file_in().
 
 std::vector<ActorId> voters_in(const std::string& list) {
@@ -143,7 +160,10 @@ Response post_reload(Call& call) {
 }
 
 Response post_scrub(Call& call) {
-  Json health = health_to_json(or_refuse(call.daemon.replica.scrub()));
+  const FileHealth found = or_refuse(call.daemon.replica.scrub());
+  Json health = health_to_json(found);
+  if (const DamagedData damage{found.quarantined, found.unsound}; !damage.empty())
+    health["damage"] = damage_to_json(damage);
   if (const FilesReport files(call); !files.is_empty())
     health.update({{"files", files.total().files},
                    {"files_damaged", files.total().damaged},
@@ -156,11 +176,12 @@ Response post_backup(Call& call) {
   const std::lock_guard lock(backup_mutex);
   const std::string& folder = call.daemon.options.folder;
   remove_backup_file(folder);
-  const Result<void> made = call.daemon.replica.backup(backup_file_in(folder));
+  Result<DamagedData> made = call.daemon.replica.checked_backup(backup_file_in(folder));
   Response response{.type = "application/vnd.sqlite3",
                     .stream = std::make_shared<FileStream>(backup_file_in(folder))};
   remove_backup_file(folder);
-  or_refuse(made);
+  if (const DamagedData damage = or_refuse(std::move(made)); !damage.empty())
+    response.headers.emplace_back("Syncline-Damage", ascii_text(damage_to_json(damage)));
   return response;
 }
 

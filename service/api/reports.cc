@@ -237,6 +237,9 @@ Json health_to_json(const FileHealth& health) {
           {"repaired_pages", health.mended_pages},
           {"damaged_pages", health.damaged_pages},
           {"quarantined", health.quarantined.size()},
+          {"unsound", health.unsound.size()},
+          {"lost_commits", health.has_lost_commits},
+          {"rebuilds", health.rebuilds},
           {"removed", health.is_removed},
           {"migrated_percent", health.migrated_percent}};
 }

@@ -149,6 +149,8 @@ constexpr Route routes[] = {
      "dry_run really timeout"},
     {"POST", "/v1/hand-over", Needs::operating, Waits::for_long, post_hand_over, "prefix timeout"},
     {"POST", "/v1/reload", Needs::operating, Waits::for_disk, post_reload, "dry_run"},
+    {"POST", "/v1/give-up", Needs::operating, Waits::for_long, post_give_up,
+     "keyspace commits dry_run really"},
     {"POST", "/v1/scrub", Needs::operating, Waits::for_long, post_scrub},
     {"POST", "/v1/backup", Needs::local_socket, Waits::for_long, post_backup},
     {"POST", "/v1/purge", Needs::operating, Waits::for_long, post_purge},

@@ -105,6 +105,7 @@ void Client::stream(const Ask& ask, absl::FunctionRef<void(std::string_view)> ta
     return !thrown;
   };
   const auto take_header = [&](std::string_view header) {
+    if (ask.header) ask.header(header);
     if (header.starts_with("HTTP/")) is_good = header.find(" 200") != std::string_view::npos;
   };
   const auto give_body = [&](std::uint64_t offset, std::span<char> out) {

@@ -34,6 +34,8 @@ class Client {
     // Gives up after so long without a byte. The time that the query lets the daemon wait comes on top.
     milliseconds patience = std::chrono::seconds(30);
     bridges::Http::Source source{};  // Takes the place of `body`. It may throw.
+    std::function<void(std::string_view)>
+        header{};  // Gets each line of the answer's header. It must not throw.
   };
 
   explicit Client(const CommandLine& line);

@@ -83,6 +83,7 @@ int run_fetch(const CommandLine& line);
 int run_drop(const CommandLine& line);
 int run_erase_by(const CommandLine& line);
 int run_start_over(const CommandLine& line);
+int run_give_up(const CommandLine& line);
 int run_delivery(const CommandLine& line);
 int run_load(const CommandLine& line);
 int run_set_aside(const CommandLine& line);

@@ -130,6 +130,25 @@ int run_erase_by(const CommandLine& line) {
   return show_removal(line, answer, keyspaces_table(table, answer) + text + warning, line.argument(0));
 }
 
+int run_give_up(const CommandLine& line) {
+  if (line.has("commits") != line.arguments().empty())
+    throw invalid("give-up takes either a keyspace or --commits");
+  if (line.has("commits")) {
+    const Json answer = Client(line).ask({Client::Method::post, "/v1/give-up", {{"commits", ""}}});
+    return show(line, answer,
+                answer.at("lost_commits") ? "The daemon no longer reports the lost commits.\n"
+                                          : "No commits are lost.\n");
+  }
+  const Json answer = ask_to_remove(line, "/v1/give-up", {{"keyspace", line.argument(0)}});
+  if (answer.at("keys").empty() && !answer.at("unsound"))
+    return show(line, answer, "No damage is known in this keyspace; syncline scrub looks for it.\n");
+  std::string text = answer.at("done") ? "Gave up" : "This would give up";
+  text += " the damaged data at or after these keys. A peer that still has it brings it back.\n";
+  for (const Json& key : answer.at("keys")) text += "  " + shown_json(key) + "\n";
+  if (answer.at("unsound")) text += "  unknown keys, which are missing or outdated\n";
+  return show_removal(line, answer, text, line.argument(0));
+}
+
 int run_start_over(const CommandLine& line) {
   const Json answer = ask_to_remove(line, "/v1/start-over", {{"keyspace", line.argument(0)}});
   const std::string text =

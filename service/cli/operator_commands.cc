@@ -1,4 +1,5 @@
 // The commands by which operators look after a cluster.
+#include <absl/strings/match.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -13,20 +14,38 @@ namespace {
 
 constexpr std::chrono::hours whole_store_patience{24};
 
-// Returns the size of the new file.
-std::size_t write_backup(const CommandLine& line) {
+std::string damaged_keys_text(const Json& damage) {
+  std::string text;
+  for (const Json& place : damage.at("first"))
+    text += fmt::format(
+        "  {} in {}\n",
+        place.contains("key") ? "at or after the key " + shown_json(place["key"]) : "unknown keys",
+        shown_json(place.at("keyspace")));
+  const std::size_t more = damage.at("count").get<std::size_t>() - damage.at("first").size();
+  return more == 0 ? text : text + fmt::format("  and {} more\n", more);
+}
+
+// Returns the size of the new file. If the backup has damaged data, `damage` gets the daemon's JSON about
+// that.
+std::size_t write_backup(const CommandLine& line, std::string& damage) {
+  const auto read_header = [&](std::string_view header) {
+    if (absl::StartsWithIgnoreCase(std::string(header), "Syncline-Damage:"))
+      damage = header.substr(header.find(':') + 1);
+  };
   NewFile file(line.argument(0));
   std::size_t size = 0;
   const bool shows_progress = ::isatty(STDERR_FILENO) != 0;
   if (shows_progress) fmt::print(stderr, "The daemon copies its store...\n");
-  Client(line).stream(
-      {.method = Client::Method::post, .path = "/v1/backup", .patience = whole_store_patience},
-      [&](std::string_view bytes) {
-        file.write(bytes);
-        size += bytes.size();
-        if (shows_progress && size % 1'000'000 < bytes.size())
-          fmt::print(stderr, "{} MB\r", size / 1'000'000);
-      });
+  Client(line).stream({.method = Client::Method::post,
+                       .path = "/v1/backup",
+                       .patience = whole_store_patience,
+                       .header = read_header},
+                      [&](std::string_view bytes) {
+                        file.write(bytes);
+                        size += bytes.size();
+                        if (shows_progress && size % 1'000'000 < bytes.size())
+                          fmt::print(stderr, "{} MB\r", size / 1'000'000);
+                      });
   file.finish();
   return size;
 }
@@ -83,9 +102,13 @@ int run_backup(const CommandLine& line) {
   Json answer;
   std::string text;
   const auto copy_store = [&] {
-    const std::size_t size = write_backup(line);
+    std::string damage;
+    const std::size_t size = write_backup(line, damage);
     answer["bytes"] = size;
     text = fmt::format("Wrote {} kB to {}.\n", size / 1000, printable(line.argument(0)));
+    if (!damage.empty())
+      text += "The backup has damaged data, so keep your older ones, and see syncline doctor:\n" +
+              damaged_keys_text(answer["damage"] = parse_json(damage));
   };
   if (!line.has("files")) {
     copy_store();
@@ -93,7 +116,8 @@ int run_backup(const CommandLine& line) {
       answer["files_omitted"] = omitted;
       tell(fmt::format("warning: this backup omits {}: add --files DIR", file_count_text(omitted)));
     }
-    return show(line, answer, text);
+    show(line, answer, text);
+    return answer.contains("damage") ? answer_is_no : done;
   }
   const BackedUpFiles files = back_up_with_files(line, copy_store);
   answer.update(
@@ -104,7 +128,7 @@ int run_backup(const CommandLine& line) {
     text += fmt::format("The backup lacks {} that it refers to: see syncline doctor.\n",
                         file_count_text(files.missing));
   show(line, answer, text);
-  return files.missing == 0 ? done : answer_is_no;
+  return files.missing == 0 && !answer.contains("damage") ? done : answer_is_no;
 }
 
 int run_purge(const CommandLine& line) {
@@ -139,11 +163,13 @@ int run_scrub(const CommandLine& line) {
   const Json health = Client(line).ask(
       {.method = Client::Method::post, .path = "/v1/scrub", .patience = whole_store_patience});
   const bool is_sound = health.at("damaged_pages") == 0 && health.at("quarantined") == 0 &&
+                        health.value("unsound", 0) == 0 && !health.value("lost_commits", false) &&
                         health.value("files_damaged", 0) + health.value("files_missing", 0) == 0;
   show(line, health,
        fmt::format("Checked {} kB{}: {}.\n", health.at("bytes").get<std::uint64_t>() / 1000,
                    health.contains("files") ? " and the attached files" : "",
-                   is_sound ? "no damage" : "there is damage, see syncline doctor"));
+                   is_sound ? "no damage" : "there is damage, see syncline doctor") +
+           (health.contains("damage") ? damaged_keys_text(health["damage"]) : ""));
   return is_sound ? done : answer_is_no;
 }
 

@@ -7,6 +7,7 @@
 #include "service/health/stalls.h"
 #include "service/status/refusals.h"
 #include "service/status/wording.h"
+#include "sync/names/names.h"
 
 namespace syncline::service {
 namespace {
@@ -31,6 +32,36 @@ std::string peer_text(const Survey::Peer& peer, std::chrono::milliseconds now) {
 
 }  // namespace
 
+void diagnose_damage(const FileHealth& health, std::vector<Finding>& findings) {
+  const auto add = [&](std::string what, std::string advice) {
+    findings.push_back({LogLevel::error, std::move(what), std::move(advice)});
+  };
+  // The reader may lack the right to know the keyspace.
+  const auto repair_of = [](const std::string& keyspace) {
+    return std::string("Check the disk; syncline scrub names the data. ") +
+           (is_agreed(keyspace) || has_votes(keyspace)
+                ? "Connect another hub, or restore a backup."
+                : "Connect a hub or device that has it. If none does, run: syncline give-up KEYSPACE");
+  };
+  if (health.has_lost_commits)
+    add("The write-ahead log was damaged, and acknowledged commits are lost",
+        "Check the disk. Peers bring back what they had received. Then end this report: syncline give-up "
+        "--commits");
+  if (health.damaged_pages > 0)
+    add(fmt::format("{} pages of the store are damaged", health.damaged_pages),
+        "Save the rest with syncline backup, and restore that on a sound disk. If that fails, restore an "
+        "older backup, or start with an empty data folder. Peers bring the data back.");
+  if (!health.quarantined.empty())
+    add(fmt::format("{} values are damaged and in quarantine", health.quarantined.size()),
+        repair_of(health.quarantined.front().keyspace));
+  if (!health.unsound.empty())
+    add(fmt::format("The data of {} keyspaces doesn't match its digest", health.unsound.size()),
+        repair_of(health.unsound.front()));
+  if (!health.scrub_error.empty())
+    add("The store can't be checked: " + health.scrub_error,
+        "Check the disk, and run syncline scrub. If it fails again, restore a backup.");
+}
+
 void diagnose_store(const Symptoms& symptoms, std::vector<Finding>& findings) {
   if (symptoms.refusal) {
     findings.push_back(
@@ -46,19 +77,6 @@ void diagnose_store(const Symptoms& symptoms, std::vector<Finding>& findings) {
                         fmt::format("The disk has only {} MiB left", *symptoms.free_bytes >> 20),
                         "Make room, or the daemon will refuse new data. The store reuses the room of erased "
                         "data, and syncline purge returns that room to the disk."});
-  }
-}
-
-void diagnose_damage(const FileHealth& health, std::vector<Finding>& findings) {
-  if (health.damaged_pages > 0) {
-    findings.push_back({LogLevel::error,
-                        fmt::format("{} pages of the store are damaged", health.damaged_pages),
-                        "Replace the disk, and start with an empty data folder. Peers bring the data back."});
-  }
-  if (!health.quarantined.empty()) {
-    findings.push_back({LogLevel::error,
-                        fmt::format("{} values are damaged and in quarantine", health.quarantined.size()),
-                        "Connect a peer that has them, and check the disk."});
   }
 }
 

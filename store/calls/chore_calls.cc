@@ -45,23 +45,10 @@ FileHealth Replica::health() const {
 
 Result<FileHealth> Replica::scrub() {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
-  for (bool begun = false;; begun = true) {
-    CallTurn turn(state_);
-    auto access = turn.access();
-    if (!access) return turn.fail(access.error());
-    if (!turn->file.store()) return turn.fail({Errc::unsupported, "this replica isn't in a file"});
-    if (!begun) turn->file.store()->scrub_from_start();
-    const auto more = turn->chores.scrub(std::move(*access));
-    if (!more) return turn.fail(more.error());
-    if (*more) {
-      turn.finish();
-      continue;
-    }
-    FileHealth health = turn.finish(turn->file.health());
-    if (FileDriver* const driver = turn->files.driver())
-      if (const auto scrubbed = driver->scrub(); !scrubbed) return tl::unexpected(scrubbed.error());
-    return health;
-  }
+  auto health = state_->chores.scrub_all(turns_of(state_));
+  if (FileDriver* const driver = health ? state_->files.driver() : nullptr)
+    if (const auto scrubbed = driver->scrub(); !scrubbed) return tl::unexpected(scrubbed.error());
+  return health;
 }
 
 Result<Collected> Keyspace::collect(std::size_t leaves_max) {

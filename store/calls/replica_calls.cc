@@ -96,6 +96,16 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     options.store = file = std::move(*opened);
   }
   auto head = options.store ? options.store->load() : Head();
+#ifndef SYNCLINE_WITHOUT_FILES
+  if (!head && file && file->rebuild(SqliteStore::Passes::unused)) {
+    options.store = file = nullptr;
+    auto opened = open_file(options);
+    if (!opened) return tl::unexpected(opened.error());
+    options.store = file = std::move(*opened);
+    file->count_rebuild();
+    head = file->load();
+  }
+#endif
   if (!head) return tl::unexpected(head.error());
   if (head->store_id != 0) std::memcpy(node.data(), &head->store_id, sizeof head->store_id);
 

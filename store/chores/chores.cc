@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <utility>
 
 namespace syncline {
@@ -58,14 +59,28 @@ void Chores::run(ReplicaLock& lock) {
 }
 
 Result<bool> Chores::scrub(WriteAccess access) {
-  auto more = file_.check_slice();
+  auto more = file_.check_slice(access.engine(), log_, access.now().wall);
   // If the store has failed, the next write reports it, too.
   static_cast<void>(committer_.commit(std::move(access), Need::soon));
   return more;
 }
 
+Result<FileHealth> Chores::scrub_all(const std::shared_ptr<Turns>& turns) {
+  for (std::optional<std::uint64_t> rounds;;) {
+    Turn turn(turns);
+    auto access = turn.access();
+    if (!access) return turn.fail(access.error());
+    if (!file_.store()) return turn.fail({Errc::unsupported, "this replica isn't in a file"});
+    if (!rounds) rounds = file_.begin_round();
+    if (file_.rounds() > *rounds) return turn.finish(file_.health());  // Another thread may have ended it.
+    if (const auto more = scrub(std::move(*access)); !more) return turn.fail(more.error());
+    turn.finish();
+  }
+}
+
 void Chores::note_failed_read(const Error& error) {
-  if (error.code == Errc::damaged && file_.hurry(keeper_.chore_time())) keeper_.reconsider();
+  if ((error.code == Errc::damaged || file_.needs_rebuild()) && file_.hurry(keeper_.chore_time()))
+    keeper_.reconsider();
 }
 
 }  // namespace syncline

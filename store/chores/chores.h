@@ -38,6 +38,8 @@ class Chores {
 
   // Checks the next slice of the file. Returns false if this was the last one.
   Result<bool> scrub(WriteAccess access);
+  // Checks the whole file, and takes a turn for each slice. Fails like Replica::scrub().
+  Result<FileHealth> scrub_all(const std::shared_ptr<Turns>& turns);
   // Makes a check of the file due if a read has found damage.
   void note_failed_read(const Error& error);
   void note_untidy() { keeper_.reconsider(tidying_.due()); }

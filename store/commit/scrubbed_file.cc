@@ -1,6 +1,7 @@
 #include "store/commit/scrubbed_file.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,8 @@ namespace {
 // How much is checked while the lock is held once. One MiB takes some milliseconds.
 constexpr std::size_t slice_pages = 256;
 constexpr std::chrono::milliseconds slice_rest_min{10};
+constexpr std::size_t digest_slice_leaves = 2'048;
+constexpr std::chrono::milliseconds digest_rest{50};  // A restart forgets how far the digests have come.
 
 #ifdef SYNCLINE_WITHOUT_FILES
 constexpr bool may_have_file = false;  // Keeps the reports out of a browser's download.
@@ -25,12 +28,19 @@ ScrubbedFile::ScrubbedFile(std::shared_ptr<SqliteStore> store, std::chrono::mill
     : store_(std::move(store)), period_(period) {}
 ScrubbedFile::~ScrubbedFile() = default;
 
-FileHealth ScrubbedFile::health() const { return store_ ? store_->health() : FileHealth{}; }
+FileHealth ScrubbedFile::health() const {
+  if (!may_have_file || !store_) return {};
+  FileHealth health = store_->health();
+  health.verified_at = verified_at_;
+  health.scrub_error = error_;
+  return health;
+}
 
 void ScrubbedFile::schedule(std::chrono::milliseconds now) {
-  if (!store_ || period_.count() == 0) return;
+  if (!may_have_file || !store_ || period_.count() == 0) return;
   const auto slices = static_cast<std::int64_t>(store_->health().pages / slice_pages + 1);
-  due_ = now + std::max(period_ / slices, slice_rest_min);
+  due_ =
+      now + std::max(unchecked_.empty() ? period_ / slices : std::min(period_, digest_rest), slice_rest_min);
 }
 
 bool ScrubbedFile::hurry(std::chrono::milliseconds now) {
@@ -39,7 +49,65 @@ bool ScrubbedFile::hurry(std::chrono::milliseconds now) {
   return true;
 }
 
-Result<bool> ScrubbedFile::check_slice() { return store_->scrub(slice_pages); }
+std::uint64_t ScrubbedFile::begin_round() {
+  store_->scrub_from_start();
+  unchecked_.clear();
+  return rounds_;
+}
+
+Result<bool> ScrubbedFile::check_slice(Engine& engine, ReplicaLog& log, std::chrono::milliseconds wall) {
+  if (!may_have_file) return false;
+  auto more = check_next(engine, log);
+  error_ = more ? std::string() : more.error().detail;
+  if (more != false) return more;
+  ++rounds_;
+  verified_at_ = wall;
+  return false;
+}
+
+Result<bool> ScrubbedFile::check_next(Engine& engine, ReplicaLog& log) {
+  if (unchecked_.empty()) {
+    if (auto more = store_->scrub(slice_pages); more != false) return more;
+    unchecked_ = engine.keyspace_names();
+  }
+  return check_digests(engine, log).map([this] { return !unchecked_.empty(); });
+}
+
+// Finds what has right checksums and is wrong all the same, such as a page whose last write the disk has
+// lost.
+Result<void> ScrubbedFile::check_digests(Engine& engine, ReplicaLog& log) {
+  constexpr std::size_t search_leaves = 16;  // What even an empty keyspace costs.
+  report_damage(engine, log);
+  if (store_->counts().damaged_pages > 0) unchecked_.clear();  // No scan works.
+  for (std::size_t room = digest_slice_leaves; room > 0 && !unchecked_.empty(); unchecked_.pop_back()) {
+    KeyspaceState* const keyspace = engine.find_keyspace(unchecked_.back());
+    if (keyspace == nullptr) continue;
+    const auto progress = engine.scrub(*keyspace, room);
+    // The next slice reports new damage, and begins this keyspace again.
+    if (progress ? !progress->finished : store_->has_unreported() || needs_rebuild()) return {};
+    if (!progress) {
+      unchecked_.clear();
+      return tl::unexpected(progress.error());
+    }
+    if (engine.is_unsound(*keyspace)) store_->set_unsound(unchecked_.back(), true);
+    room -= std::min(room, progress->leaves + search_leaves);
+  }
+  return {};
+}
+
+// The engine forgets an unsound keyspace at a restart, and would then pass the loss on to its peers.
+void ScrubbedFile::follow_unsound(Engine& engine) {
+  const bool is_opening = !std::exchange(has_recalled_, true);
+  if (store_->unsound().empty()) return;
+  for (const std::string& name : std::set(store_->unsound())) {
+    KeyspaceState* const keyspace = engine.find_keyspace(name);
+    if (keyspace != nullptr && is_opening) static_cast<void>(engine.scrub(*keyspace, SIZE_MAX));
+    if (keyspace == nullptr || (!engine.is_unsound(*keyspace) && !engine.has_record()))
+      store_->set_unsound(name, false);
+  }
+}
+
+bool ScrubbedFile::needs_rebuild() const { return may_have_file && store_ && store_->needs_rebuild(); }
 
 bool ScrubbedFile::needs_upkeep() const { return store_ && store_->needs_upkeep(); }
 
@@ -57,6 +125,7 @@ bool ScrubbedFile::keep_up(ReplicaLog& log) {
 
 void ScrubbedFile::report_damage(Engine& engine, ReplicaLog& log) {
   if (!may_have_file || !store_) return;
+  store_->rebuild();
   for (const QuarantinedLeaf& leaf : store_->take_quarantined()) {
     KeyspaceState* const keyspace = engine.find_keyspace(leaf.keyspace);
     if (keyspace == nullptr) continue;
@@ -65,14 +134,22 @@ void ScrubbedFile::report_damage(Engine& engine, ReplicaLog& log) {
     static_cast<void>(range != nullptr ? engine.distrust_range(*keyspace, leaf.leaf, range->from, range->end)
                                        : engine.distrust(*keyspace, leaf.leaf));
   }
+  follow_unsound(engine);
   const FileHealth now = store_->counts();
   const auto report = [&](std::uint64_t FileHealth::*count, LogLevel level, const char* text) {
-    if (now.*count != reported_.*count)
+    if (now.*count > reported_.*count)
       log.add(level, text, {{"count", std::to_string(now.*count - reported_.*count)}});
   };
   report(&FileHealth::mended_pages, LogLevel::warning, "flipped bits in the store were repaired");
   report(&FileHealth::damaged_pages, LogLevel::error,
          "a page of the store is damaged beyond telling what it held: nothing is written any more");
+  report(&FileHealth::rebuilds, LogLevel::warning,
+         "the store had damaged pages, and was written anew: check the disk");
+  if (now.has_lost_commits && !reported_.has_lost_commits)
+    log.add(
+        LogLevel::error,
+        "the write-ahead log was damaged, and acknowledged commits are lost: only peers can bring them back",
+        {});
   report(&FileHealth::scrubs, LogLevel::debug, "the whole store was checked");
   reported_ = now;
 }

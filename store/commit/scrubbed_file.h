@@ -4,8 +4,11 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "store/access/replica_log.h"
 #include "store/file_health.h"
@@ -33,7 +36,12 @@ class ScrubbedFile {
   // Makes the next slice due, because a read found damage. Returns false if the file isn't checked by itself.
   bool hurry(std::chrono::milliseconds now);
   // Checks the next slice. Returns false if this was the last one.
-  Result<bool> check_slice();
+  Result<bool> check_slice(Engine& engine, ReplicaLog& log, std::chrono::milliseconds wall);
+  // Lets the next slice begin a round. Returns rounds().
+  std::uint64_t begin_round();
+  // Returns how many rounds have ended. Each checks all pages, and then the digests of all keyspaces.
+  std::uint64_t rounds() const { return rounds_; }
+  bool needs_rebuild() const;
 
   // Returns whether the file is to be migrated or shrunk (store/file/upkeep.h).
   bool needs_upkeep() const;
@@ -45,11 +53,20 @@ class ScrubbedFile {
   void close() { store_.reset(); }
 
  private:
+  Result<bool> check_next(Engine& engine, ReplicaLog& log);
+  Result<void> check_digests(Engine& engine, ReplicaLog& log);
+  void follow_unsound(Engine& engine);
+
   std::shared_ptr<SqliteStore> store_;
   std::chrono::milliseconds period_;
   std::optional<std::chrono::milliseconds> due_;
-  FileHealth reported_;       // The counts that the log knows.
-  int reported_tenths_ = -1;  // Of the migration.
+  std::vector<std::string> unchecked_;  // The keyspaces whose digests remain in this round, last first.
+  std::uint64_t rounds_ = 0;
+  std::optional<std::chrono::milliseconds> verified_at_;
+  std::string error_;          // Of the last slice.
+  bool has_recalled_ = false;  // The engine knows what an earlier run found unsound.
+  FileHealth reported_;        // The counts that the log knows.
+  int reported_tenths_ = -1;   // Of the migration.
 };
 
 }  // namespace syncline

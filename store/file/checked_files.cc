@@ -1,13 +1,14 @@
 #include "store/file/checked_files.h"
 
 #include <algorithm>
-#include <bit>
 #include <cstddef>
 #include <cstring>
+#include <span>
 #include <string_view>
 
 #include "crdt/error.h"
 #include "fmt/core.h"
+#include "store/file/damage/page_sum.h"
 #include "store/file/draft.h"
 #include "store/file/gathered_writes.h"
 #include "store/file/leaves/leaf_page.h"
@@ -35,54 +36,31 @@ struct CheckedFilesCalls {
   static DeferredIo& io_of(sqlite3_file* file) { return handle_of(file).owner->deferred_; }
 
   static constexpr std::size_t looked_at_max = 4'096;
+  static constexpr int file_header_bytes = 100;
 
   // SQLite also reads and writes parts of pages, such as the head of the first one.
   static bool is_page(const Handle& handle, int size, sqlite3_int64 offset) {
     return handle.has_pages && size >= 512 && (size & (size - 1)) == 0 && offset % size == 0;
   }
-  static std::uint64_t checksum(std::string_view page, sqlite3_int64 offset) {
-    page.remove_suffix(CheckedFiles::checksum_bytes);
-    return hash_bytes(page, static_cast<std::uint64_t>(offset));
-  }
-  static void seal(std::string& page, std::int64_t offset) {
-    const std::uint64_t sum = checksum(page, offset);
-    std::memcpy(page.data() + page.size() - sizeof sum, &sum, sizeof sum);
-  }
-  static std::uint64_t stored(std::string_view page) {
-    std::uint64_t sum = 0;
-    std::memcpy(&sum, page.data() + page.size() - sizeof sum, sizeof sum);
-    return sum;
-  }
-  // Returns whether the page is whole after flipping one of its bits. If so, leaves that bit flipped.
-  static bool mend(char* page, std::size_t size, sqlite3_int64 offset) {
-    const std::string_view view(page, size);
-    const std::uint64_t sum = checksum(view, offset);
-    if (std::has_single_bit(sum ^ stored(view))) {
-      std::memcpy(page + size - sizeof sum, &sum, sizeof sum);
-      return true;
-    }
-    for (std::size_t bit = 0; bit < 8 * (size - sizeof sum); ++bit) {
-      const auto flip = static_cast<char>(1U << (bit % 8));
-      page[bit / 8] ^= flip;
-      if (checksum(view, offset) == stored(view)) return true;
-      page[bit / 8] ^= flip;
-    }
-    return false;
-  }
-  static void look_at_damaged(Handle& handle, char* bytes, std::size_t size, sqlite3_int64 offset) {
+  static bool is_own_log(sqlite3_file* file) { return below(file) == io_of(file).log(); }
+
+  // `offset` is the page's place in the database, even if it comes from the log.
+  static void check_page(Handle& handle, char* bytes, std::size_t size, sqlite3_int64 offset) {
+    if (stored_page_sum({bytes, size}) == page_sum({bytes, size}, offset)) return;
     CheckedFiles& owner = *handle.owner;
     if (owner.checks_ == CheckedFiles::Checks::listed) {
       owner.failed_pages_.insert(offset);
-      owner.has_only_flips_ = owner.has_only_flips_ && mend(bytes, size, offset);
+      owner.has_only_flips_ = owner.has_only_flips_ && mend_page({bytes, size}, offset);
     }
     if (owner.checks_ != CheckedFiles::Checks::full) return;
     const std::uint64_t hash = hash_bytes({bytes, size}, 0);
     const auto known = owner.looked_at_.find(offset);
     if (known != owner.looked_at_.end() && known->second == hash) return;
-    if (mend(bytes, size, offset)) {
+    if (mend_page({bytes, size}, offset)) {
       ++owner.mended_pages_;
-      // Writing the page back changes only one bit, so a power failure in between does no harm.
-      static_cast<void>(owner.deferred_.write_back(handle.below(), {bytes, size}, offset));
+      // Writing the page back changes only one byte, so a power failure in between does no harm.
+      if (!handle.is_log)
+        static_cast<void>(owner.deferred_.write_back(handle.below(), {bytes, size}, offset));
       return;
     }
     auto suspect = CheckedFiles::Suspect::of({bytes, size});
@@ -92,6 +70,30 @@ struct CheckedFilesCalls {
       return;
     }
     owner.suspects_.push_back(std::move(*suspect));
+  }
+
+  static int check_logged(Handle& handle, std::span<char> bytes, sqlite3_int64 offset) {
+    CheckedFiles& owner = *handle.owner;
+    if (const int code = owner.log_.after_read(bytes, offset); code != SQLITE_OK) return code;
+    const auto page = owner.log_.frames().page_at(offset, bytes.size());
+    if (!page || owner.deferred_.skips_log_pages()) return SQLITE_OK;
+    store_page_sum(bytes, page->sum);
+    owner.last_logged_ = page;
+    check_page(handle, bytes.data(), bytes.size(), page->offset);
+    return SQLITE_OK;
+  }
+  // SQLite takes the size of a page from the file's header, before it reads any page.
+  static void mend_file_header(sqlite3_file* file, std::span<char> header) {
+    constexpr std::size_t size_in_header = 16;
+    if (number16({header.data(), header.size()}, size_in_header) == file_page_bytes) return;
+    std::string page(file_page_bytes, '\0');
+    if (CheckedFiles::read_page(file, page, 0) == SQLITE_OK && mend_page(page, 0))
+      page.copy(header.data(), header.size());
+  }
+  // A checkpoint writes the page that it has just read, and that page keeps the checksum from its commit.
+  static bool comes_from_log(sqlite3_file* file, sqlite3_int64 offset) {
+    const auto logged = std::exchange(handle_of(file).owner->last_logged_, std::nullopt);
+    return logged && logged->offset == offset && below(file) == io_of(file).database();
   }
 
   // The header of a commit's last frame says how many pages the database has then:
@@ -128,7 +130,8 @@ struct CheckedFilesCalls {
       return io_of(file).write(below(file), bytes, offset);
     };
     handle.gathered = gathers ? new GatheredWrites(write_below) : nullptr;
-    return code;
+    if (code != SQLITE_OK || !is_own_log(file)) return code;
+    return handle.owner->log_.open(handle.below(), io_of(file).database(), handle.owner->syncs_commits_);
   }
   static int remove(sqlite3_vfs* vfs, const char* name, int sync) {
     if (Draft::owns(name)) return SQLITE_OK;
@@ -166,30 +169,32 @@ struct CheckedFilesCalls {
     Handle& handle = handle_of(file);
     int code = handle.gathered != nullptr ? handle.gathered->flush_for_read(offset, size) : SQLITE_OK;
     if (code == SQLITE_OK) code = io_of(file).read(below(file), out, size, offset);
-    if (code != SQLITE_OK || !is_page(handle, size, offset)) return code;
-    auto* const page = static_cast<char*>(out);
-    const std::string_view view(page, static_cast<std::size_t>(size));
-    if (stored(view) != checksum(view, offset)) look_at_damaged(handle, page, view.size(), offset);
+    if (code != SQLITE_OK) return code;
+    const std::span bytes(static_cast<char*>(out), static_cast<std::size_t>(size));
+    if (is_own_log(file)) return check_logged(handle, bytes, offset);
+    if (handle.has_pages && offset == 0 && size == file_header_bytes) mend_file_header(file, bytes);
+    if (is_page(handle, size, offset)) check_page(handle, bytes.data(), bytes.size(), offset);
     return code;
   }
   static int write(sqlite3_file* file, const void* data, int size, sqlite3_int64 offset) {
     Handle& handle = handle_of(file);
     if (handle.is_log && !secure_room(*handle.owner, static_cast<const unsigned char*>(data), size, offset))
       return SQLITE_FULL;
-    if (handle.gathered != nullptr)
-      return handle.gathered->add({static_cast<const char*>(data), static_cast<std::size_t>(size)}, offset);
+    std::string_view bytes(static_cast<const char*>(data), static_cast<std::size_t>(size));
+    if (is_own_log(file))
+      if (const int code = handle.owner->log_.before_write(bytes, offset); code != SQLITE_OK) return code;
+    if (handle.gathered != nullptr) return handle.gathered->add(bytes, offset);
     if (io_of(file).is_merging(below(file))) return io_of(file).copy_later(data, offset);
-    if (is_page(handle, size, offset)) {
-      std::string& page = handle.owner->page_;
-      page.assign(static_cast<const char*>(data), static_cast<std::size_t>(size));
-      seal(page, offset);
-      data = page.data();
+    if (is_page(handle, size, offset) && !comes_from_log(file, offset)) {
+      std::string& page = handle.owner->page_.assign(bytes);
+      store_page_sum(page, page_sum(page, offset));
+      bytes = page;
     }
-    return io_of(file).write(below(file), {static_cast<const char*>(data), static_cast<std::size_t>(size)},
-                             offset);
+    return io_of(file).write(below(file), bytes, offset);
   }
   static int truncate(sqlite3_file* file, sqlite3_int64 size) {
     if (handle_of(file).lock_path != nullptr) handle_of(file).owner->room_.note_truncated();
+    if (is_own_log(file) && size == 0) handle_of(file).owner->log_.note_emptied();
     const int code = flush(file);
     return code != SQLITE_OK ? code : io_of(file).truncate(below(file), size);
   }
@@ -258,7 +263,7 @@ CheckedFiles::CheckedFiles(const std::string& base, bool syncs_commits)
       name_(fmt::format("syncline-{}", static_cast<const void*>(this))),
       syncs_commits_(syncs_commits),
       has_real_files_(base.empty()),
-      deferred_(CheckedFilesCalls::seal) {
+      deferred_(&log_.frames()) {
   SYNCLINE_ASSERT(base_ != nullptr);
   static_assert(sizeof(CheckedFilesCalls::Handle) % sizeof(void*) == 0);  // Aligns the file behind it.
   vfs_.iVersion = 1;
@@ -291,7 +296,7 @@ std::optional<CheckedFiles::Suspect> CheckedFiles::Suspect::of(std::string_view 
 }
 
 int CheckedFiles::write_checksum(sqlite3_file* file, const std::string& page, std::int64_t offset) {
-  const std::uint64_t sum = CheckedFilesCalls::checksum(page, offset);
+  const std::uint64_t sum = page_sum(page, offset);
   return file->pMethods->xWrite(file, &sum, checksum_bytes, offset + std::ssize(page) - checksum_bytes);
 }
 
@@ -301,7 +306,13 @@ int CheckedFiles::read_page(sqlite3_file* file, std::string& page, std::int64_t 
 }
 
 bool CheckedFiles::is_whole(const std::string& page, std::int64_t offset) {
-  return CheckedFilesCalls::stored(page) == CheckedFilesCalls::checksum(page, offset);
+  return stored_page_sum(page) == page_sum(page, offset);
+}
+
+void CheckedFiles::forget_damage() {
+  damaged_pages_ = 0;
+  suspects_.clear();
+  looked_at_.clear();
 }
 
 CheckedFiles::~CheckedFiles() { sqlite3_vfs_unregister(&vfs_); }

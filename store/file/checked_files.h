@@ -1,11 +1,11 @@
 // Adds checksums to the pages of a database, as a layer between SQLite and its files.
 //
-// Each page of the main file ends with eight bytes that cover the rest of it and its position. If one bit has
-// flipped, the layer finds it by trying each, and repairs the page. SQLite can still read any other damaged
+// Each page of the main file ends with eight bytes that cover the rest of it and its position. If one byte is
+// wrong, the layer finds it, and repairs the page. SQLite can still read any other damaged
 // page, because records have checksums of their own and some may be whole.
 //
 // But a record that isn't found may have been on a damaged page. So check take_suspects() and damaged_pages()
-// before you treat a record as absent. The write-ahead log has SQLite's own checksums.
+// before you treat a record as absent. Pages in the write-ahead log are checked alike (log_guard.h).
 //
 // The layer also locks the file (file_lock.h), secures its growth (file_room.h), and opens drafts (draft.h).
 //
@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/file/damage/log_guard.h"
 #include "store/file/deferred_io.h"
 #include "store/file/file_room.h"
 #include "store/system/file_lock.h"
@@ -44,7 +45,7 @@ class CheckedFiles {
   // What happens to a page that fails its checksum.
   enum class Checks {
     full,    // It is repaired or reported.
-    listed,  // It is listed in failed_pages(). A flipped bit is repaired, but not in the file.
+    listed,  // It is listed in failed_pages(). A wrong byte is repaired, but not in the file.
     none,
   };
   static constexpr int checksum_bytes = 8;
@@ -60,19 +61,24 @@ class CheckedFiles {
   // Returns the name of the VFS with which to open a database.
   const std::string& vfs() const { return name_; }
   DeferredIo& deferred() { return deferred_; }
+  LogGuard& log() { return log_; }
   // Returns how many pages failed their checksum and have unknown content.
   std::uint64_t damaged_pages() const { return damaged_pages_; }
-  // Returns how many pages had one flipped bit and were repaired.
-  std::uint64_t mended_pages() const { return mended_pages_; }
+  // Returns how many pages had one wrong byte and were repaired.
+  std::uint64_t mended_pages() const {
+    return mended_pages_ + (log_.found() == LogGuard::Found::mended ? 1 : 0);
+  }
   // Returns the pages that failed since the last call and whose leaves are known.
   std::vector<Suspect> take_suspects() { return std::exchange(suspects_, {}); }
   // Counts a suspect as damaged, because SQLite doesn't find all of its leaves.
   void give_up() { ++damaged_pages_; }
+  // Call it after all pages were written anew.
+  void forget_damage();
 
   void set_checks(Checks checks) { checks_ = checks; }
   // Returns the offsets of the pages that failed under Checks::listed.
   const std::set<std::int64_t>& failed_pages() const { return failed_pages_; }
-  // Returns whether one flipped bit explains each of them.
+  // Returns whether one wrong byte explains each of them.
   bool has_only_flips() const { return has_only_flips_; }
 
   // Returns the size of the database after the newest commit that was tried, or 0 before the first one.
@@ -101,6 +107,8 @@ class CheckedFiles {
   Checks checks_ = Checks::full;
   std::set<std::int64_t> failed_pages_;
   bool has_only_flips_ = true;
+  LogGuard log_;
+  std::optional<LogFrames::Page> last_logged_;  // The page that was last read from the log.
   DeferredIo deferred_;
   std::string page_;  // Buffer for a page with its checksum.
   std::uint64_t damaged_pages_ = 0;

@@ -24,7 +24,14 @@ Result<std::unique_ptr<Draft>> make_compact_draft(SqliteStore& store, const std:
   return draft;
 }
 
-// Replaces the database's pages with those of the draft, in one transaction.
+// Deletes rows that may have erased data: bundles without a stub, and the key at which a migration goes on.
+Result<void> erase_remains(SqliteDatabase& database) {
+  return erase_orphaned_bundles(database).and_then(
+      [&] { return database.connection().execute("DELETE FROM meta WHERE name = 'bundling leaf'"); });
+}
+
+}  // namespace
+
 Result<void> write_draft_back(const Draft& draft, SqliteDatabase& database) {
   if (auto ended = database.end_reading(); !ended) return ended;
   const auto from = Connection::open(draft.name(), database.files().vfs());
@@ -37,14 +44,6 @@ Result<void> write_draft_back(const Draft& draft, SqliteDatabase& database) {
   }
   return tl::unexpected(sqlite_error(to, "writing the store anew"));
 }
-
-// Deletes rows that may have erased data: bundles without a stub, and the key at which a migration goes on.
-Result<void> erase_remains(SqliteDatabase& database) {
-  return erase_orphaned_bundles(database).and_then(
-      [&] { return database.connection().execute("DELETE FROM meta WHERE name = 'bundling leaf'"); });
-}
-
-}  // namespace
 
 Result<void> write_compact_copy(SqliteStore& store, const std::string& path) {
   if (auto erased = erase_remains(store.database()); !erased) return erased;
@@ -63,9 +62,7 @@ Result<void> SqliteStore::compact() {
     if (!draft) return tl::unexpected(draft.error());
     Result<void> done = write_draft_back(**draft, *database_);
     draft->reset();
-    if (done) done = database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE);
-    // The files have changed later than a voter's seal allows. Each transaction renews the seal.
-    if (done) done = transact([] { return Result<void>(); });
+    if (done) done = empty_log();
     if (!done && done.error().code != Errc::disk_full) stop(done.error());
     if (done) reserve_.fit();
     scrub_from_start();

@@ -79,6 +79,8 @@ class Continuation {
 
   // Returns whether the store, which is in this state, is the only continuation of its last run.
   bool is_proven(std::uint64_t state);
+  // Returns whether the note is the last run's, and proves another state than this one.
+  bool proves_other_than(std::uint64_t state) { return !is_proven(state) && is_proven(note_.state); }
   // Returns the newest state that the last run confirmed, if its note fits a store in `state`. Call it after
   // is_proven() and before begin(). Without a proof, the note may be an old one.
   std::optional<std::uint64_t> noted_state(std::uint64_t state) const {

@@ -10,9 +10,8 @@
 namespace syncline {
 namespace {
 
-// The format of the write-ahead log: https://sqlite.org/fileformat2.html#walformat
-constexpr std::int64_t log_header_bytes = 32;
-constexpr std::int64_t frame_header_bytes = 24;
+constexpr std::int64_t log_header_bytes = LogFrames::header_bytes;
+constexpr std::int64_t frame_header_bytes = LogFrames::frame_header_bytes;
 
 bool is_page_of_log(int size, std::int64_t offset) {
   return size >= 512 && (size & (size - 1)) == 0 &&
@@ -107,7 +106,7 @@ int DeferredIo::merge_log() {
   }
   if (work_.database_sync)
     if (const int code = sync_file(database_, *work_.database_sync); code != SQLITE_OK) return code;
-  std::map<std::int64_t, std::int64_t> copied;
+  std::map<std::int64_t, LoggedPage> copied;
   {
     const std::lock_guard files(files_);
     copied.swap(uncopied_);
@@ -123,12 +122,13 @@ int DeferredIo::merge_log() {
   return code;
 }
 
-int DeferredIo::copy_page(std::int64_t to, std::int64_t from, std::string& page) {
+int DeferredIo::copy_page(std::int64_t to, const LoggedPage& from, std::string& page) {
   {
     const std::lock_guard files(files_);
-    if (log_->pMethods->xRead(log_, page.data(), page_bytes_, from) != SQLITE_OK) return SQLITE_IOERR_READ;
+    if (log_->pMethods->xRead(log_, page.data(), page_bytes_, from.offset) != SQLITE_OK)
+      return SQLITE_IOERR_READ;
   }
-  seal_(page, to);
+  store_page_sum(page, from.sum);
   return put(database_, page, to);
 }
 
@@ -157,20 +157,23 @@ int DeferredIo::read(sqlite3_file* file, void* out, int size, std::int64_t offse
   const std::int64_t skipped = offset - copy->first;
   std::string page(static_cast<std::size_t>(page_bytes_), '\0');
   if (skipped + size > page_bytes_ ||
-      log_->pMethods->xRead(log_, page.data(), page_bytes_, copy->second) != SQLITE_OK)
+      log_->pMethods->xRead(log_, page.data(), page_bytes_, copy->second.offset) != SQLITE_OK)
     return SQLITE_IOERR_READ;
-  seal_(page, copy->first);
+  store_page_sum(page, copy->second.sum);
   std::memcpy(out, page.data() + skipped, static_cast<std::size_t>(size));
   return SQLITE_OK;
 }
 
 int DeferredIo::copy_later(const void* page, std::int64_t offset) {
   const Asked asked = std::exchange(asked_, {});
-  defers_ = defers_ && asked.buffer == page;
+  const auto logged = asked.buffer == page
+                          ? frames_->page_at(asked.offset, static_cast<std::size_t>(page_bytes_))
+                          : std::nullopt;
+  defers_ = defers_ && logged;
   if (!defers_) return SQLITE_IOERR_WRITE;
   const std::lock_guard working(working_);
   const std::lock_guard files(files_);
-  uncopied_.insert_or_assign(uncopied_.end(), offset, asked.offset);
+  uncopied_.insert_or_assign(uncopied_.end(), offset, LoggedPage{asked.offset, logged->sum});
   return SQLITE_OK;
 }
 
@@ -186,6 +189,7 @@ int DeferredIo::write(sqlite3_file* file, std::string_view bytes, std::int64_t o
 }
 
 int DeferredIo::write_back(sqlite3_file* file, std::string_view page, std::int64_t offset) {
+  if (const std::lock_guard files(files_); uncopied_.contains(offset)) return SQLITE_OK;
   return put(file, page, offset);
 }
 

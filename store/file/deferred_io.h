@@ -23,6 +23,7 @@
 #include <string_view>
 
 #include "store/access/fair_lock.h"
+#include "store/file/damage/log_frames.h"
 
 namespace syncline {
 
@@ -31,13 +32,12 @@ class DeferredIo {
   // direct -> commit -> direct: syncs of the log are put off.
   // direct -> merge -> direct: all of a checkpoint with SQLITE_CHECKPOINT_TRUNCATE is put off.
   enum class Mode { direct, commit, merge };
-  // Completes a page of the log for its place in the database.
-  using Seal = void (*)(std::string& page, std::int64_t offset);
 
   static constexpr int sqlite_min = 3'040'000, sqlite_max = 3'054'999;
 
-  explicit DeferredIo(Seal seal, int sqlite = sqlite3_libversion_number())
-      : seal_(seal), defers_(sqlite >= sqlite_min && sqlite <= sqlite_max) {}
+  // Each page that leaves the log gets its checksum from `frames`.
+  explicit DeferredIo(const LogFrames* frames, int sqlite = sqlite3_libversion_number())
+      : frames_(frames), defers_(sqlite >= sqlite_min && sqlite <= sqlite_max) {}
 
   // Returns false if begin() has no effect.
   bool defers() const { return defers_; }
@@ -46,6 +46,10 @@ class DeferredIo {
   void handle_opened(sqlite3_file* file, int flags);
   // Finishes the work, because SQLite is about to close the file.
   void handle_closing(sqlite3_file* file);
+
+  // Return null while the file isn't open.
+  sqlite3_file* database() const { return database_; }
+  sqlite3_file* log() const { return log_; }
 
   // ---- for the database ----
   void begin(Mode mode);
@@ -65,6 +69,8 @@ class DeferredIo {
   // Takes the place of write() for a page of a checkpoint. `page` is SQLite's own buffer.
   int copy_later(const void* page, std::int64_t offset);
   bool is_merging(const sqlite3_file* file) const { return mode_ == Mode::merge && file == database_; }
+  // Returns whether read() leaves the pages of the log unread.
+  bool skips_log_pages() const { return mode_ == Mode::merge; }
   // Writes a page again that was just read. Doesn't wait for the work.
   int write_back(sqlite3_file* file, std::string_view page, std::int64_t offset);
   int truncate(sqlite3_file* file, std::int64_t size);
@@ -87,14 +93,19 @@ class DeferredIo {
     std::int64_t offset = 0;
   };
 
+  struct LoggedPage {
+    std::int64_t offset = 0;  // In the log.
+    std::uint64_t sum = 0;
+  };
+
   bool is_own(const sqlite3_file* file) const { return file == database_ || file == log_; }
   int finish();
   int sync_log();
   int merge_log();
-  int copy_page(std::int64_t to, std::int64_t from, std::string& page);
+  int copy_page(std::int64_t to, const LoggedPage& from, std::string& page);
   int put(sqlite3_file* file, std::string_view bytes, std::int64_t offset);
 
-  Seal seal_;
+  const LogFrames* frames_;
   bool defers_;
   sqlite3_file* database_ = nullptr;
   sqlite3_file* log_ = nullptr;
@@ -110,8 +121,8 @@ class DeferredIo {
 
   // Held for one read or write, because SQLite's files may keep a position. Not held for a sync.
   FairLock files_;
-  // By offset in the database, the offset of the page in the log. Changes only under both locks.
-  std::map<std::int64_t, std::int64_t> uncopied_;
+  // By offset in the database, the page in the log. Changes only under both locks.
+  std::map<std::int64_t, LoggedPage> uncopied_;
   int page_bytes_ = 0;
 };
 

@@ -54,8 +54,8 @@ Result<void> verify_tables(Connection& connection, bool has_quarantine, bool has
   if (!done) return done;
   done = expect_no_row(connection, R"sql(
       SELECT 1 FROM meta WHERE substr(name, 1, instr(name || ' ', ' ') - 1) NOT IN (
-        'addresses', 'bundling', 'closed', 'cluster', 'doubts', 'dropped', 'hlc', 'log', 'repairs',
-        'scrubbed', 'seal', 'shows', 'store', 'tried', 'voter', 'votes'))sql",
+        'addresses', 'bundling', 'closed', 'cluster', 'doubts', 'dropped', 'hlc', 'log', 'lost', 'repairs',
+        'scrubbed', 'seal', 'shows', 'store', 'tried', 'unsound', 'voter', 'votes'))sql",
                        "a fact about the store has an unknown name");
   if (!done) return done;
   const std::string miscounted = fmt::format(
@@ -133,7 +133,7 @@ Result<void> write_page_checksums(sqlite3_file* file, std::span<const std::int64
 
 }  // namespace
 
-// The mark changes in many bits, so that the change never passes for one flipped bit.
+// The mark changes in many bytes, so that the change never passes for one wrong byte.
 Result<void> mark_log(Connection& connection) {
   return connection.integer("SELECT value FROM meta WHERE name = 'log'").and_then([&](std::int64_t mark) {
     return connection.execute(

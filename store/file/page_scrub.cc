@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "fmt/core.h"
+#include "store/file/cell_reader.h"
 #include "store/file/leaves/leaf_page.h"
 #include "store/file/record_sums.h"
 
@@ -13,12 +14,6 @@ constexpr std::size_t page_bytes = SqliteDatabase::page_bytes;
 constexpr std::size_t usable_bytes = page_bytes - CheckedFiles::checksum_bytes;
 // SQLite locks a byte of this page and never uses it.
 constexpr std::int64_t lock_page = (std::int64_t{1} << 30) / page_bytes + 1;
-
-std::uint32_t number32(const std::string& page, std::size_t at) {
-  std::uint32_t number = 0;
-  for (std::size_t i = 0; i < 4; ++i) number = number << 8 | static_cast<std::uint8_t>(page[at + i]);
-  return number;
-}
 
 }  // namespace
 

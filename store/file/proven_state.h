@@ -34,6 +34,8 @@ class ProvenState {
     heads_.commit();
     return proof_ && proof_->is_proven(heads_.value());
   }
+  // Returns whether the last run has confirmed a commit that the store lacks. Call it after load().
+  bool is_set_back() { return proof_ && proof_->proves_other_than(heads_.value()); }
   // Returns whether the witness shows that the store has all its votes. Call it after load().
   bool is_witnessed() const {
     const auto noted = proof_ && witness_ ? proof_->noted_state(heads_.value()) : std::nullopt;

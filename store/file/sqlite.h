@@ -37,6 +37,11 @@ class Statement {
     (bind_one(++place, values), ...);
     return *this;
   }
+  // Binds one parameter of a statement that was reset. They count from 1.
+  template <class Value>
+  void bind_at(int place, const Value& value) {
+    bind_one(place, value);
+  }
   // Moves to the next row. Returns whether there is one. Its columns live until the next call.
   Result<bool> step();
   // Calls visit() for each remaining row, until a call fails.

@@ -43,19 +43,39 @@ SqliteBackup::~SqliteBackup() {
 }
 
 bool SqliteBackup::needs_commit() const {
+  if (is_salvaged_) return true;
   const auto pages = store_->database().connection().integer("PRAGMA page_count");
   const int copied = sqlite3_backup_pagecount(copy_) - sqlite3_backup_remaining(copy_);
   return !pages || *pages - copied <= backup_step_pages;
 }
 
-Result<bool> SqliteBackup::step() {
+Result<bool> SqliteBackup::copy_pages() {
   const int code = sqlite3_backup_step(copy_, backup_step_pages);
-  if (auto checked = store_->check_pages(); !checked) return tl::unexpected(checked.error());
-  if (code == SQLITE_OK) return true;
+  is_salvaged_ = !store_->check_pages();  // The copy's pages have new checksums, which would hide the damage.
+  if (code == SQLITE_OK || is_salvaged_) return true;
   // Only this call tells the connection why a step failed.
   const bool done = sqlite3_backup_finish(std::exchange(copy_, nullptr)) == SQLITE_OK && code == SQLITE_DONE;
   if (!done) return tl::unexpected(sqlite_error(to_->get(), "the backup"));
   to_.reset();
+  damage_.quarantined = store_->quarantined();
+  return false;
+}
+
+Result<bool> SqliteBackup::salvage_rows() {
+  sqlite3_backup_finish(std::exchange(copy_, nullptr));
+  to_.reset();
+  auto draft = begin_backup_draft(path_);
+  if (!draft) return tl::unexpected(draft.error());
+  draft_ = std::move(*draft);
+  auto lost = store_->salvage_into(*draft_);
+  if (!lost) return tl::unexpected(lost.error());
+  damage_.quarantined = std::move(*lost);
+  return false;
+}
+
+Result<bool> SqliteBackup::step() {
+  if (auto more = is_salvaged_ ? salvage_rows() : copy_pages(); more != false) return more;
+  damage_.unsound.assign(store_->unsound().begin(), store_->unsound().end());
   for (const std::string& name : engine_.keyspace_names()) {
     KeyspaceRecord head = engine_.head_record(*engine_.find_keyspace(name));
     if (head.log.empty() && head.prints.empty()) continue;

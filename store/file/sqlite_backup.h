@@ -37,10 +37,15 @@ class SqliteBackup {
   Result<void> finish();
   // Returns how many changes the copy's logs have. Call it after the last step.
   std::size_t changes_kept() const;
+  // Return what is damaged in the copy, and whether pages were lost. Call them after the last step.
+  const DamagedData& damage() const { return damage_; }
+  bool is_salvaged() const { return is_salvaged_; }
 
  private:
   SqliteBackup(std::shared_ptr<SqliteStore> store, Engine& engine, std::string path)
       : store_(std::move(store)), engine_(engine), path_(std::move(path)) {}
+  Result<bool> copy_pages();
+  Result<bool> salvage_rows();
   Result<void> replace_logs(SqliteDatabase& copy) const;
 
   std::shared_ptr<SqliteStore> store_;
@@ -51,6 +56,8 @@ class SqliteBackup {
   std::unique_ptr<CheckedFiles> files_;
   std::optional<Connection> to_;
   sqlite3_backup* copy_ = nullptr;
+  bool is_salvaged_ = false;
+  DamagedData damage_;
 };
 
 }  // namespace syncline

@@ -84,10 +84,6 @@ Result<void> set_up(Connection& connection, const SqliteStoreOptions& options) {
   return done;
 }
 
-std::int64_t offset_of(std::int64_t number) {
-  return (number - 1) * static_cast<std::int64_t>(SqliteDatabase::page_bytes);
-}
-
 tl::unexpected<Error> unreadable_page() {
   return failure(Errc::storage, "a page of the store can't be read");
 }
@@ -100,7 +96,11 @@ Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::connect(const SqliteStor
   files->set_checks(checks);
   auto connection = Connection::open(options.path, files->vfs());
   if (!connection) return tl::unexpected(connection.error());
-  if (auto done = set_up(*connection, options); !done) return tl::unexpected(done.error());
+  const Result<void> done = set_up(*connection, options);
+  // A merge would remove the only trace of a loss. See release_log().
+  if (files->log().found() != LogGuard::Found::empty)
+    sqlite3_db_config(connection->get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  if (!done) return tl::unexpected(done.error());
   return std::unique_ptr<SqliteDatabase>(
       new SqliteDatabase(options, std::move(files), std::move(*connection)));
 }
@@ -179,6 +179,7 @@ Result<void> SqliteDatabase::set_page_cache(std::size_t bytes) {
 
 int SqliteDatabase::count_log_pages(void* database, sqlite3*, const char*, int pages) {
   static_cast<SqliteDatabase*>(database)->log_pages_ = pages;
+  static_cast<SqliteDatabase*>(database)->files_->log().note_commit(static_cast<std::size_t>(pages));
   return SQLITE_OK;
 }
 
@@ -210,6 +211,10 @@ void SqliteDatabase::keep_log() {
   sqlite3_db_config(connection_.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
 }
 
+void SqliteDatabase::release_log() {
+  sqlite3_db_config(connection_.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, nullptr);
+}
+
 // ---- pages ----
 
 sqlite3_file* SqliteDatabase::file() const {
@@ -220,15 +225,15 @@ sqlite3_file* SqliteDatabase::file() const {
 
 Result<bool> SqliteDatabase::read_page(std::int64_t number, std::string& page) const {
   page.resize(page_bytes);
-  if (CheckedFiles::read_page(file(), page, offset_of(number)) != SQLITE_OK) return unreadable_page();
-  return CheckedFiles::is_whole(page, offset_of(number));
+  if (CheckedFiles::read_page(file(), page, offset_of_page(number)) != SQLITE_OK) return unreadable_page();
+  return CheckedFiles::is_whole(page, offset_of_page(number));
 }
 
 Result<bool> SqliteDatabase::read_checked(std::int64_t number, std::string& page) const {
   const int size = static_cast<int>(page_bytes);
-  if (file()->pMethods->xRead(file(), page.data(), size, offset_of(number)) != SQLITE_OK)
+  if (file()->pMethods->xRead(file(), page.data(), size, offset_of_page(number)) != SQLITE_OK)
     return unreadable_page();
-  return CheckedFiles::is_whole(page, offset_of(number));
+  return CheckedFiles::is_whole(page, offset_of_page(number));
 }
 
 Result<std::int64_t> SqliteDatabase::page_count() const {

@@ -36,7 +36,7 @@ struct SqliteStoreOptions {
 
 class SqliteDatabase {
  public:
-  static constexpr std::size_t page_bytes = 4'096;
+  static constexpr std::size_t page_bytes = file_page_bytes;
 
   // Opens the file, and creates it if it doesn't exist. Updates the tables of an older format. Fails like
   // SqliteStore::open().
@@ -80,6 +80,8 @@ class SqliteDatabase {
   Result<void> finish_deferred();
   // Keeps the log when the database is closed, because it is unknown how much of it is on disk.
   void keep_log();
+  // Lets closing merge and delete a log that an earlier run has left. Call it once any loss is noted.
+  void release_log();
 
   // ---- pages, numbered from 1 ----
   // Reads a page as it is on disk, past SQLite's cache. Returns whether its checksum is right. Fails with

@@ -1,14 +1,12 @@
 #include "store/file/sqlite_store.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "store/file/foreign_merge.h"
 #include "store/file/record_sums.h"
 #include "store/file/side_files.h"
 #include "store/file/sqlite_load.h"
-#include "store/reading/leaf_group.h"
 #include "sync/engine.h"
 #include "sync/names/names.h"
 
@@ -63,6 +61,7 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions option
 Result<void> SqliteStore::close() {
   if (state_ == State::stopped || !check_files()) return tl::unexpected(failure_);
   if (auto idle = await_disk(); !idle) return idle;
+  if (auto saved = save_loss(); !saved) return saved;
   if (auto ended = database_->end_reading(); !ended) return ended;
   if (database_->options().relaxed)
     if (auto done = database_->connection().execute("PRAGMA synchronous=FULL"); !done) return done;
@@ -94,10 +93,12 @@ Result<void> SqliteStore::load_head(Head& head) {
   if (!*was_opened) unsaved_id_ = head.store_id;
   if (auto saved = save_id(); !saved && saved.error().code != Errc::disk_full) return saved;
   scrub_.continue_after(*scrubbed);
+  if (auto done = load_damage(); !done) return done;
   const auto written = load_keyspaces(*database_, numbers_, proven_, head);
   if (!written) return tl::unexpected(written.error());
   is_from_backup_ = !*was_opened && (head.cluster || !head.keyspaces.empty());
   if (auto done = take_up_writers(head, *written, *was_opened); !done) return done;
+  if (loss_ != Loss::found) database_->release_log();
   if (database_->options().side_files && database_->options().vfs.empty()) reserve_.open();
   if (auto swept = retry_with_reserve([this] { return sweep_dropped(); });
       !swept && swept.error().code != Errc::disk_full)
@@ -107,6 +108,8 @@ Result<void> SqliteStore::load_head(Head& head) {
   if (auto done = leaves_.check_pages(); !done) return done;
   // A lost page of leaves stops all writes, but the store must open, so that the other leaves can be read.
   static_cast<void>(leaves_.damage().bound_ranges());
+  // Another SQLite would stop at the damage. If this fails, the next opening mends the log again.
+  if (database_->files().log().found() == LogGuard::Found::mended) static_cast<void>(empty_log());
   return {};
 }
 
@@ -121,9 +124,13 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
       seal_.is_used() || std::any_of(written.begin(), written.end(), is_voter) ||
       std::any_of(head.keyspaces.begin(), head.keyspaces.end(), is_own_list<KeyspaceHead>);
   head.notices_copies = true;
-  if (!proven_.load()) {
-    const bool keeps_votes = *sealed || (needs_seal && proven_.is_witnessed());
-    if (!keeps_votes && (was_opened || !head.keyspaces.empty()))
+  const bool is_proven = proven_.load();
+  const bool has_lost = finds_lost_commits();
+  if (has_lost) loss_ = Loss::found;
+  if (auto saved = save_loss(); !saved && saved.error().code != Errc::disk_full) return saved;
+  if (!is_proven || has_lost) {
+    const bool keeps_votes = !has_lost && (*sealed || (needs_seal && proven_.is_witnessed()));
+    if (!keeps_votes && (has_lost || was_opened || !head.keyspaces.empty()))
       if (auto done = doubt_everything(head); !done) return done;
     for (KeyspaceHead& keyspace : head.keyspaces)
       if (!keeps_votes || !has_votes(keyspace.name)) keyspace.self.reset();
@@ -159,6 +166,7 @@ Result<void> SqliteStore::save_id() {
 // Does what a full disk kept load() from doing. Call it before the first record.
 Result<void> SqliteStore::finish_opening() {
   if (auto saved = save_id(); !saved) return saved;
+  if (auto saved = save_loss(); !saved) return saved;
   if (unforgotten_.empty()) return {};
   if (auto forgotten = forget_writers(unforgotten_); !forgotten) return forgotten;
   unforgotten_.clear();
@@ -226,7 +234,7 @@ Result<void> SqliteStore::forget_identity() {
   // Stores of earlier versions have a seal.
   auto done = transact([&] {
     return database_->connection().execute(
-        "DELETE FROM meta WHERE name IN ('store', 'seal') OR name GLOB 'voter *'");
+        "DELETE FROM meta WHERE name IN ('store', 'seal', 'lost') OR name GLOB 'voter *'");
   });
   return done ? database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE) : done;
 }
@@ -240,6 +248,7 @@ Result<std::vector<KeyspaceLog>> SqliteStore::load_logs() {
     return {};
   });
   if (done) done = leaves_.check_pages();
+  if (!done && rebuild()) return load_logs();
   if (done) done = forget_log(stored.bad);
   if (!done) return tl::unexpected(done.error());
   std::vector<KeyspaceLog> loaded;
@@ -363,6 +372,7 @@ Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
     return sync == Sync::now ? transact(write) : transact_later(write);
   };
   Result<void> done = attempt();
+  if (!done && done.error().code == Errc::damaged && rebuild()) done = attempt();
   if (!done && done.error().code == Errc::disk_full && make_room()) done = attempt();
   if (!done && done.error().code == Errc::disk_full && reserve_.exists())
     done = put_with_reserve(record, attempt);
@@ -482,81 +492,6 @@ Result<void> SqliteStore::scan(std::string_view keyspace, std::string_view from,
 std::string SqliteStore::step_back(std::string_view keyspace, std::string_view end, std::size_t count) {
   const auto* const known = numbers_.find(keyspace);
   return known == nullptr ? std::string() : leaves_.step_back(known->id, end, count);
-}
-
-// ---- damage ----
-
-std::vector<QuarantinedLeaf> SqliteStore::quarantined() const { return describe(leaves_.quarantine().all()); }
-
-std::vector<QuarantinedLeaf> SqliteStore::take_quarantined() {
-  if (!leaves_.quarantine().has_unreported()) return {};
-  // Stores them. If that fails, they are found again later.
-  if (state_ != State::stopped) static_cast<void>(transact([] { return Result<void>(); }));
-  return describe(leaves_.quarantine().take_unreported());
-}
-
-const LeafRange* SqliteStore::range_of(const QuarantinedLeaf& leaf) const {
-  const auto* const known = numbers_.find(leaf.keyspace);
-  const auto* const range = known != nullptr ? leaves_.quarantine().range_at(known->id, leaf.leaf) : nullptr;
-  return range != nullptr && range->first == leaf.leaf ? &range->second : nullptr;
-}
-
-// Sorted by the names of keyspaces. Leaves of one keyspace keep their order.
-std::vector<QuarantinedLeaf> SqliteStore::describe(const std::vector<StoredPlace>& places) const {
-  std::vector<QuarantinedLeaf> leaves;
-  if (places.empty()) return leaves;
-  std::map<std::int64_t, std::string_view> names;
-  for (const StoredPlace& place : places) names[place.first];
-  for (const auto& [name, known] : numbers_.keyspaces)
-    if (const auto at = names.find(known.id); at != names.end()) at->second = name;
-  for (const auto& [id, leaf] : places) {
-    if (names[id].empty()) continue;  // The keyspace was dropped.
-    LeafGroup group;
-    parse_group(leaf, group);
-    leaves.push_back({std::string(names[id]), std::move(group.key), leaf});
-  }
-  std::stable_sort(leaves.begin(), leaves.end(), [](const QuarantinedLeaf& a, const QuarantinedLeaf& b) {
-    return a.keyspace < b.keyspace;
-  });
-  return leaves;
-}
-
-Result<bool> SqliteStore::scrub(std::size_t pages) {
-  if (state_ == State::stopped || !check_files()) return tl::unexpected(failure_);
-  const auto count = database_->page_count();
-  if (!count) return tl::unexpected(count.error());
-  for (; pages > 0 && scrub_.last() < *count; --pages)
-    if (auto done = scrub_page(); !done && done.error().code != Errc::damaged)
-      return tl::unexpected(done.error());
-  return !scrub_.finish_round(*count);
-}
-
-Result<void> SqliteStore::scrub_page() {
-  const auto suspect = scrub_.check_next();
-  if (!suspect) return tl::unexpected(suspect.error());
-  if (!*suspect) return {};
-  auto done = transact([&] { return scrub_.write_again(**suspect); });
-  return done || done.error().code == Errc::disk_full ? Result<void>() : done;
-}
-
-FileHealth SqliteStore::health() const {
-  FileHealth health = counts();
-  if (const auto count = database_->page_count()) health.pages = static_cast<std::uint64_t>(*count);
-  health.quarantined = quarantined();
-  health.is_from_backup = is_from_backup_;
-  health.is_removed = has_lost_files_ || database_name_.is_lost() || log_name_.is_lost();
-  return health;
-}
-
-FileHealth SqliteStore::counts() const {
-  FileHealth health;
-  health.pages_checked = scrub_.pages_checked();
-  health.migrated_percent = upkeep_.percent_bundled().value_or(100);
-  health.scrubs = scrub_.rounds();
-  health.mended_pages = database_->files().mended_pages();
-  health.damaged_pages = database_->files().damaged_pages();
-  health.mended_leaves = leaves_.quarantine().released();
-  return health;
 }
 
 }  // namespace syncline

@@ -2,8 +2,8 @@
 //
 // Leaves, log entries and heads have their own checksums, and so have pages. Data that fails its checksum is
 // reported as `damaged`, never as absent. A damaged leaf is quarantined until it is written again; everything
-// else stays usable. If the content of a damaged page is unknown, the store still reads undamaged records but
-// writes nothing more. docs/protocol/store.md describes every table.
+// else stays usable. If the content of a damaged page is unknown, the store rebuilds its file. If it can't,
+// it still reads undamaged records but writes nothing more. docs/protocol/store.md describes every table.
 //
 // Internal to store/. Call it under the replica's lock, except for sync().
 #pragma once
@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,6 +34,8 @@
 #include "store/system/owned_name.h"
 
 namespace syncline {
+
+class Draft;
 
 class SqliteStore final : public RecordStore {
  public:
@@ -80,10 +83,12 @@ class SqliteStore final : public RecordStore {
   // Lets the readers of `lock` in while a long write reads and writes leaves. `lock` may be null.
   void pause_on(FairLock* lock) { leaves_.pause_on(lock); }
 
+  // ---- damage (damage/store_damage.cc) ----
   // Returns the leaves that can't be read, sorted.
   std::vector<QuarantinedLeaf> quarantined() const;
   // Returns the leaves that were quarantined since the last call. Stores them, too, if the disk allows it.
   std::vector<QuarantinedLeaf> take_quarantined();
+  bool has_unreported() const { return leaves_.quarantine().has_unreported(); }
   // Returns the range that is lost with one of these leaves, or null if it is lost alone.
   const LeafRange* range_of(const QuarantinedLeaf& leaf) const;
   // Checks the next pages of the file and the leaves on them. Continues where the last call stopped, even
@@ -92,7 +97,24 @@ class SqliteStore final : public RecordStore {
   Result<bool> scrub(std::size_t pages);
   void scrub_from_start() { scrub_.continue_after(0); }
   FileHealth health() const;
-  FileHealth counts() const;  // Like health(), but without the number of pages and the list of leaves. O(1).
+  FileHealth counts() const;  // Like health(), but without the number of pages and the lists. O(1).
+
+  enum class Passes { in_use, unused };
+  bool needs_rebuild() const {
+    return database_->files().damaged_pages() > 0 && !has_tried_rebuild_ && state_ != State::stopped;
+  }
+  // If pages with unknown content were found, writes the file anew from all other pages. Returns whether it
+  // did. It doesn't if the lost leaves are many or can't be named. After a failed load(), open the store
+  // again.
+  bool rebuild(Passes passes = Passes::in_use);
+  void count_rebuild() { ++rebuilds_; }  // For one that came before this opening.
+  // Copies all that can be read into an empty draft. Returns what is quarantined there. Fails like salvage().
+  Result<std::vector<QuarantinedLeaf>> salvage_into(const Draft& draft);
+  // The keyspaces whose leaves don't match their digests. The store only keeps this list.
+  const std::set<std::string>& unsound() const { return unsound_; }
+  void set_unsound(const std::string& keyspace, bool is_unsound);
+  // Ends FileHealth::has_lost_commits.
+  Result<void> give_up_lost_commits();
 
   // Rewrites the file, and empties the write-ahead log, so that no deleted row remains (compacting.h).
   Result<void> compact();
@@ -131,6 +153,15 @@ class SqliteStore final : public RecordStore {
   // none -> met: a record found no room. met -> erasing: a record erased data. take_need_for_log_room() ends
   // it.
   enum class Shortage { none, met, erasing };
+
+  // Of commits in the write-ahead log: none -> found -> saved -> none.
+  enum class Loss { none, found, saved };
+
+  Result<void> load_damage();
+  bool finds_lost_commits();
+  Result<void> save_loss();
+  Result<void> empty_log();
+  Result<void> scrub_log();
 
   Result<void> write_within_room(const Record& record);
   Result<void> put_with_reserve(const Record& record, absl::FunctionRef<Result<void>()> attempt);
@@ -178,6 +209,10 @@ class SqliteStore final : public RecordStore {
   os::OwnedName database_name_;
   os::OwnedName log_name_;
   bool has_lost_files_ = false;  // The names beside the database may belong to another store now.
+  Loss loss_ = Loss::none;
+  std::set<std::string> unsound_;
+  std::uint64_t rebuilds_ = 0;
+  bool has_tried_rebuild_ = false;
   Shortage shortage_ = Shortage::none;
   bool expects_removal_ = false;
   std::optional<std::uint64_t> unsaved_id_;  // The id of a new store, until the disk has room for it.

@@ -320,6 +320,14 @@ std::vector<std::string> Engine::lost_leaves(const KeyspaceState& keyspace) cons
   return keyspace.leaves().lost().list();
 }
 
+bool Engine::is_unsound(const KeyspaceState& keyspace) const {
+  return keyspace.leaf_digests().is_distrusted();
+}
+
+Result<void> Engine::give_up_lost(KeyspaceState& keyspace) {
+  return impl_->intake.give_up_lost(opened(keyspace));
+}
+
 void Engine::set_read_only(bool on) {
   impl_->admission.set_read_only(on);
   impl_->delivery.set_store_stopped(on);

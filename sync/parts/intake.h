@@ -35,6 +35,12 @@ class Intake {
   Result<bool> merge_pass(OpenKeyspace& keyspace, StagedPass& pass, Time now);
   Result<void> drain(OpenKeyspace& keyspace);
 
+  // ---- lost leaves, without a pass (replacing_lost.cc) ----
+  // Repairs them with a device's copy if that fits the digest. Returns whether it did.
+  Result<bool> take_copy(OpenKeyspace& keyspace, LostCopies& copy);
+  // See Engine::give_up_lost().
+  Result<void> give_up_lost(OpenKeyspace& keyspace);
+
   // ---- passes that may be too large for memory (large_passes.cc) ----
   // Adds a chunk to the pass that the keyspace receives. Before the closing chunk, set the pass's digests. If
   // the pass has a `merge` after it, call merge_slice() until that returns true, and merge_pass() at once

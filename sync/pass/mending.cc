@@ -92,14 +92,7 @@ Result<Mender::Plan> Mender::prepare(const StagedPass& pass) const {
   if (pass.is_repair() || !has_all) return plan;
   Digest whole;
   for (const auto& [leaf, value] : told) whole += keyspace_.leaf_digests().hash_value(LeafHash(leaf), value);
-  plan.lost_count = keyspace_.leaves().count();
-  plan.lost_sum = keyspace_.leaf_digests().sum();
-  const auto scanned = keyspace_.leaves().scan_sound({}, [&](std::string_view leaf, std::string_view value) {
-    --plan.lost_count;
-    plan.lost_sum -= keyspace_.leaf_digests().hash_value(LeafHash(leaf), value);
-    return true;
-  });
-  if (!scanned) return tl::unexpected(scanned.error());
+  if (const auto measured = measure_lost(plan); !measured) return tl::unexpected(measured.error());
   // If the scan found more damage, the pass may say nothing about those leaves.
   if (keyspace_.leaves().lost().waiting() > waiting) return prepare(pass);
   if (whole != plan.lost_sum && !pass.version().includes(keyspace_.version())) {
@@ -111,6 +104,42 @@ Result<Mender::Plan> Mender::prepare(const StagedPass& pass) const {
   return plan;
 }
 
+Result<void> Mender::measure_lost(Plan& plan) const {
+  plan.lost_count = keyspace_.leaves().count();
+  plan.lost_sum = keyspace_.leaf_digests().sum();
+  return keyspace_.leaves().scan_sound({}, [&](std::string_view leaf, std::string_view value) {
+    --plan.lost_count;
+    plan.lost_sum -= keyspace_.leaf_digests().hash_value(LeafHash(leaf), value);
+    return true;
+  });
+}
+
+Result<Mender::Plan> Mender::prepare_copy(LostCopies& copy) {
+  Plan plan;
+  copy.needed = keyspace_.version();
+  complete_from_log(copy, keyspace_);  // If the log is too short, the copy may still be current.
+  Digest sum;
+  std::size_t count = 0;
+  for (const auto& [leaf, value] : copy.values) {
+    if (!keyspace_.leaves().lost().waits(leaf)) return Plan();
+    plan.told[leaf] = value;
+    sum += keyspace_.leaf_digests().hash_value(LeafHash(leaf), value);
+    count += value.empty() ? 0U : 1U;
+  }
+  if (awaited_ != nullptr && sum != *awaited_) return plan;
+  if (const auto measured = measure_lost(plan); !measured) return tl::unexpected(measured.error());
+  awaited_ = std::make_unique<Digest>(plan.lost_sum);
+  plan.mends = sum == plan.lost_sum && count == plan.lost_count;
+  return plan;
+}
+
+Result<Mender::Plan> Mender::prepare_absence() const {
+  Plan plan;
+  if (const auto measured = measure_lost(plan); !measured) return tl::unexpected(measured.error());
+  plan.mends = true;
+  return plan;
+}
+
 std::size_t Mender::mend(Plan& plan) {
   if (!plan.mends) {
     if (plan.outdates_lost) keyspace_.forget_what_was_lost();
@@ -118,6 +147,7 @@ std::size_t Mender::mend(Plan& plan) {
     return 0;
   }
   copies_.reset();
+  awaited_.reset();
   LeafValues repaired;
   for (const std::string& leaf : keyspace_.leaves().lost().list()) repaired[leaf];
   for (const auto& [leaf, theirs] : plan.told) repaired[std::string(leaf)] = theirs;

@@ -39,6 +39,7 @@ class Mender {
 
   // Begins to collect copies, because further leaves were lost.
   void note_lost() {
+    awaited_.reset();
     copies_ = std::make_unique<LostCopies>(keyspace_.leaves().lost().list(), keyspace_.version());
   }
   void forget_copies() { copies_.reset(); }
@@ -47,9 +48,19 @@ class Mender {
   // Returns how many leaves it repaired.
   std::size_t mend(Plan& plan);
 
+  // ---- without a pass ----
+  // Plans to take the copy of a peer that isn't believed, if the digest shows it to be what was lost. First
+  // adds the rows that the log has beyond the copy's version. The plan refers to the copy.
+  Result<Plan> prepare_copy(LostCopies& copy);
+  // Plans to take all lost leaves for absent.
+  Result<Plan> prepare_absence() const;
+
  private:
+  Result<void> measure_lost(Plan& plan) const;
+
   KeyspaceState& keyspace_;
   std::unique_ptr<LostCopies> copies_;  // May be null.
+  std::unique_ptr<Digest> awaited_;     // The last `lost_sum`, or null. With it, a wrong copy costs no scan.
 };
 
 }  // namespace syncline

@@ -36,6 +36,7 @@ class PassCheck;
 }
 
 class SlicedMerge;
+struct LostCopies;
 struct PassBasis;
 struct KeyspaceHead;
 
@@ -104,6 +105,8 @@ struct StagedPass {
   DigestPair digests;                       // The sender's digests in the closing chunk.
   std::vector<std::uint32_t> frontier;      // The sender's frontier, if it sent one.
   std::shared_ptr<rules::PassCheck> check;  // Null unless write rules bind the sender. Not stored.
+  bool is_device_copy = false;              // See sync/roles/device_copies.cc. Not stored.
+  std::shared_ptr<LostCopies> copy;         // The lost leaves that such a pass has brought.
 
   bool is_repair() const { return kind == PassKind::repair; }
   bool is_spilled() const { return !spilled.empty(); }

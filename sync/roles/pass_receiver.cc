@@ -16,6 +16,12 @@ namespace {
 // If more leaves are lost, ask for all leaves instead of naming these.
 constexpr std::size_t lost_named_max = 1'024;
 
+#ifdef SYNCLINE_WITHOUT_FILES
+constexpr bool may_be_hub = false;  // Keeps device_copies.cc out of a browser's download.
+#else
+constexpr bool may_be_hub = true;
+#endif
+
 // Returns how many bytes the entries take in a message.
 std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
   std::size_t bytes = 0;
@@ -40,7 +46,7 @@ bool is_new_device(const LinkedKeyspace& keyspace) {
 
 void PassReceiver::plan(Time now) {
   const bool takes_pass = answer_own_pass(keyspace_, peer_, now) || keyspace_.takes_passes();
-  if (link_.admission.takes_nothing(keyspace_.state) || !takes_pass) return want_nothing();
+  if (link_.admission.takes_nothing(keyspace_.state) || (!takes_pass && !can_mend())) return want_nothing();
   if (keyspace_.state.leaf_digests().is_distrusted() && keyspace_.believes() && peer_.has_version() &&
       !needs_.wants_repair() && is_idle())
     needs_.want_repair(link_.options.tick_interval);
@@ -48,7 +54,7 @@ void PassReceiver::plan(Time now) {
   const PassPause* const pause = keyspace_.state.passes.pause();
   if (pause != nullptr && slot().is_free() && pause->is_outdated(now.monotonic))
     keyspace_.state.passes.end_pause();
-  note_lag(now);
+  !takes_pass&& can_mend() ? want_nothing() : note_lag(now);
   const Millis grace = link_.options.pass_grace;
   const bool repair_due = needs_.is_repair_due(now.monotonic);
   const bool pass_due = needs_.is_pass_due(now.monotonic, grace);
@@ -91,7 +97,13 @@ void PassReceiver::note_lag(Time now) {
 }
 
 bool PassReceiver::can_mend() const {
+  if (may_be_hub && can_device_help()) return peer_.has_version();
   return keyspace_.believes() && keyspace_.state.leaves().lost().waiting() > 0 && peer_.has_version();
+}
+
+bool PassReceiver::can_name_lost() const {
+  const LostLeaves& lost = keyspace_.state.leaves().lost();
+  return lost.waiting() <= lost_named_max && !lost.has_ranges();
 }
 
 void PassReceiver::handle_divergence(Time now) {
@@ -110,12 +122,11 @@ void PassReceiver::begin(Time now) {
     kind = PassKind::repair;
     needs_.begin_repair(now.monotonic);
   } else if (can_mend() && needs_.is_mending_due(now.monotonic)) {
+    if (may_be_hub && !keyspace_.believes()) return begin_device_copy(now);
     kind = PassKind::mend;
     needs_.begin_mending(now.monotonic, link_.options.tick_interval);
   }
-  const LostLeaves& lost = keyspace_.state.leaves().lost();
-  const bool can_name_lost = lost.waiting() <= lost_named_max && !lost.has_ranges();
-  const bool full = needs_.needs_all() || (kind == PassKind::mend && !can_name_lost);
+  const bool full = needs_.needs_all() || (kind == PassKind::mend && !can_name_lost());
   std::unique_ptr<StagedPass> wanted;
   const StagedPass* const parked = slot().parked();
   const bool can_use_digests = !full && kind != PassKind::mend;
@@ -131,6 +142,10 @@ void PassReceiver::begin(Time now) {
         full || is_new_device(keyspace_) || wanted->wasted_leaves > keyspace_.state.leaves().count();
   }
   if (fits_all) wanted->kind = kind;
+  borrow_slot(std::move(wanted), now);
+}
+
+void PassReceiver::borrow_slot(std::unique_ptr<StagedPass> wanted, Time now) {
   wanted->peer = link_.peer.node();
   ticket_ = slot().lend(std::move(wanted), link_.borrower, keyspace_.terms.number, now.monotonic);
   keyspace_.state.passes.follow_writes();
@@ -279,7 +294,9 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
     ask_again(PassSlot::Chunks::drop, now.monotonic);
     return {};
   }
-  if (!keyspace_.takes_passes()) {
+  if (may_be_hub && current.is_device_copy) {
+    if (!screen_device_copy(chunk, staged, now)) return {};
+  } else if (!keyspace_.takes_passes()) {
     const Result<OwnChunk> verdict = check_own_chunk(keyspace_, current, staged, now);
     if (verdict != OwnChunk::fits) ask_again(PassSlot::Chunks::drop, now.monotonic);
     if (!verdict) return tl::unexpected(verdict.error());
@@ -305,7 +322,7 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
 // Returns whether write rules let the chunk join the pass.
 Result<bool> PassReceiver::check_rules(const StagedChunk& staged, bool is_closing) {
   StagedPass& current = pass();
-  if (keyspace_.takes_passes() || !keyspace_.border.write_check()) {
+  if (keyspace_.takes_passes() || current.is_device_copy || !keyspace_.border.write_check()) {
     current.check.reset();
     return true;
   }
@@ -394,7 +411,7 @@ void PassReceiver::end_adoption(bool took_pass) {
 
 void PassReceiver::give_up(PassSlot::Chunks chunks) {
   if (is_idle()) return;
-  if (pass().is_repair()) needs_.retry_repair();
+  if (pass().is_repair() && keyspace_.believes()) needs_.retry_repair();
   keyspace_.state.passes.end(chunks);
 }
 
@@ -412,7 +429,7 @@ void PassReceiver::handle_due(Time now) {
 }
 
 void PassReceiver::handle_expired(const PassBorrower::Expired& expired) {
-  if (expired.kind == PassKind::repair) needs_.retry_repair();
+  if (expired.kind == PassKind::repair && keyspace_.believes()) needs_.retry_repair();
   let_others_ask(expired.at);
 }
 

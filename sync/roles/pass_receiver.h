@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "sync/parts/intake.h"
@@ -114,10 +115,12 @@ class PassReceiver {
   bool has_asked_for(std::uint32_t id) const { return !is_idle() && state_ != State::asking && id == id_; }
 
   bool can_mend() const;
+  bool can_name_lost() const;
   bool can_slice() const;
   bool is_paused(Time now) const;
   void note_lag(Time now);
   void begin(Time now);
+  void borrow_slot(std::unique_ptr<StagedPass> wanted, Time now);
   void add_resume(Want& want, const LocalVersion& persisted);
   bool would_repeat_all(const Chunk& chunk) const;
   Result<void> begin_chunks(const Chunk& chunk, Time now);
@@ -127,6 +130,13 @@ class PassReceiver {
   void ask_again(PassSlot::Chunks chunks, Millis wait_from);
   void let_others_ask(Millis now);
   void end_adoption(bool took_pass);
+
+  // ---- repairs by a device (device_copies.cc) ----
+  bool can_device_help() const;
+  void begin_device_copy(Time now);
+  // Returns whether the chunk is to be staged like any other. May end the pass.
+  bool screen_device_copy(const Chunk& chunk, StagedChunk& staged, Time now);
+  bool keep_lost_leaves(StagedChunk& staged);
 
   // ---- digest passes (digest_passes.cc) ----
   void add_digests(Want& want);

@@ -15,7 +15,7 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little, "digests are defined over little-endian integers");
 
-constexpr XXH64_hash_t seed = 0x73796e636c696e65;  // "syncline"
+constexpr XXH64_hash_t seed = digest_seed;
 
 Digest digest_of(XXH128_hash_t hash) { return {hash.low64, hash.high64}; }
 

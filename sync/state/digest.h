@@ -9,6 +9,8 @@
 
 namespace syncline {
 
+inline constexpr std::uint64_t digest_seed = 0x73796e636c696e65;  // "syncline"
+
 // Digests are sums modulo 2^128, so each row updates them in O(1).
 inline Digest& operator+=(Digest& sum, const Digest& term) {
   sum.low += term.low;

@@ -266,4 +266,12 @@ void KeyspaceState::replace_lost(const LeafValues& values, const Digest& lost_su
   if (in_memory()) leaves_.handle_persisted_in_memory();
 }
 
+void KeyspaceState::end_replacing() {
+  leaf_digests_.trust();
+  ++repairs_;
+  ++merged_passes_;
+  note_unrecorded();
+  handle_written();
+}
+
 }  // namespace syncline

@@ -110,6 +110,8 @@ class KeyspaceState : public ChangeOrder::Item {
   void forget_what_was_lost() { leaf_digests_.set_sum(LeafDigests::unknown); }
   // Writes all lost leaves. They had this part in the digest and in the count.
   void replace_lost(const LeafValues& values, const Digest& lost_sum, std::size_t lost_count);
+  // Ends a replace_lost() outside a pass. The digests now match the leaves.
+  void end_replacing();
   // Prepares to merge a repair of a keyspace that lost data. The digests then match the leaves that are here.
   Result<void> begin_repair();
   void end_repair(const Digest& before, bool sender_had_all) {

@@ -78,8 +78,7 @@ void LeafDigests::handle_repaired(const Digest& before, bool sender_had_all) {
   Digest came = sum_;
   came -= before;
   if (!sender_had_all && came != *missing_) return;
-  missing_.reset();
-  distrusted_ = false;
+  trust();
 }
 
 Result<LeafDigests::Scrubbed> LeafDigests::scrub(std::size_t leaves_max) {

@@ -84,6 +84,10 @@ class LeafDigests {
   // Trusts the keyspace again if the sender of a repair had all that we had, or if exactly what was missing
   // has arrived. `before` is the sum before the repair.
   void handle_repaired(const Digest& before, bool sender_had_all);
+  void trust() {
+    missing_.reset();
+    distrusted_ = false;
+  }
 
   // ---- scrub ----
   struct Scrubbed {

@@ -5,7 +5,8 @@
 
 namespace syncline {
 
-// Returns whether a transaction only removes data. It may put the few bytes that some types leave behind.
+// Returns whether a transaction only removes data. It may put the few bytes that some types leave behind,
+// and a mark of expiry, without which no hub could erase.
 SYNCLINE_EXPORT bool only_removes(const Transaction& transaction);
 
 }  // namespace syncline

@@ -9,6 +9,7 @@
 #include "crdt/operation.h"
 #include "crdt/set_logic.h"
 #include "sync/engine.h"
+#include "sync/names/expiry_marks.h"
 #include "sync/parts/judged_keyspaces.h"
 #include "sync/state/keyspace_state.h"
 #include "sync/state/leaf_value.h"
@@ -481,7 +482,7 @@ bool only_removes(const Transaction& transaction) {
   std::size_t removed = 0;
   std::size_t added = 0;
   for (const TransactionScratch::Op& op : scratch.ops) {
-    if (op.write == Write::none) continue;
+    if (op.write == Write::none || op.leaf.starts_with(expiry_marks_prefix)) continue;
     std::size_t before = 0;  // A shorter value that replaces another one is still new data.
     std::size_t after = op.payload.size();
     if (op.write == Write::edit) {

@@ -48,6 +48,7 @@ syncline_fuzz(session SOURCES session_fuzz.cc LINKS syncline_fuzz_frames synclin
 syncline_fuzz(replicas SOURCES replicas_fuzz.cc sequences.h LINKS syncline_sim)
 syncline_fuzz(store SOURCES local_facts_fuzz.cc store_fuzz.cc LINKS syncline_fuzz_frames syncline_sim)
 syncline_fuzz(record SOURCES record_fuzz.cc LINKS syncline_sim)
+syncline_fuzz(pages SOURCES pages_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(journal SOURCES journal_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(keys SOURCES keys_fuzz.cc LINKS syncline::net syncline_dep::openssl)
 syncline_fuzz(policy SOURCES grants_fuzz.cc login_fuzz.cc policy_fuzz.cc LINKS syncline::net syncline_dep::openssl)

@@ -176,6 +176,24 @@ class FullDisk(Case):
             for part in range(parts):
                 self.daemon.update(*({"erase": f"{part}/{i}"} for i in range(40)), keyspace="logs")
 
+    def test_a_member_writes_its_mark_so_that_expired_keys_go(self) -> None:
+        peer = Daemon(self, "peer", "--join", self.daemon.address)
+        for each in self.daemon, peer:
+            each.keep_ports()
+            self.daemon.cli("members", "add", each.ask("GET", "/v1/members").body["self"])
+        for number in itertools.count():
+            session = [{"put": f"s/{number}", "value": {"until": 1, "data": os.urandom(9000).hex()}}]
+            if self.daemon.ask("POST", "/v1/update", session).status != 200:
+                break
+        peer.cli("status", "--wait-equal", "50s")
+        Path("rules.json").write_text('{"shop": {"expire": {"s/*": {"at": "/until"}}}}')
+        for each in self.daemon, peer:
+            each.kill()
+            self.fill_disk()
+            each.options += ("--rules", "rules.json")
+            each.start()
+        eventually(lambda: write_part(self.daemon, 0, keys=400).status == 200)
+
     def test_a_daemon_starts_with_a_bridge_or_a_login(self) -> None:
         self.fill_store()
         nobody = self.enterContext(socket.socket())

@@ -287,6 +287,7 @@ class Answers(Case):
             self.call(hub, "GET " + path)
         for path in ("/v1/reload", "/v1/scrub", "/v1/backup", "/v1/purge"):
             self.call(hub, "POST " + path)
+        self.call(hub, "POST /v1/give-up", commits="")
         upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Protocol": "syncline",
                    "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
         self.call(hub, "GET /v1/peer", None, upgrade, expect=101)

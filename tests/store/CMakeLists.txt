@@ -2,7 +2,7 @@
 syncline_join_tests(store_data_tests keyspace_test journal_test stored_document_test records_test)
 syncline_join_tests(store_link_tests rules_test link_test delivery_test set_back_test)
 syncline_join_tests(store_file_tests file_test system_files_test shared_commits_test store_parts_test)
-syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test bundles_test mishaps_test)
+syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test bundles_test salvage_test mishaps_test)
 add_compile_definitions(SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 
 syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
@@ -137,6 +137,10 @@ syncline_test(large_pass_test SOURCES child.h faulty_disk.cc faulty_disk.h harne
 syncline_test(bundles_test
   SOURCES bundle_damage_test.cc bundle_fixture.h bundles_test.cc child.h faulty_disk.cc faulty_disk.h upkeep_test.cc
   LINKS syncline::store syncline_dep::sqlite syncline_dep::absl DEEP)
+# Damaged logs and pages, and the ways out.
+syncline_test(salvage_test
+  SOURCES damage/damage_fixture.h damage/log_damage_test.cc damage/page_damage_test.cc faulty_disk.cc faulty_disk.h
+  LINKS syncline::store syncline_dep::sqlite syncline_dep::absl)
 # Many threads on one file. CI also runs it under the thread sanitizer, so keep it short.
 syncline_test(shared_commits_test
   SOURCES

@@ -220,6 +220,8 @@ class DiskFaults : public ::testing::Test {
     if (!store) return ::testing::AssertionFailure() << to_string(store.error());
     const auto found = contents(**store);
     if (!found) return ::testing::AssertionFailure() << to_string(found.error());
+    if ((*store)->counts().has_lost_commits)
+      return ::testing::AssertionFailure() << "a torn end was reported";
     for (std::size_t count = least; count <= most; ++count)
       if (*found == work.state(count)) return ::testing::AssertionSuccess();
     return ::testing::AssertionFailure() << "not the first " << least << " to " << most << " batches";

@@ -39,10 +39,17 @@ Result<bool> copy_step(WriteAccess access, Committer& committer, const ScrubbedF
   return rest.stored ? backup.step(*rest.access) : tl::unexpected(rest.stored.error());
 }
 
+struct MadeBackup {
+  DamagedData damage;
+  bool is_salvaged = false;
+};
+MadeBackup made_by(const SqliteBackup& backup) { return {backup.damage(), backup.is_salvaged()}; }
+MadeBackup made_by(const RecordBackup&) { return {}; }
+
 // Copies a replica a step at a time, releasing the lock between steps. `begin` makes the copy's Backup.
 template <class Begin>
-Result<void> back_up(const std::shared_ptr<Turns>& turns, Committer& committer, const ScrubbedFile& file,
-                     ReplicaLog& log, Begin&& begin) {
+Result<MadeBackup> back_up(const std::shared_ptr<Turns>& turns, Committer& committer,
+                           const ScrubbedFile& file, ReplicaLog& log, Begin&& begin) {
   typename std::invoke_result_t<Begin, const WriteAccess&>::value_type backup;
   const auto step = [&](Turn& turn) -> Result<bool> {
     auto access = turn.access();
@@ -62,7 +69,7 @@ Result<void> back_up(const std::shared_ptr<Turns>& turns, Committer& committer, 
     Turn turn(turns);
     const auto stepped = turn.finish(step(turn));
     if (!stepped) return tl::unexpected(stepped.error());
-    if (auto saved = backup->save_step(); !saved) return saved;
+    if (auto saved = backup->save_step(); !saved) return tl::unexpected(saved.error());
     more = *stepped;
   }
   if (backup->changes_kept() > 0) {
@@ -70,45 +77,69 @@ Result<void> back_up(const std::shared_ptr<Turns>& turns, Committer& committer, 
                   "the backup has changes that wait for a hub, and these may have erased values",
                   {{"changes", std::to_string(backup->changes_kept())}});
   }
-  return backup->finish();
+  return backup->finish().map([&] { return made_by(*backup); });
+}
+
+Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::string& path) {
+  if (state->gate.is_barred()) return tl::unexpected(state->gate.refusal());
+  // A backup must rescue the data even if this fails.
+  if (const auto swept = sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log);
+      !swept)
+    state->log.write_now(LogLevel::warning, "the backup may have edits inside erased documents or elements",
+                         {{"detail", swept.error().detail}});
+  bool in_file = false;
+  std::size_t attached = 0;
+  {
+    const auto lock = state->gate.lock();
+    // After a failed sync, the file's pages have a commit that was undone.
+    in_file = state->file.store() != nullptr && !state->file.store()->hides_commit();
+    // A caller that pauses the deletion copies the files itself.
+    if (state->files.exchange() != nullptr && !state->files.is_deletion_paused())
+      attached = state->files.exchange()->stored().size();
+  }
+  if (attached > 0)
+    state->log.write_now(LogLevel::warning, "the backup omits the attached files: copy them, too",
+                         {{"files", std::to_string(attached)}});
+  const auto of_file = [&](const WriteAccess& access) {
+    return SqliteBackup::begin(state->file.store(), access.engine(), path);
+  };
+  const auto of_records = [&](const WriteAccess& access) {
+    return RecordBackup::begin(access, state->keyspaces, state->committer.cluster(), path);
+  };
+  const auto run = [&](const auto& begin) {
+    return back_up(turns_of(state), state->committer, state->file, state->log, begin);
+  };
+  Result<MadeBackup> done = in_file ? run(of_file) : run(of_records);
+  if (done && !done->damage.empty())
+    state->log.write_now(LogLevel::error, "the backup has damaged data",
+                         {{"values", std::to_string(done->damage.quarantined.size())},
+                          {"keyspaces", std::to_string(done->damage.unsound.size())}});
+  if (done || done.error().code != Errc::disk_full) return done;
+  return failure(Errc::disk_full, "the disk is too full for the backup " + path +
+                                      ", which needs room for two copies of the store: make room, or close "
+                                      "the store and copy its files to another disk");
 }
 
 }  // namespace
 
 Result<void> Replica::backup(const std::string& path) {
+  const auto made = make_backup(state_, path);
+  if (!made) return tl::unexpected(made.error());
+  if (!made->is_salvaged || made->damage.quarantined.empty()) return {};
+  const QuarantinedLeaf& first = made->damage.quarantined.front();
+  return failure(Errc::damaged,
+                 "the backup " + path + " was written, but lacks the data of damaged pages, first at \"" +
+                     first.key + "\" in keyspace \"" + first.keyspace + "\": keep your older backups");
+}
+
+Result<DamagedData> Replica::checked_backup(const std::string& path) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   // A backup must rescue the data even if this fails.
-  if (const auto swept = sweep_hidden_leaves(turns_of(state_), state_->committer, state_->links, state_->log);
-      !swept)
-    log(LogLevel::warning, "the backup may have edits inside erased documents or elements",
-        {{"detail", swept.error().detail}});
-  bool in_file = false;
-  std::size_t attached = 0;
-  {
-    const auto lock = state_->gate.lock();
-    // After a failed sync, the file's pages have a commit that was undone.
-    in_file = state_->file.store() != nullptr && !state_->file.store()->hides_commit();
-    // A caller that pauses the deletion copies the files itself.
-    if (state_->files.exchange() != nullptr && !state_->files.is_deletion_paused())
-      attached = state_->files.exchange()->stored().size();
-  }
-  if (attached > 0)
-    log(LogLevel::warning, "the backup omits the attached files: copy them, too",
-        {{"files", std::to_string(attached)}});
-  const auto of_file = [&](const WriteAccess& access) {
-    return SqliteBackup::begin(state_->file.store(), access.engine(), path);
-  };
-  const auto of_records = [&](const WriteAccess& access) {
-    return RecordBackup::begin(access, state_->keyspaces, state_->committer.cluster(), path);
-  };
-  const auto run = [&](const auto& begin) {
-    return back_up(turns_of(state_), state_->committer, state_->file, state_->log, begin);
-  };
-  Result<void> done = in_file ? run(of_file) : run(of_records);
-  if (done || done.error().code != Errc::disk_full) return done;
-  return failure(Errc::disk_full, "the disk is too full for the backup " + path +
-                                      ", which needs room for two copies of the store: make room, or close "
-                                      "the store and copy its files to another disk");
+  if (const auto checked = state_->chores.scrub_all(turns_of(state_));
+      !checked && checked.error().code != Errc::unsupported)
+    log(LogLevel::warning, "the store can't be checked before its backup",
+        {{"detail", checked.error().detail}});
+  return make_backup(state_, path).map([](const MadeBackup& made) { return made.damage; });
 }
 
 }  // namespace syncline

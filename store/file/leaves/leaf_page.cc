@@ -4,6 +4,8 @@
 #include <span>
 #include <tuple>
 
+#include "store/file/cell_reader.h"
+
 namespace syncline {
 namespace {
 
@@ -11,82 +13,8 @@ constexpr std::uint8_t lowest_level = 0x0a;
 constexpr std::uint8_t lowest_level_with_rowids = 0x0d;
 constexpr std::size_t head_bytes = 8;
 
-std::size_t number16(std::string_view page, std::size_t at) {
-  return static_cast<std::size_t>(static_cast<std::uint8_t>(page[at])) << 8 |
-         static_cast<std::uint8_t>(page[at + 1]);
-}
-
-// Reads numbers and bytes from a record. Functions return false if the record is too short or has another
-// type.
-class RecordReader {
- public:
-  explicit RecordReader(std::string_view bytes) : bytes_(bytes) {}
-
-  bool varint(std::uint64_t& number) {
-    number = 0;
-    for (int i = 0; i < 9; ++i) {
-      if (bytes_.empty()) return false;
-      const auto byte = static_cast<std::uint8_t>(bytes_.front());
-      bytes_.remove_prefix(1);
-      number = i == 8 ? number << 8 | byte : number << 7 | (byte & 0x7fU);
-      if (i < 8 && byte < 0x80) return true;
-    }
-    return true;
-  }
-  // Reads a column with this serial type, which must be an integer.
-  bool integer(std::uint64_t type, std::int64_t& number) {
-    constexpr std::size_t sizes[] = {0, 1, 2, 3, 4, 6, 8};
-    number = type == 9 ? 1 : 0;
-    if (type == 8 || type == 9) return true;
-    if (type == 0 || type > 6 || bytes_.size() < sizes[type]) return false;
-    auto bits = (static_cast<std::uint8_t>(bytes_.front()) & 0x80) != 0 ? ~std::uint64_t{0} : 0;
-    for (std::size_t i = 0; i < sizes[type]; ++i) bits = bits << 8 | static_cast<std::uint8_t>(bytes_[i]);
-    number = static_cast<std::int64_t>(bits);
-    bytes_.remove_prefix(sizes[type]);
-    return true;
-  }
-  // Reads a column with this serial type, which must be a blob.
-  bool blob(std::uint64_t type, std::string_view& bytes) {
-    if (type < 12 || type % 2 != 0 || (type - 12) / 2 > bytes_.size()) return false;
-    bytes = bytes_.substr(0, static_cast<std::size_t>((type - 12) / 2));
-    bytes_.remove_prefix(bytes.size());
-    return true;
-  }
-  std::string_view take(std::size_t size) {
-    const std::string_view taken = bytes_.substr(0, size);
-    bytes_.remove_prefix(taken.size());
-    return taken;
-  }
-  std::size_t left() const { return bytes_.size(); }
-
- private:
-  std::string_view bytes_;
-};
-
-// Returns how many bytes of a record lie on this page. The rest is on other pages.
-std::size_t local_bytes(std::size_t size, std::size_t usable) {
-  const std::size_t most = (usable - 12) * 64 / 255 - 23;
-  if (size <= most) return size;
-  const std::size_t least = (usable - 12) * 32 / 255 - 23;
-  const std::size_t some = least + (size - least) % (usable - 4);
-  return some <= most ? some : least;
-}
-
-// Reads the serial types of a record's columns. Missing ones stay NULL.
-bool read_types(RecordReader& body, std::span<std::uint64_t> types) {
-  const std::size_t size = body.left();
-  std::uint64_t head_size = 0;
-  if (!body.varint(head_size)) return false;
-  const std::size_t taken = size - body.left();
-  if (head_size < taken || head_size - taken > body.left()) return false;
-  RecordReader head(body.take(static_cast<std::size_t>(head_size) - taken));
-  for (std::uint64_t& type : types)
-    if (head.left() > 0 && !head.varint(type)) return false;
-  return head.left() == 0;
-}
-
 bool read_record(std::string_view local, bool whole, StoredLeaf& leaf) {
-  RecordReader body(local);
+  CellReader body(local);
   std::uint64_t types[5] = {};
   if (!read_types(body, types) || types[3] == 0 || !body.integer(types[0], leaf.keyspace) ||
       !body.blob(types[1], leaf.leaf))
@@ -98,7 +26,7 @@ bool read_record(std::string_view local, bool whole, StoredLeaf& leaf) {
 }
 
 bool read_record(std::string_view local, BundleRow& row) {
-  RecordReader body(local);
+  CellReader body(local);
   std::uint64_t types[6] = {};
   return read_types(body, types) && types[0] == 0 && body.integer(types[1], row.keyspace) &&
          body.integer(types[2], row.stub) && body.integer(types[3], row.leaves) &&
@@ -129,7 +57,7 @@ class Account {
 bool read_cell(std::string_view page, std::size_t usable, std::size_t at, Account& account,
                StoredLeaf& leaf) {
   if (at >= usable) return false;
-  RecordReader cell(page.substr(at, usable - at));
+  CellReader cell(page.substr(at, usable - at));
   std::uint64_t size = 0;
   if (!cell.varint(size) || size > std::uint64_t{1} << 31) return false;
   const std::size_t head = usable - at - cell.left();
@@ -143,7 +71,7 @@ bool read_cell(std::string_view page, std::size_t usable, std::size_t at, Accoun
 // A bundle is small enough to lie on one page.
 bool read_cell(std::string_view page, std::size_t usable, std::size_t at, Account& account, BundleRow& row) {
   if (at >= usable) return false;
-  RecordReader cell(page.substr(at, usable - at));
+  CellReader cell(page.substr(at, usable - at));
   std::uint64_t size = 0, number = 0;
   if (!cell.varint(size) || !cell.varint(number) || size > cell.left()) return false;
   row.number = signed_of(number);
@@ -192,6 +120,14 @@ std::optional<std::vector<BundleRow>> bundles_on_page(std::string_view page, std
   auto rows = rows_on_page<BundleRow>(page, usable, lowest_level_with_rowids);
   if (rows && rows->empty()) rows.reset();  // The page may belong to any table.
   return rows;
+}
+
+bool is_page_of_recent_log(std::string_view page) {
+  const std::size_t first = number16(page, head_bytes);
+  if (static_cast<std::uint8_t>(page[0]) != lowest_level_with_rowids || first >= page.size()) return false;
+  CellReader cell(page.substr(first));
+  std::uint64_t size = 0, number = 0, types[7] = {};  // No other table has seven columns.
+  return cell.varint(size) && cell.varint(number) && read_types(cell, types) && types[6] != 0;
 }
 
 }  // namespace syncline

@@ -26,4 +26,7 @@ std::optional<std::vector<StoredLeaf>> leaves_on_page(std::string_view page, std
 // Like leaves_on_page(), for a page of the table `bundles`.
 std::optional<std::vector<BundleRow>> bundles_on_page(std::string_view page, std::size_t usable);
 
+// Returns whether the first row of the page belongs to the table `log`.
+bool is_page_of_recent_log(std::string_view page);
+
 }  // namespace syncline

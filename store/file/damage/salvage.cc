@@ -1,0 +1,195 @@
+#include "store/file/damage/salvage.h"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "crdt/leaf_key.h"
+#include "fmt/core.h"
+#include "store/file/damage/table_walk.h"
+#include "store/file/leaves/leaf_rows.h"
+
+namespace syncline {
+namespace {
+
+Result<void> insert_walked(Statement& insert, const WalkedRow& row, int columns) {
+  using Kind = WalkedRow::Column::Kind;
+  for (int place = 1; place <= columns; ++place) {
+    const WalkedRow::Column& column = row.columns[static_cast<std::size_t>(place - 1)];
+    if (column.kind == Kind::text) {
+      insert.bind_at(place, SqlText{column.bytes});
+    } else if (column.kind == Kind::blob) {
+      insert.bind_at(place, column.bytes);
+    } else {
+      insert.bind_at(place, column.kind == Kind::integer ? std::optional(column.integer) : std::nullopt);
+    }
+  }
+  return insert.run();
+}
+
+// A longer key may reach into the damaged page on which its row goes on.
+bool has_usable_key(const WalkedRow& row) {
+  constexpr std::size_t local_key_bytes_max = 448;
+  const auto& columns = row.columns;
+  const LeafRow leaf{columns[0].integer, columns[1].bytes, columns[2].bytes, columns[3].integer,
+                     columns[4].integer};
+  return is_leaf_key(leaf.leaf) &&
+         (row.is_verified || leaf.leaf.size() <= local_key_bytes_max || leaf.is_whole());
+}
+
+// Returns a leaf key between two leaves, or else the second leaf. Each is empty if the keyspace ends there.
+std::string key_between(std::string_view before, std::string_view after) {
+  std::string key =
+      before.empty() ? leaf_key("", Type{1}, "") : std::string(before).insert(before.size() - 2, "\1");
+  return after.empty() || key < after ? key : std::string(after);
+}
+
+class Salvage {
+ public:
+  Salvage(SqliteDatabase& from, std::uint32_t pages, SqliteDatabase& to)
+      : from_(from), pages_(pages), to_(to) {}
+
+  Result<Salvaged> run() {
+    Result<void> done = to_.connection().execute("PRAGMA journal_mode=OFF; BEGIN");
+    if (done) done = read_roots();
+    if (done) done = copy_heads();
+    // These rows have their own checksums, and the store works without any of them.
+    for (const char* const table : {"log", "prints", "tokens", "quarantine", "bundles"})
+      if (done) done = copy_table(table).map([](bool) {});
+    if (done) done = copy_passes();
+    if (done) done = copy_leaves();
+    if (done) done = quarantine_rows();
+    if (done) done = to_.commit();
+    if (!done) return tl::unexpected(done.error());
+    return std::move(result_);
+  }
+
+ private:
+  static tl::unexpected<Error> beyond_salvage() {
+    return damaged(
+        "a page that describes the whole store fails its checksum: restore a backup, or start with an empty "
+        "store");
+  }
+
+  Result<void> walk(std::uint32_t root, VisitWalkedRow visit) {
+    const auto read = [this](std::uint32_t number, std::string& page) {
+      const auto is_whole = from_.read_page(number, page);
+      if (!is_whole) return PageState::lost;
+      if (*is_whole || mend_page(page, offset_of_page(number))) return PageState::whole;
+      return CheckedFiles::Suspect::of(page) ? PageState::with_known_rows : PageState::lost;
+    };
+    return walk_table(root, pages_, read, visit);
+  }
+
+  Result<void> read_roots() {
+    return walk(1, [this](const WalkedRow* row) -> Result<void> {
+      if (row == nullptr || !row->is_verified) return beyond_salvage();
+      roots_[std::string(row->columns[1].bytes)] = static_cast<std::uint32_t>(row->columns[3].integer);
+      return {};
+    });
+  }
+
+  // Returns whether the table was whole.
+  Result<bool> copy_table(const std::string& table) {
+    const auto columns =
+        to_.connection().integer(fmt::format("SELECT count(*) FROM pragma_table_info('{}')", table));
+    if (!columns) return tl::unexpected(columns.error());
+    std::string places = "?";
+    for (std::int64_t i = 1; i < *columns; ++i) places += ", ?";
+    auto insert =
+        to_.connection().prepare(fmt::format("INSERT OR IGNORE INTO {} VALUES ({})", table, places));
+    if (!insert) return tl::unexpected(insert.error());
+    bool is_whole = true;
+    const auto copy = [&](const WalkedRow* row) {
+      is_whole = is_whole && row != nullptr && row->is_verified;
+      return row != nullptr ? insert_walked(*insert, *row, static_cast<int>(*columns)) : Result<void>();
+    };
+    return walk(roots_[table], copy).map([&] { return is_whole; });
+  }
+
+  Result<void> copy_heads() {
+    for (const char* const table : {"meta", "keyspaces", "actors"}) {
+      const auto is_whole = copy_table(table);
+      if (is_whole != true) return is_whole ? beyond_salvage() : tl::unexpected(is_whole.error());
+    }
+    return {};
+  }
+
+  // Merged leaves that are shown belong to the state.
+  Result<void> copy_passes() {
+    const auto staged = copy_table("staged"), merged = copy_table("merged");
+    if (!staged || !merged) return tl::unexpected((staged ? merged : staged).error());
+    result_.drops_passes = !*staged || !*merged;
+    if (!result_.drops_passes) return {};
+    if (!*merged && to_.connection().integer("SELECT count(*) FROM meta WHERE name GLOB 'shows *'") != 0)
+      return beyond_salvage();
+    return to_.connection().execute(*merged ? "DELETE FROM staged"
+                                            : "DELETE FROM staged; DELETE FROM merged");
+  }
+
+  Result<void> copy_leaves() {
+    StoredPlace last;
+    bool is_in_hole = false;
+    auto copied = walk(roots_["leaves"], [&](const WalkedRow* row) -> Result<void> {
+      if (row == nullptr || !has_usable_key(*row)) {
+        result_.has_holes = is_in_hole = true;
+        return {};
+      }
+      StoredPlace place(row->columns[0].integer, row->columns[1].bytes);
+      Result<void> done = insert_walked(to_[Sql::put_leaf], *row, 5);
+      if (done && std::exchange(is_in_hole, false)) done = mark_hole(last, place);
+      last = std::move(place);
+      return done;
+    });
+    return copied && is_in_hole ? mark_hole(last, {INT64_MAX, {}}) : copied;
+  }
+
+  // Writes a damaged stub into each keyspace between two rows. Such a stub costs the range between its
+  // neighbours.
+  Result<void> mark_hole(const StoredPlace& before, const StoredPlace& after) {
+    auto ids = to_.connection().prepare("SELECT id FROM keyspaces WHERE id BETWEEN ? AND ? AND leaves > 0");
+    if (!ids) return tl::unexpected(ids.error());
+    return ids->bind(before.first, after.first).each([&] {
+      const std::int64_t id = ids->integer(0);
+      const std::string key =
+          key_between(id == before.first ? before.second : "", id == after.first ? after.second : "");
+      const LeafRow stub{.keyspace = id, .leaf = key};
+      return to_[Sql::put_leaf].bind(id, stub.leaf, stub.value, ~stub.right_checksum(), stub.bundle).run();
+    });
+  }
+
+  Result<void> quarantine_rows() {
+    auto rows = to_.connection().prepare("SELECT leaf, value, checksum, bundle, keyspace FROM leaves");
+    if (!rows) return tl::unexpected(rows.error());
+    Bundle bundle;
+    return rows->each([&]() -> Result<void> {
+      const LeafRow row = LeafRow::in(*rows, rows->integer(4));
+      const auto is_whole = row.is_whole() && row.is_stub() ? read_bundle(to_, row, bundle) : row.is_whole();
+      if (is_whole != false) return is_whole.map([](bool) {});
+      result_.lost.emplace_back(row.keyspace, row.leaf);
+      return to_[Sql::put_quarantined]
+          .bind(row.keyspace, row.leaf, record_checksum(row.leaf, row.keyspace))
+          .run();
+    });
+  }
+
+  SqliteDatabase& from_;
+  std::uint32_t pages_;
+  SqliteDatabase& to_;
+  std::map<std::string, std::uint32_t> roots_;  // The first page of each table.
+  Salvaged result_;
+};
+
+}  // namespace
+
+Result<Salvaged> salvage(SqliteDatabase& from, const Draft& to) {
+  const auto pages = from.merge_log(SQLITE_CHECKPOINT_TRUNCATE).and_then([&] { return from.page_count(); });
+  if (!pages) return tl::unexpected(pages.error());
+  const auto copy = SqliteDatabase::open({.path = to.name(), .vfs = from.options().vfs, .side_files = false});
+  if (!copy) return tl::unexpected(copy.error());
+  return Salvage(from, static_cast<std::uint32_t>(*pages), **copy).run();
+}
+
+}  // namespace syncline

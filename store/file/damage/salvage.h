@@ -1,0 +1,23 @@
+// Copies all that can still be read of a database with damaged pages. Internal to store/.
+#pragma once
+
+#include <vector>
+
+#include "store/file/draft.h"
+#include "store/file/leaves/quarantine.h"
+#include "store/file/sqlite_database.h"
+
+namespace syncline {
+
+struct Salvaged {
+  std::vector<StoredPlace> lost;  // The rows that are quarantined in the copy.
+  bool has_holes = false;         // Some of them stand for an unknown number of lost rows.
+  bool drops_passes = false;      // Unfinished passes were damaged, so the copy has none.
+};
+
+// Writes a whole database into an empty draft. Nothing that is lost can pass for absent there. Fails with
+// `damaged` if the heads of the keyspaces or the facts about the store are hit, and with `disk_full` or
+// `storage`. No sync or merge may be running.
+Result<Salvaged> salvage(SqliteDatabase& from, const Draft& to);
+
+}  // namespace syncline

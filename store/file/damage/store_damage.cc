@@ -1,0 +1,195 @@
+// What a store does about damage; see docs/internals/damage.md.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "store/file/compacting.h"
+#include "store/file/damage/salvage.h"
+#include "store/file/sqlite_store.h"
+#include "store/reading/leaf_group.h"
+
+namespace syncline {
+
+// ---- what outlasts a restart ----
+
+Result<void> SqliteStore::load_damage() {
+  auto rows = database_->connection().prepare(
+      "SELECT name = 'lost', value FROM meta WHERE name = 'lost' OR name GLOB 'unsound *'");
+  if (!rows) return tl::unexpected(rows.error());
+  return rows->each([&]() -> Result<void> {
+    if (rows->integer(0) != 0) {
+      loss_ = Loss::saved;
+    } else {
+      unsound_.emplace(rows->bytes(1));
+    }
+    return {};
+  });
+}
+
+// The log alone can't tell a damaged last commit from a torn one. Without a log, the file may be a backup.
+bool SqliteStore::finds_lost_commits() {
+  const LogGuard::Found log = database_->files().log().found();
+  return log == LogGuard::Found::with_loss || (log != LogGuard::Found::empty && proven_.is_set_back());
+}
+
+// The seal goes in the same commit, so that no later run can keep the votes.
+Result<void> SqliteStore::save_loss() {
+  if (loss_ != Loss::found) return {};
+  auto done = transact([this] {
+    return database_->connection().execute(
+        "INSERT OR REPLACE INTO meta VALUES ('lost', 1); DELETE FROM meta WHERE name = 'votes'");
+  });
+  if (done) loss_ = Loss::saved;
+  return done;
+}
+
+Result<void> SqliteStore::give_up_lost_commits() {
+  if (loss_ == Loss::none) return {};
+  if (state_ == State::stopped) return tl::unexpected(failure_);
+  auto done =
+      transact([this] { return database_->connection().execute("DELETE FROM meta WHERE name = 'lost'"); });
+  if (done) loss_ = Loss::none;
+  return done;
+}
+
+// If this can't be saved, a scrub of the next run finds it out again.
+void SqliteStore::set_unsound(const std::string& keyspace, bool is_unsound) {
+  const bool has_changed = is_unsound ? unsound_.insert(keyspace).second : unsound_.erase(keyspace) > 0;
+  if (!has_changed || state_ == State::stopped) return;
+  auto change = database_->connection().prepare(
+      is_unsound ? "INSERT OR REPLACE INTO meta VALUES ('unsound ' || hex(?1), ?1)"
+                 : "DELETE FROM meta WHERE name = 'unsound ' || hex(?1)");
+  if (change) static_cast<void>(transact([&] { return change->bind(std::string_view(keyspace)).run(); }));
+}
+
+// ---- pages with unknown content ----
+
+Result<std::vector<QuarantinedLeaf>> SqliteStore::salvage_into(const Draft& draft) {
+  return await_disk()
+      .and_then([&] { return salvage(*database_, draft); })
+      .map([this](const Salvaged& salvaged) { return describe(salvaged.lost); });
+}
+
+bool SqliteStore::rebuild(Passes passes) {
+  if (!needs_rebuild()) return false;
+  has_tried_rebuild_ = true;
+  if (!check_files() || !await_disk()) return false;
+  const auto draft = Draft::beside(database_->path(), 0600);
+  const auto salvaged = draft ? salvage(*database_, **draft) : tl::unexpected(draft.error());
+  constexpr std::uint64_t rebuilds_max = 16;  // A disk may damage all that it gets.
+  // A larger loss may be one inner page, below which the data is whole. Only an operator may give that up.
+  constexpr std::size_t lost_rows_max = 256;
+  if (!salvaged || salvaged->has_holes || salvaged->lost.size() > lost_rows_max ||
+      (salvaged->drops_passes && passes == Passes::in_use))
+    return false;
+  Result<void> done = write_draft_back(**draft, *database_);
+  if (done) {
+    database_->files().forget_damage();
+    has_tried_rebuild_ = ++rebuilds_ == rebuilds_max;
+    scrub_from_start();
+    for (const StoredPlace& place : salvaged->lost) static_cast<void>(leaves_.damage().examine(place));
+    done = empty_log();
+  }
+  if (!done && done.error().code != Errc::disk_full) stop(done.error());
+  return done.has_value();
+}
+
+// Afterwards the files have changed later than a voter's seal allows. Each transaction renews the seal.
+Result<void> SqliteStore::empty_log() {
+  return database_->merge_log(SQLITE_CHECKPOINT_TRUNCATE).and_then([this] {
+    return transact([] { return Result<void>(); });
+  });
+}
+
+// ---- quarantine ----
+
+std::vector<QuarantinedLeaf> SqliteStore::quarantined() const { return describe(leaves_.quarantine().all()); }
+
+std::vector<QuarantinedLeaf> SqliteStore::take_quarantined() {
+  if (!leaves_.quarantine().has_unreported()) return {};
+  // Stores them. If that fails, they are found again later.
+  if (state_ != State::stopped) static_cast<void>(transact([] { return Result<void>(); }));
+  return describe(leaves_.quarantine().take_unreported());
+}
+
+const LeafRange* SqliteStore::range_of(const QuarantinedLeaf& leaf) const {
+  const auto* const known = numbers_.find(leaf.keyspace);
+  const auto* const range = known != nullptr ? leaves_.quarantine().range_at(known->id, leaf.leaf) : nullptr;
+  return range != nullptr && range->first == leaf.leaf ? &range->second : nullptr;
+}
+
+// Sorted by the names of keyspaces. Leaves of one keyspace keep their order.
+std::vector<QuarantinedLeaf> SqliteStore::describe(const std::vector<StoredPlace>& places) const {
+  std::vector<QuarantinedLeaf> leaves;
+  if (places.empty()) return leaves;
+  std::map<std::int64_t, std::string_view> names;
+  for (const StoredPlace& place : places) names[place.first];
+  for (const auto& [name, known] : numbers_.keyspaces)
+    if (const auto at = names.find(known.id); at != names.end()) at->second = name;
+  for (const auto& [id, leaf] : places) {
+    if (names[id].empty()) continue;  // The keyspace was dropped.
+    LeafGroup group;
+    parse_group(leaf, group);
+    leaves.push_back({std::string(names[id]), std::move(group.key), leaf});
+  }
+  std::stable_sort(leaves.begin(), leaves.end(), [](const QuarantinedLeaf& a, const QuarantinedLeaf& b) {
+    return a.keyspace < b.keyspace;
+  });
+  return leaves;
+}
+
+// ---- scrub ----
+
+Result<bool> SqliteStore::scrub(std::size_t pages) {
+  if (state_ == State::stopped || !check_files()) return tl::unexpected(failure_);
+  if (scrub_.last() == 0)
+    if (auto done = scrub_log(); !done && done.error().code == Errc::storage)
+      return tl::unexpected(done.error());
+  for (;; --pages) {
+    const auto count =
+        database_->page_count();  // The check of a page may merge the log, and so shrink the file.
+    if (!count) return tl::unexpected(count.error());
+    if (pages == 0 || scrub_.last() >= *count) return rebuild() || !scrub_.finish_round(*count);
+    if (auto done = scrub_page(); !done && done.error().code != Errc::damaged)
+      return tl::unexpected(done.error());
+  }
+}
+
+// While the store runs, it knows the checksums of the log's pages. A merge saves them before a crash can.
+Result<void> SqliteStore::scrub_log() {
+  if (auto idle = await_disk(); !idle) return idle;
+  return database_->files().log().is_whole() ? Result<void>() : empty_log();
+}
+
+Result<void> SqliteStore::scrub_page() {
+  const auto suspect = scrub_.check_next();
+  if (!suspect) return tl::unexpected(suspect.error());
+  if (!*suspect) return {};
+  auto done = transact([&] { return scrub_.write_again(**suspect); });
+  return done || done.error().code == Errc::disk_full ? Result<void>() : done;
+}
+
+FileHealth SqliteStore::health() const {
+  FileHealth health = counts();
+  if (const auto count = database_->page_count()) health.pages = static_cast<std::uint64_t>(*count);
+  health.quarantined = quarantined();
+  health.unsound.assign(unsound_.begin(), unsound_.end());
+  health.is_from_backup = is_from_backup_;
+  health.is_removed = has_lost_files_ || database_name_.is_lost() || log_name_.is_lost();
+  return health;
+}
+
+FileHealth SqliteStore::counts() const {
+  FileHealth health;
+  health.pages_checked = scrub_.pages_checked();
+  health.migrated_percent = upkeep_.percent_bundled().value_or(100);
+  health.scrubs = scrub_.rounds();
+  health.mended_pages = database_->files().mended_pages();
+  health.damaged_pages = database_->files().damaged_pages();
+  health.rebuilds = rebuilds_;
+  health.has_lost_commits = loss_ != Loss::none;
+  health.mended_leaves = leaves_.quarantine().released();
+  return health;
+}
+
+}  // namespace syncline

@@ -1,0 +1,74 @@
+// Fuzzes what a store reads from its files without SQLite: the write-ahead log, and the pages of a table.
+#include <gtest/gtest.h>
+
+#include "store/file/damage/frame_sum.h"
+#include "store/file/damage/log_check.h"
+#include "store/file/damage/table_walk.h"
+#include "tests/fuzz/target.h"
+
+namespace syncline::fuzz {
+namespace {
+
+// With the patches, SQLite must find each frame valid that the check has kept.
+bool read_write_ahead_log(std::string_view input) {
+  const auto read = [&](std::span<char> out, std::int64_t at) {
+    return input.copy(out.data(), out.size(), static_cast<std::size_t>(at)) == out.size();
+  };
+  const auto read_nothing = [](std::span<char>, std::int64_t) { return false; };
+  const CheckedLog checked = check_log(read, std::ssize(input), read_nothing, true).value();
+  if (checked.pages.empty()) return false;
+  std::string log(input);
+  apply_patches(checked.patches, log, 0);
+  FrameSum sum = FrameSum().after(log.substr(0, 24));
+  for (std::size_t i = 0; i < checked.pages.size(); ++i) {
+    const auto at = static_cast<std::size_t>(LogFrames::offset_of(i));
+    sum = sum.after(log.substr(at, 8)).after(log.substr(at + 24, file_page_bytes));
+    EXPECT_EQ(log.substr(at + 8, 16), log.substr(16, 8) + sum.to_bytes());
+  }
+  return checked.patches.empty();
+}
+
+std::string some_write_ahead_log(sim::Rng& rng) {
+  std::string log("\x37\x7f\x06\x82\0\x2d\xe2\x18\0\0\x10\0\0\0\0\0the salt", 24);
+  FrameSum sum = FrameSum().after(log);
+  log += sum.to_bytes();
+  for (int frames = 0; frames < 4; ++frames) {
+    const std::string numbers{0, 0, 0, static_cast<char>(rng.between(1, 3)), 0, 0, 0, 3};
+    const std::string page(file_page_bytes, static_cast<char>(rng.below(14)));
+    sum = sum.after(numbers).after(page);
+    log.append(numbers).append("the salt").append(sum.to_bytes()).append(page);
+  }
+  return log;
+}
+
+// Each 64 bytes are the beginning of a page.
+bool read_table_pages(std::string_view input) {
+  const auto read = [&](std::uint32_t number, std::string& page) {
+    input.copy(page.data(), 64, std::size_t{number - 1} * 64);
+    return PageState::whole;
+  };
+  bool is_whole = true;
+  const auto visit = [&](const WalkedRow* row) {
+    is_whole = is_whole && row != nullptr;
+    return Result<void>();
+  };
+  EXPECT_TRUE(walk_table(2, static_cast<std::uint32_t>(input.size() / 64), read, visit));
+  return is_whole;
+}
+
+// An inner page above a page with one row.
+std::string some_table_pages(sim::Rng& rng) {
+  const std::string inner{5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3};
+  const std::string lowest{13, 0, 0, 0, 1, 0, 10, 0, 0, 10, 4, 1, 3, 0, 1, static_cast<char>(rng.next())};
+  return std::string(192, '\0').replace(64, inner.size(), inner).replace(128, lowest.size(), lowest);
+}
+
+const AddTargets page_targets(
+    {{.name = "write_ahead_log",
+      .run = read_write_ahead_log,
+      .seed = some_write_ahead_log,
+      .bytes_max = 17'000},
+     {.name = "table_pages", .run = read_table_pages, .seed = some_table_pages, .bytes_max = 512}});
+
+}  // namespace
+}  // namespace syncline::fuzz

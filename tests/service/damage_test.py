@@ -1,0 +1,57 @@
+"""A daemon reports damage, and its operator has a way out. damage_campaign.py tries random places."""
+
+import json
+import unittest
+from pathlib import Path
+
+from damage_rounds import LOST_COMMITS, DamageRound, overwrite
+
+STORE, LOG = Path("hub/replica.db"), Path("hub/replica.db-wal")
+
+
+class OnlyHub(DamageRound):
+    def setUp(self) -> None:
+        super().setUp()
+        self.prepare(has_peer=False)
+
+    def test_lost_commits_are_reported(self) -> None:
+        self.hub.kill()
+        overwrite(LOG, 32 + 20 * 4120, bytes(512))
+        self.hub.start()
+        self.assertIn(LOST_COMMITS, " ".join(self.end_with_audit()))
+
+    def test_a_page_whose_last_write_was_lost_is_reported(self) -> None:
+        self.hub.cli("purge")
+        self.hub.stop()
+        before = STORE.read_bytes()
+        self.hub.start()
+        self.write({"card/5": self.written["card/5"] | {"added": 1}})
+        self.hub.stop()
+        page = before.index(b"title 5.") // 4096 * 4096
+        overwrite(STORE, page, before[page:page + 4096])
+        self.hub.start()
+        self.assertIn("match its digest", " ".join(self.end_with_audit()))
+
+    def test_a_damaged_large_value_costs_only_itself(self) -> None:
+        note = self.written["card/8"]["note"]
+        self.hub.stop()
+        overwrite(STORE, STORE.read_bytes().index(note[-40:].encode()), b"garbage")
+        self.hub.start()
+        self.end_with_audit()
+        self.assertEqual([key for key, card in self.written.items() if len(card) == 4], ["card/8"])
+
+    def test_a_backup_names_a_damaged_key_until_it_is_given_up(self) -> None:
+        self.hub.cli("purge")
+        self.hub.stop()
+        overwrite(STORE, STORE.read_bytes().index(b"title 5."), b"garbage")
+        self.hub.start()
+        self.assertIn('"card/5" in "shop"', self.hub.cli("backup", "damaged.db", status=1))
+        self.restore("damaged.db")
+        self.assertEqual(json.loads(self.hub.cli("give-up", "shop", "--json", status=1))["keys"], ["card/5"])
+        self.assertIn("quarantine", " ".join(self.end_with_audit()))
+        self.assertEqual(self.written.keys() - self.hub.keys().keys(), {"card/5"})
+        self.hub.cli("backup", "whole.db")
+
+
+if __name__ == "__main__":
+    unittest.main()
