@@ -75,14 +75,14 @@ struct PageFiles::Calls {
     PageFiles& self = *file.owner;
     if (file.kind == Kind::held) return self.read_held(file, static_cast<char*>(to), size, offset);
     if (file.kind == Kind::checked) return self.read_checked(file, static_cast<char*>(to), size, offset);
-    if (file.kind == Kind::log && self.records_reads_)
-      if (const std::uint32_t* const page = self.page_in_frame(offset)) self.read_.add(*page);
+    if (file.kind == Kind::log) return self.read_logged(file, to, size, offset);
     return file.methods()->xRead(file.real(), to, size, offset);
   }
 
   static int write(sqlite3_file* base, const void* from, int size, sqlite3_int64 offset) {
     File& file = File::of(base);
     PageFiles& self = *file.owner;
+    if (self.has_damaged_log_) return SQLITE_IOERR_DATA;
     if (file.kind == Kind::held) return self.write_held(file, static_cast<const char*>(from), size, offset);
     if (file.kind == Kind::checked) return write_checked(file, static_cast<const char*>(from), size, offset);
     if (file.kind == Kind::log) self.note_log_write(static_cast<const unsigned char*>(from), size, offset);
@@ -163,6 +163,7 @@ struct PageFiles::Calls {
                                                        : Kind::other;
     File& file = *new (base) File{{kind == Kind::held ? &fetching : &plain}, &self, kind, 0};
     file.real()->pMethods = nullptr;
+    if (kind == Kind::checked) self.database_ = &file;
     if (granted != nullptr) *granted = flags;
     if (kind == Kind::temporary) return self.open_temporary(file, flags, granted);
     return kind == Kind::held ? SQLITE_OK : self.base_->xOpen(self.base_, path, file.real(), flags, granted);
@@ -286,7 +287,7 @@ int PageFiles::read_checked(File& file, char* to, int size, std::int64_t offset)
                                                                                : SQLITE_IOERR_DATA;
 }
 
-// Only checkpoints write here, so no row changes. Pages in the log have SQLite's own checksums.
+// Only checkpoints write here, so no row changes. read_logged() has checked the page.
 int PageFiles::write_checked(File& file, const char* from, int size, std::int64_t offset) {
   if (size != page_bytes || (offset == 0 && from[reserved_bytes_at] != checksum_bytes))
     return SQLITE_IOERR_WRITE;
@@ -296,7 +297,21 @@ int PageFiles::write_checked(File& file, const char* from, int size, std::int64_
   return file.methods()->xWrite(file.real(), page.data(), size, offset);
 }
 
-std::uint32_t* PageFiles::page_in_frame(std::int64_t offset) {
+// SQLite checks its log only when it opens it. A checkpoint that fails here is half done, so this empties the
+// database, and the tables are built again.
+int PageFiles::read_logged(File& file, void* to, int size, std::int64_t offset) {
+  const Frame* const frame = frame_at(offset);
+  if (frame != nullptr && records_reads_) read_.add(frame->page);
+  const int code = file.methods()->xRead(file.real(), to, size, offset);
+  if (code != SQLITE_OK || size != page_bytes || frame == nullptr || frame->sum == 0 ||
+      frame->sum == XXH3_64bits(to, page_bytes))
+    return code;
+  has_damaged_log_ = true;
+  database_->methods()->xTruncate(database_->real(), 0);
+  return SQLITE_IOERR_DATA;
+}
+
+PageFiles::Frame* PageFiles::frame_at(std::int64_t offset) {
   if (offset < log_header_bytes) return nullptr;
   const auto frame = static_cast<std::size_t>((offset - log_header_bytes) / log_frame_bytes);
   if (frame >= frames_.size()) frames_.resize(frame + 1);
@@ -305,13 +320,15 @@ std::uint32_t* PageFiles::page_in_frame(std::int64_t offset) {
 
 // A frame begins with the number of its page.
 void PageFiles::note_log_write(const unsigned char* from, int size, std::int64_t offset) {
-  std::uint32_t* const page = page_in_frame(offset);
-  if (page == nullptr) return;
+  Frame* const frame = frame_at(offset);
+  if (frame == nullptr) return;
   if ((offset - log_header_bytes) % log_frame_bytes == 0 && size >= 4) {
-    *page = 0;
-    for (int i = 0; i < 4; ++i) *page = *page << 8U | from[i];
+    frame->page = 0;
+    for (int i = 0; i < 4; ++i) frame->page = frame->page << 8U | from[i];
+  } else {
+    frame->sum = size == page_bytes ? XXH3_64bits(from, page_bytes) : 0;
   }
-  written_.add(*page);
+  written_.add(frame->page);
 }
 
 // ---- temporary files ----

@@ -56,6 +56,10 @@ class PageFiles {
 
  private:
   struct File;
+  struct Frame {
+    std::uint32_t page = 0;
+    std::uint64_t sum = 0;  // 0 unless this process wrote the page, in one piece.
+  };
   struct Calls;
   using Page = std::array<char, page_bytes>;
 
@@ -64,7 +68,8 @@ class PageFiles {
   int write_held(File& file, const char* from, int size, std::int64_t offset);
   int read_checked(File& file, char* to, int size, std::int64_t offset);
   static int write_checked(File& file, const char* from, int size, std::int64_t offset);
-  std::uint32_t* page_in_frame(std::int64_t offset);
+  int read_logged(File& file, void* to, int size, std::int64_t offset);
+  Frame* frame_at(std::int64_t offset);
   void note_log_write(const unsigned char* from, int size, std::int64_t offset);
   int open_temporary(File& file, int flags, int* granted);
   bool grow_temporary(File& file, std::int64_t size);
@@ -75,7 +80,9 @@ class PageFiles {
   std::string name_;
 
   std::vector<std::unique_ptr<Page>> held_;  // The pages in memory.
-  std::vector<std::uint32_t> frames_;        // The page in each frame of the write-ahead log.
+  File* database_ = nullptr;                 // With Storage::file. It outlives the log.
+  bool has_damaged_log_ = false;
+  std::vector<Frame> frames_;  // The page in each frame of the write-ahead log.
   bool records_reads_ = false;
   PageSet read_;
   PageSet written_;
