@@ -56,7 +56,10 @@ Replica open_replica(const CommandLine& line, const DaemonLog& log) {
                                                                        folder, error.message())});
   }
   if (line.command().run == run_serve) options.files = prepare_file_options(line);
-  Replica replica = or_refuse(Replica::open(std::move(options)));
+  auto opened = Replica::open(std::move(options));
+  if (!opened && opened.error().code == Errc::damaged)
+    opened.error().detail += "; restore a backup, or start with an empty data folder if peers have the data";
+  Replica replica = or_refuse(std::move(opened));
   // Only this opening can tell, and the start may still fail.
   if (replica.health().is_from_backup) RestoreNote(folder).write(RestoreNote::Subject::data);
   return replica;

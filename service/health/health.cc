@@ -123,7 +123,7 @@ bool Health::is_well() const {
 std::string Health::reservation() const {
   if (survey_.peers.empty()) return {};
   const FileHealth& file = symptoms_.health;
-  if (file.damaged_pages > 0) return "this one is damaged";
+  if (file.damaged_pages > 0 || !file.unsound.empty()) return "this one is damaged";
   if (const std::uint64_t count = files_.unequal(); count > 0)
     return "a hub still lacks " + file_count_text(count);
   return {};

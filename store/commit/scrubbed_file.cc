@@ -31,6 +31,7 @@ ScrubbedFile::~ScrubbedFile() = default;
 FileHealth ScrubbedFile::health() const {
   if (!may_have_file || !store_) return {};
   FileHealth health = store_->health();
+  health.scrubs = rounds_;
   health.verified_at = verified_at_;
   health.scrub_error = error_;
   return health;

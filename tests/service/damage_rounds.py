@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import shutil
 from pathlib import Path
 from typing import Any
@@ -33,7 +34,7 @@ class DamageRound(Case):
         reference = self.hub.ask("POST", "/v1/files", photo, keyspace="shop").body["file"]
         self.files = {reference: photo}
         self.write({"photo": {"file": reference}} | self.cards(0, 60))
-        self.count_cards()
+        self.check_tables()
         self.hub.cli("backup", "older.db", "--files", "saved-files")
         self.hub.stop()
         self.hub.start()
@@ -50,11 +51,15 @@ class DamageRound(Case):
         return {f"card/{number}": card(number) for number in range(first, end)}
 
     def write(self, documents: dict[str, Any]) -> None:
-        self.hub.update(*({"put": key, "value": value} for key, value in documents.items()))
+        self.hub.update(*({"document": key, "put": value} for key, value in documents.items()))
         self.written |= documents
 
-    def count_cards(self) -> int:
-        return int(self.hub.cli("query", "cards", "SELECT count(title) FROM cards").split()[-1])
+    def stored(self) -> dict[str, Any]:
+        return {key: form["value"] for key, form in json.loads(self.hub.cli("export", "shop")).items()}
+
+    def check_tables(self) -> None:
+        titles = re.findall(r"title \d+\.", self.hub.cli("query", "cards", "SELECT title FROM cards"))
+        self.assertCountEqual(titles, [card["title"] for card in self.stored().values() if "title" in card])
 
     def start(self) -> None:
         """Starts the hub. If it refuses its store and says why, restores the older backup."""
@@ -85,7 +90,7 @@ class DamageRound(Case):
         report = json.loads(syncline("--data", "hub", "scrub", "--json").stdout)
         for name in {place["keyspace"] for place in report.get("damage", {}).get("first", [])}:
             self.hub.cli("give-up", name, "--really", name)
-        for key, rest in json.loads(self.hub.cli("export", "shop")).items():
+        for key, rest in self.stored().items():
             self.written[key] = {field: self.written[key][field] for field in rest}
 
     def attach_again(self, *_: object) -> None:
@@ -101,7 +106,6 @@ class DamageRound(Case):
         lost = None if self.peers else f"{LOST_COMMITS}|quarantine|match its digest"
         found = audit([self.hub, *self.peers], {"shop": self.written}, {"shop": self.files}, remedies, lost,
                       tolerated="^The disk has only", patience=patience)
-        cards = json.loads(self.hub.cli("export", "shop")).values()
-        self.assertEqual(self.count_cards(), sum("title" in card for card in cards))
+        self.check_tables()
         self.write({"last": {"is": "written"}})
         return found

@@ -5,6 +5,7 @@ import unittest
 from pathlib import Path
 
 from damage_rounds import LOST_COMMITS, DamageRound, overwrite
+from harness import eventually
 
 STORE, LOG = Path("hub/replica.db"), Path("hub/replica.db-wal")
 
@@ -39,6 +40,15 @@ class OnlyHub(DamageRound):
         self.hub.start()
         self.end_with_audit()
         self.assertEqual([key for key, card in self.written.items() if len(card) == 4], ["card/8"])
+
+    def test_damage_in_the_log_of_tables_reaches_no_query(self) -> None:
+        log = Path("hub/replica.db-tables-cards-wal")
+        self.check_tables()
+        eventually(lambda: b"title 79." in log.read_bytes())
+        overwrite(log, log.read_bytes().rindex(b"title 79."), b"garbage")
+        self.hub.stop()
+        self.hub.start()
+        self.check_tables()
 
     def test_a_backup_names_a_damaged_key_until_it_is_given_up(self) -> None:
         self.hub.cli("purge")

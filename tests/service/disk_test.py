@@ -182,7 +182,7 @@ class FullDisk(Case):
             each.keep_ports()
             self.daemon.cli("members", "add", each.ask("GET", "/v1/members").body["self"])
         for number in itertools.count():
-            session = [{"put": f"s/{number}", "value": {"until": 1, "data": os.urandom(9000).hex()}}]
+            session = [{"document": f"s/{number}", "put": {"until": 1, "data": os.urandom(9000).hex()}}]
             if self.daemon.ask("POST", "/v1/update", session).status != 200:
                 break
         peer.cli("status", "--wait-equal", "50s")

@@ -6,6 +6,7 @@
 #include "store/file/damage/page_sum.h"
 
 #include <array>
+#include <bit>
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -96,6 +97,9 @@ bool mend_page(std::span<char> page, std::int64_t offset) {
     return true;
   }
   const auto mends = [&](std::size_t at, unsigned flips) {
+    // A file that names another format isn't ours to change, unless one bit explains it.
+    constexpr std::size_t format_in_header = 63;
+    if (offset == 0 && at == format_in_header && !std::has_single_bit(flips)) return false;
     const char before = page[at];
     page[at] = static_cast<char>(static_cast<unsigned char>(before) ^ flips);
     if (page_sum(view, offset) != stored) page[at] = before;
